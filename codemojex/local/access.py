@@ -34,11 +34,11 @@ class Access:
         Args:
             anywhere: accept any Host header, so that other machines can connect. The token is still required.
         """
-        here = frozenset({f"127.0.0.1:{port}", f"localhost:{port}", f"[::1]:{port}"})
-        self._hosts = None if anywhere else here
+        local_hosts = frozenset({f"127.0.0.1:{port}", f"localhost:{port}", f"[::1]:{port}"})
+        self._hosts = None if anywhere else local_hosts
 
-    def check(self, request: BaseRequest, given: str) -> None:
-        """Check a request's host, its origin and ``given``, the token in its path.
+    def check(self, request: BaseRequest, token: str) -> None:
+        """Check a request's host, its origin and the ``token`` from its path.
 
         Raises:
             HTTPForbidden: the request names another host or comes from another site's page.
@@ -49,7 +49,7 @@ class Access:
             raise web.HTTPForbidden(text="This server accepts only local requests.\n")
         if request.headers.get("Sec-Fetch-Site", "none") not in ("same-origin", "none"):
             raise web.HTTPForbidden(text="Cross-origin requests are not allowed.\n")
-        if not secrets.compare_digest(given.encode("utf-8", "replace"), self.token.encode()):
+        if not secrets.compare_digest(token.encode("utf-8", "replace"), self.token.encode()):
             raise web.HTTPNotFound(text="Open the full URL that was printed at startup.\n")
 
 
@@ -63,7 +63,7 @@ def is_loopback(host: str) -> bool:
         return False
 
 
-_KEY = re.compile(r"[A-Za-z0-9_-]{24}")
+_KEY_PATTERN = re.compile(r"[A-Za-z0-9_-]{24}")
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,7 +79,7 @@ class Address:
     key: str
 
     @classmethod
-    def fresh(cls) -> Address:
+    def generate(cls) -> Address:
         """Return an address with a new random key and any free port."""
         return cls(0, secrets.token_urlsafe(18))
 
@@ -87,7 +87,7 @@ class Address:
 def recall(path: Path | None) -> Address:
     """Load the address saved in ``path``. Return a new one if the file is missing, invalid or open to other users."""
     if path is None:
-        return Address.fresh()
+        return Address.generate()
     try:
         with path.open(encoding="utf-8") as file:
             if os.fstat(file.fileno()).st_mode & 0o077:
@@ -96,26 +96,26 @@ def recall(path: Path | None) -> Address:
                     event_key="page.key_replaced",
                     file=str(path),
                 )
-                return Address.fresh()
-            kept = json.load(file)
-        port, key = int(kept["port"]), str(kept["key"])
+                return Address.generate()
+            saved = json.load(file)
+        port, key = int(saved["port"]), str(saved["key"])
     except (OSError, ValueError, KeyError, TypeError):
-        return Address.fresh()
-    return Address(port, key) if 0 < port < 65_536 and _KEY.fullmatch(key) else Address.fresh()
+        return Address.generate()
+    return Address(port, key) if 0 < port < 65_536 and _KEY_PATTERN.fullmatch(key) else Address.generate()
 
 
-def keep(path: Path | None, address: Address) -> None:
+def save_address(path: Path | None, address: Address) -> None:
     """Save the address in a file that only its owner can read. If that fails, the next run gets a new address."""
     if path is None:
         return
-    fresh = path.with_suffix(".new")
+    temporary = path.with_suffix(".new")
     try:
-        fresh.unlink(missing_ok=True)
+        temporary.unlink(missing_ok=True)
         with os.fdopen(
-            os.open(fresh, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "w", encoding="utf-8"
+            os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "w", encoding="utf-8"
         ) as file:
             json.dump(asdict(address), file)
-        fresh.replace(path)
+        temporary.replace(path)
     except OSError as error:
         log.warning(
             "cannot save the page address",

@@ -65,12 +65,12 @@ class ApiError(Exception):
             reason, message = error["reason"], error["message"]
         except (ValueError, KeyError, TypeError):
             reason, message = "", response.body[:200].decode(errors="replace")
-        wait = response.headers.get("Retry-After", "")
+        retry_after = response.headers.get("Retry-After", "")
         self.response = response
         self.status: int = response.status
         self.reason: str = reason
         self.message: str = message
-        self.retry_after_s: float = float(wait) if wait.isdecimal() else 0.0
+        self.retry_after_s: float = float(retry_after) if retry_after.isdecimal() else 0.0
         super().__init__(f"{self.status} {self.reason}: {self.message}")
 
     @property
@@ -115,10 +115,15 @@ class MiniAppClient:
             path: relative to the page, like ``api/session``.
             body: sent as JSON; bytes are sent unchanged.
         """
-        sent = self._headers if body is None else {**self._headers, "Content-Type": "application/json"}
+        base_headers = (
+            self._headers if body is None else {**self._headers, "Content-Type": "application/json"}
+        )
         data = body if body is None or isinstance(body, bytes) else json.dumps(body).encode()
         async with self._http.request(
-            method, self._url + path, data=data, headers={**sent, **headers} if headers else sent
+            method,
+            self._url + path,
+            data=data,
+            headers={**base_headers, **headers} if headers else base_headers,
         ) as response:
             return Response(response.status, response.headers, await response.read())
 

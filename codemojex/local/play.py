@@ -26,7 +26,7 @@ from codemojex.local import saved_games
 from codemojex.local.play_isolation import isolating_overrides
 from codemojex.local.play_options import GameSetup, PlayOptions, read_options
 from codemojex.local.telegram import Event, LocalTelegram, Options, Person
-from codemojex.local.terminal import ChatContext, Key, chat, lettered
+from codemojex.local.terminal import ChatContext, Key, assign_letters, chat
 from codemojex.local.web import Listener, People, Site, Storage, Symbols
 from codemojex.local.web.listener import free_address
 from codemojex.monitoring.queries.backlog import unfinished
@@ -51,7 +51,7 @@ from codemojex.texts.markup import plain
 from codemojex.texts.symbols import vocabulary
 
 # In POSIX order of precedence: the first variable that is set wins.
-_LOCALES = ("LC_ALL", "LC_MESSAGES", "LANG")
+_LOCALE_VARIABLES = ("LC_ALL", "LC_MESSAGES", "LANG")
 
 
 class CurrentGame:
@@ -63,20 +63,20 @@ class CurrentGame:
         self._name = person.name
         self._board = board
         self._pins = no_pins(board.places)
-        self._told = person.user.language_code
-        self._code = languages.language_for(self._told)
+        self._client_language = person.user.language_code
+        self._language = languages.language_for(self._client_language)
 
     @classmethod
-    async def of(cls, app: App, person: Person, usual: Wishes) -> CurrentGame:
+    async def of(cls, app: App, person: Person, defaults: Wishes) -> CurrentGame:
         """Load the person's saved state. ``defaults`` are the options for a game that specifies none."""
-        stands = await app.store.read(lambda tx: game_options.standing_level(tx, person.id))
-        current = cls(app, person, keyboard(usual.theme or DEFAULT_THEME, usual.level or stands))
-        await current.look()
+        player_level = await app.store.read(lambda tx: game_options.standing_level(tx, person.id))
+        current = cls(app, person, keyboard(defaults.theme or DEFAULT_THEME, defaults.level or player_level))
+        await current.refresh()
         return current
 
     def keys(self) -> list[Key]:
         """Return (letter, emoji, name) for each symbol of the running game, or of the next one."""
-        return lettered(self._board.chars, self.words())
+        return assign_letters(self._board.chars, self.words())
 
     def pins(self) -> Slots:
         """Return the symbol pinned to each place of a guess."""
@@ -84,38 +84,40 @@ class CurrentGame:
 
     def words(self) -> ConsoleTexts:
         """Return the terminal's texts in the player's language."""
-        return console(self._code)
+        return console(self._language)
 
-    async def look(self) -> None:
+    async def refresh(self) -> None:
         """Reload the keyboard, pins and language from the database."""
-        await self._app.store.transact(self._look)
+        await self._app.store.transact(self._refresh)
 
     async def follow(self, events: AsyncIterator[Event]) -> None:
         """Reload the state after each of the bot's actions."""
         async for _ in events:
-            await self.look()
+            await self.refresh()
 
     async def greeting(self) -> str:
         """Return the running game's status and past guesses as text, or "" if no game is running."""
         return await self._app.store.transact(self._greeting)
 
-    def _look(self, tx: Connection) -> None:
+    def _refresh(self, tx: Connection) -> None:
         game = self._game(tx)
         self._board = self._board if game is None else game.keyboard
         self._pins = no_pins(self._board.places)
         if game is not None:
             self._pins = drafts.pinned(tx, game, self._id)
-        self._code = addressees.known(tx, [self._id]).get(self._id, languages.language_for(self._told))
+        self._language = addressees.known(tx, [self._id]).get(
+            self._id, languages.language_for(self._client_language)
+        )
 
     def _greeting(self, tx: Connection) -> str:
         game = self._game(tx)
         if game is None:
             return ""
-        view, texts = boards.board(tx, game.id, self._id), texts_in(self._code)
+        view, texts = boards.board(tx, game.id, self._id), texts_in(self._language)
         past = self.words().past(boards.told_guesses(tx, game, self._id))
         slots = drafts.pinned(tx, game, self._id)
-        stands = [*texts.board(view, datetime.now(UTC)), *([texts.pinned(slots)] if any(slots) else [])]
-        return "\n\n".join(filter(None, [past, *map(plain, stands)]))
+        status = [*texts.board(view, datetime.now(UTC)), *([texts.pinned(slots)] if any(slots) else [])]
+        return "\n\n".join(filter(None, [past, *map(plain, status)]))
 
     def _game(self, tx: Connection) -> GameView | None:
         now = datetime.now(UTC)
@@ -127,11 +129,11 @@ class CurrentGame:
 
 def locale_language(environ: Mapping[str, str]) -> str:
     """Return the language of the locale in ``environ`` if it is supported, or else English."""
-    named = next((environ[name] for name in _LOCALES if environ.get(name)), None)
-    return languages.language_for(named and named.partition(".")[0])
+    locale = next((environ[name] for name in _LOCALE_VARIABLES if environ.get(name)), None)
+    return languages.language_for(locale and locale.partition(".")[0])
 
 
-_START_S = 30.0
+_START_TIMEOUT_S = 30.0
 _ANSWER_S = 60.0
 
 
@@ -144,9 +146,9 @@ async def play_here(options: PlayOptions) -> int:
     Raises:
         BadSettings, and anything that `codemojex.process.run.run` raises.
     """
-    chosen = read_options(options)
+    setup = read_options(options)
     isolation = await isolating_overrides(read_settings(_env_file=None, webhook_url=None))
-    with _home(options.ephemeral) as home, saved_games.locked(home), contextlib.ExitStack() as stack:
+    with _home_folder(options.ephemeral) as home, saved_games.locked(home), contextlib.ExitStack() as stack:
         listener = (
             stack.enter_context(contextlib.closing(Listener(home / "page.key"))) if options.web else None
         )
@@ -155,7 +157,9 @@ async def play_here(options: PlayOptions) -> int:
             f"http://{app_listen}/" if options.web else None
         )  # only the web client can show the Mini App
         # The web client has groups, where the bot must see plain guesses, so privacy mode is off for it.
-        async with _telegram(home, Options(privacy=not options.web, main_web_app=app_url)) as telegram:
+        async with _running_telegram(
+            home, Options(privacy=not options.web, main_web_app=app_url)
+        ) as telegram:
             # Read only the environment, because a .env file belongs to a deployment.
             settings = read_settings(
                 _env_file=None,
@@ -172,28 +176,28 @@ async def play_here(options: PlayOptions) -> int:
             )
             with (home / "play.log").open("a", encoding="utf-8") as log:
                 start_logs(settings, log)
-                return await _play(telegram, settings, chosen, options, listener)
+                return await _play(telegram, settings, setup, options, listener)
 
 
 async def _play(
     telegram: LocalTelegram,
     settings: Settings,
-    chosen: GameSetup,
+    setup: GameSetup,
     options: PlayOptions,
     listener: Listener | None,
 ) -> int:
     """Run the system together with the terminal or web client. When either ends, stop the other."""
     loop, web = asyncio.get_running_loop(), options.web
     # Create the player first: the bot may have pending messages from the previous run.
-    person = None if web else _you(telegram)
+    person = None if web else _create_terminal_player(telegram)
     started: asyncio.Future[tuple[wiring.App, Supervisor]] = loop.create_future()
     system = asyncio.create_task(
         run.run(
             settings,
             run.EVERYTHING,
             overrides=wiring.Overrides(
-                chosen.usual,
-                chosen.secret,
+                setup.usual,
+                setup.secret,
                 Budgets.loopback(),
                 simulated=True,
                 miniapp_host=None if listener is None else listener.origin,
@@ -202,8 +206,8 @@ async def _play(
             started=lambda app, supervisor: started.set_result((app, supervisor)),
         )
     )
-    either: list[asyncio.Future[Any]] = [system, started]
-    await asyncio.wait(either, return_when=asyncio.FIRST_COMPLETED, timeout=_START_S)
+    startup: list[asyncio.Future[Any]] = [system, started]
+    await asyncio.wait(startup, return_when=asyncio.FIRST_COMPLETED, timeout=_START_TIMEOUT_S)
     if system.done():
         await system  # re-raises the startup error, if any
         return int(not web)  # no error: it was stopped before it had started
@@ -213,23 +217,23 @@ async def _play(
         raise BadSettings("the game did not start in time; see play/play.log in CODEMOJEX_HOME")
     app, supervisor = started.result()
     if person is None:
-        sitting = asyncio.create_task(_page(telegram, settings, chosen, listener))
+        client = asyncio.create_task(_run_web_client(telegram, settings, setup, listener))
     else:
-        sitting = asyncio.create_task(_terminal(telegram, person, app, chosen, options.ephemeral))
+        client = asyncio.create_task(_run_terminal(telegram, person, app, setup, options.ephemeral))
     try:
-        await asyncio.wait([sitting, system], return_when=asyncio.FIRST_COMPLETED)
+        await asyncio.wait([client, system], return_when=asyncio.FIRST_COMPLETED)
         # Ctrl-C stops the system, which is the normal exit for the web client. The terminal handles Ctrl-C itself.
-        return sitting.result() if sitting.done() else int(not web)
+        return client.result() if client.done() else int(not web)
     except TimeoutError:
         raise BadSettings(f"no answer within {_ANSWER_S:g} s; see play/play.log in CODEMOJEX_HOME") from None
     finally:
-        sitting.cancel()
+        client.cancel()
         supervisor.stop()
-        await asyncio.gather(sitting, return_exceptions=True)
+        await asyncio.gather(client, return_exceptions=True)
         await system
 
 
-def _you(telegram: LocalTelegram) -> Person:
+def _create_terminal_player(telegram: LocalTelegram) -> Person:
     """Create the terminal's player. Like a phone, it reports the system language to Telegram."""
     code = locale_language(os.environ)
     return telegram.person(
@@ -237,17 +241,17 @@ def _you(telegram: LocalTelegram) -> Person:
     )
 
 
-async def _terminal(
-    telegram: LocalTelegram, person: Person, app: wiring.App, chosen: GameSetup, ephemeral: bool
+async def _run_terminal(
+    telegram: LocalTelegram, person: Person, app: wiring.App, setup: GameSetup, ephemeral: bool
 ) -> int:
     """Run the terminal client for one person, interactively or on a pipe."""
-    current = await CurrentGame.of(app, person, chosen.usual)
-    following = asyncio.create_task(current.follow(person.events()))
+    current = await CurrentGame.of(app, person, setup.usual)
+    follow_task = asyncio.create_task(current.follow(person.events()))
     try:
-        with _downloads(app.settings.home, ephemeral) as folder:
+        with _downloads_folder(app.settings.home, ephemeral) as folder:
             return await chat(
                 person,
-                settled=lambda: _settled(telegram, app, current),
+                settled=lambda: _wait_until_idle(telegram, app, current),
                 keyboard=current.keys,
                 context=ChatContext(
                     current.pins, vocabulary().names, current.words, await current.greeting(), folder
@@ -258,32 +262,32 @@ async def _terminal(
                 tty=sys.stdin.isatty() and sys.stdout.isatty(),
             )
     finally:
-        following.cancel()
-        await asyncio.gather(following, return_exceptions=True)
+        follow_task.cancel()
+        await asyncio.gather(follow_task, return_exceptions=True)
 
 
-async def _page(
-    telegram: LocalTelegram, settings: Settings, chosen: GameSetup, listener: Listener | None
+async def _run_web_client(
+    telegram: LocalTelegram, settings: Settings, setup: GameSetup, listener: Listener | None
 ) -> int:
     """Serve the web client until cancelled."""
-    crowd = People(telegram)
+    roster = People(telegram)
     group_link = partial(group_app_link, telegram.world.options.username, telegram.token)
-    album = Storage(crowd, settings.home / "page.json", group_link)
-    album.restore()
-    crowd.settle()
+    storage = Storage(roster, settings.home / "page.json", group_link)
+    storage.restore()
+    roster.add_defaults()
     names = {symbol.char: symbol.name for theme in THEMES.values() for symbol in theme.symbols}
-    site = Site(crowd, Symbols(names, chosen.board.chars), listener)
+    site = Site(roster, Symbols(names, setup.board.chars), listener)
     await site.start()
     sys.stdout.write(f"codemojex: open {site.url} in a browser; Ctrl-C here ends the game.\n")
     sys.stdout.flush()
     try:
-        await album.keep()
+        await storage.autosave()
     finally:
         await site.stop()
     return 0
 
 
-async def _settled(telegram: LocalTelegram, app: wiring.App, current: CurrentGame) -> None:
+async def _wait_until_idle(telegram: LocalTelegram, app: wiring.App, current: CurrentGame) -> None:
     """Wait until every update is confirmed, every guess is scored and every reply is delivered.
 
     Raises:
@@ -293,7 +297,7 @@ async def _settled(telegram: LocalTelegram, app: wiring.App, current: CurrentGam
         # Poll, because no single signal covers Telegram, the queue and the database.
         while await _busy(telegram, app):  # noqa: ASYNC110
             await asyncio.sleep(0.01)
-        await current.look()  # the next line's letters must refer to any game that this line started
+        await current.refresh()  # the next line's letters must refer to any game that this line started
 
 
 async def _busy(telegram: LocalTelegram, app: wiring.App) -> bool:
@@ -301,7 +305,7 @@ async def _busy(telegram: LocalTelegram, app: wiring.App) -> bool:
 
 
 @contextlib.contextmanager
-def _home(ephemeral: bool) -> Iterator[Path]:
+def _home_folder(ephemeral: bool) -> Iterator[Path]:
     """Yield a temporary folder, or a subfolder of the home folder, whose top level may hold a real bot's data."""
     if not ephemeral:
         settings = read_settings(_env_file=None)
@@ -320,7 +324,7 @@ def _home(ephemeral: bool) -> Iterator[Path]:
 
 
 @contextlib.contextmanager
-def _downloads(home: Path, ephemeral: bool) -> Iterator[Path]:
+def _downloads_folder(home: Path, ephemeral: bool) -> Iterator[Path]:
     """Yield the folder for files that the bot sends. A temporary one is removed afterwards only if it is empty."""
     if not ephemeral:
         yield home / "downloads"
@@ -334,7 +338,7 @@ def _downloads(home: Path, ephemeral: bool) -> Iterator[Path]:
 
 
 @contextlib.asynccontextmanager
-async def _telegram(home: Path, options: Options) -> AsyncIterator[LocalTelegram]:
+async def _running_telegram(home: Path, options: Options) -> AsyncIterator[LocalTelegram]:
     telegram = LocalTelegram(state=home / "telegram.json", options=options)
     await telegram.start()
     try:

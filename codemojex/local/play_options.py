@@ -12,7 +12,7 @@ from codemojex.game.keyboards import DEFAULT_THEME, LENGTHS, THEMES, Keyboard, L
 from codemojex.game.modes import DEFAULT_MODE, Mode
 from codemojex.game.parsing import clusters, parse_guess
 from codemojex.game.refusals import GuessRefused
-from codemojex.local.terminal import Letters, lettered
+from codemojex.local.terminal import Letters, assign_letters
 from codemojex.play.rooms.game_options import Wishes
 from codemojex.texts import Texts
 from codemojex.texts.console import console
@@ -59,27 +59,29 @@ def read_options(options: PlayOptions) -> GameSetup:
         BadSettings: an option has an invalid value. The message lists the valid ones.
     """
     if options.level:
-        _one_of("--keyboard", options.level, [level.value for level in Level])
-    _one_of("--mode", options.mode, [mode.value for mode in Mode])
-    _one_of("--theme", options.theme, list(THEMES))
-    named = Level(options.level) if options.level else None
-    usual = Wishes(named, Mode(options.mode), options.theme)
+        _check_choice("--keyboard", options.level, [level.value for level in Level])
+    _check_choice("--mode", options.mode, [mode.value for mode in Mode])
+    _check_choice("--theme", options.theme, list(THEMES))
+    given_level = Level(options.level) if options.level else None
+    defaults = Wishes(given_level, Mode(options.mode), options.theme)
     if not options.secret:
-        return GameSetup(usual, keyboard(options.theme, named or Level.FIRST), None)
-    board, secret = _secret_of_any_release(options, named)
-    return GameSetup(replace(usual, level=board.level), board, secret)
+        return GameSetup(defaults, keyboard(options.theme, given_level or Level.FIRST), None)
+    board, secret = _secret_of_any_release(options, given_level)
+    return GameSetup(replace(defaults, level=board.level), board, secret)
 
 
-def _secret_of_any_release(options: PlayOptions, named: Level | None) -> tuple[Keyboard, tuple[str, ...]]:
+def _secret_of_any_release(
+    options: PlayOptions, given_level: Level | None
+) -> tuple[Keyboard, tuple[str, ...]]:
     """Parse the secret. If it is invalid, try what the options meant in early 0.1.0."""
     try:
-        return _secret(options, named)
+        return _parse_secret(options, given_level)
     except BadSettings:
-        if named in _FORMER_LEVELS:
+        if given_level in _FORMER_LEVELS:
             only_letters = " ".join(options.secret)
             for secret in (options.secret, _without_abbreviations(options.secret), only_letters):
                 with contextlib.suppress(BadSettings):
-                    return _secret(replace(options, secret=secret), _FORMER_LEVELS[named])
+                    return _parse_secret(replace(options, secret=secret), _FORMER_LEVELS[given_level])
         raise
 
 
@@ -89,27 +91,27 @@ def _without_abbreviations(secret: str) -> str:
     return re.sub("[a-z]+", lambda word: word[0] if word[0] in names else " ".join(word[0]), secret.lower())
 
 
-def _secret(options: PlayOptions, named: Level | None) -> tuple[Keyboard, tuple[str, ...]]:
+def _parse_secret(options: PlayOptions, given_level: Level | None) -> tuple[Keyboard, tuple[str, ...]]:
     """Parse the secret and return it with its keyboard: that of the given level, or else the smallest that fits."""
-    largest = keyboard(options.theme, named or Level.EXPERT)
-    letters = Letters(lettered(largest.chars, console()), names=vocabulary().names)
+    largest = keyboard(options.theme, given_level or Level.EXPERT)
+    letters = Letters(assign_letters(largest.chars, console()), names=vocabulary().names)
     text = "".join(letters.symbols(options.secret) or [options.secret])
     symbols = clusters(text)
-    if named is None and len(symbols) not in LENGTHS:
+    if given_level is None and len(symbols) not in LENGTHS:
         raise BadSettings(f"--secret: {Texts().bad_length(len(symbols))}")
-    fitting = named or level_of(symbols, options.theme) or _longest(len(symbols))
-    board = keyboard(options.theme, fitting)
+    level = given_level or level_of(symbols, options.theme) or _largest_level(len(symbols))
+    board = keyboard(options.theme, level)
     try:
         return board, parse_guess(text, board)
     except GuessRefused as refusal:
         raise BadSettings(f"--secret: {Texts().bad_secret(refusal, board)}") from None
 
 
-def _longest(places: int) -> Level:
+def _largest_level(places: int) -> Level:
     """Return the level with the most symbols among those with codes of this length."""
     return max((level for level in Level if level.places == places), key=lambda level: level.size)
 
 
-def _one_of(option: str, value: str, allowed: Sequence[str]) -> None:
+def _check_choice(option: str, value: str, allowed: Sequence[str]) -> None:
     if value not in allowed:
         raise BadSettings(f"{option} {value!r} is not known; it can be {', '.join(allowed)}")

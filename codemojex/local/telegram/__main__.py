@@ -20,7 +20,7 @@ from codemojex.local.telegram.server import LocalTelegram
 from codemojex.local.telegram.world import Options
 
 
-def _arguments() -> argparse.Namespace:
+def _parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(
         prog="python -m codemojex.local.telegram", description="A local Telegram."
     )
@@ -51,7 +51,7 @@ def _arguments() -> argparse.Namespace:
     if not (arguments.global_limit >= 0 and arguments.latency_ms >= 0):
         parser.error("--global-limit and --latency-ms must be at least 0")
     if not arguments.public and not is_loopback(arguments.host):
-        parser.error(f"--host: other machines may reach {arguments.host}. If that is meant, add --public.")
+        parser.error(f"--host: other machines may reach {arguments.host}. Add --public to allow that.")
     return arguments
 
 
@@ -65,15 +65,15 @@ async def _serve(arguments: argparse.Namespace) -> int:
     telegram = LocalTelegram(arguments.token, arguments.state, options=options, control=True)
     try:
         await telegram.start(arguments.host, arguments.port)
-    except OSError as wrong:
-        where = f"{arguments.host}:{arguments.port}"
+    except OSError as error:
+        address = f"{arguments.host}:{arguments.port}"
         sys.stderr.write(
-            f"The local Telegram cannot listen on {where}: {wrong.strerror}. Pass another --port.\n"
+            f"The local Telegram cannot listen on {address}: {error.strerror}. Pass another --port.\n"
         )
         return 1
     try:
-        said = {"url": telegram.url, "token": telegram.token, "control": telegram.control_url}
-        sys.stdout.write(json.dumps(said) + "\n")
+        announcement = {"url": telegram.url, "token": telegram.token, "control": telegram.control_url}
+        sys.stdout.write(json.dumps(announcement) + "\n")
         sys.stdout.flush()
         stop = asyncio.Event()
         for name in (signal.SIGINT, signal.SIGTERM):
@@ -86,7 +86,7 @@ async def _serve(arguments: argparse.Namespace) -> int:
 
 def main() -> int:
     """Serve until SIGINT or SIGTERM and return the exit code. Uses uvloop if it is installed."""
-    arguments = _arguments()
+    arguments = _parse_arguments()
     return runtime.run(lambda: _serve(arguments))
 
 

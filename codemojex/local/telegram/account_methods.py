@@ -9,24 +9,24 @@ from urllib.parse import urlsplit
 
 from codemojex.local.telegram.chats import Chat, Status
 from codemojex.local.telegram.inline_keyboards import check_web_app
-from codemojex.local.telegram.members import member
+from codemojex.local.telegram.members import chat_member
 from codemojex.local.telegram.model import EventKind, Raw
 from codemojex.local.telegram.parameters import (
     Values,
     array,
     boolean,
     chat_id,
+    check_fields,
     integer,
     mapping,
-    needed,
-    only,
+    required,
     string,
 )
 from codemojex.local.telegram.refusals import WEBHOOK_SET, bad_request
 from codemojex.local.telegram.updates import Webhook
 from codemojex.local.telegram.world import World
 
-_LONGEST_ANSWER = 200
+_MAX_ANSWER_LENGTH = 200
 
 ANSWER_FIELDS = {
     "callback_query_id": string,
@@ -51,7 +51,7 @@ def get_me(world: World, values: Values) -> Raw:
 
 def answer_callback(world: World, values: Values) -> bool:
     text = values.get("text", "")
-    if len(text) > _LONGEST_ANSWER:
+    if len(text) > _MAX_ANSWER_LENGTH:
         raise bad_request("MESSAGE_TOO_LONG")
     link = values.get("url", "")
     if link and not link.startswith(f"https://t.me/{world.bot_raw['username']}?start="):
@@ -64,7 +64,7 @@ def answer_callback(world: World, values: Values) -> bool:
         callback.answered = True
         alert = bool(values.get("show_alert"))
         chat = world.chat(callback.chat_id)
-        world.tell(EventKind.ANSWER, chat, detail=text, flag=alert, to=callback.person_id, link=link)
+        world.emit(EventKind.ANSWER, chat, detail=text, flag=alert, to=callback.person_id, link=link)
     return True
 
 
@@ -81,48 +81,50 @@ _NO_GIFTS = {
 
 
 def get_chat(world: World, values: Values) -> Raw:
-    chat = world.chat(needed(values, "chat_id"))
+    chat = world.chat(required(values, "chat_id"))
     if chat.kind != "private" and chat.migrated_to is None:
         chat.check_reachable()
-    found: Raw = {
+    info: Raw = {
         **chat.raw,
         "accent_color_id": 0,
         "max_reaction_count": 11,
         "accepted_gift_types": dict(_NO_GIFTS),
     }
     if chat.pinned:
-        found["pinned_message"] = chat.messages[chat.pinned[-1]].flat()
+        info["pinned_message"] = chat.messages[chat.pinned[-1]].flat()
     if chat.linked is not None:
-        found["linked_chat_id"] = chat.linked
-    return found
+        info["linked_chat_id"] = chat.linked
+    return info
 
 
 def get_chat_member(world: World, values: Values) -> Raw:
-    chat, user_id = _asked(world, values), needed(values, "user_id")
+    chat, user_id = _queried_chat(world, values), required(values, "user_id")
     if user_id == world.bot.id:
-        return member(chat, world.bot_raw, chat.bot)
+        return chat_member(chat, world.bot_raw, chat.bot)
     user = world.users.get(user_id)
     if user is None:
         raise bad_request("user not found")
-    alone = chat.kind == "private" and user_id == chat.id
-    return member(chat, user.raw(), Status.MEMBER if alone else chat.members.get(user_id, Status.LEFT))
+    own_chat = chat.kind == "private" and user_id == chat.id
+    return chat_member(
+        chat, user.raw(), Status.MEMBER if own_chat else chat.members.get(user_id, Status.LEFT)
+    )
 
 
 def get_chat_administrators(world: World, values: Values) -> list[Raw]:
-    chat = _asked(world, values)
+    chat = _queried_chat(world, values)
     if chat.kind == "private":
         raise bad_request("there are no administrators in the private chat")
     admins = sorted(
         ((status, user) for user, status in chat.members.items() if status.admin),
         key=lambda each: each[0] is not Status.CREATOR,
     )
-    found = [member(chat, world.users[user].raw(), status) for status, user in admins]
+    members = [chat_member(chat, world.users[user].raw(), status) for status, user in admins]
     # Telegram omits other bots from the list, but includes the calling bot.
-    return [*found, member(chat, world.bot_raw, chat.bot)] if chat.bot.admin else found
+    return [*members, chat_member(chat, world.bot_raw, chat.bot)] if chat.bot.admin else members
 
 
-def _asked(world: World, values: Values) -> Chat:
-    chat = world.chat(needed(values, "chat_id"))
+def _queried_chat(world: World, values: Values) -> Chat:
+    chat = world.chat(required(values, "chat_id"))
     if chat.kind != "private":
         chat.check_reachable()
     return chat
@@ -130,7 +132,7 @@ def _asked(world: World, values: Values) -> Chat:
 
 _SECRET = re.compile(r"[A-Za-z0-9_-]{1,256}")
 
-SET_FIELDS = {
+SET_WEBHOOK_FIELDS = {
     "url": string,
     "ip_address": string,
     "max_connections": integer,
@@ -138,7 +140,7 @@ SET_FIELDS = {
     "drop_pending_updates": boolean,
     "secret_token": string,
 }
-DELETE_FIELDS = {"drop_pending_updates": boolean}
+DELETE_WEBHOOK_FIELDS = {"drop_pending_updates": boolean}
 
 
 def set_webhook(world: World, values: Values) -> bool:
@@ -155,37 +157,37 @@ def set_webhook(world: World, values: Values) -> bool:
     connections = values.get("max_connections", 40)
     if not 1 <= connections <= 100:
         raise bad_request("max_connections must be between 1 and 100")
-    _prepare(world, values)
+    _apply_update_options(world, values)
     world.updates.end_poll(WEBHOOK_SET)
-    world.courier.point(Webhook(url, secret, connections, values.get("ip_address", "")))
+    world.courier.set_webhook(Webhook(url, secret, connections, values.get("ip_address", "")))
     return True
 
 
 def delete_webhook(world: World, values: Values) -> bool:
-    _prepare(world, values)
+    _apply_update_options(world, values)
     world.courier.remove()
     return True
 
 
 def get_webhook_info(world: World, values: Values) -> Raw:
-    webhook, wrong = world.courier.webhook, world.courier.last_error
-    found: Raw = {
+    webhook, failure = world.courier.webhook, world.courier.last_error
+    info: Raw = {
         "url": "" if webhook is None else webhook.url,
         "has_custom_certificate": False,
         "pending_update_count": len(world.updates),
     }
     if webhook is not None:
-        found["max_connections"] = webhook.max_connections
+        info["max_connections"] = webhook.max_connections
         if webhook.ip_address:
-            found["ip_address"] = webhook.ip_address
-    if wrong is not None:
-        found |= {"last_error_date": int(wrong.at.timestamp()), "last_error_message": wrong.wrong}
+            info["ip_address"] = webhook.ip_address
+    if failure is not None:
+        info |= {"last_error_date": int(failure.at.timestamp()), "last_error_message": failure.wrong}
     if world.updates.allowed:
-        found["allowed_updates"] = list(world.updates.allowed)
-    return found
+        info["allowed_updates"] = list(world.updates.allowed)
+    return info
 
 
-def _prepare(world: World, values: Values) -> None:
+def _apply_update_options(world: World, values: Values) -> None:
     if "allowed_updates" in values:
         world.updates.allow(str(kind) for kind in values["allowed_updates"])
     if values.get("drop_pending_updates"):
@@ -194,65 +196,65 @@ def _prepare(world: World, values: Values) -> None:
 
 _COMMAND = re.compile(r"[a-z0-9_]{1,32}", re.ASCII)
 _LANGUAGE = re.compile(r"(?:[a-z]{2})?", re.ASCII)
-_NOTHING: frozenset[str] = frozenset()
+_NO_FIELDS: frozenset[str] = frozenset()
 _SCOPES = {
-    "default": _NOTHING,
-    "all_private_chats": _NOTHING,
-    "all_group_chats": _NOTHING,
-    "all_chat_administrators": _NOTHING,
+    "default": _NO_FIELDS,
+    "all_private_chats": _NO_FIELDS,
+    "all_group_chats": _NO_FIELDS,
+    "all_chat_administrators": _NO_FIELDS,
     "chat": frozenset({"chat_id"}),
     "chat_administrators": frozenset({"chat_id"}),
     "chat_member": frozenset({"chat_id", "user_id"}),
 }
 """The command scopes, each with the fields that it requires besides ``type``."""
-_MOST_COMMANDS = 100
-_LONGEST_DESCRIPTION = 256
+_MAX_COMMANDS = 100
+_MAX_DESCRIPTION_LENGTH = 256
 
 COMMAND_FIELDS = {"commands": array, "scope": mapping, "language_code": string}
 SCOPE_FIELDS = {"scope": mapping, "language_code": string}
 LANGUAGE_FIELDS = {"language_code": string}
 DESCRIPTION_FIELDS = {"description": string, "language_code": string}
-SHORT_FIELDS = {"short_description": string, "language_code": string}
-BUTTON_FIELDS = {"chat_id": chat_id, "menu_button": mapping}
+SHORT_DESCRIPTION_FIELDS = {"short_description": string, "language_code": string}
+MENU_BUTTON_FIELDS = {"chat_id": chat_id, "menu_button": mapping}
 
 
 def set_commands(world: World, values: Values) -> bool:
-    commands = needed(values, "commands")
-    if len(commands) > _MOST_COMMANDS:
+    commands = required(values, "commands")
+    if len(commands) > _MAX_COMMANDS:
         raise bad_request("BOT_COMMANDS_TOO_MUCH")
-    checked = [_command(command) for command in commands]
-    world.commands[_scope(values)] = checked
+    checked = [_parse_command(command) for command in commands]
+    world.commands[_scope_key(values)] = checked
     return True
 
 
 def get_commands(world: World, values: Values) -> list[Raw]:
-    return world.commands.get(_scope(values), [])
+    return world.commands.get(_scope_key(values), [])
 
 
 def delete_commands(world: World, values: Values) -> bool:
-    world.commands.pop(_scope(values), None)
+    world.commands.pop(_scope_key(values), None)
     return True
 
 
-def _command(command: Any) -> Raw:
+def _parse_command(command: Any) -> Raw:
     if not isinstance(command, dict):
         raise bad_request("expected an Array of BotCommand")
-    only("BotCommand", command, frozenset({"command", "description"}))
+    check_fields("BotCommand", command, frozenset({"command", "description"}))
     name = str(command.get("command", "")).removeprefix("/")
     description = str(command.get("description", "")).strip()
     if not _COMMAND.fullmatch(name):
         raise bad_request("BOT_COMMAND_INVALID")
-    if not 1 <= len(description) <= _LONGEST_DESCRIPTION:
+    if not 1 <= len(description) <= _MAX_DESCRIPTION_LENGTH:
         raise bad_request("BOT_COMMAND_DESCRIPTION_INVALID")
     return {"command": name, "description": description}
 
 
-def _scope(values: Values) -> tuple[str, str]:
+def _scope_key(values: Values) -> tuple[str, str]:
     scope = values.get("scope", {"type": "default"})
     kind = scope.get("type")
     if kind not in _SCOPES:
         raise bad_request("can't parse BotCommandScope: unsupported type specified")
-    only("BotCommandScope", scope, _SCOPES[kind] | {"type"})
+    check_fields("BotCommandScope", scope, _SCOPES[kind] | {"type"})
     if _SCOPES[kind] - set(scope):
         raise bad_request("can't parse BotCommandScope: chat_id is empty")
     return json.dumps(scope, sort_keys=True), _language(values)
@@ -267,7 +269,7 @@ def _language(values: Values) -> str:
 
 def set_description(world: World, values: Values) -> bool:
     """Set the text shown in an empty chat with the bot. Without a language, it is the fallback for all languages."""
-    return _describe(world, values, "description", 512)
+    return _set_profile_text(world, values, "description", 512)
 
 
 def get_description(world: World, values: Values) -> Raw:
@@ -276,16 +278,16 @@ def get_description(world: World, values: Values) -> Raw:
 
 def set_short_description(world: World, values: Values) -> bool:
     """Set the text shown on the bot's profile and in previews of links to the bot."""
-    return _describe(world, values, "short_description", 120)
+    return _set_profile_text(world, values, "short_description", 120)
 
 
 def get_short_description(world: World, values: Values) -> Raw:
     return {"short_description": world.profile.get(("short_description", _language(values)), "")}
 
 
-def _describe(world: World, values: Values, name: str, most: int) -> bool:
+def _set_profile_text(world: World, values: Values, name: str, max_length: int) -> bool:
     text: str = values.get(name, "")
-    if len(text) > most:
+    if len(text) > max_length:
         raise bad_request(f"{name.replace('_', ' ')} is too long")
     world.profile[name, _language(values)] = text
     return True
@@ -302,15 +304,17 @@ def set_menu_button(world: World, values: Values) -> bool:
         check_web_app(button.get("web_app"), "menu button")
         if not button.get("text"):
             raise bad_request("menu button text must be non-empty")
-    world.menu_buttons[_private(world, values)] = only("MenuButton", button, frozenset(fields))
+    world.menu_buttons[_private_chat_id(world, values)] = check_fields(
+        "MenuButton", button, frozenset(fields)
+    )
     return True
 
 
 def get_menu_button(world: World, values: Values) -> Raw:
-    return world.menu_button(_private(world, values))
+    return world.menu_button(_private_chat_id(world, values))
 
 
-def _private(world: World, values: Values) -> int | None:
+def _private_chat_id(world: World, values: Values) -> int | None:
     """Return the id of the private chat that the request names, or None if it names no chat."""
     if "chat_id" not in values:
         return None

@@ -29,7 +29,7 @@ from codemojex.local.telegram import (
     parameters,
 )
 from codemojex.local.telegram.faults import Fault, FaultKind, Faults
-from codemojex.local.telegram.files import Upload, attach, uploaded
+from codemojex.local.telegram.files import Upload, make_upload, resolve_attachments
 from codemojex.local.telegram.parameters import Reader, Values, array, integer
 from codemojex.local.telegram.rate_limits import LONGEST_HOLD_S, Budgets
 from codemojex.local.telegram.refusals import CannotDo, Refusal, bad_request
@@ -65,18 +65,18 @@ class Request:
         return replace(
             self,
             method=self.method.replace(secret, "<token>"),
-            params=_without(secret, self.params),
-            reply=_without(secret, self.reply),
+            params=_redact(secret, self.params),
+            reply=_redact(secret, self.reply),
         )
 
 
-def _without(secret: str, value: Any) -> Any:
+def _redact(secret: str, value: Any) -> Any:
     if isinstance(value, str):
         return value.replace(secret, "<token>")
     if isinstance(value, list):
-        return [_without(secret, item) for item in value]
+        return [_redact(secret, item) for item in value]
     if isinstance(value, dict):
-        return {_without(secret, key): _without(secret, item) for key, item in value.items()}
+        return {_redact(secret, key): _redact(secret, item) for key, item in value.items()}
     return value
 
 
@@ -101,9 +101,12 @@ METHODS: dict[str, Method] = {
         Method("getUpdates", POLL_FIELDS, None),
         Method("getMe", {}, account_methods.get_me),
         Method("sendMessage", message_methods.SEND_FIELDS, message_methods.send_message, sends=True),
-        Method("editMessageText", message_methods.EDIT_FIELDS, message_methods.edit_text, sends=True),
+        Method("editMessageText", message_methods.EDIT_TEXT_FIELDS, message_methods.edit_text, sends=True),
         Method(
-            "editMessageReplyMarkup", message_methods.EDITED_FIELDS, message_methods.edit_markup, sends=True
+            "editMessageReplyMarkup",
+            message_methods.EDIT_MARKUP_FIELDS,
+            message_methods.edit_markup,
+            sends=True,
         ),
         Method("sendDocument", media_methods.DOCUMENT_FIELDS, media_methods.send_document, sends=True),
         Method("sendPhoto", media_methods.PHOTO_FIELDS, media_methods.send_photo, sends=True),
@@ -125,17 +128,21 @@ METHODS: dict[str, Method] = {
         Method("deleteMyCommands", account_methods.SCOPE_FIELDS, account_methods.delete_commands),
         Method("setMyDescription", account_methods.DESCRIPTION_FIELDS, account_methods.set_description),
         Method("getMyDescription", account_methods.LANGUAGE_FIELDS, account_methods.get_description),
-        Method("setMyShortDescription", account_methods.SHORT_FIELDS, account_methods.set_short_description),
+        Method(
+            "setMyShortDescription",
+            account_methods.SHORT_DESCRIPTION_FIELDS,
+            account_methods.set_short_description,
+        ),
         Method(
             "getMyShortDescription", account_methods.LANGUAGE_FIELDS, account_methods.get_short_description
         ),
-        Method("setChatMenuButton", account_methods.BUTTON_FIELDS, account_methods.set_menu_button),
+        Method("setChatMenuButton", account_methods.MENU_BUTTON_FIELDS, account_methods.set_menu_button),
         Method("getChatMenuButton", account_methods.CHAT_FIELDS, account_methods.get_menu_button),
         Method("getChat", account_methods.CHAT_FIELDS, account_methods.get_chat),
         Method("getChatMember", account_methods.MEMBER_FIELDS, account_methods.get_chat_member),
         Method("getChatAdministrators", account_methods.CHAT_FIELDS, account_methods.get_chat_administrators),
-        Method("setWebhook", account_methods.SET_FIELDS, account_methods.set_webhook),
-        Method("deleteWebhook", account_methods.DELETE_FIELDS, account_methods.delete_webhook),
+        Method("setWebhook", account_methods.SET_WEBHOOK_FIELDS, account_methods.set_webhook),
+        Method("deleteWebhook", account_methods.DELETE_WEBHOOK_FIELDS, account_methods.delete_webhook),
         Method("getWebhookInfo", {}, account_methods.get_webhook_info),
     )
 }
@@ -143,7 +150,7 @@ METHODS: dict[str, Method] = {
 
 Raw = dict[str, Any]
 _TOKEN = re.compile(r"\d{1,19}:[A-Za-z0-9_-]{20,}")
-_CONTENT_TYPE_CHARS = 160
+_MAX_CONTENT_TYPE_LENGTH = 160
 _JSON = "application/json"
 
 
@@ -155,7 +162,7 @@ class BotApi:
         self.token = token
         self.faults = faults
         self.requests: deque[Request] = deque(maxlen=world.options.keep_requests)
-        self.seen = 0
+        self.request_count = 0
         """The total number of requests, including those that have dropped out of the log."""
         self.responses: Counter[tuple[str, int]] = Counter()
         self.closing = asyncio.Event()
@@ -174,19 +181,19 @@ class BotApi:
         token, _, name = request.path.removeprefix("/bot").partition("/")
         method = METHODS.get(name.lower())
         if not secrets.compare_digest(token.encode("utf-8", "replace"), self.token.encode()):
-            wrong = Refusal(401, "Unauthorized") if _TOKEN.fullmatch(token) else Refusal(404, "Not Found")
-            return self._answered(name, {}, _failed(wrong))
+            rejection = Refusal(401, "Unauthorized") if _TOKEN.fullmatch(token) else Refusal(404, "Not Found")
+            return self._respond(name, {}, _error_reply(rejection))
         try:
-            params = await _parameters(request)
+            params = await _read_parameters(request)
         except Refusal as refusal:
-            return self._answered(name, {}, _failed(refusal))
+            return self._respond(name, {}, _error_reply(refusal))
         if method is None:
-            return self._answered(name, params, _failed(Refusal(404, "Not Found: method not found")))
+            return self._respond(name, params, _error_reply(Refusal(404, "Not Found: method not found")))
         fault = self.faults.next(method.name, params.get("chat_id"))
         serving = self._serve(request, method, params, fault)
         options = self.world.options
-        slow = options.latency_s or options.hold_floods or (fault and fault.kind is FaultKind.HOLD)
-        if method.run is None or not slow:
+        delayed = options.latency_s or options.hold_floods or (fault and fault.kind is FaultKind.HOLD)
+        if method.run is None or not delayed:
             return await serving
         # A request that is in transit or held takes effect even if the client disconnects.
         task = asyncio.create_task(serving)
@@ -194,7 +201,7 @@ class BotApi:
         task.add_done_callback(self._in_flight.discard)
         return await asyncio.shield(task)
 
-    async def abandon(self) -> None:
+    async def cancel_in_flight(self) -> None:
         """Cancel the requests that outlived their clients."""
         for task in self._in_flight:
             task.cancel()
@@ -203,35 +210,35 @@ class BotApi:
     async def _serve(
         self, request: BaseRequest, method: Method, params: Raw, fault: Fault | None
     ) -> web.StreamResponse:
-        await self._travel()
+        await self._simulate_latency()
         response: web.StreamResponse
         if fault is None:
-            response = self._answered(method.name, params, await self._done(method, params))
+            response = self._respond(method.name, params, await self._execute(method, params))
         else:
-            response = await self._troubled(request, method, params, fault)
-        await self._travel()
+            response = await self._serve_with_fault(request, method, params, fault)
+        await self._simulate_latency()
         return response
 
-    async def _travel(self) -> None:
+    async def _simulate_latency(self) -> None:
         """Wait for one direction of the round trip."""
         options = self.world.options
         if options.latency_s:
             await options.sleep(options.latency_s / 2)
 
-    async def _done(self, method: Method, params: Raw) -> tuple[int, Raw]:
+    async def _execute(self, method: Method, params: Raw) -> tuple[int, Raw]:
         try:
-            values = parameters.read(method.name, method.fields, params)
+            values = parameters.parse_parameters(method.name, method.fields, params)
             if method.run is None:
                 return 200, {"ok": True, "result": await self._poll(values)}
             if method.sends and "chat_id" in values:
-                await self._spend(values["chat_id"])
+                await self._apply_rate_limits(values["chat_id"])
             return 200, {"ok": True, "result": method.run(self.world, values)}
         except Refusal as refusal:
-            return _failed(refusal)
-        except CannotDo as wrong:
-            return _failed(Refusal(500, f"Internal Server Error: {wrong}"))
+            return _error_reply(refusal)
+        except CannotDo as error:
+            return _error_reply(Refusal(500, f"Internal Server Error: {error}"))
 
-    async def _spend(self, chat_id: int) -> None:
+    async def _apply_rate_limits(self, chat_id: int) -> None:
         """Count a request against the rate limits, waiting out short flood waits if the options say so."""
         options, held_s = self.world.options, 0
         while True:
@@ -242,7 +249,7 @@ class BotApi:
                 held_s += wait_s
                 if not options.hold_floods or held_s > LONGEST_HOLD_S or self.closing.is_set():
                     raise
-            await self._pause(options.sleep(wait_s))
+            await self._wait_unless_closing(options.sleep(wait_s))
 
     async def _poll(self, values: parameters.Values) -> list[Raw]:
         updates = self.world.updates
@@ -252,29 +259,29 @@ class BotApi:
             values.get("offset", 0), values.get("limit", 100), float(values.get("timeout", 0))
         )
 
-    async def _troubled(
+    async def _serve_with_fault(
         self, request: BaseRequest, method: Method, params: Raw, fault: Fault
     ) -> web.StreamResponse:
         match fault.kind:
             case FaultKind.REFUSE:
-                return self._answered(method.name, params, _failed(fault.refusal()), fault)
+                return self._respond(method.name, params, _error_reply(fault.refusal()), fault)
             case FaultKind.FAIL_AFTER:
-                await self._done(method, params)
-                return self._answered(method.name, params, _failed(fault.refusal()), fault)
+                await self._execute(method, params)
+                return self._respond(method.name, params, _error_reply(fault.refusal()), fault)
             case FaultKind.DELAY | FaultKind.HOLD:
-                await self._pause(self.world.options.sleep(fault.seconds))
-                return self._answered(method.name, params, await self._done(method, params), fault)
+                await self._wait_unless_closing(self.world.options.sleep(fault.seconds))
+                return self._respond(method.name, params, await self._execute(method, params), fault)
             case FaultKind.INTERCEPT:
                 self._log(method.name, params, fault.status, None, fault)
                 return web.Response(status=fault.status, text=fault.body, content_type="text/html")
             case FaultKind.LOSE:
-                _, reply = await self._done(method, params)
-                return self._silent(request, method.name, params, reply, fault)
+                _, reply = await self._execute(method, params)
+                return self._disconnect(request, method.name, params, reply, fault)
             case FaultKind.HANG:
-                await self._pause(self._released.wait())
-        return self._silent(request, method.name, params, None, fault)
+                await self._wait_unless_closing(self._released.wait())
+        return self._disconnect(request, method.name, params, None, fault)
 
-    async def _pause(self, until: Any) -> None:
+    async def _wait_unless_closing(self, until: Any) -> None:
         """Await ``until``, but return early if the server is stopping."""
         waits = [asyncio.ensure_future(until), asyncio.ensure_future(self.closing.wait())]
         try:
@@ -283,14 +290,14 @@ class BotApi:
             for wait in waits:
                 wait.cancel()
 
-    def _answered(
+    def _respond(
         self, name: str, params: Raw, answer: tuple[int, Raw], fault: Fault | None = None
     ) -> web.Response:
         status, reply = answer
         self._log(name, params, status, reply, fault)
-        return web.Response(status=status, body=_packed(reply), content_type=_JSON)
+        return web.Response(status=status, body=_to_json(reply), content_type=_JSON)
 
-    def _silent(
+    def _disconnect(
         self, request: BaseRequest, name: str, params: Raw, reply: Raw | None, fault: Fault
     ) -> web.StreamResponse:
         self._log(name, params, 0, reply, fault)
@@ -299,20 +306,20 @@ class BotApi:
         return web.Response(status=500)
 
     def _log(self, name: str, params: Raw, status: int, reply: Raw | None, fault: Fault | None) -> None:
-        self.seen += 1
+        self.request_count += 1
         if name.lower() in METHODS:
             self.responses[name, status] += 1
         if not self.requests.maxlen:
             return
         kind = None if fault is None else fault.kind.value
-        params = {key: _named(value) for key, value in params.items()}
+        params = {key: _loggable(value) for key, value in params.items()}
         request = Request(name, params, status, reply, datetime.now(UTC), kind)
-        if self.token.encode() in _packed((name, params, reply)):
+        if self.token.encode() in _to_json((name, params, reply)):
             request = request.without(self.token)
         self.requests.append(request)
 
 
-def _packed(value: Any) -> bytes:
+def _to_json(value: Any) -> bytes:
     """Serialize to JSON. Falls back to `json` for what orjson rejects, like lone surrogates and huge integers."""
     try:
         return orjson.dumps(value)
@@ -320,57 +327,57 @@ def _packed(value: Any) -> bytes:
         return json.dumps(value).encode()
 
 
-def _named(value: Any) -> Any:
+def _loggable(value: Any) -> Any:
     """Return a parameter for the request log, with each upload replaced by its name, type and size."""
     if isinstance(value, dict):
-        return {key: _named(each) for key, each in value.items()}
+        return {key: _loggable(each) for key, each in value.items()}
     return repr(value) if isinstance(value, Upload) else value
 
 
-def _failed(refusal: Refusal) -> tuple[int, Raw]:
+def _error_reply(refusal: Refusal) -> tuple[int, Raw]:
     reply: Raw = {"ok": False, "error_code": refusal.status, "description": refusal.description}
     if refusal.parameters:
         reply["parameters"] = refusal.parameters
     return refusal.status, reply
 
 
-async def _parameters(request: BaseRequest) -> Raw:
+async def _read_parameters(request: BaseRequest) -> Raw:
     """Collect a request's parameters from the query string and from a form, multipart or JSON body."""
-    found: Raw = dict(request.query) if request.query_string else {}
+    params: Raw = dict(request.query) if request.query_string else {}
     if not request.body_exists:
-        return found
+        return params
     kind = media_type(request)
     try:
         if kind == "multipart/form-data":
-            if len(request.headers["Content-Type"]) > _CONTENT_TYPE_CHARS:  # `post` parses it slowly
+            if len(request.headers["Content-Type"]) > _MAX_CONTENT_TYPE_LENGTH:  # `post` parses it slowly
                 raise bad_request("can't parse the form")
             for name, value in (await request.post()).items():
-                found[name] = value if isinstance(value, str) else _upload(value)
-            return attach(found)
+                params[name] = value if isinstance(value, str) else _upload(value)
+            return resolve_attachments(params)
         body = await request.read()
     except web.HTTPRequestEntityTooLarge:
         raise Refusal(413, "Request Entity Too Large") from None
     if kind == _JSON:
-        found.update(_json(body))
+        params.update(_parse_json_object(body))
     elif body:
         try:
-            found.update(parse_qsl(body.decode(), keep_blank_values=True, strict_parsing=True))
+            params.update(parse_qsl(body.decode(), keep_blank_values=True, strict_parsing=True))
         except ValueError:
             raise Refusal(400, "Bad Request: can't parse the form") from None
-    return attach(found)
+    return resolve_attachments(params)
 
 
 def _upload(value: web.FileField | bytearray | bytes) -> Upload:
     if not isinstance(value, web.FileField):
         raise bad_request("can't parse the form")
-    return uploaded(value.filename, value.content_type, value.file.read())
+    return make_upload(value.filename, value.content_type, value.file.read())
 
 
-def _json(body: bytes) -> Raw:
+def _parse_json_object(body: bytes) -> Raw:
     try:
-        found = orjson.loads(body or b"{}")
+        parsed = orjson.loads(body or b"{}")
     except ValueError:
-        found = None
-    if not isinstance(found, dict):
+        parsed = None
+    if not isinstance(parsed, dict):
         raise Refusal(400, "Bad Request: can't parse JSON object")
-    return found
+    return parsed

@@ -12,22 +12,22 @@ from codemojex.local.telegram.model import Event, EventKind, Message
 from codemojex.local.telegram.world import World
 
 
-def holds(words: str) -> Callable[[Event], bool]:
-    """Return a predicate that matches a new or edited message whose text contains ``words``."""
-    return lambda event: event.kind in (EventKind.MESSAGE, EventKind.EDITED) and words in event.text
+def text_contains(text: str) -> Callable[[Event], bool]:
+    """Return a predicate that matches a new or edited message that contains ``text``."""
+    return lambda event: event.kind in (EventKind.MESSAGE, EventKind.EDITED) and text in event.text
 
 
 class ChatView:
     """One chat as its users see it."""
 
-    def __init__(self, world: World, identity: int, name: str) -> None:
+    def __init__(self, world: World, chat_id: int, name: str) -> None:
         self._world = world
-        self.id = identity
+        self.id = chat_id
         self.name = name
         self.inbox: list[Event] = []
         """The bot's actions in this chat, in order."""
         self._streams = EventStreams()
-        world.listen(identity, self._notice)
+        world.listen(chat_id, self._on_event)
 
     def __repr__(self) -> str:
         return f"{type(self).__name__}({self.name!r}, id={self.id})"
@@ -47,13 +47,13 @@ class ChatView:
     def pinned(self) -> list[Message]:
         """The pinned messages, oldest first. Clients show the last one at the top of the chat."""
         chat = self._world.chats.get(self.id)
-        return [] if chat is None else [chat.messages[number] for number in chat.pinned]
+        return [] if chat is None else [chat.messages[message_id] for message_id in chat.pinned]
 
     def history(self, message: Message | int) -> list[Message]:
         """Return the versions of a message, oldest first, even if it has been deleted."""
-        number = message if isinstance(message, int) else message.message_id
+        message_id = message if isinstance(message, int) else message.message_id
         chat = self._world.chats.get(self.id)
-        return [] if chat is None else list(chat.versions.get(number, ()))
+        return [] if chat is None else list(chat.versions.get(message_id, ()))
 
     def document(self, message: Message) -> Upload:
         """Return the document or photo attached to a message."""
@@ -61,9 +61,9 @@ class ChatView:
 
     def reactions(self, message: Message | int) -> dict[int, list[str]]:
         """Return the reactions to a message as emojis by user id, including the bot's."""
-        number = message if isinstance(message, int) else message.message_id
+        message_id = message if isinstance(message, int) else message.message_id
         chat = self._world.chats.get(self.id)
-        return {} if chat is None else dict(chat.reactions.get(number, {}))
+        return {} if chat is None else dict(chat.reactions.get(message_id, {}))
 
     def events(self) -> AsyncIterator[Event]:
         """Return an endless stream of the bot's actions in this chat, starting now."""
@@ -80,20 +80,20 @@ class ChatView:
         Raises:
             TimeoutError: no event matched in time. The error lists the events that did arrive.
         """
-        test = holds(wanted) if isinstance(wanted, str) else wanted
+        matches = text_contains(wanted) if isinstance(wanted, str) else wanted
         stream = self.events()
         for event in self.inbox[since:]:
-            if test(event):
+            if matches(event):
                 return event
         try:
             async with asyncio.timeout(timeout_s):
                 async for event in stream:
-                    if test(event):
+                    if matches(event):
                         return event
         except TimeoutError:
             pass
-        came = [f"{event.kind}: {event.text[:60]}" for event in self.inbox[since:]]
-        raise TimeoutError(f"{self.name} did not hear it within {timeout_s:g} s; heard {came}")
+        received = [f"{event.kind}: {event.text[:60]}" for event in self.inbox[since:]]
+        raise TimeoutError(f"{self.name} did not hear it within {timeout_s:g} s; heard {received}")
 
     async def wait_for(self, wanted: Callable[[Message], bool] | str, *, timeout_s: float = 30.0) -> Message:
         """Return the bot's newest matching message, waiting until there is one.
@@ -104,27 +104,27 @@ class ChatView:
         Raises:
             TimeoutError: no message matched in time. The error lists the bot's messages.
         """
-        test = wanted if callable(wanted) else lambda message: wanted in message.text
+        matches = wanted if callable(wanted) else lambda message: wanted in message.text
         stream = self.events()
         try:
             async with asyncio.timeout(timeout_s):
                 while True:
-                    found = next((each for each in reversed(self._said()) if test(each)), None)
-                    if found is not None:
-                        return found
+                    match = next((each for each in reversed(self._bot_messages()) if matches(each)), None)
+                    if match is not None:
+                        return match
                     await anext(stream)
         except TimeoutError:
             pass
-        said = [message.text[:60] for message in self._said()]
-        raise TimeoutError(f"{self.name} did not show it within {timeout_s:g} s; the bot's messages: {said}")
+        texts = [message.text[:60] for message in self._bot_messages()]
+        raise TimeoutError(f"{self.name} did not show it within {timeout_s:g} s; the bot's messages: {texts}")
 
-    def _said(self) -> list[Message]:
+    def _bot_messages(self) -> list[Message]:
         return [message for message in self.messages if message.sender_id == self._world.bot.id]
 
     def _chat(self) -> Chat:
         return self._world.chats[self.id]
 
-    def _notice(self, event: Event) -> None:
+    def _on_event(self, event: Event) -> None:
         if event.by is None:
             self.inbox.append(event)
             self._streams.put(event)

@@ -8,7 +8,7 @@ from enum import StrEnum
 from codemojex.local.telegram.model import Message, Raw
 from codemojex.local.telegram.refusals import bad_request, forbidden, migrated
 
-_MOST_STATES = 1_000
+_MAX_VERSIONS = 1_000
 
 
 class Status(StrEnum):
@@ -86,10 +86,10 @@ class Chat:
     def keep(self, message: Message, most: int) -> None:
         """Store a new or edited message. If the chat then has more than ``most`` messages, drop the oldest."""
         self.messages[message.message_id] = message
-        states = self.versions.setdefault(message.message_id, [])
-        states.append(message)
-        if len(states) > _MOST_STATES:
-            del states[1]
+        history = self.versions.setdefault(message.message_id, [])
+        history.append(message)
+        if len(history) > _MAX_VERSIONS:
+            del history[1]
         if len(self.versions) > most:
             oldest = next(iter(self.versions))
             del self.versions[oldest]

@@ -93,81 +93,81 @@ class ControlRequest:
         if number is None:
             return None
         if not isinstance(room, Group):
-            raise CannotDo("topics are in groups")
+            raise CannotDo("a topic requires the id of a group in chat")
         return Topic(room, number, "")
 
-    def moment(self) -> datetime | None:
+    def timestamp(self) -> datetime | None:
         return datetime.fromtimestamp(self.body["at"], UTC) if "at" in self.body else None
 
-    def message(self, holder: str = "chat") -> Message:
+    def message(self, chat_field: str = "chat") -> Message:
         """Return the message ``message_id`` from the chat whose id is in the given field."""
-        return self.telegram.world.chats[self.body[holder]].messages[self.body["message_id"]]
+        return self.telegram.world.chats[self.body[chat_field]].messages[self.body["message_id"]]
 
 
-async def _say(person: Person, asked: ControlRequest) -> Raw:
-    body = asked.body
-    said = await person.say(
-        asked.room(),
+async def _say(person: Person, request: ControlRequest) -> Raw:
+    body = request.body
+    message = await person.say(
+        request.room(),
         body["text"],
-        topic=asked.topic(),
+        topic=request.topic(),
         reply_to=body.get("reply_to"),
-        send_as=asked.room("send_as"),
-        at=asked.moment(),
+        send_as=request.room("send_as"),
+        at=request.timestamp(),
     )
-    return said.raw
+    return message.raw
 
 
-async def _start(person: Person, asked: ControlRequest) -> Raw:
-    return (await person.start(asked.body.get("payload", ""))).raw
+async def _start(person: Person, request: ControlRequest) -> Raw:
+    return (await person.start(request.body.get("payload", ""))).raw
 
 
-async def _dice(person: Person, asked: ControlRequest) -> Raw:
-    emoji, value = asked.body.get("emoji", "🎲"), asked.body.get("value")
-    return (await person.dice(emoji, value, where=asked.room())).raw
+async def _dice(person: Person, request: ControlRequest) -> Raw:
+    emoji, value = request.body.get("emoji", "🎲"), request.body.get("value")
+    return (await person.dice(emoji, value, where=request.room())).raw
 
 
-async def _edit(person: Person, asked: ControlRequest) -> Raw:
-    return (await person.edit(asked.body["message_id"], asked.body["text"], where=asked.room())).raw
+async def _edit(person: Person, request: ControlRequest) -> Raw:
+    return (await person.edit(request.body["message_id"], request.body["text"], where=request.room())).raw
 
 
-async def _press(person: Person, asked: ControlRequest) -> Raw:
-    body = asked.body
-    identity = await person.press(
+async def _press(person: Person, request: ControlRequest) -> Raw:
+    body = request.body
+    query_id = await person.press(
         body["message_id"],
         body["button"],
-        where=asked.room(),
+        where=request.room(),
         inaccessible=bool(body.get("inaccessible")),
         expired=bool(body.get("expired")),
     )
-    return {"callback_query_id": identity}
+    return {"callback_query_id": query_id}
 
 
-async def _react(person: Person, asked: ControlRequest) -> Raw:
-    await person.react(asked.body["message_id"], *asked.body["emojis"], where=asked.room())
+async def _react(person: Person, request: ControlRequest) -> Raw:
+    await person.react(request.body["message_id"], *request.body["emojis"], where=request.room())
     return {"ok": True}
 
 
-async def _delete(person: Person, asked: ControlRequest) -> Raw:
-    await person.delete(asked.body["message_id"], where=asked.room())
+async def _delete(person: Person, request: ControlRequest) -> Raw:
+    await person.delete(request.body["message_id"], where=request.room())
     return {"ok": True}
 
 
-async def _forward(person: Person, asked: ControlRequest) -> Raw:
-    message, hidden = asked.message("from"), bool(asked.body.get("hidden"))
-    return (await person.forward(message, asked.room(), hidden=hidden, topic=asked.topic())).raw
+async def _forward(person: Person, request: ControlRequest) -> Raw:
+    message, hidden = request.message("from"), bool(request.body.get("hidden"))
+    return (await person.forward(message, request.room(), hidden=hidden, topic=request.topic())).raw
 
 
-async def _block(person: Person, asked: ControlRequest) -> Raw:
+async def _block(person: Person, request: ControlRequest) -> Raw:
     await person.block()
     return {"ok": True}
 
 
-async def _unblock(person: Person, asked: ControlRequest) -> Raw:
+async def _unblock(person: Person, request: ControlRequest) -> Raw:
     await person.unblock()
     return {"ok": True}
 
 
-OF_PEOPLE: dict[str, Callable[[Person, ControlRequest], Awaitable[Any]]] = {
+PERSON_ACTIONS: dict[str, Callable[[Person, ControlRequest], Awaitable[Any]]] = {
     "send": _say,
     "say": _say,
     "start": _start,
@@ -182,76 +182,78 @@ OF_PEOPLE: dict[str, Callable[[Person, ControlRequest], Awaitable[Any]]] = {
 }
 
 
-def _topic(group: Group, asked: ControlRequest) -> Raw:
-    topic = group.topic(asked.body["name"], asked.person("by"))
+def _topic(group: Group, request: ControlRequest) -> Raw:
+    topic = group.topic(request.body["name"], request.person("by"))
     return {"id": topic.id, "name": topic.name}
 
 
-def _moved(act: Callable[[Group, Person, Person | None], None]) -> Callable[[Group, ControlRequest], Raw]:
-    def move(group: Group, asked: ControlRequest) -> Raw:
-        act(group, asked.telegram.people[asked.body["person"]], asked.person("by"))
+def _member_action(
+    action: Callable[[Group, Person, Person | None], None],
+) -> Callable[[Group, ControlRequest], Raw]:
+    def handle(group: Group, request: ControlRequest) -> Raw:
+        action(group, request.telegram.people[request.body["person"]], request.person("by"))
         return {"ok": True}
 
-    return move
+    return handle
 
 
-def _bot(act: Callable[[Group, Person | None], None]) -> Callable[[Group, ControlRequest], Raw]:
-    def turn(group: Group, asked: ControlRequest) -> Raw:
-        act(group, asked.person("by"))
+def _bot_action(action: Callable[[Group, Person | None], None]) -> Callable[[Group, ControlRequest], Raw]:
+    def handle(group: Group, request: ControlRequest) -> Raw:
+        action(group, request.person("by"))
         return {"ok": True}
 
-    return turn
+    return handle
 
 
-def _add_bot(group: Group, asked: ControlRequest) -> Raw:
-    group.add_bot(asked.person("by"), admin=bool(asked.body.get("admin")))
+def _add_bot(group: Group, request: ControlRequest) -> Raw:
+    group.add_bot(request.person("by"), admin=bool(request.body.get("admin")))
     return {"ok": True}
 
 
-def _upgrade(group: Group, asked: ControlRequest) -> Raw:
-    return {"id": group.upgrade(asked.person("by"), new_first=bool(asked.body.get("new_first"))).id}
+def _upgrade(group: Group, request: ControlRequest) -> Raw:
+    return {"id": group.upgrade(request.person("by"), new_first=bool(request.body.get("new_first"))).id}
 
 
-OF_GROUPS: dict[str, Callable[[Group, ControlRequest], Raw]] = {
+GROUP_ACTIONS: dict[str, Callable[[Group, ControlRequest], Raw]] = {
     "topics": _topic,
-    "promote": _moved(Group.promote),
-    "demote": _moved(Group.demote),
-    "join": _moved(Group.join),
-    "leave": _moved(Group.leave),
+    "promote": _member_action(Group.promote),
+    "demote": _member_action(Group.demote),
+    "join": _member_action(Group.join),
+    "leave": _member_action(Group.leave),
     "add_bot": _add_bot,
-    "remove_bot": _bot(Group.remove_bot),
-    "promote_bot": _bot(Group.promote_bot),
-    "demote_bot": _bot(Group.demote_bot),
+    "remove_bot": _bot_action(Group.remove_bot),
+    "promote_bot": _bot_action(Group.promote_bot),
+    "demote_bot": _bot_action(Group.demote_bot),
     "upgrade": _upgrade,
 }
 
 
-def shown_event(found: Event) -> Raw:
+def event_json(event: Event) -> Raw:
     return {
-        "kind": found.kind.value,
-        "at": found.at.timestamp(),
-        "chat_id": found.chat_id,
-        "text": found.text,
-        "flag": found.flag,
-        "by": found.by,
-        "to": found.to,
-        "message": None if found.message is None else found.message.raw,
+        "kind": event.kind.value,
+        "at": event.at.timestamp(),
+        "chat_id": event.chat_id,
+        "text": event.text,
+        "flag": event.flag,
+        "by": event.by,
+        "to": event.to,
+        "message": None if event.message is None else event.message.raw,
     }
 
 
-def shown_request(found: Request) -> Raw:
+def request_json(request: Request) -> Raw:
     return {
-        "method": found.method,
-        "params": dict(found.params),
-        "status": found.status,
-        "reply": found.reply,
-        "at": found.at.timestamp(),
-        "fault": found.fault,
+        "method": request.method,
+        "params": dict(request.params),
+        "status": request.status,
+        "reply": request.reply,
+        "at": request.at.timestamp(),
+        "fault": request.fault,
     }
 
 
-def shown_room(found: SharedChat) -> Raw:
-    chat = found.chat
+def room_json(room: SharedChat) -> Raw:
+    chat = room.chat
     return {
         **chat.raw,
         "bot": chat.bot.value,
@@ -261,20 +263,20 @@ def shown_room(found: SharedChat) -> Raw:
     }
 
 
-def shown_delivery(found: Delivery) -> Raw:
+def delivery_json(delivery: Delivery) -> Raw:
     return {
-        "update_id": found.update_id,
-        "status": found.status,
-        "wrong": found.wrong,
-        "at": found.at.timestamp(),
+        "update_id": delivery.update_id,
+        "status": delivery.status,
+        "wrong": delivery.wrong,
+        "at": delivery.at.timestamp(),
     }
 
 
-def shown_file(found: Upload) -> Raw:
-    return {"name": found.name, "mime": found.mime, "base64": base64.b64encode(found.content).decode()}
+def file_json(upload: Upload) -> Raw:
+    return {"name": upload.name, "mime": upload.mime, "base64": base64.b64encode(upload.content).decode()}
 
 
-class _Wrong(Exception):
+class _ControlError(Exception):
     """An invalid control request, with the HTTP status and error message to respond with."""
 
     def __init__(self, status: int, text: str) -> None:
@@ -296,50 +298,50 @@ class Control:
     async def answer(self, request: BaseRequest) -> web.Response:
         """Handle one control request. Errors are returned as ``{"error": message}``."""
         try:
-            status, found = 200, await self._answer(request)
-        except web.HTTPException as refused:
-            status, found = refused.status, {"error": refused.text}
-        except _Wrong as wrong:
-            status, found = wrong.status, {"error": str(wrong)}
-        except (CannotDo, KeyError, TypeError, ValueError) as wrong:
-            status, found = 400, {"error": f"{type(wrong).__name__}: {wrong}"}
+            status, body = 200, await self._dispatch(request)
+        except web.HTTPException as error:
+            status, body = error.status, {"error": error.text}
+        except _ControlError as error:
+            status, body = error.status, {"error": str(error)}
+        except (CannotDo, KeyError, TypeError, ValueError) as error:
+            status, body = 400, {"error": f"{type(error).__name__}: {error}"}
         except Refusal as refusal:
-            status, found = refusal.status, {"error": refusal.description}
-        return web.json_response(found, status=status)
+            status, body = refusal.status, {"error": refusal.description}
+        return web.json_response(body, status=status)
 
-    async def _answer(self, request: BaseRequest) -> Any:
+    async def _dispatch(self, request: BaseRequest) -> Any:
         _, _, token, *parts = request.path.split("/")
         self.access.check(request, token)
         match request.method:
             case "GET" if parts == ["events"]:
                 since, wait = int(request.query.get("since", 0)), float(request.query.get("wait", 0))
                 number, events = await self._telegram.chronicle.after(since, wait)
-                return {"next": number, "events": [shown_event(event) for event in events]}
+                return {"next": number, "events": [event_json(event) for event in events]}
             case "GET":
-                return self._look(parts, dict(request.query))
+                return self._get(parts, dict(request.query))
             case "DELETE" if parts == ["faults"]:
                 self._telegram.faults.heal()
                 self._telegram.release()
                 return {"ok": True}
             case "POST" if request.body_exists and media_type(request) != "application/json":
-                raise _Wrong(415, "a control request is JSON")
+                raise _ControlError(415, "a control request must have a JSON body")
             case "POST":
-                return await self._act(
+                return await self._post(
                     parts, ControlRequest(self._telegram, json.loads(await request.read() or b"{}"))
                 )
-        raise _Wrong(404, f"no {request.method} {'/'.join(parts)}")
+        raise _ControlError(404, f"no {request.method} {'/'.join(parts)}")
 
-    async def _act(self, parts: list[str], asked: ControlRequest) -> Any:
-        telegram, body = self._telegram, asked.body
+    async def _post(self, parts: list[str], request: ControlRequest) -> Any:
+        telegram, body = self._telegram, request.body
         match parts:
             case ["people"]:
                 return telegram.person(**body).user.raw()
-            case ["people", identity, act] if act in OF_PEOPLE:
-                return await OF_PEOPLE[act](self._person(identity), asked)
+            case ["people", resource_id, action] if action in PERSON_ACTIONS:
+                return await PERSON_ACTIONS[action](self._person(resource_id), request)
             case ["groups"]:
-                return shown_room(telegram.group(**self._cast(body, "members", "admins")))
-            case ["groups", identity, act] if act in OF_GROUPS:
-                return OF_GROUPS[act](self._group(identity), asked)
+                return room_json(telegram.group(**self._resolve_people(body, "members", "admins")))
+            case ["groups", resource_id, action] if action in GROUP_ACTIONS:
+                return GROUP_ACTIONS[action](self._group(resource_id), request)
             case ["channels"]:
                 return self._channel(body)
             case ["privacy"]:
@@ -348,11 +350,11 @@ class Control:
             case ["updates"]:
                 return telegram.inject(*body["updates"])
             case ["faults"]:
-                telegram.faults.add(_fault(body))
+                telegram.faults.add(_parse_fault(body))
                 return {"ok": True}
-        raise _Wrong(404, f"no POST {'/'.join(parts)}")
+        raise _ControlError(404, f"no POST {'/'.join(parts)}")
 
-    def _look(self, parts: list[str], query: dict[str, str]) -> Any:
+    def _get(self, parts: list[str], query: dict[str, str]) -> Any:
         telegram, since = self._telegram, int(query.get("since", 0))
         match parts:
             case ["health"]:
@@ -364,70 +366,72 @@ class Control:
                 }
             case ["people"]:
                 return [person.user.raw() for person in telegram.people.values()]
-            case ["people", identity, "inbox"]:
-                return [shown_event(event) for event in self._person(identity).inbox[since:]]
+            case ["people", resource_id, "inbox"]:
+                return [event_json(event) for event in self._person(resource_id).inbox[since:]]
             case ["groups"]:
-                return [shown_room(group) for group in telegram.groups.values()]
-            case ["groups", identity, "inbox"]:
-                return [shown_event(event) for event in telegram.rooms[int(identity)].inbox[since:]]
-            case ["chats", identity, *more]:
-                return self._chat(int(identity), more)
-            case ["files", identity]:
-                return shown_file(telegram.world.files[identity])
+                return [room_json(group) for group in telegram.groups.values()]
+            case ["groups", resource_id, "inbox"]:
+                return [event_json(event) for event in telegram.rooms[int(resource_id)].inbox[since:]]
+            case ["chats", resource_id, *more]:
+                return self._chat(int(resource_id), more)
+            case ["files", resource_id]:
+                return file_json(telegram.world.files[resource_id])
             case ["pending"]:
                 return telegram.pending()
             case ["deliveries"]:
-                return [shown_delivery(each) for each in telegram.deliveries]
+                return [delivery_json(each) for each in telegram.deliveries]
             case ["requests"]:
-                wanted = query.get("method")
-                return [shown_request(each) for each in telegram.requests if wanted in (None, each.method)]
-        raise _Wrong(
-            404, "nothing to see there; the docstring of codemojex.local.telegram.control_api lists what is"
+                method = query.get("method")
+                return [request_json(each) for each in telegram.requests if method in (None, each.method)]
+        raise _ControlError(
+            404, "unknown path; the docstring of codemojex.local.telegram.control_api lists the routes"
         )
 
-    def _chat(self, identity: int, more: list[str]) -> Any:
-        chat = self._telegram.chat(identity)
-        match more:
+    def _chat(self, chat_id: int, subpath: list[str]) -> Any:
+        chat = self._telegram.chat(chat_id)
+        match subpath:
             case []:
                 return [message.raw for message in chat.messages.values()]
             case ["history", number]:
                 return [message.raw for message in chat.versions[int(number)]]
             case ["reactions", number]:
                 return {str(user): emojis for user, emojis in chat.reactions.get(int(number), {}).items()}
-        raise _Wrong(404, f"a chat has no {more[0]}")
+        raise _ControlError(404, f"unknown chat resource: {subpath[0]}")
 
     def _channel(self, body: Raw) -> Raw:
         linked = body.pop("group", None)
-        channel = self._telegram.channel(**self._cast(body, "admins"))
+        channel = self._telegram.channel(**self._resolve_people(body, "admins"))
         if linked is not None:
             channel.link(self._group(str(linked)))
-        return shown_room(channel)
+        return room_json(channel)
 
-    def _cast(self, body: Raw, *several: str) -> Raw:
+    def _resolve_people(self, body: Raw, *list_fields: str) -> Raw:
         """Return a copy of the body with the ids in ``owner`` and in the given list fields replaced by people."""
-        found = dict(body)
-        for name in several:
-            found[name] = [self._person(str(each)) for each in body.get(name, ())]
+        resolved = dict(body)
+        for name in list_fields:
+            resolved[name] = [self._person(str(each)) for each in body.get(name, ())]
         if body.get("owner") is not None:
-            found["owner"] = self._person(str(body["owner"]))
-        return found
+            resolved["owner"] = self._person(str(body["owner"]))
+        return resolved
 
-    def _person(self, identity: str) -> Person:
-        person = self._telegram.people.get(int(identity))
+    def _person(self, person_id: str) -> Person:
+        person = self._telegram.people.get(int(person_id))
         if person is None:
-            raise _Wrong(404, f"there is no person {identity}: POST people first")
+            raise _ControlError(404, f"there is no person {person_id}: POST people first")
         return person
 
-    def _group(self, identity: str) -> Group:
-        group = self._telegram.groups.get(int(identity))
+    def _group(self, group_id: str) -> Group:
+        group = self._telegram.groups.get(int(group_id))
         if group is None:
-            raise _Wrong(404, f"there is no group {identity}: POST groups first")
+            raise _ControlError(404, f"there is no group {group_id}: POST groups first")
         return group
 
 
-def _fault(body: Raw) -> Fault:
+def _parse_fault(body: Raw) -> Fault:
     known = {each.name for each in dataclass_fields(Fault) if each.init}
     unknown = sorted(set(body) - known)
     if unknown:
-        raise _Wrong(400, f"a fault has no {unknown[0]!r}; it has {', '.join(sorted(known))}")
+        raise _ControlError(
+            400, f"unknown fault field {unknown[0]!r}; valid fields are {', '.join(sorted(known))}"
+        )
     return Fault(**{**body, "kind": FaultKind(body["kind"])})

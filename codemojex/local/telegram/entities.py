@@ -15,22 +15,33 @@ from codemojex.local.telegram.refusals import Refusal, bad_request
 
 Raw = dict[str, Any]
 
-MAX_TEXT = 4096
+MAX_TEXT_LENGTH = 4096
 """The maximum length of a message in code points, after its markup is removed."""
-MAX_CAPTION = 1024
+MAX_CAPTION_LENGTH = 1024
 """The maximum length of a caption in code points."""
 MAX_ENTITIES = 100
 """Telegram silently drops entities beyond this many. The simulator rejects the message instead."""
 
 _REMOVED = re.compile("[\r\u2028-\u202e]")
 _CONTROL = re.compile("[\x00-\x09\x0b-\x1f]")
-_EITHER = re.compile("[\x00-\x09\x0b-\x1f\u2028-\u202e]")
-_UNSEEN = re.compile("[\\s\u00ad\u034f\u115f\u1160\u180e\u200b-\u200f\u2060-\u2069\u2800\u3164\ufeff\ufffc]*")
+_REMOVED_OR_CONTROL = re.compile("[\x00-\x09\x0b-\x1f\u2028-\u202e]")
+_INVISIBLE = re.compile(
+    "[\\s\u00ad\u034f\u115f\u1160\u180e\u200b-\u200f\u2060-\u2069\u2800\u3164\ufeff\ufffc]*"
+)
 _COMMAND = re.compile(r"/(?<![\w/<>@]/)[A-Za-z0-9_]{1,64}(?:@[A-Za-z0-9_]{3,32})?(?![\w/<>])", re.ASCII)
-_WHOLE = frozenset({"code", "pre"})
+_CODE_TYPES = frozenset({"code", "pre"})
 # The order in which Telegram lists entities that cover the same range.
-_ORDER = ("blockquote", "expandable_blockquote", "pre", "code", "text_link", "text_mention", "bold", "italic")
-_KINDS = frozenset(
+_TYPE_ORDER = (
+    "blockquote",
+    "expandable_blockquote",
+    "pre",
+    "code",
+    "text_link",
+    "text_mention",
+    "bold",
+    "italic",
+)
+_ENTITY_TYPES = frozenset(
     [
         "mention",
         "hashtag",
@@ -56,7 +67,7 @@ _KINDS = frozenset(
 )
 
 
-def utf16(text: str) -> int:
+def utf16_length(text: str) -> int:
     """Return the length in UTF-16 code units, the unit of entity offsets."""
     return len(text) if text.isascii() else len(text.encode("utf-16-le", "surrogatepass")) // 2
 
@@ -64,47 +75,51 @@ def utf16(text: str) -> int:
 def clean(text: str, entities: list[Raw]) -> tuple[str, list[Raw]]:
     """Normalize text as Telegram does: remove control characters, trim both ends and shift the entities to match."""
     # Entity offsets refer to the original text, so if there are any, replace characters instead of removing them.
-    text = _EITHER.sub(" ", text) if entities else _CONTROL.sub(" ", _REMOVED.sub("", text))
+    text = _REMOVED_OR_CONTROL.sub(" ", text) if entities else _CONTROL.sub(" ", _REMOVED.sub("", text))
     trimmed = text.lstrip()
-    shift = utf16(text[: len(text) - len(trimmed)])
+    shift = utf16_length(text[: len(text) - len(trimmed)])
     trimmed = trimmed.rstrip()
-    return trimmed, _fit(entities, shift, utf16(trimmed)) if entities else []
+    return trimmed, _shift_and_clip(entities, shift, utf16_length(trimmed)) if entities else []
 
 
-def _fit(entities: list[Raw], shift: int, length: int) -> list[Raw]:
-    fitted = []
+def _shift_and_clip(entities: list[Raw], shift: int, length: int) -> list[Raw]:
+    clipped = []
     for entity in entities:
         begin = max(0, entity["offset"] - shift)
         end = min(length, entity["offset"] + entity["length"] - shift)
         if end > begin:
-            fitted.append({**entity, "offset": begin, "length": end - begin})
-    return _sorted(fitted)
+            clipped.append({**entity, "offset": begin, "length": end - begin})
+    return _normalize(clipped)
 
 
-def _sorted(entities: list[Raw]) -> list[Raw]:
-    def place(entity: Raw) -> tuple[int, int, int]:
+def _normalize(entities: list[Raw]) -> list[Raw]:
+    def sort_key(entity: Raw) -> tuple[int, int, int]:
         kind = entity["type"]
-        return entity["offset"], -entity["length"], _ORDER.index(kind) if kind in _ORDER else len(_ORDER)
+        return (
+            entity["offset"],
+            -entity["length"],
+            _TYPE_ORDER.index(kind) if kind in _TYPE_ORDER else len(_TYPE_ORDER),
+        )
 
-    kept: list[Raw] = []
-    for entity in sorted(entities, key=place):
-        if not any(_swallows(outer, entity) for outer in kept):
-            kept.append(entity)
-    return kept
+    result: list[Raw] = []
+    for entity in sorted(entities, key=sort_key):
+        if not any(_supersedes(outer, entity) for outer in result):
+            result.append(entity)
+    return result
 
 
-def _swallows(outer: Raw, inner: Raw) -> bool:
+def _supersedes(outer: Raw, inner: Raw) -> bool:
     """Return whether ``inner`` is dropped because it is nested in code or in an entity of the same type."""
     inside = outer["offset"] + outer["length"] >= inner["offset"] + inner["length"]
-    return inside and (outer["type"] in _WHOLE or outer["type"] == inner["type"])
+    return inside and (outer["type"] in _CODE_TYPES or outer["type"] == inner["type"])
 
 
 def is_blank(text: str) -> bool:
     """Return whether the text has no visible characters."""
-    return _UNSEEN.fullmatch(text) is not None
+    return _INVISIBLE.fullmatch(text) is not None
 
 
-def check(text: str, entities: list[Raw]) -> None:
+def check_limits(text: str, entities: list[Raw]) -> None:
     """Check a message against Telegram's limits.
 
     Raises:
@@ -112,7 +127,7 @@ def check(text: str, entities: list[Raw]) -> None:
     """
     if is_blank(text):
         raise bad_request("message text is empty")
-    if len(text) > MAX_TEXT:
+    if len(text) > MAX_TEXT_LENGTH:
         raise bad_request("message is too long")
     if len(entities) > MAX_ENTITIES:
         raise bad_request(
@@ -124,22 +139,22 @@ def with_commands(text: str, entities: list[Raw]) -> list[Raw]:
     """Return the entities plus the bot commands that Telegram detects outside code spans."""
     if "/" not in text:
         return entities
-    found = [
-        {"type": "bot_command", "offset": utf16(text[: match.start()]), "length": len(match.group())}
+    commands = [
+        {"type": "bot_command", "offset": utf16_length(text[: match.start()]), "length": len(match.group())}
         for match in _COMMAND.finditer(text)
     ]
-    return _sorted([*entities, *found]) if found else entities
+    return _normalize([*entities, *commands]) if commands else entities
 
 
-def check_given(text: str, entities: list[Any]) -> list[Raw]:
+def validate_entities(text: str, entities: list[Any]) -> list[Raw]:
     """Validate the entities that a bot passed explicitly, and return a copy of them.
 
     Raises:
         Refusal: 400: an entity that is malformed, of an unknown type, or outside of the text.
     """
-    length = utf16(text)
+    length = utf16_length(text)
     for entity in entities:
-        if not isinstance(entity, dict) or entity.get("type") not in _KINDS:
+        if not isinstance(entity, dict) or entity.get("type") not in _ENTITY_TYPES:
             raise bad_request(f"can't parse MessageEntity: unsupported type in {entity!r}")
         offset, size = entity.get("offset"), entity.get("length")
         if not isinstance(offset, int) or not isinstance(size, int) or offset < 0 or size < 1:
@@ -149,7 +164,7 @@ def check_given(text: str, entities: list[Any]) -> list[Raw]:
     return [dict(entity) for entity in entities]
 
 
-def link(address: str) -> str | None:
+def normalize_url(address: str) -> str | None:
     """Return the URL as Telegram normalizes it, or None if Telegram would drop the link."""
     if "://" not in address:
         address = f"http://{address}"
@@ -163,7 +178,7 @@ def link(address: str) -> str | None:
 
 Mention = Callable[[int], Raw | None]
 
-_PLAIN = {
+_SIMPLE_TAGS = {
     "b": "bold",
     "strong": "bold",
     "i": "italic",
@@ -176,8 +191,8 @@ _PLAIN = {
     "span": "spoiler",
     "tg-spoiler": "spoiler",
 }
-_TAGS = frozenset(_PLAIN) | {"a", "pre", "code", "blockquote", "tg-emoji", "tg-time"}
-_NAMED = {"lt": "<", "gt": ">", "amp": "&", "quot": '"'}
+_TAGS = frozenset(_SIMPLE_TAGS) | {"a", "pre", "code", "blockquote", "tg-emoji", "tg-time"}
+_NAMED_REFERENCES = {"lt": "<", "gt": ">", "amp": "&", "quot": '"'}
 _REFERENCE = re.compile(r"&(?:#x([0-9a-fA-F]+)|#([0-9]+)|([A-Za-z]+));?")
 _OPEN = re.compile(r"<([^\s>]*)")
 _NAME = re.compile(r"[^\s=>/\"']*")
@@ -189,7 +204,7 @@ _USER = re.compile(r"tg://user\?id=(\d+)")
 
 
 @dataclass(slots=True)
-class _Open:
+class _OpenTag:
     tag: str
     argument: str
     offset: int
@@ -208,18 +223,18 @@ def parse_html(html: str, mention: Mention) -> tuple[str, list[Raw]]:
     Raises:
         Refusal: 400 "can't parse entities", with the byte offset of the error.
     """
-    return _Reader(html, mention).read()
+    return _HtmlParser(html, mention).read()
 
 
 def unescape(text: str) -> str:
     """Resolve the character references Telegram knows; leave every other ``&`` as it is."""
-    return _REFERENCE.sub(_character, text) if "&" in text else text
+    return _REFERENCE.sub(_resolve_reference, text) if "&" in text else text
 
 
-def _character(match: re.Match[str]) -> str:
+def _resolve_reference(match: re.Match[str]) -> str:
     hexadecimal, decimal, name = match.groups()
     if name is not None:
-        return _NAMED.get(name, match.group())
+        return _NAMED_REFERENCES.get(name, match.group())
     code = int(hexadecimal, 16) if hexadecimal is not None else int(decimal)
     too_long = len(match.group().rstrip(";")) >= 10
     if code == 0 or code >= 0x10FFFF or too_long or 0xD800 <= code <= 0xDFFF:
@@ -227,13 +242,13 @@ def _character(match: re.Match[str]) -> str:
     return chr(code)
 
 
-class _Reader:
+class _HtmlParser:
     def __init__(self, html: str, mention: Mention) -> None:
         self._html = html
         self._mention = mention
         self._pieces: list[str] = []
         self._length = 0
-        self._stack: list[_Open] = []
+        self._stack: list[_OpenTag] = []
         self._entities: list[Raw] = []
 
     def read(self) -> tuple[str, list[Raw]]:
@@ -251,48 +266,50 @@ class _Reader:
     def _add(self, text: str) -> None:
         if text:
             self._pieces.append(text)
-            self._length += utf16(text)
+            self._length += utf16_length(text)
 
     def _open(self, begin: int) -> int:
         match = _OPEN.match(self._html, begin)
         tag = match.group(1).lower() if match else ""
         at = begin + 1 + len(tag)
         if at >= len(self._html):
-            raise self._error(f"Unclosed start tag at byte offset {self._byte(begin)}")
+            raise self._error(f"Unclosed start tag at byte offset {self._byte_offset(begin)}")
         if tag not in _TAGS:
-            raise self._error(f'Unsupported start tag "{tag}" at byte offset {self._byte(begin)}')
+            raise self._error(f'Unsupported start tag "{tag}" at byte offset {self._byte_offset(begin)}')
         argument = ""
         while True:
-            at = self._space(at)
+            at = self._skip_space(at)
             if self._html.startswith(">", at):
                 break
             name, value, at = self._attribute(tag, begin, at)
             argument = _argument(tag, name, value, argument)
         if tag == "span" and argument != "spoiler":
-            where = self._byte(begin)
+            where = self._byte_offset(begin)
             raise self._error(f'Tag "span" must have class "tg-spoiler" at byte offset {where}')
-        self._stack.append(_Open(tag, argument, self._length, len(self._pieces)))
+        self._stack.append(_OpenTag(tag, argument, self._length, len(self._pieces)))
         return at + 1
 
     def _attribute(self, tag: str, begin: int, at: int) -> tuple[str, str | None, int]:
         html = self._html
-        named = _NAME.match(html, at)
-        name = named.group() if named else ""
+        name_match = _NAME.match(html, at)
+        name = name_match.group() if name_match else ""
         if not name:
             if at >= len(html):
-                raise self._error(f'Unclosed start tag "{tag}" at byte offset {self._byte(begin)}')
-            raise self._error(f'Empty attribute name in the tag "{tag}" at byte offset {self._byte(begin)}')
-        at = self._space(at + len(name))
+                raise self._error(f'Unclosed start tag "{tag}" at byte offset {self._byte_offset(begin)}')
+            raise self._error(
+                f'Empty attribute name in the tag "{tag}" at byte offset {self._byte_offset(begin)}'
+            )
+        at = self._skip_space(at + len(name))
         if not html.startswith("=", at):
             if at >= len(html):
-                raise self._error(f'Unclosed start tag "{tag}" at byte offset {self._byte(begin)}')
+                raise self._error(f'Unclosed start tag "{tag}" at byte offset {self._byte_offset(begin)}')
             return name, None, at
-        at = self._space(at + 1)
+        at = self._skip_space(at + 1)
         if at >= len(html):
-            raise self._error(f'Unclosed start tag "{tag}" at byte offset {self._byte(begin)}')
+            raise self._error(f'Unclosed start tag "{tag}" at byte offset {self._byte_offset(begin)}')
         value, at = self._value(at)
         if at >= len(html):
-            raise self._error(f"Unclosed start tag at byte offset {self._byte(begin)}")
+            raise self._error(f"Unclosed start tag at byte offset {self._byte_offset(begin)}")
         return name, value, at
 
     def _value(self, at: int) -> tuple[str, int]:
@@ -305,34 +322,35 @@ class _Reader:
         token = _TOKEN.match(html, at)
         end = token.end() if token else at
         if end < len(html) and not html[end].isspace() and html[end] != ">":
-            raise self._error(f"Unexpected end of name token at byte offset {self._byte(at)}")
+            raise self._error(f"Unexpected end of name token at byte offset {self._byte_offset(at)}")
         return html[at:end].lower(), end
 
     def _close(self, begin: int) -> int:
         if not self._stack:
-            raise self._error(f"Unexpected end tag at byte offset {self._byte(begin)}")
+            raise self._error(f"Unexpected end tag at byte offset {self._byte_offset(begin)}")
         match = _CLOSE.match(self._html, begin)
         at = match.end() if match else begin
         if not self._html.startswith(">", at):
-            raise self._error(f"Unclosed end tag at byte offset {self._byte(begin)}")
+            raise self._error(f"Unclosed end tag at byte offset {self._byte_offset(begin)}")
         tag = match.group(1).lower() if match else ""
         top = self._stack.pop()
         if tag and tag != top.tag:
             raise self._error(
-                f'Unmatched end tag at byte offset {self._byte(begin)}, expected "</{top.tag}>", found "</{tag}>"'
+                f"Unmatched end tag at byte offset {self._byte_offset(begin)},"
+                f' expected "</{top.tag}>", found "</{tag}>"'
             )
         self._finish(top)
         return at + 1
 
-    def _finish(self, top: _Open) -> None:
+    def _finish(self, top: _OpenTag) -> None:
         length = self._length - top.offset
         entity = self._entity(top, "".join(self._pieces[top.begin :])) if length else None
         if entity is not None:
             self._entities.append({**entity, "offset": top.offset, "length": length})
 
-    def _entity(self, top: _Open, content: str) -> Raw | None:
-        if top.tag in _PLAIN:
-            return {"type": _PLAIN[top.tag]}
+    def _entity(self, top: _OpenTag, content: str) -> Raw | None:
+        if top.tag in _SIMPLE_TAGS:
+            return {"type": _SIMPLE_TAGS[top.tag]}
         if top.tag == "a":
             return self._link(top.argument or content)
         if top.tag == "blockquote":
@@ -362,16 +380,16 @@ class _Reader:
     def _link(self, address: str) -> Raw | None:
         user = _USER.fullmatch(address)
         if user is not None:
-            known = self._mention(int(user.group(1)))
-            return None if known is None else {"type": "text_mention", "user": known}
-        url = link(address)
+            mentioned = self._mention(int(user.group(1)))
+            return None if mentioned is None else {"type": "text_mention", "user": mentioned}
+        url = normalize_url(address)
         return None if url is None else {"type": "text_link", "url": url}
 
-    def _space(self, at: int) -> int:
+    def _skip_space(self, at: int) -> int:
         match = _SPACE.match(self._html, at)
         return match.end() if match else at
 
-    def _byte(self, at: int) -> int:
+    def _byte_offset(self, at: int) -> int:
         return len(self._html[:at].encode())
 
     @staticmethod
@@ -379,19 +397,19 @@ class _Reader:
         return Refusal(400, f"Bad Request: can't parse entities: {text}")
 
 
-def _argument(tag: str, name: str, value: str | None, so_far: str) -> str:
+def _argument(tag: str, name: str, value: str | None, current: str) -> str:
     """Return the tag's argument after applying one attribute. Attributes that Telegram ignores leave it unchanged."""
     if tag == "blockquote" and name == "expandable":
         return "1"
     if value is None:
-        return so_far
+        return current
     if tag == "tg-time" and name in ("unix", "format"):
-        unix, _, shown = so_far.partition("|")
-        return f"{value}|{shown}" if name == "unix" else f"{unix}|{value}"
+        unix, _, date_format = current.partition("|")
+        return f"{value}|{date_format}" if name == "unix" else f"{unix}|{value}"
     if (tag, name) in (("a", "href"), ("tg-emoji", "emoji-id")):
         return value
     if tag == "code" and name == "class" and value.startswith("language-"):
         return value.removeprefix("language-")
     if tag == "span" and name == "class" and value.startswith("tg-"):
         return value.removeprefix("tg-")
-    return so_far
+    return current

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any
 
-from codemojex.local.telegram.refusals import Refusal, migrated, too_many, usual
+from codemojex.local.telegram.refusals import Refusal, default_description, migrated, too_many_requests
 
 
 class FaultKind(StrEnum):
@@ -51,12 +51,12 @@ class Fault:
     def refusal(self) -> Refusal:
         """Return the error that this fault responds with."""
         if self.migrate_to_chat_id is not None:
-            found = migrated(self.migrate_to_chat_id)
+            refusal = migrated(self.migrate_to_chat_id)
         elif self.status == 429:
-            found = too_many(1 if self.retry_after_s is None else self.retry_after_s)
+            refusal = too_many_requests(1 if self.retry_after_s is None else self.retry_after_s)
         else:
-            found = Refusal(self.status, usual(self.status))
-        return Refusal(found.status, self.description or found.description, found.parameters)
+            refusal = Refusal(self.status, default_description(self.status))
+        return Refusal(refusal.status, self.description or refusal.description, refusal.parameters)
 
     def matches(self, method: str, chat_id: Any) -> bool:
         if self.method is not None and self.method.lower() != method.lower():

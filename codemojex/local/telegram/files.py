@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from codemojex.local.telegram.model import Raw
-from codemojex.local.telegram.parameters import structure
+from codemojex.local.telegram.parameters import json_value
 from codemojex.local.telegram.refusals import bad_request, not_modelled
 
 MAX_BYTES = 50_000_000
@@ -28,108 +28,108 @@ class Upload:
 
 
 MAX_PHOTO_BYTES = 10_000_000
-_MOST_SIDES, _MOST_RATIO = 10_000, 20
-_PNG = b"\x89PNG\r\n\x1a\n"
+_MAX_WIDTH_PLUS_HEIGHT, _MAX_ASPECT_RATIO = 10_000, 20
+_PNG_SIGNATURE = b"\x89PNG\r\n\x1a\n"
 
 
 class Files:
     """Uploaded files, by file id."""
 
     def __init__(self) -> None:
-        self._kept: dict[str, tuple[Upload, Raw]] = {}
+        self._stored: dict[str, tuple[Upload, Raw]] = {}
 
-    def document(self, given: Upload | str) -> Raw:
+    def document(self, source: Upload | str) -> Raw:
         """Return the Document object for a new upload, or for the file id of an earlier one."""
-        if isinstance(given, str):
-            return self._again(given, "file_name")
-        return self._keep(given, "BQAC", {"file_name": given.name, "mime_type": given.mime})
+        if isinstance(source, str):
+            return self._lookup(source, "file_name")
+        return self._store(source, "BQAC", {"file_name": source.name, "mime_type": source.mime})
 
-    def photo(self, given: Upload | str) -> list[Raw]:
+    def photo(self, source: Upload | str) -> list[Raw]:
         """Return the PhotoSize objects for a new upload or a file id. The simulator produces only one size.
 
         Raises:
             Refusal: 400: the file is not an image, or its size or dimensions are outside Telegram's limits.
         """
-        if isinstance(given, str):
-            return [self._again(given, "width")]
-        if len(given.content) > MAX_PHOTO_BYTES:
+        if isinstance(source, str):
+            return [self._lookup(source, "width")]
+        if len(source.content) > MAX_PHOTO_BYTES:
             raise bad_request("file is too big")
-        width, height = _size(given)
+        width, height = _png_size(source)
         sides = sorted((width, height))
-        if sum(sides) > _MOST_SIDES or sides[1] > _MOST_RATIO * sides[0]:
+        if sum(sides) > _MAX_WIDTH_PLUS_HEIGHT or sides[1] > _MAX_ASPECT_RATIO * sides[0]:
             raise bad_request("PHOTO_INVALID_DIMENSIONS")
-        return [self._keep(given, "AgAC", {"width": width, "height": height})]
+        return [self._store(source, "AgAC", {"width": width, "height": height})]
 
     def __contains__(self, file_id: object) -> bool:
-        return file_id in self._kept
+        return file_id in self._stored
 
     def __getitem__(self, file_id: str) -> Upload:
-        return self._kept[file_id][0]
+        return self._stored[file_id][0]
 
-    def _keep(self, upload: Upload, kind: str, about: Raw) -> Raw:
+    def _store(self, upload: Upload, id_prefix: str, attributes: Raw) -> Raw:
         if not upload.content:
             raise bad_request("file must be non-empty")
-        described: Raw = {
-            **about,
-            "file_id": f"{kind}{secrets.token_urlsafe(40)}",
+        file_object: Raw = {
+            **attributes,
+            "file_id": f"{id_prefix}{secrets.token_urlsafe(40)}",
             "file_unique_id": f"AgAD{secrets.token_urlsafe(8)}",
             "file_size": len(upload.content),
         }
-        self._kept[described["file_id"]] = upload, described
-        return described
+        self._stored[file_object["file_id"]] = upload, file_object
+        return file_object
 
-    def _again(self, file_id: str, has: str) -> Raw:
+    def _lookup(self, file_id: str, required_field: str) -> Raw:
         if "://" in file_id:
             raise not_modelled("files by URL")
-        if file_id not in self._kept:
+        if file_id not in self._stored:
             raise bad_request("wrong file identifier/HTTP URL specified")
-        found = self._kept[file_id][1]
-        if has not in found:
+        file_object = self._stored[file_id][1]
+        if required_field not in file_object:
             raise bad_request("type of file mismatch")
-        return found
+        return file_object
 
 
-def _size(upload: Upload) -> tuple[int, int]:
+def _png_size(upload: Upload) -> tuple[int, int]:
     """Return the width and height of a PNG image."""
     head = upload.content[:24]
-    if not head.startswith(_PNG) or len(head) < 24:
+    if not head.startswith(_PNG_SIGNATURE) or len(head) < 24:
         if upload.content[:3] == b"\xff\xd8\xff":
             raise not_modelled("pictures other than PNG")
         raise bad_request("IMAGE_PROCESS_FAILED")
     return int.from_bytes(head[16:20]), int.from_bytes(head[20:24])
 
 
-def uploaded(name: str, mime: str | None, content: bytes) -> Upload:
+def make_upload(name: str, mime: str | None, content: bytes) -> Upload:
     """Create an `Upload`. As in Telegram, the MIME type is guessed from the name if the client gives none."""
     guessed = mimetypes.guess_type(name)[0]
-    known = mime if mime and mime != "application/octet-stream" else guessed
-    return Upload(name, known or "application/octet-stream", content)
+    mime_type = mime if mime and mime != "application/octet-stream" else guessed
+    return Upload(name, mime_type or "application/octet-stream", content)
 
 
-def attach(params: Raw) -> Raw:
+def resolve_attachments(params: Raw) -> Raw:
     """Return the parameters with each ``attach://name`` replaced by the file uploaded under that name.
 
     The ``media`` parameter is an object, so the reference is replaced in its ``media`` field.
     """
-    found = dict(params)
+    resolved = dict(params)
     for name, value in params.items():
         if not isinstance(value, str):
             continue
         if value.startswith("attach://"):
-            found[name] = _attached(found, params, value)
+            resolved[name] = _take_attachment(resolved, params, value)
         elif name == "media" and "attach://" in value:
-            media = structure(name, value)
+            media = json_value(name, value)
             if isinstance(media, dict) and str(media.get("media")).startswith("attach://"):
-                found[name] = {**media, "media": _attached(found, params, media["media"])}
-    return found
+                resolved[name] = {**media, "media": _take_attachment(resolved, params, media["media"])}
+    return resolved
 
 
-def _attached(left: Raw, params: Raw, address: str) -> Upload:
+def _take_attachment(remaining: Raw, params: Raw, address: str) -> Upload:
     file = address.removeprefix("attach://")
     upload = params.get(file)
     if not isinstance(upload, Upload):
         raise bad_request(f'there is no file "{file}" in the request')
-    left.pop(file, None)
+    remaining.pop(file, None)
     return upload
 
 

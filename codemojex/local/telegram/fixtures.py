@@ -11,8 +11,8 @@ from codemojex.local.telegram.people import Person
 from codemojex.local.telegram.world import World
 
 # Real ids exceed 32 bits, so code that truncates them should fail here rather than in production.
-_FIRST_PERSON = 5_000_000_000
-_FIRST_GROUP = 4_000_000_000
+_FIRST_PERSON_ID = 5_000_000_000
+_FIRST_GROUP_ID = 4_000_000_000
 
 
 class Fixtures:
@@ -40,9 +40,9 @@ class Fixtures:
         """
         if id is not None and id in self._people:
             return self._people[id]
-        identity = _FIRST_PERSON + self.world.counters.next("person") if id is None else id
-        person = Person(self.world, User(identity, name, None, username, language_code))
-        self._people[identity] = person
+        user_id = _FIRST_PERSON_ID + self.world.counters.next("person") if id is None else id
+        person = Person(self.world, User(user_id, name, None, username, language_code))
+        self._people[user_id] = person
         if known:
             self.world.open_chat(person.user.private_chat())
         return person
@@ -71,34 +71,34 @@ class Fixtures:
             bot: if False, the bot is not a member until ``add_bot()`` is called.
             known: the bot joined in an earlier run, so it receives no updates about joining.
         """
-        deputies = list(admins)
-        founder = owner or (deputies[0] if deputies else self.person(f"Owner of {title}"))
-        identity = self._group_id(supergroup or forum) if id is None else id
-        raw: Raw = {"id": identity, "title": title, "type": "group"}
+        admin_list = list(admins)
+        creator = owner or (admin_list[0] if admin_list else self.person(f"Owner of {title}"))
+        chat_id = self._group_id(supergroup or forum) if id is None else id
+        raw: Raw = {"id": chat_id, "title": title, "type": "group"}
         if supergroup or forum:
             raw["type"] = "supergroup"
         if forum:
             raw["is_forum"] = True
         chat = Chat(raw, bot=Status.LEFT, known=False)
         chat.members |= dict.fromkeys((each.id for each in members), Status.MEMBER)
-        chat.members |= dict.fromkeys((each.id for each in deputies), Status.ADMINISTRATOR)
-        made = self._groups[chat.id] = Group(self.world, chat, founder)
-        made.settle(bot=bot, known=known, sees_all=None if privacy is None else not privacy)
-        return made
+        chat.members |= dict.fromkeys((each.id for each in admin_list), Status.ADMINISTRATOR)
+        group = self._groups[chat.id] = Group(self.world, chat, creator)
+        group.settle(bot=bot, known=known, sees_all=None if privacy is None else not privacy)
+        return group
 
     def channel(
         self, title: str, admins: Iterable[Person] = (), *, owner: Person | None = None, bot: bool = True
     ) -> Channel:
         """Create a channel. Unless ``bot`` is False, the bot is an admin and receives every post."""
-        deputies = list(admins)
-        founder = owner or (deputies[0] if deputies else self.person(f"Owner of {title}"))
+        admin_list = list(admins)
+        creator = owner or (admin_list[0] if admin_list else self.person(f"Owner of {title}"))
         raw: Raw = {"id": supergroup_id(self.world), "title": title, "type": "channel"}
         chat = Chat(raw, bot=Status.LEFT, known=False)
-        chat.members |= dict.fromkeys((each.id for each in deputies), Status.ADMINISTRATOR)
-        made = self._channels[chat.id] = Channel(self.world, chat, founder)
+        chat.members |= dict.fromkeys((each.id for each in admin_list), Status.ADMINISTRATOR)
+        channel = self._channels[chat.id] = Channel(self.world, chat, creator)
         if bot:
-            made.promote_bot()
-        return made
+            channel.promote_bot()
+        return channel
 
     @property
     def people(self) -> dict[int, Person]:
@@ -108,19 +108,19 @@ class Fixtures:
     @property
     def groups(self) -> dict[int, Group]:
         """All groups, by id. An upgraded group is followed by its supergroup."""
-        found: dict[int, Group] = {}
+        groups: dict[int, Group] = {}
         for group in self._groups.values():
-            found[group.id] = group
+            groups[group.id] = group
             if group.successor is not None:
-                found[group.successor.id] = group.successor
-        return found
+                groups[group.successor.id] = group.successor
+        return groups
 
     @property
     def rooms(self) -> dict[int, SharedChat]:
         """Every group and channel, by id."""
         return {**self.groups, **self._channels}
 
-    def _group_id(self, large: bool) -> int:
-        if large:
+    def _group_id(self, supergroup: bool) -> int:
+        if supergroup:
             return supergroup_id(self.world)
-        return -(_FIRST_GROUP + self.world.counters.next("group"))
+        return -(_FIRST_GROUP_ID + self.world.counters.next("group"))

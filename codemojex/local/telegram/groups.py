@@ -4,15 +4,20 @@ from __future__ import annotations
 
 from codemojex.local.telegram.chat_view import SharedChatView
 from codemojex.local.telegram.chats import Chat, Status
-from codemojex.local.telegram.members import ANONYMOUS, TELEGRAM, change, member
-from codemojex.local.telegram.message_methods import forwarded
+from codemojex.local.telegram.members import (
+    ANONYMOUS_ADMIN_USER,
+    TELEGRAM_USER,
+    chat_member,
+    chat_member_updated,
+)
+from codemojex.local.telegram.message_methods import forwarded_content
 from codemojex.local.telegram.model import Message, Raw
 from codemojex.local.telegram.people import Person
 from codemojex.local.telegram.refusals import CannotDo
 from codemojex.local.telegram.topics import Topic, open_topic
 from codemojex.local.telegram.world import World
 
-_FIRST_SUPERGROUP = 1_002_000_000_000
+_FIRST_SUPERGROUP_ID = 1_002_000_000_000
 
 
 class SharedChat(SharedChatView):
@@ -36,25 +41,25 @@ class SharedChat(SharedChatView):
 
     def promote(self, person: Person, by: Person | None = None) -> None:
         """Make a member an admin."""
-        self._turn(person, Status.ADMINISTRATOR, by)
+        self._set_status(person, Status.ADMINISTRATOR, by)
 
     def demote(self, person: Person, by: Person | None = None) -> None:
         """Make an admin an ordinary member again."""
-        self._turn(person, Status.MEMBER, by)
+        self._set_status(person, Status.MEMBER, by)
 
     def promote_bot(self, by: Person | None = None) -> None:
         """Make the bot an admin, so that it receives every message. This is also how a bot joins a channel."""
         if self.chat.kind != "channel" and not self.chat.bot.present:
             raise CannotDo(f"the bot is not in {self.name}: add_bot() first")
-        self._turn_bot(Status.ADMINISTRATOR, by)
+        self._set_bot_status(Status.ADMINISTRATOR, by)
 
     def demote_bot(self, by: Person | None = None) -> None:
         """Make the bot an ordinary member again."""
         if not self.chat.bot.admin:
-            raise CannotDo(f"the bot is no admin of {self.name}")
-        self._turn_bot(Status.MEMBER, by)
+            raise CannotDo(f"the bot is not an admin of {self.name}")
+        self._set_bot_status(Status.MEMBER, by)
 
-    def _turn(self, person: Person, status: Status, by: Person | None) -> None:
+    def _set_status(self, person: Person, status: Status, by: Person | None) -> None:
         chat, actor = self.chat, by or self.owner
         before = self.status(person)
         if before is Status.CREATOR:
@@ -64,21 +69,27 @@ class SharedChat(SharedChatView):
         chat.members[person.id] = status
         if chat.bot.admin and before is not status:
             user = person.user.raw()
-            old, new = (member(chat, user, each) for each in (before, status))
-            self._world.update("chat_member", change(chat, actor.user.raw(), self._world.now(), old, new))
+            old, new = (chat_member(chat, user, each) for each in (before, status))
+            self._world.update(
+                "chat_member", chat_member_updated(chat, actor.user.raw(), self._world.now(), old, new)
+            )
 
-    def _turn_bot(self, status: Status, by: Person | None, shown: Status | None = None) -> None:
+    def _set_bot_status(
+        self, status: Status, by: Person | None, reported_status: Status | None = None
+    ) -> None:
         chat, actor = self.chat, by or self.owner
         before, bot = chat.bot, self._world.bot_raw
         if status is before:
-            raise CannotDo(f"the bot is {status} of {self.name} already")
+            raise CannotDo(f"the bot's status in {self.name} is already {status}")
         chat.bot = status
         if status.present:
             chat.known = True
-        old, new = member(chat, bot, before), member(chat, bot, shown or status)
-        self._world.update("my_chat_member", change(chat, actor.user.raw(), self._world.now(), old, new))
+        old, new = chat_member(chat, bot, before), chat_member(chat, bot, reported_status or status)
+        self._world.update(
+            "my_chat_member", chat_member_updated(chat, actor.user.raw(), self._world.now(), old, new)
+        )
 
-    def _service(self, content: Raw, by: Person) -> Message:
+    def _post_service_message(self, content: Raw, by: Person) -> Message:
         message = self._world.post(self.chat, by.user.raw(), content)
         return self._world.publish(self.chat, message, by.id)
 
@@ -100,7 +111,7 @@ class Group(SharedChat):
             CannotDo: the group is not a forum.
         """
         if not self.forum:
-            raise CannotDo(f"{self.name} has no topics: make it with forum=True")
+            raise CannotDo(f"{self.name} has no topics: create it with forum=True")
         return open_topic(self._world, self, name, (by or self.owner).user)
 
     def forbid_media(self, forbidden: bool = True) -> None:
@@ -111,15 +122,15 @@ class Group(SharedChat):
         """Add a person to the group. Without ``by``, they join by themselves."""
         if self.status(person).present:
             raise CannotDo(f"{person.name} is in {self.name} already")
-        self._turn(person, Status.MEMBER, by or person)
-        self._service({"new_chat_members": [person.user.raw()]}, by or person)
+        self._set_status(person, Status.MEMBER, by or person)
+        self._post_service_message({"new_chat_members": [person.user.raw()]}, by or person)
 
     def leave(self, person: Person, by: Person | None = None) -> None:
         """Remove a person from the group. Without ``by``, they leave by themselves."""
         if not self.status(person).present:
             raise CannotDo(f"{person.name} is not in {self.name}")
-        self._turn(person, Status.LEFT if by is None else Status.KICKED, by or person)
-        self._service({"left_chat_member": person.user.raw()}, by or person)
+        self._set_status(person, Status.LEFT if by is None else Status.KICKED, by or person)
+        self._post_service_message({"left_chat_member": person.user.raw()}, by or person)
 
     def settle(self, *, bot: bool, known: bool, sees_all: bool | None) -> None:
         """Set the bot's initial membership and privacy mode in a newly created group."""
@@ -137,16 +148,16 @@ class Group(SharedChat):
             raise CannotDo(f"the bot is in {self.name} already")
         actor = by or self.owner
         self.chat.sees_all = not self._world.options.privacy
-        self._turn_bot(Status.ADMINISTRATOR if admin else Status.MEMBER, actor)
-        self._service({"new_chat_members": [self._world.bot_raw]}, actor)
+        self._set_bot_status(Status.ADMINISTRATOR if admin else Status.MEMBER, actor)
+        self._post_service_message({"new_chat_members": [self._world.bot_raw]}, actor)
 
     def remove_bot(self, by: Person | None = None) -> None:
         """Remove the bot from the group. It receives an update, and later sends are refused with 403."""
         actor = by or self.owner
-        self._service({"left_chat_member": self._world.bot_raw}, actor)
+        self._post_service_message({"left_chat_member": self._world.bot_raw}, actor)
         # A basic group reports the status "left", although the 403 still says that the bot was kicked.
-        shown = Status.LEFT if self.chat.kind == "group" else Status.KICKED
-        self._turn_bot(Status.KICKED, actor, shown)
+        reported_status = Status.LEFT if self.chat.kind == "group" else Status.KICKED
+        self._set_bot_status(Status.KICKED, actor, reported_status)
 
     def upgrade(self, by: Person | None = None, *, new_first: bool = False) -> Group:
         """Upgrade the group to a supergroup: a new chat with a new id, whose message ids restart at 1.
@@ -166,31 +177,31 @@ class Group(SharedChat):
         if self.chat.kind != "group" or self.successor is not None:
             raise CannotDo(f"{self.name} is a supergroup already")
         old, actor = self.chat, by or self.owner
-        identity = supergroup_id(self._world)
-        new = Chat({"id": identity, "title": self.name, "type": "supergroup"}, bot=old.bot)
+        new_id = supergroup_id(self._world)
+        new = Chat({"id": new_id, "title": self.name, "type": "supergroup"}, bot=old.bot)
         new.members, new.sees_all, new.known = dict(old.members), old.sees_all, old.known
         self.successor = Group(self._world, new, self.owner)
         if new_first:
-            self.successor._begin(old.id, actor)
-        self._service({"migrate_to_chat_id": identity}, actor)
-        old.migrated_to = identity
+            self.successor._announce_migration(old.id, actor)
+        self._post_service_message({"migrate_to_chat_id": new_id}, actor)
+        old.migrated_to = new_id
         if not new_first:
-            self.successor._begin(old.id, actor)
+            self.successor._announce_migration(old.id, actor)
         return self.successor
 
-    def _begin(self, old_id: int, actor: Person) -> None:
+    def _announce_migration(self, old_id: int, actor: Person) -> None:
         chat = self.chat
         status, chat.bot = chat.bot, Status.LEFT
         if status.present:
-            self._turn_bot(status, actor)
+            self._set_bot_status(status, actor)
         content: Raw = {"sender_chat": chat.raw, "migrate_from_chat_id": old_id}
-        message = self._world.post(chat, ANONYMOUS, content)
+        message = self._world.post(chat, ANONYMOUS_ADMIN_USER, content)
         self._world.publish(chat, message, actor.id)
 
 
 def supergroup_id(world: World) -> int:
     """Return an unused id for a supergroup or channel."""
-    return -(_FIRST_SUPERGROUP + world.counters.next("supergroup"))
+    return -(_FIRST_SUPERGROUP_ID + world.counters.next("supergroup"))
 
 
 class Channel(SharedChat):
@@ -230,9 +241,9 @@ class Channel(SharedChat):
             return
         group = self.discussion.chat
         content = {
-            **forwarded(post, hidden=False),
+            **forwarded_content(post, hidden=False),
             "sender_chat": self.chat.raw,
             "is_automatic_forward": True,
         }
-        message = self._world.post(group, TELEGRAM, content)
+        message = self._world.post(group, TELEGRAM_USER, content)
         self._world.publish(group, message, by)

@@ -10,25 +10,25 @@ from itertools import islice
 
 from codemojex.local.telegram.model import Event
 
-_KEPT = 50_000
-_MOST = 1_000
-_LONGEST_WAIT_S = 50.0
+_MAX_EVENTS = 50_000
+_PAGE_SIZE = 1_000
+_MAX_WAIT_S = 50.0
 
 
 class History:
     """A bounded log of the bot's latest actions, numbered in sequence."""
 
     def __init__(self) -> None:
-        self._events: deque[Event] = deque(maxlen=_KEPT)
+        self._events: deque[Event] = deque(maxlen=_MAX_EVENTS)
         self._next = 0
-        self._more = asyncio.Event()
+        self._new_event = asyncio.Event()
 
     def note(self, event: Event) -> None:
         """Record an event if the bot caused it."""
         if event.by is None:
             self._events.append(event)
             self._next += 1
-            self._more.set()
+            self._new_event.set()
 
     async def after(self, since: int, wait_s: float) -> tuple[int, list[Event]]:
         """Return the next sequence number to ask for, and up to 1,000 events starting at ``since``.
@@ -40,16 +40,16 @@ class History:
         if since < 0:
             return self._next, []
         if since >= self._next:
-            self._more.clear()
+            self._new_event.clear()
             try:
-                async with asyncio.timeout(min(wait_s, _LONGEST_WAIT_S)):
-                    await self._more.wait()
+                async with asyncio.timeout(min(wait_s, _MAX_WAIT_S)):
+                    await self._new_event.wait()
             except TimeoutError:
                 return self._next, []
         first = self._next - len(self._events)
         start = max(since, first)
-        found = list(islice(self._events, start - first, start - first + _MOST))
-        return start + len(found), found
+        events = list(islice(self._events, start - first, start - first + _PAGE_SIZE))
+        return start + len(events), events
 
 
 class EventStream:
@@ -72,17 +72,17 @@ class EventStreams:
     """The open event streams, held by weak reference."""
 
     def __init__(self) -> None:
-        self._held: list[weakref.ref[EventStream]] = []
+        self._refs: list[weakref.ref[EventStream]] = []
 
     def open(self) -> EventStream:
         """Open a stream. It is unsubscribed when it is garbage collected."""
         stream = EventStream()
-        self._held.append(weakref.ref(stream, self._held.remove))
+        self._refs.append(weakref.ref(stream, self._refs.remove))
         return stream
 
     def put(self, event: Event) -> None:
         """Send an event to every open stream."""
-        for held in tuple(self._held):
-            stream = held()
+        for ref in tuple(self._refs):
+            stream = ref()
             if stream is not None:
                 stream.put(event)

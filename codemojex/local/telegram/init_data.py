@@ -33,14 +33,14 @@ def sign(
         **fields: Other fields, such as `query_id` or `chat_type`. Mappings are written as JSON,
             and fields whose value is None are omitted.
     """
-    given = {
+    values = {
         "user": user,
         "start_param": start_param,
         "auth_date": int(auth_date),
         "signature": PLACEHOLDER_SIGNATURE,
         **fields,
     }
-    pairs = {name: _as_text(value) for name, value in given.items() if value is not None}
+    pairs = {name: _as_text(value) for name, value in values.items() if value is not None}
     data_check_string = "\n".join(f"{name}={pairs[name]}" for name in sorted(pairs))
     secret_key = hmac.digest(b"WebAppData", token.encode(), "sha256")
     pairs["hash"] = hmac.digest(secret_key, data_check_string.encode(), "sha256").hex()

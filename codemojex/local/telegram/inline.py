@@ -77,16 +77,16 @@ class InlineQueries:
 
     def __init__(self, now: Callable[[], int]) -> None:
         self._now = now
-        self._waiting: dict[str, _Query] = {}
-        self._remembered: dict[tuple[int | None, str, str], tuple[int, InlineAnswer]] = {}
+        self._pending: dict[str, _Query] = {}
+        self._cache: dict[tuple[int | None, str, str], tuple[int, InlineAnswer]] = {}
         self.answers: dict[str, InlineAnswer] = {}
         """Every answer given, by query id."""
 
-    def recall(self, person_id: int, text: str, offset: str) -> InlineAnswer | None:
+    def cached_answer(self, person_id: int, text: str, offset: str) -> InlineAnswer | None:
         """Return the cached answer that Telegram would show without asking the bot, if any."""
-        for who in (person_id, None):
-            until, answer = self._remembered.get((who, text, offset), (0, None))
-            if answer is not None and self._now() < until:
+        for owner_id in (person_id, None):
+            expires_at, answer = self._cache.get((owner_id, text, offset), (0, None))
+            if answer is not None and self._now() < expires_at:
                 return answer
         return None
 
@@ -99,12 +99,12 @@ class InlineQueries:
             TimeoutError: the bot did not answer within ``within_s``.
         """
         answer: asyncio.Future[InlineAnswer] = asyncio.get_running_loop().create_future()
-        self._waiting[query_id] = _Query(person_id, text, offset, answer)
+        self._pending[query_id] = _Query(person_id, text, offset, answer)
         try:
             async with asyncio.timeout(within_s):
                 return await answer
         finally:
-            self._waiting.pop(query_id, None)
+            self._pending.pop(query_id, None)
 
     def answer(
         self,
@@ -121,11 +121,11 @@ class InlineQueries:
         Raises:
             Refusal: 400: the query is unknown, already answered or timed out.
         """
-        query = self._waiting.pop(query_id, None)
+        query = self._pending.pop(query_id, None)
         if query is None:
             raise bad_request("query is too old and response timeout expired or query ID is invalid")
-        given = InlineAnswer(query_id, query.text, results, next_offset, button)
-        whose = query.person_id if personal else None
-        self._remembered[whose, query.text, query.offset] = self._now() + cache_s, given
-        self.answers[query_id] = given
-        query.answer.set_result(given)
+        answer = InlineAnswer(query_id, query.text, results, next_offset, button)
+        owner_id = query.person_id if personal else None
+        self._cache[owner_id, query.text, query.offset] = self._now() + cache_s, answer
+        self.answers[query_id] = answer
+        query.answer.set_result(answer)

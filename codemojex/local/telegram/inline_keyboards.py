@@ -7,13 +7,13 @@ from urllib.parse import urlsplit
 
 from codemojex.local.access import is_loopback
 from codemojex.local.telegram.model import Raw
-from codemojex.local.telegram.parameters import only
+from codemojex.local.telegram.parameters import check_fields
 from codemojex.local.telegram.refusals import Refusal, bad_request, not_modelled
 
 MAX_DATA_BYTES = 64
 MAX_BUTTONS = 100
-_LONGEST_COPY = 256
-_LONGEST_QUERY = 256
+_MAX_COPY_TEXT_LENGTH = 256
+_MAX_QUERY_LENGTH = 256
 _SWITCHES = ("switch_inline_query", "switch_inline_query_current_chat")
 _ACTIONS = frozenset({"callback_data", "url", *_SWITCHES, "copy_text", "web_app"})
 _FIELDS = frozenset({"text", "style", "icon_custom_emoji_id", *_ACTIONS})
@@ -39,12 +39,12 @@ def inline_keyboard(markup: Any, *, private: bool) -> Raw | None:
         raise bad_request("can't parse inline keyboard markup JSON object")
     if not all(isinstance(row, list) for row in rows):
         raise bad_request('field "inline_keyboard" must be an Array of Arrays')
-    kept = [[_button(button) for button in row] for row in rows if row]
-    if sum(map(len, kept)) > MAX_BUTTONS:
+    keyboard = [[_validate_button(button) for button in row] for row in rows if row]
+    if sum(map(len, keyboard)) > MAX_BUTTONS:
         raise bad_request("reply markup is too long")
-    if not private and any("web_app" in button for row in kept for button in row):
+    if not private and any("web_app" in button for row in keyboard for button in row):
         raise bad_request("BUTTON_TYPE_INVALID")
-    return {"inline_keyboard": kept} if kept else None
+    return {"inline_keyboard": keyboard} if keyboard else None
 
 
 def check_web_app(info: Any, button: str) -> None:
@@ -55,7 +55,7 @@ def check_web_app(info: Any, button: str) -> None:
     """
     if not isinstance(info, dict) or not isinstance(info.get("url"), str):
         raise bad_request(f'can\'t parse {button}: Field "web_app" must be an Object with a "url"')
-    url = only("WebAppInfo", info, frozenset({"url"}))["url"]
+    url = check_fields("WebAppInfo", info, frozenset({"url"}))["url"]
     try:
         parts = urlsplit(url)
     except ValueError:
@@ -66,7 +66,7 @@ def check_web_app(info: Any, button: str) -> None:
         raise bad_request(f"{button} Web App URL '{url}' is invalid: Only HTTPS links are allowed")
 
 
-def _button(button: Any) -> Raw:
+def _validate_button(button: Any) -> Raw:
     if not isinstance(button, dict):
         raise _bad_button("InlineKeyboardButton must be an Object")
     if not button.keys() <= _FIELDS:
@@ -83,28 +83,28 @@ def _button(button: Any) -> Raw:
     elif action == "web_app":
         check_web_app(button[action], "inline keyboard button")
     else:
-        _check(action, button[action])
+        _check_string_action(action, button[action])
     return dict(button)
 
 
-def _check(action: str, value: Any) -> None:
+def _check_string_action(action: str, value: Any) -> None:
     if not isinstance(value, str):
         raise _bad_button(f'Field "{action}" must be of type String')
     if action == "callback_data" and not 1 <= len(value.encode()) <= MAX_DATA_BYTES:
         raise bad_request("BUTTON_DATA_INVALID")
     if action == "url" and "://" not in value and "." not in value:
         raise bad_request(f"inline keyboard button URL '{value}' is invalid: Wrong HTTP URL")
-    if action in _SWITCHES and len(value) > _LONGEST_QUERY:
+    if action in _SWITCHES and len(value) > _MAX_QUERY_LENGTH:
         raise bad_request("BUTTON_DATA_INVALID")
 
 
 def _check_copy(value: Any) -> None:
     if not isinstance(value, dict):
         raise _bad_button('Field "copy_text" must be of type Object')
-    text = only("CopyTextButton", value, frozenset({"text"})).get("text")
-    if not isinstance(text, str) or not 1 <= len(text) <= _LONGEST_COPY:
+    text = check_fields("CopyTextButton", value, frozenset({"text"})).get("text")
+    if not isinstance(text, str) or not 1 <= len(text) <= _MAX_COPY_TEXT_LENGTH:
         raise bad_request("BUTTON_COPY_TEXT_INVALID")
 
 
-def _bad_button(what: str) -> Refusal:
-    return bad_request(f"can't parse inline keyboard button: {what}")
+def _bad_button(reason: str) -> Refusal:
+    return bad_request(f"can't parse inline keyboard button: {reason}")

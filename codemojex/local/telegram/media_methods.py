@@ -4,21 +4,29 @@ from __future__ import annotations
 
 from typing import Any
 
-from codemojex.local.telegram import entities as marks
+from codemojex.local.telegram import entities as text_rules
 from codemojex.local.telegram.chats import Chat
 from codemojex.local.telegram.files import Upload, file
 from codemojex.local.telegram.message_methods import (
-    EDITED_FIELDS,
+    EDIT_MARKUP_FIELDS,
     ENVELOPE_FIELDS,
-    changed,
+    apply_edit,
+    editable_message,
     envelope,
-    formatted,
-    own,
+    parse_formatted,
+    post_as_bot,
     reachable_chat,
-    sent,
 )
 from codemojex.local.telegram.model import Raw
-from codemojex.local.telegram.parameters import Values, array, boolean, mapping, needed, only, string
+from codemojex.local.telegram.parameters import (
+    Values,
+    array,
+    boolean,
+    check_fields,
+    mapping,
+    required,
+    string,
+)
 from codemojex.local.telegram.refusals import bad_request, not_modelled
 from codemojex.local.telegram.world import World
 
@@ -35,8 +43,8 @@ DOCUMENT_FIELDS = {
     "disable_content_type_detection": boolean,
 }
 PHOTO_FIELDS = {**ENVELOPE_FIELDS, **CAPTION_FIELDS, "photo": file, "has_spoiler": boolean}
-EDIT_CAPTION_FIELDS = {**EDITED_FIELDS, **CAPTION_FIELDS}
-EDIT_MEDIA_FIELDS = {**EDITED_FIELDS, "media": mapping}
+EDIT_CAPTION_FIELDS = {**EDIT_MARKUP_FIELDS, **CAPTION_FIELDS}
+EDIT_MEDIA_FIELDS = {**EDIT_MARKUP_FIELDS, "media": mapping}
 
 
 def message_caption(world: World, values: Values) -> Raw:
@@ -45,15 +53,15 @@ def message_caption(world: World, values: Values) -> Raw:
     Raises:
         Refusal: 400: markup that cannot be parsed, or a caption beyond the limits.
     """
-    found, entities = formatted(world, values, "caption", "caption_entities")
-    if marks.is_blank(found):
+    caption, entities = parse_formatted(world, values, "caption", "caption_entities")
+    if text_rules.is_blank(caption):
         return {}
-    if len(found) > marks.MAX_CAPTION:
+    if len(caption) > text_rules.MAX_CAPTION_LENGTH:
         raise bad_request("message caption is too long")
-    marks.check(found, entities)
-    entities = marks.with_commands(found, entities)
+    text_rules.check_limits(caption, entities)
+    entities = text_rules.with_commands(caption, entities)
     above = {"show_caption_above_media": True} if values.get("show_caption_above_media") else {}
-    return {"caption": found, **({"caption_entities": entities} if entities else {}), **above}
+    return {"caption": caption, **({"caption_entities": entities} if entities else {}), **above}
 
 
 def send_document(world: World, values: Values) -> Raw:
@@ -70,8 +78,8 @@ def _send(world: World, values: Values, kind: str) -> Raw:
     content = message_caption(world, values)
     chat = reachable_chat(world, values)
     _check_allowed(chat, kind)
-    around = envelope(chat, values)
-    return sent(world, chat, {**_media(world, kind, values), **content, **around}, values)
+    envelope_fields = envelope(chat, values)
+    return post_as_bot(world, chat, {**_media(world, kind, values), **content, **envelope_fields}, values)
 
 
 def _check_allowed(chat: Chat, kind: str) -> None:
@@ -81,36 +89,39 @@ def _check_allowed(chat: Chat, kind: str) -> None:
 
 def edit_caption(world: World, values: Values) -> Raw | bool:
     content = message_caption(world, values)
-    chat, message = own(world, values)
-    media = {name: message.raw[name] for name in _MEDIA if name in message.raw}
+    chat, message = editable_message(world, values)
+    media = {name: message.raw[name] for name in _MEDIA_FIELDS if name in message.raw}
     if not media:
         raise bad_request("there is no caption in the message to edit")
-    return changed(world, chat, message, {**media, **content}, values)
+    return apply_edit(world, chat, message, {**media, **content}, values)
 
 
 def edit_media(world: World, values: Values) -> Raw | bool:
     """Replace a message's media and caption. A text message becomes a media message."""
-    media = needed(values, "media")
+    media = required(values, "media")
     kind = media.get("type")
-    if kind not in _INPUT:
+    if kind not in _INPUT_MEDIA_FIELDS:
         raise not_modelled(f'media of type "{kind}"')
-    read: dict[str, Any] = {**CAPTION_FIELDS, **_INPUT[kind]}
-    only(f"InputMedia of type {kind}", media, frozenset({"type", "media", *read}))
-    given: Values = {name: read[name](name, value) for name, value in media.items() if name in read}
-    given[kind] = file("media", media.get("media"))
-    content = message_caption(world, given)
-    chat, message = own(world, values)
+    readers: dict[str, Any] = {**CAPTION_FIELDS, **_INPUT_MEDIA_FIELDS[kind]}
+    check_fields(f"InputMedia of type {kind}", media, frozenset({"type", "media", *readers}))
+    parsed: Values = {name: readers[name](name, value) for name, value in media.items() if name in readers}
+    parsed[kind] = file("media", media.get("media"))
+    content = message_caption(world, parsed)
+    chat, message = editable_message(world, values)
     _check_allowed(chat, kind)
-    return changed(world, chat, message, {**_media(world, kind, given), **content}, values)
+    return apply_edit(world, chat, message, {**_media(world, kind, parsed), **content}, values)
 
 
-_MEDIA = ("photo", "document", "has_media_spoiler")
-_INPUT = {"photo": {"has_spoiler": boolean}, "document": {"disable_content_type_detection": boolean}}
+_MEDIA_FIELDS = ("photo", "document", "has_media_spoiler")
+_INPUT_MEDIA_FIELDS = {
+    "photo": {"has_spoiler": boolean},
+    "document": {"disable_content_type_detection": boolean},
+}
 
 
 def _media(world: World, kind: str, values: Values) -> Raw:
-    given: Upload | str = values[kind]
+    source: Upload | str = values[kind]
     if kind == "document":
-        return {"document": world.files.document(given)}
-    hidden = {"has_media_spoiler": True} if values.get("has_spoiler") else {}
-    return {"photo": world.files.photo(given), **hidden}
+        return {"document": world.files.document(source)}
+    spoiler = {"has_media_spoiler": True} if values.get("has_spoiler") else {}
+    return {"photo": world.files.photo(source), **spoiler}

@@ -7,19 +7,19 @@ from typing import Any
 from codemojex.local.telegram.chats import Chat, Status
 from codemojex.local.telegram.model import Raw
 
-ANONYMOUS: Raw = {
+ANONYMOUS_ADMIN_USER: Raw = {
     "id": 1087968824,
     "is_bot": True,
     "first_name": "Group",
     "username": "GroupAnonymousBot",
 }
 """The sender of an anonymous admin's messages."""
-AS_CHANNEL: Raw = {"id": 136817688, "is_bot": True, "first_name": "Channel", "username": "Channel_Bot"}
+CHANNEL_USER: Raw = {"id": 136817688, "is_bot": True, "first_name": "Channel", "username": "Channel_Bot"}
 """The sender of messages that people send on behalf of a channel."""
-TELEGRAM: Raw = {"id": 777000, "is_bot": False, "first_name": "Telegram"}
+TELEGRAM_USER: Raw = {"id": 777000, "is_bot": False, "first_name": "Telegram"}
 """The sender of posts forwarded from a linked channel."""
 
-_RIGHTS = (
+_ADMIN_RIGHTS = (
     "can_manage_chat",
     "can_delete_messages",
     "can_manage_video_chats",
@@ -31,26 +31,28 @@ _RIGHTS = (
     "can_delete_stories",
     "can_send_welcome_messages",
 )
-_RIGHTS_OF = {
+_ADMIN_RIGHTS_BY_CHAT_TYPE = {
     "group": ("can_pin_messages",),
     "supergroup": ("can_pin_messages", "can_manage_topics"),
     "channel": ("can_post_messages", "can_edit_messages"),
 }
 
 
-def member(chat: Chat, user: Raw, status: Status) -> Raw:
+def chat_member(chat: Chat, user: Raw, status: Status) -> Raw:
     """Build the ChatMember object for a user."""
-    found: Raw = {"user": user, "status": status.value}
+    member: Raw = {"user": user, "status": status.value}
     if status is Status.CREATOR:
-        found["is_anonymous"] = False
+        member["is_anonymous"] = False
     elif status is Status.ADMINISTRATOR:
-        rights: dict[str, Any] = dict.fromkeys((*_RIGHTS, *_RIGHTS_OF.get(chat.kind, ())), True)
-        found |= {"can_be_edited": False, "is_anonymous": False, "can_promote_members": False, **rights}
+        rights: dict[str, Any] = dict.fromkeys(
+            (*_ADMIN_RIGHTS, *_ADMIN_RIGHTS_BY_CHAT_TYPE.get(chat.kind, ())), True
+        )
+        member |= {"can_be_edited": False, "is_anonymous": False, "can_promote_members": False, **rights}
     elif status is Status.KICKED:
-        found["until_date"] = 0
-    return found
+        member["until_date"] = 0
+    return member
 
 
-def change(chat: Chat, by: Raw, at: int, old: Raw, new: Raw) -> Raw:
+def chat_member_updated(chat: Chat, by: Raw, at: int, old: Raw, new: Raw) -> Raw:
     """Build the ChatMemberUpdated object for a change of membership made by the user ``by``."""
     return {"chat": chat.raw, "from": by, "date": at, "old_chat_member": old, "new_chat_member": new}

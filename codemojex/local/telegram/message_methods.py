@@ -5,8 +5,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
-from codemojex.local.telegram import entities as entities_
-from codemojex.local.telegram import entities as marks
+from codemojex.local.telegram import entities as text_rules
 from codemojex.local.telegram.chats import Chat
 from codemojex.local.telegram.inline_keyboards import inline_keyboard
 from codemojex.local.telegram.model import EventKind, Message, Raw
@@ -15,22 +14,22 @@ from codemojex.local.telegram.parameters import (
     array,
     boolean,
     chat_id,
+    check_fields,
     integer,
+    json_value,
     mapping,
-    needed,
-    only,
+    required,
     string,
 )
-from codemojex.local.telegram.parameters import structure as any_json
 from codemojex.local.telegram.refusals import bad_request, forbidden, not_modelled
 from codemojex.local.telegram.world import World
 
-_PLAIN = (
+_SIMPLE_REACTIONS = (
     "👍👎❤🔥🥰👏😁🤔🤯😱🤬😢🎉🤩🤮💩🙏👌🕊🤡🥱🥴😍🐳🌚🌭💯🤣⚡🍌🏆💔🤨😐🍓🍾💋🖕😈😴😭🤓👻👀🎃🙈😇😨🤝✍🤗"
     "🫡🎅🎄☃💅🤪🗿🆒💘🙉🦄😘💊🙊😎👾🤷😡"
 )
-_JOINED = ("❤\u200d🔥", "👨\u200d💻", "🤷\u200d♂", "🤷\u200d♀")
-ALLOWED = frozenset((*_PLAIN, *_JOINED))
+_ZWJ_REACTIONS = ("❤\u200d🔥", "👨\u200d💻", "🤷\u200d♂", "🤷\u200d♀")
+ALLOWED_REACTIONS = frozenset((*_SIMPLE_REACTIONS, *_ZWJ_REACTIONS))
 """The emojis that Telegram accepts as reactions, without variation selectors."""
 
 REACTION_FIELDS = {"chat_id": chat_id, "message_id": integer, "reaction": array, "is_big": boolean}
@@ -38,31 +37,33 @@ REACTION_FIELDS = {"chat_id": chat_id, "message_id": integer, "reaction": array,
 
 def set_reaction(world: World, values: Values) -> bool:
     """Set or remove the bot's reaction to a message."""
-    chat = world.chat(needed(values, "chat_id"))
+    chat = world.chat(required(values, "chat_id"))
     chat.check_reachable()
-    number = needed(values, "message_id")
-    message = chat.messages.get(number)
+    message_id = required(values, "message_id")
+    message = chat.messages.get(message_id)
     if message is None:
         raise bad_request("message to react not found")
     emojis = [_emoji(reaction) for reaction in values.get("reaction", [])]
     if len(emojis) > 1:
         raise bad_request("REACTIONS_TOO_MANY")
-    chat.reactions.setdefault(number, {})[world.bot.id] = emojis
-    world.tell(EventKind.REACTION, chat, message, " ".join(emojis))
+    chat.reactions.setdefault(message_id, {})[world.bot.id] = emojis
+    world.emit(EventKind.REACTION, chat, message, " ".join(emojis))
     return True
 
 
-def is_allowed(emoji: str) -> bool:
+def is_allowed_reaction(emoji: str) -> bool:
     """Return whether the emoji is a valid reaction, with or without its variation selector."""
-    return emoji.replace("\ufe0f", "") in ALLOWED
+    return emoji.replace("\ufe0f", "") in ALLOWED_REACTIONS
 
 
-def reaction_change(chat: Chat, number: int, user: Raw, at: int, emojis: tuple[list[str], list[str]]) -> Raw:
+def reaction_change(
+    chat: Chat, message_id: int, user: Raw, at: int, emojis: tuple[list[str], list[str]]
+) -> Raw:
     """Build the MessageReactionUpdated object. ``emojis`` holds the user's old and new reactions."""
-    old, new = ([{"type": "emoji", "emoji": each} for each in some] for some in emojis)
+    old, new = ([{"type": "emoji", "emoji": each} for each in reactions] for reactions in emojis)
     return {
         "chat": chat.raw,
-        "message_id": number,
+        "message_id": message_id,
         "user": user,
         "date": at,
         "old_reaction": old,
@@ -78,14 +79,14 @@ def _emoji(reaction: Any) -> str:
         raise not_modelled(f'reactions of type "{kind}"')
     if kind != "emoji":
         raise bad_request("invalid reaction type specified")
-    only("ReactionType", reaction, frozenset({"type", "emoji"}))
+    check_fields("ReactionType", reaction, frozenset({"type", "emoji"}))
     emoji = reaction.get("emoji")
-    if not isinstance(emoji, str) or not is_allowed(emoji):
+    if not isinstance(emoji, str) or not is_allowed_reaction(emoji):
         raise bad_request("REACTION_INVALID")
     return emoji.replace("\ufe0f", "")
 
 
-def place_fields(chat: Chat, thread_id: int | None, replied: Message | None) -> Raw:
+def thread_fields(chat: Chat, thread_id: int | None, replied: Message | None) -> Raw:
     """Return the fields that put a message in a topic, make it a reply, or both.
 
     A topic message that is not a reply appears as a reply to the topic's opening message. In a supergroup, a reply
@@ -95,18 +96,18 @@ def place_fields(chat: Chat, thread_id: int | None, replied: Message | None) -> 
     if thread_id is None and replied is not None:
         thread_id = replied.thread_id
     if thread_id is not None:
-        above = replied or chat.topics[thread_id].opening
+        parent = replied or chat.topics[thread_id].opening
         return {
             "message_thread_id": thread_id,
             "is_topic_message": True,
-            "reply_to_message": above.flat(),
+            "reply_to_message": parent.flat(),
         }
     if replied is None:
         return {}
-    found: Raw = {"reply_to_message": replied.flat()}
+    fields: Raw = {"reply_to_message": replied.flat()}
     if chat.kind == "supergroup":
-        found["message_thread_id"] = replied.raw.get("message_thread_id", replied.message_id)
-    return found
+        fields["message_thread_id"] = replied.raw.get("message_thread_id", replied.message_id)
+    return fields
 
 
 def check_thread(chat: Chat, thread_id: int) -> None:
@@ -122,15 +123,17 @@ def check_thread(chat: Chat, thread_id: int) -> None:
         raise bad_request("TOPIC_CLOSED")
 
 
-_REPLY = frozenset({"message_id", "chat_id", "allow_sending_without_reply"})
-_PREVIEW = frozenset({"is_disabled", "url", "prefer_small_media", "prefer_large_media", "show_above_text"})
+_REPLY_FIELDS = frozenset({"message_id", "chat_id", "allow_sending_without_reply"})
+_PREVIEW_FIELDS = frozenset(
+    {"is_disabled", "url", "prefer_small_media", "prefer_large_media", "show_above_text"}
+)
 
 TEXT_FIELDS = {
     "text": string,
     "parse_mode": string,
     "entities": array,
     "link_preview_options": mapping,
-    "reply_markup": any_json,
+    "reply_markup": json_value,
 }
 ENVELOPE_FIELDS = {
     "chat_id": chat_id,
@@ -138,7 +141,7 @@ ENVELOPE_FIELDS = {
     "disable_notification": boolean,
     "protect_content": boolean,
     "reply_parameters": mapping,
-    "reply_markup": any_json,
+    "reply_markup": json_value,
     "message_effect_id": string,
 }
 
@@ -149,15 +152,15 @@ def message_text(world: World, values: Values) -> Raw:
     Raises:
         Refusal: 400: markup that cannot be parsed, or a text beyond the limits.
     """
-    found, entities = formatted(world, values, "text", "entities")
-    marks.check(found, entities)
-    entities = marks.with_commands(found, entities)
-    content: Raw = {"text": found}
+    text, entities = parse_formatted(world, values, "text", "entities")
+    text_rules.check_limits(text, entities)
+    entities = text_rules.with_commands(text, entities)
+    content: Raw = {"text": text}
     if entities:
         content["entities"] = entities
     if "link_preview_options" in values:
-        content["link_preview_options"] = only(
-            "link_preview_options", values["link_preview_options"], _PREVIEW
+        content["link_preview_options"] = check_fields(
+            "link_preview_options", values["link_preview_options"], _PREVIEW_FIELDS
         )
     return content
 
@@ -172,10 +175,10 @@ def reply_markup(chat: Chat, values: Values) -> Raw | None:
 
 def reachable_chat(world: World, values: Values) -> Chat:
     """Return the request's target chat, or raise `Refusal` if the bot may not write there."""
-    identity = needed(values, "chat_id")
-    if identity not in world.chats and world.has_met(identity):
+    target_id = required(values, "chat_id")
+    if target_id not in world.chats and world.has_met(target_id):
         raise forbidden("bot can't initiate conversation with a user")
-    chat = world.chat(identity)
+    chat = world.chat(target_id)
     chat.check_writable()
     if values.get("message_thread_id"):
         check_thread(chat, values["message_thread_id"])
@@ -184,32 +187,32 @@ def reachable_chat(world: World, values: Values) -> Chat:
 
 def envelope(chat: Chat, values: Values) -> Raw:
     """Return a new message's fields other than its content: keyboard, protection, effect, reply and topic."""
-    found: Raw = {}
+    fields: Raw = {}
     if values.get("message_effect_id"):
-        found["effect_id"] = _effect(chat, values["message_effect_id"])
+        fields["effect_id"] = _effect(chat, values["message_effect_id"])
     keyboard = reply_markup(chat, values)
     if keyboard is not None:
-        found["reply_markup"] = keyboard
+        fields["reply_markup"] = keyboard
     if values.get("protect_content"):
-        found["has_protected_content"] = True
-    replied = _replied(chat, values.get("reply_parameters"))
-    return found | place_fields(chat, values.get("message_thread_id") or None, replied)
+        fields["has_protected_content"] = True
+    replied = _reply_target(chat, values.get("reply_parameters"))
+    return fields | thread_fields(chat, values.get("message_thread_id") or None, replied)
 
 
-def formatted(world: World, values: Values, name: str, entities: str) -> tuple[str, list[Raw]]:
+def parse_formatted(world: World, values: Values, name: str, entities_field: str) -> tuple[str, list[Raw]]:
     """Return the text in the parameter ``name`` and its entities, parsed from markup or passed explicitly."""
-    given: str = values.get(name, "")
-    found: list[Raw] = []
+    text: str = values.get(name, "")
+    entities: list[Raw] = []
     mode = values.get("parse_mode", "")
     if mode.lower() == "html":
-        given, found = entities_.parse_html(given, lambda user: _known(world, user))
+        text, entities = text_rules.parse_html(text, lambda user: _known_user(world, user))
     elif mode.lower() in ("markdown", "markdownv2"):
         raise not_modelled(f'parse_mode "{mode}"')
     elif mode:
         raise bad_request("unsupported parse_mode")
-    elif entities in values:
-        found = marks.check_given(given, values[entities])
-    return marks.clean(given, found)
+    elif entities_field in values:
+        entities = text_rules.validate_entities(text, values[entities_field])
+    return text_rules.clean(text, entities)
 
 
 EFFECTS = {
@@ -231,17 +234,17 @@ def _effect(chat: Chat, effect: str) -> str:
     return effect
 
 
-def _known(world: World, user_id: int) -> Raw | None:
+def _known_user(world: World, user_id: int) -> Raw | None:
     user = world.users.get(user_id)
     return None if user is None else user.raw()
 
 
-def _replied(chat: Chat, parameters: Values | None) -> Message | None:
+def _reply_target(chat: Chat, parameters: Values | None) -> Message | None:
     if parameters is None:
         return None
-    only("reply_parameters", parameters, _REPLY)
-    other = parameters.get("chat_id", chat.id)
-    if str(other) != str(chat.id):
+    check_fields("reply_parameters", parameters, _REPLY_FIELDS)
+    reply_chat_id = parameters.get("chat_id", chat.id)
+    if str(reply_chat_id) != str(chat.id):
         raise not_modelled("replies to another chat")
     message = chat.messages.get(integer("message_id", parameters.get("message_id", 0)))
     if message is None:
@@ -272,62 +275,62 @@ _NOT_MODIFIED = (
 )
 
 SEND_FIELDS = {**TEXT_FIELDS, **ENVELOPE_FIELDS}
-EDITED_FIELDS = {
+EDIT_MARKUP_FIELDS = {
     "chat_id": chat_id,
     "message_id": integer,
     "inline_message_id": string,
-    "reply_markup": any_json,
+    "reply_markup": json_value,
 }
-EDIT_FIELDS = {**TEXT_FIELDS, **EDITED_FIELDS}
+EDIT_TEXT_FIELDS = {**TEXT_FIELDS, **EDIT_MARKUP_FIELDS}
 ACTION_FIELDS = {"chat_id": chat_id, "message_thread_id": integer, "action": string}
 
 
 def send_message(world: World, values: Values) -> Raw:
     content = message_text(world, values)
     chat = reachable_chat(world, values)
-    return sent(world, chat, {**content, **envelope(chat, values)}, values)
+    return post_as_bot(world, chat, {**content, **envelope(chat, values)}, values)
 
 
 def edit_text(world: World, values: Values) -> Raw | bool:
     content = message_text(world, values)
-    chat, message = own(world, values)
+    chat, message = editable_message(world, values)
     if "text" not in message.raw:
         raise bad_request("there is no text in the message to edit")
-    return changed(world, chat, message, content, values)
+    return apply_edit(world, chat, message, content, values)
 
 
 def edit_markup(world: World, values: Values) -> Raw | bool:
-    chat, message = own(world, values)
-    content = {name: message.raw[name] for name in CONTENT if name in message.raw}
-    return changed(world, chat, message, content, values)
+    chat, message = editable_message(world, values)
+    content = {name: message.raw[name] for name in CONTENT_FIELDS if name in message.raw}
+    return apply_edit(world, chat, message, content, values)
 
 
 def chat_action(world: World, values: Values) -> bool:
     chat = reachable_chat(world, values)
-    action = needed(values, "action")
+    action = required(values, "action")
     if action not in _ACTIONS:
         raise bad_request("wrong parameter action in request")
-    world.tell(EventKind.ACTION, chat, detail=action)
+    world.emit(EventKind.ACTION, chat, detail=action)
     return True
 
 
-def sent(world: World, chat: Chat, content: Raw, values: Values) -> Raw:
+def post_as_bot(world: World, chat: Chat, content: Raw, values: Values) -> Raw:
     """Post a message from the bot, emit its event and return the Message object."""
     sender = world.bot_raw
     if chat.kind == "channel":
         message = world.post(chat, None, {"sender_chat": chat.raw, **content})
     else:
         message = world.post(chat, sender, content)
-    world.tell(EventKind.MESSAGE, chat, message, flag=bool(values.get("disable_notification")))
+    world.emit(EventKind.MESSAGE, chat, message, flag=bool(values.get("disable_notification")))
     return message.raw
 
 
-def own(world: World, values: Values) -> tuple[Chat, Message]:
+def editable_message(world: World, values: Values) -> tuple[Chat, Message]:
     """Return the chat and message that an edit refers to: one of the bot's own, or one sent via its inline mode."""
     if "inline_message_id" in values:
-        return _by_way(world, values["inline_message_id"])
+        return _inline_message(world, values["inline_message_id"])
     chat = reachable_chat(world, values)
-    message = chat.messages.get(needed(values, "message_id"))
+    message = chat.messages.get(required(values, "message_id"))
     if message is None:
         raise bad_request("message to edit not found")
     if chat.kind != "channel" and message.sender_id != world.bot.id:
@@ -335,7 +338,7 @@ def own(world: World, values: Values) -> tuple[Chat, Message]:
     return chat, message
 
 
-_INLINE = re.compile(r"inline_(-?\d+)_(\d+)")
+_INLINE_ID = re.compile(r"inline_(-?\d+)_(\d+)")
 
 
 def inline_id(message: Message) -> str:
@@ -343,16 +346,16 @@ def inline_id(message: Message) -> str:
     return f"inline_{message.chat_id}_{message.message_id}"
 
 
-def _by_way(world: World, identity: str) -> tuple[Chat, Message]:
-    named = _INLINE.fullmatch(identity)
-    chat = None if named is None else world.chats.get(int(named[1]))
-    message = None if named is None or chat is None else chat.messages.get(int(named[2]))
+def _inline_message(world: World, inline_message_id: str) -> tuple[Chat, Message]:
+    match = _INLINE_ID.fullmatch(inline_message_id)
+    chat = None if match is None else world.chats.get(int(match[1]))
+    message = None if match is None or chat is None else chat.messages.get(int(match[2]))
     if chat is None or message is None or "via_bot" not in message.raw:
         raise bad_request("MESSAGE_ID_INVALID")
     return chat, message
 
 
-def changed(world: World, chat: Chat, message: Message, content: Raw, values: Values) -> Raw | bool:
+def apply_edit(world: World, chat: Chat, message: Message, content: Raw, values: Values) -> Raw | bool:
     """Replace a message's content and keyboard. Return the edited message, or True for an inline message.
 
     Raises:
@@ -360,18 +363,18 @@ def changed(world: World, chat: Chat, message: Message, content: Raw, values: Va
     """
     markup = reply_markup(chat, values)
     after = content if markup is None else {**content, "reply_markup": markup}
-    names = (*CONTENT, "reply_markup")
+    names = (*CONTENT_FIELDS, "reply_markup")
     if all(message.raw.get(name) == after.get(name) for name in names):
         raise bad_request(_NOT_MODIFIED)
-    kept = {
+    unchanged = {
         name: value for name, value in message.raw.items() if name not in (*names, "link_preview_options")
     }
-    edited = world.keep(chat, Message({**kept, **after, "edit_date": world.now()}))
-    world.tell(EventKind.EDITED, chat, edited)
+    edited = world.keep(chat, Message({**unchanged, **after, "edit_date": world.now()}))
+    world.emit(EventKind.EDITED, chat, edited)
     return True if "inline_message_id" in values else edited.raw
 
 
-CONTENT = (
+CONTENT_FIELDS = (
     "text",
     "entities",
     "dice",
@@ -385,19 +388,19 @@ CONTENT = (
 """The fields that make up a message's content."""
 
 
-def forwarded(message: Message, *, hidden: bool) -> Raw:
+def forwarded_content(message: Message, *, hidden: bool) -> Raw:
     """Return the content and origin of a forwarded message. If ``hidden``, the origin has only the author's name."""
     raw = message.raw
     if "forward_origin" in raw:
         origin: Raw = raw["forward_origin"]
     elif "sender_chat" in raw:
         chat, kind = raw["sender_chat"], raw["sender_chat"]["type"]
-        named = (
+        source = (
             {"chat": chat, "message_id": message.message_id} if kind == "channel" else {"sender_chat": chat}
         )
-        origin = {"type": "channel" if kind == "channel" else "chat", "date": raw["date"], **named}
+        origin = {"type": "channel" if kind == "channel" else "chat", "date": raw["date"], **source}
     elif hidden:
         origin = {"type": "hidden_user", "date": raw["date"], "sender_user_name": raw["from"]["first_name"]}
     else:
         origin = {"type": "user", "date": raw["date"], "sender_user": raw["from"]}
-    return {**{name: raw[name] for name in CONTENT if name in raw}, "forward_origin": origin}
+    return {**{name: raw[name] for name in CONTENT_FIELDS if name in raw}, "forward_origin": origin}

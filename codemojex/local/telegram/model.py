@@ -22,21 +22,21 @@ class User:
     is_bot: bool = False
 
     def raw(self) -> Raw:
-        found: Raw = {"id": self.id, "is_bot": self.is_bot, "first_name": self.first_name}
+        fields: Raw = {"id": self.id, "is_bot": self.is_bot, "first_name": self.first_name}
         for name in ("last_name", "username", "language_code"):
             value = getattr(self, name)
             if value is not None:
-                found[name] = value
-        return found
+                fields[name] = value
+        return fields
 
     def private_chat(self) -> Raw:
         """Return the Chat object of this user's private chat with the bot."""
-        found: Raw = {"id": self.id, "first_name": self.first_name, "type": "private"}
+        fields: Raw = {"id": self.id, "first_name": self.first_name, "type": "private"}
         for name in ("last_name", "username"):
             value = getattr(self, name)
             if value is not None:
-                found[name] = value
-        return found
+                fields[name] = value
+        return fields
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,8 +66,8 @@ class Message:
     @property
     def file_id(self) -> str | None:
         """The file id of the attached photo or document, if any."""
-        found = self.raw.get("document") or next(iter(self.raw.get("photo", ())), None)
-        return None if found is None else str(found["file_id"])
+        media = self.raw.get("document") or next(iter(self.raw.get("photo", ())), None)
+        return None if media is None else str(media["file_id"])
 
     @property
     def thread_id(self) -> int | None:

@@ -17,7 +17,7 @@ def integer(name: str, value: Any) -> int:
     if isinstance(value, int) and not isinstance(value, bool):
         return value
     if not isinstance(value, str):
-        raise _wrong(name, value, "Integer")
+        raise _type_error(name, value, "Integer")
     try:
         return int(value)
     except ValueError:
@@ -34,7 +34,7 @@ def boolean(name: str, value: Any) -> bool:
 
 def string(name: str, value: Any) -> str:
     if not isinstance(value, str):
-        raise _wrong(name, value, "String")
+        raise _type_error(name, value, "String")
     return value
 
 
@@ -50,7 +50,7 @@ def chat_id(name: str, value: Any) -> int:
         raise bad_request("chat not found") from None
 
 
-def structure(name: str, value: Any) -> Any:
+def json_value(name: str, value: Any) -> Any:
     """Parse a JSON object or array given as text. An already parsed value is returned unchanged."""
     if not isinstance(value, str):
         return value
@@ -61,27 +61,27 @@ def structure(name: str, value: Any) -> Any:
 
 
 def array(name: str, value: Any) -> list[Any]:
-    found = structure(name, value)
-    if not isinstance(found, list):
-        raise _wrong(name, found, "Array")
-    return found
+    parsed = json_value(name, value)
+    if not isinstance(parsed, list):
+        raise _type_error(name, parsed, "Array")
+    return parsed
 
 
 def mapping(name: str, value: Any) -> Values:
-    found = structure(name, value)
-    if not isinstance(found, dict):
-        raise _wrong(name, found, "Object")
-    return found
+    parsed = json_value(name, value)
+    if not isinstance(parsed, dict):
+        raise _type_error(name, parsed, "Object")
+    return parsed
 
 
-def read(method: str, fields: Mapping[str, Reader], given: Mapping[str, Any]) -> Values:
+def parse_parameters(method: str, fields: Mapping[str, Reader], params: Mapping[str, Any]) -> Values:
     """Parse each parameter with the reader for its field, and omit null values.
 
     Raises:
         Refusal: 400 for a field the method does not have, or a value of the wrong type.
     """
     values: Values = {}
-    for name, value in given.items():
+    for name, value in params.items():
         reader = fields.get(name)
         if reader is None:
             raise bad_request(f'the local Telegram knows no parameter "{name}" of {method}')
@@ -90,7 +90,7 @@ def read(method: str, fields: Mapping[str, Reader], given: Mapping[str, Any]) ->
     return values
 
 
-def needed(values: Values, name: str) -> Any:
+def required(values: Values, name: str) -> Any:
     """Return a required parameter, or raise `Refusal` if it is missing."""
     if name not in values:
         if name == "chat_id":
@@ -99,12 +99,12 @@ def needed(values: Values, name: str) -> Any:
     return values[name]
 
 
-def only(name: str, found: Values, allowed: frozenset[str]) -> Values:
+def check_fields(name: str, value: Values, allowed: frozenset[str]) -> Values:
     """Return an object parameter unchanged, or raise `Refusal` if it has a field that is not in ``allowed``."""
-    if not found.keys() <= allowed:
-        raise bad_request(f'the local Telegram knows no field "{min(found.keys() - allowed)}" of {name}')
-    return found
+    if not value.keys() <= allowed:
+        raise bad_request(f'the local Telegram knows no field "{min(value.keys() - allowed)}" of {name}')
+    return value
 
 
-def _wrong(name: str, value: Any, kind: str) -> Refusal:
+def _type_error(name: str, value: Any, kind: str) -> Refusal:
     return bad_request(f'parameter "{name}" must be of type {kind}, not {type(value).__name__}')

@@ -6,24 +6,29 @@ import re
 import secrets
 from datetime import datetime
 
-from codemojex.local.telegram import entities as marks
+from codemojex.local.telegram import entities as text_rules
 from codemojex.local.telegram.chat_view import ChatView, SharedChatView
 from codemojex.local.telegram.chats import Chat, Status
 from codemojex.local.telegram.inline import InlineAnswer, PreparedMessage
-from codemojex.local.telegram.members import ANONYMOUS, AS_CHANNEL, change, member
+from codemojex.local.telegram.members import (
+    ANONYMOUS_ADMIN_USER,
+    CHANNEL_USER,
+    chat_member,
+    chat_member_updated,
+)
 from codemojex.local.telegram.message_methods import (
-    forwarded,
+    forwarded_content,
     inline_id,
-    is_allowed,
-    place_fields,
+    is_allowed_reaction,
     reaction_change,
+    thread_fields,
 )
 from codemojex.local.telegram.model import EventKind, Message, Raw, User
 from codemojex.local.telegram.refusals import CannotDo
 from codemojex.local.telegram.topics import Topic, open_topic
 from codemojex.local.telegram.world import Callback, World
 
-_DICE = {"🎲": 6, "🎯": 6, "🎳": 6, "🏀": 5, "⚽": 5, "🎰": 64}
+_DICE_MAX_VALUES = {"🎲": 6, "🎯": 6, "🎳": 6, "🏀": 5, "⚽": 5, "🎰": 64}
 
 
 def typed_content(text: str) -> Raw:
@@ -32,26 +37,26 @@ def typed_content(text: str) -> Raw:
     Raises:
         CannotDo: the text is empty or too long.
     """
-    cleaned, _ = marks.clean(text, [])
-    if marks.is_blank(cleaned):
+    cleaned, _ = text_rules.clean(text, [])
+    if text_rules.is_blank(cleaned):
         raise CannotDo("an empty message cannot be sent")
-    if len(cleaned) > marks.MAX_TEXT:
-        raise CannotDo(f"a message holds {marks.MAX_TEXT} code points; clients split longer ones")
-    if cleaned.removesuffix("\ufe0f") in _DICE:
+    if len(cleaned) > text_rules.MAX_TEXT_LENGTH:
+        raise CannotDo(f"a message must be at most {text_rules.MAX_TEXT_LENGTH} code points long")
+    if cleaned.removesuffix("\ufe0f") in _DICE_MAX_VALUES:
         return dice_content(cleaned.removesuffix("\ufe0f"))
     content: Raw = {"text": cleaned}
-    found = marks.with_commands(cleaned, [])
-    if found:
-        content["entities"] = found
+    commands = text_rules.with_commands(cleaned, [])
+    if commands:
+        content["entities"] = commands
     return content
 
 
 def dice_content(emoji: str, value: int | None = None) -> Raw:
     """Return the content of a dice message. The value is random unless ``value`` is given."""
-    most = _DICE.get(emoji)
-    if most is None:
-        raise CannotDo(f"dice are one of {' '.join(_DICE)}")
-    return {"dice": {"emoji": emoji, "value": secrets.randbelow(most) + 1 if value is None else value}}
+    max_value = _DICE_MAX_VALUES.get(emoji)
+    if max_value is None:
+        raise CannotDo(f"a dice emoji must be one of {' '.join(_DICE_MAX_VALUES)}")
+    return {"dice": {"emoji": emoji, "value": secrets.randbelow(max_value) + 1 if value is None else value}}
 
 
 def edited_content(before: Message, text: str, at: int) -> Message:
@@ -62,7 +67,7 @@ def edited_content(before: Message, text: str, at: int) -> Message:
     """
     content = typed_content(text)
     if "text" not in before.raw or "text" not in content:
-        raise CannotDo("only a text can be edited, and only into a text")
+        raise CannotDo("only a text message can be edited, and it must remain text")
     raw = {name: value for name, value in before.raw.items() if name != "entities"}
     return Message({**raw, **content, "edit_date": at})
 
@@ -78,16 +83,16 @@ def author(chat: Chat, user: User, send_as: Chat | None) -> tuple[Raw | None, Ra
     """
     if chat.kind == "channel":
         if not chat.members.get(user.id, Status.LEFT).admin:
-            raise CannotDo(f"only admins post in {chat.raw['title']}")
+            raise CannotDo(f"only admins can post in {chat.raw['title']}")
         return None, {"sender_chat": chat.raw}
     if send_as is None:
         return user.raw(), {}
     if chat.kind != "supergroup" or not send_as.members.get(user.id, Status.LEFT).admin:
         raise CannotDo(f"{user.first_name} cannot write here as {send_as.raw['title']}")
     if send_as.kind != "channel" and send_as.id != chat.id:
-        raise CannotDo("an anonymous admin writes as the group itself")
-    stand_in = AS_CHANNEL if send_as.kind == "channel" else ANONYMOUS
-    return stand_in, {"sender_chat": send_as.raw}
+        raise CannotDo("an anonymous admin must write as the group itself")
+    placeholder = CHANNEL_USER if send_as.kind == "channel" else ANONYMOUS_ADMIN_USER
+    return placeholder, {"sender_chat": send_as.raw}
 
 
 _PAYLOAD = re.compile(r"[A-Za-z0-9_-]{0,64}")
@@ -137,7 +142,9 @@ class Person(ChatView):
             CannotDo: the text is empty or too long, the person has blocked the bot, or they may not write in this chat.
         """
         replied = None if reply_to is None else self._reply_target(reply_to, where)
-        return self._post(where, {**typed_content(text), **self._placed(where, topic, replied)}, send_as, at)
+        return self._post(
+            where, {**typed_content(text), **self._thread_fields(where, topic, replied)}, send_as, at
+        )
 
     def topic(self, name: str) -> Topic:
         """Create a topic in the private chat and post the service message that opens it.
@@ -152,7 +159,7 @@ class Person(ChatView):
     async def start(self, payload: str = "") -> Message:
         """Press Start, with a deep-link payload (up to 64 of ``A-Za-z0-9_-``)."""
         if not _PAYLOAD.fullmatch(payload):
-            raise CannotDo("a deep link carries up to 64 of A-Z a-z 0-9 _ -")
+            raise CannotDo("a start payload must be at most 64 characters from A-Z a-z 0-9 _ -")
         return await self.send(f"/start {payload}")
 
     async def dice(
@@ -175,7 +182,7 @@ class Person(ChatView):
         topic: Topic | None = None,
     ) -> Message:
         """Forward a message to a chat. Pass ``hidden`` if its author hides their account in forwards."""
-        content = {**forwarded(message, hidden=hidden), **self._placed(where, topic, None)}
+        content = {**forwarded_content(message, hidden=hidden), **self._thread_fields(where, topic, None)}
         return self._post(where, content, None, None)
 
     async def edit(
@@ -185,7 +192,7 @@ class Person(ChatView):
         before, chat = self._message(message, where), self._chat_of(message, where)
         channel = chat.kind == "channel" and chat.members.get(self.id, Status.LEFT).admin
         if before.sender_id != self.id and not channel:
-            raise CannotDo("only own messages can be edited")
+            raise CannotDo("a person can edit only their own messages")
         edited = self._world.keep(chat, edited_content(before, text, self._world.now()))
         return self._world.publish(chat, edited, self.id, edited=True)
 
@@ -214,16 +221,16 @@ class Person(ChatView):
         data = seen.callback_data(button)
         if data is None:
             raise CannotDo(f"message {seen.message_id} has no button {button!r}")
-        shown = self._message(message, where).raw
+        current = self._message(message, where).raw
         if inaccessible:
-            shown = {"chat": chat.raw, "message_id": seen.message_id, "date": 0}
-        identity = str(self._world.counters.next("callback"))
-        self._world.callbacks[identity] = Callback(chat.id, self.id, expired=expired)
-        query = {"id": identity, "from": self.user.raw(), "chat_instance": chat.instance, "data": data}
+            current = {"chat": chat.raw, "message_id": seen.message_id, "date": 0}
+        query_id = str(self._world.counters.next("callback"))
+        self._world.callbacks[query_id] = Callback(chat.id, self.id, expired=expired)
+        query = {"id": query_id, "from": self.user.raw(), "chat_instance": chat.instance, "data": data}
         # For a message sent via the bot, Telegram does not reveal the chat.
-        query |= {"inline_message_id": inline_id(seen)} if "via_bot" in seen.raw else {"message": shown}
+        query |= {"inline_message_id": inline_id(seen)} if "via_bot" in seen.raw else {"message": current}
         self._world.update("callback_query", query)
-        return identity
+        return query_id
 
     async def ask(
         self, text: str = "", where: SharedChatView | None = None, *, offset: str = "", within_s: float = 10.0
@@ -241,15 +248,15 @@ class Person(ChatView):
         """
         if not self._world.options.inline:
             raise CannotDo("the bot has no inline mode")
-        remembered = self._world.inline.recall(self.id, text, offset)
-        if remembered is not None:
-            return remembered
-        identity = str(self._world.counters.next("inline"))
-        kind = "sender" if where is None else self._checked(where.chat).kind
-        query = {"id": identity, "from": self.user.raw(), "query": text, "offset": offset, "chat_type": kind}
-        asked = self._world.inline.ask(identity, self.id, text, offset, within_s)
+        cached = self._world.inline.cached_answer(self.id, text, offset)
+        if cached is not None:
+            return cached
+        query_id = str(self._world.counters.next("inline"))
+        kind = "sender" if where is None else self._require_member(where.chat).kind
+        query = {"id": query_id, "from": self.user.raw(), "query": text, "offset": offset, "chat_type": kind}
+        pending_answer = self._world.inline.ask(query_id, self.id, text, offset, within_s)
         self._world.update("inline_query", query)
-        return await asked
+        return await pending_answer
 
     async def choose(self, query_id: str, result_id: str, where: SharedChatView | None = None) -> Message:
         """Send an inline result to a chat, as this person's own message via the bot.
@@ -260,7 +267,7 @@ class Person(ChatView):
         answer = self._world.inline.answers.get(query_id)
         result = None if answer is None else answer.result(result_id)
         if answer is None or result is None:
-            raise CannotDo("the bot offers nothing of the kind")
+            raise CannotDo("there is no such inline result")
         sent = self._post(where, {**result.content, "via_bot": self._world.bot_raw}, None, None)
         if self._world.options.feedback:
             chosen: Raw = {"result_id": result.id, "from": self.user.raw(), "query": answer.text}
@@ -302,46 +309,46 @@ class Person(ChatView):
 
     async def react(self, message: Message | int, *emojis: str, where: SharedChatView | None = None) -> None:
         """Replace this person's reactions to a message. Passing no emojis removes them."""
-        unknown = [emoji for emoji in emojis if not is_allowed(emoji)]
+        unknown = [emoji for emoji in emojis if not is_allowed_reaction(emoji)]
         if unknown:
-            raise CannotDo(f"{unknown[0]} is no reaction")
-        chat, number = self._chat_of(message, where), self._message(message, where).message_id
-        given = chat.reactions.setdefault(number, {})
-        before, given[self.id] = given.get(self.id, []), list(emojis)
-        self._world.tell(EventKind.REACTION, chat, chat.messages[number], " ".join(emojis), by=self.id)
+            raise CannotDo(f"{unknown[0]} is not a valid reaction")
+        chat, message_id = self._chat_of(message, where), self._message(message, where).message_id
+        reactions = chat.reactions.setdefault(message_id, {})
+        before, reactions[self.id] = reactions.get(self.id, []), list(emojis)
+        self._world.emit(EventKind.REACTION, chat, chat.messages[message_id], " ".join(emojis), by=self.id)
         if chat.kind == "private" or chat.bot.admin:
             actor, at = self.user.raw(), self._world.now()
-            changed = reaction_change(chat, number, actor, at, (before, list(emojis)))
-            self._world.update("message_reaction", changed)
+            update = reaction_change(chat, message_id, actor, at, (before, list(emojis)))
+            self._world.update("message_reaction", update)
 
     async def delete(self, message: Message | int, *, where: SharedChatView | None = None) -> None:
         """Delete a message for everyone, without notifying the bot.
 
         In a group or channel, only admins can delete other people's messages.
         """
-        chat, found = self._chat_of(message, where), self._message(message, where)
+        chat, stored = self._chat_of(message, where), self._message(message, where)
         status = chat.members.get(self.id, Status.LEFT)
-        if chat.kind != "private" and found.sender_id != self.id and not status.admin:
-            raise CannotDo("only admins delete what others wrote")
-        chat.remove(found.message_id)
-        self._world.tell(EventKind.DELETED, chat, found, by=self.id)
+        if chat.kind != "private" and stored.sender_id != self.id and not status.admin:
+            raise CannotDo("only admins can delete other people's messages")
+        chat.remove(stored.message_id)
+        self._world.emit(EventKind.DELETED, chat, stored, by=self.id)
 
     async def block(self) -> None:
         """Block the bot. It receives an update, and later sends are refused with 403."""
-        self._turn(Status.MEMBER, Status.KICKED)
+        self._set_bot_status(Status.MEMBER, Status.KICKED)
 
     async def unblock(self) -> None:
         """Unblock the bot, so that it can send messages again."""
-        self._turn(Status.KICKED, Status.MEMBER)
+        self._set_bot_status(Status.KICKED, Status.MEMBER)
 
     @property
     def commands(self) -> list[tuple[str, str]]:
         """The bot's command menu as this person's client shows it: (name, description)."""
         for scope in ("all_private_chats", "default"):
             for language in (self.user.language_code or "", ""):
-                found = self._world.commands.get((f'{{"type": "{scope}"}}', language))
-                if found:
-                    return [(each["command"], each["description"]) for each in found]
+                menu = self._world.commands.get((f'{{"type": "{scope}"}}', language))
+                if menu:
+                    return [(each["command"], each["description"]) for each in menu]
         return []
 
     @property
@@ -360,41 +367,43 @@ class Person(ChatView):
             chat = self._world.chats[message.chat_id]
         else:
             chat = self._chat() if where is None else where.chat
-        return self._checked(chat)
+        return self._require_member(chat)
 
     def _message(self, message: Message | int, where: SharedChatView | None) -> Message:
-        number = message if isinstance(message, int) else message.message_id
-        found = self._chat_of(message, where).messages.get(number)
-        if found is None and isinstance(message, Message):
+        message_id = message if isinstance(message, int) else message.message_id
+        stored = self._chat_of(message, where).messages.get(message_id)
+        if stored is None and isinstance(message, Message):
             return message
-        if found is None:
-            raise CannotDo(f"there is no message {number} in this chat")
-        return found
+        if stored is None:
+            raise CannotDo(f"there is no message {message_id} in this chat")
+        return stored
 
     def _reply_target(self, message: Message | int, where: SharedChatView | None) -> Message | None:
         """Return the message that a reply attaches to. For a deleted one, that is its topic or comment thread."""
         chat = self._chat_of(message, where)
-        number = message if isinstance(message, int) else message.message_id
-        if number in chat.messages or number not in chat.versions:
+        message_id = message if isinstance(message, int) else message.message_id
+        if message_id in chat.messages or message_id not in chat.versions:
             return self._message(message, where)
-        root = chat.messages.get(chat.versions[number][-1].raw.get("message_thread_id", 0))
-        stays = root is not None and (root.thread_id is not None or "is_automatic_forward" in root.raw)
-        return root if stays else None
+        root = chat.messages.get(chat.versions[message_id][-1].raw.get("message_thread_id", 0))
+        keeps_thread = root is not None and (root.thread_id is not None or "is_automatic_forward" in root.raw)
+        return root if keeps_thread else None
 
-    def _present(self, where: SharedChatView | None) -> Chat:
-        return self._checked(self._chat() if where is None else where.chat)
+    def _joined_chat(self, where: SharedChatView | None) -> Chat:
+        return self._require_member(self._chat() if where is None else where.chat)
 
-    def _placed(self, where: SharedChatView | None, topic: Topic | None, replied: Message | None) -> Raw:
-        chat = self._present(where)
+    def _thread_fields(
+        self, where: SharedChatView | None, topic: Topic | None, replied: Message | None
+    ) -> Raw:
+        chat = self._joined_chat(where)
         if topic is not None and topic.id not in chat.topics:
             raise CannotDo(f"the topic {topic.name} was deleted")
-        found = place_fields(chat, None if topic is None else topic.id, replied)
-        state = chat.topics.get(found.get("message_thread_id", 0))
+        fields = thread_fields(chat, None if topic is None else topic.id, replied)
+        state = chat.topics.get(fields.get("message_thread_id", 0))
         if state is not None and state.closed and not chat.members[self.id].admin:
             raise CannotDo("the topic is closed")
-        return found
+        return fields
 
-    def _checked(self, chat: Chat) -> Chat:
+    def _require_member(self, chat: Chat) -> Chat:
         if chat.kind != "private" and not chat.members.get(self.id, Status.LEFT).present:
             raise CannotDo(f"{self.name} is not in {chat.raw['title']}")
         return chat
@@ -402,21 +411,23 @@ class Person(ChatView):
     def _post(
         self, where: SharedChatView | None, content: Raw, send_as: SharedChatView | None, at: datetime | None
     ) -> Message:
-        chat = self._present(where)
+        chat = self._joined_chat(where)
         if chat.kind == "private" and not chat.bot.present:
             raise CannotDo("the bot is blocked; unblock it before writing")
         if chat.migrated_to is not None:
             raise CannotDo(f"{chat.raw['title']} became a supergroup; write there")
         sender, extra = author(chat, self.user, None if send_as is None else send_as.chat)
-        moment = None if at is None else int(at.timestamp())
-        message = self._world.post(chat, sender, {**extra, **content}, moment)
+        date = None if at is None else int(at.timestamp())
+        message = self._world.post(chat, sender, {**extra, **content}, date)
         self._world.publish(chat, message, self.id)
         if where is not None:
             where.forward(message, self.id)
         return message
 
-    def _turn(self, before: Status, after: Status) -> None:
+    def _set_bot_status(self, before: Status, after: Status) -> None:
         chat, bot = self._chat(), self._world.bot_raw
         chat.bot = after
-        old, new = member(chat, bot, before), member(chat, bot, after)
-        self._world.update("my_chat_member", change(chat, self.user.raw(), self._world.now(), old, new))
+        old, new = chat_member(chat, bot, before), chat_member(chat, bot, after)
+        self._world.update(
+            "my_chat_member", chat_member_updated(chat, self.user.raw(), self._world.now(), old, new)
+        )

@@ -6,13 +6,13 @@ import math
 from collections import deque
 from collections.abc import Callable
 
-from codemojex.local.telegram.refusals import Refusal, too_many
+from codemojex.local.telegram.refusals import Refusal, too_many_requests
 
 LONGEST_HOLD_S = 8
 """The Bot API server waits out this many seconds of flood waits per request before it returns 429."""
 
 _PRIVATE_BURST = 3
-_GROUP_MOST, _GROUP_WINDOW_S = 20, 60.0
+_GROUP_LIMIT, _GROUP_WINDOW_S = 20, 60.0
 # Allows for jitter: requests are counted on arrival, not when they were sent.
 _SLACK = 0.5
 
@@ -22,24 +22,24 @@ class _Bucket:
 
     def __init__(self, rate: float, burst: int, now: float) -> None:
         self._rate, self._burst = rate, burst
-        self._level, self._at = float(burst), now
+        self._tokens, self._updated_at = float(burst), now
 
     def wait_s(self, now: float) -> float:
         """Return the time until one more request fits, or 0."""
-        self._level = min(self._burst, self._level + (now - self._at) * self._rate)
-        self._at = now
-        return 0.0 if self._level >= 1 - _SLACK else (1 - self._level) / self._rate
+        self._tokens = min(self._burst, self._tokens + (now - self._updated_at) * self._rate)
+        self._updated_at = now
+        return 0.0 if self._tokens >= 1 - _SLACK else (1 - self._tokens) / self._rate
 
     def take(self, now: float) -> None:
-        self._level -= 1
+        self._tokens -= 1
 
 
 class _Window:
-    """A sliding window: at most ``most`` requests in any ``seconds``."""
+    """A sliding window: at most ``limit`` requests in any ``seconds``."""
 
-    def __init__(self, most: int, seconds: float) -> None:
+    def __init__(self, limit: int, seconds: float) -> None:
         self._seconds = seconds
-        self._times: deque[float] = deque(maxlen=most)
+        self._times: deque[float] = deque(maxlen=limit)
 
     def wait_s(self, now: float) -> float:
         """Return the time until one more request fits, or 0."""
@@ -75,7 +75,7 @@ class Budgets:
             Refusal: 429 with ``retry_after`` in whole seconds.
         """
         now = self._clock()
-        chat = self._of(chat_id, now) if self._per_chat else None
+        chat = self._chat_limiter(chat_id, now) if self._per_chat else None
         if chat is not None and (wait_s := chat.wait_s(now)):
             self.chat_violations += 1
             raise _flood_wait(wait_s)
@@ -86,14 +86,16 @@ class Budgets:
         if chat is not None:
             chat.take(now)
 
-    def _of(self, chat_id: int, now: float) -> _Bucket | _Window:
-        found = self._chats.get(chat_id)
-        if found is None:
-            grouped = chat_id < 0
-            found = _Window(_GROUP_MOST, _GROUP_WINDOW_S) if grouped else _Bucket(1.0, _PRIVATE_BURST, now)
-            self._chats[chat_id] = found
-        return found
+    def _chat_limiter(self, chat_id: int, now: float) -> _Bucket | _Window:
+        limiter = self._chats.get(chat_id)
+        if limiter is None:
+            is_group = chat_id < 0
+            limiter = (
+                _Window(_GROUP_LIMIT, _GROUP_WINDOW_S) if is_group else _Bucket(1.0, _PRIVATE_BURST, now)
+            )
+            self._chats[chat_id] = limiter
+        return limiter
 
 
 def _flood_wait(wait_s: float) -> Refusal:
-    return too_many(max(1, math.ceil(wait_s)))
+    return too_many_requests(max(1, math.ceil(wait_s)))

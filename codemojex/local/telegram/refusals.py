@@ -28,20 +28,20 @@ class CannotDo(ValueError):
     """A simulated person attempted something that no Telegram client allows."""
 
 
-def bad_request(what: str) -> Refusal:
-    return Refusal(400, f"Bad Request: {what}")
+def bad_request(description: str) -> Refusal:
+    return Refusal(400, f"Bad Request: {description}")
 
 
-def not_modelled(what: str) -> Refusal:
+def not_modelled(feature: str) -> Refusal:
     """Return the error for a feature that Telegram may accept but that is not simulated."""
-    return Refusal(400, f"Bad Request: the local Telegram does not model {what}")
+    return Refusal(400, f"Bad Request: the local Telegram does not model {feature}")
 
 
-def forbidden(what: str) -> Refusal:
-    return Refusal(403, f"Forbidden: {what}")
+def forbidden(description: str) -> Refusal:
+    return Refusal(403, f"Forbidden: {description}")
 
 
-def too_many(retry_after_s: int) -> Refusal:
+def too_many_requests(retry_after_s: int) -> Refusal:
     text = f"Too Many Requests: retry after {retry_after_s}"
     return Refusal(429, text, {"retry_after": retry_after_s})
 
@@ -51,7 +51,7 @@ def migrated(to_chat_id: int) -> Refusal:
     return Refusal(400, text, {"migrate_to_chat_id": to_chat_id})
 
 
-_USUAL = {
+_DEFAULT_DESCRIPTIONS = {
     400: "Bad Request: chat not found",
     401: "Unauthorized",
     403: "Forbidden: bot was blocked by the user",
@@ -60,6 +60,6 @@ _USUAL = {
 }
 
 
-def usual(status: int) -> str:
+def default_description(status: int) -> str:
     """Return the description that Telegram most often sends with ``status``."""
-    return _USUAL.get(status) or HTTPStatus(status).phrase
+    return _DEFAULT_DESCRIPTIONS.get(status) or HTTPStatus(status).phrase

@@ -46,13 +46,13 @@ class LocalTelegram(Simulator):
     def control_url(self) -> str:
         """The control API's root URL, without a trailing slash. It contains a token that grants full access."""
         if self._control is None:
-            raise RuntimeError("this local Telegram has no control API: make it with control=True")
+            raise RuntimeError("this local Telegram has no control API: create it with control=True")
         return f"{self.url}/control/{self._control.access.token}"
 
     async def start(self, host: str = "127.0.0.1", port: int = 0) -> None:
         """Start listening. Port 0 picks a free port. Both APIs require their token on every address."""
         if self._runner is not None:
-            raise RuntimeError("the local Telegram runs already")
+            raise RuntimeError("the local Telegram is already running")
         self._api.closing.clear()
         runner = handler_runner(self._handle, 1.0, MAX_BYTES)
         await runner.setup()
@@ -63,21 +63,21 @@ class LocalTelegram(Simulator):
         except OSError:
             await self.stop()
             raise
-        taken = runner.addresses[0][1]
-        self._url = f"http://{host}:{taken}"
+        bound_port = runner.addresses[0][1]
+        self._url = f"http://{host}:{bound_port}"
         if self._control is not None:
-            self._control.access.open(taken, anywhere=not is_loopback(host))
+            self._control.access.open(bound_port, anywhere=not is_loopback(host))
         self.world.courier.resume()
 
     async def stop(self) -> None:
         """Finish held requests and close all connections. People and unconfirmed updates are kept."""
         if self._runner is not None:
             self._api.closing.set()
-            self.world.updates.hang_up()
+            self.world.updates.release_poll()
             await self.world.courier.close()
             runner, self._runner = self._runner, None
             await runner.cleanup()
-            await self._api.abandon()
+            await self._api.cancel_in_flight()
 
     async def __aenter__(self) -> LocalTelegram:
         await self.start()

@@ -20,7 +20,7 @@ from codemojex.local.telegram.model import Event, Message, Raw, User
 from codemojex.local.telegram.updates import Delivery
 from codemojex.local.telegram.world import Counters, Options, World
 
-_LETTERS = string.ascii_letters + string.digits
+_TOKEN_ALPHABET = string.ascii_letters + string.digits
 
 
 class Simulator(Fixtures, FaultInjector):
@@ -29,12 +29,12 @@ class Simulator(Fixtures, FaultInjector):
     def __init__(
         self, token: str | None, state: Path | None, faults: Iterable[Fault], options: Options | None
     ) -> None:
-        self.token = token or fresh_token()
-        identity = self.token.partition(":")[0]
-        if not identity.isdigit():
-            raise ValueError("a token begins with the bot's numeric id and a colon")
+        self.token = token or random_token()
+        bot_id = self.token.partition(":")[0]
+        if not bot_id.isdigit():
+            raise ValueError("a token must begin with the bot's numeric id and a colon")
         settings = options or Options()
-        bot = User(int(identity), "codemojex", username=settings.username, is_bot=True)
+        bot = User(int(bot_id), "codemojex", username=settings.username, is_bot=True)
         super().__init__(World(bot, Counters(state), settings))
         self.faults = Faults(faults)
         self.mini_apps = MiniApps(self.world, self.token)
@@ -42,7 +42,7 @@ class Simulator(Fixtures, FaultInjector):
         self.chronicle = History()
         """A numbered log of the bot's actions in all chats."""
         self._streams = EventStreams()
-        self.world.listen(None, self._notice)
+        self.world.listen(None, self._on_event)
         self._url = ""
 
     @property
@@ -60,7 +60,7 @@ class Simulator(Fixtures, FaultInjector):
     @property
     def requests_seen(self) -> int:
         """The total number of requests, including those that have dropped out of the log."""
-        return self._api.seen
+        return self._api.request_count
 
     @property
     def responses(self) -> Counter[tuple[str, int]]:
@@ -135,13 +135,13 @@ class Simulator(Fixtures, FaultInjector):
         """Close the connections of every hanging request."""
         self._api.release()
 
-    def _notice(self, event: Event) -> None:
+    def _on_event(self, event: Event) -> None:
         if self.world.options.history:
             self.chronicle.note(event)
         self._streams.put(event)
 
 
-def fresh_token() -> str:
+def random_token() -> str:
     """Return a random token in Telegram's format."""
-    tail = "".join(secrets.choice(_LETTERS) for _ in range(35))
+    tail = "".join(secrets.choice(_TOKEN_ALPHABET) for _ in range(35))
     return f"{7_000_000_000 + secrets.randbelow(1_000_000_000)}:{tail}"

@@ -24,14 +24,14 @@ class Topic:
     @property
     def messages(self) -> list[Message]:
         """The topic's messages, oldest first, without the one that opened it."""
-        mine = [message for message in self.group.messages if message.thread_id == self.id]
-        return [message for message in mine if message.message_id != self.id]
+        in_topic = [message for message in self.group.messages if message.thread_id == self.id]
+        return [message for message in in_topic if message.message_id != self.id]
 
     async def wait_for(self, wanted: Callable[[Message], bool] | str, *, timeout_s: float = 30.0) -> Message:
         """Like `Group.wait_for`, but only for messages in this topic."""
-        test = wanted if callable(wanted) else lambda message: wanted in message.text
+        matches = wanted if callable(wanted) else lambda message: wanted in message.text
         return await self.group.wait_for(
-            lambda message: message.thread_id == self.id and test(message), timeout_s=timeout_s
+            lambda message: message.thread_id == self.id and matches(message), timeout_s=timeout_s
         )
 
     def close(self) -> None:

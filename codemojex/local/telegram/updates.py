@@ -51,13 +51,13 @@ KINDS = frozenset(
     ]
 )
 # A bot receives these kinds only if it lists them in `allowed_updates`.
-_ON_REQUEST = frozenset({"chat_member", "message_reaction", "message_reaction_count"})
-_LONGEST_POLL_S = 50
-_MOST = 100
+_OPT_IN_KINDS = frozenset({"chat_member", "message_reaction", "message_reaction_count"})
+_MAX_POLL_S = 50
+_MAX_BATCH_SIZE = 100
 
 
 @dataclass(slots=True)
-class _Waiting:
+class _PendingUpdate:
     update: Raw
     sticky: bool = False
     """True for an injected update until it is delivered. Its id may be old, so no offset may confirm it before then."""
@@ -67,58 +67,58 @@ class UpdateQueue:
     """Unconfirmed updates in order, and the one poll that may be held."""
 
     def __init__(self) -> None:
-        self._waiting: OrderedDict[int, _Waiting] = OrderedDict()
+        self._pending: OrderedDict[int, _PendingUpdate] = OrderedDict()
         """Keyed by position in the queue, because update ids repeat when a test injects a duplicate."""
-        self._places = count()
-        self._held: asyncio.Future[bool] | None = None
-        self._refused = _ON_REQUEST
+        self._positions = count()
+        self._held_poll: asyncio.Future[bool] | None = None
+        self._excluded_kinds = _OPT_IN_KINDS
         self.allowed: list[str] = []
         """The update kinds that the bot last requested. Empty means Telegram's default."""
-        self.courier: Callable[[int, Raw], None] | None = None
+        self.on_update: Callable[[int, Raw], None] | None = None
         """While a webhook is set, this is called with each new update and its position, and polling is refused."""
 
     def __len__(self) -> int:
-        return len(self._waiting)
+        return len(self._pending)
 
     @property
     def held(self) -> bool:
         """True while a poll waits for the next update."""
-        return self._held is not None and not self._held.done()
+        return self._held_poll is not None and not self._held_poll.done()
 
     def pending(self) -> list[Raw]:
         """Return the unconfirmed updates, oldest first."""
-        return [entry.update for entry in self._waiting.values()]
+        return [entry.update for entry in self._pending.values()]
 
     def push(self, update: Raw, *, sticky: bool = False) -> bool:
         """Queue ``update`` unless the bot has opted out of its kind. Return whether it was queued."""
         kind = next((key for key in update if key != "update_id"), "")
-        if not sticky and kind in self._refused:
+        if not sticky and kind in self._excluded_kinds:
             return False
-        place = next(self._places)
-        self._waiting[place] = _Waiting(update, sticky)
-        if self.courier is not None:
-            self.courier(place, update)
+        position = next(self._positions)
+        self._pending[position] = _PendingUpdate(update, sticky)
+        if self.on_update is not None:
+            self.on_update(position, update)
         self._release(True)
         return True
 
     def allow(self, kinds: Iterable[str]) -> None:
         """Queue only these kinds from now on. Updates that are already queued stay."""
         self.allowed = [kind for kind in kinds if kind in KINDS]
-        self._refused = KINDS - set(self.allowed) if self.allowed else _ON_REQUEST
+        self._excluded_kinds = KINDS - set(self.allowed) if self.allowed else _OPT_IN_KINDS
 
     def clear(self) -> int:
         """Drop all pending updates and return how many there were."""
-        count = len(self._waiting)
-        self._waiting.clear()
+        count = len(self._pending)
+        self._pending.clear()
         return count
 
-    def in_line(self) -> list[tuple[int, Raw]]:
+    def with_positions(self) -> list[tuple[int, Raw]]:
         """Return the unconfirmed updates with their positions, oldest first."""
-        return [(place, entry.update) for place, entry in self._waiting.items()]
+        return [(position, entry.update) for position, entry in self._pending.items()]
 
-    def done(self, place: int) -> None:
+    def confirm_delivered(self, position: int) -> None:
         """Confirm the update at this position, after the webhook has accepted it."""
-        self._waiting.pop(place, None)
+        self._pending.pop(position, None)
 
     async def take(self, offset: int, limit: int, timeout_s: float) -> list[Raw]:
         """Confirm the updates below ``offset``, then return up to ``limit`` updates, waiting if there are none.
@@ -126,48 +126,52 @@ class UpdateQueue:
         Raises:
             Refusal: 409: a webhook is set, or another poll or setWebhook interrupted the wait.
         """
-        if self.courier is not None:
+        if self.on_update is not None:
             raise Refusal(409, WEBHOOK_ACTIVE)
         self.end_poll(CONFLICT)
         self._confirm(offset)
-        if not self._waiting and timeout_s > 0:
-            await self._hold(min(timeout_s, _LONGEST_POLL_S))
+        if not self._pending and timeout_s > 0:
+            await self._hold(min(timeout_s, _MAX_POLL_S))
         # Read the queue only now, because updates may have been dropped while the poll was held.
-        batch = list(islice(self._waiting.values(), limit if 0 < limit <= _MOST else _MOST))
+        batch = list(
+            islice(self._pending.values(), limit if 0 < limit <= _MAX_BATCH_SIZE else _MAX_BATCH_SIZE)
+        )
         for entry in batch:
             entry.sticky = False
         return [entry.update for entry in batch]
 
-    def hang_up(self) -> None:
+    def release_poll(self) -> None:
         """End a held poll immediately with an empty result."""
         self._release(False)
 
     def _confirm(self, offset: int) -> None:
         if offset < 0:
-            while len(self._waiting) > -offset:
-                self._waiting.popitem(last=False)
+            while len(self._pending) > -offset:
+                self._pending.popitem(last=False)
         elif offset > 0:
-            while self._waiting and self._confirmed(next(iter(self._waiting.values())), offset):
-                self._waiting.popitem(last=False)
+            while self._pending and self._is_confirmed(next(iter(self._pending.values())), offset):
+                self._pending.popitem(last=False)
             # Injected ids may be out of order, so a confirmed update can sit behind an unconfirmed one.
-            if any(self._confirmed(entry, offset) for entry in islice(self._waiting.values(), _MOST)):
-                kept = ((p, e) for p, e in self._waiting.items() if not self._confirmed(e, offset))
-                self._waiting = OrderedDict(kept)
+            if any(
+                self._is_confirmed(entry, offset) for entry in islice(self._pending.values(), _MAX_BATCH_SIZE)
+            ):
+                remaining = ((p, e) for p, e in self._pending.items() if not self._is_confirmed(e, offset))
+                self._pending = OrderedDict(remaining)
 
     @staticmethod
-    def _confirmed(entry: _Waiting, offset: int) -> bool:
+    def _is_confirmed(entry: _PendingUpdate, offset: int) -> bool:
         return not entry.sticky and int(entry.update["update_id"]) < offset
 
     async def _hold(self, timeout_s: float) -> None:
         held: asyncio.Future[bool] = asyncio.get_running_loop().create_future()
-        self._held = held
+        self._held_poll = held
         timer = held.get_loop().call_later(timeout_s, self._expire, held)
         try:
             await held
         finally:
             timer.cancel()
-            if self._held is held:
-                self._held = None
+            if self._held_poll is held:
+                self._held_poll = None
 
     @staticmethod
     def _expire(held: asyncio.Future[bool]) -> None:
@@ -175,19 +179,19 @@ class UpdateQueue:
             held.set_result(False)
 
     def _release(self, arrived: bool) -> None:
-        if self._held is not None and not self._held.done():
-            self._held.set_result(arrived)
+        if self._held_poll is not None and not self._held_poll.done():
+            self._held_poll.set_result(arrived)
 
-    def end_poll(self, why: str) -> None:
+    def end_poll(self, description: str) -> None:
         """End a held poll with 409."""
-        if self._held is not None and not self._held.done():
-            self._held.set_exception(Refusal(409, why))
-        self._held = None
+        if self._held_poll is not None and not self._held_poll.done():
+            self._held_poll.set_exception(Refusal(409, description))
+        self._held_poll = None
 
 
-PROOF_HEADER = "X-Telegram-Bot-Api-Secret-Token"
+SECRET_TOKEN_HEADER = "X-Telegram-Bot-Api-Secret-Token"  # noqa: S105 - a header name, not a secret
 """Carries the secret of setWebhook, which proves that an update comes from Telegram."""
-_KEPT = 10_000
+_MAX_DELIVERIES = 10_000
 
 
 @dataclass(frozen=True, slots=True)
@@ -230,9 +234,9 @@ class Delivery:
 class WebhookPusher:
     """Delivers queued updates to the webhook, if one is set."""
 
-    def __init__(self, updates: UpdateQueue, patience: WebhookRetries) -> None:
+    def __init__(self, updates: UpdateQueue, retries: WebhookRetries) -> None:
         self._updates = updates
-        self._patience = patience
+        self._retries = retries
         self._lanes: dict[int, deque[tuple[int, Raw]]] = {}
         """The undelivered updates of each chat, in order. The first of each is in flight."""
         self._tasks: set[asyncio.Task[None]] = set()
@@ -240,13 +244,13 @@ class WebhookPusher:
         self._session: aiohttp.ClientSession | None = None
         self._loop: asyncio.AbstractEventLoop | None = None
         self.webhook: Webhook | None = None
-        self.deliveries: deque[Delivery] = deque(maxlen=_KEPT)
+        self.deliveries: deque[Delivery] = deque(maxlen=_MAX_DELIVERIES)
         """The latest delivery attempts, oldest first."""
         self.last_error: Delivery | None = None
 
-    def point(self, webhook: Webhook) -> None:
+    def set_webhook(self, webhook: Webhook) -> None:
         """Set the webhook and start delivering pending and future updates to it."""
-        self._stop()
+        self._cancel_deliveries()
         self.webhook = webhook
         self.last_error = None
         self._slots = asyncio.Semaphore(webhook.max_connections)
@@ -254,59 +258,59 @@ class WebhookPusher:
 
     def remove(self) -> None:
         """Remove the webhook. Undelivered updates remain available to getUpdates."""
-        self._stop()
+        self._cancel_deliveries()
         self.webhook = self.last_error = None
-        self._updates.courier = None
+        self._updates.on_update = None
 
     def resume(self) -> None:
         """Resume delivery after `close`, if a webhook is set."""
         if self.webhook is None:
             return
         self._loop = asyncio.get_running_loop()
-        self._updates.courier = self._take
-        for place, update in self._updates.in_line():
-            self._take(place, update)
+        self._updates.on_update = self._enqueue
+        for position, update in self._updates.with_positions():
+            self._enqueue(position, update)
 
     async def close(self) -> None:
         """Cancel the deliveries in flight and start no new ones. The webhook stays set."""
         tasks = list(self._tasks)
-        self._updates.courier = None
-        self._stop()
+        self._updates.on_update = None
+        self._cancel_deliveries()
         await asyncio.gather(*tasks, return_exceptions=True)
         if self._session is not None:
             session, self._session = self._session, None
             await session.close()
 
-    def _stop(self) -> None:
+    def _cancel_deliveries(self) -> None:
         for task in self._tasks:
             task.cancel()
         self._lanes.clear()
 
-    def _take(self, place: int, update: Raw) -> None:
-        webhook, chat = self.webhook, _chat_of(update, place)
+    def _enqueue(self, position: int, update: Raw) -> None:
+        webhook, chat = self.webhook, _ordering_key(update, position)
         if webhook is None or self._loop is None:
             return
         lane = self._lanes.get(chat)
         if lane is not None:
-            lane.append((place, update))
+            lane.append((position, update))
             return
-        self._lanes[chat] = deque([(place, update)])
-        task = self._loop.create_task(self._work(chat, webhook))
+        self._lanes[chat] = deque([(position, update)])
+        task = self._loop.create_task(self._drain_lane(chat, webhook))
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
 
-    async def _work(self, chat: int, webhook: Webhook) -> None:
+    async def _drain_lane(self, chat: int, webhook: Webhook) -> None:
         lane = self._lanes[chat]
         while lane:
-            place, update = lane[0]
-            await self._carry(webhook, update)
+            position, update = lane[0]
+            await self._deliver(webhook, update)
             lane.popleft()
-            self._updates.done(place)
+            self._updates.confirm_delivered(position)
         del self._lanes[chat]
 
-    async def _carry(self, webhook: Webhook, update: Raw) -> None:
+    async def _deliver(self, webhook: Webhook, update: Raw) -> None:
         """Post the update, retrying with backoff until the webhook accepts it."""
-        retry = Retry(self._patience.pause_s, self._patience.longest_pause_s, dice=lambda: 1.0)
+        retry = Retry(self._retries.pause_s, self._retries.longest_pause_s, dice=lambda: 1.0)
         while True:
             async with self._slots:
                 delivery = await self._post(webhook, update)
@@ -319,37 +323,37 @@ class WebhookPusher:
     async def _post(self, webhook: Webhook, update: Raw) -> Delivery:
         if self._session is None:
             self._session = aiohttp.ClientSession(cookie_jar=aiohttp.DummyCookieJar())
-        headers = {PROOF_HEADER: webhook.secret} if webhook.secret else {}
-        status, wrong = 0, ""
+        headers = {SECRET_TOKEN_HEADER: webhook.secret} if webhook.secret else {}
+        status, error = 0, ""
         try:
             async with (
-                asyncio.timeout(self._patience.timeout_s),
+                asyncio.timeout(self._retries.timeout_s),
                 self._session.post(
                     webhook.url, json=update, headers=headers, allow_redirects=False
-                ) as answer,
+                ) as response,
             ):
-                status = answer.status
+                status = response.status
                 with contextlib.suppress(aiohttp.ClientError):
-                    await answer.read()
+                    await response.read()
                 if not 200 <= status < 300:
-                    wrong = f"Wrong response from the webhook: {status} {answer.reason}"
+                    error = f"Wrong response from the webhook: {status} {response.reason}"
         except TimeoutError:
-            wrong = "Read timeout expired"
+            error = "Read timeout expired"
         except aiohttp.ClientConnectorDNSError:
-            wrong = "Failed to resolve host: Name or service not known"
+            error = "Failed to resolve host: Name or service not known"
         except aiohttp.ClientConnectorError:
-            wrong = "Connection refused"
+            error = "Connection refused"
         except aiohttp.ClientError:
-            wrong = "Connection closed"
-        return Delivery(int(update["update_id"]), status, wrong, datetime.now(UTC))
+            error = "Connection closed"
+        return Delivery(int(update["update_id"]), status, error, datetime.now(UTC))
 
 
-def _chat_of(update: Raw, place: int) -> int:
+def _ordering_key(update: Raw, position: int) -> int:
     """Return the update's ordering key: its chat id, or a unique number if it has no chat."""
     payload = next((value for name, value in update.items() if name != "update_id"), None)
     if isinstance(payload, dict):
-        for holder in (payload, payload.get("message")):
-            if isinstance(holder, dict) and isinstance(holder.get("chat"), dict):
-                return int(holder["chat"]["id"])
+        for candidate in (payload, payload.get("message")):
+            if isinstance(candidate, dict) and isinstance(candidate.get("chat"), dict):
+                return int(candidate["chat"]["id"])
     # Larger than any chat id.
-    return 2**62 + place
+    return 2**62 + position

@@ -23,7 +23,7 @@ from codemojex.local.telegram.model import Event, EventKind, Message, Raw, User
 from codemojex.local.telegram.refusals import CannotDo, bad_request
 from codemojex.local.telegram.updates import UpdateQueue, WebhookPusher, WebhookRetries
 
-_BLOCK = 1_000
+_RESERVE_BATCH_SIZE = 1_000
 # Losing the state file must not cause ids to be reused. New counters therefore start at the number of seconds since
 # this time (2025-01-01 UTC), which is more than a chat could have used.
 _EPOCH_S = 1_735_689_600
@@ -47,7 +47,7 @@ class Counters:
         self._start = 1
         if path is not None:
             self._start = max(1, int(time.time()) - _EPOCH_S)
-            self._ceiling = _ceilings(path)
+            self._ceiling = _read_ceilings(path)
             self._next = dict(self._ceiling)
 
     def next(self, name: str) -> int:
@@ -66,23 +66,23 @@ class Counters:
 
     def _use(self, name: str, number: int) -> None:
         if self._path is not None and number >= self._ceiling.get(name, 0):
-            self._reserve(self._path, {**self._ceiling, name: number + _BLOCK})
+            self._reserve(self._path, {**self._ceiling, name: number + _RESERVE_BATCH_SIZE})
         self._next[name] = number + 1
 
     def _reserve(self, path: Path, ceiling: dict[str, int]) -> None:
-        fresh = path.with_name(f"{path.name}.{os.getpid()}.new")
+        temporary = path.with_name(f"{path.name}.{os.getpid()}.new")
         try:
             path.parent.mkdir(parents=True, exist_ok=True)
-            fresh.write_text(json.dumps(ceiling), "utf-8")
-            fresh.replace(path)
+            temporary.write_text(json.dumps(ceiling), "utf-8")
+            temporary.replace(path)
         except OSError as error:
             with contextlib.suppress(OSError):
-                fresh.unlink(missing_ok=True)
+                temporary.unlink(missing_ok=True)
             raise CannotDo(f"{path} cannot be written: {error.strerror or error}") from error
         self._ceiling = ceiling
 
 
-def _ceilings(path: Path) -> dict[str, int]:
+def _read_ceilings(path: Path) -> dict[str, int]:
     """Read the ceilings from a state file. A damaged file is treated as missing."""
     try:
         return {str(name): int(ceiling) for name, ceiling in json.loads(path.read_text("utf-8")).items()}
@@ -90,16 +90,16 @@ def _ceilings(path: Path) -> dict[str, int]:
         return {}
 
 
-_FIRST_HIDDEN = 1_000_000_000
-_CONTENT = ("text", "dice", "photo", "document")
+_FIRST_HIDDEN_ID = 1_000_000_000
+_CONTENT_FIELDS = ("text", "dice", "photo", "document")
 
 
 def is_service(message: Message) -> bool:
     """Return whether this is a service message, such as a member joining, a new topic or an upgrade."""
-    return not any(name in message.raw for name in _CONTENT)
+    return not any(name in message.raw for name in _CONTENT_FIELDS)
 
 
-def sees(chat: Chat, message: Message, bot_id: int, username: str) -> bool:
+def bot_receives(chat: Chat, message: Message, bot_id: int, username: str) -> bool:
     """Return whether Telegram delivers this message to the bot.
 
     In privacy mode, a bot that is not an admin receives only service messages, replies to its own messages, messages
@@ -112,10 +112,10 @@ def sees(chat: Chat, message: Message, bot_id: int, username: str) -> bool:
     replied = message.raw.get("reply_to_message") or {}
     if "via_bot" in message.raw:
         return True
-    return (replied.get("from") or {}).get("id") == bot_id or _commanded(message, username)
+    return (replied.get("from") or {}).get("id") == bot_id or _is_command_for_bot(message, username)
 
 
-def _commanded(message: Message, username: str) -> bool:
+def _is_command_for_bot(message: Message, username: str) -> bool:
     first = next(iter(message.entities), None)
     if first is None or first["type"] != "bot_command" or first["offset"]:
         return False
@@ -217,10 +217,10 @@ class World:
         Raises:
             Refusal: 400 chat not found: the user has never written to the bot, or the bot has never been a member.
         """
-        found = self.chats.get(chat_id)
-        if found is None or not found.known:
+        chat = self.chats.get(chat_id)
+        if chat is None or not chat.known:
             raise bad_request("chat not found")
-        return found
+        return chat
 
     def has_met(self, user_id: int) -> bool:
         """Return whether the user has opened the bot's Mini App, or has been in a group that the bot knows."""
@@ -234,10 +234,10 @@ class World:
 
     def open_chat(self, raw: Raw) -> Chat:
         """Return the chat that ``raw`` describes, creating it if necessary."""
-        found = self.chats.get(int(raw["id"]))
-        if found is None:
-            found = self.chats[int(raw["id"])] = Chat(raw)
-        return found
+        chat = self.chats.get(int(raw["id"]))
+        if chat is None:
+            chat = self.chats[int(raw["id"])] = Chat(raw)
+        return chat
 
     def post(self, chat: Chat, sender: Raw | None, content: Raw, at: int | None = None) -> Message:
         """Append a message and give it the next id.
@@ -254,17 +254,17 @@ class World:
         if sender is not None:
             raw["from"] = sender
         message = Message(raw)
-        if chat.kind == "group" and self._hidden(chat, message):
-            raw["message_id"] = _FIRST_HIDDEN + self.counters.next("hidden")
+        if chat.kind == "group" and self._is_hidden(chat, message):
+            raw["message_id"] = _FIRST_HIDDEN_ID + self.counters.next("hidden")
         else:
             raw["message_id"] = self.counters.next(chat.box)
         return self.keep(chat, message)
 
-    def _hidden(self, chat: Chat, message: Message) -> bool:
+    def _is_hidden(self, chat: Chat, message: Message) -> bool:
         """Return whether privacy mode hides a person's message from the bot."""
         if not chat.bot.present or message.sender_id == self.bot.id:
             return False
-        return not sees(chat, message, self.bot.id, self.options.username)
+        return not bot_receives(chat, message, self.bot.id, self.options.username)
 
     def keep(self, chat: Chat, message: Message) -> Message:
         """Store a new or edited message and return it."""
@@ -275,8 +275,8 @@ class World:
 
     def publish(self, chat: Chat, message: Message, by: int, *, edited: bool = False) -> Message:
         """Emit the event for a person's message or a service message, and queue an update if the bot may see it."""
-        self.tell(EventKind.EDITED if edited else EventKind.MESSAGE, chat, message, by=by)
-        if sees(chat, message, self.bot.id, self.options.username):
+        self.emit(EventKind.EDITED if edited else EventKind.MESSAGE, chat, message, by=by)
+        if bot_receives(chat, message, self.bot.id, self.options.username):
             kind = "channel_post" if chat.kind == "channel" else "message"
             self.update(f"edited_{kind}" if edited else kind, message.raw)
         return message
@@ -300,11 +300,11 @@ class World:
         self.counters.past("update", int(update["update_id"]))
         for kind, payload in update.items():
             if isinstance(payload, dict):
-                self._learn(payload if "chat" in payload else payload.get("message"), kind)
+                self._register(payload if "chat" in payload else payload.get("message"), kind)
         self.updates.push(update, sticky=True)
         return update
 
-    def _learn(self, raw: Raw | None, kind: str) -> None:
+    def _register(self, raw: Raw | None, kind: str) -> None:
         if not isinstance(raw, dict) or not isinstance(raw.get("chat"), dict):
             return
         chat = self.open_chat(raw["chat"])
@@ -314,11 +314,11 @@ class World:
 
     # -- events -------------------------------------------------------------------------------
 
-    def listen(self, identity: int | None, listener: Listener) -> None:
+    def listen(self, recipient_id: int | None, listener: Listener) -> None:
         """Call ``listener`` with each event for this chat or person, or with every event if the id is None."""
-        self._listeners.setdefault(identity, []).append(listener)
+        self._listeners.setdefault(recipient_id, []).append(listener)
 
-    def tell(
+    def emit(
         self,
         kind: EventKind,
         chat: Chat,
@@ -331,9 +331,9 @@ class World:
         link: str = "",
     ) -> None:
         """Send an event to the listeners. The arguments are the fields of `Event`."""
-        heard_by = [*self._listeners.get(chat.id if to is None else to, ()), *self._listeners.get(None, ())]
-        if heard_by:
+        listeners = [*self._listeners.get(chat.id if to is None else to, ()), *self._listeners.get(None, ())]
+        if listeners:
             at = datetime.fromtimestamp(self.options.clock(), UTC)
             event = Event(kind, at, chat.id, message, detail, flag, by, to, link)
-            for listener in heard_by:
+            for listener in listeners:
                 listener(event)

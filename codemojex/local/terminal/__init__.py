@@ -12,12 +12,12 @@ from prompt_toolkit.utils import is_dumb_terminal
 
 from codemojex.local.telegram import Person
 from codemojex.local.terminal.incoming import InboxReader
-from codemojex.local.terminal.letters import Key, Keyboard, Letters, Slots, lettered, unpinned
-from codemojex.local.terminal.pipe import converse, talk
+from codemojex.local.terminal.letters import Key, Keyboard, Letters, Slots, assign_letters, unpinned
+from codemojex.local.terminal.pipe import run_dumb_terminal, run_pipe
 from codemojex.local.terminal.screen import Choices, Screen
 from codemojex.texts.console import ConsoleTexts, console
 
-__all__ = ["ChatContext", "Key", "Keyboard", "Letters", "chat", "lettered"]
+__all__ = ["ChatContext", "Key", "Keyboard", "Letters", "assign_letters", "chat"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,10 +64,10 @@ async def chat(
     """
     context = ChatContext() if context is None else context
     letters = Letters(keyboard, context.pins, context.names, context.words)
-    hearing = InboxReader(person, letters, context.downloads, talkative=tty)
+    reader = InboxReader(person, letters, context.downloads, show_hints=tty)
     if tty and is_dumb_terminal():
-        return await converse(person, settled, letters, hearing, context.greeting, stdin, stdout)
+        return await run_dumb_terminal(person, settled, letters, reader, context.greeting, stdin, stdout)
     if tty:
-        screen = Screen(person, letters, hearing, choices)
+        screen = Screen(person, letters, reader, choices)
         return await screen.run(settled, context.greeting, stdin, stdout)
-    return await talk(person, settled, letters, hearing, stdin, stdout)
+    return await run_pipe(person, settled, letters, reader, stdin, stdout)

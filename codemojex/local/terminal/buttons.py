@@ -16,7 +16,7 @@ _PRESS = re.compile(r"/press(?:@\w+)?(?:\s+(\S.*?))?\s*", re.IGNORECASE)
 _NUMBER = re.compile(r"\s*([1-9][0-9]?)\s*")
 
 # This link opens the client's chat picker, which is useless in a terminal with only one chat.
-_TO_FRIENDS = "https://t.me/share/url"
+_SHARE_URL = "https://t.me/share/url"
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,74 +39,76 @@ class Buttons:
         self._letters = letters
         self._numbered: Message | None = None
         self._newest: Message | None = None
-        self._last_said = 0
-        self.pressed = 0
+        self._last_message_id = 0
+        self.last_pressed_id = 0
         """The id of the message whose button was pressed last."""
 
-    def note(self, event: Event) -> None:
+    def track(self, event: Event) -> None:
         """Update the available buttons after a message is sent, edited or deleted."""
         message = event.message
         if message is None or event.kind not in (EventKind.MESSAGE, EventKind.EDITED, EventKind.DELETED):
             return
-        gone = event.kind is EventKind.DELETED
+        deleted = event.kind is EventKind.DELETED
         if event.kind is EventKind.MESSAGE:
-            self._last_said = message.message_id
-        self._newest = _now(self._newest, message, bool(_pressable(message)) and not gone)
-        self._numbered = _now(self._numbered, message, bool(self.labels(message)) and not gone)
+            self._last_message_id = message.message_id
+        self._newest = _latest_with_buttons(self._newest, message, bool(_pressable(message)) and not deleted)
+        self._numbered = _latest_with_buttons(
+            self._numbered, message, bool(self.labels(message)) and not deleted
+        )
 
-    def composes(self, message: Message) -> bool:
+    def is_composer(self, message: Message) -> bool:
         """Return whether the message has the emoji keyboard for composing a guess."""
         return any(self._letters.is_symbol(str(button["text"])) for row in message.keyboard for button in row)
 
     def rows(self, message: Message) -> list[list[str]]:
         """Return the numbered labels to display, by row. Links have no number, and Mini App buttons are omitted."""
-        if self.composes(message):
+        if self.is_composer(message):
             return []
         number, rows = 0, []
         for row in message.keyboard:
-            said = []
+            cells = []
             for button in row:
                 if "callback_data" in button:
                     number += 1
-                    said.append(f"[{number} {button['text']}]")
-                elif "web_app" not in button and not str(button.get("url")).startswith(_TO_FRIENDS):
-                    said.append(f"[{button['text']}] {button.get('url', '')}".rstrip())
-            rows += [said] if said else []
+                    cells.append(f"[{number} {button['text']}]")
+                elif "web_app" not in button and not str(button.get("url")).startswith(_SHARE_URL):
+                    cells.append(f"[{button['text']}] {button.get('url', '')}".rstrip())
+            rows += [cells] if cells else []
         return rows
 
     def labels(self, message: Message) -> list[str]:
         """Return the labels of the numbered buttons, starting with number 1."""
-        return [] if self.composes(message) else [label for label, _ in _pressable(message)]
+        return [] if self.is_composer(message) else [label for label, _ in _pressable(message)]
 
     def read(self, line: str) -> Press | str | None:
         """Return the button that a line names, an error text if there is no such button, or None if it is not a press.
 
         A bare number is a press only while the numbered buttons belong to the bot's latest message.
         """
-        alone, asked = _NUMBER.fullmatch(line), _PRESS.fullmatch(line)
+        bare_number, command = _NUMBER.fullmatch(line), _PRESS.fullmatch(line)
         numbered = self._numbered
-        if alone is not None:
-            if numbered is None or numbered.message_id != self._last_said:
+        if bare_number is not None:
+            if numbered is None or numbered.message_id != self._last_message_id:
                 return None
-            return self._find(alone[1])
-        return None if asked is None else self._find(asked[1] or "")
+            return self._find(bare_number[1])
+        return None if command is None else self._find(command[1] or "")
 
-    def _find(self, said: str) -> Press | str:
+    def _find(self, query: str) -> Press | str:
         numbered = self._numbered
         if numbered is not None:
             for number, (label, data) in enumerate(_pressable(numbered), 1):
-                if said.casefold() in (str(number), label.casefold()):
+                if query.casefold() in (str(number), label.casefold()):
                     return self._press(numbered, data, label)
-        symbols = self._letters.symbols(said) or [said]
+        symbols = self._letters.symbols(query) or [query]
         for label, data in [] if self._newest is None else _pressable(self._newest):
-            if self._newest is not None and label in (said, symbols[0]):
+            if self._newest is not None and label in (query, symbols[0]):
                 return self._press(self._newest, data, label)
         labels = [] if numbered is None else self.labels(numbered)
-        named = [f"{number} {label}" for number, label in enumerate(labels, 1)]
-        return self._letters.words().no_button(said, named)
+        choices = [f"{number} {label}" for number, label in enumerate(labels, 1)]
+        return self._letters.words().no_button(query, choices)
 
     def _press(self, message: Message, data: str, label: str) -> Press:
-        self.pressed = message.message_id
+        self.last_pressed_id = message.message_id
         return Press(message, data, label)
 
 
@@ -119,11 +121,13 @@ def _pressable(message: Message) -> list[tuple[str, str]]:
     ]
 
 
-def _now(before: Message | None, message: Message, has: bool) -> Message | None:
+def _latest_with_buttons(before: Message | None, message: Message, has_buttons: bool) -> Message | None:
     """Return the latest message with buttons after ``message`` is sent or changed. None if it has lost its buttons."""
-    if has and (before is None or message.message_id >= before.message_id):
+    if has_buttons and (before is None or message.message_id >= before.message_id):
         return message
-    return None if before is not None and before.message_id == message.message_id and not has else before
+    return (
+        None if before is not None and before.message_id == message.message_id and not has_buttons else before
+    )
 
 
 LONGEST = 4096
@@ -135,14 +139,14 @@ _LINK = re.compile(
 )
 
 
-def slip(line: str, letters: Letters, commands: Iterable[tuple[str, str]]) -> str | None:
+def explain_typo(line: str, letters: Letters, commands: Iterable[tuple[str, str]]) -> str | None:
     """Return an error text if the line looks like a mistyped guess and should not be sent, or else None.
 
     A command name without its slash is sent, because the bot has its own reply for that.
     """
     if len(line) > LONGEST or line.strip().lower() in {*dict(commands), *letters.words().commands()}:
         return None
-    return letters.slip(line)
+    return letters.explain_typo(line)
 
 
 def prepare(line: str, letters: Letters) -> tuple[str, str | None]:
@@ -161,14 +165,14 @@ async def send(person: Person, text: str, letters: Letters) -> str | None:
         return words.empty()
     try:
         await person.send(text)
-    except CannotDo as wrong:
-        return words.empty() if "empty message" in str(wrong) else words.refused(str(wrong))
+    except CannotDo as error:
+        return words.empty() if "empty message" in str(error) else words.refused(str(error))
     return None
 
 
 async def press(person: Person, buttons: Buttons, line: str) -> Press | str | None:
     """Press the button that ``line`` names, if any, and return the result of `Buttons.read`."""
-    found = buttons.read(line)
-    if isinstance(found, Press):
-        await person.press(found.message, found.data)
-    return found
+    result = buttons.read(line)
+    if isinstance(result, Press):
+        await person.press(result.message, result.data)
+    return result

@@ -16,7 +16,7 @@ from codemojex.local.terminal.letters import Letters
 from codemojex.texts.symbols import DRAFT, is_unbegun
 
 
-def keep(folder: Path, name: str, content: bytes) -> Path:
+def save_file(folder: Path, name: str, content: bytes) -> Path:
     """Save a file in ``folder``, creating the folder if needed, and return its path. A taken name gets a number.
 
     Raises:
@@ -33,7 +33,7 @@ def keep(folder: Path, name: str, content: bytes) -> Path:
         with os.fdopen(file, "wb") as stream:
             stream.write(content)
         return path
-    raise AssertionError("numbers do not end")
+    raise AssertionError("unreachable: count() is infinite")
 
 
 _LINK = re.compile(r"t\.me/\w+\?start=")
@@ -62,120 +62,120 @@ class InboxReader:
 
     Args:
         downloads: the folder for files that the bot sends. With None, files are not saved.
-        talkative: add hints on how to use links and buttons. Off for pipes.
+        show_hints: add hints on how to use links and buttons. Off for pipes.
     """
 
     def __init__(
-        self, person: Person, letters: Letters, downloads: Path | None = None, *, talkative: bool = True
+        self, person: Person, letters: Letters, downloads: Path | None = None, *, show_hints: bool = True
     ) -> None:
         self.buttons = Buttons(letters)
         self._person = person
         self._letters = letters
         self._downloads = downloads
-        self._talkative = talkative
-        self._heard = 0
+        self._show_hints = show_hints
+        self._read_count = 0
         self._shown: dict[int, Message] = {}
-        self._card: Message | None = None  # a deleted game card that the bot is about to repost
-        self._link_told = False
+        self._deleted_card: Message | None = None  # a deleted game card that the bot is about to repost
+        self._link_hint_shown = False
 
     @property
     def up_to_date(self) -> bool:
         """Whether every event in the inbox has been read."""
-        return self._heard == len(self._person.inbox)
+        return self._read_count == len(self._person.inbox)
 
     def news(self) -> Iterator[ShownMessage]:
         """Yield the events since the previous call. Of several edits to one message, only the last is included."""
-        events = self._person.inbox[self._heard :]
-        self._heard += len(events)
-        for event in _without_overtaken(events):
-            heard = self._hear(event)
-            self.buttons.note(event)
-            if heard is not None:
-                yield heard
+        events = self._person.inbox[self._read_count :]
+        self._read_count += len(events)
+        for event in _without_superseded_edits(events):
+            shown = self._to_shown(event)
+            self.buttons.track(event)
+            if shown is not None:
+                yield shown
 
-    def _hear(self, event: Event) -> ShownMessage | None:
+    def _to_shown(self, event: Event) -> ShownMessage | None:
         message = event.message
         if event.kind is EventKind.ANSWER:
             return ShownMessage(event) if event.detail else None
-        if event.kind is EventKind.DELETED and message is not None and self.buttons.composes(message):
-            self._card = message
+        if event.kind is EventKind.DELETED and message is not None and self.buttons.is_composer(message):
+            self._deleted_card = message
         if message is None or event.kind not in (EventKind.MESSAGE, EventKind.EDITED):
             return None
         if "pinned_message" in message.raw:
             return None  # a terminal has no pinned bar, and the message itself is already on screen
         before, self._shown[message.message_id] = self._shown.get(message.message_id), message
         if event.kind is EventKind.MESSAGE:
-            card, self._card = self._card, None
-            fresh = frozenset() if card is None else self._told(card.text, message.text)
-            if fresh:
-                return ShownMessage(event, fresh, self.buttons.rows(message), self._remarks(message))
+            card, self._deleted_card = self._deleted_card, None
+            new_lines = frozenset() if card is None else self._new_card_lines(card.text, message.text)
+            if new_lines:
+                return ShownMessage(event, new_lines, self.buttons.rows(message), self._remarks(message))
         if event.kind is EventKind.MESSAGE or before is None:
-            lines = self._worth(message)
+            lines = self._visible_lines(message)
             if lines is not None and not lines:
                 return None
             return ShownMessage(event, lines, self.buttons.rows(message), self._remarks(message))
-        return self._changed(event, before, message)
+        return self._show_edit(event, before, message)
 
-    def _worth(self, message: Message) -> frozenset[int] | None:
+    def _visible_lines(self, message: Message) -> frozenset[int] | None:
         """Return the indexes of the lines to show, or None for all. An empty draft is hidden, as guesses are typed."""
         lines = message.text.split("\n")
-        if not self.buttons.composes(message) or not any(map(is_unbegun, lines)):
+        if not self.buttons.is_composer(message) or not any(map(is_unbegun, lines)):
             return None
-        told = [at for at, line in enumerate(lines) if not is_unbegun(line)]
-        while told and not lines[told[-1]]:
-            told.pop()
-        return frozenset(told)
+        visible = [index for index, line in enumerate(lines) if not is_unbegun(line)]
+        while visible and not lines[visible[-1]]:
+            visible.pop()
+        return frozenset(visible)
 
-    def _changed(self, event: Event, before: Message, message: Message) -> ShownMessage | None:
-        card = self.buttons.composes(before) or self.buttons.composes(message)
-        typed = card and self.buttons.pressed != message.message_id
-        lines = (self._told if typed else changed)(before.text, message.text)
+    def _show_edit(self, event: Event, before: Message, message: Message) -> ShownMessage | None:
+        card = self.buttons.is_composer(before) or self.buttons.is_composer(message)
+        typed = card and self.buttons.last_pressed_id != message.message_id
+        lines = (self._new_card_lines if typed else changed_lines)(before.text, message.text)
         rows = self.buttons.rows(message)
         rows = rows if rows != self.buttons.rows(before) else []
         return ShownMessage(event, lines, rows, follows=typed) if lines or rows else None
 
     def _remarks(self, message: Message) -> list[str]:
-        words, said = self._letters.words(), []
+        words, remarks = self._letters.words(), []
         if message.file_id is not None and self._downloads is not None:
             try:
                 file = self._person.document(message)
-                said.append(words.saved(str(keep(self._downloads, file.name, file.content))))
+                remarks.append(words.saved(str(save_file(self._downloads, file.name, file.content))))
             except OSError as error:
-                said.append(words.unsaved(error.strerror or type(error).__name__))
-        if self._talkative and self.buttons.labels(message):
-            said.append(words.press())
-        if self._talkative and not self._link_told and _LINK.search(message.text):
-            self._link_told = True
-            said.append(words.link())
-        return said
+                remarks.append(words.unsaved(error.strerror or type(error).__name__))
+        if self._show_hints and self.buttons.labels(message):
+            remarks.append(words.press())
+        if self._show_hints and not self._link_hint_shown and _LINK.search(message.text):
+            self._link_hint_shown = True
+            remarks.append(words.link())
+        return remarks
 
-    def _told(self, before: str, after: str) -> frozenset[int]:
+    def _new_card_lines(self, before: str, after: str) -> frozenset[int]:
         """Return the new lines of a card, up to the draft, which the prompt shows instead.
 
         The lines under a new guess explain it, so they count as new even if they also applied to the previous guess.
         """
         lines = after.split("\n")
-        end = next((at for at, line in enumerate(lines) if line.startswith(DRAFT)), len(lines))
-        fresh = {at for at in changed(before, after) if at < end}
-        newest = max((at for at in fresh if self._letters.is_symbol(lines[at][0])), default=end)
-        return frozenset(fresh | {at for at in range(newest, end) if lines[at]})
+        end = next((index for index, line in enumerate(lines) if line.startswith(DRAFT)), len(lines))
+        new_lines = {index for index in changed_lines(before, after) if index < end}
+        newest = max((index for index in new_lines if self._letters.is_symbol(lines[index][0])), default=end)
+        return frozenset(new_lines | {index for index in range(newest, end) if lines[index]})
 
 
-def changed(before: str, after: str) -> frozenset[int]:
+def changed_lines(before: str, after: str) -> frozenset[int]:
     """Return the indexes of the non-blank lines in ``after`` that are new or changed."""
     old, new = before.split("\n"), after.split("\n")
-    steps = SequenceMatcher(None, old, new, autojunk=False).get_opcodes()
-    fresh = [at for tag, _, _, begin, end in steps if tag != "equal" for at in range(begin, end)]
-    return frozenset(at for at in fresh if new[at].strip())
+    opcodes = SequenceMatcher(None, old, new, autojunk=False).get_opcodes()
+    new_lines = [index for tag, _, _, begin, end in opcodes if tag != "equal" for index in range(begin, end)]
+    return frozenset(index for index in new_lines if new[index].strip())
 
 
-def _without_overtaken(events: Iterable[Event]) -> list[Event]:
+def _without_superseded_edits(events: Iterable[Event]) -> list[Event]:
     kept: list[Event] = []
-    later: set[int | None] = set()
+    edited_later: set[int | None] = set()
     for event in reversed(list(events)):
         if event.kind is EventKind.EDITED:
-            if event.message_id in later:
+            if event.message_id in edited_later:
                 continue
-            later.add(event.message_id)
+            edited_later.add(event.message_id)
         kept.append(event)
     return kept[::-1]

@@ -25,7 +25,7 @@ def unpinned() -> Slots:
     return (None,) * 6
 
 
-def lettered(chars: Sequence[str], words: ConsoleTexts) -> list[Key]:
+def assign_letters(chars: Sequence[str], words: ConsoleTexts) -> list[Key]:
     """Return a keyboard's symbols with their letters, a to z, and their names in the language of ``words``."""
     return [(letter, char, words.symbol(char)) for letter, char in zip(ascii_lowercase, chars, strict=False)]
 
@@ -53,7 +53,7 @@ class Letters:
         self._chars = frozenset(names.values())
         self.words = words
 
-    def row(self) -> Sequence[Key]:
+    def current_keys(self) -> Sequence[Key]:
         """Return the keys of the current keyboard."""
         return self._keyboard() if callable(self._keyboard) else self._keyboard
 
@@ -65,13 +65,13 @@ class Letters:
         """Return the number of symbols in a guess."""
         return len(self._pins())
 
-    def free(self) -> int:
+    def unpinned_count(self) -> int:
         """Return the number of unpinned places."""
         return self.pins().count(None)
 
     def is_symbol(self, text: str) -> bool:
         """Return whether the text is one of the game's emojis."""
-        return text in self._chars or any(text == char for _, char, _ in self.row())
+        return text in self._chars or any(text == char for _, char, _ in self.current_keys())
 
     def symbols(self, text: str) -> list[str] | None:
         """Return the symbols that a text of letters, names and emojis stands for, or None if it has anything else.
@@ -80,8 +80,8 @@ class Letters:
         """
         if any(char.isdigit() for char in text):
             return None
-        found = symbols(text, self._chars_now(), self._needs(), self._vocabulary())
-        return None if found is None else list(found)
+        parsed = symbols(text, self._current_emojis(), self._guess_lengths(), self._vocabulary())
+        return None if parsed is None else list(parsed)
 
     def translate(self, text: str) -> str:
         """Return the text to send for a typed line.
@@ -90,12 +90,12 @@ class Letters:
         """
         command = _TAKES_SYMBOLS.fullmatch(text)
         if command is not None:
-            found = self.symbols(command[2])
-            return command[1] + "".join(found) if found else text
-        found = None if text.startswith("/") else self.symbols(text)
-        return "".join(found) if found and self._is_near(len(found)) else text
+            parsed = self.symbols(command[2])
+            return command[1] + "".join(parsed) if parsed else text
+        parsed = None if text.startswith("/") else self.symbols(text)
+        return "".join(parsed) if parsed and self._is_near_guess_length(len(parsed)) else text
 
-    def slip(self, text: str) -> str | None:
+    def explain_typo(self, text: str) -> str | None:
         """Return an error text if the line looks like a mistyped guess, or else None.
 
         A line looks like a guess if it has three to eight letters, most of them on the keyboard, or several words, most
@@ -104,41 +104,50 @@ class Letters:
         """
         parts = text.split()
         word = "".join(parts) if all(len(part) == 1 for part in parts) else text.strip()
-        on_keyboard = {letter for letter, _, _ in self.row()}
-        strange = [letter for letter in word.lower() if letter not in on_keyboard]
+        on_keyboard = {letter for letter, _, _ in self.current_keys()}
+        unknown = [letter for letter in word.lower() if letter not in on_keyboard]
         if not _WORD.fullmatch(word):
-            return self._strange_name(text)
-        if 2 * len(strange) >= len(word):
+            return self._explain_unknown_name(text)
+        if 2 * len(unknown) >= len(word):
             return None
-        free, places = self.free(), self.places()
-        if not strange:
-            return None if self._is_near(len(word)) else self.words().wrong_length(word, free, places)
+        free, places = self.unpinned_count(), self.places()
+        if not unknown:
+            return (
+                None
+                if self._is_near_guess_length(len(word))
+                else self.words().wrong_length(word, free, places)
+            )
         fits = len(word) in (places, free)
-        return self.words().strange(list(dict.fromkeys(strange)), self.span(), None if fits else free, places)
+        return self.words().strange(
+            list(dict.fromkeys(unknown)), self.letter_range(), None if fits else free, places
+        )
 
-    def span(self) -> str:
+    def letter_range(self) -> str:
         """Return the range of letters in use, like ``a-l``."""
-        letters = [letter for letter, _, _ in self.row()]
+        letters = [letter for letter, _, _ in self.current_keys()]
         return f"{letters[0]}-{letters[-1]}" if letters else ""
 
     def example(self) -> str:
         """Return an example guess in letters."""
-        return "".join(letter for letter, _, _ in self.row()[: self.places()])
+        return "".join(letter for letter, _, _ in self.current_keys()[: self.places()])
 
-    def _needs(self) -> tuple[int, int]:
-        return self.places(), self.free()
+    def _guess_lengths(self) -> tuple[int, int]:
+        return self.places(), self.unpinned_count()
 
-    def _chars_now(self) -> list[str]:
-        return [char for _, char, _ in self.row()]
+    def _current_emojis(self) -> list[str]:
+        return [char for _, char, _ in self.current_keys()]
 
     def _vocabulary(self) -> Vocabulary:
-        return Vocabulary({**self._names, **{plainly(name): char for _, char, name in self.row()}})
+        return Vocabulary({**self._names, **{plainly(name): char for _, char, name in self.current_keys()}})
 
-    def _strange_name(self, text: str) -> str | None:
-        said = read(text, self._chars_now(), self._needs(), self._vocabulary())
-        listed = said.sense is Sense.GUESS and not said.suggestion and not text.startswith("/")
-        return self.words().no_name(said.strange) if listed and said.strange else None
+    def _explain_unknown_name(self, text: str) -> str | None:
+        reading = read(text, self._current_emojis(), self._guess_lengths(), self._vocabulary())
+        is_name_list = reading.sense is Sense.GUESS and not reading.suggestion and not text.startswith("/")
+        return self.words().no_name(reading.strange) if is_name_list and reading.strange else None
 
-    def _is_near(self, symbols: int) -> bool:
+    def _is_near_guess_length(self, symbols: int) -> bool:
         """Return whether the length is within one of a guess. Text of any other length is treated as a word."""
-        return symbols > 0 and min(abs(symbols - wanted) for wanted in (self.places(), self.free())) <= 1
+        return (
+            symbols > 0
+            and min(abs(symbols - wanted) for wanted in (self.places(), self.unpinned_count())) <= 1
+        )

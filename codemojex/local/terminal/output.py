@@ -40,42 +40,46 @@ _STYLES = {
 
 # A score bar in a message. Its colour depends on how full it is.
 _BAR = re.compile("(▰*)(▱*)")
-_LOW, _HIGH = 0.4, 0.75
+_LOW_SCORE, _HIGH_SCORE = 0.4, 0.75
 _GAP = "  "
 
 # Terminals interpret these characters, so a message must not be able to send them.
 _CONTROL = dict.fromkeys((*range(10), *range(11, 32), *range(127, 160), *range(0x202A, 0x202F)), " ")
 
 
-def seen(text: str) -> str:
+def sanitize(text: str) -> str:
     """Replace each control character, including bidirectional overrides, with one space."""
     return text.translate(_CONTROL)
 
 
-def plain(heard: ShownMessage, edited: str) -> str:
+def plain(shown: ShownMessage, edited: str) -> str:
     """Render an event as plain text for a pipe. ``edited`` is the label for a change to an earlier message."""
-    event, message = heard.event, heard.event.message
+    event, message = shown.event, shown.event.message
     if message is None:
-        said = [f"({seen(event.detail)})"]
+        parts = [f"({sanitize(event.detail)})"]
     else:
-        lines = _of(seen(_spelled(message)).split("\n"), heard.lines)
-        if event.kind is EventKind.EDITED and not heard.follows:
+        lines = _select_lines(sanitize(_with_link_targets(message)).split("\n"), shown.lines)
+        if event.kind is EventKind.EDITED and not shown.follows:
             lines = [f"({edited}) {lines[0]}", *lines[1:]] if lines else [f"({edited})"]
-        said = [*lines, *filter(None, [file(message)]), *(seen(_GAP.join(row)) for row in heard.buttons)]
-    return "\n".join([*said, *(f"({seen(remark)})" for remark in heard.remarks)])
+        parts = [
+            *lines,
+            *filter(None, [file_line(message)]),
+            *(sanitize(_GAP.join(row)) for row in shown.buttons),
+        ]
+    return "\n".join([*parts, *(f"({sanitize(remark)})" for remark in shown.remarks)])
 
 
-def drawn(heard: ShownMessage) -> list[Text]:
+def render_lines(shown: ShownMessage) -> list[Text]:
     """Render an event's message as styled lines."""
-    message = heard.event.message
+    message = shown.event.message
     if message is None:
         return []
-    lines = _of(list(styled(message).split("\n", allow_blank=True)), heard.lines)
-    rows = [_button_row(row) for row in heard.buttons]
-    return [*lines, *(Text(line, "dim") for line in [file(message)] if line), *rows]
+    lines = _select_lines(list(styled_text(message).split("\n", allow_blank=True)), shown.lines)
+    rows = [_button_row(row) for row in shown.buttons]
+    return [*lines, *(Text(line, "dim") for line in [file_line(message)] if line), *rows]
 
 
-def _of(lines: list[T], wanted: frozenset[int] | None) -> list[T]:
+def _select_lines(lines: list[T], wanted: frozenset[int] | None) -> list[T]:
     """Return the lines at the wanted indexes, or all lines for None. A message without text has no lines."""
     if wanted is not None:
         return [line for at, line in enumerate(lines) if at in wanted]
@@ -83,23 +87,23 @@ def _of(lines: list[T], wanted: frozenset[int] | None) -> list[T]:
 
 
 def _button_row(labels: Sequence[str]) -> Text:
-    row = Text(seen(_GAP.join(labels)), "dim")
+    row = Text(sanitize(_GAP.join(labels)), "dim")
     row.highlight_regex(r"(?<=\[)\d+", "not dim bold yellow")
     return row
 
 
-def styled(message: Message) -> Text:
+def styled_text(message: Message) -> Text:
     """Return a message's text with its entities as styles and its link targets written out."""
-    text = Text(seen(message.text))
-    places = _Places(message.text)
+    text = Text(sanitize(message.text))
+    offsets = _Utf16Index(message.text)
     for entity in message.entities:
-        begin, end = places.span(entity)
+        begin, end = offsets.span(entity)
         style = _STYLES.get(entity["type"])
         if style:
             text.stylize(style, begin, end)
     _colour_bars(text)
-    for at, address in _addresses(message):
-        text = text[:at] + Text(seen(address), style="dim") + text[at:]
+    for at, address in _link_targets(message):
+        text = text[:at] + Text(sanitize(address), style="dim") + text[at:]
     return text
 
 
@@ -108,35 +112,35 @@ def _colour_bars(text: Text) -> None:
         full, empty = map(len, bar.groups())
         if full + empty > 1:
             share = full / (full + empty)
-            colour = "red" if share < _LOW else "yellow" if share < _HIGH else "green"
+            colour = "red" if share < _LOW_SCORE else "yellow" if share < _HIGH_SCORE else "green"
             text.stylize(colour, bar.start(), bar.end(1))
             text.stylize("dim", bar.start(2), bar.end())
 
 
-def file(message: Message) -> str:
+def file_line(message: Message) -> str:
     """Return a line that describes the attached file, or "" if there is none."""
     if "photo" in message.raw:
-        return seen("[{width} × {height}]".format_map(message.raw["photo"][-1]))
+        return sanitize("[{width} × {height}]".format_map(message.raw["photo"][-1]))
     document = message.raw.get("document")
-    return "" if document is None else seen(f"[{document['file_name']}, {document['file_size']:,} bytes]")
+    return "" if document is None else sanitize(f"[{document['file_name']}, {document['file_size']:,} bytes]")
 
 
-def _spelled(message: Message) -> str:
+def _with_link_targets(message: Message) -> str:
     text = message.text
-    for at, address in _addresses(message):
+    for at, address in _link_targets(message):
         text = f"{text[:at]}{address}{text[at:]}"
     return text
 
 
-def _addresses(message: Message) -> Iterator[tuple[int, str]]:
+def _link_targets(message: Message) -> Iterator[tuple[int, str]]:
     """Yield the position after each link, last link first, and the address to insert there."""
-    places = _Places(message.text)
+    offsets = _Utf16Index(message.text)
     for entity in reversed(message.entities):
         if entity["type"] == "text_link":
-            yield places.span(entity)[1], f" ({entity['url']})"
+            yield offsets.span(entity)[1], f" ({entity['url']})"
 
 
-class _Places:
+class _Utf16Index:
     """Converts the UTF-16 offsets of entities to indexes in a Python string."""
 
     def __init__(self, text: str) -> None:
@@ -150,12 +154,12 @@ class _Places:
         return bisect_left(self._ends, offset) + 1 if offset else 0
 
 
-_CLOCK = 5
+_CLOCK_WIDTH = 5
 _TITLE = "codemojex"
 # To keep a symbol and its name on one line, the space between them is replaced by `_GLUE` during wrapping.
-_NAMED = re.compile("(?<=[\U0001f300-\U0001faff])[ \u00a0](?=[^\\W\\d_])")
+_SPACE_AFTER_EMOJI = re.compile("(?<=[\U0001f300-\U0001faff])[ \u00a0](?=[^\\W\\d_])")
 _GLUE = "\ue000"
-_LONGEST_ECHO = 400
+_MAX_ECHO_LENGTH = 400
 
 
 @dataclass(frozen=True, slots=True)
@@ -167,10 +171,10 @@ class _Gutter:
     style: str
 
 
-_SAID = _Gutter("❯", " ", "bold green")
-_TOLD = _Gutter("●", "│", "magenta")
-_EDITED = _Gutter("✎", "│", "blue")
-_NOTED = _Gutter("·", " ", "yellow")
+_USER_GUTTER = _Gutter("❯", " ", "bold green")
+_BOT_GUTTER = _Gutter("●", "│", "magenta")
+_EDIT_GUTTER = _Gutter("✎", "│", "blue")
+_NOTE_GUTTER = _Gutter("·", " ", "yellow")
 
 
 class Output:
@@ -196,47 +200,47 @@ class Output:
                 Panel(body, title=Text(_TITLE, "bold magenta"), border_style="magenta", padding=(0, 1))
             )
         if greeting:
-            self._block(Text(seen(greeting)), None, _TOLD)
+            self._print_block(Text(sanitize(greeting)), None, _BOT_GUTTER)
 
-    def said(self, text: str) -> None:
+    def echo(self, text: str) -> None:
         """Echo a line that the user sent, after a blank line that separates turns."""
-        shown = seen(text)
-        if len(shown) > _LONGEST_ECHO:
-            shown = self._letters.words().long(shown[:_LONGEST_ECHO], len(shown))
+        shown = sanitize(text)
+        if len(shown) > _MAX_ECHO_LENGTH:
+            shown = self._letters.words().long(shown[:_MAX_ECHO_LENGTH], len(shown))
         self._write("\n")
-        self._block(Text(shown, "bold"), datetime.now().astimezone(), _SAID)
+        self._print_block(Text(shown, "bold"), datetime.now().astimezone(), _USER_GUTTER)
 
-    def told(self, heard: ShownMessage) -> None:
+    def print_event(self, shown: ShownMessage) -> None:
         """Print one of the bot's actions."""
-        event = heard.event
+        event = shown.event
         if event.kind is EventKind.ANSWER:
-            self.note(seen(event.detail))
+            self.note(sanitize(event.detail))
         else:
-            gutter = _EDITED if event.kind is EventKind.EDITED and not heard.follows else _TOLD
-            self._block(Text("\n").join(drawn(heard)), event.at.astimezone(), gutter)
-        for remark in heard.remarks:
+            gutter = _EDIT_GUTTER if event.kind is EventKind.EDITED and not shown.follows else _BOT_GUTTER
+            self._print_block(Text("\n").join(render_lines(shown)), event.at.astimezone(), gutter)
+        for remark in shown.remarks:
             self.note(remark)
 
     def note(self, text: str) -> None:
         """Print a note from the terminal client itself."""
-        self._block(Text(text, "dim"), None, _NOTED)
+        self._print_block(Text(text, "dim"), None, _NOTE_GUTTER)
 
     def letters(self) -> None:
         """Print how to play without an emoji keyboard, as a supplement to the bot's /help."""
-        row, words = self._letters.row(), self._letters.words()
+        row, words = self._letters.current_keys(), self._letters.words()
         cells = [f"{letter} {char} {name}" for letter, char, name in row]
         widest = max(map(cell_len, cells), default=0) + 2
-        a_line = max(1, self._width() // widest)
-        how = Text(words.help_letters(self._letters.example(), row[0][2] if row else ""))
-        self._highlight(how)
-        text = Text("\n").join([Text(words.help_title(), "bold"), how, Text()])
+        per_line = max(1, self._width() // widest)
+        instructions = Text(words.help_letters(self._letters.example(), row[0][2] if row else ""))
+        self._highlight(instructions)
+        text = Text("\n").join([Text(words.help_title(), "bold"), instructions, Text()])
         for number, cell in enumerate(cells, 1):
-            padded = cell if number % a_line == 0 else cell + " " * (widest - cell_len(cell))
+            padded = cell if number % per_line == 0 else cell + " " * (widest - cell_len(cell))
             text.append(padded[0], "bold yellow").append(padded[1:])
-            if number % a_line == 0 or number == len(cells):
+            if number % per_line == 0 or number == len(cells):
                 text.append("\n")
         text.append(words.help_keys())
-        self._block(text, None, _NOTED)
+        self._print_block(text, None, _NOTE_GUTTER)
 
     def _highlight(self, text: Text) -> None:
         """Highlight commands and the example guess."""
@@ -245,43 +249,43 @@ class Output:
             text.highlight_regex(rf"\b{re.escape(example)}\b", "bold yellow")
 
     def _width(self) -> int:
-        return max(20, self._columns() - _CLOCK - 4)
+        return max(20, self._columns() - _CLOCK_WIDTH - 4)
 
-    def _block(self, text: Text, at: datetime | None, gutter: _Gutter) -> None:
+    def _print_block(self, text: Text, at: datetime | None, gutter: _Gutter) -> None:
         clock, sign = self._clock(at), gutter.first
-        text.plain = _NAMED.sub(_GLUE, text.plain)
+        text.plain = _SPACE_AFTER_EMOJI.sub(_GLUE, text.plain)
         with self._console() as console:
             for line in text.wrap(console, self._width()):
                 line.plain = line.plain.replace(_GLUE, " ")
                 console.print(
                     Text.assemble((clock, "dim"), " ", (sign, gutter.style), " ", line), soft_wrap=True
                 )
-                clock, sign = " " * _CLOCK, gutter.rest
+                clock, sign = " " * _CLOCK_WIDTH, gutter.rest
 
     def _clock(self, at: datetime | None) -> str:
         """Return the time column, which is blank unless the minute has changed."""
         minute = "" if at is None else f"{at:%H:%M}"
         if not minute or minute == self._minute:
-            return " " * _CLOCK
+            return " " * _CLOCK_WIDTH
         self._minute = minute
         return minute
 
-    def _console(self) -> _Sheet:
-        return _Sheet(self._write, self._columns())
+    def _console(self) -> _BufferedConsole:
+        return _BufferedConsole(self._write, self._columns())
 
 
-class _Sheet:
+class _BufferedConsole:
     """A console that buffers its output and writes it in one call on exit, to avoid flicker."""
 
     def __init__(self, write: Callable[[str], None], columns: int) -> None:
         self._write = write
-        self._page = io.StringIO()
+        self._buffer = io.StringIO()
         self._console = Console(
-            file=self._page, width=columns, force_terminal=True, highlight=False, emoji=False, markup=False
+            file=self._buffer, width=columns, force_terminal=True, highlight=False, emoji=False, markup=False
         )
 
     def __enter__(self) -> Console:
         return self._console
 
     def __exit__(self, *_: object) -> None:
-        self._write(self._page.getvalue())
+        self._write(self._buffer.getvalue())

@@ -11,21 +11,21 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from typing import TextIO
 
 from codemojex.local.telegram import Person
-from codemojex.local.terminal.buttons import prepare, press, send, slip
+from codemojex.local.terminal.buttons import explain_typo, prepare, press, send
 from codemojex.local.terminal.incoming import InboxReader
 from codemojex.local.terminal.letters import Letters
-from codemojex.local.terminal.output import plain, seen
+from codemojex.local.terminal.output import plain, sanitize
 
-_CHUNK = 65_536
-_AHEAD = 64
+_CHUNK_SIZE = 65_536
+_MAX_LINES_AHEAD = 64
 """The maximum number of lines to read ahead of the bot's replies."""
 
 
-async def talk(
+async def run_pipe(
     person: Person,
     settled: Callable[[], Awaitable[None]],
     letters: Letters,
-    hearing: InboxReader,
+    reader: InboxReader,
     stdin: TextIO,
     stdout: TextIO,
 ) -> int:
@@ -34,12 +34,12 @@ async def talk(
     Raises:
         TimeoutError: ``settled`` timed out. The replies to earlier lines have been printed.
     """
-    printer = Printer(hearing, letters, stdout)
+    printer = Printer(reader, letters, stdout)
     try:
         await settled()
         printer.print_new()
         async for line in lines(stdin):
-            remarks = await say(person, line, letters, hearing)
+            remarks = await submit_line(person, line, letters, reader)
             await settled()
             printer.print_new()
             for remark in remarks:
@@ -52,9 +52,9 @@ async def talk(
     return 0
 
 
-async def say(person: Person, line: str, letters: Letters, hearing: InboxReader) -> list[str]:
+async def submit_line(person: Person, line: str, letters: Letters, reader: InboxReader) -> list[str]:
     """Send a line or press the button that it names. Return any warnings for the user."""
-    pressed = await press(person, hearing.buttons, line)
+    pressed = await press(person, reader.buttons, line)
     if pressed is not None:
         return [pressed] if isinstance(pressed, str) else []
     text, note = prepare(line, letters)
@@ -65,16 +65,16 @@ async def say(person: Person, line: str, letters: Letters, hearing: InboxReader)
 class Printer:
     """Prints the bot's actions as plain text, one message at a time."""
 
-    def __init__(self, hearing: InboxReader, letters: Letters, stdout: TextIO) -> None:
-        self._hearing = hearing
+    def __init__(self, reader: InboxReader, letters: Letters, stdout: TextIO) -> None:
+        self._reader = reader
         self._letters = letters
         self._stdout = stdout
         self._first = True
 
     def print_new(self) -> None:
         """Print the events that have not been printed yet."""
-        for heard in self._hearing.news():
-            self.write(plain(heard, self._letters.words().edited()))
+        for shown in self._reader.news():
+            self.write(plain(shown, self._letters.words().edited()))
 
     def write(self, text: str) -> None:
         """Print one message, separated from the previous one by a blank line."""
@@ -85,7 +85,7 @@ class Printer:
         self._stdout.write(f"{before}{shown}\n")
         self._stdout.flush()
 
-    def ask(self, prompt: str) -> None:
+    def print_prompt(self, prompt: str) -> None:
         """Print ``prompt`` without a trailing newline."""
         self._stdout.write(prompt)
         self._stdout.flush()
@@ -100,7 +100,7 @@ async def lines(stdin: TextIO) -> AsyncIterator[str]:
     """
     loop = asyncio.get_running_loop()
     queue: asyncio.Queue[str | None] = asyncio.Queue()
-    ahead, left = threading.Semaphore(_AHEAD), threading.Event()
+    read_ahead, stopped = threading.Semaphore(_MAX_LINES_AHEAD), threading.Event()
 
     def hand_over(line: str | None) -> None:
         # The loop is closed if the chat was stopped from outside. The remaining input is then discarded.
@@ -110,8 +110,8 @@ async def lines(stdin: TextIO) -> AsyncIterator[str]:
     def pump() -> None:
         with contextlib.suppress(OSError, ValueError):
             for line in _split(_chunks(stdin)):
-                ahead.acquire()
-                if left.is_set() or loop.is_closed():
+                read_ahead.acquire()
+                if stopped.is_set() or loop.is_closed():
                     return
                 hand_over(line)
         hand_over(None)
@@ -119,11 +119,11 @@ async def lines(stdin: TextIO) -> AsyncIterator[str]:
     threading.Thread(target=pump, name="stdin", daemon=True).start()
     try:
         while (line := await queue.get()) is not None:
-            ahead.release()
+            read_ahead.release()
             yield line
     finally:
-        left.set()
-        ahead.release()
+        stopped.set()
+        read_ahead.release()
 
 
 def _chunks(stdin: TextIO) -> Iterator[str]:
@@ -133,20 +133,20 @@ def _chunks(stdin: TextIO) -> Iterator[str]:
         yield stdin.read()
         return
     decoder = codecs.getincrementaldecoder("utf-8")("replace")
-    while data := os.read(descriptor, _CHUNK):
+    while data := os.read(descriptor, _CHUNK_SIZE):
         yield decoder.decode(data)
     yield decoder.decode(b"", final=True)
 
 
 def _split(chunks: Iterator[str]) -> Iterator[str]:
-    """Yield lines, keeping at most `_CHUNK` characters of each: far more than `prepare` lets into a message."""
+    """Yield lines, keeping at most `_CHUNK_SIZE` characters of each: far more than `prepare` lets into a message."""
     line = ""
     for chunk in chunks:
         head, *rest = chunk.split("\n")
-        line += head[: _CHUNK - len(line)]
+        line += head[: _CHUNK_SIZE - len(line)]
         for piece in rest:
             yield line.removesuffix("\r")
-            line = piece[:_CHUNK]
+            line = piece[:_CHUNK_SIZE]
     if last := line.removesuffix("\r"):
         yield last
 
@@ -160,11 +160,11 @@ def _close_quietly(stdout: TextIO) -> None:
 _PROMPT = "\n> "
 
 
-async def converse(
+async def run_dumb_terminal(
     person: Person,
     settled: Callable[[], Awaitable[None]],
     letters: Letters,
-    hearing: InboxReader,
+    reader: InboxReader,
     greeting: str,
     stdin: TextIO,
     stdout: TextIO,
@@ -177,35 +177,35 @@ async def converse(
     Raises:
         TimeoutError: ``settled`` timed out.
     """
-    printer, keyboard = Printer(hearing, letters, stdout), _Row(letters)
+    printer, legend = Printer(reader, letters, stdout), _Legend(letters)
     with contextlib.suppress(BrokenPipeError):
         printer.write(letters.words().line(letters.example()))
         if greeting:
-            printer.write(seen(greeting))
+            printer.write(sanitize(greeting))
         await settled()
         printer.print_new()
-        printer.write(keyboard.shown())
-        printer.ask(_PROMPT)
+        printer.write(legend.render())
+        printer.print_prompt(_PROMPT)
         async for line in lines(stdin):
-            wrong = slip(line, letters, person.commands)
-            remarks = [wrong] if wrong else await _said(person, line, letters, hearing)
+            typo = explain_typo(line, letters, person.commands)
+            remarks = [typo] if typo else await _submit_unless_blank(person, line, letters, reader)
             await settled()
             printer.print_new()
             for remark in remarks:
                 printer.write(f"({remark})")
-            if keyboard.changed() or line.strip() == "/help":
-                printer.write(keyboard.shown())
-            printer.ask(_PROMPT)
+            if legend.changed() or line.strip() == "/help":
+                printer.write(legend.render())
+            printer.print_prompt(_PROMPT)
         printer.write(letters.words().bye())
         return 0
     return 1
 
 
-async def _said(person: Person, line: str, letters: Letters, hearing: InboxReader) -> list[str]:
-    return await say(person, line, letters, hearing) if line.strip() else []
+async def _submit_unless_blank(person: Person, line: str, letters: Letters, reader: InboxReader) -> list[str]:
+    return await submit_line(person, line, letters, reader) if line.strip() else []
 
 
-class _Row:
+class _Legend:
     """The legend of letters and their emojis. Tracks whether it has changed since it was last shown."""
 
     def __init__(self, letters: Letters) -> None:
@@ -215,9 +215,9 @@ class _Row:
     def changed(self) -> bool:
         return self._cells() != self._shown
 
-    def shown(self) -> str:
+    def render(self) -> str:
         self._shown = self._cells()
         return self._letters.words().letters(" ".join(self._shown))
 
     def _cells(self) -> list[str]:
-        return [f"{letter}{char}" for letter, char, _ in self._letters.row()]
+        return [f"{letter}{char}" for letter, char, _ in self._letters.current_keys()]

@@ -24,7 +24,7 @@ from prompt_toolkit.styles import Style
 from prompt_toolkit.utils import get_cwidth
 
 from codemojex.local.telegram import EventKind, Person
-from codemojex.local.terminal.buttons import Press, prepare, press, send, slip
+from codemojex.local.terminal.buttons import Press, explain_typo, prepare, press, send
 from codemojex.local.terminal.incoming import InboxReader
 from codemojex.local.terminal.letters import Letters
 from codemojex.local.terminal.output import Output
@@ -43,42 +43,44 @@ STYLE = Style.from_dict(
 )
 
 
-def footer(letters: Letters, typed: str, leaving: bool) -> StyleAndTextTuples:
+def footer(letters: Letters, typed: str, quit_pending: bool) -> StyleAndTextTuples:
     """Render the keyboard, wrapped to the terminal's width. Symbols that are already typed are dimmed."""
     used = set(letters.symbols(typed) or ())
     columns = get_app().output.get_size().columns
-    found: StyleAndTextTuples = []
-    room = 0
-    for letter, char, _ in letters.row():
+    fragments: StyleAndTextTuples = []
+    columns_left = 0
+    for letter, char, _ in letters.current_keys():
         width = get_cwidth(letter) + get_cwidth(char) + 1
-        if room < width:
-            found.append(("", "\n " if found else " "))
-            room = columns - 1
-        room -= width
-        found.append(("class:used", f"{letter}  ") if char in used else ("class:letter", letter))
+        if columns_left < width:
+            fragments.append(("", "\n " if fragments else " "))
+            columns_left = columns - 1
+        columns_left -= width
+        fragments.append(("class:used", f"{letter}  ") if char in used else ("class:letter", letter))
         if char not in used:
-            found.append(("", char))
-        found.append(("", " "))
+            fragments.append(("", char))
+        fragments.append(("", " "))
     words = letters.words()
-    found.append(("class:leave", f"\n {words.leave()}") if leaving else ("class:keys", f"\n {words.keys()}"))
-    return found
+    fragments.append(
+        ("class:leave", f"\n {words.leave()}") if quit_pending else ("class:keys", f"\n {words.keys()}")
+    )
+    return fragments
 
 
 def preview(letters: Letters, typed: str) -> StyleAndTextTuples:
     """Render the typed text as emojis, with the pins in their places, if it can be read as a guess."""
-    found = letters.symbols(typed)
-    if not found or len(found) > letters.places() + 1:
+    symbols = letters.symbols(typed)
+    if not symbols or len(symbols) > letters.places() + 1:
         return []
-    pins, rest = letters.pins(), iter(found)
-    if len(found) > pins.count(None):  # a whole guess, or more
-        places: list[str | None] = [*found]
+    pins, rest = letters.pins(), iter(symbols)
+    if len(symbols) > pins.count(None):  # a whole guess, or more
+        places: list[str | None] = [*symbols]
     else:
         places = [pin or next(rest, None) for pin in pins]
-    shown: StyleAndTextTuples = [("", "  ")]
+    fragments: StyleAndTextTuples = [("", "  ")]
     for at, place in enumerate(places):
         gap = " " if at == 0 or places[at - 1] is None else ""
-        shown.append(("class:slot", " ·") if place is None else ("", f"{gap}{place}"))
-    return shown
+        fragments.append(("class:slot", " ·") if place is None else ("", f"{gap}{place}"))
+    return fragments
 
 
 Choices = Mapping[str, Sequence[Sequence[str]]]
@@ -113,42 +115,42 @@ class ChatCompleter(Completer):
         if word is not None:
             yield from self._matching_symbols(word.group())
 
-    def _matching_commands(self, begun: str) -> Iterable[Completion]:
+    def _matching_commands(self, prefix: str) -> Iterable[Completion]:
         for name, description in self._commands():
-            if f"/{name}".startswith(begun.lower()):
-                yield Completion(f"/{name}", -len(begun), display_meta=description)
+            if f"/{name}".startswith(prefix.lower()):
+                yield Completion(f"/{name}", -len(prefix), display_meta=description)
 
     def _matching_choices(self, command: str, words: Sequence[str]) -> Iterable[Completion]:
-        *said, begun = words
-        typed = " ".join([command, *said])
+        *earlier, prefix = words
+        typed = " ".join([command, *earlier])
         for group in self._choices.get(typed, self._choices.get(command, ())):
-            if not set(said) & set(group):
-                yield from (Completion(word, -len(begun)) for word in group if word.startswith(begun))
+            if not set(earlier) & set(group):
+                yield from (Completion(word, -len(prefix)) for word in group if word.startswith(prefix))
 
-    def _matching_symbols(self, begun: str) -> Iterable[Completion]:
-        for _, char, name in self._letters.row():
-            if name.lower().startswith(begun.lower()):
-                yield Completion(char, -len(begun), display=f"{char} {name}")
+    def _matching_symbols(self, prefix: str) -> Iterable[Completion]:
+        for _, char, name in self._letters.current_keys():
+            if name.lower().startswith(prefix.lower()):
+                yield Completion(char, -len(prefix), display=f"{char} {name}")
 
 
-_PATIENCE_S = 5.0
+_EXIT_WAIT_S = 5.0
 """How long to wait for outstanding replies when the user quits."""
-_REDRAWN_S = 1.0
+_REDRAW_INTERVAL_S = 1.0
 """How often the prompt is redrawn, to show changes to the pins, letters or language."""
-_LEAVING_S = 3.0
+_QUIT_WINDOW_S = 3.0
 """A second Ctrl-C within this time quits."""
 
 
 class Screen:
     """One person's chat on one terminal."""
 
-    def __init__(self, person: Person, letters: Letters, hearing: InboxReader, choices: Choices) -> None:
+    def __init__(self, person: Person, letters: Letters, reader: InboxReader, choices: Choices) -> None:
         self._person = person
         self._letters = letters
-        self._hearing = hearing
+        self._reader = reader
         self._choices = choices
         self._help_due = False
-        self._leaving: asyncio.TimerHandle | None = None
+        self._quit_timer: asyncio.TimerHandle | None = None
 
     async def run(
         self, settled: Callable[[], Awaitable[None]], greeting: str, stdin: TextIO, stdout: TextIO
@@ -156,75 +158,75 @@ class Screen:
         """Chat until Ctrl-D or a double Ctrl-C, then show any outstanding replies."""
         with create_app_session(input=create_input(stdin), output=create_output(stdout)):
             output = get_app_session().output
-            self._paper = Output(self._letters, output.write_raw, lambda: output.get_size().columns)
-            self._paper.header(greeting)
+            self._output = Output(self._letters, output.write_raw, lambda: output.get_size().columns)
+            self._output.header(greeting)
             output.flush()
             follower = asyncio.create_task(self._follow())
             try:
                 with patch_stdout(raw=True):
-                    await self._converse(self._session())
+                    await self._prompt_loop(self._session())
             finally:
                 follower.cancel()
                 await asyncio.gather(follower, return_exceptions=True)
             with contextlib.suppress(TimeoutError):
-                await asyncio.wait_for(settled(), _PATIENCE_S)
+                await asyncio.wait_for(settled(), _EXIT_WAIT_S)
             self._catch_up()
-            self._paper.note(self._letters.words().bye())
+            self._output.note(self._letters.words().bye())
             output.flush()
         return 0
 
-    async def _converse(self, session: PromptSession[str]) -> None:
+    async def _prompt_loop(self, session: PromptSession[str]) -> None:
         while True:
             try:
                 typed = await session.prompt_async()
             except EOFError:
                 return
-            self._stay()
+            self._cancel_quit()
             for line in typed.splitlines():
-                await self._say(line)
+                await self._submit_line(line)
 
-    async def _say(self, line: str) -> None:
-        wrong = slip(line, self._letters, self._commands())
-        if wrong:
+    async def _submit_line(self, line: str) -> None:
+        typo = explain_typo(line, self._letters, self._commands())
+        if typo:
             async with in_terminal():
-                self._paper.said(line.strip())
-                self._paper.note(wrong)
+                self._output.echo(line.strip())
+                self._output.note(typo)
             return
-        pressed = await press(self._person, self._hearing.buttons, line)
+        pressed = await press(self._person, self._reader.buttons, line)
         if pressed is not None:
             async with in_terminal():
-                self._paper.said(f"[{pressed.label}]" if isinstance(pressed, Press) else line.strip())
+                self._output.echo(f"[{pressed.label}]" if isinstance(pressed, Press) else line.strip())
                 if isinstance(pressed, str):
-                    self._paper.note(pressed)
+                    self._output.note(pressed)
             return
         text, note = prepare(line, self._letters)
         if not text:
             return
         self._help_due = self._help_due or text.split("@")[0].split()[0] == "/help"
         async with in_terminal():
-            self._paper.said(text)
+            self._output.echo(text)
             if note:
-                self._paper.note(note)
+                self._output.note(note)
         refused = await send(self._person, text, self._letters)
         if refused:
             async with in_terminal():
-                self._paper.note(refused)
+                self._output.note(refused)
 
     async def _follow(self) -> None:
         """Print the bot's actions above the prompt as they arrive."""
         stream = self._person.events()
         while True:
-            if not self._hearing.up_to_date:
+            if not self._reader.up_to_date:
                 async with in_terminal():
                     self._catch_up()
             await anext(stream)
 
     def _catch_up(self) -> None:
-        for heard in self._hearing.news():
-            self._paper.told(heard)
-            if self._help_due and heard.event.kind is EventKind.MESSAGE:
+        for shown in self._reader.news():
+            self._output.print_event(shown)
+            if self._help_due and shown.event.kind is EventKind.MESSAGE:
                 self._help_due = False
-                self._paper.letters()
+                self._output.letters()
 
     # -- the prompt --------------------------------------------------------------------------------
 
@@ -234,22 +236,22 @@ class Screen:
             placeholder=lambda: [
                 (
                     "class:hint",
-                    self._letters.words().placeholder(self._letters.free(), self._letters.places()),
+                    self._letters.words().placeholder(self._letters.unpinned_count(), self._letters.places()),
                 )
             ],
             completer=ChatCompleter(self._letters, self._commands, self._choices),
             complete_while_typing=Condition(lambda: session.default_buffer.text.startswith("/")),
             bottom_toolbar=lambda: footer(
-                self._letters, session.default_buffer.text, self._leaving is not None
+                self._letters, session.default_buffer.text, self._quit_timer is not None
             ),
             input_processors=[AfterInput(lambda: preview(self._letters, session.default_buffer.text))],
             key_bindings=self._keys(),
             style=STYLE,
             erase_when_done=True,
             reserve_space_for_menu=6,
-            refresh_interval=_REDRAWN_S,
+            refresh_interval=_REDRAW_INTERVAL_S,
         )
-        session.default_buffer.on_text_changed += lambda _: self._stay()
+        session.default_buffer.on_text_changed += lambda _: self._cancel_quit()
         return session
 
     def _commands(self) -> list[tuple[str, str]]:
@@ -262,17 +264,17 @@ class Screen:
         @keys.add("c-c")
         def _(event: KeyPressEvent) -> None:
             empty = not event.current_buffer.text
-            if empty and self._leaving is not None:
+            if empty and self._quit_timer is not None:
                 event.app.exit(exception=EOFError())
                 return
             event.current_buffer.reset()
-            self._stay()
-            self._leaving = asyncio.get_running_loop().call_later(_LEAVING_S, self._stay)
+            self._cancel_quit()
+            self._quit_timer = asyncio.get_running_loop().call_later(_QUIT_WINDOW_S, self._cancel_quit)
 
         return keys
 
-    def _stay(self) -> None:
+    def _cancel_quit(self) -> None:
         """Forget an earlier Ctrl-C, because the user has typed something or too much time has passed."""
-        if self._leaving is not None:
-            self._leaving.cancel()
-            self._leaving = None
+        if self._quit_timer is not None:
+            self._quit_timer.cancel()
+            self._quit_timer = None

@@ -11,9 +11,9 @@ from codemojex.local.telegram import Event, EventKind, LocalTelegram
 from codemojex.local.telegram.model import Raw
 from codemojex.local.web import rendering
 
-_KEPT = 2_000
-_MOST_PRESSES = 1_000
-_MEMBERSHIP = ("new_chat_members", "left_chat_member", "migrate_to_chat_id", "migrate_from_chat_id")
+_MAX_ENTRIES = 2_000
+_MAX_PENDING_PRESSES = 1_000
+_MEMBERSHIP_FIELDS = ("new_chat_members", "left_chat_member", "migrate_to_chat_id", "migrate_from_chat_id")
 
 
 class Feed:
@@ -23,73 +23,73 @@ class Feed:
     ``pinned`` (all pinned ids), ``reactions``, ``answer`` (to a button press), ``person`` or ``chat``.
 
     Attributes:
-        life: identifies this run. Event numbers restart in each run.
+        run_id: identifies this run. Event numbers restart in each run.
     """
 
     def __init__(self, telegram: LocalTelegram) -> None:
         self.last = 0
-        self.life = secrets.token_hex(8)
+        self.run_id = secrets.token_hex(8)
         self._telegram = telegram
-        self._kept: deque[Raw] = deque(maxlen=_KEPT)
-        self._stir = asyncio.Event()
+        self._entries: deque[Raw] = deque(maxlen=_MAX_ENTRIES)
+        self._wakeup = asyncio.Event()
         self._chats = {*telegram.people, *telegram.groups}
-        self._presses: deque[tuple[str, int]] = deque(maxlen=_MOST_PRESSES)
-        telegram.world.listen(None, self._hear)
+        self._presses: deque[tuple[str, int]] = deque(maxlen=_MAX_PENDING_PRESSES)
+        telegram.world.listen(None, self._on_event)
 
     def since(self, number: int) -> list[Raw] | None:
         """Return the entries after ``number``, or None if some of them have been dropped."""
-        if not self.last - len(self._kept) <= number <= self.last:
+        if not self.last - len(self._entries) <= number <= self.last:
             return None
-        return [entry for entry in self._kept if entry["n"] > number] if number < self.last else []
+        return [entry for entry in self._entries if entry["n"] > number] if number < self.last else []
 
     async def wait(self, number: int) -> None:
         """Return once there is an entry after ``number``."""
         while self.last <= number:
-            await self._stir.wait()
+            await self._wakeup.wait()
 
     def put(self, kind: str, **fields: Any) -> None:
         """Add an entry."""
         self.last += 1
-        self._kept.append({"n": self.last, "kind": kind, **fields})
-        self._stir.set()
-        self._stir = asyncio.Event()
+        self._entries.append({"n": self.last, "kind": kind, **fields})
+        self._wakeup.set()
+        self._wakeup = asyncio.Event()
 
-    def pressed(self, press: str, person: int) -> None:
+    def record_press(self, press: str, person: int) -> None:
         """Record a button press, so that its answer can be tagged with the callback query id ``press``."""
         self._presses.append((press, person))
 
-    def _hear(self, event: Event) -> None:
-        found = event.message
+    def _on_event(self, event: Event) -> None:
+        message = event.message
         if event.kind is EventKind.ANSWER:
-            self._answered(event)
-        elif found is None:
+            self._put_answer(event)
+        elif message is None:
             return  # a chat action, which the page does not show
         elif event.kind is EventKind.DELETED:
-            self.put("deleted", chat=event.chat_id, id=found.message_id)
+            self.put("deleted", chat=event.chat_id, id=message.message_id)
         elif event.kind is EventKind.UNPINNED:
-            self._pins(event.chat_id)
+            self._put_pins(event.chat_id)
         elif event.kind is EventKind.REACTION:
-            emojis = rendering.reactions(self._telegram, found)
-            self.put("reactions", chat=event.chat_id, id=found.message_id, reactions=emojis)
+            emojis = rendering.render_reactions(self._telegram, message)
+            self.put("reactions", chat=event.chat_id, id=message.message_id, reactions=emojis)
         else:
-            self._meet(event.chat_id, changed=any(name in found.raw for name in _MEMBERSHIP))
-            shown = rendering.message(self._telegram, found)
-            self.put("message", chat=event.chat_id, message=shown)
-            if "pinned_message" in found.raw:
-                self._pins(event.chat_id)
+            self._put_chat(event.chat_id, changed=any(name in message.raw for name in _MEMBERSHIP_FIELDS))
+            rendered = rendering.render_message(self._telegram, message)
+            self.put("message", chat=event.chat_id, message=rendered)
+            if "pinned_message" in message.raw:
+                self._put_pins(event.chat_id)
 
-    def _pins(self, chat_id: int) -> None:
+    def _put_pins(self, chat_id: int) -> None:
         self.put("pinned", chat=chat_id, ids=list(self._telegram.world.chats[chat_id].pinned))
 
-    def _meet(self, chat_id: int, *, changed: bool) -> None:
+    def _put_chat(self, chat_id: int, *, changed: bool) -> None:
         """Add a ``chat`` entry for a group that is new to the page or whose members have changed."""
         group = self._telegram.groups.get(chat_id)
         if group is None or (chat_id in self._chats and not changed):
             return
         self._chats.add(chat_id)
-        self.put("chat", chat=rendering.group(self._telegram, group))
+        self.put("chat", chat=rendering.render_group(self._telegram, group))
 
-    def _answered(self, event: Event) -> None:
+    def _put_answer(self, event: Event) -> None:
         """Add an ``answer`` entry for the recorded press whose callback query has just been answered."""
         callbacks = self._telegram.world.callbacks
         for entry in self._presses:

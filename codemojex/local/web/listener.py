@@ -5,7 +5,7 @@ from __future__ import annotations
 import socket
 from pathlib import Path
 
-from codemojex.local.access import Address, keep, recall
+from codemojex.local.access import Address, recall, save_address
 
 HOST = "127.0.0.1"
 
@@ -26,11 +26,11 @@ class Listener:
             self.socket = socket.create_server((HOST, address.port))
         except OSError:
             # Old tabs have sent the old key to the program that now has the port.
-            address = Address.fresh()
+            address = Address.generate()
             self.socket = socket.create_server((HOST, address.port))
         self.port: int = self.socket.getsockname()[1]
         self.key = address.key
-        keep(saved, Address(self.port, self.key))
+        save_address(saved, Address(self.port, self.key))
 
     @property
     def origin(self) -> str:

@@ -14,7 +14,7 @@ from pydantic import ValidationError
 from codemojex.local.access import Access
 from codemojex.local.telegram import CannotDo
 from codemojex.local.web import rendering
-from codemojex.local.web.actions import NEVER, Actions
+from codemojex.local.web.actions import NO_ENTRY, Actions
 from codemojex.local.web.feed import Feed
 from codemojex.local.web.listener import Listener
 from codemojex.local.web.rendering import Symbols
@@ -25,9 +25,9 @@ _STATIC = Path(__file__).parent / "static"
 # The Mini App loads this stand-in for Telegram's script from another origin, and must not learn the page's key.
 _APP_SCRIPT = "/js/telegram-web-app.js"
 _HEARTBEAT_S = 20.0
-_LEAVE_S = 2.0
+_SHUTDOWN_TIMEOUT_S = 2.0
 BODY_BYTES = 100_000
-_PICTURES = frozenset({"image/png"})  # served inline, because no browser treats this type as a page
+_INLINE_TYPES = frozenset({"image/png"})  # served inline, because no browser treats this type as a page
 # Load resources only from this server, and never let a string be interpreted as markup or script.
 _POLICY = "; ".join(
     [
@@ -57,15 +57,15 @@ class Site:
     """Serves the web client for one local Telegram.
 
     Args:
-        crowd: the people and groups that the page can act as and show.
+        roster: the people and groups that the page can act as and show.
         symbols: the emojis' names and the palette's keys.
         listener: where to listen; by default a free port, with a new key.
     """
 
-    def __init__(self, crowd: People, symbols: Symbols, listener: Listener | None = None) -> None:
-        self.crowd, self._symbols, self._listener = crowd, symbols, listener
-        self.feed = Feed(crowd.telegram)
-        self._acts = Actions(crowd, self.feed)
+    def __init__(self, roster: People, symbols: Symbols, listener: Listener | None = None) -> None:
+        self.roster, self._symbols, self._listener = roster, symbols, listener
+        self.feed = Feed(roster.telegram)
+        self._actions = Actions(roster, self.feed)
         self._access = Access("")
         self._sockets: dict[web.WebSocketResponse, web.Request] = {}
         self._runner: web.AppRunner | None = None
@@ -76,7 +76,7 @@ class Site:
         listener = self._listener or Listener()
         self._access = Access(listener.key)
         self._access.open(listener.port)
-        self._runner = app_runner(self._app(), _LEAVE_S)
+        self._runner = app_runner(self._app(), _SHUTDOWN_TIMEOUT_S)
         await self._runner.setup()
         await web.SockSite(self._runner, listener.socket).start()
         self.url = f"{listener.origin}/{listener.key}/"
@@ -85,12 +85,12 @@ class Site:
         """Close every page's socket with a "going away" code, and stop the server."""
         for socket in list(self._sockets):
             with contextlib.suppress(ConnectionError, TimeoutError):
-                async with asyncio.timeout(_LEAVE_S):
+                async with asyncio.timeout(_SHUTDOWN_TIMEOUT_S):
                     await socket.close(code=WSCloseCode.GOING_AWAY, message=b"stopped")
         if self._runner is not None:
             await self._runner.cleanup()
 
-    def cut(self) -> None:
+    def drop_connections(self) -> None:
         """Abort every page's socket, to simulate a network failure."""
         for request in self._sockets.values():
             if request.transport is not None:
@@ -119,7 +119,7 @@ class Site:
         """Add the security headers. The page may frame only the host of the bot's Mini App."""
         response.headers.update(_HEADERS)
         policy = _POLICY
-        if (app_url := self.crowd.telegram.world.options.main_web_app) is not None:
+        if (app_url := self.roster.telegram.world.options.main_web_app) is not None:
             parts = urlsplit(app_url)
             # Any port, because an open tab outlives a restart and the app's port does not.
             policy += f"; frame-src {parts.scheme}://{parts.hostname}:*"
@@ -134,55 +134,53 @@ class Site:
         return web.FileResponse(_STATIC / "index.html")
 
     async def _state(self, request: web.Request) -> web.Response:
-        found = rendering.everything(self.crowd.telegram, self._symbols)
-        return web.json_response({"n": self.feed.last, "life": self.feed.life, **found})
+        state = rendering.render_state(self.roster.telegram, self._symbols)
+        return web.json_response({"n": self.feed.last, "life": self.feed.run_id, **state})
 
     async def _do(self, request: web.Request) -> web.Response:
         if media_type(request) != "application/json":
             raise web.HTTPUnsupportedMediaType(text="the request body must be JSON\n")
         try:
-            return web.json_response(await self._acts.do(request.match_info["act"], await request.read()))
+            return web.json_response(await self._actions.do(request.match_info["act"], await request.read()))
         except KeyError:
             raise web.HTTPNotFound(text="unknown action\n") from None
-        except ValidationError as wrong:
-            return web.json_response(
-                {"error": f"That cannot be done: {wrong.errors()[0]['msg']}."}, status=400
-            )
-        except CannotDo as wrong:
-            return web.json_response({"error": _sentence(str(wrong))}, status=409)
+        except ValidationError as error:
+            return web.json_response({"error": f"Invalid request: {error.errors()[0]['msg']}."}, status=400)
+        except CannotDo as error:
+            return web.json_response({"error": _as_sentence(str(error))}, status=409)
 
     async def _file(self, request: web.Request) -> web.Response:
-        files, identity = self.crowd.telegram.world.files, request.match_info["id"]
-        if identity not in files:
-            raise web.HTTPNotFound(text="this file is no longer kept\n")
-        found = files[identity]
-        if found.mime in _PICTURES:
-            return web.Response(body=found.content, content_type=found.mime)
-        disposition = web.Response(body=found.content, content_type="application/octet-stream")
-        disposition.headers["Content-Disposition"] = "attachment"
-        return disposition
+        files, file_id = self.roster.telegram.world.files, request.match_info["id"]
+        if file_id not in files:
+            raise web.HTTPNotFound(text="this file is no longer available\n")
+        upload = files[file_id]
+        if upload.mime in _INLINE_TYPES:
+            return web.Response(body=upload.content, content_type=upload.mime)
+        response = web.Response(body=upload.content, content_type="application/octet-stream")
+        response.headers["Content-Disposition"] = "attachment"
+        return response
 
     async def _events(self, request: web.Request) -> web.StreamResponse:
         try:
             after = int(request.query.get("after", "0"))
         except ValueError:
             raise web.HTTPBadRequest(text="`after` must be a number\n") from None
-        if request.query.get("life") != self.feed.life:
-            after = NEVER  # the sequence number belongs to an earlier run
+        if request.query.get("life") != self.feed.run_id:
+            after = NO_ENTRY  # the sequence number belongs to an earlier run
         socket = web.WebSocketResponse(heartbeat=_HEARTBEAT_S, max_msg_size=BODY_BYTES)
         await socket.prepare(request)
         self._sockets[socket] = request
-        telling = asyncio.create_task(self._tell(socket, after))
+        sender = asyncio.create_task(self._stream_entries(socket, after))
         try:
             async for _ in socket:
                 pass  # the page sends nothing; reading only detects the disconnect
         finally:
             del self._sockets[socket]
-            telling.cancel()
-            await asyncio.gather(telling, return_exceptions=True)
+            sender.cancel()
+            await asyncio.gather(sender, return_exceptions=True)
         return socket
 
-    async def _tell(self, socket: web.WebSocketResponse, after: int) -> None:
+    async def _stream_entries(self, socket: web.WebSocketResponse, after: int) -> None:
         """Stream the entries after ``after``, or send ``reset`` if some of them have been dropped."""
         with contextlib.suppress(ConnectionError):
             while not socket.closed:
@@ -196,5 +194,5 @@ class Site:
                 await self.feed.wait(after)
 
 
-def _sentence(words: str) -> str:
-    return f"{words[:1].upper()}{words[1:]}."
+def _as_sentence(text: str) -> str:
+    return f"{text[:1].upper()}{text[1:]}."

@@ -15,19 +15,19 @@ import structlog
 from codemojex.local.telegram import CannotDo, Event, Group, LocalTelegram, Message, Person
 from codemojex.local.telegram.chats import Chat
 from codemojex.local.telegram.model import Raw
-from codemojex.local.web.rendering import SHOWN_MESSAGES, clipped
+from codemojex.local.web.rendering import MAX_SHOWN_MESSAGES, clip_name
 
 log = structlog.get_logger(__name__)
 
-FIRST_PERSON = 5_000_000_101
+FIRST_PERSON_ID = 5_000_000_101
 """The first id for the page's people. Ids are the same in every run, so that saved games continue."""
 
-FIRST_NAMES = ("Ada", "Bo", "Cy")
-FIRST_GROUP = "Code breakers"
-_MORE_NAMES = ("Dee", "Eli", "Fay", "Gus", "Hana", "Ivo", "Jo", "Kim", "Lev", "Mia", "Noa", "Oz", "Pia")
-_MOST_PEOPLE = 200
+DEFAULT_NAMES = ("Ada", "Bo", "Cy")
+DEFAULT_GROUP_TITLE = "Code breakers"
+_SPARE_NAMES = ("Dee", "Eli", "Fay", "Gus", "Hana", "Ivo", "Jo", "Kim", "Lev", "Mia", "Noa", "Oz", "Pia")
+_MAX_PEOPLE = 200
 
-PERSON_IDS = range(FIRST_PERSON, FIRST_PERSON + _MOST_PEOPLE)
+PERSON_IDS = range(FIRST_PERSON_ID, FIRST_PERSON_ID + _MAX_PEOPLE)
 """Every id that the page can give to a person."""
 
 
@@ -47,32 +47,32 @@ class People:
         """Every group, by id."""
         return self.telegram.groups
 
-    def settle(self) -> None:
+    def add_defaults(self) -> None:
         """Create three people and a group for them, unless there are people already."""
         if self.people:
             return
-        ada, *others = [self.meet(name) for name in FIRST_NAMES]
-        self.gather(FIRST_GROUP, ada, others)
+        ada, *others = [self.add_person(name) for name in DEFAULT_NAMES]
+        self.add_group(DEFAULT_GROUP_TITLE, ada, others)
 
-    def meet(self, name: str = "", language: str = "en") -> Person:
+    def add_person(self, name: str = "", language: str = "en") -> Person:
         """Add a person who has not written to the bot yet. Without a name, they get an unused one.
 
         Raises:
             CannotDo: the limit of 200 people has been reached.
         """
-        if len(self.people) >= _MOST_PEOPLE:
-            raise CannotDo(f"the page supports at most {_MOST_PEOPLE} players")
+        if len(self.people) >= _MAX_PEOPLE:
+            raise CannotDo(f"the page supports at most {_MAX_PEOPLE} players")
         taken = {person.name for person in self.people.values()}
-        fresh = next((each for each in _MORE_NAMES if each not in taken), f"Person {len(taken) + 1}")
-        identity = max([FIRST_PERSON - 1, *self.people]) + 1
-        return self.telegram.person(clipped(name) or fresh, identity, language)
+        unused_name = next((each for each in _SPARE_NAMES if each not in taken), f"Person {len(taken) + 1}")
+        user_id = max([FIRST_PERSON_ID - 1, *self.people]) + 1
+        return self.telegram.person(clip_name(name) or unused_name, user_id, language)
 
-    def gather(self, title: str, owner: Person, members: Iterable[Person]) -> Group:
+    def add_group(self, title: str, owner: Person, members: Iterable[Person]) -> Group:
         """Create a group whose owner adds the bot."""
-        shown = clipped(title) or f"Group of {clipped(owner.name)}"
-        return self.telegram.group(shown, [each for each in members if each is not owner], owner=owner)
+        name = clip_name(title) or f"Group of {clip_name(owner.name)}"
+        return self.telegram.group(name, [each for each in members if each is not owner], owner=owner)
 
-    def join(self, person: Person) -> Group | None:
+    def add_to_first_group(self, person: Person) -> Group | None:
         """Add a person to the first group that they are not in. Return that group, or None if there is none."""
         for group in self.groups.values():
             if group.chat.migrated_to is None and not group.status(person).present:
@@ -81,7 +81,7 @@ class People:
         return None
 
 
-_SAVE_EVERY_S = 2.0
+_SAVE_INTERVAL_S = 2.0
 
 
 class Storage:
@@ -93,22 +93,22 @@ class Storage:
     """
 
     def __init__(
-        self, crowd: People, path: Path | None, group_link: Callable[[int], str] | None = None
+        self, roster: People, path: Path | None, group_link: Callable[[int], str] | None = None
     ) -> None:
-        self._crowd, self._path, self._group_link = crowd, path, group_link
+        self._roster, self._path, self._group_link = roster, path, group_link
         self._changed = False
-        crowd.telegram.world.listen(None, self._hear)
+        roster.telegram.world.listen(None, self._on_event)
 
     def restore(self) -> None:
         """Restore the saved state. An unreadable file is logged and left in place."""
         if self._path is None or not self._path.exists():
             return
         try:
-            kept = json.loads(self._path.read_text("utf-8"))
-            for raw in kept["people"]:
-                self._person(raw)
-            for raw in kept["groups"]:
-                self._group(raw)
+            saved = json.loads(self._path.read_text("utf-8"))
+            for raw in saved["people"]:
+                self._restore_person(raw)
+            for raw in saved["groups"]:
+                self._restore_group(raw)
         except (OSError, ValueError, LookupError, TypeError, AttributeError) as error:
             log.warning(
                 "cannot read the chat history",
@@ -121,12 +121,14 @@ class Storage:
         """Write the current state. A failure is logged, and the next save tries again."""
         if self._path is None:
             return
-        people = [self._of_person(each) for each in self._crowd.people.values()]
-        groups = [_of_group(each) for each in self._crowd.groups.values()]
-        fresh = self._path.with_suffix(".new")
+        people = [self._dump_person(each) for each in self._roster.people.values()]
+        groups = [_dump_group(each) for each in self._roster.groups.values()]
+        temporary = self._path.with_suffix(".new")
         try:
-            fresh.write_text(json.dumps({"people": people, "groups": groups}, ensure_ascii=False), "utf-8")
-            fresh.replace(self._path)
+            temporary.write_text(
+                json.dumps({"people": people, "groups": groups}, ensure_ascii=False), "utf-8"
+            )
+            temporary.replace(self._path)
             self._changed = False
         except OSError as error:
             log.warning(
@@ -136,85 +138,85 @@ class Storage:
                 error=error.strerror,
             )
 
-    async def keep(self) -> None:
+    async def autosave(self) -> None:
         """Save periodically if anything has changed, and once more when cancelled."""
         with contextlib.suppress(asyncio.CancelledError):
             while True:
-                await asyncio.sleep(_SAVE_EVERY_S)
+                await asyncio.sleep(_SAVE_INTERVAL_S)
                 if self._changed:
                     self.save()
         self.save()
 
-    def _hear(self, event: Event) -> None:
+    def _on_event(self, event: Event) -> None:
         self._changed = True
 
-    def _person(self, raw: Raw) -> None:
+    def _restore_person(self, raw: Raw) -> None:
         known = bool(raw["chat"]["messages"])
-        person = self._crowd.telegram.person(raw["name"], raw["id"], raw["language"], known=known)
+        person = self._roster.telegram.person(raw["name"], raw["id"], raw["language"], known=known)
         if known:
-            self._fill(self._crowd.telegram.world.chats[person.id], raw["chat"])
+            self._restore_chat(self._roster.telegram.world.chats[person.id], raw["chat"])
 
-    def _group(self, raw: Raw) -> None:
-        people = self._crowd.people
+    def _restore_group(self, raw: Raw) -> None:
+        people = self._roster.people
         members = [people[each] for each in raw["members"]]
-        telegram = self._crowd.telegram
+        telegram = self._roster.telegram
         group = telegram.group(raw["title"], members, owner=people[raw["owner"]], known=True, id=raw["id"])
-        self._fill(group.chat, raw["chat"])
+        self._restore_chat(group.chat, raw["chat"])
 
-    def _fill(self, chat: Chat, kept: Raw) -> None:
+    def _restore_chat(self, chat: Chat, saved: Raw) -> None:
         """Restore messages and reactions. Those of the earlier bot are reassigned, so that this one can edit them."""
-        bot = self._crowd.telegram.world.bot
-        for raw in kept["messages"]:
-            message = Message(_said_by(bot.raw(), raw))
+        bot = self._roster.telegram.world.bot
+        for raw in saved["messages"]:
+            message = Message(_replace_bot(bot.raw(), raw))
             for button in chain.from_iterable(message.keyboard):
                 self._renew_app_button(button, chat)
-            chat.keep(message, SHOWN_MESSAGES)
-        for number, given in kept["reactions"].items():
-            users = {int(user): emojis for user, emojis in given.items()}
-            chat.reactions[int(number)] = {
-                user if user in self._crowd.people else bot.id: emojis for user, emojis in users.items()
+            chat.keep(message, MAX_SHOWN_MESSAGES)
+        for message_id, by_user in saved["reactions"].items():
+            users = {int(user): emojis for user, emojis in by_user.items()}
+            chat.reactions[int(message_id)] = {
+                user if user in self._roster.people else bot.id: emojis for user, emojis in users.items()
             }
 
     def _renew_app_button(self, button: Raw, chat: Chat) -> None:
         """Point a saved button at this run's Mini App. Its port and the bot's token change in each run."""
-        app_url = self._crowd.telegram.world.options.main_web_app
+        app_url = self._roster.telegram.world.options.main_web_app
         if "web_app" in button and app_url is not None:
             button["web_app"]["url"] = app_url
         elif "?startapp=g_" in button.get("url", "") and self._group_link is not None:
             button["url"] = self._group_link(chat.id)
 
-    def _of_person(self, person: Person) -> Raw:
-        chat = self._crowd.telegram.world.chats.get(person.id)
+    def _dump_person(self, person: Person) -> Raw:
+        chat = self._roster.telegram.world.chats.get(person.id)
         return {
             "id": person.id,
             "name": person.name,
             "language": person.user.language_code,
-            "chat": {"messages": [], "reactions": {}} if chat is None else _of_chat(chat),
+            "chat": {"messages": [], "reactions": {}} if chat is None else _dump_chat(chat),
         }
 
 
-def _of_group(group: Group) -> Raw:
+def _dump_group(group: Group) -> Raw:
     members = [user for user, status in group.chat.members.items() if status.present]
     return {
         "id": group.id,
         "title": group.name,
         "owner": group.owner.id,
         "members": [user for user in members if user != group.owner.id],
-        "chat": _of_chat(group.chat),
+        "chat": _dump_chat(group.chat),
     }
 
 
-def _of_chat(chat: Chat) -> Raw:
-    newest = list(chat.messages.values())[-SHOWN_MESSAGES:]
+def _dump_chat(chat: Chat) -> Raw:
+    newest = list(chat.messages.values())[-MAX_SHOWN_MESSAGES:]
     reactions = {each.message_id: chat.reactions.get(each.message_id) for each in newest}
     return {
         "messages": [each.raw for each in newest],
-        "reactions": {number: given for number, given in reactions.items() if given},
+        "reactions": {message_id: by_user for message_id, by_user in reactions.items() if by_user},
     }
 
 
-def _said_by(bot: Raw, kept: Any) -> Any:
+def _replace_bot(bot: Raw, saved: Any) -> Any:
     """Return a copy with every bot user replaced by ``bot``. There is only one bot, but its id changes in each run."""
-    if isinstance(kept, dict):
-        return bot if kept.get("is_bot") else {name: _said_by(bot, each) for name, each in kept.items()}
-    return [_said_by(bot, each) for each in kept] if isinstance(kept, list) else kept
+    if isinstance(saved, dict):
+        return bot if saved.get("is_bot") else {name: _replace_bot(bot, each) for name, each in saved.items()}
+    return [_replace_bot(bot, each) for each in saved] if isinstance(saved, list) else saved

@@ -25,13 +25,13 @@ async def tg() -> AsyncIterator[LocalTelegram]:
 def client(tg: LocalTelegram, token: str | None = None) -> telegram.Bot:
     """Return a python-telegram-bot client that is not yet initialized."""
     # The server uses plain HTTP, so skip loading the certificate store in each test.
-    plain = {"verify": False}
+    no_tls = {"verify": False}
     return telegram.Bot(
         token or tg.token,
         base_url=f"{tg.url}/bot",
-        request=HTTPXRequest(connect_timeout=60, read_timeout=60, pool_timeout=60, httpx_kwargs=plain),
+        request=HTTPXRequest(connect_timeout=60, read_timeout=60, pool_timeout=60, httpx_kwargs=no_tls),
         get_updates_request=HTTPXRequest(
-            connect_timeout=60, read_timeout=60, connection_pool_size=8, httpx_kwargs=plain
+            connect_timeout=60, read_timeout=60, connection_pool_size=8, httpx_kwargs=no_tls
         ),
     )
 
@@ -63,8 +63,8 @@ async def call(tg: LocalTelegram) -> AsyncIterator[Call]:
     """A function that calls any method with unvalidated form fields, and returns the status and body."""
     async with httpx.AsyncClient(verify=False) as client:
 
-        async def calling(method: str, **params: Any) -> tuple[int, dict[str, Any]]:
-            answer = await client.post(f"{tg.url}/bot{tg.token}/{method}", data=params)
-            return answer.status_code, answer.json()
+        async def call_method(method: str, **params: Any) -> tuple[int, dict[str, Any]]:
+            response = await client.post(f"{tg.url}/bot{tg.token}/{method}", data=params)
+            return response.status_code, response.json()
 
-        yield calling
+        yield call_method

@@ -16,14 +16,14 @@ class Endpoint:
 
     def __init__(self) -> None:
         self.url = ""
-        self.taken: list[dict[str, Any]] = []
+        self.accepted: list[dict[str, Any]] = []
         self.secrets: list[str | None] = []
         self.refusals: dict[str, list[int]] = {}
         """For each message text, the error statuses to return on its next delivery attempts."""
         self.gate: asyncio.Event | None = None
-        self.inside = 0
-        self.most_inside = 0
-        self._came = asyncio.Condition()
+        self.in_flight = 0
+        self.max_in_flight = 0
+        self._arrived = asyncio.Condition()
 
     async def answer(self, request: BaseRequest) -> web.Response:
         update = await request.json()
@@ -31,29 +31,29 @@ class Endpoint:
         text = update.get("message", {}).get("text", "")
         if self.refusals.get(text):
             return web.Response(status=self.refusals[text].pop(0))
-        self.inside += 1
-        self.most_inside = max(self.most_inside, self.inside)
+        self.in_flight += 1
+        self.max_in_flight = max(self.max_in_flight, self.in_flight)
         if self.gate is not None:
             await self.gate.wait()
-        self.inside -= 1
-        async with self._came:
-            self.taken.append(update)
-            self._came.notify_all()
+        self.in_flight -= 1
+        async with self._arrived:
+            self.accepted.append(update)
+            self._arrived.notify_all()
         return web.Response()
 
-    async def got(self, number: int) -> list[str]:
-        """Wait until ``number`` updates have been accepted, then return their texts."""
-        async with self._came, asyncio.timeout(60):
-            await self._came.wait_for(lambda: len(self.taken) >= number)
-        return [update.get("message", {}).get("text", "") for update in self.taken]
+    async def wait_for_texts(self, count: int) -> list[str]:
+        """Wait until ``count`` updates have been accepted, then return their texts."""
+        async with self._arrived, asyncio.timeout(60):
+            await self._arrived.wait_for(lambda: len(self.accepted) >= count)
+        return [update.get("message", {}).get("text", "") for update in self.accepted]
 
 
 @pytest.fixture
 async def endpoint() -> AsyncIterator[Endpoint]:
-    made = Endpoint()
-    runner = web.ServerRunner(web.Server(made.answer), shutdown_timeout=0.1)
+    server = Endpoint()
+    runner = web.ServerRunner(web.Server(server.answer), shutdown_timeout=0.1)
     await runner.setup()
     await web.TCPSite(runner, "127.0.0.1", 0).start()
-    made.url = f"http://127.0.0.1:{runner.addresses[0][1]}/hook"
-    yield made
+    server.url = f"http://127.0.0.1:{runner.addresses[0][1]}/hook"
+    yield server
     await runner.cleanup()

@@ -22,8 +22,8 @@ async def test_get_me_returns_the_bot_identity(tg: LocalTelegram, bot: telegram.
 
 
 async def test_a_wrong_token_is_unauthorized_and_a_malformed_one_not_found(tg: LocalTelegram) -> None:
-    wrong = f"{tg.token[:-3]}xyz"
-    for token in (wrong, "12:34"):
+    wrong_token = f"{tg.token[:-3]}xyz"
+    for token in (wrong_token, "12:34"):
         with pytest.raises(InvalidToken):
             async with client(tg, token):
                 pass
@@ -92,7 +92,7 @@ async def test_commands_are_kept_per_scope_and_language(bot: telegram.Bot) -> No
 
 
 @pytest.mark.parametrize(
-    ("command", "why"),
+    ("command", "expected_error"),
     [
         ({"command": "New", "description": "x"}, "BOT_COMMAND_INVALID"),
         ({"command": "новая", "description": "x"}, "BOT_COMMAND_INVALID"),
@@ -102,10 +102,10 @@ async def test_commands_are_kept_per_scope_and_language(bot: telegram.Bot) -> No
         ({"command": "new", "description": "x", "icon": 1}, 'knows no field "icon" of BotCommand'),
     ],
 )
-async def test_a_bad_command_is_refused(call: Call, command: dict[str, object], why: str) -> None:
+async def test_a_bad_command_is_refused(call: Call, command: dict[str, object], expected_error: str) -> None:
     status, body = await call("setMyCommands", commands=json.dumps([command]))
     assert status == 400
-    assert why in body["description"]
+    assert expected_error in body["description"]
 
 
 async def test_only_the_first_callback_answer_is_shown_and_invalid_answers_are_refused(

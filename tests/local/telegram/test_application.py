@@ -38,11 +38,11 @@ async def test_a_ptb_application_replies_over_long_polling(tg: LocalTelegram, ad
         await app.updater.start_polling(allowed_updates=Update.ALL_TYPES)
         await app.start()
 
-        asked = await ada.send("/new")
-        heard = await ada.heard("Go")
+        command = await ada.send("/new")
+        event = await ada.heard("Go")
 
-        assert heard.message is not None
-        assert heard.message.raw["reply_to_message"]["message_id"] == asked.message_id
+        assert event.message is not None
+        assert event.message.raw["reply_to_message"]["message_id"] == command.message_id
         await app.updater.stop()
         await app.stop()
     assert tg.pending() == []
@@ -52,19 +52,23 @@ async def test_a_ptb_application_replies_over_long_polling(tg: LocalTelegram, ad
 class Control:
     """The control API of a local Telegram in another process."""
 
-    def __init__(self, client: httpx.AsyncClient, said: dict[str, str]) -> None:
+    def __init__(self, client: httpx.AsyncClient, announcement: dict[str, str]) -> None:
         self._client = client
-        self.url, self.token, self.control = said["url"], said["token"], said["control"]
+        self.url, self.token, self.control = (
+            announcement["url"],
+            announcement["token"],
+            announcement["control"],
+        )
 
-    async def __call__(self, verb: str, path: str, **body: Any) -> Any:
-        answer = await self._client.request(verb, f"{self.control}/{path}", json=body or None)
-        return answer.json()
+    async def __call__(self, http_method: str, path: str, **body: Any) -> Any:
+        response = await self._client.request(http_method, f"{self.control}/{path}", json=body or None)
+        return response.json()
 
     async def bot(self, method: str, **params: Any) -> Any:
         return (await self._client.post(f"{self.url}/bot{self.token}/{method}", json=params)).json()
 
 
-def _serve(state: Path) -> tuple[subprocess.Popen[str], dict[str, str]]:
+def _start_server(state: Path) -> tuple[subprocess.Popen[str], dict[str, str]]:
     process = subprocess.Popen(
         [sys.executable, "-m", "codemojex.local.telegram", "--state", str(state)],
         stdout=subprocess.PIPE,
@@ -75,10 +79,10 @@ def _serve(state: Path) -> tuple[subprocess.Popen[str], dict[str, str]]:
 
 
 @pytest.fixture
-async def elsewhere(tmp_path: Path) -> AsyncIterator[Control]:
-    process, said = _serve(tmp_path / "state.json")
+async def control(tmp_path: Path) -> AsyncIterator[Control]:
+    process, announcement = _start_server(tmp_path / "state.json")
     async with httpx.AsyncClient() as client:
-        yield Control(client, said)
+        yield Control(client, announcement)
     process.send_signal(signal.SIGTERM)
     assert process.wait(60) == 0
     assert process.stdout is not None
@@ -87,27 +91,27 @@ async def elsewhere(tmp_path: Path) -> AsyncIterator[Control]:
 
 @pytest.mark.usefixtures("starts_processes")
 async def test_the_control_api_performs_user_actions_and_returns_the_resulting_state(
-    elsewhere: Control,
+    control: Control,
 ) -> None:
-    ada = (await elsewhere("POST", "people", name="Ada"))["id"]
-    first = await elsewhere("POST", f"people/{ada}/send", text="/new", at=1796000000)
+    ada = (await control("POST", "people", name="Ada"))["id"]
+    first = await control("POST", f"people/{ada}/send", text="/new", at=1796000000)
     button = {"inline_keyboard": [[{"text": "go", "callback_data": "go"}]]}
 
-    sent = await elsewhere.bot("sendMessage", chat_id=ada, text="hi", reply_markup=button)
-    number = sent["result"]["message_id"]
-    await elsewhere("POST", f"people/{ada}/press", message_id=number, button="go")
-    await elsewhere("POST", f"people/{ada}/send", text="re", reply_to=number)
-    await elsewhere("POST", f"people/{ada}/edit", message_id=first["message_id"], text="/help")
-    await elsewhere("POST", f"people/{ada}/dice", emoji="🎯", value=4)
-    await elsewhere("POST", f"people/{ada}/start", payload="x")
-    await elsewhere("POST", f"people/{ada}/block")
-    refused = await elsewhere.bot("sendMessage", chat_id=ada, text="hi")
-    await elsewhere("POST", f"people/{ada}/unblock")
-    await elsewhere("POST", "updates", updates=[{"brand_new": {}}])
+    sent = await control.bot("sendMessage", chat_id=ada, text="hi", reply_markup=button)
+    message_id = sent["result"]["message_id"]
+    await control("POST", f"people/{ada}/press", message_id=message_id, button="go")
+    await control("POST", f"people/{ada}/send", text="re", reply_to=message_id)
+    await control("POST", f"people/{ada}/edit", message_id=first["message_id"], text="/help")
+    await control("POST", f"people/{ada}/dice", emoji="🎯", value=4)
+    await control("POST", f"people/{ada}/start", payload="x")
+    await control("POST", f"people/{ada}/block")
+    refused = await control.bot("sendMessage", chat_id=ada, text="hi")
+    await control("POST", f"people/{ada}/unblock")
+    await control("POST", "updates", updates=[{"brand_new": {}}])
 
     assert (first["text"], first["date"]) == ("/new", 1796000000)
     assert refused["error_code"] == 403
-    kinds = [next(k for k in update if k != "update_id") for update in await elsewhere("GET", "pending")]
+    kinds = [next(k for k in update if k != "update_id") for update in await control("GET", "pending")]
     assert kinds == [
         "message",
         "callback_query",
@@ -119,44 +123,44 @@ async def test_the_control_api_performs_user_actions_and_returns_the_resulting_s
         "my_chat_member",
         "brand_new",
     ]
-    inbox = await elsewhere("GET", f"people/{ada}/inbox?since=0")
+    inbox = await control("GET", f"people/{ada}/inbox?since=0")
     assert [event["text"] for event in inbox] == ["hi"]
-    assert len(await elsewhere("GET", f"chats/{ada}")) == 5
-    assert [each["status"] for each in await elsewhere("GET", "requests?method=sendMessage")] == [200, 403]
-    assert (await elsewhere("GET", "health"))["requests"] == 2
-    assert [each["first_name"] for each in await elsewhere("GET", "people")] == ["Ada"]
+    assert len(await control("GET", f"chats/{ada}")) == 5
+    assert [each["status"] for each in await control("GET", "requests?method=sendMessage")] == [200, 403]
+    assert (await control("GET", "health"))["requests"] == 2
+    assert [each["first_name"] for each in await control("GET", "people")] == ["Ada"]
 
 
 @pytest.mark.usefixtures("starts_processes")
-async def test_the_control_api_injects_faults_and_reports_invalid_requests(elsewhere: Control) -> None:
-    ada = (await elsewhere("POST", "people", name="Ada", known=True))["id"]
-    await elsewhere("POST", "faults", kind="refuse", method="sendMessage", status=429, retry_after_s=3)
-    await elsewhere("POST", "faults", kind="hang")
+async def test_the_control_api_injects_faults_and_reports_invalid_requests(control: Control) -> None:
+    ada = (await control("POST", "people", name="Ada", known=True))["id"]
+    await control("POST", "faults", kind="refuse", method="sendMessage", status=429, retry_after_s=3)
+    await control("POST", "faults", kind="hang")
 
-    slow = await elsewhere.bot("sendMessage", chat_id=ada, text="x")
-    await elsewhere("DELETE", "faults")
+    throttled = await control.bot("sendMessage", chat_id=ada, text="x")
+    await control("DELETE", "faults")
 
-    assert slow["parameters"] == {"retry_after": 3}
-    assert (await elsewhere.bot("sendMessage", chat_id=ada, text="x"))["ok"]
-    assert "no 'colour'" in (await elsewhere("POST", "faults", kind="lose", colour=1))["error"]
-    assert "there is no person 1" in (await elsewhere("GET", "people/1/inbox"))["error"]
-    assert "empty message" in (await elsewhere("POST", f"people/{ada}/send", text=" "))["error"]
-    assert "no POST nowhere" in (await elsewhere("POST", "nowhere"))["error"]
+    assert throttled["parameters"] == {"retry_after": 3}
+    assert (await control.bot("sendMessage", chat_id=ada, text="x"))["ok"]
+    assert "unknown fault field 'colour'" in (await control("POST", "faults", kind="lose", colour=1))["error"]
+    assert "there is no person 1" in (await control("GET", "people/1/inbox"))["error"]
+    assert "empty message" in (await control("POST", f"people/{ada}/send", text=" "))["error"]
+    assert "no POST nowhere" in (await control("POST", "nowhere"))["error"]
 
 
 @pytest.mark.usefixtures("starts_processes")
-async def test_unconfirmed_updates_survive_a_killed_poller(elsewhere: Control) -> None:
-    ada = (await elsewhere("POST", "people", name="Ada"))["id"]
+async def test_unconfirmed_updates_survive_a_killed_poller(control: Control) -> None:
+    ada = (await control("POST", "people", name="Ada"))["id"]
     for number in range(3):
-        await elsewhere("POST", f"people/{ada}/send", text=f"guess {number}")
+        await control("POST", f"people/{ada}/send", text=f"guess {number}")
     program = (
         "import sys, httpx\n"
         "print(len(httpx.get(sys.argv[1], params={'timeout': 9}).json()['result']), flush=True)\n"
         "httpx.get(sys.argv[1], params={'timeout': 50, 'offset': 0}, timeout=60)\n"
         "sys.stdin.read()\n"
     )
-    address = f"{elsewhere.url}/bot{elsewhere.token}/getUpdates"
-    victim = await asyncio.create_subprocess_exec(
+    address = f"{control.url}/bot{control.token}/getUpdates"
+    poller = await asyncio.create_subprocess_exec(
         sys.executable,
         "-c",
         program,
@@ -164,20 +168,20 @@ async def test_unconfirmed_updates_survive_a_killed_poller(elsewhere: Control) -
         stdout=asyncio.subprocess.PIPE,
         stdin=asyncio.subprocess.PIPE,
     )
-    assert victim.stdout is not None
-    assert await victim.stdout.readline() == b"3\n"
+    assert poller.stdout is not None
+    assert await poller.stdout.readline() == b"3\n"
 
-    victim.kill()
-    await victim.wait()
+    poller.kill()
+    await poller.wait()
 
-    batch = (await elsewhere.bot("getUpdates"))["result"]
+    batch = (await control.bot("getUpdates"))["result"]
     assert [update["message"]["text"] for update in batch] == ["guess 0", "guess 1", "guess 2"]
 
 
 @pytest.mark.usefixtures("starts_processes")
 def test_main_reports_a_port_in_use_in_one_line(tmp_path: Path) -> None:
-    process, said = _serve(tmp_path / "state.json")
-    port = said["url"].rpartition(":")[2]
+    process, announcement = _start_server(tmp_path / "state.json")
+    port = announcement["url"].rpartition(":")[2]
 
     second = subprocess.run(
         [sys.executable, "-m", "codemojex.local.telegram", "--port", port],

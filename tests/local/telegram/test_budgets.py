@@ -87,9 +87,9 @@ async def test_a_group_allows_20_requests_a_minute_including_edits_and_files(
 
 async def test_reactions_do_not_count_against_the_rate_limit(tg: LocalTelegram, bot: telegram.Bot) -> None:
     ada = tg.person("Ada")
-    said = await ada.send("x")
+    message = await ada.send("x")
     for _ in range(10):
-        await bot.set_message_reaction(ada.id, said.message_id, "🔥")
+        await bot.set_message_reaction(ada.id, message.message_id, "🔥")
     assert [request.status for request in tg.requests[1:]] == [200] * 10
 
 
@@ -144,21 +144,21 @@ async def test_the_global_limit_spares_callback_answers(clock: Clock, tg: LocalT
 
 def test_there_is_no_global_limit_by_default(clock: Clock) -> None:
     budgets = Budgets(clock)
-    assert all(_taken(budgets, chat_id) for chat_id in range(1, 500))
+    assert all(_try_spend(budgets, chat_id) for chat_id in range(1, 500))
 
 
 def test_the_global_limit_counts_all_chats(clock: Clock) -> None:
     budgets = Budgets(clock, global_limit=30)
 
-    taken = [_taken(budgets, chat_id) for chat_id in range(1, 61)]
+    accepted_now = [_try_spend(budgets, chat_id) for chat_id in range(1, 61)]
     clock.at += 1
-    later = [_taken(budgets, chat_id) for chat_id in range(101, 161)]
+    later = [_try_spend(budgets, chat_id) for chat_id in range(101, 161)]
 
-    assert sum(taken) == 30
+    assert sum(accepted_now) == 30
     assert sum(later) in (30, 31)  # half a message of slack
 
 
-def _taken(budgets: Budgets, chat_id: int) -> bool:
+def _try_spend(budgets: Budgets, chat_id: int) -> bool:
     return _wait_s(budgets, chat_id) == 0
 
 
@@ -178,7 +178,7 @@ def test_accepted_requests_never_exceed_the_limit_in_any_window(steps: list[tupl
     accepted: list[tuple[float, int]] = []
     for pause_s, chat_id in steps:
         clock.at += pause_s
-        if _taken(budgets, chat_id):
+        if _try_spend(budgets, chat_id):
             accepted.append((clock.at, chat_id))
 
     for at, chat_id in accepted:
@@ -197,4 +197,4 @@ def test_a_request_is_accepted_after_waiting_for_retry_after(number: int, chat_i
         wait_s = _wait_s(budgets, chat_id)
         if wait_s:
             clock.at += wait_s
-            assert _taken(budgets, chat_id)
+            assert _try_spend(budgets, chat_id)

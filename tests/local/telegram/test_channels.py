@@ -79,10 +79,10 @@ async def test_a_forward_has_the_original_sender_in_forward_origin(
 ) -> None:
     bo = tg.person("Bo")
     fruit = tg.group("Fruit", [ada, bo], privacy=False, known=True)
-    said = await bo.say(fruit, "🍎🍌")
+    original = await bo.say(fruit, "🍎🍌")
 
-    await ada.forward(said)
-    again = await ada.forward(said, fruit, hidden=True)
+    await ada.forward(original)
+    again = await ada.forward(original, fruit, hidden=True)
     await bo.forward(again, fruit)
 
     messages = [update.message for update in await bot.get_updates(timeout=0)]

@@ -13,7 +13,7 @@ import telegram
 
 from codemojex.local.telegram import LocalTelegram, control_api
 from codemojex.local.telegram.__main__ import main
-from codemojex.local.telegram.control_api import OF_GROUPS, OF_PEOPLE
+from codemojex.local.telegram.control_api import GROUP_ACTIONS, PERSON_ACTIONS
 
 
 class Remote:
@@ -38,7 +38,7 @@ async def remote(tg: LocalTelegram) -> AsyncIterator[Remote]:
         yield Remote(client, tg)
 
 
-def seen(tg: LocalTelegram) -> list[str]:
+def delivered_texts(tg: LocalTelegram) -> list[str]:
     return [update["message"].get("text", "") for update in tg.pending() if "message" in update]
 
 
@@ -47,24 +47,24 @@ async def test_the_control_api_creates_changes_and_upgrades_a_group(
 ) -> None:
     ada, bo = await remote.person("Ada"), await remote.person("Bo")
     fruit = (await remote.post("groups", title="Fruit", members=[bo], admins=[ada], known=True))["id"]
-    said = await remote.post(f"people/{bo}/say", chat=fruit, text="/new")
+    posted = await remote.post(f"people/{bo}/say", chat=fruit, text="/new")
     sent = await bot.send_message(fruit, "board")
 
     await remote.post(f"people/{bo}/say", chat=fruit, text="re", reply_to=sent.message_id)
-    await remote.post(f"people/{bo}/edit", chat=fruit, message_id=said["message_id"], text="/board")
+    await remote.post(f"people/{bo}/edit", chat=fruit, message_id=posted["message_id"], text="/board")
     await remote.post(f"people/{ada}/react", chat=fruit, message_id=sent.message_id, emojis=["👍"])
     for change in ("promote", "demote", "leave", "join"):
         assert await remote.post(f"groups/{fruit}/{change}", person=bo, by=ada) == {"ok": True}
-    for turn in ("promote_bot", "demote_bot", "remove_bot", "add_bot"):
-        assert await remote.post(f"groups/{fruit}/{turn}", by=ada) == {"ok": True}
-    large = (await remote.post(f"groups/{fruit}/upgrade", new_first=True))["id"]
-    await remote.post(f"people/{ada}/say", chat=large, text="/top", send_as=large)
+    for action in ("promote_bot", "demote_bot", "remove_bot", "add_bot"):
+        assert await remote.post(f"groups/{fruit}/{action}", by=ada) == {"ok": True}
+    supergroup = (await remote.post(f"groups/{fruit}/upgrade", new_first=True))["id"]
+    await remote.post(f"people/{ada}/say", chat=supergroup, text="/top", send_as=supergroup)
 
-    assert [text for text in seen(tg) if text] == ["/new", "re", "/top"]
+    assert [text for text in delivered_texts(tg) if text] == ["/new", "re", "/top"]
     shown = {group["id"]: group for group in await remote.get("groups")}
-    assert (shown[fruit]["migrated_to"], shown[large]["bot"]) == (large, "member")
-    assert shown[large]["members"] == {str(bo): "member", str(ada): "creator"}
-    history = await remote.get(f"chats/{fruit}/history/{said['message_id']}")
+    assert (shown[fruit]["migrated_to"], shown[supergroup]["bot"]) == (supergroup, "member")
+    assert shown[supergroup]["members"] == {str(bo): "member", str(ada): "creator"}
+    history = await remote.get(f"chats/{fruit}/history/{posted['message_id']}")
     assert [version["text"] for version in history] == ["/new", "/board"]
     assert await remote.get(f"chats/{fruit}/reactions/{sent.message_id}") == {str(ada): ["👍"]}
     assert [event["text"] for event in await remote.get(f"groups/{fruit}/inbox?since=0")] == ["board"]
@@ -78,15 +78,15 @@ async def test_the_control_api_supports_topics_channels_and_forwards(
     topic = (await remote.post(f"groups/{forum}/topics", name="Games"))["id"]
     news = (await remote.post("channels", title="News", admins=[ada], group=forum))["id"]
 
-    said = await remote.post(f"people/{ada}/say", chat=forum, topic=topic, text="/new")
+    posted = await remote.post(f"people/{ada}/say", chat=forum, topic=topic, text="/new")
     await remote.post(f"people/{ada}/say", chat=news, text="a post")
     await remote.post(f"people/{ada}/dice", chat=forum)
-    number = said["message_id"]
+    number = posted["message_id"]
     copy = await remote.post(f"people/{ada}/forward", **{"from": forum}, message_id=number, hidden=True)
     await remote.post(f"people/{ada}/delete", chat=forum, message_id=number)
     await remote.post("privacy", on=False)
 
-    assert said["is_topic_message"]
+    assert posted["is_topic_message"]
     assert copy["forward_origin"]["type"] == "hidden_user"
     messages = await remote.get(f"chats/{forum}")
     assert [bool(message.get("is_automatic_forward")) for message in messages] == [False, False, True, False]
@@ -109,7 +109,7 @@ async def test_the_control_api_returns_files_and_deliveries(
 
 
 @pytest.mark.parametrize(
-    ("path", "body", "why"),
+    ("path", "body", "expected_error"),
     [
         ("groups/1/upgrade", {}, "there is no group 1"),
         ("groups", {"title": "x", "members": [1]}, "there is no person 1"),
@@ -118,10 +118,10 @@ async def test_the_control_api_returns_files_and_deliveries(
     ],
 )
 async def test_an_invalid_control_request_returns_an_error_message(
-    remote: Remote, path: str, body: dict[str, Any], why: str
+    remote: Remote, path: str, body: dict[str, Any], expected_error: str
 ) -> None:
     ada = await remote.person("Ada")
-    assert why in (await remote.post(path.format(ada=ada), **body))["error"]
+    assert expected_error in (await remote.post(path.format(ada=ada), **body))["error"]
 
 
 @pytest.mark.parametrize(
@@ -162,6 +162,6 @@ def test_main_refuses_a_non_loopback_host_without_the_public_flag(
 
 def test_the_control_api_docstring_lists_every_action() -> None:
     listed = set(re.findall(r"people/<id>/(\w+)", control_api.__doc__ or ""))
-    assert set(OF_PEOPLE) | {"inbox"} == listed
-    for act in OF_GROUPS:
+    assert set(PERSON_ACTIONS) | {"inbox"} == listed
+    for act in GROUP_ACTIONS:
         assert re.search(rf"\b{act}\b", control_api.__doc__ or ""), act

@@ -25,7 +25,7 @@ def full_disk(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.fixture
-def kept(tg: LocalTelegram, tmp_path: Path) -> Path:
+def state_file(tg: LocalTelegram, tmp_path: Path) -> Path:
     """Give the running Telegram fresh counters with a state file, and return its path."""
     path = tmp_path / "telegram.json"
     tg.world.counters = Counters(path)
@@ -38,12 +38,12 @@ def test_counters_continue_above_earlier_numbers_after_a_restart(tmp_path: Path)
     assert Counters(tmp_path / "state.json").next("update") > used[-1]
 
 
-@pytest.mark.parametrize("left", [b"", bytes(40), b"[]", b'{"update": null}'])
-def test_a_damaged_state_file_is_treated_as_missing(tmp_path: Path, left: bytes) -> None:
+@pytest.mark.parametrize("content", [b"", bytes(40), b"[]", b'{"update": null}'])
+def test_a_damaged_state_file_is_treated_as_missing(tmp_path: Path, content: bytes) -> None:
     path = tmp_path / "state.json"
     used = Counters(path).next("update")
 
-    path.write_bytes(left)
+    path.write_bytes(content)
 
     # Counters restart from the current time, so they do not go back.
     assert Counters(path).next("update") >= used
@@ -55,9 +55,9 @@ def test_a_full_disk_raises_cannot_do_with_the_os_error_as_cause(tmp_path: Path)
     for act in (lambda: counters.next("update"), lambda: counters.past("update", 10**12)):
         with pytest.raises(
             CannotDo, match=r"state\.json cannot be written: No space left on device"
-        ) as wrong:
+        ) as raised:
             act()
-        assert isinstance(wrong.value.__cause__, OSError)
+        assert isinstance(raised.value.__cause__, OSError)
 
 
 def test_next_issues_no_number_until_the_state_file_is_written(tmp_path: Path) -> None:
@@ -76,7 +76,7 @@ def test_next_issues_no_number_until_the_state_file_is_written(tmp_path: Path) -
 
 
 async def test_the_terminal_reports_a_full_disk_when_sending(
-    ada: Person, kept: Path, full_disk: None
+    ada: Person, state_file: Path, full_disk: None
 ) -> None:
     note = await send(ada, "/new", Letters(()))
     assert note is not None
@@ -85,7 +85,7 @@ async def test_the_terminal_reports_a_full_disk_when_sending(
 
 
 async def test_send_message_returns_500_on_a_full_disk_and_succeeds_on_retry(
-    kept: Path, ada: Person, bot: telegram.Bot, call: Call, monkeypatch: pytest.MonkeyPatch
+    state_file: Path, ada: Person, bot: telegram.Bot, call: Call, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     await ada.send("/new")
     await bot.get_updates(timeout=0)

@@ -78,16 +78,16 @@ async def test_delete_messages_deletes_nothing_if_one_message_is_not_deletable(
     fruit: Group, bo: Person, bot: telegram.Bot
 ) -> None:
     board = await bot.send_message(fruit.id, "board")
-    said = await bo.say(fruit, "mine")
+    posted = await bo.say(fruit, "mine")
 
     with pytest.raises(BadRequest, match="Message can't be deleted"):
-        await bot.delete_messages(fruit.id, [board.message_id, said.message_id])
+        await bot.delete_messages(fruit.id, [board.message_id, posted.message_id])
 
     assert [message.text for message in fruit.messages] == ["board", "mine"]
 
 
 @pytest.mark.parametrize(
-    ("numbers", "why"),
+    ("numbers", "expected_error"),
     [
         ("[]", "message identifiers are not specified"),
         (str(list(range(1, 102))), "too many message identifiers specified"),
@@ -96,8 +96,8 @@ async def test_delete_messages_deletes_nothing_if_one_message_is_not_deletable(
     ],
 )
 async def test_delete_messages_refuses_an_invalid_id_list(
-    ada: Person, call: Call, numbers: str, why: str
+    ada: Person, call: Call, numbers: str, expected_error: str
 ) -> None:
     await ada.send("/start")
     status, body = await call("deleteMessages", chat_id=ada.id, message_ids=numbers)
-    assert (status, why in body["description"]) == (400, True)
+    assert (status, expected_error in body["description"]) == (400, True)

@@ -16,7 +16,7 @@ from codemojex.local.telegram.updates import UpdateQueue
 from tests.local.telegram.conftest import client
 
 
-async def held(tg: LocalTelegram) -> None:
+async def wait_for_poll(tg: LocalTelegram) -> None:
     """Wait until a poll is held."""
     while not tg.polling:
         await asyncio.sleep(0.005)
@@ -48,7 +48,7 @@ async def test_an_update_is_redelivered_until_a_higher_offset_confirms_it(
     )
 )
 def test_only_an_offset_above_an_update_confirms_it(steps: list[str | tuple[int, int]]) -> None:
-    async def law() -> None:
+    async def check() -> None:
         queue, expected, arrived = UpdateQueue(), [], 0
         for step in steps:
             if isinstance(step, str):
@@ -65,7 +65,7 @@ def test_only_an_offset_above_an_update_confirms_it(steps: list[str | tuple[int,
             assert [update["update_id"] for update in batch] == expected[:size]
             assert [update["update_id"] for update in queue.pending()] == expected
 
-    asyncio.run(law())
+    asyncio.run(check())
 
 
 async def test_a_batch_holds_at_most_limit_updates(ada: Person, bot: telegram.Bot) -> None:
@@ -81,7 +81,7 @@ async def test_a_long_poll_ends_with_the_first_update(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
     poll = asyncio.create_task(bot.get_updates(timeout=50))
-    await held(tg)
+    await wait_for_poll(tg)
     assert not poll.done()
 
     await ada.send("now")
@@ -101,7 +101,7 @@ async def test_a_second_poller_ends_the_first_with_409(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
     first = asyncio.create_task(bot.get_updates(timeout=30))
-    await held(tg)
+    await wait_for_poll(tg)
 
     second = asyncio.create_task(bot.get_updates(timeout=30))
 
@@ -114,7 +114,7 @@ async def test_a_second_poller_ends_the_first_with_409(
 async def test_a_disconnected_poller_does_not_consume_updates(tg: LocalTelegram, ada: Person) -> None:
     async with client(tg) as killed:
         poll = asyncio.create_task(killed.get_updates(timeout=30))
-        await held(tg)
+        await wait_for_poll(tg)
         poll.cancel()
         await asyncio.gather(poll, return_exceptions=True)
 
@@ -128,9 +128,9 @@ async def test_a_kind_missing_from_allowed_updates_is_never_queued(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
     await bot.get_updates(timeout=0, allowed_updates=["message"])
-    said = await ada.send("hello")
+    message = await ada.send("hello")
 
-    await ada.edit(said, "hello!")
+    await ada.edit(message, "hello!")
     await ada.block()
     await bot.get_updates(timeout=0)  # without allowed_updates, the earlier list still applies
     await ada.unblock()
@@ -182,20 +182,20 @@ async def test_an_injected_duplicate_is_delivered_once_regardless_of_the_offset(
     tg: LocalTelegram, bot: telegram.Bot
 ) -> None:
     chat = {"id": 5000000101, "type": "private", "first_name": "Ada"}
-    said = {
+    message = {
         "message_id": 11,
         "date": 1796000000,
         "chat": chat,
         "from": {**chat, "is_bot": False},
         "text": "x",
     }
-    said["from"] = {"id": 5000000101, "is_bot": False, "first_name": "Ada"}
-    tg.inject({"update_id": 900001, "message": said})
+    message["from"] = {"id": 5000000101, "is_bot": False, "first_name": "Ada"}
+    tg.inject({"update_id": 900001, "message": message})
     await bot.get_updates(timeout=0)
     await bot.get_updates(offset=900002, timeout=0)
     assert tg.pending() == []
 
-    tg.inject({"update_id": 900001, "message": said})
+    tg.inject({"update_id": 900001, "message": message})
 
     (again,) = await bot.get_updates(offset=900002, timeout=0)
     assert again.update_id == 900001

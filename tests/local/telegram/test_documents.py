@@ -61,7 +61,7 @@ async def test_a_file_may_be_attached_under_another_name(tg: LocalTelegram, ada:
 
 
 @pytest.mark.parametrize(
-    ("params", "why"),
+    ("params", "expected_error"),
     [
         ({}, "there is no document in the request"),
         ({"document": "AgADunknown"}, "wrong file identifier"),
@@ -69,10 +69,12 @@ async def test_a_file_may_be_attached_under_another_name(tg: LocalTelegram, ada:
         ({"document": "AgAD", "caption": "x" * 1025}, "message caption is too long"),
     ],
 )
-async def test_a_bad_document_is_refused(call: Call, chat: int, params: dict[str, str], why: str) -> None:
+async def test_a_bad_document_is_refused(
+    call: Call, chat: int, params: dict[str, str], expected_error: str
+) -> None:
     status, body = await call("sendDocument", chat_id=chat, **params)
     assert status == 400
-    assert why in body["description"]
+    assert expected_error in body["description"]
 
 
 async def test_an_empty_file_and_an_edit_of_its_text_are_refused(bot: telegram.Bot, chat: int) -> None:

@@ -105,14 +105,14 @@ async def test_a_5xx_after_delivery_leaves_the_message_sent(
 async def test_a_held_request_is_sent_after_the_client_timed_out(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
-    over = asyncio.Event()
-    tg.world.options = replace(tg.world.options, sleep=lambda seconds: over.wait())
+    hold_ended = asyncio.Event()
+    tg.world.options = replace(tg.world.options, sleep=lambda seconds: hold_ended.wait())
     tg.hold(8, "sendMessage")
     with pytest.raises(TimedOut):
         await bot.send_message(ada.id, "held", read_timeout=0.05)
     await bot.get_me()
     assert ada.inbox == []
-    over.set()
+    hold_ended.set()
     await ada.heard("held")
 
 
@@ -173,6 +173,6 @@ async def test_stop_does_not_wait_for_hanging_or_delayed_requests(
     await tg.stop()
 
     assert asyncio.get_running_loop().time() - started < 20
-    found = await asyncio.gather(*calls, return_exceptions=True)
-    assert isinstance(found[0], NetworkError)
+    results = await asyncio.gather(*calls, return_exceptions=True)
+    assert isinstance(results[0], NetworkError)
     assert ada.inbox == []

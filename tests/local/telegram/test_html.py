@@ -9,11 +9,11 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from codemojex.local.telegram.entities import clean, parse_html, utf16, with_commands
+from codemojex.local.telegram.entities import clean, parse_html, utf16_length, with_commands
 from codemojex.local.telegram.refusals import Refusal
 
 
-def read(html: str) -> tuple[str, list[dict[str, Any]]]:
+def parse(html: str) -> tuple[str, list[dict[str, Any]]]:
     """Return the text and entities that Telegram would store for this markup."""
     text, entities = parse_html(html, {7: {"id": 7, "is_bot": False, "first_name": "Ada"}}.get)
     return clean(text, entities)
@@ -36,7 +36,7 @@ def test_every_tag_becomes_its_entity() -> None:
         "blockquote": "blockquote",
     }
     for tag, kind in tags.items():
-        assert read(f"🍎<{tag}>x</{tag.upper()}>") == ("🍎x", [{"type": kind, "offset": 2, "length": 1}])
+        assert parse(f"🍎<{tag}>x</{tag.upper()}>") == ("🍎x", [{"type": kind, "offset": 2, "length": 1}])
 
 
 @pytest.mark.parametrize(
@@ -55,31 +55,31 @@ def test_every_tag_becomes_its_entity() -> None:
     ],
 )
 def test_markup_becomes_text_and_entities(html: str, text: str, entities: list[tuple[str, int, int]]) -> None:
-    kept, found = read(html)
-    assert kept == text
-    assert [(each["type"], each["offset"], each["length"]) for each in found] == entities
+    parsed_text, parsed_entities = parse(html)
+    assert parsed_text == text
+    assert [(each["type"], each["offset"], each["length"]) for each in parsed_entities] == entities
 
 
 def test_links_mentions_languages_and_custom_emoji_carry_their_argument() -> None:
-    assert read('<a href="https://x.org">x</a>')[1][0]["url"] == "https://x.org/"
-    assert read("<a href='x.org/y?a=1&amp;b=2'>x</a>")[1][0]["url"] == "http://x.org/y?a=1&b=2"
-    assert read("<a>x.org</a>")[1][0]["url"] == "http://x.org/"
-    assert read('<a href="no link">x</a>') == ("x", [])
-    assert read('<a href="tg://user?id=7">x</a>')[1][0]["user"]["first_name"] == "Ada"
-    assert read('<a href="tg://user?id=8">x</a>') == ("x", [])
-    assert read('<pre><code class="language-lua">x</code></pre>')[1] == [
+    assert parse('<a href="https://x.org">x</a>')[1][0]["url"] == "https://x.org/"
+    assert parse("<a href='x.org/y?a=1&amp;b=2'>x</a>")[1][0]["url"] == "http://x.org/y?a=1&b=2"
+    assert parse("<a>x.org</a>")[1][0]["url"] == "http://x.org/"
+    assert parse('<a href="no link">x</a>') == ("x", [])
+    assert parse('<a href="tg://user?id=7">x</a>')[1][0]["user"]["first_name"] == "Ada"
+    assert parse('<a href="tg://user?id=8">x</a>') == ("x", [])
+    assert parse('<pre><code class="language-lua">x</code></pre>')[1] == [
         {"type": "pre", "language": "lua", "offset": 0, "length": 1}
     ]
-    assert read('<tg-emoji emoji-id="5368324170671202286">👍</tg-emoji>')[1] == [
+    assert parse('<tg-emoji emoji-id="5368324170671202286">👍</tg-emoji>')[1] == [
         {"type": "custom_emoji", "custom_emoji_id": "5368324170671202286", "offset": 0, "length": 2}
     ]
-    assert read('<tg-time unix="1800000000" format="r">soon</tg-time>')[1] == [
+    assert parse('<tg-time unix="1800000000" format="r">soon</tg-time>')[1] == [
         {"type": "date_time", "unix_time": 1_800_000_000, "date_time_format": "r", "offset": 0, "length": 4}
     ]
 
 
 @pytest.mark.parametrize(
-    ("html", "why"),
+    ("html", "expected_error"),
     [
         ("🍎<p>x</p>", 'Unsupported start tag "p" at byte offset 4'),
         ("1 <3", "Unclosed start tag at byte offset 2"),
@@ -100,19 +100,19 @@ def test_links_mentions_languages_and_custom_emoji_carry_their_argument() -> Non
         ('<tg-time unix="1" format="x">x</tg-time>', "Invalid date-time specified"),
     ],
 )
-def test_invalid_markup_is_refused_with_telegrams_error_message(html: str, why: str) -> None:
+def test_invalid_markup_is_refused_with_telegrams_error_message(html: str, expected_error: str) -> None:
     with pytest.raises(Refusal) as caught:
-        read(html)
+        parse(html)
     assert caught.value.status == 400
-    assert caught.value.description == f"Bad Request: can't parse entities: {why}"
+    assert caught.value.description == f"Bad Request: can't parse entities: {expected_error}"
 
 
 @given(st.text(st.characters(exclude_categories=["Cs", "Cc", "Zl", "Zp"]), max_size=60))
 def test_escaped_text_round_trips_through_parse_html(text: str) -> None:
     escaped = stdlib_html.escape(text)
-    kept, entities = parse_html(f"<b>{escaped}</b>", lambda _: None)
-    assert kept == text
-    assert [each["length"] for each in entities] == ([utf16(text)] if text else [])
+    parsed_text, entities = parse_html(f"<b>{escaped}</b>", lambda _: None)
+    assert parsed_text == text
+    assert [each["length"] for each in entities] == ([utf16_length(text)] if text else [])
 
 
 @given(st.text("<>/=\"'& abiu#x;🍎-", max_size=40))
@@ -120,15 +120,15 @@ def test_parse_html_returns_valid_entities_or_a_refusal_for_any_input(html: str)
     entities: list[dict[str, Any]] = []
     refused = "Bad Request: can't parse entities: "
     try:
-        text, entities = read(html)
+        text, entities = parse(html)
     except Refusal as refusal:
         text, refused = "", refusal.description
     assert refused.startswith("Bad Request: can't parse entities: ")
-    assert all(0 <= e["offset"] < e["offset"] + e["length"] <= utf16(text) for e in entities)
+    assert all(0 <= e["offset"] < e["offset"] + e["length"] <= utf16_length(text) for e in entities)
 
 
 @pytest.mark.parametrize(
-    ("text", "found"),
+    ("text", "expected"),
     [
         ("/new easy", [(0, 4)]),
         ("🍎 /new@codemojex_bot x", [(3, 18)]),
@@ -137,8 +137,8 @@ def test_parse_html_returns_valid_entities_or_a_refusal_for_any_input(html: str)
         (f"/{'x' * 65}", []),
     ],
 )
-def test_commands_are_found_in_utf16_units(text: str, found: list[tuple[int, int]]) -> None:
-    assert [(each["offset"], each["length"]) for each in with_commands(text, [])] == found
+def test_commands_are_found_in_utf16_units(text: str, expected: list[tuple[int, int]]) -> None:
+    assert [(each["offset"], each["length"]) for each in with_commands(text, [])] == expected
 
 
 def test_a_command_inside_code_stays_code() -> None:

@@ -37,7 +37,7 @@ async def tg() -> AsyncIterator[LocalTelegram]:
         yield local
 
 
-async def asked(tg: LocalTelegram) -> str:
+async def wait_for_query_id(tg: LocalTelegram) -> str:
     """Wait for an inline query and return its id."""
     while True:
         for update in reversed(tg.pending()):
@@ -46,26 +46,26 @@ async def asked(tg: LocalTelegram) -> str:
         await asyncio.sleep(0)
 
 
-async def offered(
+async def ask_and_answer(
     tg: LocalTelegram, bot: telegram.Bot, ada: Person, text: str, where: Group | None = None, **answer: Any
 ) -> InlineAnswer:
     """Send an inline query as Ada, answer it as the bot, and return the answer."""
     tg.world.updates.clear()
     asking = asyncio.create_task(ada.ask(text, where))
-    await bot.answer_inline_query(await asked(tg), **{"results": [article()], **answer})
+    await bot.answer_inline_query(await wait_for_query_id(tg), **{"results": [article()], **answer})
     return await asking
 
 
 async def test_a_chosen_inline_result_is_sent_as_the_person_via_the_bot(
     tg: LocalTelegram, ada: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
-    offer = await offered(
+    answer = await ask_and_answer(
         tg, bot, ada, "daily", fruit, button=InlineQueryResultsButton("Play", start_parameter="daily")
     )
-    sent = await ada.choose(offer.query_id, "a", fruit)
+    sent = await ada.choose(answer.query_id, "a", fruit)
 
-    assert [(each.title, each.description) for each in offer.results] == [("My result", "4 of 8")]
-    assert offer.button == ("Play", "daily")
+    assert [(each.title, each.description) for each in answer.results] == [("My result", "4 of 8")]
+    assert answer.button == ("Play", "daily")
     assert (sent.text, sent.sender_id, sent.raw["via_bot"]["id"]) == ("Mine", ada.id, bot.id)
     query, message, chosen = await bot.get_updates(timeout=0)
     assert query.inline_query is not None
@@ -79,17 +79,17 @@ async def test_a_chosen_inline_result_is_sent_as_the_person_via_the_bot(
 async def test_an_inline_message_is_identified_only_by_inline_message_id(
     tg: LocalTelegram, ada: Person, bo: Person, bot: telegram.Bot
 ) -> None:
-    strange = tg.group("No bots", members=[bo], admins=[ada], bot=False)
-    offer = await offered(tg, bot, ada, "duel", strange)
-    sent = await ada.choose(offer.query_id, "a", strange)
+    without_bot = tg.group("No bots", members=[bo], admins=[ada], bot=False)
+    answer = await ask_and_answer(tg, bot, ada, "duel", without_bot)
+    sent = await ada.choose(answer.query_id, "a", without_bot)
 
-    await bo.press(sent, "Join", where=strange)
+    await bo.press(sent, "Join", where=without_bot)
 
     query = (await bot.get_updates(timeout=0))[-1].callback_query
     assert query is not None
     assert (query.message, query.data) == (None, "join")
     assert await bot.edit_message_text("Bo is in", inline_message_id=query.inline_message_id)
-    assert strange.messages[-1].text == "Bo is in"
+    assert without_bot.messages[-1].text == "Bo is in"
     with pytest.raises(BadRequest, match=r"(?i)message_id_invalid"):
         await bot.edit_message_text("x", inline_message_id="inline_1_1")
 
@@ -97,14 +97,14 @@ async def test_an_inline_message_is_identified_only_by_inline_message_id(
 async def test_inline_answers_are_cached_according_to_cache_time_and_is_personal(
     tg: LocalTelegram, ada: Person, bo: Person, bot: telegram.Bot
 ) -> None:
-    mine = await offered(tg, bot, ada, "me", cache_time=60, is_personal=True)
-    ours = await offered(tg, bot, ada, "all", cache_time=60)
-    short = await offered(tg, bot, ada, "short", cache_time=0)
+    mine = await ask_and_answer(tg, bot, ada, "me", cache_time=60, is_personal=True)
+    ours = await ask_and_answer(tg, bot, ada, "all", cache_time=60)
+    short = await ask_and_answer(tg, bot, ada, "short", cache_time=0)
 
     assert await ada.ask("me") is mine
     assert await bo.ask("all") is ours
-    assert await offered(tg, bot, bo, "me") is not mine
-    assert await offered(tg, bot, ada, "short") is not short
+    assert await ask_and_answer(tg, bot, bo, "me") is not mine
+    assert await ask_and_answer(tg, bot, ada, "short") is not short
 
 
 async def test_an_answer_that_comes_too_late_is_refused(
@@ -113,8 +113,8 @@ async def test_an_answer_that_comes_too_late_is_refused(
     with pytest.raises(TimeoutError):
         await ada.ask("x", within_s=0)
     with pytest.raises(BadRequest, match="Query is too old"):
-        await bot.answer_inline_query(await asked(tg), [])
-    with pytest.raises(CannotDo, match="offers nothing"):
+        await bot.answer_inline_query(await wait_for_query_id(tg), [])
+    with pytest.raises(CannotDo, match="no such inline result"):
         await ada.choose("1", "a")
 
 
@@ -131,8 +131,8 @@ async def test_a_cached_photo_can_be_sent_as_an_inline_result(
     photo = (await bot.send_photo(ada.id, png())).photo[-1].file_id
 
     result = InlineQueryResultCachedPhoto("p", photo, title="A picture", caption="4 of 8")
-    offer = await offered(tg, bot, ada, "", results=[result])
-    sent = await ada.choose(offer.query_id, "p")
+    answer = await ask_and_answer(tg, bot, ada, "", results=[result])
+    sent = await ada.choose(answer.query_id, "p")
 
     assert (sent.text, sent.raw["photo"][0]["file_id"]) == ("4 of 8", photo)
 
@@ -142,7 +142,7 @@ _ARTICLE = {"type": "article", "id": "a", "title": "A", "input_message_content":
 
 
 @pytest.mark.parametrize(
-    ("results", "more", "why"),
+    ("results", "extra", "expected_error"),
     [
         ([_ARTICLE] * 51, {}, "RESULTS_TOO_MUCH"),
         ([_ARTICLE] * 2, {}, "RESULT_ID_DUPLICATE"),
@@ -157,14 +157,14 @@ _ARTICLE = {"type": "article", "id": "a", "title": "A", "input_message_content":
     ],
 )
 async def test_answer_inline_query_refuses_invalid_results(
-    call: Call, results: list[object], more: dict[str, str], why: str
+    call: Call, results: list[object], extra: dict[str, str], expected_error: str
 ) -> None:
-    status, body = await call("answerInlineQuery", inline_query_id="1", results=json.dumps(results), **more)
-    assert (status, why in body["description"]) == (400, True), body
+    status, body = await call("answerInlineQuery", inline_query_id="1", results=json.dumps(results), **extra)
+    assert (status, expected_error in body["description"]) == (400, True), body
 
 
 @pytest.mark.parametrize(
-    ("action", "why"),
+    ("action", "expected_error"),
     [
         ({"switch_inline_query": "duel"}, ""),
         ({"switch_inline_query_current_chat": ""}, ""),
@@ -175,10 +175,10 @@ async def test_answer_inline_query_refuses_invalid_results(
     ],
 )
 async def test_switch_inline_query_and_copy_text_buttons_are_validated(
-    ada: Person, call: Call, action: dict[str, object], why: str
+    ada: Person, call: Call, action: dict[str, object], expected_error: str
 ) -> None:
     await ada.send("/start")
     markup = json.dumps({"inline_keyboard": [[{"text": "x", **action}]]})
     _, body = await call("sendMessage", chat_id=ada.id, text="x", reply_markup=markup)
-    assert why in body.get("description", "")
-    assert body["ok"] is not bool(why)
+    assert expected_error in body.get("description", "")
+    assert body["ok"] is not bool(expected_error)

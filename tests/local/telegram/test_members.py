@@ -52,9 +52,9 @@ async def test_get_chat_member_and_get_chat_administrators_report_each_status(
     fruit.leave(bo, by=ada)
 
     people = [ada.id, dee.id, bo.id, stranger.id, bot.id]
-    found = [(await bot.get_chat_member(fruit.id, user)).status for user in people]
+    statuses = [(await bot.get_chat_member(fruit.id, user)).status for user in people]
 
-    assert found == ["creator", "administrator", "kicked", "left", "member"]
+    assert statuses == ["creator", "administrator", "kicked", "left", "member"]
     admins = await bot.get_chat_administrators(fruit.id)
     assert [admin.user.first_name for admin in admins] == ["Ada", "Dee"]
     fruit.promote_bot()

@@ -21,19 +21,19 @@ async def test_upgrade_posts_a_service_message_in_both_chats_and_restarts_messag
 ) -> None:
     await ada.say(fruit, "/new")
 
-    large = fruit.upgrade()
+    supergroup = fruit.upgrade()
 
     _, old, joined, new = await bot.get_updates(timeout=0)
     assert old.message is not None
     assert new.message is not None
-    assert (old.message.chat.id, old.message.migrate_to_chat_id) == (fruit.id, large.id)
-    assert (new.message.chat.id, new.message.migrate_from_chat_id) == (large.id, fruit.id)
+    assert (old.message.chat.id, old.message.migrate_to_chat_id) == (fruit.id, supergroup.id)
+    assert (new.message.chat.id, new.message.migrate_from_chat_id) == (supergroup.id, fruit.id)
     assert new.message.message_id == 1
     # Telegram also sends my_chat_member for the new chat, as if the bot had just joined.
     assert joined.my_chat_member is not None
-    assert joined.my_chat_member.chat.id == large.id
-    assert (await ada.say(large, "/board")).message_id == 2
-    assert (await bot.send_message(large.id, "board")).message_id == 3
+    assert joined.my_chat_member.chat.id == supergroup.id
+    assert (await ada.say(supergroup, "/board")).message_id == 2
+    assert (await bot.send_message(supergroup.id, "board")).message_id == 3
 
 
 async def test_requests_to_an_upgraded_group_fail_with_the_new_chat_id(
@@ -41,7 +41,7 @@ async def test_requests_to_an_upgraded_group_fail_with_the_new_chat_id(
 ) -> None:
     sent = await bot.send_message(fruit.id, "board")
 
-    large = fruit.upgrade()
+    supergroup = fruit.upgrade()
 
     for call in (
         bot.send_message(fruit.id, "x"),
@@ -52,7 +52,7 @@ async def test_requests_to_an_upgraded_group_fail_with_the_new_chat_id(
     ):
         with pytest.raises(ChatMigrated) as caught:
             await call
-        assert caught.value.new_chat_id == large.id
+        assert caught.value.new_chat_id == supergroup.id
     with pytest.raises(CannotDo, match="became a supergroup"):
         await ada.say(fruit, "anybody?")
 
@@ -70,13 +70,13 @@ async def test_upgrade_keeps_members_and_rights_and_cannot_be_repeated(
 ) -> None:
     fruit.promote_bot()
 
-    large = fruit.upgrade()
+    supergroup = fruit.upgrade()
 
-    assert (await bot.get_chat_member(large.id, ada.id)).status == "creator"
-    assert (await bot.get_chat_member(large.id, bot.id)).status == "administrator"
-    assert list(tg.groups) == [fruit.id, large.id]
+    assert (await bot.get_chat_member(supergroup.id, ada.id)).status == "creator"
+    assert (await bot.get_chat_member(supergroup.id, bot.id)).status == "administrator"
+    assert list(tg.groups) == [fruit.id, supergroup.id]
     with pytest.raises(CannotDo, match="supergroup already"):
-        large.upgrade()
+        supergroup.upgrade()
     with pytest.raises(CannotDo, match="supergroup already"):
         fruit.upgrade()
 
@@ -84,9 +84,9 @@ async def test_upgrade_keeps_members_and_rights_and_cannot_be_repeated(
 async def test_supergroup_message_ids_start_at_1_even_with_a_state_file(tmp_path: Path) -> None:
     tg = LocalTelegram(state=tmp_path / "telegram.json")
     fruit = tg.group("Fruit", known=True)
-    said = await fruit.owner.say(fruit, "/new")
+    posted = await fruit.owner.say(fruit, "/new")
 
-    large = fruit.upgrade()
+    supergroup = fruit.upgrade()
 
-    assert said.message_id > 1_000
-    assert [message.message_id for message in large.messages] == [1]
+    assert posted.message_id > 1_000
+    assert [message.message_id for message in supergroup.messages] == [1]

@@ -60,7 +60,7 @@ async def test_a_web_app_button_needs_a_private_chat_and_https_or_loopback(bot, 
 
 
 async def test_launch_data_depends_on_how_the_app_was_opened(tg, bot, ada, fruit):
-    apps, always = tg.mini_apps, {"user", "auth_date", "signature", "hash"}
+    apps, common_fields = tg.mini_apps, {"user", "auth_date", "signature", "hash"}
     with pytest.raises(CannotDo, match="menu button"):
         apps.from_menu(ada)
     with pytest.raises(CannotDo, match="no main Mini App"):
@@ -75,8 +75,8 @@ async def test_launch_data_depends_on_how_the_app_was_opened(tg, bot, ada, fruit
 
     assert (await bot.get_me()).has_main_web_app
     assert [each.url for each in (menu, button, group)] == [f"{URL}menu", f"{URL}button", URL]
-    assert fields(menu).keys() == fields(button).keys() == always | {"query_id"}
-    assert fields(private).keys() == always | {"chat_type", "chat_instance"}
+    assert fields(menu).keys() == fields(button).keys() == common_fields | {"query_id"}
+    assert fields(private).keys() == common_fields | {"chat_type", "chat_instance"}
     assert fields(group).items() >= {"start_param": "g_1", "chat_type": "group"}.items()
     for link in (f"{LINK}=a.b", f"{LINK}={'a' * 513}", "https://t.me/other_bot?startapp=x"):
         with pytest.raises(CannotDo, match="must"):

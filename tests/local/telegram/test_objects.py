@@ -26,13 +26,13 @@ from codemojex.local.telegram.updates import KINDS
 from tests.local.telegram.conftest import Call
 from tests.local.telegram.pictures import png
 
-_RICH = (
+_RICH_HTML = (
     "<b>b<i>i</i></b> <u>u</u> <s>s</s> <tg-spoiler>x</tg-spoiler> <code>c</code> /new"
     ' <a href="https://x.org">l</a> <a href="tg://user?id={id}">m</a>'
     '<pre><code class="language-lua">p</code></pre><blockquote expandable>q</blockquote>'
 )
 _KEYBOARD = InlineKeyboardMarkup([[Button("x", callback_data="x"), Button("y", url="https://x.org")]])
-_UPDATES = {
+_EXPECTED_UPDATE_KINDS = {
     "message",
     "edited_message",
     "channel_post",
@@ -55,23 +55,23 @@ def aiogram() -> Any:
     return aiogram
 
 
-def _strict(found: Any, where: str = "") -> None:
+def _assert_no_extra_fields(value: Any, where: str = "") -> None:
     """Assert that no model in the value has an undeclared field."""
-    if isinstance(found, BaseModel):
-        assert not found.model_extra, f"{where}: {found.model_extra}"
-        for name in type(found).model_fields:
-            _strict(getattr(found, name), f"{where}.{name}")
-    elif isinstance(found, list | tuple):
-        for item in found:
-            _strict(item, f"{where}[]")
+    if isinstance(value, BaseModel):
+        assert not value.model_extra, f"{where}: {value.model_extra}"
+        for name in type(value).model_fields:
+            _assert_no_extra_fields(getattr(value, name), f"{where}.{name}")
+    elif isinstance(value, list | tuple):
+        for item in value:
+            _assert_no_extra_fields(item, f"{where}[]")
 
 
-async def _alone(tg: LocalTelegram, ada: Person, bot: telegram.Bot) -> None:
+async def _exercise_private_chat(tg: LocalTelegram, ada: Person, bot: telegram.Bot) -> None:
     """Perform every action available in a private chat."""
     start = await ada.send("/start 🍎")
     sent = await bot.send_message(
         ada.id,
-        _RICH.format(id=ada.id),
+        _RICH_HTML.format(id=ada.id),
         parse_mode="HTML",
         reply_markup=_KEYBOARD,
         reply_parameters=ReplyParameters(start.message_id),
@@ -118,7 +118,7 @@ async def _alone(tg: LocalTelegram, ada: Person, bot: telegram.Bot) -> None:
     await ada.unblock()
 
 
-async def _together(tg: LocalTelegram, ada: Person, bot: telegram.Bot) -> None:
+async def _exercise_groups(tg: LocalTelegram, ada: Person, bot: telegram.Bot) -> None:
     """Perform every action available in groups and channels."""
     bo = tg.person("Bo")
     fruit = tg.group("Fruit", [bo], [ada])
@@ -126,35 +126,35 @@ async def _together(tg: LocalTelegram, ada: Person, bot: telegram.Bot) -> None:
     await bo.press(board.message_id, "x", where=fruit)
     fruit.promote_bot()
     fruit.promote(bo)
-    said = await bo.say(fruit, "hm", reply_to=board.message_id)
-    await ada.forward(said, fruit)
-    await ada.forward(said, hidden=True)
-    await ada.react(said, "👍")
+    message = await bo.say(fruit, "hm", reply_to=board.message_id)
+    await ada.forward(message, fruit)
+    await ada.forward(message, hidden=True)
+    await ada.react(message, "👍")
     fruit.leave(bo)
     fruit.join(bo, by=ada)
-    large = fruit.upgrade()
-    await ada.say(large, "/new", send_as=large)
+    supergroup = fruit.upgrade()
+    await ada.say(supergroup, "/new", send_as=supergroup)
     news = tg.channel("News", admins=[ada])
-    news.link(large)
+    news.link(supergroup)
     post = await ada.say(news, "a post")
     await ada.edit(post, "a better post")
-    await ada.say(large, "/new", send_as=news)
-    await ada.forward(large.messages[1])
+    await ada.say(supergroup, "/new", send_as=news)
+    await ada.forward(supergroup.messages[1])
     await bot.send_message(news.id, "from the bot")
     forum = tg.group("Forum", admins=[ada], forum=True)
     topic = forum.topic("Games")
-    said = await ada.say(forum, "/new", topic=topic)
+    message = await ada.say(forum, "/new", topic=topic)
     await bot.send_message(forum.id, "board", message_thread_id=topic.id)
     await ada.say(forum, "/new", reply_to=await ada.say(forum, "general"))
     for member in (ada, bo, tg.person("Cy"), bot):
-        await bot.get_chat_member(large.id, member.id)
-    await bot.get_chat_administrators(large.id)
-    for chat in (ada, large, forum, news):
+        await bot.get_chat_member(supergroup.id, member.id)
+    await bot.get_chat_administrators(supergroup.id)
+    for chat in (ada, supergroup, forum, news):
         await bot.get_chat(chat.id)
     forum.remove_bot()
 
 
-async def _itself(bot: telegram.Bot) -> None:
+async def _exercise_account(bot: telegram.Bot) -> None:
     """Call every method that configures the bot's account."""
     await bot.set_my_commands([("new", "Start a game")])
     await bot.get_my_commands()
@@ -178,10 +178,10 @@ async def test_every_update_and_response_validates_against_aiogram_types(
     tg.world.options = replace(tg.world.options, feedback=True)
 
     await bot.get_updates(timeout=0, allowed_updates=sorted(KINDS))
-    await _alone(tg, ada, bot)
-    await _together(tg, ada, bot)
+    await _exercise_private_chat(tg, ada, bot)
+    await _exercise_groups(tg, ada, bot)
     await bot.get_updates(timeout=0)
-    await _itself(bot)
+    await _exercise_account(bot)
 
     by_name = {name.lower(): getattr(aiogram.methods, name) for name in aiogram.methods.__all__}
     answered = [request for request in tg.requests if request.reply is not None]
@@ -190,11 +190,11 @@ async def test_every_update_and_response_validates_against_aiogram_types(
     for request in answered:
         assert request.reply is not None
         returning = by_name[request.method.lower()].__returning__
-        found = TypeAdapter(returning).validate_python(request.reply["result"], strict=False)
-        assert found is not None
-        _strict(found, request.method)
+        value = TypeAdapter(returning).validate_python(request.reply["result"], strict=False)
+        assert value is not None
+        _assert_no_extra_fields(value, request.method)
     kinds = {kind for update in tg.pending() for kind in update if kind != "update_id"}
-    assert kinds == _UPDATES
+    assert kinds == _EXPECTED_UPDATE_KINDS
     assert len(tg.pending()) == len(await bot.get_updates(timeout=0))
 
 
@@ -206,7 +206,7 @@ async def test_group_upgrade_updates_parse_in_both_client_libraries(
     fruit.upgrade()
 
     for update in tg.pending():
-        _strict(aiogram.types.Update.model_validate(update))
+        _assert_no_extra_fields(aiogram.types.Update.model_validate(update))
         read = telegram.Update.de_json(update, None)
         assert read.effective_chat is not None
 
@@ -215,7 +215,7 @@ async def test_html_rendered_from_a_sent_message_gives_the_same_entities(
     ada: Person, bot: telegram.Bot, call: Call
 ) -> None:
     await ada.send("/start")
-    sent = await bot.send_message(ada.id, _RICH.format(id=ada.id), parse_mode="HTML")
+    sent = await bot.send_message(ada.id, _RICH_HTML.format(id=ada.id), parse_mode="HTML")
 
     again = await bot.send_message(ada.id, sent.text_html, parse_mode="HTML")
 
@@ -225,4 +225,6 @@ async def test_html_rendered_from_a_sent_message_gives_the_same_entities(
 @pytest.mark.parametrize("raw", [{"x": 1}, {"id": "not a number"}])
 def test_validation_rejects_an_unknown_field_or_a_wrong_type(raw: dict[str, Any], aiogram: Any) -> None:
     with pytest.raises((AssertionError, ValueError)):
-        _strict(aiogram.types.User.model_validate({"id": 1, "is_bot": False, "first_name": "A", **raw}))
+        _assert_no_extra_fields(
+            aiogram.types.User.model_validate({"id": 1, "is_bot": False, "first_name": "A", **raw})
+        )

@@ -38,11 +38,11 @@ async def test_a_lone_dice_emoji_arrives_as_dice_without_text(ada: Person, bot: 
 
 
 async def test_an_edit_arrives_as_an_edited_message(ada: Person, bot: telegram.Bot) -> None:
-    said = await ada.send("/new")
-    await ada.edit(said, "new")
+    message = await ada.send("/new")
+    await ada.edit(message, "new")
     edited = (await bot.get_updates(timeout=0))[1].edited_message
     assert edited is not None
-    assert (edited.message_id, edited.text, edited.entities) == (said.message_id, "new", ())
+    assert (edited.message_id, edited.text, edited.entities) == (message.message_id, "new", ())
     assert edited.edit_date is not None
 
 

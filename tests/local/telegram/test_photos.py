@@ -64,7 +64,7 @@ async def test_edit_caption_and_edit_media_change_a_message_in_place(
 
 
 @pytest.mark.parametrize(
-    ("picture", "why"),
+    ("picture", "expected_error"),
     [
         (b"no picture", r"(?i)image_process_failed"),
         (png(1, 21), r"(?i)photo_invalid_dimensions"),
@@ -74,14 +74,14 @@ async def test_edit_caption_and_edit_media_change_a_message_in_place(
     ],
 )
 async def test_send_photo_refuses_an_invalid_image(
-    bot: telegram.Bot, chat: int, picture: bytes, why: str
+    bot: telegram.Bot, chat: int, picture: bytes, expected_error: str
 ) -> None:
-    with pytest.raises(BadRequest, match=why):
+    with pytest.raises(BadRequest, match=expected_error):
         await bot.send_photo(chat, picture)
 
 
 @pytest.mark.parametrize(
-    ("media", "why"),
+    ("media", "expected_error"),
     [
         ({"type": "video", "media": "x"}, 'does not model media of type "video"'),
         ({"type": "photo", "media": "attach://x"}, 'there is no file "x"'),
@@ -90,10 +90,10 @@ async def test_send_photo_refuses_an_invalid_image(
     ],
 )
 async def test_edit_message_media_refuses_invalid_media(
-    bot: telegram.Bot, call: Call, chat: int, media: dict[str, object], why: str
+    bot: telegram.Bot, call: Call, chat: int, media: dict[str, object], expected_error: str
 ) -> None:
     sent = await bot.send_photo(chat, png())
     status, body = await call(
         "editMessageMedia", chat_id=chat, message_id=sent.message_id, media=json.dumps(media)
     )
-    assert (status, why in body["description"]) == (400, True), body
+    assert (status, expected_error in body["description"]) == (400, True), body

@@ -22,9 +22,12 @@ async def test_pinning_posts_a_service_message_and_updates_the_pinned_list(
     shown = (await bot.get_chat(fruit.id)).pinned_message
     assert isinstance(shown, telegram.Message)
     assert shown.text == "board 2"
-    said = [update["message"] for update in tg.pending() if "message" in update]
-    assert [each["pinned_message"]["message_id"] for each in said] == [second.message_id, first.message_id]
-    assert {each["from"]["id"] for each in said} == {bot.id}
+    service_messages = [update["message"] for update in tg.pending() if "message" in update]
+    assert [each["pinned_message"]["message_id"] for each in service_messages] == [
+        second.message_id,
+        first.message_id,
+    ]
+    assert {each["from"]["id"] for each in service_messages} == {bot.id}
     assert [event.flag for event in fruit.inbox[-2:]] == [True, False]
 
 

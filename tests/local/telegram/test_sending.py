@@ -53,7 +53,7 @@ async def test_a_message_reaches_the_person_with_everything_the_bot_set(
 
 
 @pytest.mark.parametrize(
-    ("text", "why"),
+    ("text", "expected_error"),
     [
         ("", "message text is empty"),
         (" \n\u200b\u2060 ", "message text is empty"),
@@ -63,9 +63,9 @@ async def test_a_message_reaches_the_person_with_everything_the_bot_set(
     ],
 )
 async def test_a_text_beyond_the_limits_is_refused(
-    ada: Person, bot: telegram.Bot, chat: int, text: str, why: str
+    ada: Person, bot: telegram.Bot, chat: int, text: str, expected_error: str
 ) -> None:
-    with pytest.raises(BadRequest, match=f"(?i){why}"):
+    with pytest.raises(BadRequest, match=f"(?i){expected_error}"):
         await bot.send_message(chat, text, parse_mode=ParseMode.HTML)
     assert ada.inbox == []
 
@@ -91,7 +91,7 @@ async def test_sending_returns_400_for_a_stranger_and_403_after_a_block(
 
 
 @pytest.mark.parametrize(
-    ("button", "why"),
+    ("button", "expected_error"),
     [
         ({"text": "x", "callback_data": "д" * 33}, "BUTTON_DATA_INVALID"),
         ({"text": "x", "callback_data": ""}, "BUTTON_DATA_INVALID"),
@@ -100,11 +100,13 @@ async def test_sending_returns_400_for_a_stranger_and_403_after_a_block(
         ({"text": "x", "pay": True}, 'does not model inline buttons with "pay"'),
     ],
 )
-async def test_a_bad_button_is_refused(call: Call, chat: int, button: dict[str, object], why: str) -> None:
+async def test_a_bad_button_is_refused(
+    call: Call, chat: int, button: dict[str, object], expected_error: str
+) -> None:
     markup = json.dumps({"inline_keyboard": [[button]]})
     status, body = await call("sendMessage", chat_id=chat, text="x", reply_markup=markup)
     assert status == 400
-    assert why in body["description"]
+    assert expected_error in body["description"]
 
 
 async def test_callback_data_of_64_bytes_is_kept(bot: telegram.Bot, chat: int) -> None:
@@ -170,7 +172,7 @@ async def test_send_chat_action_emits_an_event_and_refuses_unknown_actions(
 
 
 @pytest.mark.parametrize(
-    ("more", "why"),
+    ("extra", "expected_error"),
     [
         ({"colour": "red"}, 'knows no parameter "colour" of sendMessage'),
         ({"parse_mode": "MarkdownV2"}, 'does not model parse_mode "MarkdownV2"'),
@@ -184,11 +186,11 @@ async def test_send_chat_action_emits_an_event_and_refuses_unknown_actions(
     ],
 )
 async def test_unsupported_or_invalid_parameters_are_refused_and_logged(
-    tg: LocalTelegram, call: Call, chat: int, more: dict[str, str], why: str
+    tg: LocalTelegram, call: Call, chat: int, extra: dict[str, str], expected_error: str
 ) -> None:
-    status, body = await call("sendMessage", chat_id=chat, text="x", **more)
+    status, body = await call("sendMessage", chat_id=chat, text="x", **extra)
     assert status == 400
-    assert why in body["description"]
+    assert expected_error in body["description"]
     last = tg.requests[-1]
     assert (last.method, last.status) == ("sendMessage", 400)
-    assert set(more) <= set(last.params)
+    assert set(extra) <= set(last.params)

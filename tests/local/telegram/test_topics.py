@@ -21,16 +21,16 @@ async def test_a_topic_id_is_the_id_of_its_opening_message(
 
     await ada.say(forum, "/new", topic=games)
 
-    opened, said = [update.message for update in await bot.get_updates(timeout=0)]
+    opened, original = [update.message for update in await bot.get_updates(timeout=0)]
     assert opened is not None
-    assert said is not None
+    assert original is not None
     assert opened.forum_topic_created is not None
     assert opened.forum_topic_created.name == "Games"
-    assert (said.message_thread_id, said.is_topic_message) == (opened.message_id, True)
-    assert said.chat.is_forum
+    assert (original.message_thread_id, original.is_topic_message) == (opened.message_id, True)
+    assert original.chat.is_forum
     # A topic message that is not a reply appears as a reply to the opening message.
-    assert said.reply_to_message is not None
-    assert said.reply_to_message.message_id == opened.message_id
+    assert original.reply_to_message is not None
+    assert original.reply_to_message.message_id == opened.message_id
     assert games.id == opened.message_id
 
 
@@ -55,26 +55,26 @@ async def test_the_thread_id_of_a_reply_in_general_is_not_a_valid_topic(
 async def test_a_reply_thread_in_a_supergroup_is_not_a_topic(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
-    large = tg.group("Large", [ada], supergroup=True, known=True)
-    first = await bot.send_message(large.id, "board")
+    supergroup = tg.group("Large", [ada], supergroup=True, known=True)
+    first = await bot.send_message(supergroup.id, "board")
 
-    second = await ada.say(large, "a reply", reply_to=first.message_id)
-    third = await bot.send_message(large.id, "an answer", reply_to_message_id=second.message_id)
+    second = await ada.say(supergroup, "a reply", reply_to=first.message_id)
+    third = await bot.send_message(supergroup.id, "an answer", reply_to_message_id=second.message_id)
 
     assert third.message_thread_id == first.message_id
     assert not third.is_topic_message
     with pytest.raises(BadRequest, match="Message thread not found"):
-        await bot.send_message(large.id, "x", message_thread_id=first.message_id)
+        await bot.send_message(supergroup.id, "x", message_thread_id=first.message_id)
 
 
 async def test_the_bot_sends_to_a_topic_by_thread_id_or_by_reply(
     ada: Person, forum: Group, bot: telegram.Bot
 ) -> None:
     games, other = forum.topic("Games"), forum.topic("Other")
-    said = await ada.say(forum, "/new", topic=games)
+    original = await ada.say(forum, "/new", topic=games)
 
     await bot.send_message(forum.id, "by id", message_thread_id=games.id)
-    await bot.send_message(forum.id, "by reply", reply_to_message_id=said.message_id)
+    await bot.send_message(forum.id, "by reply", reply_to_message_id=original.message_id)
     await bot.send_message(forum.id, "to General")
 
     assert [message.text for message in games.messages] == ["/new", "by id", "by reply"]
@@ -114,9 +114,9 @@ async def test_a_private_chat_has_topics_once_the_bot_allows_them(
     await ada.say(None, "/new", topic=games)
     await bot.send_message(ada.id, "a card", message_thread_id=games.id)
 
-    said = (await bot.get_updates(timeout=0))[-1].message
-    assert said is not None
-    assert (said.message_thread_id, said.is_topic_message) == (games.id, True)
+    original = (await bot.get_updates(timeout=0))[-1].message
+    assert original is not None
+    assert (original.message_thread_id, original.is_topic_message) == (games.id, True)
     assert [message.text for message in games.messages] == ["/new", "a card"]
     with pytest.raises(BadRequest, match="Message thread not found"):
         await bot.send_message(ada.id, "x", message_thread_id=games.id + 1)

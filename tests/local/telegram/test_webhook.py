@@ -19,14 +19,14 @@ from tests.local.telegram.endpoint import Endpoint
 @pytest.fixture
 async def tg(request: pytest.FixtureRequest) -> AsyncIterator[LocalTelegram]:
     """A local Telegram with fast retries. The webhook timeout is 60 s unless the test parametrizes it."""
-    patience = WebhookRetries(pause_s=0.02, longest_pause_s=0.05, timeout_s=getattr(request, "param", 60.0))
-    async with LocalTelegram(options=Options(patience=patience)) as local:
+    retries = WebhookRetries(pause_s=0.02, longest_pause_s=0.05, timeout_s=getattr(request, "param", 60.0))
+    async with LocalTelegram(options=Options(patience=retries)) as local:
         yield local
 
 
-async def until(test: Any) -> None:
+async def until(condition: Any) -> None:
     async with asyncio.timeout(60):
-        while not test():
+        while not condition():
             await asyncio.sleep(0.005)
 
 
@@ -38,7 +38,7 @@ async def test_pending_and_new_updates_are_delivered_with_the_secret_token(
     assert await bot.set_webhook(endpoint.url, secret_token="s3cret_-A")
     await ada.send("after")
 
-    assert await endpoint.got(2) == ["before", "after"]
+    assert await endpoint.wait_for_texts(2) == ["before", "after"]
     assert endpoint.secrets == ["s3cret_-A", "s3cret_-A"]
     await until(lambda: tg.pending() == [])
     assert [delivery.taken for delivery in tg.deliveries] == [True, True]
@@ -49,7 +49,7 @@ async def test_without_a_secret_there_is_no_header(
 ) -> None:
     await bot.set_webhook(endpoint.url)
     await ada.send("x")
-    await endpoint.got(1)
+    await endpoint.wait_for_texts(1)
     assert endpoint.secrets == [None]
 
 
@@ -64,7 +64,7 @@ async def test_a_failed_delivery_is_retried_and_blocks_only_its_own_chat(
     await ada.send("two")
     await bo.send("other chat")
 
-    assert await endpoint.got(3) == ["other chat", "one", "two"]
+    assert await endpoint.wait_for_texts(3) == ["other chat", "one", "two"]
     first = [delivery for delivery in tg.deliveries if delivery.update_id == 1]
     assert [delivery.status for delivery in first] == [500, 302, 404, 200]
     pauses = [(later.at - sooner.at).total_seconds() for sooner, later in pairwise(first)]
@@ -84,7 +84,7 @@ async def test_a_slow_webhook_response_times_out_and_is_retried(
     await ada.send("slow")
     await until(lambda: tg.deliveries)
     endpoint.gate.set()
-    await endpoint.got(1)
+    await endpoint.wait_for_texts(1)
 
     assert (tg.deliveries[0].status, tg.deliveries[0].wrong) == (0, "Read timeout expired")
     await until(lambda: tg.pending() == [])
@@ -94,21 +94,21 @@ async def test_updates_stay_pending_until_the_webhook_is_reachable(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot, endpoint: Endpoint
 ) -> None:
     await ada.send("one")
-    for nowhere, why in (
+    for unreachable_url, expected_error in (
         ("http://127.0.0.1:9/nobody", "Connection refused"),
         ("http://nobody.invalid/", "Failed to resolve host: Name or service not known"),
     ):
-        await bot.set_webhook(nowhere)
-        tries = len(
+        await bot.set_webhook(unreachable_url)
+        attempts = len(
             tg.deliveries
         )  # count after set_webhook: until then, an attempt at the old URL may finish
-        await until(lambda before=tries: len(tg.deliveries) > before)
-        assert (await bot.get_webhook_info()).last_error_message == why
+        await until(lambda before=attempts: len(tg.deliveries) > before)
+        assert (await bot.get_webhook_info()).last_error_message == expected_error
     assert (await bot.get_webhook_info()).pending_update_count == 1
 
     await bot.set_webhook(endpoint.url)
 
-    assert await endpoint.got(1) == ["one"]
+    assert await endpoint.wait_for_texts(1) == ["one"]
     assert (await bot.get_webhook_info()).last_error_message is None
 
 
@@ -120,11 +120,11 @@ async def test_at_most_max_connections_are_open(
 
     for number in range(6):
         await tg.person(f"P{number}").send("x")
-    await until(lambda: endpoint.inside == 2)
+    await until(lambda: endpoint.in_flight == 2)
     endpoint.gate.set()
-    await endpoint.got(6)
+    await endpoint.wait_for_texts(6)
 
-    assert endpoint.most_inside == 2
+    assert endpoint.max_in_flight == 2
     assert (await bot.get_webhook_info()).max_connections == 2
 
 
@@ -133,12 +133,12 @@ async def test_only_allowed_update_kinds_are_delivered(
 ) -> None:
     await bot.set_webhook(endpoint.url, allowed_updates=["message"])
 
-    said = await ada.send("one")
-    await ada.edit(said, "edited")
+    message = await ada.send("one")
+    await ada.edit(message, "edited")
     await ada.send("two")
 
-    assert await endpoint.got(2) == ["one", "two"]
-    assert len(endpoint.taken) == 2
+    assert await endpoint.wait_for_texts(2) == ["one", "two"]
+    assert len(endpoint.accepted) == 2
 
 
 async def test_a_webhook_and_getupdates_exclude_each_other(
@@ -180,7 +180,7 @@ async def test_set_webhook_can_drop_pending_updates(
     await bot.set_webhook(endpoint.url, drop_pending_updates=True)
     await ada.send("new")
 
-    assert await endpoint.got(1) == ["new"]
+    assert await endpoint.wait_for_texts(1) == ["new"]
 
 
 async def test_the_webhook_outlives_a_restart_of_the_server(
@@ -190,11 +190,11 @@ async def test_the_webhook_outlives_a_restart_of_the_server(
     await tg.stop()
     await ada.send("while away")
     await asyncio.sleep(0.05)
-    assert endpoint.taken == []
+    assert endpoint.accepted == []
 
     await tg.start()
 
-    assert await endpoint.got(1) == ["while away"]
+    assert await endpoint.wait_for_texts(1) == ["while away"]
 
 
 async def test_an_update_without_a_chat_is_delivered(
@@ -202,12 +202,12 @@ async def test_an_update_without_a_chat_is_delivered(
 ) -> None:
     await bot.set_webhook(endpoint.url)
     tg.inject({"brand_new": {"x": 1}}, {"brand_new": 2})
-    await endpoint.got(2)
-    assert [set(update) for update in endpoint.taken] == [{"update_id", "brand_new"}] * 2
+    await endpoint.wait_for_texts(2)
+    assert [set(update) for update in endpoint.accepted] == [{"update_id", "brand_new"}] * 2
 
 
 @pytest.mark.parametrize(
-    ("params", "why"),
+    ("params", "expected_error"),
     [
         ({"url": "ftp://x.org/"}, "invalid webhook URL"),
         ({"url": "http://"}, "invalid webhook URL"),
@@ -217,10 +217,10 @@ async def test_an_update_without_a_chat_is_delivered(
         ({"url": "http://x.org/", "certificate": "x"}, 'knows no parameter "certificate"'),
     ],
 )
-async def test_a_bad_webhook_is_refused(call: Call, params: dict[str, str], why: str) -> None:
+async def test_a_bad_webhook_is_refused(call: Call, params: dict[str, str], expected_error: str) -> None:
     status, body = await call("setWebhook", **params)
     assert status == 400
-    assert why in body["description"]
+    assert expected_error in body["description"]
 
 
 async def test_an_empty_url_removes_the_webhook(bot: telegram.Bot, endpoint: Endpoint) -> None:

@@ -38,7 +38,7 @@ class EchoBot:
 
     def __init__(self, tg: LocalTelegram) -> None:
         self.tg = tg
-        self.heard: list[str] = []
+        self.received: list[str] = []
         self.stopping = False
         self._handled = 0
 
@@ -55,7 +55,7 @@ class EchoBot:
 
     async def _answer(self, bot: telegram.Bot, message: telegram.Message) -> None:
         text = message.text or f"dice {message.dice.emoji if message.dice else '?'}"
-        self.heard.append(text)
+        self.received.append(text)
         if text == "file":
             await bot.send_document(message.chat_id, b'{"you": 1}', filename="you.json")
             return
@@ -72,7 +72,7 @@ class EchoBot:
     async def _tapped(self, query: telegram.CallbackQuery) -> None:
         message = query.message
         assert isinstance(message, telegram.Message)
-        self.heard.append(f"[{query.data}]")
+        self.received.append(f"[{query.data}]")
         await query.answer(f"pressed {query.data}")
         await message.edit_text(f"{message.text}\nnow {query.data}", reply_markup=message.reply_markup)
 
@@ -92,7 +92,7 @@ async def echo() -> AsyncIterator[EchoBot]:
         # Stop the bot without cancelling it, because a client cancelled while connecting leaks its socket.
         bot.stopping = True
         while not running.done():
-            tg.world.updates.hang_up()
+            tg.world.updates.release_poll()
             await asyncio.sleep(0.01)
         await running
 

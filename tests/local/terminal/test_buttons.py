@@ -13,12 +13,12 @@ from codemojex.local.terminal.letters import Letters
 from codemojex.texts.console import console
 from tests.local.telegram.conftest import client
 from tests.local.terminal.conftest import KEYS, EchoBot, buttons
-from tests.local.terminal.test_pipe import talk
+from tests.local.terminal.test_pipe import chat_over_pipe
 
 
-async def lines(echo: EchoBot, you: Person, folder: Path, *typed: str) -> list[str]:
+async def pipe_output(echo: EchoBot, you: Person, folder: Path, *typed: str) -> list[str]:
     """Pipe in these lines and return the output, split into messages."""
-    code, printed = await talk(echo, you, "\n".join(typed).encode(), folder)
+    code, printed = await chat_over_pipe(echo, you, "\n".join(typed).encode(), folder)
     assert code == 0
     return printed.rstrip("\n").split("\n\n")
 
@@ -27,48 +27,50 @@ async def lines(echo: EchoBot, you: Person, folder: Path, *typed: str) -> list[s
 async def test_a_number_or_a_label_presses_the_button(
     echo: EchoBot, you: Person, tmp_path: Path, typed: str
 ) -> None:
-    printed = await lines(echo, you, tmp_path, "offer go no", typed)
+    printed = await pipe_output(echo, you, tmp_path, "offer go no", typed)
 
     # Only the changed line of the edit is printed.
     assert printed == ["you said offer go no\n[1 go]  [2 no]", "(pressed no)", "(edited) now no"]
-    assert echo.heard == ["offer go no", "[no]"]
+    assert echo.received == ["offer go no", "[no]"]
 
 
 @pytest.mark.parametrize("typed", ["/press 3", "/press stop"])
 async def test_pressing_a_missing_button_lists_the_available_ones(
     echo: EchoBot, you: Person, tmp_path: Path, typed: str
 ) -> None:
-    printed = await lines(echo, you, tmp_path, "offer go no", typed)
+    printed = await pipe_output(echo, you, tmp_path, "offer go no", typed)
     assert printed[1] == f"(There's no button {typed.split()[1]}. Choose from: 1 go, 2 no.)"
-    assert echo.heard == ["offer go no"]
+    assert echo.received == ["offer go no"]
 
 
 async def test_without_buttons_a_number_is_a_message_and_a_press_is_refused(
     echo: EchoBot, you: Person, tmp_path: Path
 ) -> None:
-    printed = await lines(echo, you, tmp_path, "2", "/press 2", "/press")
+    printed = await pipe_output(echo, you, tmp_path, "2", "/press 2", "/press")
     assert printed == ["you said 2", *[f"({console().no_button('2', [])})"] * 2]
-    assert echo.heard == ["2"]
+    assert echo.received == ["2"]
 
 
 async def test_a_bare_number_presses_only_a_button_of_the_latest_message(
     echo: EchoBot, you: Person, tmp_path: Path
 ) -> None:
-    await lines(echo, you, tmp_path, "offer go no", "hi", "2", "/press 2")
-    assert echo.heard == ["offer go no", "hi", "2", "[no]"]
+    await pipe_output(echo, you, tmp_path, "offer go no", "hi", "2", "/press 2")
+    assert echo.received == ["offer go no", "hi", "2", "[no]"]
 
 
 async def test_emoji_keyboard_buttons_are_hidden_but_can_be_pressed_by_label_or_letter(
     echo: EchoBot, you: Person, tmp_path: Path
 ) -> None:
-    printed = await lines(echo, you, tmp_path, "offer 🍎 🍌 ✅", "1", "/press 🍌", "/press a", "/press ✅")
+    printed = await pipe_output(
+        echo, you, tmp_path, "offer 🍎 🍌 ✅", "1", "/press 🍌", "/press a", "/press ✅"
+    )
 
     assert printed[0] == "you said offer 🍎 🍌 ✅"
-    assert echo.heard == ["offer 🍎 🍌 ✅", "1", "[🍌]", "[🍎]", "[✅]"]
+    assert echo.received == ["offer 🍎 🍌 ✅", "1", "[🍌]", "[🍎]", "[✅]"]
 
 
 @pytest.mark.parametrize(
-    ("said", "told"),
+    ("text", "expected"),
     [
         ("offer 🍎\n\nYour guess: ⬜⬜⬜⬜⬜⬜", [{0}]),
         ("offer 🍎\n\nYour guess: ⬜⬜⬜⬜⬜⬜\nno pins", [{0, 1, 3}]),
@@ -78,55 +80,55 @@ async def test_emoji_keyboard_buttons_are_hidden_but_can_be_pressed_by_label_or_
     ],
 )
 async def test_an_empty_draft_line_is_hidden(
-    echo: EchoBot, you: Person, said: str, told: list[set[int] | None]
+    echo: EchoBot, you: Person, text: str, expected: list[set[int] | None]
 ) -> None:
-    hearing = InboxReader(you, Letters(KEYS))
-    await you.send(said)
+    reader = InboxReader(you, Letters(KEYS))
+    await you.send(text)
     await echo.settled()
 
-    assert [heard.lines for heard in hearing.news()] == told
+    assert [shown.lines for shown in reader.news()] == expected
 
 
 async def test_an_edited_or_reposted_card_shows_only_its_new_lines(echo: EchoBot, you: Person) -> None:
     # A card with the emoji keyboard, changed by the bot without any button press.
-    hearing = InboxReader(you, Letters(KEYS))
+    reader = InboxReader(you, Letters(KEYS))
     keys = buttons("🍎", "✅")
 
-    def told() -> list[tuple[list[str], bool]]:
-        news = [(heard.event.text.split("\n"), heard) for heard in hearing.news()]
-        return [([lines[at] for at in sorted(heard.lines or ())], heard.follows) for lines, heard in news]
+    def new_lines() -> list[tuple[list[str], bool]]:
+        news = [(shown.event.text.split("\n"), shown) for shown in reader.news()]
+        return [([lines[at] for at in sorted(shown.lines or ())], shown.follows) for lines, shown in news]
 
     await you.send("hello")
     await echo.settled()
-    assert len(told()) == 1
+    assert len(new_lines()) == 1
 
     async with client(echo.tg) as bot:
         card = await bot.send_message(you.id, "left: 9\none\n🎯 🍎⬜", reply_markup=keys)
-        assert len(told()) == 1
+        assert len(new_lines()) == 1
 
         await card.edit_text("left: 9\none\n🎯 🍎🍌", reply_markup=keys)
-        typed = told()
+        typed = new_lines()
         await card.edit_text("left: 8\none\ntwo\n🎯 ⬜⬜", reply_markup=keys)
-        edited = told()
+        edited = new_lines()
         await card.delete()
         await bot.send_message(you.id, "left: 7\none\ntwo\nthree\n🎯 ⬜⬜", reply_markup=keys)
 
     # A change to the draft alone prints nothing, because the prompt shows the draft.
     assert typed == []
     assert edited == [(["left: 8", "two"], True)]
-    assert told() == [(["left: 7", "three"], False)]
+    assert new_lines() == [(["left: 7", "three"], False)]
 
 
 async def test_only_the_last_of_several_unread_edits_is_shown(echo: EchoBot, you: Person) -> None:
-    hearing = InboxReader(you, Letters(KEYS))
+    reader = InboxReader(you, Letters(KEYS))
     await you.send("offer go no")
     await echo.settled()
-    assert len(list(hearing.news())) == 1
+    assert len(list(reader.news())) == 1
 
     for label in ("go", "no"):
-        assert await press(you, hearing.buttons, f"/press {label}") is not None
+        assert await press(you, reader.buttons, f"/press {label}") is not None
         await echo.settled()
-    [first, second, edit] = list(hearing.news())
+    [first, second, edit] = list(reader.news())
 
     assert [first.event.detail, second.event.detail] == ["pressed go", "pressed no"]
     assert edit.event.text.endswith("now go\nnow no")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from codemojex.local.terminal.buttons import slip
+from codemojex.local.terminal.buttons import explain_typo
 from codemojex.local.terminal.letters import Letters, Slots
 from codemojex.local.terminal.screen import preview
 from codemojex.texts.console import console
@@ -46,7 +46,7 @@ def test_translate_uses_the_current_keyboard() -> None:
 
 
 @pytest.mark.parametrize(
-    ("typed", "said"),
+    ("typed", "explanation"),
     [
         ("abcdez", "This game has no letter z. Use a-h."),
         ("abxdez", "This game has no letters x and z. Use a-h."),
@@ -73,18 +73,18 @@ def test_translate_uses_the_current_keyboard() -> None:
         ("", None),
     ],
 )
-def test_a_mistyped_guess_gets_an_explanation(typed: str, said: str | None) -> None:
-    assert Letters(KEYS).slip(typed) == said
+def test_a_mistyped_guess_gets_an_explanation(typed: str, explanation: str | None) -> None:
+    assert Letters(KEYS).explain_typo(typed) == explanation
 
 
 def test_no_word_is_a_mistyped_guess_with_an_empty_keyboard() -> None:
-    assert Letters(()).slip("abc") is None
+    assert Letters(()).explain_typo("abc") is None
 
 
 def test_a_command_name_is_not_a_mistyped_guess() -> None:
-    assert slip("ahead", Letters(KEYS), []) is None
-    assert slip("bead", Letters(KEYS), []) is not None
-    assert slip("Bead", Letters(KEYS), [("bead", "a command")]) is None
+    assert explain_typo("ahead", Letters(KEYS), []) is None
+    assert explain_typo("bead", Letters(KEYS), []) is not None
+    assert explain_typo("Bead", Letters(KEYS), [("bead", "a command")]) is None
 
 
 @pytest.mark.parametrize(
@@ -114,13 +114,13 @@ def test_translate_converts_symbol_names_and_the_arguments_of_pin_and_guess(type
     assert Letters(KEYS, names=vocabulary().names).translate(typed) == sent
 
 
-def pinned(*slots: str | None) -> Letters:
+def letters_with_pins(*slots: str | None) -> Letters:
     row: Slots = (*slots, *[None] * (6 - len(slots)))
     return Letters(KEYS, lambda: row, vocabulary().names)
 
 
 @pytest.mark.parametrize(
-    ("typed", "sent", "said"),
+    ("typed", "sent", "explanation"),
     [
         ("cdef", "🍇🍓🍒🍍", None),
         ("grapes d e f", "🍇🍓🍒🍍", None),
@@ -131,15 +131,15 @@ def pinned(*slots: str | None) -> Letters:
         ("abcdefgh", "abcdefgh", "“abcdefgh” has 8 letters, but you need 4 emojis for the unpinned spots."),
     ],
 )
-def test_with_pins_a_guess_has_fewer_letters(typed: str, sent: str, said: str | None) -> None:
-    letters = pinned("🍎", "🍌")
-    assert letters.free() == 4
+def test_with_pins_a_guess_has_fewer_letters(typed: str, sent: str, explanation: str | None) -> None:
+    letters = letters_with_pins("🍎", "🍌")
+    assert letters.unpinned_count() == 4
     assert letters.translate(typed) == sent
-    assert letters.slip(typed) == said
+    assert letters.explain_typo(typed) == explanation
 
 
 @pytest.mark.parametrize(
-    ("slots", "typed", "drawn"),
+    ("slots", "typed", "expected"),
     [
         ((), "abc", "   🍎🍌🍇 · · ·"),
         ((), "apple b", "   🍎🍌 · · · ·"),
@@ -150,9 +150,9 @@ def test_with_pins_a_guess_has_fewer_letters(typed: str, sent: str, said: str | 
     ],
 )
 def test_the_prompt_shows_the_guess_with_its_pins(
-    slots: tuple[str | None, ...], typed: str, drawn: str
+    slots: tuple[str | None, ...], typed: str, expected: str
 ) -> None:
-    assert "".join(part[1] for part in preview(pinned(*slots), typed)) == drawn
+    assert "".join(part[1] for part in preview(letters_with_pins(*slots), typed)) == expected
 
 
 def test_a_guess_has_as_many_letters_as_the_code() -> None:
@@ -162,19 +162,22 @@ def test_a_guess_has_as_many_letters_as_the_code() -> None:
         "🍎🍌🍇🍓",
         "abcdef",
     )
-    assert letters.slip("abcdef") == "“abcdef” has 6 letters, but a guess needs 4 emojis."
+    assert letters.explain_typo("abcdef") == "“abcdef” has 6 letters, but a guess needs 4 emojis."
     assert "".join(part[1] for part in preview(letters, "ab")) == "   🍎🍌 · ·"
 
 
 def test_an_unknown_name_in_a_list_of_symbol_names_is_reported() -> None:
     letters = Letters(KEYS, names=vocabulary().names)
-    said = letters.slip("apple banana orange strawberry cherries pineapple")
-    assert said == "I don't know an emoji called orange. See /rules for the names."
-    assert letters.slip("apple banana grapes strawberry cherries pineapple") is None
-    assert letters.slip("I had an apple and a banana for lunch") is None
+    explanation = letters.explain_typo("apple banana orange strawberry cherries pineapple")
+    assert explanation == "I don't know an emoji called orange. See /rules for the names."
+    assert letters.explain_typo("apple banana grapes strawberry cherries pineapple") is None
+    assert letters.explain_typo("I had an apple and a banana for lunch") is None
 
 
 def test_mistyped_guesses_are_explained_in_the_current_language() -> None:
     letters = Letters(KEYS, words=lambda: console("ru"))
-    assert letters.slip("abz") == "В этой игре нет буквы z. Используй a-h. Кроме того, для попытки нужно 6."
-    assert letters.slip("bad") == "В «bad» 3 буквы, а для попытки нужно 6."
+    assert (
+        letters.explain_typo("abz")
+        == "В этой игре нет буквы z. Используй a-h. Кроме того, для попытки нужно 6."
+    )
+    assert letters.explain_typo("bad") == "В «bad» 3 буквы, а для попытки нужно 6."

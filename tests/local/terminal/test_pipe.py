@@ -20,7 +20,7 @@ from tests.local.terminal.conftest import KEYS, EchoBot
 EMPTY = console().empty()
 
 
-async def talk(echo: EchoBot, you: Person, typed: bytes, folder: Path) -> tuple[int, str]:
+async def chat_over_pipe(echo: EchoBot, you: Person, typed: bytes, folder: Path) -> tuple[int, str]:
     """Chat over a real pipe. Return the exit code and the output."""
     reading, writing = os.pipe()
 
@@ -58,7 +58,7 @@ async def talk(echo: EchoBot, you: Person, typed: bytes, folder: Path) -> tuple[
 async def test_each_line_is_a_message_and_each_answer_is_printed(
     echo: EchoBot, you: Person, tmp_path: Path, typed: bytes, printed: str
 ) -> None:
-    assert await talk(echo, you, typed, tmp_path) == (0, printed)
+    assert await chat_over_pipe(echo, you, typed, tmp_path) == (0, printed)
 
 
 async def test_an_answer_is_printed_before_the_next_line_is_sent(
@@ -66,7 +66,7 @@ async def test_an_answer_is_printed_before_the_next_line_is_sent(
 ) -> None:
     numbers = [f"line {number}" for number in range(80)]
 
-    code, printed = await talk(echo, you, "\n".join(numbers).encode(), tmp_path)
+    code, printed = await chat_over_pipe(echo, you, "\n".join(numbers).encode(), tmp_path)
 
     assert code == 0
     assert printed.split("\n\n") == [f"you said {number}" for number in numbers[:-1]] + [
@@ -75,11 +75,11 @@ async def test_an_answer_is_printed_before_the_next_line_is_sent(
 
 
 async def test_a_very_long_line_is_cut_to_one_message(echo: EchoBot, you: Person, tmp_path: Path) -> None:
-    code, printed = await talk(echo, you, "🍎".encode() * 200_000 + b"\nnext\n", tmp_path)
+    code, printed = await chat_over_pipe(echo, you, "🍎".encode() * 200_000 + b"\nnext\n", tmp_path)
     assert code == 0
     assert "(Your message was shortened to the limit of 4,096 characters.)" in printed
     assert printed.endswith("you said next\n")
-    assert [len(text) for text in echo.heard] == [4096, 4]
+    assert [len(text) for text in echo.received] == [4096, 4]
 
 
 async def test_a_text_stream_without_a_descriptor_works(echo: EchoBot, you: Person) -> None:
@@ -94,7 +94,7 @@ async def test_messages_received_before_the_first_line_are_printed(
     echo: EchoBot, you: Person, tmp_path: Path
 ) -> None:
     await you.send("from earlier")
-    assert await talk(echo, you, b"", tmp_path) == (0, "you said from earlier\n")
+    assert await chat_over_pipe(echo, you, b"", tmp_path) == (0, "you said from earlier\n")
 
 
 async def test_a_closed_output_pipe_ends_the_chat_with_exit_code_1(echo: EchoBot, you: Person) -> None:
@@ -111,8 +111,8 @@ async def test_a_closed_output_pipe_ends_the_chat_with_exit_code_1(echo: EchoBot
 
 def test_the_stdin_thread_exits_cleanly_when_the_loop_stops_early(monkeypatch: pytest.MonkeyPatch) -> None:
     # The input has more lines than are read ahead, and only one is consumed.
-    died: list[object] = []
-    monkeypatch.setattr(threading, "excepthook", died.append)
+    thread_errors: list[object] = []
+    monkeypatch.setattr(threading, "excepthook", thread_errors.append)
     reading, writing = os.pipe()
     os.write(writing, b"line\n" * 200)
 
@@ -120,15 +120,15 @@ def test_the_stdin_thread_exits_cleanly_when_the_loop_stops_early(monkeypatch: p
         return await anext(lines(stdin))
 
     with os.fdopen(reading, encoding="utf-8") as stdin:
-        said = asyncio.run(take_one(stdin))
+        first_line = asyncio.run(take_one(stdin))
         os.close(writing)
         for thread in threading.enumerate():
             if thread.name == "stdin":
                 thread.join(5)
                 assert not thread.is_alive()
 
-    assert said == "line"
-    assert died == []
+    assert first_line == "line"
+    assert thread_errors == []
 
 
 async def test_a_read_error_is_treated_as_end_of_input(echo: EchoBot, you: Person) -> None:

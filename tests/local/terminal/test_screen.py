@@ -29,7 +29,7 @@ CHOICES = {
     "settings mode": [["classic", "pegs", "blind"]],
 }
 
-_WHERE = "\x1b[6n"
+_CURSOR_QUERY = "\x1b[6n"
 """The escape sequence that requests the cursor position. Every real terminal answers it."""
 
 
@@ -38,13 +38,13 @@ class Terminal:
 
     def __init__(self, master: int) -> None:
         self._master = master
-        self.drawn = ""
+        self.raw_output = ""
 
     def read(self) -> None:
         with contextlib.suppress(OSError):
-            drawn = os.read(self._master, 65_536).decode("utf-8", "replace")
-            self.drawn += drawn
-            for _ in range(drawn.count(_WHERE)):
+            data = os.read(self._master, 65_536).decode("utf-8", "replace")
+            self.raw_output += data
+            for _ in range(data.count(_CURSOR_QUERY)):
                 self.press("\x1b[9;1R")
 
     def press(self, keys: str) -> None:
@@ -53,23 +53,25 @@ class Terminal:
     @property
     def text(self) -> str:
         """The output so far, without escape sequences."""
-        return _ESCAPES.sub("", self.drawn)
+        return _ESCAPES.sub("", self.raw_output)
 
-    async def shows(self, words: str | Callable[[str], bool], timeout_s: float = 60.0) -> None:
+    async def wait_for(self, expected: str | Callable[[str], bool], timeout_s: float = 60.0) -> None:
         """Wait until the output contains the text or satisfies the predicate."""
         try:
             async with asyncio.timeout(timeout_s):
-                while not (words(self.text) if callable(words) else words in self.text):
+                while not (expected(self.text) if callable(expected) else expected in self.text):
                     await asyncio.sleep(0.01)
         except TimeoutError:
-            raise AssertionError(f"{words!r} was not drawn; the screen was:\n{self.text[-2000:]}") from None
+            raise AssertionError(
+                f"{expected!r} was not drawn; the screen was:\n{self.text[-2000:]}"
+            ) from None
 
-    def forget(self) -> None:
-        self.drawn = ""
+    def clear(self) -> None:
+        self.raw_output = ""
 
 
 @contextlib.asynccontextmanager
-async def seated(
+async def running_chat(
     echo: EchoBot,
     you: Person,
     columns: int = 80,
@@ -85,7 +87,7 @@ async def seated(
         os.fdopen(os.dup(slave), encoding="utf-8") as stdin,
         os.fdopen(slave, "w", encoding="utf-8") as stdout,
     ):
-        chatting = asyncio.create_task(
+        chat_task = asyncio.create_task(
             chat(
                 you,
                 settled=echo.settled,
@@ -98,17 +100,17 @@ async def seated(
             )
         )
         try:
-            await terminal.shows(ready)
-            yield terminal, chatting
+            await terminal.wait_for(ready)
+            yield terminal, chat_task
         finally:
-            chatting.cancel()
-            await asyncio.gather(chatting, return_exceptions=True)
+            chat_task.cancel()
+            await asyncio.gather(chat_task, return_exceptions=True)
             loop.remove_reader(master)
             os.close(master)
 
 
 @pytest.fixture(autouse=True)
-def _plain_terminal(monkeypatch: pytest.MonkeyPatch) -> None:
+def _colour_terminal(monkeypatch: pytest.MonkeyPatch) -> None:
     """Use a colour terminal, regardless of the environment that runs the tests."""
     monkeypatch.setenv("TERM", "xterm-256color")
     monkeypatch.delenv("NO_COLOR", raising=False)
@@ -116,7 +118,7 @@ def _plain_terminal(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 async def test_the_screen_opens_with_a_welcome_and_the_first_step(echo: EchoBot, you: Person) -> None:
-    async with seated(echo, you) as (terminal, _):
+    async with running_chat(echo, you) as (terminal, _):
         assert "Crack the secret emoji code" in terminal.text
         assert "Type /new to start" in terminal.text
         assert "like abcdef" in terminal.text
@@ -124,157 +126,157 @@ async def test_the_screen_opens_with_a_welcome_and_the_first_step(echo: EchoBot,
 
 
 async def test_six_letters_are_shown_and_sent_as_emojis(echo: EchoBot, you: Person) -> None:
-    async with seated(echo, you) as (terminal, _):
+    async with running_chat(echo, you) as (terminal, _):
         terminal.press("abc")
-        await terminal.shows("🍎🍌🍇 · · ·")
+        await terminal.wait_for("🍎🍌🍇 · · ·")
         terminal.press("def\r")
 
-        await terminal.shows("❯ 🍎🍌🍇🍓🍒🍍")
-        await terminal.shows("● you said 🍎🍌🍇🍓🍒🍍")
-        assert echo.heard == ["🍎🍌🍇🍓🍒🍍"]
-        assert "\x1b[1m🍎🍌🍇🍓🍒🍍" in terminal.drawn  # bold, as in the bot's HTML
+        await terminal.wait_for("❯ 🍎🍌🍇🍓🍒🍍")
+        await terminal.wait_for("● you said 🍎🍌🍇🍓🍒🍍")
+        assert echo.received == ["🍎🍌🍇🍓🍒🍍"]
+        assert "\x1b[1m🍎🍌🍇🍓🍒🍍" in terminal.raw_output  # bold, as in the bot's HTML
 
 
 async def test_edits_appear_as_updates(echo: EchoBot, you: Person) -> None:
-    async with seated(echo, you) as (terminal, _):
+    async with running_chat(echo, you) as (terminal, _):
         terminal.press("edit me\r")
-        await terminal.shows("✎ thought better of it")
+        await terminal.wait_for("✎ thought better of it")
 
 
 async def test_help_also_shows_the_letter_legend(echo: EchoBot, you: Person) -> None:
-    async with seated(echo, you) as (terminal, _):
+    async with running_chat(echo, you) as (terminal, _):
         terminal.press("/help\r")
-        await terminal.shows("Playing in the terminal")
-        await terminal.shows("d 🍓 strawberry")
+        await terminal.wait_for("Playing in the terminal")
+        await terminal.wait_for("d 🍓 strawberry")
         assert terminal.text.index("you said /help") < terminal.text.index("Playing in the terminal")
 
 
 async def test_tab_completes_commands_and_names(echo: EchoBot, you: Person) -> None:
-    async with seated(echo, you) as (terminal, _):
+    async with running_chat(echo, you) as (terminal, _):
         terminal.press("/n")
-        await terminal.shows("Start a game")
+        await terminal.wait_for("Start a game")
         terminal.press("\t\r")
-        await terminal.shows("you said /new")
+        await terminal.wait_for("you said /new")
         terminal.press("straw\t")
-        await terminal.shows("🍓 · · · · ·")
+        await terminal.wait_for("🍓 · · · · ·")
         terminal.press("\r")
 
-        await terminal.shows("you said 🍓")
-        assert echo.heard == ["/new", "🍓"]
+        await terminal.wait_for("you said 🍓")
+        assert echo.received == ["/new", "🍓"]
 
 
 async def test_tab_completes_the_words_after_new(echo: EchoBot, you: Person) -> None:
-    async with seated(echo, you) as (terminal, _):
+    async with running_chat(echo, you) as (terminal, _):
         terminal.press("/new pegs ha")
-        await terminal.shows("hard")
+        await terminal.wait_for("hard")
         terminal.press("\t\r")
 
-        await terminal.shows("you said /new pegs hard")
-        assert echo.heard == ["/new pegs hard"]
+        await terminal.wait_for("you said /new pegs hard")
+        assert echo.received == ["/new pegs hard"]
 
 
 async def test_a_mistyped_guess_is_explained_locally_and_not_sent(echo: EchoBot, you: Person) -> None:
-    async with seated(echo, you) as (terminal, _):
+    async with running_chat(echo, you) as (terminal, _):
         terminal.press("abxdez\r")
-        await terminal.shows("This game has no letters x and z. Use a-h.")
+        await terminal.wait_for("This game has no letters x and z. Use a-h.")
         terminal.press("bad\r")
-        await terminal.shows("“bad” has 3 letters, but a guess needs 6 emojis.")
+        await terminal.wait_for("“bad” has 3 letters, but a guess needs 6 emojis.")
         terminal.press("abcdef\r")
-        await terminal.shows("you said 🍎🍌🍇🍓🍒🍍")
+        await terminal.wait_for("you said 🍎🍌🍇🍓🍒🍍")
 
-        assert echo.heard == ["🍎🍌🍇🍓🍒🍍"]
+        assert echo.received == ["🍎🍌🍇🍓🍒🍍"]
 
 
 async def test_the_up_arrow_recalls_the_last_line(echo: EchoBot, you: Person) -> None:
-    async with seated(echo, you) as (terminal, _):
+    async with running_chat(echo, you) as (terminal, _):
         terminal.press("hello\r")
-        await terminal.shows("you said hello")
+        await terminal.wait_for("you said hello")
         terminal.press("\x1b[A\r")
-        await terminal.shows(lambda text: text.count("you said hello") == 2)
+        await terminal.wait_for(lambda text: text.count("you said hello") == 2)
 
 
 async def test_control_d_prints_outstanding_replies_and_exits(echo: EchoBot, you: Person) -> None:
-    async with seated(echo, you) as (terminal, chatting):
+    async with running_chat(echo, you) as (terminal, chat_task):
         terminal.press("last words\r\x04")
-        assert await asyncio.wait_for(chatting, 60) == 0
-        await terminal.shows("Bye!")
+        assert await asyncio.wait_for(chat_task, 60) == 0
+        await terminal.wait_for("Bye!")
         assert terminal.text.index("you said last words") < terminal.text.index("Bye!")
 
 
 async def test_control_c_clears_the_line_and_quits_when_pressed_twice(echo: EchoBot, you: Person) -> None:
-    async with seated(echo, you) as (terminal, chatting):
+    async with running_chat(echo, you) as (terminal, chat_task):
         terminal.press("never sent\x03")
-        await terminal.shows("Press Ctrl-C again to quit")
+        await terminal.wait_for("Press Ctrl-C again to quit")
         terminal.press("hi\r")
-        await terminal.shows("you said hi")
-        assert not chatting.done()
+        await terminal.wait_for("you said hi")
+        assert not chat_task.done()
         terminal.press("\x03\x03")
 
-        assert await asyncio.wait_for(chatting, 60) == 0
-        assert echo.heard == ["hi"]
+        assert await asyncio.wait_for(chat_task, 60) == 0
+        assert echo.received == ["hi"]
 
 
 async def test_the_control_c_hint_disappears_on_typing_or_after_a_timeout(
     echo: EchoBot, you: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async with seated(echo, you) as (terminal, chatting):
+    async with running_chat(echo, you) as (terminal, chat_task):
         terminal.press("\x03")
-        await terminal.shows("Press Ctrl-C again to quit")
-        terminal.forget()
+        await terminal.wait_for("Press Ctrl-C again to quit")
+        terminal.clear()
         terminal.press("h")
 
         # Typing resets the count, so the next Ctrl-C does not quit.
-        await terminal.shows("Enter sends")
+        await terminal.wait_for("Enter sends")
         terminal.press("\x7f\x03")
-        await terminal.shows("Press Ctrl-C again to quit")
-        assert not chatting.done()
+        await terminal.wait_for("Press Ctrl-C again to quit")
+        assert not chat_task.done()
 
-    monkeypatch.setattr("codemojex.local.terminal.screen._LEAVING_S", 1.0)
-    monkeypatch.setattr("codemojex.local.terminal.screen._REDRAWN_S", 0.05)
-    async with seated(echo, you) as (terminal, _):
+    monkeypatch.setattr("codemojex.local.terminal.screen._QUIT_WINDOW_S", 1.0)
+    monkeypatch.setattr("codemojex.local.terminal.screen._REDRAW_INTERVAL_S", 0.05)
+    async with running_chat(echo, you) as (terminal, _):
         terminal.press("\x03")
-        await terminal.shows("Press Ctrl-C again to quit")
-        terminal.forget()
+        await terminal.wait_for("Press Ctrl-C again to quit")
+        terminal.clear()
 
-        await terminal.shows("Enter sends")
+        await terminal.wait_for("Enter sends")
 
 
 async def test_a_number_presses_a_button_and_the_edit_shows_only_new_lines(
     echo: EchoBot, you: Person
 ) -> None:
-    async with seated(echo, you) as (terminal, _):
+    async with running_chat(echo, you) as (terminal, _):
         terminal.press("offer go no\r")
-        await terminal.shows("│ [1 go]  [2 no]")
-        await terminal.shows("· Type a number to press its button.")
+        await terminal.wait_for("│ [1 go]  [2 no]")
+        await terminal.wait_for("· Type a number to press its button.")
         terminal.press("2\r")
 
-        await terminal.shows("❯ [no]")
-        await terminal.shows("· pressed no")
-        await terminal.shows("✎ now no")
+        await terminal.wait_for("❯ [no]")
+        await terminal.wait_for("· pressed no")
+        await terminal.wait_for("✎ now no")
         assert terminal.text.count("● you said offer go no") == 1
 
 
 async def test_a_link_to_the_bot_is_opened_when_it_is_pasted(echo: EchoBot, you: Person) -> None:
     link = "https://t.me/codemojex_bot?start=r_B7G6ZU"
-    async with seated(echo, you) as (terminal, _):
+    async with running_chat(echo, you) as (terminal, _):
         terminal.press(f"say {link}\r")
-        await terminal.shows("· This terminal is single-player")
+        await terminal.wait_for("· This terminal is single-player")
         terminal.press(f"{link}\r/join {link}\r")
-        await terminal.shows(lambda text: text.count("● you said /start r_B7G6ZU") == 2)
-        assert echo.heard[1:] == ["/start r_B7G6ZU"] * 2
+        await terminal.wait_for(lambda text: text.count("● you said /start r_B7G6ZU") == 2)
+        assert echo.received[1:] == ["/start r_B7G6ZU"] * 2
 
 
 async def test_the_screen_uses_the_players_language(echo: EchoBot, you: Person) -> None:
     context = ChatContext(words=lambda: console("ru"), names=vocabulary().names)
-    async with seated(echo, you, context=context, ready="Enter – отправить") as (terminal, _):
+    async with running_chat(echo, you, context=context, ready="Enter – отправить") as (terminal, _):
         assert "Разгадай секретный код" in terminal.text
         assert "6 букв или эмодзи, или команда" in terminal.text
         terminal.press("/ne")
-        await terminal.shows("Начать игру")
+        await terminal.wait_for("Начать игру")
         terminal.press("\x15/help\r")
-        await terminal.shows("Игра в терминале")
+        await terminal.wait_for("Игра в терминале")
         terminal.press("\x03\x03")
-        await terminal.shows("Пока!")
+        await terminal.wait_for("Пока!")
         for english in ("Enter sends", "Type", "Playing in the terminal", "Bye"):
             assert english not in terminal.text
 
@@ -284,7 +286,7 @@ async def test_a_returning_player_sees_the_game_in_progress(echo: EchoBot, you: 
         greeting="Your guesses so far\n1. 🍎🍌🍇🍓🍒🍍  420/600",
         pins=lambda: ("🍎", None, "🍌", None, None, None),
     )
-    async with seated(echo, you, context=context) as (terminal, _):
+    async with running_chat(echo, you, context=context) as (terminal, _):
         assert "You have a game in progress" in terminal.text
         assert "Type /new to start" not in terminal.text
         assert "│ 1. 🍎🍌🍇🍓🍒🍍  420/600" in terminal.text
@@ -292,25 +294,25 @@ async def test_a_returning_player_sees_the_game_in_progress(echo: EchoBot, you: 
 
 
 async def test_an_empty_line_sends_nothing(echo: EchoBot, you: Person) -> None:
-    async with seated(echo, you) as (terminal, _):
+    async with running_chat(echo, you) as (terminal, _):
         terminal.press("\r  \rhi\r")
-        await terminal.shows("you said hi")
-        assert echo.heard == ["hi"]
+        await terminal.wait_for("you said hi")
+        assert echo.received == ["hi"]
 
 
 async def test_a_pasted_block_is_sent_line_by_line(echo: EchoBot, you: Person) -> None:
-    async with seated(echo, you) as (terminal, _):
+    async with running_chat(echo, you) as (terminal, _):
         terminal.press("\x1b[200~one\ntwo\x1b[201~\r")
-        await terminal.shows("you said two")
-        assert echo.heard == ["one", "two"]
+        await terminal.wait_for("you said two")
+        assert echo.received == ["one", "two"]
 
 
 @pytest.mark.parametrize("columns", [60, 120])
 async def test_no_line_is_wider_than_the_terminal(echo: EchoBot, you: Person, columns: int) -> None:
-    async with seated(echo, you, columns) as (terminal, _):
+    async with running_chat(echo, you, columns) as (terminal, _):
         terminal.press("word " * 30 + "\r")
-        await terminal.shows("● you said")
-        await terminal.shows(lambda text: text.count("Enter sends") > 1)
+        await terminal.wait_for("● you said")
+        await terminal.wait_for(lambda text: text.count("Enter sends") > 1)
         blocks = re.findall(r"[●│] ([^\r\n│]*)[\r\n]", terminal.text)
         assert len(blocks) > 1
         assert columns - 20 < max(map(len, blocks)) + 8 <= columns
@@ -320,12 +322,12 @@ async def test_the_no_color_variable_disables_colours(
     echo: EchoBot, you: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     coloured = re.compile(r"\x1b\[[0-9;]*(?:3[0-7]|9[0-7]|38;5)[0-9;]*m")
-    async with seated(echo, you) as (terminal, _):
-        assert coloured.search(terminal.drawn)
+    async with running_chat(echo, you) as (terminal, _):
+        assert coloured.search(terminal.raw_output)
 
     monkeypatch.setenv("NO_COLOR", "1")
-    async with seated(echo, you) as (terminal, _):
+    async with running_chat(echo, you) as (terminal, _):
         terminal.press("hi\r")
-        await terminal.shows("you said hi")
+        await terminal.wait_for("you said hi")
 
-        assert coloured.search(terminal.drawn) is None
+        assert coloured.search(terminal.raw_output) is None

@@ -6,7 +6,7 @@ import os
 import shutil
 
 _NAMES = ("chromium", "chromium-browser", "google-chrome", "google-chrome-stable")
-QUIET = (
+CHROMIUM_FLAGS = (
     "--no-sandbox",
     "--disable-gpu",
     "--disable-quic",
@@ -21,6 +21,6 @@ QUIET = (
 )
 
 
-def chromium() -> str | None:
+def find_chromium() -> str | None:
     """Return the browser's path: $CHROMIUM, or else the first known name on PATH."""
     return os.environ.get("CHROMIUM") or next(filter(None, map(shutil.which, _NAMES)), None)

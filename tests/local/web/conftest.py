@@ -15,25 +15,25 @@ from codemojex.game.keyboards import THEMES, keyboard
 from codemojex.local.telegram import LocalTelegram
 from codemojex.local.web import Listener, People, Site, Symbols
 from codemojex.testing.game import Game
-from tests.local.web.chromium import QUIET, chromium
-from tests.local.web.tab import Desk
+from tests.local.web.chromium import CHROMIUM_FLAGS, find_chromium
+from tests.local.web.tab import Windows
 
-_START_S = 90.0
+_START_TIMEOUT_S = 90.0
 
 
 @pytest.fixture
-def crowd(game: Game) -> People:
+def roster(game: Game) -> People:
     """Ada, Bo, Cy and their group "Code breakers", connected to the running game."""
-    crowd = People(game.telegram)
-    crowd.settle()
-    return crowd
+    roster = People(game.telegram)
+    roster.add_defaults()
+    return roster
 
 
 @pytest.fixture
-async def silent_site() -> AsyncIterator[Site]:
+async def site_without_bot() -> AsyncIterator[Site]:
     """The web client with the default people, on a local Telegram without a bot."""
     async with LocalTelegram() as telegram, served(People(telegram)) as site:
-        site.crowd.settle()
+        site.roster.add_defaults()
         yield site
 
 
@@ -44,16 +44,16 @@ def listener() -> Listener | None:
 
 
 @pytest.fixture
-async def site(crowd: People, listener: Listener | None) -> AsyncIterator[Site]:
+async def site(roster: People, listener: Listener | None) -> AsyncIterator[Site]:
     """The page's server."""
-    async with served(crowd, listener) as site:
+    async with served(roster, listener) as site:
         yield site
 
 
 @contextlib.asynccontextmanager
-async def served(crowd: People, listener: Listener | None = None) -> AsyncIterator[Site]:
+async def served(roster: People, listener: Listener | None = None) -> AsyncIterator[Site]:
     names = {symbol.char: symbol.name for theme in THEMES.values() for symbol in theme.symbols}
-    site = Site(crowd, Symbols(names, keyboard().chars), listener)
+    site = Site(roster, Symbols(names, keyboard().chars), listener)
     await site.start()
     yield site
     await site.stop()
@@ -62,31 +62,31 @@ async def served(crowd: People, listener: Listener | None = None) -> AsyncIterat
 @pytest.fixture(scope="session")
 def chromium_address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     """Start one headless Chromium for this process, and yield its DevTools address."""
-    found = chromium()
-    if found is None:
+    executable = find_chromium()
+    if executable is None:
         pytest.skip("no Chromium: set CHROMIUM, or put chromium or google-chrome on PATH")
     folder = tmp_path_factory.mktemp("chromium")
-    order = [
-        found,
+    command = [
+        executable,
         "--headless",
-        *QUIET,
+        *CHROMIUM_FLAGS,
         "--remote-debugging-port=0",
         f"--user-data-dir={folder}",
         "about:blank",
     ]
-    with subprocess.Popen(order, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as running:
+    with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
         try:
-            yield _address(folder / "DevToolsActivePort", running)
+            yield _wait_for_devtools(folder / "DevToolsActivePort", process)
         finally:
-            running.terminate()
+            process.terminate()
 
 
-def _address(file: Path, running: subprocess.Popen[bytes]) -> str:
+def _wait_for_devtools(file: Path, process: subprocess.Popen[bytes]) -> str:
     """Wait for Chromium to write its DevTools port to ``file``, and return the address."""
-    until = time.monotonic() + _START_S
+    deadline = time.monotonic() + _START_TIMEOUT_S
     while not (file.exists() and file.read_text("utf-8").count("\n")):
-        assert running.poll() is None, f"Chromium ended with {running.returncode}"
-        assert time.monotonic() < until, f"Chromium did not start within {_START_S:g} s"
+        assert process.poll() is None, f"Chromium ended with {process.returncode}"
+        assert time.monotonic() < deadline, f"Chromium did not start within {_START_TIMEOUT_S:g} s"
         time.sleep(0.02)
     return f"http://127.0.0.1:{file.read_text('utf-8').splitlines()[0]}"
 
@@ -103,9 +103,9 @@ async def browser(
 
 
 @pytest.fixture
-async def desk(browser: Browser, site: Site) -> AsyncIterator[Desk]:
+async def windows(browser: Browser, site: Site) -> AsyncIterator[Windows]:
     """Opens windows on the web client. Fails the test if any logged an error or made an external request."""
-    desk = Desk(browser, site.url, app_url=site.crowd.telegram.world.options.main_web_app)
-    yield desk
-    await desk.close()
-    assert desk.wrong == []
+    windows = Windows(browser, site.url, app_url=site.roster.telegram.world.options.main_web_app)
+    yield windows
+    await windows.close()
+    assert windows.errors == []

@@ -12,7 +12,7 @@ from playwright.async_api import Browser, expect
 
 from codemojex.game.scoring import score
 from codemojex.texts.marks import EXACT, MISPLACED
-from tests.local.web.tab import PHONE, Desk, Scheme, Tab
+from tests.local.web.tab import PHONE, Scheme, Tab, Windows
 
 SECRET = "🍌🍎🍇🍓"
 _WIDTH = PHONE[0]
@@ -63,8 +63,8 @@ class Album:
 async def take(browser: Browser, url: str, folder: Path) -> None:
     """Play every scene on the page at ``url``, whose secret is `SECRET`, and save the pictures in ``folder``."""
     folder.mkdir(parents=True, exist_ok=True)
-    album, desk = Album(folder), Desk(browser, url)
-    ada, bo, cy = [await desk.window(name) for name in ("Ada", "Bo", "Cy")]
+    album, windows = Album(folder), Windows(browser, url)
+    ada, bo, cy = [await windows.window(name) for name in ("Ada", "Bo", "Cy")]
     await _first_game(album, ada)
     await _duel(album, ada, bo)
     await _loss(album, cy)

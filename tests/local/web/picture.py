@@ -28,13 +28,13 @@ from emq import console
 from emq.embedded.server import EmbeddedServer
 from tests.emq.core.constellations import free_ports
 from tests.local.web import phone_screens
-from tests.local.web.chromium import QUIET, chromium
-from tests.local.web.tab import Desk, Scheme
+from tests.local.web.chromium import CHROMIUM_FLAGS, find_chromium
+from tests.local.web.tab import Scheme, Windows
 from tests.miniapp.page import picture as miniapp_picture
 
 IMAGES = Path(__file__).parents[3] / "docs" / "images"
 _WIDTH, _HEIGHT = 1120, 760
-_SHARP = 1.5
+_SCALE = 1.5
 _SECRET = "🥝🍌🍇🍋🍒🍐"
 _ROUND = (
     ("Ada", "🍌🍇🍎🍓🍒🍍"),
@@ -47,30 +47,30 @@ async def take(which: list[str]) -> None:
     """Take these pictures, or all."""
     if which[:1] == ["phone"] and len(which) != 2:
         sys.exit("usage: python -m tests.local.web.picture phone FOLDER")
-    found = chromium()
-    if found is None:
+    executable = find_chromium()
+    if executable is None:
         sys.exit("no Chromium: set CHROMIUM, or put chromium or google-chrome on PATH")
     if "miniapp" in which or not which:
         miniapp_picture.take(IMAGES / "miniapp.webp")
     async with async_playwright() as playwright:
-        browser = await playwright.chromium.launch(executable_path=found, args=list(QUIET))
+        browser = await playwright.chromium.launch(executable_path=executable, args=list(CHROMIUM_FLAGS))
         if which[:1] == ["phone"]:
-            async with _page(phone_screens.SECRET) as url:
+            async with _web_client(phone_screens.SECRET) as url:
                 await phone_screens.take(browser, url, Path(which[1]))
         if "page" in which or not which:
-            async with _page(_SECRET) as url:
+            async with _web_client(_SECRET) as url:
                 await _play(browser, url)
         if "consoles" in which or not which:
             async with consoles() as addresses:
                 for name, address in addresses.items():
-                    await shoot(browser, address, IMAGES / f"{name}.png")
+                    await screenshot_console(browser, address, IMAGES / f"{name}.png")
         await browser.close()
 
 
 async def _play(browser: Browser, url: str) -> None:
     """Play the round and take the picture."""
-    desk = Desk(browser, url, sharp=_SHARP)
-    tabs = {name: await desk.window(name, size=(_WIDTH, _HEIGHT)) for name in ("Ada", "Bo", "Cy")}
+    windows = Windows(browser, url, scale=_SCALE)
+    tabs = {name: await windows.window(name, size=(_WIDTH, _HEIGHT)) for name in ("Ada", "Bo", "Cy")}
     for tab in tabs.values():
         await tab.opens("Code breakers")
     await tabs["Ada"].says("/new 15")
@@ -83,15 +83,15 @@ async def _play(browser: Browser, url: str) -> None:
     await bo.says(_SECRET)
     await bo.sees("Bo cracked the code!")
     await expect(bo.page.get_by_role("button", name="Play again")).to_be_visible()
-    more = await bo.log.evaluate(_MORE)
-    await bo.page.set_viewport_size({"width": _WIDTH, "height": _HEIGHT + round(more)})
+    extra_height = await bo.log.evaluate(_EXTRA_HEIGHT_JS)
+    await bo.page.set_viewport_size({"width": _WIDTH, "height": _HEIGHT + round(extra_height)})
     await bo.log.evaluate("log => (log.scrollTop = log.scrollHeight)")
     await bo.page.evaluate("document.activeElement.blur()")
     await bo.shot(IMAGES / "page.png")
 
 
 # Returns the extra window height at which the view starts at the board and includes everything below it.
-_MORE = """
+_EXTRA_HEIGHT_JS = """
 (log) => {
   const board = [...log.querySelectorAll("[data-id]")].find((each) => each.textContent.includes("cracked!"));
   const above = board.getBoundingClientRect().top - log.getBoundingClientRect().top + log.scrollTop;
@@ -101,26 +101,26 @@ _MORE = """
 
 
 @asynccontextmanager
-async def _page(secret: str) -> AsyncIterator[str]:
+async def _web_client(secret: str) -> AsyncIterator[str]:
     """Start `codemojex play --web` in a temporary home folder, and yield its URL."""
     with tempfile.TemporaryDirectory(prefix="codemojex-") as home:
-        running = await _start("play", "--web", "--secret", secret, CODEMOJEX_HOME=home)
+        process = await _start("play", "--web", "--secret", secret, CODEMOJEX_HOME=home)
         try:
-            assert running.stdout is not None
-            (url,) = re.findall(r"http\S+/", (await running.stdout.readline()).decode())
+            assert process.stdout is not None
+            (url,) = re.findall(r"http\S+/", (await process.stdout.readline()).decode())
             yield url
         finally:
-            running.terminate()
-            await running.wait()
+            process.terminate()
+            await process.wait()
 
 
-async def shoot(
+async def screenshot_console(
     browser: Browser, address: str, to: Path, size: tuple[int, int] = (_WIDTH, 640), scheme: Scheme = "light"
 ) -> None:
     """Take a screenshot of a console page once it shows live data."""
     width, height = size
     page = await browser.new_page(
-        viewport={"width": width, "height": height}, color_scheme=scheme, device_scale_factor=_SHARP
+        viewport={"width": width, "height": height}, color_scheme=scheme, device_scale_factor=_SCALE
     )
     await page.goto(address)
     await expect(page.locator("#pulse[data-state=live]")).to_be_visible()
@@ -139,7 +139,7 @@ async def consoles() -> AsyncIterator[dict[str, str]]:
         players = await _start(
             "swarm", "--rate=7", "--seconds=600", f"--redis={url}/1", f"--database={store_url}"
         )
-        watching = await _start(
+        console_process = await _start(
             "console",
             "--listen=0",
             "--json",
@@ -148,45 +148,45 @@ async def consoles() -> AsyncIterator[dict[str, str]]:
             CODEMOJEX_HOME=home,
         )
         try:
-            assert watching.stdout is not None
-            health = json.loads(await watching.stdout.readline())["url"]
+            assert console_process.stdout is not None
+            health = json.loads(await console_process.stdout.readline())["url"]
             async with emq.connect(url) as conn, console.serving(console.Site(conn, ["mail"])) as address:
-                writing = asyncio.create_task(_write_letters(conn.queue("mail")))
-                await asyncio.sleep(_LIVE_S)
+                writing = asyncio.create_task(_generate_mail_jobs(conn.queue("mail")))
+                await asyncio.sleep(_WARM_UP_S)
                 yield {"console": f"{address}queue/mail", "health": health}
                 writing.cancel()
         finally:
-            for running in (watching, players):
-                running.terminate()
-                await running.wait()
+            for process in (console_process, players):
+                process.terminate()
+                await process.wait()
             await server.stop()
 
 
-_LIVE_S = 125
+_WARM_UP_S = 125
 
 
-async def _write_letters(mail: emq.Queue) -> None:
+async def _generate_mail_jobs(mail: emq.Queue) -> None:
     """Enqueue emails in random bursts and process them. A few fail permanently."""
-    dice = random.Random(1)
+    rng = random.Random(1)
 
     async def send(job: emq.HeldJob) -> None:
-        await asyncio.sleep(dice.expovariate(25))
-        if dice.random() < 0.002:
+        await asyncio.sleep(rng.expovariate(25))
+        if rng.random() < 0.002:
             raise emq.Dead("no address")
 
     async with asyncio.TaskGroup() as tasks:
         tasks.create_task(emq.Worker(mail, send).run())
         while True:
             await mail.enqueue_many(
-                [(emq.mint("JOB"), b"ada@example.org") for _ in range(dice.randrange(1, 60))]
+                [(emq.mint("JOB"), b"ada@example.org") for _ in range(rng.randrange(1, 60))]
             )
-            await asyncio.sleep(dice.expovariate(2))
+            await asyncio.sleep(rng.expovariate(2))
 
 
-async def _start(*words: str, **settings: str) -> asyncio.subprocess.Process:
-    order = [sys.executable, "-m", "codemojex.cli.main", *words]
+async def _start(*arguments: str, **settings: str) -> asyncio.subprocess.Process:
+    command = [sys.executable, "-m", "codemojex.cli.main", *arguments]
     return await asyncio.create_subprocess_exec(
-        *order, env={**os.environ, **settings}, stdout=subprocess.PIPE
+        *command, env={**os.environ, **settings}, stdout=subprocess.PIPE
     )
 
 

@@ -11,28 +11,28 @@ from playwright.async_api import Browser, BrowserContext, Frame, Locator, Page, 
 DESKTOP = (1180, 820)
 PHONE = (390, 844)
 # Console messages that the browser logs when a test cuts the connection or provokes a refusal.
-_EXPECTED = ("WebSocket", "ERR_CONNECTION", "status of 409")
+_EXPECTED_MESSAGES = ("WebSocket", "ERR_CONNECTION", "status of 409")
 PATIENCE_MS = 60_000
 expect.set_options(timeout=PATIENCE_MS)
 
 Scheme = Literal["light", "dark"]
 
 
-class Desk:
+class Windows:
     """Opens browser windows, and records the errors that occur in any of them.
 
     Args:
-        sharp: the device scale factor for screenshots.
+        scale: the device scale factor for screenshots.
         app_url: the Mini App, which may also be requested.
     """
 
-    def __init__(self, browser: Browser, url: str, sharp: float = 1, app_url: str | None = None) -> None:
-        self._browser, self.url, self._sharp = browser, url, sharp
+    def __init__(self, browser: Browser, url: str, scale: float = 1, app_url: str | None = None) -> None:
+        self._browser, self.url, self._scale = browser, url, scale
         script = urljoin(url, "/js/telegram-web-app.js")
         self._allowed = (url,) if app_url is None else (url, app_url, script)
         self._contexts: list[BrowserContext] = []
-        self.wrong: list[str] = []
-        self.asked: list[str] = []
+        self.errors: list[str] = []
+        self.requested_urls: list[str] = []
         """The URL of every request from any window."""
 
     async def window(
@@ -43,15 +43,15 @@ class Desk:
         context = await self._browser.new_context(
             viewport={"width": width, "height": height},
             color_scheme=scheme,
-            device_scale_factor=self._sharp,
+            device_scale_factor=self._scale,
         )
         self._contexts.append(context)
         page = await context.new_page()
         page.set_default_timeout(PATIENCE_MS)
-        page.on("console", lambda said: self._note(said.type in ("error", "warning"), said.text))
-        page.on("pageerror", lambda error: self._note(True, str(error)))
-        page.on("dialog", lambda dialog: self._note(True, f"a dialog: {dialog.message}"))
-        page.on("request", self._look)
+        page.on("console", lambda message: self._record(message.type in ("error", "warning"), message.text))
+        page.on("pageerror", lambda error: self._record(True, str(error)))
+        page.on("dialog", lambda dialog: self._record(True, f"a dialog: {dialog.message}"))
+        page.on("request", self._on_request)
         await page.goto(self.url)
         tab = Tab(page)
         await tab.becomes(person)
@@ -61,14 +61,14 @@ class Desk:
         for context in self._contexts:
             await context.close()
 
-    def _note(self, wrong: bool, what: str) -> None:
-        if wrong and not any(words in what for words in _EXPECTED):
-            self.wrong.append(what)
+    def _record(self, is_error: bool, description: str) -> None:
+        if is_error and not any(words in description for words in _EXPECTED_MESSAGES):
+            self.errors.append(description)
 
-    def _look(self, request: Request) -> None:
-        self.asked.append(request.url)
+    def _on_request(self, request: Request) -> None:
+        self.requested_urls.append(request.url)
         if not request.url.startswith(self._allowed):
-            self.wrong.append(f"a request to {request.url}")
+            self.errors.append(f"a request to {request.url}")
 
 
 class Tab:
@@ -121,7 +121,7 @@ class Tab:
     async def menu(self, message: Locator, item: str) -> None:
         """Choose from the menu of a message."""
         await message.hover()
-        await message.get_by_role("button", name="More about this message").click()
+        await message.get_by_role("button", name="Message actions").click()
         await self.page.get_by_role("menu").get_by_role("menuitem", name=item).click()
 
     # -- inspection ------------------------------------------------------------------------------
@@ -136,11 +136,11 @@ class Tab:
 
     async def sees(self, words: str) -> Locator:
         """Wait for a message that contains this text, and return its locator."""
-        found = self.message(words)
-        await expect(found).to_be_visible()
-        return found
+        message = self.message(words)
+        await expect(message).to_be_visible()
+        return message
 
-    async def toasted(self, words: str) -> None:
+    async def sees_toast(self, words: str) -> None:
         """Wait for a toast that contains this text."""
         await expect(self.page.locator("#toast")).to_contain_text(words)
 

@@ -7,51 +7,51 @@ import stat
 
 import pytest
 
-from codemojex.local.access import Address, keep, recall
+from codemojex.local.access import Address, recall, save_address
 from codemojex.local.telegram import LocalTelegram
 from codemojex.local.web import Listener, People, Site, Symbols
 from tests.ports import held
 
 
-async def _url(kept):
+async def _start_and_get_url(key_file):
     async with LocalTelegram() as telegram:
-        site = Site(People(telegram), Symbols({}, ()), Listener(kept))
+        site = Site(People(telegram), Symbols({}, ()), Listener(key_file))
         await site.start()
         await site.stop()
         return site.url
 
 
 async def test_the_address_is_stable_across_starts_and_its_file_is_private(tmp_path):
-    kept = tmp_path / "page.key"
-    first = await _url(kept)
-    with held(recall(kept).port):
-        assert await _url(kept) == first
-    assert stat.S_IMODE(kept.stat().st_mode) == 0o600
+    key_file = tmp_path / "page.key"
+    first = await _start_and_get_url(key_file)
+    with held(recall(key_file).port):
+        assert await _start_and_get_url(key_file) == first
+    assert stat.S_IMODE(key_file.stat().st_mode) == 0o600
     assert first.startswith("http://127.0.0.1:")
 
 
 async def test_the_key_differs_for_each_file_and_for_each_start_without_one(tmp_path):
-    urls = [await _url(each) for each in (tmp_path / "one", tmp_path / "two", None, None)]
+    urls = [await _start_and_get_url(each) for each in (tmp_path / "one", tmp_path / "two", None, None)]
     assert len({url.split("/")[3] for url in urls}) == 4
 
 
 async def test_a_port_in_use_gives_the_page_a_new_port_and_key(tmp_path):
     # Old tabs reveal the key to whichever program now has the port.
-    kept = tmp_path / "page.key"
-    first = await _url(kept)
-    with socket.create_server(("127.0.0.1", recall(kept).port)):
-        second = await _url(kept)
+    key_file = tmp_path / "page.key"
+    first = await _start_and_get_url(key_file)
+    with socket.create_server(("127.0.0.1", recall(key_file).port)):
+        second = await _start_and_get_url(key_file)
 
     assert first.split("/")[2] != second.split("/")[2]
     assert first.split("/")[3] != second.split("/")[3]
-    with held(recall(kept).port):
-        assert await _url(kept) == second
+    with held(recall(key_file).port):
+        assert await _start_and_get_url(key_file) == second
 
 
 @pytest.mark.parametrize("mode", [0o640, 0o604, 0o660])
 def test_a_key_file_readable_by_others_is_ignored(tmp_path, mode):
     path = tmp_path / "page.key"
-    keep(path, Address(4_711, "k" * 24))
+    save_address(path, Address(4_711, "k" * 24))
     assert recall(path) == Address(4_711, "k" * 24)
     path.chmod(mode)
     assert recall(path).key != "k" * 24

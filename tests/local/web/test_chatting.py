@@ -10,8 +10,8 @@ from codemojex.bot.handlers import command_table
 from tests.local.telegram.conftest import client
 
 
-async def test_a_deep_link_in_a_message_joins_a_room_as_in_telegram(desk):
-    ada, bo = await desk.window("Ada"), await desk.window("Bo")
+async def test_a_deep_link_in_a_message_joins_a_room_as_in_telegram(windows):
+    ada, bo = await windows.window("Ada"), await windows.window("Bo")
     await ada.starts()
     await ada.says("/invite")
     link = (await ada.sees("t.me/codemojex_bot?start=")).get_by_role("link").first
@@ -28,8 +28,8 @@ async def test_a_deep_link_in_a_message_joins_a_room_as_in_telegram(desk):
     await ada.sees("Bo")
 
 
-async def test_a_command_in_a_message_is_sent_by_a_click(desk):
-    ada = await desk.window("Ada")
+async def test_a_command_in_a_message_is_sent_by_a_click(windows):
+    ada = await windows.window("Ada")
     await ada.starts()
 
     await ada.says("/privacy")
@@ -38,16 +38,16 @@ async def test_a_command_in_a_message_is_sent_by_a_click(desk):
     await expect(ada.log.locator("[data-id]").filter(has_text="/privacy export")).to_have_count(2)
 
 
-async def test_a_slash_offers_the_commands_of_the_bot(desk):
-    ada = await desk.window("Ada")
+async def test_a_slash_offers_the_commands_of_the_bot(windows):
+    ada = await windows.window("Ada")
     await ada.starts()
 
     await ada.text.press_sequentially("/")
-    everything = await ada.page.get_by_role("option").count()
+    option_count = await ada.page.get_by_role("option").count()
     await ada.text.press_sequentially("se")
 
     await expect(ada.page.get_by_role("option")).to_have_count(1)
-    assert everything == len(command_table().menu())
+    assert option_count == len(command_table().menu())
 
     await ada.text.press("Tab")
 
@@ -55,8 +55,8 @@ async def test_a_slash_offers_the_commands_of_the_bot(desk):
     await expect(ada.page.get_by_role("listbox")).to_be_hidden()
 
 
-async def test_an_export_can_be_saved(desk):
-    ada = await desk.window("Ada")
+async def test_an_export_can_be_saved(windows):
+    ada = await windows.window("Ada")
     await ada.starts()
     await ada.sees("Hi, Ada!")
 
@@ -69,8 +69,8 @@ async def test_an_export_can_be_saved(desk):
     assert '"Ada"' in saved.read_text("utf-8")
 
 
-async def test_html_formatting_is_rendered_as_elements(desk, game, crowd):
-    ada = await desk.window("Ada")
+async def test_html_formatting_is_rendered_as_elements(windows, game, roster):
+    ada = await windows.window("Ada")
     await ada.starts()
     await ada.sees("Hi, Ada!")
     html = (
@@ -80,7 +80,7 @@ async def test_html_formatting_is_rendered_as_elements(desk, game, crowd):
     )
 
     async with client(game.telegram) as bot:
-        await bot.send_message(next(iter(crowd.people)), html, parse_mode="HTML")
+        await bot.send_message(next(iter(roster.people)), html, parse_mode="HTML")
     message = await ada.sees("bold and italic")
 
     for tag, words in {
@@ -101,9 +101,9 @@ async def test_html_formatting_is_rendered_as_elements(desk, game, crowd):
     await expect(message.locator(".spoiler.shown")).to_have_text("the end")
 
 
-async def test_an_alert_stays_open_until_it_is_dismissed(desk, game, crowd, site):
-    ada = await desk.window("Ada")
-    person = next(iter(crowd.people))
+async def test_an_alert_stays_open_until_it_is_dismissed(windows, game, roster, site):
+    ada = await windows.window("Ada")
+    person = next(iter(roster.people))
 
     site.feed.put("answer", press="1", person=person, text="You have no hints left", alert=True)
 
@@ -113,26 +113,26 @@ async def test_an_alert_stays_open_until_it_is_dismissed(desk, game, crowd, site
     await expect(dialog).to_have_count(0)
 
 
-async def test_a_day_separator_precedes_each_days_messages(desk, crowd):
-    ada, bo = list(crowd.people.values())[:2]
-    group = next(iter(crowd.groups.values()))
+async def test_a_day_separator_precedes_each_days_messages(windows, roster):
+    ada, bo = list(roster.people.values())[:2]
+    group = next(iter(roster.groups.values()))
     await bo.say(group, "Until then", at=datetime.now(UTC) - timedelta(days=1))
     await ada.say(group, "Here we are")
 
-    tab = await desk.window("Ada")
+    tab = await windows.window("Ada")
     await tab.opens("Code breakers")
 
     days = await tab.log.locator(".day").all_inner_texts()
     assert days[-2:] == ["Yesterday", "Today"]
 
 
-async def test_a_new_message_keeps_the_scroll_position_and_shows_a_counter(desk, crowd, game):
-    bo = list(crowd.people.values())[1]
-    group = next(iter(crowd.groups.values()))
+async def test_a_new_message_keeps_the_scroll_position_and_shows_a_counter(windows, roster, game):
+    bo = list(roster.people.values())[1]
+    group = next(iter(roster.groups.values()))
     await game.rest()
     for number in range(450):
         await bo.say(group, f"message {number}")
-    ada = await desk.window("Ada")
+    ada = await windows.window("Ada")
     await ada.opens("Code breakers")
     await ada.sees("message 449")
     await expect(ada.log.locator("[data-id]")).to_have_count(200)
@@ -140,7 +140,7 @@ async def test_a_new_message_keeps_the_scroll_position_and_shows_a_counter(desk,
     await ada.log.evaluate("log => log.scrollTop = 500")
     await expect(ada.page.locator("#down")).to_be_visible()
     await bo.say(group, "and one more")
-    await expect(ada.page.get_by_role("button", name="To the newest: 1 new")).to_be_visible()
+    await expect(ada.page.get_by_role("button", name="Jump to latest: 1 new")).to_be_visible()
 
     assert await ada.log.evaluate("log => log.scrollTop") == 500
 
@@ -151,13 +151,13 @@ async def test_a_new_message_keeps_the_scroll_position_and_shows_a_counter(desk,
     await expect(ada.log.locator("[data-id]")).to_have_count(400)
 
 
-async def test_a_refused_message_is_restored_to_the_text_box_with_a_toast(desk, crowd):
-    ada = await desk.window("Ada")
+async def test_a_refused_message_is_restored_to_the_text_box_with_a_toast(windows, roster):
+    ada = await windows.window("Ada")
     await ada.starts()
     await ada.sees("Hi, Ada!")
-    await next(iter(crowd.people.values())).block()
+    await next(iter(roster.people.values())).block()
 
     await ada.says("hello?")
 
-    await ada.toasted("The bot is blocked")
+    await ada.sees_toast("The bot is blocked")
     await expect(ada.text).to_have_value("hello?")

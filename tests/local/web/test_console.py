@@ -8,11 +8,11 @@ import emq
 from emq import console
 from tests.emq.core.makers import Maker
 from tests.local.web.tab import PHONE
-from tests.local.web.test_looks import CONTRAST
+from tests.local.web.test_layout import CONTRAST
 
 DESKTOP = (1280, 800)
 WIDTHS = "[document.documentElement.scrollWidth, innerWidth]"
-READ = ".tabs a, .tabs b, .chart span, .chart strong, dt, dd, small, .note, .note a, .bad, .letters p, button, code"
+TEXTS = ".tabs a, .tabs b, .chart span, .chart strong, dt, dd, small, .note, .note a, .bad, .letters p, button, code"
 CONTRASTS = (
     f"all => all.filter((each) => each.checkVisibility()).map((each) => [({CONTRAST})(each), each.outerHTML])"
 )
@@ -22,29 +22,29 @@ async def test_dead_letters_can_be_listed_requeued_and_removed_in_the_console(
     browser: Browser, valkey_url: str, queue: str
 ) -> None:
     async with emq.connect(valkey_url) as conn, console.serving(console.Site(conn, [queue])) as address:
-        make, wrong = Maker(conn, queue), []
+        make, errors = Maker(conn, queue), []
         for _ in range(3):
             await make.dead()
         page = await browser.new_page()
-        page.on("console", lambda said: wrong.append(said.text))
-        page.on("pageerror", lambda error: wrong.append(str(error)))
+        page.on("console", lambda message: errors.append(message.text))
+        page.on("pageerror", lambda error: errors.append(str(error)))
 
-        async def fits() -> None:
+        async def check_layout() -> None:
             """Assert that nothing overflows and that all text has enough contrast."""
             for (width, height), scheme in ((DESKTOP, "light"), (PHONE, "dark")):
                 await page.set_viewport_size({"width": width, "height": height})
                 await page.emulate_media(color_scheme=scheme)
-                wide, there = await page.evaluate(WIDTHS)
-                assert wide <= there
-                seen = await page.locator(READ).evaluate_all(CONTRASTS)
-                assert [each for each in seen if each[0] < 4.5] == []
+                content_width, window_width = await page.evaluate(WIDTHS)
+                assert content_width <= window_width
+                contrasts = await page.locator(TEXTS).evaluate_all(CONTRASTS)
+                assert [each for each in contrasts if each[0] < 4.5] == []
 
         await page.goto(address)
         await page.get_by_role("link", name=queue).click()
         await expect(page.get_by_text("has dead letters")).to_be_visible()
-        await fits()
+        await check_layout()
         await page.get_by_role("link", name="Dead letters 3").click()
-        await fits()
+        await check_layout()
 
         # The count updates live when another job fails.
         await make.dead()
@@ -65,4 +65,4 @@ async def test_dead_letters_can_be_listed_requeued_and_removed_in_the_console(
         await expect(page.get_by_text("No dead letters.")).to_be_visible()
         assert len(await make.members(make.keys.pending)) == 3
         await page.close()
-        assert wrong == []
+        assert errors == []

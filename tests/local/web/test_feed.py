@@ -14,20 +14,20 @@ BUTTONS = {"inline_keyboard": [[{"text": "a", "callback_data": "1"}, {"text": "b
 
 
 @pytest.fixture
-async def crowd():
+async def roster():
     async with LocalTelegram() as telegram:
-        crowd = People(telegram)
-        crowd.settle()
-        yield crowd
+        roster = People(telegram)
+        roster.add_defaults()
+        yield roster
 
 
 @pytest.fixture
-def feed(crowd):
-    return Feed(crowd.telegram)
+def feed(roster):
+    return Feed(roster.telegram)
 
 
-async def test_since_returns_the_entries_after_a_sequence_number(crowd, feed):
-    ada, *_ = crowd.people.values()
+async def test_since_returns_the_entries_after_a_sequence_number(roster, feed):
+    ada, *_ = roster.people.values()
 
     for number in range(5):
         await ada.send(f"word {number}")
@@ -37,7 +37,7 @@ async def test_since_returns_the_entries_after_a_sequence_number(crowd, feed):
     assert feed.since(5) == []
 
 
-async def test_since_returns_none_for_a_dropped_or_future_number(crowd, feed):
+async def test_since_returns_none_for_a_dropped_or_future_number(roster, feed):
     for _ in range(2_005):
         feed.put("deleted", chat=1, id=1)
 
@@ -46,15 +46,15 @@ async def test_since_returns_none_for_a_dropped_or_future_number(crowd, feed):
     assert feed.since(2_006) is None
 
 
-async def test_callback_answers_are_matched_to_their_presses_in_any_order(crowd, feed):
-    ada, *_ = crowd.people.values()
-    acts = Actions(crowd, feed)
+async def test_callback_answers_are_matched_to_their_presses_in_any_order(roster, feed):
+    ada, *_ = roster.people.values()
+    actions = Actions(roster, feed)
     await ada.send("hi")
-    async with client(crowd.telegram) as bot:
-        said = await bot.send_message(ada.id, "press", reply_markup=BUTTONS)
+    async with client(roster.telegram) as bot:
+        message = await bot.send_message(ada.id, "press", reply_markup=BUTTONS)
         body = '{"person": %d, "chat": %d, "message": %d, "data": "%s"}'
-        one = await acts.do("press", (body % (ada.id, ada.id, said.message_id, "1")).encode())
-        two = await acts.do("press", (body % (ada.id, ada.id, said.message_id, "2")).encode())
+        one = await actions.do("press", (body % (ada.id, ada.id, message.message_id, "1")).encode())
+        two = await actions.do("press", (body % (ada.id, ada.id, message.message_id, "2")).encode())
 
         await bot.answer_callback_query(two["press"], "second")
         await bot.answer_callback_query(one["press"], "first", show_alert=True)
@@ -67,25 +67,25 @@ async def test_callback_answers_are_matched_to_their_presses_in_any_order(crowd,
     ]
 
 
-async def test_a_button_removed_by_a_concurrent_edit_can_still_be_pressed(crowd, feed):
-    ada, *_ = crowd.people.values()
-    acts = Actions(crowd, feed)
+async def test_a_button_removed_by_a_concurrent_edit_can_still_be_pressed(roster, feed):
+    ada, *_ = roster.people.values()
+    actions = Actions(roster, feed)
     await ada.send("hi")
-    async with client(crowd.telegram) as bot:
-        said = await bot.send_message(ada.id, "press", reply_markup=BUTTONS)
-        await said.edit_text("over")
+    async with client(roster.telegram) as bot:
+        message = await bot.send_message(ada.id, "press", reply_markup=BUTTONS)
+        await message.edit_text("over")
 
-    body = f'{{"person": {ada.id}, "chat": {ada.id}, "message": {said.message_id}, "data": "2"}}'
-    await acts.do("press", body.encode())
+    body = f'{{"person": {ada.id}, "chat": {ada.id}, "message": {message.message_id}, "data": "2"}}'
+    await actions.do("press", body.encode())
 
-    assert crowd.telegram.pending()[-1]["callback_query"]["data"] == "2"
+    assert roster.telegram.pending()[-1]["callback_query"]["data"] == "2"
 
 
-async def test_a_new_member_adds_a_chat_entry_and_a_service_message(crowd, feed):
-    group = next(iter(crowd.groups.values()))
+async def test_a_new_member_adds_a_chat_entry_and_a_service_message(roster, feed):
+    group = next(iter(roster.groups.values()))
 
-    dee = crowd.meet()
-    crowd.join(dee)
+    dee = roster.add_person()
+    roster.add_to_first_group(dee)
 
     chats = [entry["chat"] for entry in feed.since(0) if entry["kind"] == "chat"]
     assert dee.id in chats[-1]["members"]

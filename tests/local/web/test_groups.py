@@ -11,8 +11,8 @@ NEAR = "🍌🍎🍇🍓🍒🍍"
 FAR = "🍌🍎🍓🍇🍍🍒"
 
 
-async def test_two_players_share_a_board_and_both_see_the_winner(desk):
-    ada, bo = await desk.window("Ada"), await desk.window("Bo", size=PHONE)
+async def test_two_players_share_a_board_and_both_see_the_winner(windows):
+    ada, bo = await windows.window("Ada"), await windows.window("Bo", size=PHONE)
     for each in (ada, bo):
         await each.opens("Code breakers")
 
@@ -32,8 +32,8 @@ async def test_two_players_share_a_board_and_both_see_the_winner(desk):
     await expect(bo.log.locator(".row.mine")).to_have_count(1)
 
 
-async def test_a_draft_toast_in_a_group_is_shown_only_to_its_author(desk):
-    ada, bo = await desk.window("Ada"), await desk.window("Bo")
+async def test_a_draft_toast_in_a_group_is_shown_only_to_its_author(windows):
+    ada, bo = await windows.window("Ada"), await windows.window("Bo")
     for each in (ada, bo):
         await each.opens("Code breakers")
     await ada.says("/new classic")
@@ -41,12 +41,12 @@ async def test_a_draft_toast_in_a_group_is_shown_only_to_its_author(desk):
 
     await bo.presses("🍌", "🍎")
 
-    await bo.toasted("🍌🍎")
+    await bo.sees_toast("🍌🍎")
     await expect(ada.page.locator("#toast")).to_be_hidden()
 
 
-async def test_unread_badges_show_until_the_chat_is_opened(desk):
-    ada, bo = await desk.window("Ada"), await desk.window("Bo")
+async def test_unread_badges_show_until_the_chat_is_opened(windows):
+    ada, bo = await windows.window("Ada"), await windows.window("Bo")
     await bo.opens("Code breakers")
 
     await bo.says("Who is in?")
@@ -61,12 +61,12 @@ async def test_unread_badges_show_until_the_chat_is_opened(desk):
     await expect(ada.entry("Code breakers").locator(".badge")).to_be_hidden()
 
 
-async def test_one_window_can_switch_between_people(desk):
-    page = await desk.window("Ada")
+async def test_one_window_can_switch_between_people(windows):
+    page = await windows.window("Ada")
     await page.opens("Code breakers")
     await page.says("I am Ada")
 
-    await page.page.get_by_role("button", name="You write as Ada").click()
+    await page.page.get_by_role("button", name="Sending as Ada").click()
     await page.page.get_by_role("menuitemradio", name="Bo").click()
     await page.says("And I am Bo")
 
@@ -74,8 +74,8 @@ async def test_one_window_can_switch_between_people(desk):
     await expect(page.message("I am Ada").locator(".who")).to_have_text("Ada")
 
 
-async def test_replies_edits_reactions_and_removals_reach_everybody(desk):
-    ada, bo = await desk.window("Ada"), await desk.window("Bo")
+async def test_replies_edits_reactions_and_removals_reach_everybody(windows):
+    ada, bo = await windows.window("Ada"), await windows.window("Bo")
     for each in (ada, bo):
         await each.opens("Code breakers")
     await ada.says("Red ones firts")
@@ -100,8 +100,8 @@ async def test_replies_edits_reactions_and_removals_reach_everybody(desk):
     await expect(bo.message("Never mind")).to_have_count(0)
 
 
-async def test_the_add_button_creates_a_person_and_adds_them_to_the_group(desk):
-    ada = await desk.window("Ada")
+async def test_the_add_button_creates_a_person_and_adds_them_to_the_group(windows):
+    ada = await windows.window("Ada")
 
     await ada.page.locator("#newcomer").click()
 
@@ -110,8 +110,8 @@ async def test_the_add_button_creates_a_person_and_adds_them_to_the_group(desk):
     await ada.sees("Ada added Dee")
 
 
-async def test_a_new_group_contains_the_bot_and_the_selected_members(desk):
-    ada, cy = await desk.window("Ada"), await desk.window("Cy")
+async def test_a_new_group_contains_the_bot_and_the_selected_members(windows):
+    ada, cy = await windows.window("Ada"), await windows.window("Cy")
 
     await ada.page.get_by_role("button", name="New group or person").click()
     await ada.page.get_by_role("menuitem", name="New group").click()
@@ -124,8 +124,8 @@ async def test_a_new_group_contains_the_bot_and_the_selected_members(desk):
     await expect(cy.entry("Two of us")).to_have_count(0)
 
 
-async def test_a_person_created_with_russian_is_greeted_in_russian(desk):
-    ada = await desk.window("Ada")
+async def test_a_person_created_with_russian_is_greeted_in_russian(windows):
+    ada = await windows.window("Ada")
 
     await ada.page.get_by_role("button", name="New group or person").click()
     await ada.page.get_by_role("menuitem", name="New person").click()

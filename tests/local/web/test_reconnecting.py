@@ -9,21 +9,21 @@ from playwright.async_api import expect
 from codemojex.local.access import recall
 from codemojex.local.telegram import LocalTelegram
 from codemojex.local.web import Listener, People, Site, Symbols
-from tests.local.web.tab import PHONE, Desk
+from tests.local.web.tab import PHONE, Windows
 from tests.ports import held
 
 
-async def test_messages_sent_while_disconnected_appear_once_and_in_order(desk, crowd, site):
-    bo = list(crowd.people.values())[1]
-    group = next(iter(crowd.groups.values()))
-    ada = await desk.window("Ada")
+async def test_messages_sent_while_disconnected_appear_once_and_in_order(windows, roster, site):
+    bo = list(roster.people.values())[1]
+    group = next(iter(roster.groups.values()))
+    ada = await windows.window("Ada")
     await ada.opens("Code breakers")
 
     # Cut the connection repeatedly while messages arrive.
     for number in range(12):
         await bo.say(group, f"word {number}")
         if number % 3 == 0:
-            site.cut()
+            site.drop_connections()
         await asyncio.sleep(0.02)
 
     words = ada.log.locator(".text").filter(has_text="word")
@@ -31,14 +31,14 @@ async def test_messages_sent_while_disconnected_appear_once_and_in_order(desk, c
     await expect(ada.page.locator("#banner")).to_be_hidden()
 
 
-async def test_a_page_that_missed_too_many_entries_reloads_its_state(desk, crowd, site):
-    bo = list(crowd.people.values())[1]
-    group = next(iter(crowd.groups.values()))
-    ada = await desk.window("Ada")
+async def test_a_page_that_missed_too_many_entries_reloads_its_state(windows, roster, site):
+    bo = list(roster.people.values())[1]
+    group = next(iter(roster.groups.values()))
+    ada = await windows.window("Ada")
     await ada.opens("Code breakers")
 
     # Before the page can reconnect, add more entries than the feed keeps.
-    site.cut()
+    site.drop_connections()
     for number in range(8):
         await bo.say(group, f"word {number}")
     for _ in range(2_100):
@@ -50,8 +50,8 @@ async def test_a_page_that_missed_too_many_entries_reloads_its_state(desk, crowd
     await expect(ada.page.locator("#chat-title")).to_have_text("Code breakers")
 
 
-async def test_stopping_the_server_shows_the_offline_banner(desk, site):
-    ada = await desk.window("Ada")
+async def test_stopping_the_server_shows_the_offline_banner(windows, site):
+    ada = await windows.window("Ada")
     await ada.starts()
     await ada.sees("Hi, Ada!")
 
@@ -61,17 +61,17 @@ async def test_stopping_the_server_shows_the_offline_banner(desk, site):
 
     await ada.says("hello?")
 
-    await ada.toasted("cannot be reached")
+    await ada.sees_toast("cannot be reached")
     await expect(ada.text).to_have_value("hello?")
 
 
 async def test_the_page_reconnects_after_the_game_is_restarted(browser, tmp_path):
     # On a phone, the page starts at the chat list.
-    kept = tmp_path / "page.key"
+    key_file = tmp_path / "page.key"
     async with LocalTelegram() as telegram:
-        site = await _started(telegram, kept)
-        desk = Desk(browser, site.url)
-        ada = await desk.window("Ada", size=PHONE)
+        site = await _start_site(telegram, key_file)
+        windows = Windows(browser, site.url)
+        ada = await windows.window("Ada", size=PHONE)
 
         await site.stop()
 
@@ -81,9 +81,9 @@ async def test_the_page_reconnects_after_the_game_is_restarted(browser, tmp_path
         await expect(ada.page.locator("#banner")).to_contain_text("Offline: the game was stopped")
 
     # In the next run, the feed's numbers restart and pass the last one that the page saw.
-    with held(recall(kept).port):
+    with held(recall(key_file).port):
         async with LocalTelegram() as telegram:
-            again = await _started(telegram, kept)
+            again = await _start_site(telegram, key_file)
             group = next(iter(telegram.groups.values()))
             for number in range(12):
                 await telegram.people[min(telegram.people)].say(group, f"word {number}")
@@ -93,13 +93,13 @@ async def test_the_page_reconnects_after_the_game_is_restarted(browser, tmp_path
             await ada.opens("Code breakers")
             await ada.sees("word 0")
             await ada.sees("word 11")
-            await desk.close()
+            await windows.close()
             await again.stop()
 
 
-async def _started(telegram, kept):
-    crowd = People(telegram)
-    crowd.settle()
-    site = Site(crowd, Symbols({}, ()), Listener(kept))
+async def _start_site(telegram, key_file):
+    roster = People(telegram)
+    roster.add_defaults()
+    site = Site(roster, Symbols({}, ()), Listener(key_file))
     await site.start()
     return site

@@ -10,8 +10,8 @@ from tests.local.telegram.pictures import png
 LONG = "<blockquote expandable>" + "\n".join(f"guess {n}" for n in range(1, 9)) + "</blockquote>"
 
 
-async def test_a_result_can_be_shared_by_button_and_by_inline_query(desk, game):
-    ada = await desk.window("Ada")
+async def test_a_result_can_be_shared_by_button_and_by_inline_query(windows, game):
+    ada = await windows.window("Ada")
     await ada.starts()
     await ada.says("/new")
     await expect(ada.keyboard()).to_be_visible()
@@ -31,8 +31,8 @@ async def test_a_result_can_be_shared_by_button_and_by_inline_query(desk, game):
     await expect((await ada.sees("today's emoji code")).get_by_text("via codemojex")).to_be_visible()
 
 
-async def test_pins_hidden_photos_and_collapsed_quotes_are_rendered(desk, game):
-    ada = await desk.window("Ada")
+async def test_pins_hidden_photos_and_collapsed_quotes_are_rendered(windows, game):
+    ada = await windows.window("Ada")
     await ada.starts()
     await ada.sees("Hi, Ada!")
     (person,) = [each for each in game.telegram.people.values() if each.name == "Ada"]

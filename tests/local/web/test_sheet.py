@@ -46,9 +46,9 @@ async def site():
         async with RawTestServer(serve) as app, LocalTelegram() as telegram:
             telegram.set_main_web_app(str(app.make_url("/")))
             telegram.set_menu_button("Open app", str(app.make_url("/")))
-            crowd = People(telegram)
-            crowd.settle()
-            async with served(crowd, listener) as site:
+            roster = People(telegram)
+            roster.add_defaults()
+            async with served(roster, listener) as site:
                 yield site
 
 
@@ -56,8 +56,8 @@ async def launch_data(frame):
     return {name: value for name, [value] in parse_qs(await frame.evaluate(f"{APP}.initData")).items()}
 
 
-async def test_each_person_opens_their_own_app_from_the_menu_a_button_or_a_link(desk, site):
-    telegram = site.crowd.telegram
+async def test_each_person_opens_their_own_app_from_the_menu_a_button_or_a_link(windows, site):
+    telegram = site.roster.telegram
     (ada, *_), (group,) = telegram.people.values(), telegram.groups.values()
     await ada.start()
     async with client(telegram) as bot:
@@ -65,7 +65,7 @@ async def test_each_person_opens_their_own_app_from_the_menu_a_button_or_a_link(
         await bot.send_message(ada.id, "Private", reply_markup=InlineKeyboardMarkup([[button]]))
         link = Button("Link", url="https://t.me/codemojex_bot?startapp=g_1")
         await bot.send_message(group.id, "Shared", reply_markup=InlineKeyboardMarkup([[link]]))
-    tab = await desk.window("Ada")
+    tab = await windows.window("Ada")
 
     first = await tab.opens_app(tab.keyboard().get_by_role("button", name="Button"))
     assert await first.evaluate(f"{APP}.initDataUnsafe.user.first_name") == "Ada"
@@ -87,8 +87,8 @@ async def test_each_person_opens_their_own_app_from_the_menu_a_button_or_a_link(
     await first.wait_for_function("window.activated")
 
 
-async def test_the_sheet_fills_a_phone_and_follows_its_theme_size_and_keyboard(desk):
-    tab = await desk.window("Ada", size=PHONE)
+async def test_the_sheet_fills_a_phone_and_follows_its_theme_size_and_keyboard(windows):
+    tab = await windows.window("Ada", size=PHONE)
     await tab.opens("codemojex")
     app = await tab.opens_app()
     assert await tab.sheet.bounding_box() == {"x": 0, "y": 0, "width": 390, "height": 844}
@@ -116,10 +116,10 @@ async def test_the_sheet_fills_a_phone_and_follows_its_theme_size_and_keyboard(d
     await expect(tab.page.locator("#open-app")).to_be_focused()
 
 
-async def test_an_app_shares_messages_asks_for_write_access_and_follows_links(desk, site):
-    telegram = site.crowd.telegram
+async def test_an_app_shares_messages_asks_for_write_access_and_follows_links(windows, site):
+    telegram = site.roster.telegram
     (ada, *_), (group,) = telegram.people.values(), telegram.groups.values()
-    tab = await desk.window("Ada")
+    tab = await windows.window("Ada")
     app = await tab.opens_app()
 
     async def request(call, button):

@@ -1,60 +1,60 @@
 // The entry point: connects the route in the URL, the server's events and the user's actions.
 
 import { h, icon } from "./dom.js";
-import { Deeds } from "./deeds.js";
+import { Actions } from "./actions.js";
 import { Composer } from "./composer.js";
-import { avatar } from "./looks.js";
-import { Toast, alertWith, askGroup, askPerson, menu } from "./overlay.js";
+import { avatar } from "./formatting.js";
+import { Toast, showAlert, askGroup, askPerson, menu } from "./overlay.js";
 import { Sheets } from "./sheets.js";
 import { Side } from "./side.js";
 import { Store } from "./store.js";
 import { nextTheme, setTheme, theme } from "./theme.js";
 import { Thread } from "./thread.js";
-import { Wire } from "./wire.js";
+import { Connection } from "./connection.js";
 
-const at = (id) => document.getElementById(id);
+const byId = (id) => document.getElementById(id);
 
 const store = new Store();
-const toast = new Toast(at("toast"));
-const wire = new Wire(store, {
-  heard: (entries) => entries.forEach((entry) => store.apply(entry)),
-  lost: (stopped) =>
-    banner(
+const toast = new Toast(byId("toast"));
+const connection = new Connection(store, {
+  onEntries: (entries) => entries.forEach((entry) => store.apply(entry)),
+  onDisconnect: (stopped) =>
+    showBanner(
       stopped
-        ? "Offline: the game was stopped. Once it runs again, this page goes on by itself."
-        : "Offline: the connection is lost. Trying again …",
+        ? "Offline: the game was stopped. This page will reconnect when it is running again."
+        : "Offline: the connection was lost. Reconnecting …",
     ),
-  found: () => banner(""),
+  onConnect: () => showBanner(""),
 });
 
-const deeds = new Deeds(store, wire, toast);
-const sheets = new Sheets(at("app"), store, deeds, link);
+const actions = new Actions(store, connection, toast);
+const sheets = new Sheets(byId("app"), store, actions, link);
 
 // -- user actions ----------------------------------------------------------------------------------
 
 async function send(text, replyTo) {
-  const { me, here } = store;
-  const sent = await deeds.say(text, replyTo);
-  if (!sent && store.me === me && store.here === here) composer.restore(text);
+  const { me, chatId } = store;
+  const sent = await actions.say(text, replyTo);
+  if (!sent && store.me === me && store.chatId === chatId) composer.restore(text);
 }
 
 /** Follow a share link or a deep link to this bot, as Telegram does. Return false for any other link. */
 function link(url, anchor) {
-  const shared = deeds.shared(url);
-  if (shared !== null) return carry(anchor, shared);
-  const payload = deeds.payload(url);
+  const shared = actions.sharedText(url);
+  if (shared !== null) return fillInChosenChat(anchor, shared);
+  const payload = actions.startPayload(url);
   if (payload === null) return false;
   if (url.searchParams.has("startapp")) {
     sheets.launch({ link: url.href });
     return true;
   }
   go(store.me, store.me);
-  deeds.start(payload);
+  actions.start(payload);
   return true;
 }
 
 /** Let the user pick a chat, then open it with this text in the message box. */
-function carry(anchor, text) {
+function fillInChosenChat(anchor, text) {
   menu(
     anchor,
     store.chatsOf(store.me).map((chat) => ({
@@ -71,18 +71,18 @@ function carry(anchor, text) {
 }
 
 /** Start an inline query, in the open chat or in one that the user picks. */
-function ask(anchor, text, here) {
+function ask(anchor, text, inOpenChat) {
   const typed = `@${store.bot.username} ${text}`;
-  if (here) composer.fill(typed);
-  else carry(anchor, typed);
+  if (inOpenChat) composer.fill(typed);
+  else fillInChosenChat(anchor, typed);
 }
 
-async function newPerson(asked) {
-  const found = await deeds.act("person", asked);
-  if (found) toast.show(`${store.people.get(found.person)?.name ?? "Somebody new"} is here`);
+async function newPerson(fields) {
+  const result = await actions.act("person", fields);
+  if (result) toast.show(`${store.people.get(result.person)?.name ?? "A new person"} was added`);
 }
 
-function newThing(event) {
+function openNewMenu(event) {
   menu(event.currentTarget, [
     {
       label: "New group …",
@@ -94,12 +94,12 @@ function newThing(event) {
 }
 
 async function newGroup({ title, members }) {
-  const found = await deeds.act("group", { title, owner: store.me, members });
-  if (found) wanted = { me: store.me, here: found.chat };
-  settle();
+  const result = await actions.act("group", { title, owner: store.me, members });
+  if (result) pendingRoute = { me: store.me, chatId: result.chat };
+  applyRoute();
 }
 
-function chooseWho(anchor) {
+function openPersonMenu(anchor) {
   const people = [...store.people.values()];
   menu(
     anchor,
@@ -107,153 +107,153 @@ function chooseWho(anchor) {
       label: person.name,
       face: person,
       checked: person.id === store.me,
-      run: () => go(person.id, stay(person.id)),
+      run: () => go(person.id, chatAfterSwitch(person.id)),
     })),
   );
 }
 
 /** Return the chat to show after switching to `person`: the same group if they are in it, or their private chat. */
-function stay(person) {
-  return store.mayEnter(person, store.here) ? store.here : store.here === null ? null : person;
+function chatAfterSwitch(person) {
+  return store.isMember(person, store.chatId) ? store.chatId : store.chatId === null ? null : person;
 }
 
 // -- routing: the person and chat are in the URL, so that back, reload and a second window work -----
 
-let wanted = null; // a new chat to open as soon as it appears in the store
+let pendingRoute = null; // a new chat to open as soon as it appears in the store
 
-function go(me, here) {
-  const hash = here === null ? `#${me}` : `#${me}/${here}`;
-  if (location.hash === hash) settle();
+function go(me, chatId) {
+  const hash = chatId === null ? `#${me}` : `#${me}/${chatId}`;
+  if (location.hash === hash) applyRoute();
   else location.hash = hash;
 }
 
 /** Switch to the person and chat that the URL names. */
-function settle() {
-  if (wanted && store.chats.has(wanted.here)) {
-    const { me, here } = wanted;
-    wanted = null;
-    return go(me, here);
+function applyRoute() {
+  if (pendingRoute && store.chats.has(pendingRoute.chatId)) {
+    const { me, chatId } = pendingRoute;
+    pendingRoute = null;
+    return go(me, chatId);
   }
-  const [me, here] = location.hash.slice(1).split("/").map(Number);
+  const [me, chatId] = location.hash.slice(1).split("/").map(Number);
   const person = store.people.has(me) ? me : [...store.people.keys()][0];
   if (person === undefined) return;
   const wide = matchMedia("(min-width: 760px)").matches;
-  store.go(person, here || (wide ? (stay(person) ?? person) : null));
+  store.go(person, chatId || (wide ? (chatAfterSwitch(person) ?? person) : null));
 }
 
 // -- rendering -------------------------------------------------------------------------------------
 
-const actions = {
+const handlers = {
   link,
   command: (text) => send(text, null),
-  press: (message, data) => deeds.press(message, data),
-  copy: (text) => deeds.copy(text),
+  press: (message, data) => actions.press(message, data),
+  copy: (text) => actions.copy(text),
   ask,
   app: (button) => sheets.launch(button),
-  react: (message, emoji) => deeds.react(message, emoji),
-  menu: (event, message) => deeds.menu(event, message, (target) => composer.point(target)),
+  react: (message, emoji) => actions.react(message, emoji),
+  menu: (event, message) => actions.menu(event, message, (target) => composer.setTarget(target)),
   seen: () => store.markRead(),
 };
-const thread = new Thread(at("log"), at("down"), store, actions);
-const composer = new Composer(at("composer"), store, {
+const thread = new Thread(byId("log"), byId("down"), store, handlers);
+const composer = new Composer(byId("composer"), store, {
   send,
-  edit: (message, text) => deeds.edit(message, text),
+  edit: (message, text) => actions.edit(message, text),
   start: (payload) => {
     if (payload) go(store.me, store.me);
-    deeds.start(payload);
+    actions.start(payload);
   },
-  ask: (text) => deeds.ask(text),
-  choose: (query, result) => deeds.choose(query, result),
-  who: chooseWho,
+  ask: (text) => actions.ask(text),
+  choose: (query, result) => actions.choose(query, result),
+  who: openPersonMenu,
 });
 const side = new Side(
-  { people: at("people"), chats: at("chats"), newcomer: at("newcomer") },
+  { people: byId("people"), chats: byId("chats"), newcomer: byId("newcomer") },
   store,
-  (me, here) => go(me, here ?? stay(me)),
+  (me, chatId) => go(me, chatId ?? chatAfterSwitch(me)),
 );
 
-function head() {
-  const chat = store.chats.get(store.here);
-  at("app").dataset.view = chat ? "chat" : "list";
-  at("main").classList.toggle("nowhere", !chat);
+function drawHeader() {
+  const chat = store.chats.get(store.chatId);
+  byId("app").dataset.view = chat ? "chat" : "list";
+  byId("main").classList.toggle("nowhere", !chat);
   const name = store.people.get(store.me)?.name ?? "";
   document.title = chat ? `${chat.title} · ${name}` : "codemojex";
   if (!chat) return;
-  const names = chat.members.map((id) => store.people.get(id)?.name ?? "somebody");
-  at("chat-avatar").replaceChildren(avatar(chat.id, chat.title, { bot: chat.kind === "private" }));
-  at("chat-title").replaceChildren(h("bdi", {}, chat.title));
-  at("open-app").hidden = chat.kind !== "private" || !store.bot.app;
-  at("open-app").lastElementChild.textContent = store.bot.app;
-  at("chat-about").textContent =
-    chat.kind === "private" ? `bot · private chat of ${name}` : `${names.join(", ")} and the bot`;
+  const names = chat.members.map((id) => store.people.get(id)?.name ?? "someone");
+  byId("chat-avatar").replaceChildren(avatar(chat.id, chat.title, { bot: chat.kind === "private" }));
+  byId("chat-title").replaceChildren(h("bdi", {}, chat.title));
+  byId("open-app").hidden = chat.kind !== "private" || !store.bot.app;
+  byId("open-app").lastElementChild.textContent = store.bot.app;
+  byId("chat-about").textContent =
+    chat.kind === "private" ? `bot · private chat with ${name}` : `${names.join(", ")} and the bot`;
 }
 
 /** Show the newest pinned message above the chat. Clicking it scrolls to the message. */
-function pinned() {
-  const chat = store.chats.get(store.here);
+function drawPinned() {
+  const chat = store.chats.get(store.chatId);
   const message = chat?.messages.get(chat.pinned.at(-1));
-  at("pinned").hidden = !message;
+  byId("pinned").hidden = !message;
   if (!message) return;
   const [first, second] = message.text.split("\n").filter((line) => line.trim());
-  at("pinned").querySelector(".pinned-text").textContent = [first, second].filter(Boolean).join(" · ");
-  at("pinned").onclick = () => thread.jump(message.id);
+  byId("pinned").querySelector(".pinned-text").textContent = [first, second].filter(Boolean).join(" · ");
+  byId("pinned").onclick = () => thread.jump(message.id);
 }
 
-function banner(text) {
-  at("banner").textContent = text;
-  at("banner").hidden = !text;
+function showBanner(text) {
+  byId("banner").textContent = text;
+  byId("banner").hidden = !text;
 }
 
-function themeButton() {
+function drawThemeButton() {
   const now = theme();
-  const words = `Colours: ${now}. Change`;
-  at("theme").replaceChildren(icon({ auto: "auto", light: "sun", dark: "moon" }[now]));
-  at("theme").setAttribute("aria-label", words);
-  at("theme").title = words;
+  const label = `Colours: ${now}. Switch theme`;
+  byId("theme").replaceChildren(icon({ auto: "auto", light: "sun", dark: "moon" }[now]));
+  byId("theme").setAttribute("aria-label", label);
+  byId("theme").title = label;
 }
 
 store.addEventListener("change", ({ detail }) => {
   if (detail.what === "answer" && detail.link) return link(new URL(detail.link));
-  if (detail.what === "answer") return detail.alert ? alertWith(detail.text) : toast.show(detail.text);
-  if (detail.what === "all" || (detail.what === "chat" && wanted)) settle();
-  if (detail.what === "chat" && detail.chat === store.here) head(); // its members have changed
+  if (detail.what === "answer") return detail.alert ? showAlert(detail.text) : toast.show(detail.text);
+  if (detail.what === "all" || (detail.what === "chat" && pendingRoute)) applyRoute();
+  if (detail.what === "chat" && detail.chat === store.chatId) drawHeader(); // its members have changed
   if (detail.what === "place") {
-    head();
+    drawHeader();
     sheets.draw();
     composer.open(); // first, because its height determines the space left for messages
     thread.open();
   }
-  if (detail.what === "message" && detail.chat === store.here) thread.put(detail.id, detail.fresh);
-  if (detail.what === "deleted" && detail.chat === store.here) thread.remove(detail.id);
+  if (detail.what === "message" && detail.chat === store.chatId) thread.put(detail.id, detail.fresh);
+  if (detail.what === "deleted" && detail.chat === store.chatId) thread.remove(detail.id);
   if (detail.what !== "read") composer.draw();
-  if (detail.what !== "read") pinned();
+  if (detail.what !== "read") drawPinned();
   side.draw();
 });
 
-addEventListener("hashchange", settle);
+addEventListener("hashchange", applyRoute);
 document.addEventListener(
   "visibilitychange",
   () => document.visibilityState === "visible" && thread.following && store.markRead(),
 );
 document.addEventListener("keydown", (event) => {
-  const free = !document.querySelector("dialog[open], .menu");
-  if (event.key === "Escape" && free && document.activeElement?.id !== "text") composer.focus();
+  const noOverlay = !document.querySelector("dialog[open], .menu");
+  if (event.key === "Escape" && noOverlay && document.activeElement?.id !== "text") composer.focus();
 });
-at("back").addEventListener("click", () => (location.hash = `#${store.me}`));
-at("open-app").addEventListener("click", () => sheets.launch());
-at("new").addEventListener("click", newThing);
-at("newcomer").addEventListener("click", () => newPerson({}));
-at("skip").addEventListener("click", (event) => {
+byId("back").addEventListener("click", () => (location.hash = `#${store.me}`));
+byId("open-app").addEventListener("click", () => sheets.launch());
+byId("new").addEventListener("click", openNewMenu);
+byId("newcomer").addEventListener("click", () => newPerson({}));
+byId("skip").addEventListener("click", (event) => {
   event.preventDefault();
   composer.focus();
 });
-at("theme").addEventListener("click", () => {
+byId("theme").addEventListener("click", () => {
   setTheme(nextTheme());
   sheets.sendTheme();
-  themeButton();
+  drawThemeButton();
 });
-themeButton();
+drawThemeButton();
 for (const each of document.querySelectorAll("[data-icon]")) each.prepend(icon(each.dataset.icon));
-wire
+connection
   .open()
-  .catch(() => banner("The game cannot be reached. Open the address that codemojex play --web printed."));
+  .catch(() => showBanner("The game cannot be reached. Open the address that codemojex play --web printed."));

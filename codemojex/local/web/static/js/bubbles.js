@@ -1,16 +1,16 @@
 // Renders one message: its bubble, keyboard, reactions and menu button.
 
-import { h, icon, roam } from "./dom.js";
-import { rendered } from "./entities.js";
-import { avatar, bytes, clusters, emojiSize, time, tone } from "./looks.js";
+import { h, icon, moveFocus } from "./dom.js";
+import { renderText } from "./entities.js";
+import { avatar, bytes, clusters, emojiSize, time, tone } from "./formatting.js";
 
 /**
  * Build the row element for a message.
  *
- * `view` holds the `store`, the `chat` and whether it is a `group`. `act` holds the handlers: `link`, `command`,
+ * `view` holds the `store`, the `chat` and whether it is a `group`. `handlers` has `link`, `command`,
  * `press`, `copy`, `ask`, `app`, `jump`, `react` and `menu`.
  */
-export function bubble(message, view, act) {
+export function bubble(message, view, handlers) {
   if (message.service)
     return h(
       "div",
@@ -34,48 +34,48 @@ export function bubble(message, view, act) {
     "article",
     {
       class: "bubble",
-      on: { contextmenu: (event) => act.menu(event, message), click: () => row.classList.toggle("open") },
+      on: { contextmenu: (event) => handlers.menu(event, message), click: () => row.classList.toggle("open") },
     },
-    who(message, { mine, bot, group: view.group }),
+    senderName(message, { mine, bot, group: view.group }),
     message.forwarded &&
       h("p", { class: "forwarded" }, icon("forward"), "Forwarded from ", h("bdi", {}, message.forwarded)),
     message.via && h("p", { class: "forwarded" }, `via ${message.via}`),
-    message.reply && quote(message.reply, act),
+    message.reply && quote(message.reply, handlers),
     message.document && file(message.document),
     message.photo && picture(message),
-    words(message, act),
+    messageText(message, handlers),
     meta(message, edited),
   );
   row.append(
     h(
       "div",
       { class: "stack" },
-      h("div", { class: "line" }, article, more(message, act)),
+      h("div", { class: "line" }, article, menuButton(message, handlers)),
       message.effect && h("span", { class: "effect", "aria-hidden": "true" }, message.effect),
-      message.reactions.length > 0 && reactions(message, view, act),
-      message.keyboard.length > 0 && keyboard(message, view, act),
+      message.reactions.length > 0 && reactions(message, view, handlers),
+      message.keyboard.length > 0 && keyboard(message, view, handlers),
     ),
   );
   return row;
 }
 
-function who(message, { mine, bot, group }) {
+function senderName(message, { mine, bot, group }) {
   // The name is visible only on other people's group messages, but screen readers always need it.
-  const seen = group && !mine;
+  const visible = group && !mine;
   return h(
     "p",
-    { class: seen ? "who" : "who sr", data: { tone: bot ? "bot" : tone(message.from) } },
+    { class: visible ? "who" : "who sr", data: { tone: bot ? "bot" : tone(message.from) } },
     h("bdi", {}, message.name || "?"),
-    bot && seen ? h("span", { class: "tag" }, "bot") : null,
-    seen ? null : ":",
+    bot && visible ? h("span", { class: "tag" }, "bot") : null,
+    visible ? null : ":",
   );
 }
 
-function words(message, act) {
+function messageText(message, handlers) {
   if (message.dice)
-    return h("p", { class: "text", title: `It shows ${message.dice.value}` }, message.dice.emoji);
+    return h("p", { class: "text", title: `Rolled ${message.dice.value}` }, message.dice.emoji);
   if (!message.text) return null;
-  return h("div", { class: "text", dir: "auto" }, rendered(message.text, message.entities, act));
+  return h("div", { class: "text", dir: "auto" }, renderText(message.text, message.entities, handlers));
 }
 
 function meta(message, edited) {
@@ -87,14 +87,14 @@ function meta(message, edited) {
   );
 }
 
-function quote(reply, act) {
+function quote(reply, handlers) {
   return h(
     "button",
     {
       type: "button",
       class: "quote",
       "aria-label": `In reply to ${reply.name}: ${reply.text}`,
-      on: { click: () => act.jump(reply.id) },
+      on: { click: () => handlers.jump(reply.id) },
     },
     h("bdi", { class: "quote-who" }, reply.name),
     h("span", { class: "quote-text", dir: "auto" }, reply.text),
@@ -102,34 +102,34 @@ function quote(reply, act) {
 }
 
 function file(document) {
-  const inside = [
+  const children = [
     h("span", { class: "file-icon" }, icon("file")),
     h(
       "span",
       { class: "file-names" },
       h("bdi", { class: "file-name" }, document.name),
-      h("span", { class: "file-size" }, document.here ? bytes(document.bytes) : "no longer kept"),
+      h("span", { class: "file-size" }, document.here ? bytes(document.bytes) : "no longer available"),
     ),
   ];
-  if (!document.here) return h("span", { class: "file" }, inside);
+  if (!document.here) return h("span", { class: "file" }, children);
   const href = `files/${encodeURIComponent(document.id)}`;
   return h(
     "a",
     { class: "file", href, download: document.name, "aria-label": `Download ${document.name}` },
-    inside,
+    children,
   );
 }
 
 /** Build a photo. Its caption serves as the description. */
 function picture({ photo, text }) {
-  if (!photo.here) return h("p", { class: "text" }, "A picture that is no longer kept");
+  if (!photo.here) return h("p", { class: "text" }, "This picture is no longer available");
   const { id, width, height } = photo;
   const image = h("img", {
     class: "picture",
     src: `files/${encodeURIComponent(id)}`,
     width,
     height,
-    alt: text ? "Picture; the words below say what it shows" : "Picture",
+    alt: text ? "Picture, described in the caption" : "Picture",
   });
   if (!photo.hidden) return image;
   const cover = h("button", { type: "button", class: "covered", "aria-label": "Hidden picture; press to show" }, image);
@@ -137,23 +137,23 @@ function picture({ photo, text }) {
   return cover;
 }
 
-function more(message, act) {
+function menuButton(message, handlers) {
   return h(
     "button",
     {
       type: "button",
       class: "more",
-      "aria-label": "More about this message",
+      "aria-label": "Message actions",
       "aria-haspopup": "menu",
-      on: { click: (event) => act.menu(event, message) },
+      on: { click: (event) => handlers.menu(event, message) },
     },
     icon("more"),
   );
 }
 
-function reactions(message, view, act) {
+function reactions(message, view, handlers) {
   const nameOf = (id) =>
-    id === view.store.bot.id ? view.store.bot.name : (view.store.people.get(id)?.name ?? "somebody");
+    id === view.store.bot.id ? view.store.bot.name : (view.store.people.get(id)?.name ?? "someone");
   return h(
     "div",
     { class: "reactions" },
@@ -167,7 +167,7 @@ function reactions(message, view, act) {
           title: names,
           "aria-label": `${emoji} from ${names}`,
           "aria-pressed": String(by.includes(view.store.me)),
-          on: { click: () => act.react(message, emoji) },
+          on: { click: () => handlers.react(message, emoji) },
         },
         h("span", { "aria-hidden": "true" }, emoji),
         h(
@@ -180,23 +180,23 @@ function reactions(message, view, act) {
   );
 }
 
-function keyboard(message, view, act) {
+function keyboard(message, view, handlers) {
   const box = h("div", { class: "keys", role: "group", "aria-label": "Buttons" });
   message.keyboard.forEach((buttons, row) => {
-    const cells = buttons.map((button, column) => key(message, button, `${row}/${column}`, view, act));
+    const cells = buttons.map((button, column) => key(message, button, `${row}/${column}`, view, handlers));
     box.append(h("div", { class: "keys-row" }, cells));
   });
-  box.addEventListener("keydown", (event) => roamKeys(event, box));
+  box.addEventListener("keydown", (event) => onKeyboardArrow(event, box));
   return box;
 }
 
-function key(message, button, place, view, act) {
+function key(message, button, place, view, handlers) {
   const attributes = {
     class: `key ${clusters(button.label).length === 1 ? "picture" : ""}`.trim(),
     data: { place, ...(button.style && { style: button.style }) },
   };
   if (button.url) {
-    const follow = (event) => act.link(new URL(button.url), event.currentTarget) && event.preventDefault();
+    const follow = (event) => handlers.link(new URL(button.url), event.currentTarget) && event.preventDefault();
     return h(
       "a",
       {
@@ -209,13 +209,13 @@ function key(message, button, place, view, act) {
       button.label,
     );
   }
-  const own =
-    (button.copy && (() => act.copy(button.copy))) ||
-    (button.app && (() => act.app({ message: message.id, button: button.label }))) ||
-    ("ask" in button && ((event) => act.ask(event.currentTarget, button.ask, button.here)));
-  if (own) return h("button", { ...attributes, type: "button", on: { click: own } }, button.label);
+  const onClick =
+    (button.copy && (() => handlers.copy(button.copy))) ||
+    (button.app && (() => handlers.app({ message: message.id, button: button.label }))) ||
+    ("ask" in button && ((event) => handlers.ask(event.currentTarget, button.ask, button.here)));
+  if (onClick) return h("button", { ...attributes, type: "button", on: { click: onClick } }, button.label);
   const name = view.store.symbols.names[button.label];
-  const waits = view.store.waits(view.chat.id, message.id, button.data);
+  const isPending = view.store.isPending(view.chat.id, message.id, button.data);
   return h(
     "button",
     {
@@ -223,19 +223,19 @@ function key(message, button, place, view, act) {
       type: "button",
       title: name,
       "aria-label": name && `${name} ${button.label}`,
-      "aria-busy": waits && "true",
-      on: { click: () => act.press(message, button.data) },
+      "aria-busy": isPending && "true",
+      on: { click: () => handlers.press(message, button.data) },
     },
     button.label,
   );
 }
 
 /** Handle arrow keys in an inline keyboard: left and right step through all buttons, up and down change rows. */
-function roamKeys(event, box) {
+function onKeyboardArrow(event, box) {
   const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
-  const here = document.activeElement;
-  if (!step) return roam(event, [...box.querySelectorAll(".key")]);
-  const [row, column] = (here.dataset.place ?? "0/0").split("/").map(Number);
+  const focused = document.activeElement;
+  if (!step) return moveFocus(event, [...box.querySelectorAll(".key")]);
+  const [row, column] = (focused.dataset.place ?? "0/0").split("/").map(Number);
   const next = box.children[row + step];
   if (next) next.children[Math.min(column, next.children.length - 1)].focus();
   event.preventDefault();

@@ -9,7 +9,7 @@ export class Commands {
     this.text = text;
     this.pick = pick;
     this.all = [];
-    this.at = -1;
+    this.markedIndex = -1;
   }
 
   get open() {
@@ -18,14 +18,14 @@ export class Commands {
 
   /** The name of the highlighted command without its slash, or null if none is highlighted. */
   get marked() {
-    return this.open && this.at >= 0 ? this.list.children[this.at].dataset.name : null;
+    return this.open && this.markedIndex >= 0 ? this.list.children[this.markedIndex].dataset.name : null;
   }
 
   /** Show the commands that start with the typed text. Hide the list if the text is not a command. */
-  follow(commands, typed) {
-    const begun = /^\/([a-z0-9_]*)$/iu.exec(typed);
-    const found = begun ? commands.filter((command) => command.name.startsWith(begun[1].toLowerCase())) : [];
-    this.show(found, found.length ? 0 : -1);
+  filter(commands, typed) {
+    const match = /^\/([a-z0-9_]*)$/iu.exec(typed);
+    const matches = match ? commands.filter((command) => command.name.startsWith(match[1].toLowerCase())) : [];
+    this.show(matches, matches.length ? 0 : -1);
   }
 
   show(commands, marked = -1) {
@@ -40,13 +40,13 @@ export class Commands {
   }
 
   /** Highlight the next (1) or previous (-1) command. */
-  step(by) {
+  step(delta) {
     const count = this.list.children.length;
-    this.mark((this.at + by + count) % count);
+    this.mark((this.markedIndex + delta + count) % count);
   }
 
   mark(index) {
-    this.at = index;
+    this.markedIndex = index;
     [...this.list.children].forEach((option, each) =>
       option.setAttribute("aria-selected", String(each === index)),
     );

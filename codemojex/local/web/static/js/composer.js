@@ -2,12 +2,12 @@
 
 import { icon } from "./dom.js";
 import { Commands } from "./commands.js";
-import { avatar } from "./looks.js";
-import { Offers } from "./offers.js";
+import { avatar } from "./formatting.js";
+import { InlineResults } from "./inline-results.js";
 import { Palette } from "./palette.js";
 
-const TALLEST_PX = 150;
-const PARTS = [
+const MAX_HEIGHT_PX = 150;
+const ELEMENT_IDS = [
   "text",
   "commands",
   "offers",
@@ -24,27 +24,27 @@ const PARTS = [
 
 export class Composer {
   /**
-   * `act` holds the handlers: `send(text, replyTo)`, `edit(message, text)`, `start(payload)`, `who(anchor)` and, for
+   * `handlers` has `send(text, replyTo)`, `edit(message, text)`, `start(payload)`, `who(anchor)` and, for
    * inline mode, `ask(text)` and `choose(query, result)`.
    */
-  constructor(form, store, act) {
+  constructor(form, store, handlers) {
     this.form = form;
     this.store = store;
-    this.act = act;
+    this.handlers = handlers;
     this.target = null; // {kind: "reply" | "edit", message}
     this.drafts = new Map();
-    for (const id of PARTS) this[id] = form.querySelector(`#${id}`);
+    for (const id of ELEMENT_IDS) this[id] = form.querySelector(`#${id}`);
     this.list = new Commands(this.commands, this.text, (name) => this.#send(`/${name}`));
-    this.keys = new Palette(this.palette, this.smile, (symbol) => this.#type(symbol));
-    this.inline = new Offers(this.offers, {
-      ask: (text) => this.act.ask(text),
+    this.keys = new Palette(this.palette, this.smile, (symbol) => this.#insert(symbol));
+    this.inline = new InlineResults(this.offers, {
+      ask: (text) => this.handlers.ask(text),
       pick: (query, result) => {
-        this.#set("");
-        this.act.choose(query, result);
+        this.#setText("");
+        this.handlers.choose(query, result);
       },
       start: (payload) => {
-        this.#set("");
-        this.act.start(payload);
+        this.#setText("");
+        this.handlers.start(payload);
       },
     });
     this.#listen();
@@ -54,33 +54,33 @@ export class Composer {
 
   /** Switch to the current person and chat. Each combination keeps its own draft. */
   open() {
-    this.point(null);
-    this.drafts.set(this.place, this.text.value);
-    this.place = `${this.store.me}/${this.store.here}`;
-    this.text.value = this.drafts.get(this.place) ?? "";
+    this.setTarget(null);
+    this.drafts.set(this.draftKey, this.text.value);
+    this.draftKey = `${this.store.me}/${this.store.chatId}`;
+    this.text.value = this.drafts.get(this.draftKey) ?? "";
     this.draw();
-    this.#typed();
+    this.#onTextChanged();
     this.list.hide();
   }
 
   /** Bring buttons, palette and hints up to date. */
   draw() {
-    const chat = this.store.chats.get(this.store.here);
+    const chat = this.store.chats.get(this.store.chatId);
     const me = this.store.people.get(this.store.me);
     this.form.hidden = !chat;
     if (!chat || !me) return;
-    const begun = chat.kind === "group" || chat.messages.size > 0;
-    this.begin.hidden = begun;
-    this.writing.hidden = !begun;
+    const started = chat.kind === "group" || chat.messages.size > 0;
+    this.begin.hidden = started;
+    this.writing.hidden = !started;
     this.who.replaceChildren(avatar(me.id, me.name, { size: "small" }));
-    this.who.setAttribute("aria-label", `You write as ${me.name}. Be somebody else`);
-    this.text.placeholder = chat.kind === "group" ? `Message as ${me.name}` : "Message, or emojis";
-    this.keys.offer(this.store.keysOf(chat), this.store.symbols.names);
-    this.#typed();
+    this.who.setAttribute("aria-label", `Sending as ${me.name}. Switch person`);
+    this.text.placeholder = chat.kind === "group" ? `Message as ${me.name}` : "Message or emojis";
+    this.keys.setSymbols(this.store.keysOf(chat), this.store.symbols.names);
+    this.#onTextChanged();
   }
 
   /** Start replying to or editing a message. Passing null cancels either. */
-  point(target) {
+  setTarget(target) {
     if (this.target?.kind === "edit" || target?.kind === "edit")
       this.text.value = target?.kind === "edit" ? target.message.text : "";
     this.target = target;
@@ -91,18 +91,18 @@ export class Composer {
       target.kind === "edit" ? "Edit" : `Reply to ${target.message.name}`;
     this.aim.querySelector(".aim-text").textContent = target.message.text.split("\n")[0];
     this.focus();
-    this.#typed();
+    this.#onTextChanged();
   }
 
   /** Restore text that failed to send, unless the user has typed something else since. */
   restore(text) {
     if (!this.text.value) this.text.value = text;
-    this.#typed();
+    this.#onTextChanged();
   }
 
   /** Put this text in the message box and focus it. */
   fill(text) {
-    this.#set(text);
+    this.#setText(text);
     this.focus();
   }
 
@@ -118,27 +118,27 @@ export class Composer {
       this.#send(this.text.value);
     });
     this.text.addEventListener("input", () => {
-      this.#typed();
-      this.list.follow(this.#menu(), this.text.value);
+      this.#onTextChanged();
+      this.list.filter(this.#botCommands(), this.text.value);
     });
-    this.text.addEventListener("keydown", (event) => this.#pressed(event));
+    this.text.addEventListener("keydown", (event) => this.#onKeyDown(event));
     this.text.addEventListener("blur", () => this.list.hide());
     this.menu.addEventListener("pointerdown", (event) => event.preventDefault());
     this.menu.addEventListener("click", () => {
-      const shut = this.list.open;
+      const wasOpen = this.list.open;
       this.text.focus();
-      this.list.show(shut ? [] : this.#menu(), 0);
+      this.list.show(wasOpen ? [] : this.#botCommands(), 0);
     });
-    this.begin.addEventListener("click", () => this.act.start());
-    this.who.addEventListener("click", () => this.act.who(this.who));
-    this.unaim.addEventListener("click", () => this.point(null));
+    this.begin.addEventListener("click", () => this.handlers.start());
+    this.who.addEventListener("click", () => this.handlers.who(this.who));
+    this.unaim.addEventListener("click", () => this.setTarget(null));
   }
 
-  #menu() {
+  #botCommands() {
     return this.store.people.get(this.store.me)?.commands ?? [];
   }
 
-  #pressed(event) {
+  #onKeyDown(event) {
     if (event.isComposing) return;
     const commands = this.list;
     if (commands.open && (event.key === "ArrowDown" || event.key === "ArrowUp")) {
@@ -146,11 +146,11 @@ export class Composer {
       commands.step(event.key === "ArrowDown" ? 1 : -1);
     } else if (commands.marked && event.key === "Tab" && !event.shiftKey) {
       event.preventDefault();
-      this.#set(`/${commands.marked} `);
+      this.#setText(`/${commands.marked} `);
     } else if (event.key === "Escape" && (commands.open || this.target)) {
       event.stopPropagation();
       if (commands.open) commands.hide();
-      else this.point(null);
+      else this.setTarget(null);
     } else if (event.key === "Enter" && !event.shiftKey) {
       event.preventDefault();
       this.#send(commands.marked ? `/${commands.marked}` : this.text.value);
@@ -160,30 +160,30 @@ export class Composer {
   #send(text) {
     const { target } = this;
     if (!text.trim()) return;
-    this.#set("");
+    this.#setText("");
     this.target = null;
     this.aim.hidden = true;
-    if (target?.kind === "edit") this.act.edit(target.message, text);
-    else this.act.send(text, target?.message.id ?? null);
+    if (target?.kind === "edit") this.handlers.edit(target.message, text);
+    else this.handlers.send(text, target?.message.id ?? null);
   }
 
-  #set(text) {
+  #setText(text) {
     this.text.value = text;
     this.list.hide();
-    this.#typed();
+    this.#onTextChanged();
   }
 
   /** After the text changes, resize the box and update the send button, inline results and dimmed symbols. */
-  #typed() {
+  #onTextChanged() {
     this.text.style.height = "auto";
-    this.text.style.height = `${Math.min(this.text.scrollHeight, TALLEST_PX)}px`;
+    this.text.style.height = `${Math.min(this.text.scrollHeight, MAX_HEIGHT_PX)}px`;
     this.send.disabled = !this.text.value.trim();
     this.inline.follow(this.store.bot.username, this.text.value);
     this.keys.dim(this.text.value);
   }
 
-  #type(symbol) {
+  #insert(symbol) {
     this.text.setRangeText(symbol, this.text.selectionStart, this.text.selectionEnd, "end");
-    this.#typed();
+    this.#onTextChanged();
   }
 }

@@ -63,9 +63,9 @@ export function icon(name) {
  * Update the children of `parent` to match `items`, in order. Existing elements are reused by key, which preserves
  * focus and scroll positions.
  */
-export function keyed(parent, items, keyOf, create, update) {
+export function reconcile(parent, items, keyOf, create, update) {
   const before = new Map([...parent.children].map((child) => [child.dataset.key, child]));
-  let place = parent.firstElementChild;
+  let cursor = parent.firstElementChild;
   for (const item of items) {
     const key = String(keyOf(item));
     let element = before.get(key);
@@ -75,18 +75,18 @@ export function keyed(parent, items, keyOf, create, update) {
       element.dataset.key = key;
     }
     update(element, item);
-    if (element === place) place = place.nextElementSibling;
-    else parent.insertBefore(element, place);
+    if (element === cursor) cursor = cursor.nextElementSibling;
+    else parent.insertBefore(element, cursor);
   }
-  for (const gone of before.values()) gone.remove();
+  for (const stale of before.values()) stale.remove();
 }
 
 /** Move focus among `elements` with the arrow keys, Home and End. Return whether the key was handled. */
-export function roam(event, elements) {
-  const at = elements.indexOf(document.activeElement);
+export function moveFocus(event, elements) {
+  const index = elements.indexOf(document.activeElement);
   const step = { ArrowRight: 1, ArrowDown: 1, ArrowLeft: -1, ArrowUp: -1 }[event.key];
   let next = null;
-  if (step && at >= 0) next = elements[(at + step + elements.length) % elements.length];
+  if (step && index >= 0) next = elements[(index + step + elements.length) % elements.length];
   else if (event.key === "Home") next = elements[0];
   else if (event.key === "End") next = elements[elements.length - 1];
   if (!next) return false;

@@ -1,7 +1,7 @@
 // Renders a message's text and entities as DOM nodes. Offsets count UTF-16 units, as JavaScript strings do.
 
 import { h } from "./dom.js";
-import { time as clock } from "./looks.js";
+import { time as clock } from "./formatting.js";
 
 const TAGS = {
   bold: "strong",
@@ -14,25 +14,25 @@ const TAGS = {
 };
 const BARE_LINK = /(?:https?:\/\/|t\.me\/)[^\s<>"]+[^\s<>".,;:!?)\]]/gu;
 // As in Telegram, a collapsed quote shows this many lines. Shorter quotes are not collapsible.
-const QUOTED_LINES = 3;
-const A_LINE = 48;
+const COLLAPSED_LINES = 3;
+const CHARS_PER_LINE = 48;
 const BLOCKS = new Set(["blockquote", "expandable_blockquote", "pre"]);
-const OPAQUE = new Set(["code", "pre", "url", "text_link", "email", "mention"]);
+const NO_AUTOLINK_TYPES = new Set(["code", "pre", "url", "text_link", "email", "mention"]);
 
 /**
  * Return the text as an array of nodes.
  *
- * `act` handles clicks: `act.link(url)` returns whether it handled the link itself, and `act.command(text)` sends a
+ * On a click, `handlers.link(url)` returns whether it handled the link itself, and `handlers.command(text)` sends a
  * command.
  */
-export function rendered(text, entities, act) {
+export function renderText(text, entities, handlers) {
   const ordered = [...entities, ...bareLinks(text, entities)]
     .filter((each) => each.length > 0 && each.offset >= 0 && each.offset < text.length)
     .sort((one, other) => one.offset - other.offset || other.length - one.length);
   const queue = [...ordered];
-  return within(0, text.length);
+  return renderRange(0, text.length);
 
-  function within(begin, end) {
+  function renderRange(begin, end) {
     const nodes = [];
     let at = begin;
     while (queue.length && queue[0].offset < end) {
@@ -42,7 +42,7 @@ export function rendered(text, entities, act) {
       const to = Math.min(entity.offset + entity.length, end);
       if (to <= from) continue;
       if (from > at) nodes.push(document.createTextNode(text.slice(at, from)));
-      nodes.push(element(entity, text.slice(from, to), within(from, to), act));
+      nodes.push(element(entity, text.slice(from, to), renderRange(from, to), handlers));
       // A block element already breaks the line, so skip the newline after it.
       at = BLOCKS.has(entity.type) && to < end && text[to] === "\n" ? to + 1 : to;
     }
@@ -53,33 +53,33 @@ export function rendered(text, entities, act) {
 
 /** Detect URLs that have no entity, as Telegram clients do. */
 function bareLinks(text, entities) {
-  const taken = entities.filter((each) => OPAQUE.has(each.type));
+  const excluded = entities.filter((each) => NO_AUTOLINK_TYPES.has(each.type));
   return [...text.matchAll(BARE_LINK)]
     .map((match) => ({ type: "url", offset: match.index, length: match[0].length }))
     .filter(
       (link) =>
-        !taken.some(
+        !excluded.some(
           (each) => each.offset < link.offset + link.length && link.offset < each.offset + each.length,
         ),
     );
 }
 
-function element(entity, words, children, act) {
+function element(entity, content, children, handlers) {
   switch (entity.type) {
     case "text_link":
-      return anchor(entity.url ?? "", children, act);
+      return anchor(entity.url ?? "", children, handlers);
     case "url":
-      return anchor(words, children, act);
+      return anchor(content, children, handlers);
     case "bot_command":
       return h(
         "button",
-        { type: "button", class: "command", on: { click: () => act.command(words) } },
+        { type: "button", class: "command", on: { click: () => handlers.command(content) } },
         children,
       );
     case "spoiler":
       return spoiler(children);
     case "expandable_blockquote":
-      return folded(words, children);
+      return collapsibleQuote(content, children);
     case "date_time":
       return time(entity, children);
     case "text_mention":
@@ -92,10 +92,10 @@ function element(entity, words, children, act) {
 }
 
 /** Build a link. Anything other than an http or https URL is shown as plain text. */
-function anchor(address, children, act) {
+function anchor(address, children, handlers) {
   const url = webAddress(address);
   if (!url) return h("span", {}, children);
-  const follow = (event) => act.link(url, event.currentTarget) && event.preventDefault();
+  const follow = (event) => handlers.link(url, event.currentTarget) && event.preventDefault();
   return h(
     "a",
     { href: url.href, target: "_blank", rel: "noopener noreferrer", title: url.href, on: { click: follow } },
@@ -114,9 +114,11 @@ export function webAddress(address) {
 }
 
 /** Build a quote that shows only its first lines until it is expanded. */
-function folded(words, children) {
-  const lines = words.split("\n").reduce((sum, line) => sum + Math.max(1, Math.ceil(line.length / A_LINE)), 0);
-  if (lines <= QUOTED_LINES) return h("blockquote", {}, children);
+function collapsibleQuote(content, children) {
+  const lines = content
+    .split("\n")
+    .reduce((sum, line) => sum + Math.max(1, Math.ceil(line.length / CHARS_PER_LINE)), 0);
+  if (lines <= COLLAPSED_LINES) return h("blockquote", {}, children);
   const inside = h("span", { class: "folded" }, children);
   const button = h("button", { type: "button", class: "unfold", "aria-expanded": "false" }, "Show all");
   button.addEventListener("click", () => {

@@ -1,7 +1,7 @@
 // Overlays: toasts, alerts, menus and dialogs.
 
-import { h, icon, roam } from "./dom.js";
-import { avatar } from "./looks.js";
+import { h, icon, moveFocus } from "./dom.js";
+import { avatar } from "./formatting.js";
 
 const TOAST_MS = 3_500;
 // Matches a draft guess: only emojis and empty slots, with no letters or digits.
@@ -26,7 +26,7 @@ export class Toast {
 }
 
 /** Show a modal alert until the user dismisses it. */
-export function alertWith(text) {
+export function showAlert(text) {
   const dialog = h("dialog", { class: "dialog alert", "aria-label": "Answer" });
   dialog.append(
     h("p", { class: "alert-text", dir: "auto" }, text),
@@ -36,7 +36,7 @@ export function alertWith(text) {
       h("button", { class: "primary", autofocus: true }, "OK"),
     ),
   );
-  return shown(dialog);
+  return showDialog(dialog);
 }
 
 /**
@@ -45,14 +45,14 @@ export function alertWith(text) {
  */
 export function menu(anchor, items) {
   document.querySelector(".menu")?.dispatchEvent(new Event("leave"));
-  const before = document.activeElement;
+  const previousFocus = document.activeElement;
   const box = h("div", { class: "menu", role: "menu" });
-  const leave = (back) => {
+  const leave = (restoreFocus) => {
     box.remove();
-    document.removeEventListener("pointerdown", outside, true);
-    if (back && before?.isConnected) before.focus();
+    document.removeEventListener("pointerdown", onOutsideClick, true);
+    if (restoreFocus && previousFocus?.isConnected) previousFocus.focus();
   };
-  const outside = (event) => !box.contains(event.target) && leave(false);
+  const onOutsideClick = (event) => !box.contains(event.target) && leave(false);
   const pick = (run) => () => {
     leave(true);
     run();
@@ -65,11 +65,11 @@ export function menu(anchor, items) {
       event.preventDefault();
       event.stopPropagation();
       leave(true);
-    } else roam(event, entries);
+    } else moveFocus(event, entries);
   });
   document.body.append(box);
-  place(box, anchor);
-  document.addEventListener("pointerdown", outside, true);
+  position(box, anchor);
+  document.addEventListener("pointerdown", onOutsideClick, true);
   (box.querySelector("[aria-checked=true]") ?? entries[0]).focus();
 }
 
@@ -108,14 +108,14 @@ function emojiRow(item, pick) {
 }
 
 /** Position the menu next to its anchor, keeping it inside the window. */
-function place(box, anchor) {
-  const at =
+function position(box, anchor) {
+  const rect =
     anchor instanceof Element
       ? anchor.getBoundingClientRect()
       : { left: anchor.x, right: anchor.x, top: anchor.y, bottom: anchor.y };
   const { width, height } = box.getBoundingClientRect();
-  const left = at.left + width + 8 > innerWidth ? at.right - width : at.left;
-  const top = at.bottom + height + 8 > innerHeight ? at.top - height - 4 : at.bottom + 4;
+  const left = rect.left + width + 8 > innerWidth ? rect.right - width : rect.left;
+  const top = rect.bottom + height + 8 > innerHeight ? rect.top - height - 4 : rect.bottom + 4;
   box.style.left = `${Math.min(Math.max(8, left), innerWidth - width - 8)}px`;
   box.style.top = `${Math.max(8, top)}px`;
 }
@@ -126,7 +126,7 @@ export function askPerson(done) {
     name: "name",
     maxlength: 64,
     autocomplete: "off",
-    placeholder: "A first name",
+    placeholder: "First name",
     autofocus: true,
   });
   const language = h(
@@ -135,8 +135,8 @@ export function askPerson(done) {
     h("option", { value: "en" }, "English"),
     h("option", { value: "ru" }, "Русский"),
   );
-  const fields = [h("label", {}, "Name", name), h("label", {}, "Language of their Telegram", language)];
-  form("Somebody new", "Add", fields, () => done({ name: name.value, language: language.value }));
+  const fields = [h("label", {}, "Name", name), h("label", {}, "Language in Telegram", language)];
+  form("New person", "Add", fields, () => done({ name: name.value, language: language.value }));
 }
 
 /** Ask for a title and members, then call `done({title, members})`. */
@@ -145,7 +145,7 @@ export function askGroup(people, me, done) {
     name: "title",
     maxlength: 64,
     autocomplete: "off",
-    placeholder: "A title",
+    placeholder: "Group name",
     autofocus: true,
     required: true,
   });
@@ -167,7 +167,7 @@ export function askGroup(people, me, done) {
     h(
       "fieldset",
       {},
-      h("legend", {}, "Members, and the bot"),
+      h("legend", {}, "Members (the bot is always added)"),
       h(
         "div",
         { class: "picks" },
@@ -181,10 +181,10 @@ export function askGroup(people, me, done) {
   });
 }
 
-/** Ask a yes-or-no question. Resolves to true if the button `verb` is pressed. */
-export function askConsent(title, question, verb) {
+/** Ask a yes-or-no question. Resolves to true if the button `buttonLabel` is pressed. */
+export function askConsent(title, question, buttonLabel) {
   return new Promise((resolve) => {
-    const dialog = form(title, verb, h("p", {}, question), () => resolve(true));
+    const dialog = form(title, buttonLabel, h("p", {}, question), () => resolve(true));
     dialog.addEventListener("close", () => resolve(false));
   });
 }
@@ -210,7 +210,7 @@ export function askChat(text, chats) {
   });
 }
 
-function form(title, verb, fields, done) {
+function form(title, buttonLabel, fields, done) {
   const dialog = h("dialog", { class: "dialog", "aria-label": title });
   const cancel = h(
     "button",
@@ -228,13 +228,13 @@ function form(title, verb, fields, done) {
       { method: "dialog", on: { submit: send } },
       h("h2", {}, title),
       fields,
-      h("div", { class: "dialog-foot" }, cancel, h("button", { class: "primary" }, verb)),
+      h("div", { class: "dialog-foot" }, cancel, h("button", { class: "primary" }, buttonLabel)),
     ),
   );
-  return shown(dialog);
+  return showDialog(dialog);
 }
 
-function shown(dialog) {
+function showDialog(dialog) {
   dialog.addEventListener("close", () => dialog.remove());
   dialog.addEventListener("click", (event) => event.target === dialog && dialog.close());
   document.body.append(dialog);

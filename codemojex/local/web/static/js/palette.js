@@ -1,9 +1,9 @@
 // The palette under the text box, with the emojis of the running game.
 
 import { h } from "./dom.js";
-import { clusters } from "./looks.js";
+import { clusters } from "./formatting.js";
 
-const OPEN = "codemojex.palette";
+const STORAGE_KEY = "codemojex.palette";
 
 export class Palette {
   /** The button `opener` toggles `box`. `type(symbol)` is called with the chosen symbol. */
@@ -13,11 +13,11 @@ export class Palette {
     this.type = type;
     this.symbols = "";
     opener.addEventListener("click", () => this.#show(box.hidden));
-    this.#show(localStorage.getItem(OPEN) === "open");
+    this.#show(localStorage.getItem(STORAGE_KEY) === "open");
   }
 
   /** Show these symbols. `names` are their labels for screen readers. */
-  offer(symbols, names) {
+  setSymbols(symbols, names) {
     if (this.symbols === symbols.join(" ")) return;
     this.symbols = symbols.join(" ");
     this.box.replaceChildren(...symbols.map((symbol) => this.#key(symbol, names[symbol])));
@@ -41,6 +41,6 @@ export class Palette {
   #show(open) {
     this.box.hidden = !open;
     this.opener.setAttribute("aria-expanded", String(open));
-    localStorage.setItem(OPEN, open ? "open" : "shut");
+    localStorage.setItem(STORAGE_KEY, open ? "open" : "shut");
   }
 }

@@ -27,7 +27,7 @@ const THEME = {
 export class Sheet {
   #listening = new AbortController();
   #resizes = new ResizeObserver(() => this.#sendLayout());
-  #listens = false; // until the app sends a message, the frame may still hold about:blank
+  #appReady = false; // until the app sends a message, the frame may still hold about:blank
 
   /** `client` handles `close()`, `openLink(url)`, `sharePrepared(id)` and `allowMessages()`. */
   constructor(launch, botName, personName, client) {
@@ -90,7 +90,7 @@ export class Sheet {
   }
 
   #send(eventType, eventData) {
-    if (this.#listens)
+    if (this.#appReady)
       this.frame.contentWindow?.postMessage(JSON.stringify({ eventType, eventData }), this.origin);
   }
 
@@ -98,7 +98,7 @@ export class Sheet {
     if (event.source !== this.frame.contentWindow || event.origin !== this.origin) return;
     const message = parse(event.data);
     if (!message) return;
-    this.#listens = true;
+    this.#appReady = true;
     this.#handle(message.eventType, message.eventData ?? {});
   }
 

@@ -5,15 +5,15 @@ import { askChat, askConsent } from "./overlay.js";
 import { Sheet } from "./sheet.js";
 
 // Each app holds an event stream, and a browser opens only six connections to one server.
-const MOST_OPEN = 4;
+const MAX_OPEN = 4;
 const PHONE = matchMedia("(max-width: 759px)");
 
 export class Sheets {
   /** `follow(url)` opens a link to the bot, and returns false for any other link. */
-  constructor(parent, store, deeds, follow) {
+  constructor(parent, store, actions, follow) {
     this.parent = parent;
     this.store = store;
-    this.deeds = deeds;
+    this.actions = actions;
     this.follow = follow;
     this.open = new Map(); // person id -> Sheet, oldest first
     matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => this.sendTheme());
@@ -21,12 +21,12 @@ export class Sheets {
 
   /** Open the app from a `{link}`, from a `{message, button}`, or by default from the menu button. */
   async launch(source = {}) {
-    const { me: person, here, life } = this.store;
+    const { me: person, chatId, runId } = this.store;
     const opener = document.activeElement;
-    const launch = await this.deeds.act("launch", { person, chat: here ?? person, ...source });
+    const launch = await this.actions.act("launch", { person, chat: chatId ?? person, ...source });
     if (!launch) return;
     this.#remove(person);
-    if (this.open.size >= MOST_OPEN) this.#remove(this.open.keys().next().value);
+    if (this.open.size >= MAX_OPEN) this.#remove(this.open.keys().next().value);
     const sheet = new Sheet(launch, this.store.bot.name, this.store.people.get(person).name, {
       close: () => {
         this.#remove(person);
@@ -38,7 +38,7 @@ export class Sheets {
       allowMessages: () => this.#allowMessages(person),
     });
     this.open.set(person, sheet);
-    this.life = life;
+    this.runId = runId;
     this.parent.append(sheet.element);
     this.draw();
     sheet.focus();
@@ -48,7 +48,7 @@ export class Sheets {
   draw() {
     for (const [person, sheet] of this.open) {
       // After a restart, the Mini App has another port.
-      if (this.life !== this.store.life) this.#remove(person);
+      if (this.runId !== this.store.runId) this.#remove(person);
       else sheet.setVisible(person === this.store.me);
     }
   }
@@ -66,30 +66,30 @@ export class Sheets {
   async #openLink(person, address) {
     const url = webAddress(address);
     if (!url || person !== this.store.me) return;
-    const text = this.deeds.shared(url);
+    const text = this.actions.sharedText(url);
     if (text !== null) {
       const chat = await askChat(text, this.#chats(person));
-      if (chat) await this.deeds.act("say", { person, chat: chat.id, text });
+      if (chat) await this.actions.act("say", { person, chat: chat.id, text });
     } else if (!this.follow(url)) window.open(url, "_blank", "noopener,noreferrer");
     else if (PHONE.matches && !url.searchParams.has("startapp")) this.#remove(person); // it covers the chat
   }
 
   /** Resolve to null if the message was sent, and otherwise to Telegram's error code. */
   async #sharePrepared(person, id) {
-    const preview = await this.deeds.act("preview", { person, id });
+    const preview = await this.actions.act("preview", { person, id });
     if (!preview) return "MESSAGE_EXPIRED";
     const chats = this.#chats(person).filter((chat) => preview.chats.includes(chat.id));
     if (chats.length === 0) return "MESSAGE_SEND_FAILED";
     const chat = await askChat(preview.text, chats);
     if (!chat) return "USER_DECLINED";
-    return (await this.deeds.act("share", { person, id, chat: chat.id })) ? null : "MESSAGE_SEND_FAILED";
+    return (await this.actions.act("share", { person, id, chat: chat.id })) ? null : "MESSAGE_SEND_FAILED";
   }
 
   async #allowMessages(person) {
     const started = this.store.chats.get(person).messages.size > 0;
     const question = `Allow ${this.store.bot.name} to send you messages?`;
     if (!started && !(await askConsent("Allow messages", question, "Allow"))) return false;
-    return (await this.deeds.act("allow", { person })) !== null;
+    return (await this.actions.act("allow", { person })) !== null;
   }
 
   /** The chats to share to, groups first: that is where the other people are. */

@@ -1,7 +1,7 @@
 // The sidebar: the person switcher and the chat list.
 
-import { h, icon, keyed, roam } from "./dom.js";
-import { avatar, dayName, day, time } from "./looks.js";
+import { h, icon, reconcile, moveFocus } from "./dom.js";
+import { avatar, dayName, day, time } from "./formatting.js";
 import { lastMessage } from "./store.js";
 
 export class Side {
@@ -10,9 +10,9 @@ export class Side {
     this.store = store;
     this.go = go;
     elements.people.addEventListener("keydown", (event) => {
-      if (roam(event, [...elements.people.children])) document.activeElement.click();
+      if (moveFocus(event, [...elements.people.children])) document.activeElement.click();
     });
-    this.#scroll(elements.people);
+    this.#enableScrolling(elements.people);
     elements.newcomer.append(
       h("span", { class: "avatar add" }, icon("plus")),
       h("span", { class: "chip-name" }, "Add"),
@@ -21,7 +21,7 @@ export class Side {
 
   draw() {
     const { store } = this;
-    keyed(
+    reconcile(
       this.elements.people,
       [...store.people.values()],
       (person) => person.id,
@@ -29,7 +29,7 @@ export class Side {
       (chip, person) => this.#update(chip, person),
     );
     const chats = store.me === null ? [] : store.chatsOf(store.me);
-    keyed(
+    reconcile(
       this.elements.chats,
       chats,
       (chat) => `${store.me}/${chat.id}`,
@@ -39,29 +39,29 @@ export class Side {
   }
 
   /** Make the row of people scrollable by wheel and arrow buttons, and mark the edges where it overflows. */
-  #scroll(row) {
-    const look = () => {
+  #enableScrolling(row) {
+    const markOverflow = () => {
       row.classList.toggle("before", row.scrollLeft > 1);
       row.classList.toggle("after", row.scrollLeft + row.clientWidth < row.scrollWidth - 1);
     };
-    row.addEventListener("scroll", look, { passive: true });
+    row.addEventListener("scroll", markOverflow, { passive: true });
     row.addEventListener("wheel", (event) => {
       if (row.scrollWidth <= row.clientWidth || event.deltaX || !event.deltaY) return;
       event.preventDefault();
       row.scrollBy({ left: event.deltaY, behavior: "instant" });
     });
     for (const arrow of row.parentElement.querySelectorAll(".people-more")) {
-      const way = arrow.classList.contains("before") ? -1 : 1;
-      arrow.addEventListener("click", () => row.scrollBy({ left: way * row.clientWidth * 0.7 }));
+      const direction = arrow.classList.contains("before") ? -1 : 1;
+      arrow.addEventListener("click", () => row.scrollBy({ left: direction * row.clientWidth * 0.7 }));
     }
-    new ResizeObserver(look).observe(row);
-    new MutationObserver(look).observe(row, { childList: true });
+    new ResizeObserver(markOverflow).observe(row);
+    new MutationObserver(markOverflow).observe(row, { childList: true });
   }
 
   /** Scroll the current person into view when they change, however they were selected. */
   #reveal(chip) {
-    if (this.shown === this.store.me) return;
-    this.shown = this.store.me;
+    if (this.revealedPerson === this.store.me) return;
+    this.revealedPerson = this.store.me;
     chip.scrollIntoView({ block: "nearest", inline: "center" });
   }
 
@@ -116,18 +116,18 @@ export class Side {
     const button = entry.firstElementChild;
     const last = lastMessage(chat);
     const unread = store.unread(store.me, chat);
-    if (chat.id === store.here) button.setAttribute("aria-current", "true");
+    if (chat.id === store.chatId) button.setAttribute("aria-current", "true");
     else button.removeAttribute("aria-current");
-    button.querySelector("time").textContent = last ? when(last.date) : "";
-    button.querySelector(".chat-last").replaceChildren(...this.#last(chat, last));
+    button.querySelector("time").textContent = last ? timeOrDay(last.date) : "";
+    button.querySelector(".chat-last").replaceChildren(...this.#preview(chat, last));
     const badge = button.querySelector(".badge");
     badge.textContent = unread > 99 ? "99+" : unread || "";
     badge.hidden = unread === 0;
     badge.setAttribute("aria-label", `${unread} unread`);
   }
 
-  #last(chat, message) {
-    if (!message) return [chat.kind === "private" ? "Press Start to play" : "Nothing was said yet"];
+  #preview(chat, message) {
+    if (!message) return [chat.kind === "private" ? "Press Start to play" : "No messages yet"];
     if (message.service) return [message.service];
     const text =
       (message.document?.name ?? message.dice?.emoji ?? message.text)
@@ -140,6 +140,6 @@ export class Side {
   }
 }
 
-function when(seconds) {
+function timeOrDay(seconds) {
   return day(seconds) === day(Date.now() / 1000) ? time(seconds) : dayName(seconds);
 }

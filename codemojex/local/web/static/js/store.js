@@ -1,7 +1,7 @@
 // The page's state: people, chats, the current person and chat, and read markers. Views listen for "change" events.
 
-const READ = "codemojex.read";
-const WAIT_MS = 15_000;
+const STORAGE_KEY = "codemojex.read";
+const ANSWER_TIMEOUT_MS = 15_000;
 
 export class Store extends EventTarget {
   constructor() {
@@ -11,12 +11,12 @@ export class Store extends EventTarget {
     this.chats = new Map();
     this.symbols = { names: {}, keys: [] };
     this.me = null; // id of the chosen person
-    this.here = null; // id of the open chat
-    this.life = ""; // identifies the server run that the feed's numbers belong to
+    this.chatId = null; // id of the open chat
+    this.runId = ""; // identifies the server run that the feed's numbers belong to
     this.n = 0; // the number of the last feed entry applied
-    this.waiting = new Map(); // press -> {chat, message, data}
-    this.answers = new Map(); // answers that arrived before the id of their press was known
-    this.read = recall();
+    this.pendingPresses = new Map(); // press -> {chat, message, data}
+    this.earlyAnswers = new Map(); // answers that arrived before the id of their press was known
+    this.read = loadReadMarkers();
   }
 
   /** Replace the whole state. */
@@ -24,13 +24,13 @@ export class Store extends EventTarget {
     this.bot = state.bot;
     this.symbols = state.symbols;
     this.n = state.n;
-    this.life = state.life;
+    this.runId = state.life;
     this.people = new Map(state.people.map((person) => [person.id, person]));
-    this.chats = new Map(state.chats.map((chat) => [chat.id, arranged(chat)]));
+    this.chats = new Map(state.chats.map((chat) => [chat.id, withMessageMap(chat)]));
     for (const person of this.people.values()) {
       for (const chat of this.chatsOf(person.id)) this.read[key(person.id, chat.id)] ??= lastId(chat);
     }
-    this.tell("all");
+    this.emit("all");
   }
 
   /** Apply one feed entry. An entry that was already applied is ignored. */
@@ -41,22 +41,22 @@ export class Store extends EventTarget {
     switch (entry.kind) {
       case "person":
         this.people.set(entry.person.id, entry.person);
-        return this.tell("people");
+        return this.emit("people");
       case "chat":
-        this.chats.set(entry.chat.id, arranged(entry.chat));
-        return this.tell("chat", { chat: entry.chat.id });
+        this.chats.set(entry.chat.id, withMessageMap(entry.chat));
+        return this.emit("chat", { chat: entry.chat.id });
       case "message":
         return this.#message(entry);
       case "deleted":
         chat?.messages.delete(entry.id);
         if (chat) chat.pinned = chat.pinned.filter((id) => id !== entry.id);
-        return this.tell("deleted", { chat: entry.chat, id: entry.id });
+        return this.emit("deleted", { chat: entry.chat, id: entry.id });
       case "pinned":
         if (chat) chat.pinned = entry.ids;
-        return this.tell("pinned", { chat: entry.chat });
+        return this.emit("pinned", { chat: entry.chat });
       case "reactions":
         if (chat?.messages.has(entry.id)) chat.messages.get(entry.id).reactions = entry.reactions;
-        return this.tell("message", { chat: entry.chat, id: entry.id, fresh: false });
+        return this.emit("message", { chat: entry.chat, id: entry.id, fresh: false });
       case "answer":
         return this.#answer(entry);
     }
@@ -67,46 +67,46 @@ export class Store extends EventTarget {
     if (!chat) return;
     const fresh = !chat.messages.has(entry.message.id);
     chat.messages.set(entry.message.id, entry.message);
-    this.tell("message", { chat: entry.chat, id: entry.message.id, fresh });
+    this.emit("message", { chat: entry.chat, id: entry.message.id, fresh });
   }
 
   #answer(entry) {
-    const press = this.waiting.get(entry.press);
-    if (!press) this.answers.set(entry.press, entry);
-    this.waiting.delete(entry.press);
-    if (press) this.tell("message", { chat: press.chat, id: press.message, fresh: false });
+    const press = this.pendingPresses.get(entry.press);
+    if (!press) this.earlyAnswers.set(entry.press, entry);
+    this.pendingPresses.delete(entry.press);
+    if (press) this.emit("message", { chat: press.chat, id: press.message, fresh: false });
     if (entry.person === this.me && (entry.text || entry.link))
-      this.tell("answer", { text: entry.text, alert: entry.alert, link: entry.link });
+      this.emit("answer", { text: entry.text, alert: entry.alert, link: entry.link });
   }
 
   /** Mark a button as busy until its press is answered or times out. */
-  pressed(press, button) {
-    if (this.answers.delete(press)) return;
-    this.waiting.set(press, button);
-    this.tell("message", { chat: button.chat, id: button.message, fresh: false });
+  trackPress(press, button) {
+    if (this.earlyAnswers.delete(press)) return;
+    this.pendingPresses.set(press, button);
+    this.emit("message", { chat: button.chat, id: button.message, fresh: false });
     setTimeout(
       () =>
-        this.waiting.delete(press) &&
-        this.tell("message", { chat: button.chat, id: button.message, fresh: false }),
-      WAIT_MS,
+        this.pendingPresses.delete(press) &&
+        this.emit("message", { chat: button.chat, id: button.message, fresh: false }),
+      ANSWER_TIMEOUT_MS,
     );
   }
 
   /** Return whether a press of this button is awaiting its answer. */
-  waits(chat, message, data) {
-    return [...this.waiting.values()].some(
+  isPending(chat, message, data) {
+    return [...this.pendingPresses.values()].some(
       (each) => each.chat === chat && each.message === message && each.data === data,
     );
   }
 
   /** Set the current person and chat. If the person is not in that chat, no chat is open. */
-  go(me, here) {
+  go(me, chatId) {
     this.me = me;
-    this.here = here !== null && this.mayEnter(me, here) ? here : null;
-    this.tell("place");
+    this.chatId = chatId !== null && this.isMember(me, chatId) ? chatId : null;
+    this.emit("place");
   }
 
-  mayEnter(person, chatId) {
+  isMember(person, chatId) {
     return this.chats.get(chatId)?.members.includes(person) ?? false;
   }
 
@@ -132,27 +132,27 @@ export class Store extends EventTarget {
 
   /** Mark the open chat as read by the current person. */
   markRead() {
-    const chat = this.chats.get(this.here);
+    const chat = this.chats.get(this.chatId);
     if (!chat) return;
     const last = lastId(chat);
-    const place = key(this.me, chat.id);
-    if (this.read[place] === last) return;
-    this.read[place] = last;
-    sessionStorage.setItem(READ, JSON.stringify(this.read));
-    this.tell("read");
+    const markerKey = key(this.me, chat.id);
+    if (this.read[markerKey] === last) return;
+    this.read[markerKey] = last;
+    sessionStorage.setItem(STORAGE_KEY, JSON.stringify(this.read));
+    this.emit("read");
   }
 
   /** Return the symbols on the chat's newest emoji keyboard, or else the default palette. */
   keysOf(chat) {
     for (const message of [...chat.messages.values()].reverse()) {
       const labels = message.keyboard.flat().map((button) => button.label);
-      const found = labels.filter((label) => Object.hasOwn(this.symbols.names, label));
-      if (found.length >= 6) return found;
+      const symbols = labels.filter((label) => Object.hasOwn(this.symbols.names, label));
+      if (symbols.length >= 6) return symbols;
     }
     return this.symbols.keys;
   }
 
-  tell(what, detail = {}) {
+  emit(what, detail = {}) {
     this.dispatchEvent(new CustomEvent("change", { detail: { what, ...detail } }));
   }
 }
@@ -170,7 +170,7 @@ function lastDate(chat) {
   return lastMessage(chat)?.date ?? 0;
 }
 
-function arranged(chat) {
+function withMessageMap(chat) {
   return { ...chat, messages: new Map(chat.messages.map((message) => [message.id, message])) };
 }
 
@@ -179,9 +179,9 @@ function key(person, chat) {
 }
 
 /** Load the read markers that were saved before the page was reloaded. */
-function recall() {
+function loadReadMarkers() {
   try {
-    return JSON.parse(sessionStorage.getItem(READ)) ?? {};
+    return JSON.parse(sessionStorage.getItem(STORAGE_KEY)) ?? {};
   } catch {
     return {};
   }

@@ -5,8 +5,8 @@ const ORDER = ["auto", "light", "dark"];
 
 /** Return the saved theme: "auto", "light" or "dark". */
 export function theme() {
-  const kept = localStorage.getItem(KEY);
-  return ORDER.includes(kept) ? kept : "auto";
+  const saved = localStorage.getItem(KEY);
+  return ORDER.includes(saved) ? saved : "auto";
 }
 
 export function nextTheme() {
@@ -15,12 +15,12 @@ export function nextTheme() {
 
 export function setTheme(name) {
   localStorage.setItem(KEY, name);
-  show();
+  applyTheme();
 }
 
-function show() {
+function applyTheme() {
   if (theme() === "auto") delete document.documentElement.dataset.theme;
   else document.documentElement.dataset.theme = theme();
 }
 
-show();
+applyTheme();

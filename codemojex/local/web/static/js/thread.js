@@ -2,32 +2,32 @@
 
 import { h } from "./dom.js";
 import { bubble } from "./bubbles.js";
-import { day, dayName } from "./looks.js";
+import { day, dayName } from "./formatting.js";
 
-const SHOWN = 200;
-const NEAR_PX = 60;
-const TOGETHER_S = 300;
+const PAGE_SIZE = 200;
+const BOTTOM_THRESHOLD_PX = 60;
+const GROUPING_WINDOW_S = 300;
 
 export class Thread {
-  constructor(log, down, store, act) {
+  constructor(log, down, store, handlers) {
     this.log = log;
     this.down = down;
     this.store = store;
-    this.act = { ...act, jump: (id) => this.jump(id) };
-    this.shown = SHOWN;
+    this.handlers = { ...handlers, jump: (id) => this.jump(id) };
+    this.shownCount = PAGE_SIZE;
     this.missed = 0;
     this.down.addEventListener("click", () => this.#toBottom());
-    this.log.addEventListener("scroll", () => this.#look());
-    new ResizeObserver(() => this.#fit()).observe(log);
+    this.log.addEventListener("scroll", () => this.#updateScrollState());
+    new ResizeObserver(() => this.#onResize()).observe(log);
   }
 
   get chat() {
-    return this.store.chats.get(this.store.here);
+    return this.store.chats.get(this.store.chatId);
   }
 
   /** Render the open chat, scrolled to its newest message. */
   open() {
-    this.shown = SHOWN;
+    this.shownCount = PAGE_SIZE;
     this.#draw();
     this.#toBottom();
   }
@@ -36,13 +36,13 @@ export class Thread {
   put(id, fresh) {
     const message = this.chat?.messages.get(id);
     if (!message) return;
-    const stay = this.following;
+    const wasFollowing = this.following;
     if (this.log.querySelector(".empty")) this.#draw();
     else this.#replace(message);
     this.#arrange();
     if (fresh && message.from === this.store.me) this.#toBottom();
-    else if (stay) this.#toBottom();
-    else if (fresh) this.#miss();
+    else if (wasFollowing) this.#toBottom();
+    else if (fresh) this.#countMissed();
   }
 
   remove(id) {
@@ -72,8 +72,8 @@ export class Thread {
     const chat = this.chat;
     if (!chat) return;
     const all = [...chat.messages.values()];
-    const newest = all.slice(-this.shown);
-    if (newest.length < all.length) this.log.append(this.#earlier());
+    const newest = all.slice(-this.shownCount);
+    if (newest.length < all.length) this.log.append(this.#showEarlierButton());
     if (newest.length === 0) this.log.append(this.#empty(chat));
     this.log.append(...newest.map((message) => this.#bubble(message)));
     this.#arrange();
@@ -83,21 +83,21 @@ export class Thread {
     return bubble(
       message,
       { store: this.store, chat: this.chat, group: this.chat.kind === "group" },
-      this.act,
+      this.handlers,
     );
   }
 
   #empty(chat) {
-    const words =
+    const texts =
       chat.kind === "private"
         ? this.#introduction()
-        : ["Nothing was said here yet.", "/new starts a game for everybody in this group."];
+        : ["No messages yet.", "/new starts a game for everyone in this group."];
     return h(
       "div",
       { class: "empty" },
       h("img", { src: "static/icon.svg", alt: "", width: 72, height: 72 }),
-      h("p", { class: "empty-title" }, words[0]),
-      h("p", {}, words[1]),
+      h("p", { class: "empty-title" }, texts[0]),
+      h("p", {}, texts[1]),
     );
   }
 
@@ -106,13 +106,13 @@ export class Thread {
     const [first, ...rest] = (this.store.people.get(this.store.me)?.description ?? "").split("\n");
     return first
       ? [first, rest.join("\n")]
-      : ["A code of emojis is hidden here.", "Press Start, and the bot explains the rest."];
+      : ["Crack the secret emoji code.", "Press Start to learn how to play."];
   }
 
-  #earlier() {
+  #showEarlierButton() {
     const show = () => {
       const below = this.log.scrollHeight - this.log.scrollTop;
-      this.shown += SHOWN;
+      this.shownCount += PAGE_SIZE;
       this.#draw();
       this.log.scrollTop = this.log.scrollHeight - below;
     };
@@ -125,9 +125,9 @@ export class Thread {
     const row = this.#bubble(message);
     if (!before) return this.log.append(row);
     const place = before.contains(document.activeElement) ? document.activeElement.dataset.place : null;
-    const inside = before.contains(document.activeElement);
+    const hadFocus = before.contains(document.activeElement);
     before.replaceWith(row);
-    if (!inside) return;
+    if (!hadFocus) return;
     const target =
       (place && row.querySelector(`[data-place="${place}"]`)) || row.querySelector(".key, .more");
     target?.focus({ preventScroll: true });
@@ -142,53 +142,53 @@ export class Thread {
       const [before, message, after] = [messages[index - 1], messages[index], messages[index + 1]];
       if (!before || day(before.date) !== day(message.date))
         row.before(h("p", { class: "day" }, h("span", {}, dayName(message.date))));
-      row.classList.toggle("first", !together(before, message));
-      row.classList.toggle("last", !together(message, after));
+      row.classList.toggle("first", !areGrouped(before, message));
+      row.classList.toggle("last", !areGrouped(message, after));
     });
   }
 
   #toBottom() {
     this.log.scrollTop = this.log.scrollHeight;
     this.following = true;
-    this.#seen();
+    this.#markSeen();
   }
 
-  #fit() {
+  #onResize() {
     if (this.following) this.#toBottom();
     this.height = this.log.clientHeight;
   }
 
-  #miss() {
+  #countMissed() {
     this.missed += 1;
-    this.#look();
+    this.#updateScrollState();
   }
 
-  #look() {
+  #updateScrollState() {
     // A resize also fires scroll events, which must not be mistaken for the user scrolling.
     if (this.log.clientHeight !== this.height) return;
-    this.following = this.log.scrollHeight - this.log.scrollTop - this.log.clientHeight < NEAR_PX;
-    if (this.following) this.#seen();
+    this.following = this.log.scrollHeight - this.log.scrollTop - this.log.clientHeight < BOTTOM_THRESHOLD_PX;
+    if (this.following) this.#markSeen();
     this.down.hidden = this.following;
     this.down.querySelector(".badge").textContent = this.missed || "";
     this.down.setAttribute(
       "aria-label",
-      this.missed ? `To the newest: ${this.missed} new` : "To the newest message",
+      this.missed ? `Jump to latest: ${this.missed} new` : "Jump to latest",
     );
   }
 
-  #seen() {
+  #markSeen() {
     this.missed = 0;
     this.down.hidden = true;
-    if (document.visibilityState === "visible") this.act.seen();
+    if (document.visibilityState === "visible") this.handlers.seen();
   }
 }
 
 /** Return whether two messages are grouped: they have the same sender and day, and are close in time. */
-function together(one, other) {
+function areGrouped(one, other) {
   return (
     Boolean(one && other && !one.service && !other.service) &&
     one.from === other.from &&
     day(one.date) === day(other.date) &&
-    other.date - one.date < TOGETHER_S
+    other.date - one.date < GROUPING_WINDOW_S
   );
 }

@@ -14,28 +14,28 @@ from codemojex.local.web import People, Storage
 async def test_people_groups_messages_and_reactions_are_restored(tmp_path):
     path = tmp_path / "page.json"
     before = People(LocalTelegram())
-    before.settle()
+    before.add_defaults()
     ada, bo, _ = before.people.values()
-    dee = before.meet("Dée", "ru")
-    group = before.gather("Two", ada, [bo])
+    dee = before.add_person("Dée", "ru")
+    group = before.add_group("Two", ada, [bo])
     await ada.send("in private")
-    said = await bo.say(group, "in the group")
-    await ada.react(said, "🔥", where=group)
+    message = await bo.say(group, "in the group")
+    await ada.react(message, "🔥", where=group)
 
     Storage(before, path).save()
     after = People(LocalTelegram(before.telegram.token))
     Storage(after, path).restore()
-    after.settle()
+    after.add_defaults()
 
     assert [(each.id, each.name) for each in after.people.values()] == [
         (each.id, each.name) for each in before.people.values()
     ]
     assert after.people[dee.id].user.language_code == "ru"
     assert [each.raw for each in after.people[ada.id].messages] == [each.raw for each in ada.messages]
-    again = after.groups[group.id]
-    assert [each.raw for each in again.messages] == [each.raw for each in group.messages]
-    assert again.chat.members == group.chat.members
-    assert again.reactions(said.message_id) == {ada.id: ["🔥"]}
+    restored = after.groups[group.id]
+    assert [each.raw for each in restored.messages] == [each.raw for each in group.messages]
+    assert restored.chat.members == group.chat.members
+    assert restored.reactions(message.message_id) == {ada.id: ["🔥"]}
     # The bot may write only to people who had written to it.
     assert after.telegram.chat(ada.id).bot.present
     assert dee.id not in after.telegram.world.chats
@@ -50,13 +50,13 @@ async def test_restored_bot_messages_and_reactions_belong_to_the_new_bot(tmp_pat
     path = tmp_path / "page.json"
     async with LocalTelegram() as first:
         before = People(first)
-        before.settle()
+        before.add_defaults()
         ada = next(iter(before.people.values()))
         await ada.send("hello")
-        asked = ada.messages[-1]
+        question = ada.messages[-1]
         async with Bot(first.token, base_url=f"{first.url}/bot") as bot:
             answer = await bot.send_message(ada.id, "hello yourself")
-            await bot.set_message_reaction(ada.id, asked.message_id, "👍")
+            await bot.set_message_reaction(ada.id, question.message_id, "👍")
         Storage(before, path).save()
 
     async with LocalTelegram() as second:
@@ -68,38 +68,38 @@ async def test_restored_bot_messages_and_reactions_belong_to_the_new_bot(tmp_pat
         shown = after.people[ada.id].messages[-1]
         assert (shown.text, shown.sender_id) == ("hello again", second.world.bot.id)
         chat = second.world.chats[ada.id]
-        assert chat.reactions[asked.message_id] == {second.world.bot.id: ["👍"]}
+        assert chat.reactions[question.message_id] == {second.world.bot.id: ["👍"]}
 
 
 @pytest.mark.parametrize(
-    "left", [b"", bytes(9), b"{", b"[]", b'{"people": [[]], "groups": []}', b'{"people": "?"}']
+    "content", [b"", bytes(9), b"{", b"[]", b'{"people": [[]], "groups": []}', b'{"people": "?"}']
 )
-async def test_an_unreadable_history_file_is_ignored(tmp_path, left):
+async def test_an_unreadable_history_file_is_ignored(tmp_path, content):
     path = tmp_path / "page.json"
-    path.write_bytes(left)
-    crowd = People(LocalTelegram())
+    path.write_bytes(content)
+    roster = People(LocalTelegram())
 
-    Storage(crowd, path).restore()
-    crowd.settle()
+    Storage(roster, path).restore()
+    roster.add_defaults()
 
-    assert [each.name for each in crowd.people.values()] == ["Ada", "Bo", "Cy"]
+    assert [each.name for each in roster.people.values()] == ["Ada", "Bo", "Cy"]
 
 
 async def test_history_is_saved_periodically_and_on_cancellation(tmp_path, monkeypatch):
-    monkeypatch.setattr("codemojex.local.web.storage._SAVE_EVERY_S", 0.01)
+    monkeypatch.setattr("codemojex.local.web.storage._SAVE_INTERVAL_S", 0.01)
     path = tmp_path / "page.json"
-    crowd = People(LocalTelegram())
-    crowd.settle()
-    ada, *_ = crowd.people.values()
-    keeping = asyncio.create_task(Storage(crowd, path).keep())
+    roster = People(LocalTelegram())
+    roster.add_defaults()
+    ada, *_ = roster.people.values()
+    autosave_task = asyncio.create_task(Storage(roster, path).autosave())
 
     await ada.send("first")
     async with asyncio.timeout(60):
         while not (path.exists() and "first" in path.read_text("utf-8")):
             await asyncio.sleep(0.01)
     await ada.send("last words")
-    keeping.cancel()
-    await asyncio.gather(keeping, return_exceptions=True)
+    autosave_task.cancel()
+    await asyncio.gather(autosave_task, return_exceptions=True)
 
     assert "last words" in path.read_text("utf-8")
 
@@ -107,7 +107,7 @@ async def test_history_is_saved_periodically_and_on_cancellation(tmp_path, monke
 async def test_saved_buttons_open_the_mini_app_of_the_next_run(tmp_path):
     path, old_url, new_url = tmp_path / "page.json", "http://127.0.0.1:1001/", "http://127.0.0.1:1002/"
     before = People(LocalTelegram())
-    before.settle()
+    before.add_defaults()
     (ada, *_), (group,) = before.people.values(), before.groups.values()
     old_link = "https://t.me/codemojex_bot?startapp=g_old"
     for view, action in ((ada, {"web_app": {"url": old_url}}), (group, {"url": old_link})):

@@ -2,44 +2,44 @@
 
 import { h } from "./dom.js";
 
-const PAUSE_MS = 250;
+const DEBOUNCE_MS = 250;
 
-export class Offers {
+export class InlineResults {
   /** `ask(text)` resolves to the results or null, `pick(query, result)` sends one, `start(payload)` presses Start. */
   constructor(box, { ask, pick, start }) {
     this.box = box;
-    this.act = { ask, pick, start };
+    this.handlers = { ask, pick, start };
     this.typed = null;
   }
 
   /** Send the text after the bot's username as a query once typing pauses. For any other text, hide the results. */
   follow(username, text) {
-    const begun = new RegExp(`^@${username}(?:\\s+([\\s\\S]*))?$`, "iu").exec(text);
-    const typed = begun && (begun[1] ?? "").trim();
+    const match = new RegExp(`^@${username}(?:\\s+([\\s\\S]*))?$`, "iu").exec(text);
+    const typed = match && (match[1] ?? "").trim();
     if (typed === this.typed) return;
     this.typed = typed;
     clearTimeout(this.timer);
     if (typed === null) return this.#show([]);
-    this.timer = setTimeout(() => this.#ask(typed), PAUSE_MS);
+    this.timer = setTimeout(() => this.#ask(typed), DEBOUNCE_MS);
   }
 
   async #ask(typed) {
-    const found = await this.act.ask(typed);
-    if (typed !== this.typed || !found) return;
-    const button = found.button && this.#entry(found.button.text, "", () => this.act.start(found.button.start));
-    const results = found.results.map(({ id, title, description }) =>
-      this.#entry(title, description, () => this.act.pick(found.query, id)),
+    const answer = await this.handlers.ask(typed);
+    if (typed !== this.typed || !answer) return;
+    const button = answer.button && this.#entry(answer.button.text, "", () => this.handlers.start(answer.button.start));
+    const results = answer.results.map(({ id, title, description }) =>
+      this.#entry(title, description, () => this.handlers.pick(answer.query, id)),
     );
     const entries = [button, ...results].filter(Boolean);
-    this.#show(entries.length ? entries : [h("p", { class: "offer-none" }, "Nothing on offer")]);
+    this.#show(entries.length ? entries : [h("p", { class: "offer-none" }, "No results")]);
   }
 
-  #entry(title, what, run) {
+  #entry(title, description, run) {
     return h(
       "button",
       { type: "button", class: "offer", on: { click: run } },
       h("span", { class: "offer-title", dir: "auto" }, title),
-      what && h("span", { class: "offer-what", dir: "auto" }, what),
+      description && h("span", { class: "offer-what", dir: "auto" }, description),
     );
   }
 

@@ -54,11 +54,11 @@ async def test_events_streams_every_action_in_every_chat(
 ) -> None:
     stream = tg.events()
 
-    said = await ada.say(fruit, "/new")
+    message = await ada.say(fruit, "/new")
     await bot.send_message(fruit.id, "board")
-    await ada.edit(said, "/help")
-    await ada.react(said, "👍")
-    await ada.delete(said)
+    await ada.edit(message, "/help")
+    await ada.react(message, "👍")
+    await ada.delete(message)
     await ada.send("in private")
 
     events = [await anext(stream) for _ in range(6)]

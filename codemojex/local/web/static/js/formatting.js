@@ -3,23 +3,23 @@
 import { h } from "./dom.js";
 
 const TONES = 8;
-const segments = new Intl.Segmenter("en", { granularity: "grapheme" });
+const segmenter = new Intl.Segmenter("en", { granularity: "grapheme" });
 const clock = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit" });
-const PICTURE = /^\p{Extended_Pictographic}/u;
-const MOST_BIG = 8;
-const BIGGER = 3;
+const EMOJI = /^\p{Extended_Pictographic}/u;
+const MAX_BIG_EMOJIS = 8;
+const MAX_HUGE_EMOJIS = 3;
 
 /** Split a text into grapheme clusters. */
 export function clusters(text) {
-  return [...segments.segment(text)].map((each) => each.segment);
+  return [...segmenter.segment(text)].map((each) => each.segment);
 }
 
 /** Return the size class of an emoji-only text, "huge" or "big", or "" for any other text. */
 export function emojiSize(text) {
   if (text.length > 120 || !text.trim()) return "";
-  const found = clusters(text).filter((each) => each.trim());
-  if (found.length > MOST_BIG || !found.every((each) => PICTURE.test(each))) return "";
-  return found.length <= BIGGER ? "huge" : "big";
+  const graphemes = clusters(text).filter((each) => each.trim());
+  if (graphemes.length > MAX_BIG_EMOJIS || !graphemes.every((each) => EMOJI.test(each))) return "";
+  return graphemes.length <= MAX_HUGE_EMOJIS ? "huge" : "big";
 }
 
 /** Return the colour index, 0 to 7, for a user or chat id. */

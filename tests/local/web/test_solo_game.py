@@ -8,8 +8,8 @@ SECRET = "🍎🍌🍇🍓🍒🍍"
 NEAR = "🍌🍎🍇🍓🍒🍍"
 
 
-async def test_a_player_wins_by_typing_guesses(desk):
-    ada = await desk.window("Ada")
+async def test_a_player_wins_by_typing_guesses(windows):
+    ada = await windows.window("Ada")
     await ada.starts()
     await ada.sees("Hi, Ada!")
 
@@ -23,8 +23,8 @@ async def test_a_player_wins_by_typing_guesses(desk):
     await expect(ada.message("cracked!").get_by_role("group", name="Buttons")).to_have_count(0)
 
 
-async def test_a_player_wins_by_composing_a_guess_with_buttons(desk, game):
-    ada = await desk.window("Ada")
+async def test_a_player_wins_by_composing_a_guess_with_buttons(windows, game):
+    ada = await windows.window("Ada")
     await ada.starts()
     await ada.says("/new classic")
     await expect(ada.keyboard()).to_be_visible()
@@ -44,8 +44,8 @@ def _guesses(tx):
     return facts.guesses_of(tx, played.id)
 
 
-async def test_a_button_press_shows_a_toast_updates_the_card_and_keeps_the_focus(desk):
-    ada = await desk.window("Ada")
+async def test_a_button_press_shows_a_toast_updates_the_card_and_keeps_the_focus(windows):
+    ada = await windows.window("Ada")
     await ada.starts()
     await ada.says("/new classic")
     banana = ada.keyboard().get_by_role("button", name="banana")
@@ -53,13 +53,13 @@ async def test_a_button_press_shows_a_toast_updates_the_card_and_keeps_the_focus
     await banana.focus()
     await ada.page.keyboard.press("Enter")
 
-    await ada.toasted("🍌")
+    await ada.sees_toast("🍌")
     await ada.sees("🍌⬜")
     await expect(banana).to_be_focused()
 
 
-async def test_a_game_can_be_played_without_a_mouse(desk):
-    ada = await desk.window("Ada")
+async def test_a_game_can_be_played_without_a_mouse(windows):
+    ada = await windows.window("Ada")
     key = ada.page.keyboard
 
     # Start from the top of the page, and never use the pointer.
@@ -90,14 +90,14 @@ async def test_a_game_can_be_played_without_a_mouse(desk):
     await ada.sees("cracked!")
 
 
-async def test_the_palette_inserts_the_symbols_of_the_running_game(desk):
-    ada = await desk.window("Ada")
+async def test_the_palette_inserts_the_symbols_of_the_running_game(windows):
+    ada = await windows.window("Ada")
     await ada.starts()
     await ada.says("/new easy animals")
     await expect(ada.keyboard().get_by_role("button", name="dog")).to_be_visible()
 
-    await ada.page.get_by_role("button", name="Emojis of the game").click()
-    palette = ada.page.get_by_role("group", name="Emojis of the game")
+    await ada.page.get_by_role("button", name="Game emojis").click()
+    palette = ada.page.get_by_role("group", name="Game emojis")
     await palette.get_by_role("button", name="fox").click()
     await palette.get_by_role("button", name="dog").click()
 

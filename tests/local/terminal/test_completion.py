@@ -37,5 +37,5 @@ COMPLETER = ChatCompleter(Letters(KEYS), lambda: [("new", "start a game"), ("hel
     ],
 )
 def test_completion_offers_matching_words_from_each_unused_group(typed: str, offered: str) -> None:
-    found = COMPLETER.get_completions(Document(typed), CompleteEvent())
-    assert [completion.text for completion in found] == offered.split()
+    completions = COMPLETER.get_completions(Document(typed), CompleteEvent())
+    assert [completion.text for completion in completions] == offered.split()

@@ -1,19 +1,19 @@
 // The connection to the server: actions are posted one at a time, and the feed arrives on a reconnecting WebSocket.
 
-const FIRST_WAIT_MS = 150;
-const LONGEST_WAIT_MS = 3_000;
-const STOPPED = 1001;
+const MIN_BACKOFF_MS = 150;
+const MAX_BACKOFF_MS = 3_000;
+const CLOSE_GOING_AWAY = 1001;
 
 /** A failed request. Its message is shown to the user. */
 export class Refused extends Error {}
 
-export class Wire {
+export class Connection {
   /** The callbacks are `onEntries(entries)`, `onDisconnect(stopped)` and `onConnect()`. */
-  constructor(store, { heard, lost, found }) {
+  constructor(store, { onEntries, onDisconnect, onConnect }) {
     this.store = store;
-    this.told = { heard, lost, found };
-    this.last = Promise.resolve();
-    this.wait = FIRST_WAIT_MS;
+    this.callbacks = { onEntries, onDisconnect, onConnect };
+    this.lastRequest = Promise.resolve();
+    this.backoffMs = MIN_BACKOFF_MS;
     this.stopped = false; // the server shut down cleanly and has not come back yet
   }
 
@@ -22,49 +22,49 @@ export class Wire {
     const response = await fetch("state");
     if (!response.ok) throw new Refused("The state could not be loaded.");
     this.store.load(await response.json());
-    this.#follow();
+    this.#subscribe();
   }
 
   /**
    * Post an action. Each is sent only after the previous one is answered, so two quick taps are never reordered.
    */
   act(name, body) {
-    const next = this.last.then(() => post(name, body));
-    this.last = next.catch(() => {});
+    const next = this.lastRequest.then(() => post(name, body));
+    this.lastRequest = next.catch(() => {});
     return next;
   }
 
-  #follow() {
-    const address = new URL(`events?life=${this.store.life}&after=${this.store.n}`, location.href);
+  #subscribe() {
+    const address = new URL(`events?life=${this.store.runId}&after=${this.store.n}`, location.href);
     address.protocol = "ws:";
     const socket = new WebSocket(address);
     socket.addEventListener("open", () => {
-      this.wait = FIRST_WAIT_MS;
+      this.backoffMs = MIN_BACKOFF_MS;
       this.stopped = false;
-      this.told.found();
+      this.callbacks.onConnect();
     });
-    socket.addEventListener("message", (event) => this.#take(JSON.parse(event.data), socket));
-    socket.addEventListener("close", (event) => this.#again(event.code === STOPPED));
+    socket.addEventListener("message", (event) => this.#onMessage(JSON.parse(event.data), socket));
+    socket.addEventListener("close", (event) => this.#reconnect(event.code === CLOSE_GOING_AWAY));
   }
 
-  #take(said, socket) {
-    if (said.kind === "entries") return this.told.heard(said.entries);
+  #onMessage(message, socket) {
+    if (message.kind === "entries") return this.callbacks.onEntries(message.entries);
     // Too many entries were missed. The close handler reloads the state instead of also reconnecting.
     this.restart = true;
     socket.close();
   }
 
-  #again(stopped) {
+  #reconnect(stopped) {
     if (this.restart) {
       this.restart = false;
-      this.open().catch(() => this.#again(false));
+      this.open().catch(() => this.#reconnect(false));
       return;
     }
     this.stopped ||= stopped;
-    this.told.lost(this.stopped);
-    const wait = this.wait;
-    this.wait = Math.min(LONGEST_WAIT_MS, wait * 2);
-    setTimeout(() => this.#follow(), wait);
+    this.callbacks.onDisconnect(this.stopped);
+    const backoffMs = this.backoffMs;
+    this.backoffMs = Math.min(MAX_BACKOFF_MS, backoffMs * 2);
+    setTimeout(() => this.#subscribe(), backoffMs);
   }
 }
 
@@ -77,11 +77,11 @@ async function post(name, body) {
       body: JSON.stringify(body),
     });
   } catch {
-    throw new Refused("The game cannot be reached; it was not sent.");
+    throw new Refused("Not sent: the game cannot be reached.");
   }
-  const found = response.headers.get("Content-Type")?.startsWith("application/json")
+  const result = response.headers.get("Content-Type")?.startsWith("application/json")
     ? await response.json()
     : {};
-  if (!response.ok) throw new Refused(found.error ?? "That did not work.");
-  return found;
+  if (!response.ok) throw new Refused(result.error ?? "That did not work.");
+  return result;
 }

@@ -12,7 +12,7 @@ NEAR = "🍌🍎🍇🍓🍒🍍"
 NARROW = (360, 640)
 
 # The minimum WCAG contrast ratio for each kind of text. Large or bold text needs only 3.
-READ = {
+MIN_CONTRAST = {
     ".chat-name": 4.5,
     ".chat-last": 4.5,
     ".chip-name": 4.5,
@@ -71,15 +71,15 @@ async def _play(tab):
 
 @pytest.mark.parametrize("size", [DESKTOP, PHONE, NARROW], ids=["desktop", "phone", "narrow"])
 @pytest.mark.parametrize("scheme", ["light", "dark"])
-async def test_a_game_renders_without_overflow_and_with_enough_contrast(desk, tmp_path, size, scheme):
-    ada = await desk.window("Ada", size=size, scheme=scheme)
+async def test_a_game_renders_without_overflow_and_with_enough_contrast(windows, tmp_path, size, scheme):
+    ada = await windows.window("Ada", size=size, scheme=scheme)
     await ada.shot(tmp_path / "list.png")
     phone = size is not DESKTOP
 
     await _play(ada)
     private = await ada.shot(tmp_path / "private.png")
     if phone:
-        await ada.page.get_by_role("button", name="Back to the chats").click()
+        await ada.page.get_by_role("button", name="Back to chats").click()
         await expect(ada.log).to_be_hidden()
     await ada.opens("Code breakers")
     await ada.says("/new classic 15")
@@ -90,15 +90,15 @@ async def test_a_game_renders_without_overflow_and_with_enough_contrast(desk, tm
 
     assert await ada.page.evaluate(TOO_WIDE) == []
     assert await ada.log.evaluate("log => log.scrollHeight - log.scrollTop - log.clientHeight") < 2
-    for selector, least in READ.items():
+    for selector, minimum in MIN_CONTRAST.items():
         for element in (await ada.page.locator(f"{selector}:visible").all())[:6]:
             contrast = await element.evaluate(CONTRAST)
-            assert contrast >= least, f"{selector} has a contrast of {contrast:.2f}"
+            assert contrast >= minimum, f"{selector} has a contrast of {contrast:.2f}"
     assert private.stat().st_size > 20_000
     assert group.stat().st_size > 20_000
 
 
-async def _is_in_sight(locator):
+async def _is_fully_visible(locator):
     """Return whether the element lies entirely within the row of people."""
     box = await locator.bounding_box()
     row = await locator.page.locator(".people").bounding_box()
@@ -106,17 +106,17 @@ async def _is_in_sight(locator):
 
 
 @pytest.mark.parametrize("size", [DESKTOP, PHONE], ids=["desktop", "phone"])
-async def test_an_overflowing_people_row_shows_arrows_and_keeps_the_add_button_visible(desk, crowd, size):
+async def test_an_overflowing_people_row_shows_arrows_and_keeps_the_add_button_visible(windows, roster, size):
     for _ in range(6):
-        crowd.meet()
-    page = (ada := await desk.window("Ada", size=size)).page
+        roster.add_person()
+    page = (ada := await windows.window("Ada", size=size)).page
     row, after, before = (
         page.locator(each) for each in ("#people", ".people-more.after", ".people-more.before")
     )
 
     await expect(after).to_be_visible()
     await expect(before).to_be_hidden()
-    assert await _is_in_sight(page.locator("#newcomer"))
+    assert await _is_fully_visible(page.locator("#newcomer"))
 
     await after.click()
 
@@ -126,27 +126,27 @@ async def test_an_overflowing_people_row_shows_arrows_and_keeps_the_add_button_v
     await ada.becomes("Ivo")
 
     await expect(after).to_be_hidden()
-    assert await _is_in_sight(page.get_by_role("radio", name="Ivo"))
+    assert await _is_fully_visible(page.get_by_role("radio", name="Ivo"))
     assert await row.evaluate("row => row.scrollLeft + row.clientWidth >= row.scrollWidth - 1")
 
 
-async def test_opening_the_palette_on_a_phone_hides_the_inline_emoji_keyboard(desk):
-    ada = await desk.window("Ada", size=PHONE)
+async def test_opening_the_palette_on_a_phone_hides_the_inline_emoji_keyboard(windows):
+    ada = await windows.window("Ada", size=PHONE)
     await _play(ada)
     await expect(ada.keyboard()).to_be_visible()
 
-    await ada.page.get_by_role("button", name="Emojis of the game").click()
+    await ada.page.get_by_role("button", name="Game emojis").click()
 
     await expect(ada.page.get_by_role("button", name="banana")).to_have_count(1)
     await expect(ada.log.get_by_role("button", name="banana")).to_have_count(0)
 
-    await ada.page.get_by_role("button", name="Emojis of the game").click()
+    await ada.page.get_by_role("button", name="Game emojis").click()
 
     await expect(ada.keyboard()).to_be_visible()
 
 
-async def test_touch_targets_are_at_least_36_pixels_on_a_phone(desk):
-    ada = await desk.window("Ada", size=NARROW)
+async def test_touch_targets_are_at_least_36_pixels_on_a_phone(windows):
+    ada = await windows.window("Ada", size=NARROW)
 
     await _play(ada)
 
@@ -157,8 +157,8 @@ async def test_touch_targets_are_at_least_36_pixels_on_a_phone(desk):
         assert box["height"] >= 36
 
 
-async def test_the_theme_follows_the_system_until_the_user_chooses_one(desk):
-    ada = await desk.window("Ada", scheme="dark")
+async def test_the_theme_follows_the_system_until_the_user_chooses_one(windows):
+    ada = await windows.window("Ada", scheme="dark")
     page = ada.page
     background = "() => getComputedStyle(document.body).backgroundColor"
     dark = await page.evaluate(background)
@@ -180,8 +180,8 @@ async def test_the_theme_follows_the_system_until_the_user_chooses_one(desk):
     assert await page.evaluate(background) == dark
 
 
-async def test_reduced_motion_disables_transitions(desk):
-    ada = await desk.window("Ada")
+async def test_reduced_motion_disables_transitions(windows):
+    ada = await windows.window("Ada")
     await ada.page.emulate_media(reduced_motion="reduce")
 
     await ada.starts()
@@ -192,8 +192,8 @@ async def test_reduced_motion_disables_transitions(desk):
     assert await key.evaluate("each => parseFloat(getComputedStyle(each).transitionDuration)") <= 0.001
 
 
-async def test_every_control_has_an_accessible_name(desk):
-    ada = await desk.window("Ada")
+async def test_every_control_has_an_accessible_name(windows):
+    ada = await windows.window("Ada")
     await _play(ada)
 
     nameless = await ada.page.evaluate(

@@ -1,21 +1,21 @@
 // Sends the user's actions to the server, and shows any error as a toast.
 
 import { menu } from "./overlay.js";
-import { Refused } from "./wire.js";
+import { Refused } from "./connection.js";
 
 const REACTIONS = ["👍", "🔥", "😁", "🎉", "🤔", "💯"];
 
-export class Deeds {
-  constructor(store, wire, toast) {
+export class Actions {
+  constructor(store, connection, toast) {
     this.store = store;
-    this.wire = wire;
+    this.connection = connection;
     this.toast = toast;
   }
 
   /** Run an action on the server. Resolves to its result, or to null if it was refused. */
   async act(name, body) {
     try {
-      return await this.wire.act(name, body);
+      return await this.connection.act(name, body);
     } catch (error) {
       if (!(error instanceof Refused)) throw error;
       this.toast.show(error.message);
@@ -25,11 +25,11 @@ export class Deeds {
 
   /** Send a message to the open chat. Resolves to false if it could not be sent. */
   async say(text, replyTo) {
-    return (await this.act("say", { ...this.#place(), text, reply_to: replyTo })) !== null;
+    return (await this.act("say", { ...this.#sender(), text, reply_to: replyTo })) !== null;
   }
 
   edit(message, text) {
-    this.act("edit", { ...this.#place(), message: message.id, text });
+    this.act("edit", { ...this.#sender(), message: message.id, text });
   }
 
   /** Press Start, with the payload of a deep link. */
@@ -38,57 +38,57 @@ export class Deeds {
   }
 
   async press(message, data) {
-    const { chat, person } = this.#place();
-    const found = await this.act("press", { person, chat, message: message.id, data });
-    if (found) this.store.pressed(found.press, { chat, message: message.id, data });
+    const { chat, person } = this.#sender();
+    const result = await this.act("press", { person, chat, message: message.id, data });
+    if (result) this.store.trackPress(result.press, { chat, message: message.id, data });
   }
 
   /** Toggle the current person's reaction to a message. */
   react(message, emoji) {
     const mine = message.reactions.some((each) => each.emoji === emoji && each.by.includes(this.store.me));
-    this.act("react", { ...this.#place(), message: message.id, emojis: mine ? [] : [emoji] });
+    this.act("react", { ...this.#sender(), message: message.id, emojis: mine ? [] : [emoji] });
   }
 
   /** Send an inline query from the open chat. Resolves to the bot's results, or to null on an error. */
   ask(text) {
-    return this.act("ask", { ...this.#place(), text });
+    return this.act("ask", { ...this.#sender(), text });
   }
 
   /** Send an inline result to the open chat. */
   choose(query, result) {
-    this.act("choose", { ...this.#place(), query, result });
+    this.act("choose", { ...this.#sender(), query, result });
   }
 
   /** Return the text that a t.me/share link shares, or null for any other link. */
-  shared(url) {
+  sharedText(url) {
     if (!/^(?:www\.)?t\.me$/iu.test(url.hostname) || url.pathname !== "/share/url") return null;
     return [url.searchParams.get("text"), url.searchParams.get("url")].filter(Boolean).join("\n");
   }
 
   /** Return the start payload of a deep link to this bot, or null for any other link. */
-  payload(url) {
+  startPayload(url) {
     const name = url.pathname.slice(1).toLowerCase();
-    const ours = /^(?:www\.)?t\.me$/iu.test(url.hostname) && name === this.store.bot.username.toLowerCase();
-    return ours ? (url.searchParams.get("start") ?? "") : null;
+    const isOurBot = /^(?:www\.)?t\.me$/iu.test(url.hostname) && name === this.store.bot.username.toLowerCase();
+    return isOurBot ? (url.searchParams.get("start") ?? "") : null;
   }
 
   /** Open a message's menu at its button or at the pointer. `setTarget(target)` starts a reply or an edit. */
-  menu(event, message, aim) {
+  menu(event, message, setTarget) {
     event.preventDefault();
-    const pointed =
+    const anchor =
       event.type === "contextmenu" ? { x: event.clientX, y: event.clientY } : event.currentTarget;
     const items = [
       { emojis: REACTIONS, run: (emoji) => this.react(message, emoji) },
-      { label: "Reply", icon: "reply", run: () => aim({ kind: "reply", message }) },
+      { label: "Reply", icon: "reply", run: () => setTarget({ kind: "reply", message }) },
     ];
     if (message.text) items.push({ label: "Copy text", icon: "copy", run: () => this.copy(message.text) });
     if (message.from === this.store.me) {
-      const remove = () => this.act("delete", { ...this.#place(), message: message.id });
+      const remove = () => this.act("delete", { ...this.#sender(), message: message.id });
       if (message.text)
-        items.push({ label: "Edit", icon: "edit", run: () => aim({ kind: "edit", message }) });
+        items.push({ label: "Edit", icon: "edit", run: () => setTarget({ kind: "edit", message }) });
       items.push({ label: "Delete", icon: "remove", run: remove });
     }
-    menu(pointed, items);
+    menu(anchor, items);
   }
 
   /** Copy text to the clipboard. */
@@ -97,11 +97,11 @@ export class Deeds {
       await navigator.clipboard.writeText(text);
       this.toast.show("Copied");
     } catch {
-      this.toast.show("The browser does not let this page copy");
+      this.toast.show("The browser blocked access to the clipboard");
     }
   }
 
-  #place() {
-    return { person: this.store.me, chat: this.store.here };
+  #sender() {
+    return { person: this.store.me, chat: this.store.chatId };
   }
 }
