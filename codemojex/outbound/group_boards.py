@@ -55,26 +55,46 @@ class GroupBoard:
         Args:
             pending: refreshes of the board and results, all with the same number of earlier sends.
         """
-        typed = [notice for notice in pending if _is_typed(notice)]
-        unseen = [notice for notice in typed if not self._is_visible_from(notice)]
         requests = [notice for notice in pending if cards.asks_to_repost(notice) and self.view.game.open]
         if self.card.message_id is None:
-            return self._board(pending, (requests or typed or pending)[-1].thread_id)
-        causes = requests or unseen
-        thread_id = causes[-1].thread_id if causes else self.card.topic or self.card.thread_id
-        if self.ending and (unseen or self.view.far):
-            return self._board(pending, thread_id)
-        if not causes:
+            return self._new_board(pending, requests)
+        unseen = [notice for notice in pending if _is_typed(notice) and not self._is_visible_from(notice)]
+        if self._moves_for_ending(unseen):
+            return self._board(pending, self._target_thread(requests or unseen))
+        if not requests and not unseen:
             return self._board(pending)
-        quiet = self._is_enabled("quiet")
         if self.view.game.open:
-            wait_s = self._wait_to_move_s(requested=bool(requests), quiet=quiet)
-            if wait_s <= 0 and all(notice.thread_id == thread_id for notice in unseen):
-                return self._board(pending, thread_id)
-            if quiet or not unseen:
-                return self._board(pending, catch_up=CatchUp(self.card.id, wait_s, move_to=thread_id))
-        elif quiet:
-            return self._board(pending)
+            return self._move_if_allowed(pending, requests, unseen)
+        return self._board(pending) if self._is_enabled("quiet") else self._reply_or_edit(pending, unseen)
+
+    def _new_board(self, pending: Sequence[Notice], requests: Sequence[Notice]) -> Outgoing:
+        """Return a board that has no message yet, in the thread of the latest request or guess."""
+        typed = [notice for notice in pending if _is_typed(notice)]
+        return self._board(pending, self._target_thread(requests or typed or pending))
+
+    def _moves_for_ending(self, unseen: Sequence[Notice]) -> bool:
+        """Return whether the game's end is about to be announced while the board is out of sight."""
+        return self.ending and (bool(unseen) or self.view.far)
+
+    def _target_thread(self, causes: Sequence[Notice]) -> int:
+        """Return the thread of the latest notice that calls for a new message, or else the board's own thread."""
+        return causes[-1].thread_id if causes else self.card.topic or self.card.thread_id
+
+    def _move_if_allowed(
+        self, pending: Sequence[Notice], requests: Sequence[Notice], unseen: Sequence[Notice]
+    ) -> Outgoing:
+        """Move an open game's board if its rate limit allows. Otherwise reply, or edit it now and move it later.
+
+        Args:
+            requests: the notices that ask for the board to be sent again.
+            unseen: the results of typed guesses whose players cannot see the board.
+        """
+        thread_id, quiet = self._target_thread(requests or unseen), self._is_enabled("quiet")
+        wait_s = self._wait_to_move_s(requested=bool(requests), quiet=quiet)
+        if wait_s <= 0 and all(notice.thread_id == thread_id for notice in unseen):
+            return self._board(pending, thread_id)
+        if quiet or not unseen:
+            return self._board(pending, catch_up=CatchUp(self.card.id, wait_s, move_to=thread_id))
         return self._reply_or_edit(pending, unseen)
 
     def _is_visible_from(self, result: Notice) -> bool:
