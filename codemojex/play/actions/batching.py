@@ -35,8 +35,8 @@ class SharedTransactions(Generic[T, R]):
         interval_s: float = 0.0,
         concurrency: int = 1,
     ) -> None:
-        self._together = [Batcher(commit, most, is_outage, interval_s) for _ in range(concurrency)]
-        self._alone = Batcher(commit, 1, is_outage)
+        self._batchers = [Batcher(commit, most, is_outage, interval_s) for _ in range(concurrency)]
+        self._single_batcher = Batcher(commit, 1, is_outage)
         self._blocked: set[int] = set()  # players whose last request timed out waiting for a lock
 
     async def run(self, player_id: int, request: T) -> R:
@@ -47,19 +47,19 @@ class SharedTransactions(Generic[T, R]):
         """
         if player_id not in self._blocked:
             try:
-                return await _ask(self._together[player_id % len(self._together)], request)
+                return await _submit(self._batchers[player_id % len(self._batchers)], request)
             except StoreLocked:
                 self._blocked.add(player_id)
-        result = await _ask(self._alone, request)
+        result = await _submit(self._single_batcher, request)
         self._blocked.discard(player_id)
         return result
 
     async def close(self) -> None:
         """Cancel the waiting requests, and give those in flight a moment to commit."""
-        await asyncio.gather(*(batcher.close() for batcher in (*self._together, self._alone)))
+        await asyncio.gather(*(batcher.close() for batcher in (*self._batchers, self._single_batcher)))
 
 
-async def _ask(batcher: Batcher[T, R], request: T) -> R:
+async def _submit(batcher: Batcher[T, R], request: T) -> R:
     if batcher.waiting >= MAX_WAITING:
         raise StoreDown(f"The database is too busy: {MAX_WAITING} requests are waiting for it.")
     return await batcher.ask(request)

@@ -53,7 +53,7 @@ def ask(ctx: Context, *, agreed: bool = False, replaces: int | None = None) -> A
     if room.alone and not agreed and not coaching.is_helped(ctx.tx, game.id, player_id):
         return NeedsConsent(game)
     edits = replaces if room.alone else None
-    return _store(ctx, Question(game.id, player_id, True, ctx.actor.topic_in(player_id), edits))
+    return _store_question(ctx, Question(game.id, player_id, True, ctx.actor.topic_in(player_id), edits))
 
 
 @action(cost=_COST)
@@ -80,7 +80,7 @@ def _review(ctx: Context, game: GameView | None) -> Asked:
     if game is None or not coaching.is_over(ctx.tx, game, player_id, ctx.today):
         raise NothingToReview
     _check_mode(game)
-    return _store(ctx, Question(game.id, player_id, False, ctx.actor.topic_in(player_id)))
+    return _store_question(ctx, Question(game.id, player_id, False, ctx.actor.topic_in(player_id)))
 
 
 def _check_help_allowed(ctx: Context, game: GameView, room: Room) -> None:
@@ -100,7 +100,7 @@ def _check_mode(game: GameView) -> None:
         raise BlindToCoach
 
 
-def _store(ctx: Context, question: Question) -> Asked:
+def _store_question(ctx: Context, question: Question) -> Asked:
     reachable = ctx.actor.private or rooms.met_in_private(ctx.tx, question.player_id)
     if reachable:
         coaching.ask(ctx.tx, question, ctx.rules.mint, ctx.now)

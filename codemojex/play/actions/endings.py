@@ -116,8 +116,8 @@ def _announce_vote(
     if room.kind is RoomKind.LINK:
         voted = votes.voters(ctx.tx, game.id)
         for chat in members.chats_of(ctx.tx, room.id):
-            theirs = (own_data if chat == own_chat else data) | {"voted": chat in voted}
-            ctx.write(Draft(chat, "vote", theirs, player_id=player.id, game_id=game.id))
+            chat_data = (own_data if chat == own_chat else data) | {"voted": chat in voted}
+            ctx.write(Draft(chat, "vote", chat_data, player_id=player.id, game_id=game.id))
     else:
         ctx.write(
             Draft(own_chat, "vote", own_data, ctx.actor.reply_thread, player.id, game.id, reply_to=reply_to)

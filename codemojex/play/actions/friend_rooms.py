@@ -64,11 +64,11 @@ class Left:
 @action(private_only=True)
 def invite(ctx: Context) -> Lobby | Started:
     """Return the player's room, creating one if they are in none. Their guesses go there from now on."""
-    return _lobby(ctx, _enter_own(ctx))
+    return _lobby(ctx, _enter_own_room(ctx))
 
 
 @action(private_only=True)
-def start(ctx: Context, wishes: Wishes | None = None) -> Started | Resumed | None:
+def start(ctx: Context, requested: Wishes | None = None) -> Started | Resumed | None:
     """Start a game for everyone in the player's room, even if it is dormant, or return to its open game.
 
     Returns:
@@ -83,7 +83,7 @@ def start(ctx: Context, wishes: Wishes | None = None) -> Started | Resumed | Non
         ctx.deal(game, player.id)
         return Resumed(game)
     return open_game(
-        ctx, room, player, complete_wishes(ctx.tx, wishes or Wishes(), room, player, ctx.rules.usual)
+        ctx, room, player, complete_wishes(ctx.tx, requested or Wishes(), room, player, ctx.rules.usual)
     )
 
 
@@ -99,7 +99,7 @@ def wait_for(ctx: Context, friends: int) -> Lobby | Started:
     if friends != 0 and not 2 <= friends <= MAX_AWAITED:
         raise UnknownArgument("/invite", str(friends))
     if members.joined(ctx.tx, ctx.player_id()) is None:
-        _enter_own(ctx)
+        _enter_own_room(ctx)
     room = replace(_owned(ctx)[0], awaits=friends or None)
     members.wait_for(ctx.tx, room, room.awaits)
     return _lobby(ctx, room)
@@ -167,7 +167,7 @@ def leave_room(ctx: Context) -> Room | None:
     return room
 
 
-def _enter_own(ctx: Context) -> Room:
+def _enter_own_room(ctx: Context) -> Room:
     """Open the player's room, creating it if necessary, and route their guesses there."""
     room = members.open_link(ctx.tx, ctx.register(), ctx.now, ctx.rules.dice)
     daily.end(ctx.tx, ctx.actor.id)

@@ -76,7 +76,7 @@ class Queued:
 
 @action()
 def start(
-    ctx: Context, wishes: Wishes, if_running: IfRunning = IfRunning.REFUSE
+    ctx: Context, requested: Wishes, if_running: IfRunning = IfRunning.REFUSE
 ) -> Started | Resumed | Queued:
     """Open a game in the group, in the player's room of friends unless it is dormant, or alone.
 
@@ -85,10 +85,10 @@ def start(
         GameRunning: a game is open and ``if_running`` does not apply.
         BadOption, BadMinutes: the options are invalid. An open game is left as it is.
     """
-    wishes.check()
+    requested.check()
     player = ctx.register()
     room, dormant = _room_to_open(ctx)
-    if IfRunning.CORRECT_UNPLAYED in if_running and room.alone and _differs(ctx.running(room), wishes):
+    if IfRunning.CORRECT_UNPLAYED in if_running and room.alone and _differs(ctx.running(room), requested):
         discard_unplayed(ctx, room)
     if IfRunning.RESUME in if_running and (game := ctx.running(room)) is not None:
         left_daily = False
@@ -97,7 +97,7 @@ def start(
             daily.end(ctx.tx, player.id)
         _send_card_again(ctx, room, game)
         return Resumed(game, left_daily)
-    options = complete_wishes(ctx.tx, wishes, room, player, ctx.rules.usual)
+    options = complete_wishes(ctx.tx, requested, room, player, ctx.rules.usual)
     if IfRunning.QUEUE in if_running and room.group_id is not None:
         if games.plan_next(ctx.tx, room, options):
             return Queued(options)
@@ -112,13 +112,13 @@ def start(
 
 
 @action()
-def preview(ctx: Context, wishes: Wishes) -> GameOptions:
+def preview(ctx: Context, requested: Wishes) -> GameOptions:
     """Return the options that `start` would use. Refuses non-admins and invalid options as `start` does."""
-    wishes.check()
+    requested.check()
     player = ctx.find_player()
     room, _ = _room_to_open(ctx)
     chosen_mode = None if player is None else player.mode
-    return options_for(ctx.tx, room, ctx.actor.id, chosen_mode, ctx.rules.usual, wishes)
+    return options_for(ctx.tx, room, ctx.actor.id, chosen_mode, ctx.rules.usual, requested)
 
 
 @action()
@@ -168,14 +168,14 @@ def open_game(ctx: Context, room: Room, opener: Player, options: GameOptions) ->
     if room.kind is RoomKind.LINK:
         members.wake(ctx.tx, room, ctx.actor.id, ctx.now)
     if room.group_id is None:
-        return Started(game, room, left_daily=_deal_to_members(ctx, room, game, opener))
+        return Started(game, room, left_daily=_send_cards_to_members(ctx, room, game, opener))
     languages.adopt_language(ctx.tx, room.group_id, opener.language)
     card = cards.board_card(ctx.tx, game.id, room.group_id, room.thread_id)
     ctx.announce(cards.refresh(ctx.tx, rules.mint, ctx.now, card, thread_id=ctx.actor.reply_thread))
     return Started(game, room)
 
 
-def _deal_to_members(ctx: Context, room: Room, game: GameView, opener: Player) -> bool:
+def _send_cards_to_members(ctx: Context, room: Room, game: GameView, opener: Player) -> bool:
     """Send each player a card, and return whether the actor left an unfinished daily. The others stay in theirs."""
     actor_id = ctx.actor.id
     player_ids = members.chats_of(ctx.tx, room.id) if room.kind is RoomKind.LINK else [actor_id]
@@ -218,9 +218,9 @@ def _give_up(ctx: Context, room: Room, player: Player) -> None:
             ctx.announce(*ended.notices)
 
 
-def _differs(game: GameView | None, wishes: Wishes) -> bool:
+def _differs(game: GameView | None, requested: Wishes) -> bool:
     return game is not None and (
-        wishes.level not in (None, game.level) or wishes.mode not in (None, game.mode)
+        requested.level not in (None, game.level) or requested.mode not in (None, game.mode)
     )
 
 

@@ -22,7 +22,7 @@ from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.rooms import Room
 
 # For this long after a group's game ends, matching emojis are a late guess rather than chatter.
-_STILL_TYPING = timedelta(seconds=10)
+_LATE_GUESS_WINDOW = timedelta(seconds=10)
 
 
 @dataclass(frozen=True, slots=True)
@@ -110,11 +110,11 @@ def submit_overheard(ctx: Context, typed: Typed) -> Submitted | None:
         return None
     if len(typed.text) > MAX_CODE_POINTS and looks_like_guess(typed.text):
         return _submit(ctx, typed)  # the refusal explains how long a guess is
-    heard = overhear(typed.text, game.keyboard, typed.vocabulary)
-    if heard is None or not _is_meant(ctx, heard.symbols, game):
+    parsed = overhear(typed.text, game.keyboard, typed.vocabulary)
+    if parsed is None or not _is_meant_as_guess(ctx, parsed.symbols, game):
         return None
-    code = "".join(heard.symbols)
-    if heard.with_words and (typed.forwarded or routing.was_guessed(ctx.tx, game.id, code)):
+    code = "".join(parsed.symbols)
+    if parsed.with_words and (typed.forwarded or routing.was_guessed(ctx.tx, game.id, code)):
         return None  # a remark about that guess
     return _submit(ctx, replace(typed, text=code))
 
@@ -155,7 +155,7 @@ def _as_emojis(typed: Typed, game: GameView, pins: Slots) -> str:
     return "".join(reading.symbols)
 
 
-def _is_meant(ctx: Context, symbols: tuple[str, ...], game: GameView) -> bool:
+def _is_meant_as_guess(ctx: Context, symbols: tuple[str, ...], game: GameView) -> bool:
     intent = routing.intent(symbols, game.keyboard)
     if intent is not Intent.PARTIAL:
         return intent is Intent.GUESS
@@ -165,9 +165,9 @@ def _is_meant(ctx: Context, symbols: tuple[str, ...], game: GameView) -> bool:
 
 def _came_too_late(ctx: Context, typed: Typed, room: Room) -> bool:
     game = None if typed.forwarded else games.latest(ctx.tx, room)
-    if game is None or game.closed_at is None or ctx.at > game.closed_at + _STILL_TYPING:
+    if game is None or game.closed_at is None or ctx.at > game.closed_at + _LATE_GUESS_WINDOW:
         return False
-    heard = overhear(typed.text, game.keyboard, typed.vocabulary)
-    if heard is None or heard.with_words:
+    parsed = overhear(typed.text, game.keyboard, typed.vocabulary)
+    if parsed is None or parsed.with_words:
         return False
-    return len(heard.symbols) == game.places and set(heard.symbols) <= set(game.keyboard.chars)
+    return len(parsed.symbols) == game.places and set(parsed.symbols) <= set(game.keyboard.chars)

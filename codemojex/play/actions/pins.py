@@ -28,7 +28,7 @@ def pin(ctx: Context, position: str, symbol: str, vocabulary: Vocabulary) -> Slo
         position, symbol: as the player typed them; what they mean depends on the game.
     """
     game = ctx.playing()
-    place, emoji = _place(position, game), words.symbol(symbol, game.keyboard.chars, vocabulary)
+    place, emoji = _parse_position(position, game), words.symbol(symbol, game.keyboard.chars, vocabulary)
     if emoji.isalpha():  # an unknown name, rather than several symbols
         raise NotOnKeyboard(emoji)
     slots = drafts.pin(ctx.tx, game, ctx.player_in(game), place, emoji, ctx.now)
@@ -41,13 +41,13 @@ def unpin(ctx: Context, position: str | None = None) -> Slots:
     """Free one position, or all of them."""
     game = ctx.playing()
     slots = drafts.unpin(
-        ctx.tx, game, ctx.player_in(game), None if position is None else _place(position, game)
+        ctx.tx, game, ctx.player_in(game), None if position is None else _parse_position(position, game)
     )
     ctx.redraw(game)
     return slots
 
 
-def _place(position: str, game: GameView) -> int:
+def _parse_position(position: str, game: GameView) -> int:
     if not (position.isascii() and position.isdigit() and len(position) <= 2):
         raise BadPosition(position, game.places)
     return int(position)

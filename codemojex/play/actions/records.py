@@ -17,8 +17,8 @@ from codemojex.play.views.leaderboards import LeaderBoard, Period
 from codemojex.play.views.points import PointsBoard, points_board
 from codemojex.play.views.stats import PlayedGame, StatsView
 
-_LAST_PAGE = 1_000
-_RIVALS = 5
+_MAX_PAGE = 1_000
+_MAX_RIVALS = 5
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,7 +47,7 @@ def statistics(ctx: Context) -> StatsView:
 @action()
 def history(ctx: Context, page: int = 1) -> History:
     """Return a page of the player's finished games. ``page`` is clamped to the range 1 to 1,000."""
-    page = max(1, min(page, _LAST_PAGE))
+    page = max(1, min(page, _MAX_PAGE))
     games, more = stats.history(ctx.tx, ctx.player_id(), page, private=ctx.actor.private)
     return History(games, page, more)
 
@@ -61,7 +61,7 @@ def replay(ctx: Context, game_id: int) -> tuple[GameView, list[FeedLine]] | None
 @action(private_only=True)
 def rivals(ctx: Context) -> list[Rivalry]:
     """Return the player's score against each of their five most recent rivals."""
-    return rivalries.latest(ctx.tx, ctx.player_id(), _RIVALS)
+    return rivalries.latest(ctx.tx, ctx.player_id(), _MAX_RIVALS)
 
 
 @action()

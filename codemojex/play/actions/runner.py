@@ -32,11 +32,11 @@ T = TypeVar("T")
 GATE_MAX_AGE_S = 2.0
 """How long a ban or a change of the maintenance mode can take to reach a process."""
 
-_ACTIONS_AT_ONCE = 8  # each runs its own statements, and on SQLite the event loop waits for them
-_GUESSES_AT_ONCE = 100
+_ACTION_BATCH_SIZE = 8  # each runs its own statements, and on SQLite the event loop waits for them
+_GUESS_BATCH_SIZE = 100
 # The pause between batches of guesses or reads. Larger batches save CPU time, because much of it is per batch, and a
 # batch of guesses stays together through the queue, the worker and the event streams.
-_INTERVAL_S = 0.04
+_BATCH_INTERVAL_S = 0.04
 # On PostgreSQL a batch of actions mostly waits for round trips, so one at a time would limit the throughput.
 _POSTGRES_BATCHES = 3
 
@@ -54,9 +54,11 @@ class Runner:
         self._may_have_committed = False
         concurrency = _POSTGRES_BATCHES if store.file is None else 1
         writes = partial(self._commit, _call_each)
-        self._writes = SharedTransactions(writes, _ACTIONS_AT_ONCE, concurrency=concurrency)
-        self._reads = SharedTransactions(self._read_each, _ACTIONS_AT_ONCE, _INTERVAL_S, concurrency)
-        self._guesses = SharedTransactions(partial(self._commit, _submit_all), _GUESSES_AT_ONCE, _INTERVAL_S)
+        self._writes = SharedTransactions(writes, _ACTION_BATCH_SIZE, concurrency=concurrency)
+        self._reads = SharedTransactions(self._read_each, _ACTION_BATCH_SIZE, _BATCH_INTERVAL_S, concurrency)
+        self._guesses = SharedTransactions(
+            partial(self._commit, _submit_all), _GUESS_BATCH_SIZE, _BATCH_INTERVAL_S
+        )
 
     async def load_gate(self) -> Gate:
         """Read the bans and the maintenance mode from the database."""
@@ -81,7 +83,7 @@ class Runner:
 
         shared = self._reads if action.read_only and actor.in_app else self._writes
         result: R | Refusal = await shared.run(actor.id, work)
-        return _accepted(result)
+        return _raise_if_refused(result)
 
     async def submit(self, guess: AppGuess) -> Receipt:
         """Admit a guess from the Mini App, and return its receipt once it is on disk. Raises as `run` does.
@@ -89,7 +91,7 @@ class Runner:
         Concurrent guesses share their statements as well as their transaction.
         """
         at = self.charge(guess.actor, app_guesses.submit.cost)
-        return _accepted(await self._guesses.run(guess.actor.id, replace(guess, at=at)))
+        return _raise_if_refused(await self._guesses.run(guess.actor.id, replace(guess, at=at)))
 
     def screen(self, player_id: int) -> None:
         """Refuse a flooding or banned player before their request is read. This runs no query.
@@ -196,7 +198,7 @@ def _submit_all(session: Session, guesses: Sequence[AppGuess]) -> list[Receipt |
     ]
 
 
-def _accepted(result: R | Refusal) -> R:
+def _raise_if_refused(result: R | Refusal) -> R:
     if isinstance(result, GuessRefused | GameRefused):
         raise result
     return result

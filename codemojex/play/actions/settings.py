@@ -88,9 +88,9 @@ def _editable_setting(ctx: Context, chat_id: int, name: str) -> Setting:
 
 
 def _current(ctx: Context, chat_id: int) -> Current:
-    usual = ctx.rules.usual
-    defaults = {"level": usual.level, "mode": usual.mode, "theme": usual.theme}
-    chosen = {name: str(word) for name, word in defaults.items() if word is not None}
+    defaults = ctx.rules.usual
+    configured = {"level": defaults.level, "mode": defaults.mode, "theme": defaults.theme}
+    chosen = {name: str(word) for name, word in configured.items() if word is not None}
     chosen |= preferences.chosen(ctx.tx, chat_id, ctx.actor.thread_id)
     values = {name: chosen.get(name, each.default) for name, each in preferences.settings_of(chat_id).items()}
     return Current(values, _may_edit(ctx))

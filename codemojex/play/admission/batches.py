@@ -84,14 +84,14 @@ class Snapshot:
         people = {message.person.id for message in messages}
         known = senders(tx, people, lock=True)
         days = {sender.daily for sender in known.values() if sender.daily is not None}
-        rooms = _rooms(tx, {message.chat.id for message in messages}, days)
+        rooms = _load_rooms(tx, {message.chat.id for message in messages}, days)
         return cls(known, rooms, tz, len(known) < len(people) and pseudonyms.any_left(tx))
 
     def read(self, message: PlainMessage) -> Reading:
         """Return the guess that a message submits, or the reason why it submits none here."""
         person, chat = message.person, message.chat
-        private, sender = chat.id > 0, self.senders.get(person.id, _STRANGER)
-        if (private or self.returning) if sender is _STRANGER else not sender.is_ordinary(person):
+        private, sender = chat.id > 0, self.senders.get(person.id, _UNKNOWN_SENDER)
+        if (private or self.returning) if sender is _UNKNOWN_SENDER else not sender.is_ordinary(person):
             return Left.UNUSUAL
         room = self.rooms.get(chat.id)
         # If the first destination refuses the guess, the regular handler tries the next one.
@@ -100,8 +100,8 @@ class Snapshot:
         if room is None or not _is_unchanged(room, chat) or target is None or target.game_id is None:
             return Left.UNUSUAL
         keyboard = keyboard_of(target.theme, Level(target.level), target.keyboard)
-        if not private and (meant := intent(message.symbols, keyboard)) is not Intent.GUESS:
-            return Left.CHATTER if meant is Intent.CHATTER else Left.UNUSUAL
+        if not private and (guess_intent := intent(message.symbols, keyboard)) is not Intent.GUESS:
+            return Left.CHATTER if guess_intent is Intent.CHATTER else Left.UNUSUAL
         try:
             guess = "".join(check_guess(message.symbols, keyboard))
         except GuessRefused as refusal:
@@ -126,21 +126,23 @@ def submit_plain(
     tx, now = admission.tx, admission.now
     people = {message.person.id: message.person for message, _ in readings}
     submissions = [each for _, each in readings if isinstance(each, Submission)]
-    newcomers = {each.player_id for each in submissions} - snapshot.senders.keys()
-    _meet(tx, [people[id] for id in sorted(newcomers)], now)  # players are locked before games
+    new_ids = {each.player_id for each in submissions} - snapshot.senders.keys()
+    _create_players(tx, [people[id] for id in sorted(new_ids)], now)  # players are locked before games
     results = admission.submit_many(submissions) if submissions else []
-    noted: set[int] = set()  # saving a player's rate limit also sets `seen_at`
+    already_marked: set[int] = set()  # saving a player's rate limit also sets `seen_at`
     if admission.limits.per_second > 0:
-        noted = {each.player_id for each in results if isinstance(each, Receipt) and not each.duplicate}
-    if people.keys() - noted:
-        tx.execute(_SEEN, {"players": sorted(people.keys() - noted), "now": now})
-    found = iter(Left.UNUSUAL if isinstance(each, _DONE) else each for each in results)
+        already_marked = {
+            each.player_id for each in results if isinstance(each, Receipt) and not each.duplicate
+        }
+    if people.keys() - already_marked:
+        tx.execute(_MARK_SEEN, {"players": sorted(people.keys() - already_marked), "now": now})
+    found = iter(Left.UNUSUAL if isinstance(each, _DAILY_FINISHED) else each for each in results)
     return [next(found) if isinstance(each, Submission) else each for _, each in readings]
 
 
-_STRANGER = Sender()
+_UNKNOWN_SENDER = Sender()
 # After these refusals from the daily, the guess may belong to the player's other game.
-_DONE = (OutOfGuesses, AlreadySolved, DayOver)
+_DAILY_FINISHED = (OutOfGuesses, AlreadySolved, DayOver)
 
 
 def _is_unchanged(room: AnyRow, chat: ChatRef) -> bool:
@@ -149,34 +151,35 @@ def _is_unchanged(room: AnyRow, chat: ChatRef) -> bool:
         return False
     if chat.type == "private":
         return True
-    met = room.chat_kind == chat.type and room.chat_title == room.title
-    return met and room.moved_to is None and room.unreachable_at is None
+    same_chat = room.chat_kind == chat.type and room.chat_title == room.title
+    return same_chat and room.moved_to is None and room.unreachable_at is None
 
 
-def _rooms(tx: Connection, chat_ids: Iterable[int], days: Collection[str]) -> dict[int | str, AnyRow]:
+def _load_rooms(tx: Connection, chat_ids: Iterable[int], days: Collection[str]) -> dict[int | str, AnyRow]:
     """Return the rooms of these chats and of these days' dailies, each with its open game."""
-    found = fetch(tx, _OF_CHATS, {"chats": sorted(chat_ids)})
+    found = fetch(tx, _CHAT_ROOMS, {"chats": sorted(chat_ids)})
     if days:
-        found += fetch(tx, _OF_DAYS, {"days": sorted(days)})
+        found += fetch(tx, _DAILY_ROOMS, {"days": sorted(days)})
     return {row.day or row.chat_id: row for row in found}
 
 
-def _meet(tx: Connection, people: Collection[Person], now: datetime) -> None:
+def _create_players(tx: Connection, people: Collection[Person], now: datetime) -> None:
     """Create the players who are sending their first guess."""
     if people:
-        met = {"created_at": now, "seen_at": now}
+        timestamps = {"created_at": now, "seen_at": now}
         tx.execute(
-            _meeting(tx.dialect.name), [{"id": person.id, **told_of(person), **met} for person in people]
+            _insert_players(tx.dialect.name),
+            [{"id": person.id, **told_of(person), **timestamps} for person in people],
         )
 
 
 @cache
-def _meeting(dialect: str) -> Any:
+def _insert_players(dialect: str) -> Any:
     """Build the insert of new players. It ignores conflicts, because another transaction may create the same one."""
     return upsert(dialect, players).on_conflict_do_nothing()
 
 
-def _with_games() -> AnySelect:
+def _rooms_with_games_query() -> AnySelect:
     # A subquery, because PostgreSQL underestimates the open games of a new database and would scan them for each room.
     other = games.alias("other")
     open_game = select(other.c.id).where(other.c.room_id == rooms.c.id, other.c.state == IS_OPEN)
@@ -191,6 +194,8 @@ def _with_games() -> AnySelect:
     )
 
 
-_OF_CHATS = _with_games().where(listed(rooms.c.chat_id, "chats"), rooms.c.thread_id == literal(0))
-_OF_DAYS = _with_games().where(listed(rooms.c.day, "days"))
-_SEEN = update(players).where(listed(players.c.id, "players")).values(seen_at=bindparam("now"))
+_CHAT_ROOMS = _rooms_with_games_query().where(
+    listed(rooms.c.chat_id, "chats"), rooms.c.thread_id == literal(0)
+)
+_DAILY_ROOMS = _rooms_with_games_query().where(listed(rooms.c.day, "days"))
+_MARK_SEEN = update(players).where(listed(players.c.id, "players")).values(seen_at=bindparam("now"))

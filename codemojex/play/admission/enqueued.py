@@ -32,16 +32,16 @@ def read_jobs(tx: Connection, query: AnySelect) -> list[GuessJob]:
 
 def mark_enqueued(tx: Connection, ids: Sequence[str], now: datetime) -> None:
     """Set ``enqueued_at`` on those of these guesses that are unscored, overwriting any earlier time."""
-    for part in chunks(ids):
-        waiting = tx.execute(_QUEUED, {"ids": part}).scalars().all()
-        if waiting:
-            tx.execute(_ENQUEUED, {"ids": waiting, "now": now})
+    for chunk in chunks(ids):
+        unscored = tx.execute(_LOCK_UNSCORED, {"ids": chunk}).scalars().all()
+        if unscored:
+            tx.execute(_MARK_ENQUEUED, {"ids": unscored, "now": now})
 
 
-_QUEUED = (
+_LOCK_UNSCORED = (
     select(guesses.c.id)
     .where(listed(guesses.c.id, "ids"), guesses.c.scored_at.is_(None))
     .order_by(guesses.c.id)
     .with_for_update(key_share=True)
 )
-_ENQUEUED = update(guesses).where(listed(guesses.c.id, "ids")).values(enqueued_at=bindparam("now"))
+_MARK_ENQUEUED = update(guesses).where(listed(guesses.c.id, "ids")).values(enqueued_at=bindparam("now"))

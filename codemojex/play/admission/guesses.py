@@ -151,66 +151,70 @@ class Guesses:
         Raises:
             TryAgain: another transaction admitted one of the messages first.
         """
-        progress = _Progress(
+        state = _BatchState(
             lock_games(self.tx, {each.game_id for each in submissions}, self.now),
             Rate(self.limits.per_second, self.limits.burst),
         )
         rows = [_row(place, each) for place, each in enumerate(submissions)]
-        found = fetch(self.tx, _known(self.tx.dialect.name), {"submitted": rows})
-        before = self._before({id for known in found for id in (known.first, known.tried) if id})
-        if puzzles := [row for row in rows if progress.games[row["game_id"]].day is not None]:
-            cracks = self.tx.execute(_cracks(self.tx.dialect.name), {"submitted": puzzles}).all()
-            progress.solved = {(each.game_id, each.player_id) for each in cracks if each.solved}
-            progress.cracks = {(each.game_id, each.symbols) for each in cracks if each.cracks}
+        stored_rows = fetch(self.tx, _stored_state_query(self.tx.dialect.name), {"submitted": rows})
+        earlier = self._load_earlier(
+            {id for stored in stored_rows for id in (stored.first, stored.tried) if id}
+        )
+        if daily_rows := [row for row in rows if state.games[row["game_id"]].day is not None]:
+            cracks = self.tx.execute(_cracks_query(self.tx.dialect.name), {"submitted": daily_rows}).all()
+            state.solved = {(each.game_id, each.player_id) for each in cracks if each.solved}
+            state.cracks = {(each.game_id, each.symbols) for each in cracks if each.cracks}
         results: list[Receipt | GuessRefused] = []
         admitted: list[dict[str, Any]] = []
-        for each, row, known in zip(submissions, rows, found, strict=True):
-            if known.first is not None:
-                first = before[known.first]
+        for each, row, stored in zip(submissions, rows, stored_rows, strict=True):
+            if stored.first is not None:
+                first = earlier[stored.first]
                 results.append(Receipt(first.id, first.number, True, first.game_id, each.player_id))
                 continue
-            facts = progress.facts(each, known, before.get(known.tried))
+            facts = state.facts(each, stored, earlier.get(stored.tried))
             decision = judge(facts, Guess(each.source.at, local_day(each.source.at, self.tz)))
             if decision.pace != facts.pace:
-                progress.paces[each.player_id] = decision.pace
+                state.buckets[each.player_id] = decision.pace
             if decision.refusal is not None:
                 results.append(decision.refusal)
                 continue
-            ordinal, number = progress.add(each, known)
+            ordinal, number = state.add(each, stored)
             id = self.mint("JOB")
             admitted.append(row | {"id": id, "ordinal": ordinal, "number": number})
             results.append(Receipt(id, number, False, each.game_id, each.player_id))
-        self._remember(progress.paces)
+        self._save_buckets(state.buckets)
         self._insert(admitted)
         return results
 
     admit = submit_many  # its name in 0.1.0
 
-    def _before(self, ids: set[str]) -> dict[str, AnyRow]:
+    def _load_earlier(self, ids: set[str]) -> dict[str, AnyRow]:
         """Return the earlier guesses that submissions repeat. Usually there are none."""
         if not ids:
             return {}
-        return {row.id: row for row in self.tx.execute(_BEFORE, {"ids": ids})}
+        return {row.id: row for row in self.tx.execute(_EARLIER_GUESSES, {"ids": ids})}
 
-    def _remember(self, paces: Mapping[int, Pace]) -> None:
+    def _save_buckets(self, buckets: Mapping[int, Pace]) -> None:
         """Save the players' rate limit state, and mark them as seen."""
-        if self.limits.per_second > 0 and paces:
-            kept = [
-                {"id": id, "pace_tokens": pace.tokens, "pace_at": pace.at, "pace_told": pace.told}
-                for id, pace in sorted(paces.items())
+        if self.limits.per_second > 0 and buckets:
+            rows = [
+                {"id": id, "pace_tokens": bucket.tokens, "pace_at": bucket.at, "pace_told": bucket.told}
+                for id, bucket in sorted(buckets.items())
             ]
-            self.tx.execute(_remember(self.tx.dialect.name), {"paces": kept, "now": self.now})
+            self.tx.execute(_update_buckets(self.tx.dialect.name), {"paces": rows, "now": self.now})
 
     def _insert(self, admitted: Sequence[dict[str, Any]]) -> None:
         if admitted:
-            written = self.tx.execute(_insert(self.tx.dialect.name), {"admitted": admitted, "now": self.now})
+            written = self.tx.execute(
+                _insert_guesses(self.tx.dialect.name), {"admitted": admitted, "now": self.now}
+            )
             if written.rowcount < len(admitted):
                 # An id collision has the same effect, if another process shares this one's node id.
                 raise TryAgain("a message was admitted by another transaction")
 
 
 @dataclass(slots=True)
-class _Progress:
+class _BatchState:
     """The state of games and players, including the guesses admitted so far in this batch.
 
     Attributes:
@@ -219,7 +223,7 @@ class _Progress:
         tried: earlier guesses, by game, player and symbols.
         solved: the games and players with a cracked daily.
         cracks: the games and symbols of the submissions that crack a daily.
-        paces: the rate limit state, by player.
+        buckets: the rate limit state, by player.
     """
 
     games: Mapping[int, GameFacts]
@@ -229,110 +233,121 @@ class _Progress:
     tried: dict[tuple[int, int, str], Tried] = field(default_factory=dict)
     solved: set[tuple[int, int]] = field(default_factory=set)
     cracks: set[tuple[int, str]] = field(default_factory=set)
-    paces: dict[int, Pace] = field(default_factory=dict)
+    buckets: dict[int, Pace] = field(default_factory=dict)
 
-    def facts(self, each: Submission, known: AnyRow, before: AnyRow | None) -> Facts:
-        """Return the input for `judge`. ``before`` is the player's first guess with the same symbols."""
-        seat = each.game_id, each.player_id
-        tried = self.tried.get((*seat, each.symbols))
-        if tried is None and before is not None:
-            tried = Tried(before.number, before.points, before.exact, before.misplaced)
-        pace = self.paces.get(each.player_id) or Pace(known.pace_tokens, known.pace_at, known.pace_told)
-        number = self.numbers.get(seat, known.number)
-        return Facts(self.games[each.game_id], number, tried, seat in self.solved, pace, self.rate)
+    def facts(self, submission: Submission, stored: AnyRow, earlier: AnyRow | None) -> Facts:
+        """Return the input for `judge`. ``earlier`` is the player's first guess with the same symbols."""
+        key = submission.game_id, submission.player_id
+        tried = self.tried.get((*key, submission.symbols))
+        if tried is None and earlier is not None:
+            tried = Tried(earlier.number, earlier.points, earlier.exact, earlier.misplaced)
+        bucket = self.buckets.get(submission.player_id) or Pace(
+            stored.pace_tokens, stored.pace_at, stored.pace_told
+        )
+        number = self.numbers.get(key, stored.number)
+        return Facts(self.games[submission.game_id], number, tried, key in self.solved, bucket, self.rate)
 
-    def add(self, each: Submission, known: AnyRow) -> tuple[int, int]:
+    def add(self, submission: Submission, stored: AnyRow) -> tuple[int, int]:
         """Count an admitted guess, and return its ordinal and number."""
-        seat = each.game_id, each.player_id
-        ordinal = self.ordinals[each.game_id] = self.ordinals.get(each.game_id, known.ordinal) + 1
-        number = self.numbers[seat] = self.numbers.get(seat, known.number) + 1
-        self.tried[*seat, each.symbols] = Tried(number)
-        if (each.game_id, each.symbols) in self.cracks:
-            self.solved.add(seat)
+        key = submission.game_id, submission.player_id
+        ordinal = self.ordinals[submission.game_id] = (
+            self.ordinals.get(submission.game_id, stored.ordinal) + 1
+        )
+        number = self.numbers[key] = self.numbers.get(key, stored.number) + 1
+        self.tried[*key, submission.symbols] = Tried(number)
+        if (submission.game_id, submission.symbols) in self.cracks:
+            self.solved.add(key)
         return ordinal, number
 
 
-def _row(place: int, each: Submission) -> dict[str, Any]:
-    """Return a submission as a row. ``place`` is its index in the batch."""
+def _row(index: int, submission: Submission) -> dict[str, Any]:
+    """Return a submission as a row. ``index`` is its position in the batch."""
     return {
-        "place": place,
-        "game_id": each.game_id,
-        "player_id": each.player_id,
-        "chat_id": each.source.chat_id,
-        "message_id": each.source.message_id,
-        "thread_id": each.source.thread_id,
-        "update_id": each.source.update_id,
-        "in_app": each.source.in_app,
-        "symbols": each.symbols,
+        "place": index,
+        "game_id": submission.game_id,
+        "player_id": submission.player_id,
+        "chat_id": submission.source.chat_id,
+        "message_id": submission.source.message_id,
+        "thread_id": submission.source.thread_id,
+        "update_id": submission.source.update_id,
+        "in_app": submission.source.in_app,
+        "symbols": submission.symbols,
     }
 
 
 # These statements are built once, because on SQLite building one takes longer than running it.
-_ASKED = ("game_id", "player_id", "chat_id", "message_id", "symbols")
-_WRITTEN = (*_ASKED, "id", "thread_id", "update_id", "ordinal", "number", "in_app")
+_LOOKUP_COLUMNS = ("game_id", "player_id", "chat_id", "message_id", "symbols")
+_INSERT_COLUMNS = (*_LOOKUP_COLUMNS, "id", "thread_id", "update_id", "ordinal", "number", "in_app")
 
 
 @cache
-def _known(dialect: str) -> Any:
+def _stored_state_query(dialect: str) -> Any:
     """Build the query for the stored state of each submission's message, player and game, in order."""
-    row = given(dialect, "submitted", place=Integer(), **{name: guesses.c[name].type for name in _ASKED})
+    row = given(
+        dialect, "submitted", place=Integer(), **{name: guesses.c[name].type for name in _LOOKUP_COLUMNS}
+    )
     # OFFSET 0 makes SQLite parse the JSON once, instead of once per column reference.
-    it = select(*row.values()).offset(0).subquery("submitted").c
-    this_game, mine = guesses.c.game_id == it.game_id, guesses.c.player_id == it.player_id
-    first = select(guesses.c.id).where(guesses.c.chat_id == it.chat_id, guesses.c.message_id == it.message_id)
+    submitted = select(*row.values()).offset(0).subquery("submitted").c
+    this_game, this_player = (
+        guesses.c.game_id == submitted.game_id,
+        guesses.c.player_id == submitted.player_id,
+    )
+    first = select(guesses.c.id).where(
+        guesses.c.chat_id == submitted.chat_id, guesses.c.message_id == submitted.message_id
+    )
     # Take the first: a database from before repeats were refused may hold several.
-    tried = select(guesses.c.id).where(this_game, mine, guesses.c.symbols == it.symbols)
+    tried = select(guesses.c.id).where(this_game, this_player, guesses.c.symbols == submitted.symbols)
     tried = tried.order_by(guesses.c.number).limit(1)
     # Subqueries, not joins: PostgreSQL estimates 100 input rows, and would scan all guesses to join them.
     return (
         select(players.c.pace_tokens, players.c.pace_at, players.c.pace_told)
         .add_columns(first.scalar_subquery().label("first"), tried.scalar_subquery().label("tried"))
-        .add_columns(_last(guesses.c.ordinal, this_game).label("ordinal"))
-        .add_columns(_last(guesses.c.number, this_game, mine).label("number"))
-        .join_from(players, it.place.table, players.c.id == it.player_id)
-        .order_by(it.place)
+        .add_columns(_max_or_zero(guesses.c.ordinal, this_game).label("ordinal"))
+        .add_columns(_max_or_zero(guesses.c.number, this_game, this_player).label("number"))
+        .join_from(players, submitted.place.table, players.c.id == submitted.player_id)
+        .order_by(submitted.place)
         .with_for_update(of=players, key_share=True)
     )
 
 
-_BEFORE = select(
+_EARLIER_GUESSES = select(
     guesses.c.id, guesses.c.game_id, guesses.c.number, guesses.c.points, guesses.c.exact, guesses.c.misplaced
 ).where(listed(guesses.c.id, "ids"))
 
 
 @cache
-def _cracks(dialect: str) -> Any:
+def _cracks_query(dialect: str) -> Any:
     """Build the query for which submissions crack their game, and whose player already has. It returns no secret."""
-    row = given(dialect, "submitted", **{name: guesses.c[name].type for name in _ASKED})
-    it = select(*row.values()).offset(0).subquery("submitted").c
+    row = given(dialect, "submitted", **{name: guesses.c[name].type for name in _LOOKUP_COLUMNS})
+    submitted = select(*row.values()).offset(0).subquery("submitted").c
     solved = exists().where(
-        guesses.c.game_id == it.game_id,
-        guesses.c.player_id == it.player_id,
+        guesses.c.game_id == submitted.game_id,
+        guesses.c.player_id == submitted.player_id,
         guesses.c.symbols == games.c.secret,
     )
     return (
-        select(it.game_id, it.player_id, it.symbols)
-        .add_columns((it.symbols == games.c.secret).label("cracks"), solved.label("solved"))
-        .join(games, games.c.id == it.game_id)
+        select(submitted.game_id, submitted.player_id, submitted.symbols)
+        .add_columns((submitted.symbols == games.c.secret).label("cracks"), solved.label("solved"))
+        .join(games, games.c.id == submitted.game_id)
     )
 
 
-def _last(column: Any, *conditions: Any) -> Any:
+def _max_or_zero(column: Any, *conditions: Any) -> Any:
     return select(func.coalesce(func.max(column), 0)).where(*conditions).scalar_subquery()
 
 
-_PACE = ("id", "pace_tokens", "pace_at", "pace_told")
+_BUCKET_COLUMNS = ("id", "pace_tokens", "pace_at", "pace_told")
 
 
 @cache
-def _remember(dialect: str) -> Any:
-    row = given(dialect, "paces", **{name: players.c[name].type for name in _PACE})
+def _update_buckets(dialect: str) -> Any:
+    row = given(dialect, "paces", **{name: players.c[name].type for name in _BUCKET_COLUMNS})
     return update(players).where(players.c.id == row.pop("id")).values(seen_at=bindparam("now"), **row)
 
 
 @cache
-def _insert(dialect: str) -> Any:
-    row = given(dialect, "admitted", **{name: guesses.c[name].type for name in _WRITTEN})
+def _insert_guesses(dialect: str) -> Any:
+    row = given(dialect, "admitted", **{name: guesses.c[name].type for name in _INSERT_COLUMNS})
     row["admitted_at"] = bindparam("now", type_=UtcDateTime)
     # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
     written = upsert(dialect, guesses).from_select(list(row), select(*row.values()).where(true()))

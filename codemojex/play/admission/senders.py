@@ -57,7 +57,7 @@ def senders(tx: Connection, ids: Collection[int], *, lock: bool = False) -> dict
     }
 
 
-def _senders() -> AnySelect:
+def _senders_query() -> AnySelect:
     joined = exists().where(members.c.player_id == players.c.id, members.c.left_at.is_(None))
     pinned = exists().where(
         pins.c.player_id == players.c.id, games.c.id == pins.c.game_id, games.c.state == IS_OPEN
@@ -73,5 +73,5 @@ def _senders() -> AnySelect:
     )
 
 
-_SENDERS = _senders()
+_SENDERS = _senders_query()
 _LOCKED_SENDERS = _SENDERS.with_for_update(of=players, key_share=True)

@@ -14,9 +14,9 @@ from codemojex.store.engine import TryAgain
 from codemojex.store.schema import UtcDateTime, poison, updates
 from codemojex.store.statements import given, listed, pair_listed, upsert
 
-_KIND_CODE_POINTS = 64
-_RAW_CODE_POINTS = 100_000
-_ERROR_CODE_POINTS = 2_000
+_MAX_KIND_LENGTH = 64
+_MAX_RAW_LENGTH = 100_000
+_MAX_ERROR_LENGTH = 2_000
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,49 +50,49 @@ class SeenUpdates:
     update_ids: set[int] = field(default_factory=set)
     messages: set[tuple[int, int]] = field(default_factory=set)
 
-    def has(self, mark: UpdateKey) -> bool:
+    def has(self, key: UpdateKey) -> bool:
         """Return whether this update, or its message under another update id, was processed."""
-        return mark.update_id in self.update_ids or mark.message in self.messages
+        return key.update_id in self.update_ids or key.message in self.messages
 
-    def add(self, mark: UpdateKey) -> None:
+    def add(self, key: UpdateKey) -> None:
         """Add an update that is being processed."""
-        self.update_ids.add(mark.update_id)
-        if mark.message is not None:
-            self.messages.add(mark.message)
+        self.update_ids.add(key.update_id)
+        if key.message is not None:
+            self.messages.add(key.message)
 
 
-def seen(tx: Connection, marks: Sequence[UpdateKey]) -> SeenUpdates:
-    """Return which of ``marks`` were processed."""
-    asked = {
-        "ids": [mark.update_id for mark in marks],
-        "messages": [mark.message for mark in marks if mark.message is not None],
+def seen(tx: Connection, keys: Sequence[UpdateKey]) -> SeenUpdates:
+    """Return which of ``keys`` were processed."""
+    params = {
+        "ids": [key.update_id for key in keys],
+        "messages": [key.message for key in keys if key.message is not None],
     }
     known = SeenUpdates()
-    for update_id, chat_id, message_id in tx.execute(_SEEN, asked):
+    for update_id, chat_id, message_id in tx.execute(_PROCESSED, params):
         known.update_ids.add(update_id)
         known.messages.add((chat_id, message_id))
     return known
 
 
-def record(tx: Connection, mark: UpdateKey, outcome: str, now: datetime) -> None:
+def record(tx: Connection, key: UpdateKey, outcome: str, now: datetime) -> None:
     """Record one update as processed; see `record_all`."""
-    record_all(tx, [(mark, outcome, None)], now)
+    record_all(tx, [(key, outcome, None)], now)
 
 
-def record_all(tx: Connection, marks: Sequence[tuple[UpdateKey, str, str | None]], now: datetime) -> None:
+def record_all(tx: Connection, keys: Sequence[tuple[UpdateKey, str, str | None]], now: datetime) -> None:
     """Record updates as processed.
 
     Args:
-        marks: each key with its outcome and, if it was refused, the reason.
+        keys: each key with its outcome and, if it was refused, the reason.
 
     Raises:
         TryAgain: another transaction processed one of them first. `Store.transact` retries, and `seen` finds it.
     """
-    if not marks:
+    if not keys:
         return
-    values = [_values(*mark) for mark in marks]
-    written = tx.execute(_record(tx.dialect.name), {"marks": values, "now": now})
-    if written.rowcount < len(marks):
+    values = [_values(*key) for key in keys]
+    written = tx.execute(_insert_updates(tx.dialect.name), {"marks": values, "now": now})
+    if written.rowcount < len(keys):
         raise TryAgain("an update was processed by another transaction")
 
 
@@ -106,8 +106,8 @@ def poisoned(
     """
     query = poison.insert().values(
         update_id=update_id,
-        error=_storable(error, _ERROR_CODE_POINTS),
-        raw=_storable(raw, _RAW_CODE_POINTS),
+        error=_storable(error, _MAX_ERROR_LENGTH),
+        raw=_storable(raw, _MAX_RAW_LENGTH),
         at=now,
         player_id=player_id,
     )
@@ -118,10 +118,10 @@ PUT_OFF = "waits for a lock that somebody keeps"
 """The stored ``error`` that marks a row of `poison` as held for later processing."""
 
 
-def put_off(tx: Connection, mark: UpdateKey, raw: str, now: datetime) -> None:
+def put_off(tx: Connection, key: UpdateKey, raw: str, now: datetime) -> None:
     """Hold an update in the database until it can be processed, so that it can be acknowledged now."""
-    record(tx, mark, "waiting", now)
-    poisoned(tx, mark.update_id, PUT_OFF, raw, now)
+    record(tx, key, "waiting", now)
+    poisoned(tx, key.update_id, PUT_OFF, raw, now)
 
 
 def waiting(tx: Connection) -> list[str]:
@@ -132,8 +132,8 @@ def waiting(tx: Connection) -> list[str]:
 
 def take_up(tx: Connection, ids: Collection[int]) -> None:
     """Release these updates if they are held, so that they can be processed as new ones."""
-    kept = delete(poison).where(poison.c.error == PUT_OFF, listed(poison.c.update_id, "ids"))
-    found = list(tx.execute(kept.returning(poison.c.update_id), {"ids": ids}).scalars())
+    held = delete(poison).where(poison.c.error == PUT_OFF, listed(poison.c.update_id, "ids"))
+    found = list(tx.execute(held.returning(poison.c.update_id), {"ids": ids}).scalars())
     tx.execute(delete(updates).where(listed(updates.c.update_id, "ids")), {"ids": found})
 
 
@@ -144,33 +144,33 @@ def replay(tx: Connection, ids: Collection[int] = ()) -> int:
         ids: the updates to replay; all if empty.
     """
     # The updates of a forgotten player have been emptied.
-    these = update(poison).where(poison.c.error != PUT_OFF, poison.c.raw != "")
+    statement = update(poison).where(poison.c.error != PUT_OFF, poison.c.raw != "")
     if ids:
-        these = these.where(poison.c.update_id.in_(ids))
-    return tx.execute(these.values(error=PUT_OFF)).rowcount
+        statement = statement.where(poison.c.update_id.in_(ids))
+    return tx.execute(statement.values(error=PUT_OFF)).rowcount
 
 
-_MARK = select(updates.c.update_id, updates.c.chat_id, updates.c.message_id)
+_SELECT_KEYS = select(updates.c.update_id, updates.c.chat_id, updates.c.message_id)
 # A union, so that each half uses its own index.
-_SEEN = _MARK.where(listed(updates.c.update_id, "ids")).union_all(
-    _MARK.where(pair_listed(updates.c.chat_id, updates.c.message_id, "messages"))
+_PROCESSED = _SELECT_KEYS.where(listed(updates.c.update_id, "ids")).union_all(
+    _SELECT_KEYS.where(pair_listed(updates.c.chat_id, updates.c.message_id, "messages"))
 )
 
 
-def _values(mark: UpdateKey, outcome: str, reason: str | None) -> dict[str, Any]:
+def _values(key: UpdateKey, outcome: str, reason: str | None) -> dict[str, Any]:
     return {
-        "update_id": mark.update_id,
-        "kind": _storable(mark.kind, _KIND_CODE_POINTS),
-        "chat_id": mark.chat_id,
-        "message_id": mark.message_id,
-        "thread_id": mark.thread_id,
+        "update_id": key.update_id,
+        "kind": _storable(key.kind, _MAX_KIND_LENGTH),
+        "chat_id": key.chat_id,
+        "message_id": key.message_id,
+        "thread_id": key.thread_id,
         "outcome": str(outcome),
         "reason": reason,
     }
 
 
 @cache
-def _record(dialect: str) -> Any:
+def _insert_updates(dialect: str) -> Any:
     columns = (column for column in updates.c if column is not updates.c.seen_at)
     row = given(dialect, "marks", **{column.name: column.type for column in columns})
     row["seen_at"] = bindparam("now", type_=UtcDateTime)

@@ -101,32 +101,32 @@ def ask(tx: Connection, question: Question, mint: Mint, now: datetime) -> None:
         "in_app": question.in_app,
         "asked_at": now,
     }
-    tx.execute(_ask(tx.dialect.name), values)
+    tx.execute(_upsert_question(tx.dialect.name), values)
 
 
 def waiting(tx: Connection, limit: int) -> list[GuessJob]:
     """Return the jobs of unanswered questions, oldest first. Their ids are stable."""
-    found = tx.execute(_WAITING, {"limit": limit})
+    found = tx.execute(_UNANSWERED_JOBS, {"limit": limit})
     return [guess_job(row.job_id, row.player_id, row.game_id) for row in found]
 
 
 def asked(tx: Connection, job_id: str) -> OpenQuestion | None:
     """Return the question of a job; None if it has been answered or asked again since."""
-    row = tx.execute(_ASKED, {"job": job_id}).one_or_none()
+    row = tx.execute(_OPEN_QUESTION, {"job": job_id}).one_or_none()
     if row is None:
         return None
-    found = tx.execute(_TOLD, {"game": row.game_id, "player": row.player_id})
-    told = [Told(each.symbols, each.points, each.exact, each.misplaced) for each in found]
-    over = row.state == GameState.CLOSED or row.day is not None
-    question = Question(row.game_id, row.player_id, not over, row.thread_id, row.edits)
-    return OpenQuestion(question, Mode(row.mode), row.keyboard, told)
+    found = tx.execute(_SCORED_GUESSES, {"game": row.game_id, "player": row.player_id})
+    scored = [Told(each.symbols, each.points, each.exact, each.misplaced) for each in found]
+    is_review = row.state == GameState.CLOSED or row.day is not None
+    question = Question(row.game_id, row.player_id, not is_review, row.thread_id, row.edits)
+    return OpenQuestion(question, Mode(row.mode), row.keyboard, scored)
 
 
 def answer(tx: Connection, job_id: str, draft: Draft, mint: Mint, now: datetime) -> list[NoticeRef]:
     """Write an answer to the outbox, unless another worker already has. A review is also stored for the app."""
     review = outbox.dumped(draft.data) if draft.kind == "coach_reviews" else None
-    taken = tx.execute(_ANSWERED, {"job": job_id, "now": now, "new_review": review}).one_or_none()
-    return [] if taken is None or taken.in_app else outbox.write_many(tx, mint, now, [draft])
+    answered = tx.execute(_MARK_ANSWERED, {"job": job_id, "now": now, "new_review": review}).one_or_none()
+    return [] if answered is None or answered.in_app else outbox.write_many(tx, mint, now, [draft])
 
 
 def review_of(tx: Connection, game_id: int, player_id: int) -> ReviewState:
@@ -141,7 +141,9 @@ def review_of(tx: Connection, game_id: int, player_id: int) -> ReviewState:
 
 def clear_failure(tx: Connection, game_id: int, player_id: int) -> None:
     """Forget that a review requested in the app failed, so that it can be requested again."""
-    tx.execute(update(coachings).where(*_OWN).values(in_app=False), {"game": game_id, "player": player_id})
+    tx.execute(
+        update(coachings).where(*_PLAYER_ROW).values(in_app=False), {"game": game_id, "player": player_id}
+    )
 
 
 def helped(tx: Connection, game_ids: Collection[int]) -> set[tuple[int, int]]:
@@ -156,18 +158,20 @@ def is_helped(tx: Connection, game_id: int, player_id: int) -> bool:
 
 def competes(tx: Connection, game_id: int) -> bool:
     """Return whether a game is a friend's challenge or a rematch."""
-    return bool(tx.execute(_CHALLENGED, {"game": game_id}).first())
+    return bool(tx.execute(_CHALLENGE_GAME, {"game": game_id}).first())
 
 
 def last_played(tx: Connection, player_id: int, today: str) -> GameView | None:
     """Return the game that a player finished last, counting today's daily once they have finished it."""
-    row = tx.execute(_LAST, {"player": player_id}).one_or_none()
+    row = tx.execute(_LAST_FINISHED_GAME, {"player": player_id}).one_or_none()
     if daily.finished(tx, player_id, today):
         room = daily.room_of(tx, today)
         puzzle = None if room is None else games_.running(tx, room)
         if puzzle is not None:
-            guessed = tx.execute(_GUESSED, {"game": puzzle.id, "player": player_id}).scalar_one()
-            if row is None or guessed > row.closed_at:
+            last_guess_at = tx.execute(
+                _LAST_GUESS_TIME, {"game": puzzle.id, "player": player_id}
+            ).scalar_one()
+            if row is None or last_guess_at > row.closed_at:
                 return puzzle
     return None if row is None else games_.game(tx, row.game_id)
 
@@ -184,53 +188,53 @@ def is_over(tx: Connection, game: GameView, player_id: int, today: str) -> bool:
 
 
 @cache
-def _ask(dialect: str) -> Any:
+def _upsert_question(dialect: str) -> Any:
     new = upsert(dialect, coachings)
-    again = {name: new.excluded[name] for name in ("job_id", "thread_id", "edits", "in_app", "asked_at")}
-    again |= {"helped": or_(coachings.c.helped, new.excluded.helped), "answered_at": None}
-    replaceable = ~_WAITS | (coachings.c.in_app & ~new.excluded.in_app)
-    return new.on_conflict_do_update(index_elements=["game_id", "player_id"], set_=again, where=replaceable)
+    changes = {name: new.excluded[name] for name in ("job_id", "thread_id", "edits", "in_app", "asked_at")}
+    changes |= {"helped": or_(coachings.c.helped, new.excluded.helped), "answered_at": None}
+    replaceable = ~_IS_UNANSWERED | (coachings.c.in_app & ~new.excluded.in_app)
+    return new.on_conflict_do_update(index_elements=["game_id", "player_id"], set_=changes, where=replaceable)
 
 
-_WAITS = coachings.c.answered_at.is_(None)
-_WAITING = (
+_IS_UNANSWERED = coachings.c.answered_at.is_(None)
+_UNANSWERED_JOBS = (
     select(coachings.c.job_id, coachings.c.player_id, coachings.c.game_id)
-    .where(_WAITS)
+    .where(_IS_UNANSWERED)
     .order_by(coachings.c.job_id)
     .limit(bindparam("limit"))
 )
-_ASKED = (
+_OPEN_QUESTION = (
     select(coachings.c.game_id, coachings.c.player_id, coachings.c.thread_id, coachings.c.edits)
     .add_columns(games.c.mode, games.c.keyboard, games.c.state, rooms.c.day)
     .join(games, games.c.id == coachings.c.game_id)
     .join(rooms, rooms.c.id == games.c.room_id)
-    .where(coachings.c.job_id == bindparam("job"), _WAITS)
+    .where(coachings.c.job_id == bindparam("job"), _IS_UNANSWERED)
 )
-_THEIRS = guesses.c.game_id == bindparam("game"), guesses.c.player_id == bindparam("player")
-_TOLD = (
+_PLAYER_GUESSES = guesses.c.game_id == bindparam("game"), guesses.c.player_id == bindparam("player")
+_SCORED_GUESSES = (
     select(guesses.c.symbols, guesses.c.points, guesses.c.exact, guesses.c.misplaced)
-    .where(*_THEIRS, guesses.c.scored_at.is_not(None), guesses.c.late.is_(False))
+    .where(*_PLAYER_GUESSES, guesses.c.scored_at.is_not(None), guesses.c.late.is_(False))
     .order_by(guesses.c.number)
 )
-_GUESSED = select(func.max(guesses.c.admitted_at)).where(*_THEIRS)
-_ANSWERED = (
+_LAST_GUESS_TIME = select(func.max(guesses.c.admitted_at)).where(*_PLAYER_GUESSES)
+_MARK_ANSWERED = (
     update(coachings)
-    .where(coachings.c.job_id == bindparam("job"), _WAITS)
+    .where(coachings.c.job_id == bindparam("job"), _IS_UNANSWERED)
     .values(
         answered_at=bindparam("now"),
         review=func.coalesce(bindparam("new_review", type_=Text), coachings.c.review),
     )
     .returning(coachings.c.in_app)
 )
-_OWN = coachings.c.game_id == bindparam("game"), coachings.c.player_id == bindparam("player")
-_REVIEW = select(coachings.c.review, coachings.c.in_app, _WAITS.label("pending")).where(*_OWN)
+_PLAYER_ROW = coachings.c.game_id == bindparam("game"), coachings.c.player_id == bindparam("player")
+_REVIEW = select(coachings.c.review, coachings.c.in_app, _IS_UNANSWERED.label("pending")).where(*_PLAYER_ROW)
 _HELPED = select(coachings.c.game_id, coachings.c.player_id).where(
     listed(coachings.c.game_id, "games"), coachings.c.helped
 )
-_CHALLENGED = select(games.c.id).where(
+_CHALLENGE_GAME = select(games.c.id).where(
     games.c.id == bindparam("game"), or_(games.c.challenge_id.is_not(None), games.c.rematch_of.is_not(None))
 )
-_LAST = (
+_LAST_FINISHED_GAME = (
     select(finishes.c.game_id, finishes.c.closed_at)
     .where(finishes.c.player_id == bindparam("player"), finishes.c.guesses > 0)
     .order_by(finishes.c.closed_at.desc())

@@ -34,7 +34,7 @@ def pin(tx: Connection, game: GameView, player: Player, position: int, text: str
     lock_player(tx, player.id)
     slots = placed(pinned(tx, game, player.id), position, text, game.keyboard)
     values = {"game_id": game.id, "player_id": player.id, "position": position, "pinned_at": now}
-    tx.execute(_keep(tx.dialect.name), {**values, "symbol": slots[position - 1]})
+    tx.execute(_upsert_pin(tx.dialect.name), {**values, "symbol": slots[position - 1]})
     return slots
 
 
@@ -44,19 +44,19 @@ def unpin(tx: Connection, game: GameView, player: Player, position: int | None =
     Raises:
         BadPosition: the code has no such position.
     """
-    theirs = (pins.c.game_id == game.id) & (pins.c.player_id == player.id)
+    condition = (pins.c.game_id == game.id) & (pins.c.player_id == player.id)
     if position is not None:
         check_position(position, game.places)
-        theirs &= pins.c.position == position
-    tx.execute(delete(pins).where(theirs))
+        condition &= pins.c.position == position
+    tx.execute(delete(pins).where(condition))
     return pinned(tx, game, player.id)
 
 
 def pinned(tx: Connection, game: GameView, player_id: int) -> Slots:
     """Return a player's pin for each position; None where there is none."""
     found = tx.execute(_PINNED, {"game": game.id, "player": player_id})
-    kept = {row.position: row.symbol for row in found}
-    return tuple(kept.get(position) for position in range(1, game.places + 1))
+    by_position = {row.position: row.symbol for row in found}
+    return tuple(by_position.get(position) for position in range(1, game.places + 1))
 
 
 _PINNED = select(pins.c.position, pins.c.symbol).where(
@@ -65,11 +65,11 @@ _PINNED = select(pins.c.position, pins.c.symbol).where(
 
 
 @cache
-def _keep(dialect: str) -> Any:
-    kept = upsert(dialect, pins)
-    changed = {name: kept.excluded[name] for name in ("symbol", "pinned_at")}
-    here = ["game_id", "player_id", "position"]
-    return kept.on_conflict_do_update(index_elements=here, set_=changed)
+def _upsert_pin(dialect: str) -> Any:
+    statement = upsert(dialect, pins)
+    changed = {name: statement.excluded[name] for name in ("symbol", "pinned_at")}
+    key_columns = ["game_id", "player_id", "position"]
+    return statement.on_conflict_do_update(index_elements=key_columns, set_=changed)
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,7 +84,7 @@ Key = int | Remove | Literal["del", "clear", "last"]
 GAP: Final = "⬜"
 """Stands for an empty position within a draft. The next symbol fills the first one."""
 
-_VERSIONS: Final = 10_000  # per draft; far more than a game has guesses
+_MAX_VERSIONS: Final = 10_000  # per draft; far more than a game has guesses
 
 
 @dataclass(frozen=True, slots=True)
@@ -105,7 +105,7 @@ class DraftView:
     @property
     def message_id(self) -> int:
         """The idempotency key of this version's guess. It is negative, so no real message has it."""
-        return -(self.id * _VERSIONS + self.version)
+        return -(self.id * _MAX_VERSIONS + self.version)
 
 
 def tap(
@@ -125,9 +125,9 @@ def tap(
     """
     if not game.takes_guesses(now):
         raise GameOver
-    draft = _lock(tx, game, player, version, now)
+    draft = _lock_draft(tx, game, player, version, now)
     slots = pinned(tx, game, player.id)
-    symbols = _last_guess(tx, draft, slots) if key == "last" else _tapped(draft.symbols, key, game, slots)
+    symbols = _last_guess(tx, draft, slots) if key == "last" else _apply_key(draft.symbols, key, game, slots)
     if symbols == draft.symbols:
         return draft
     changed = {"symbols": "".join(symbols), "changed_at": now}
@@ -144,7 +144,7 @@ def ready(
         StaleDraft: that version was already submitted, or the same guess of pins only just was.
         Empty, NotSix, NotFilling, Repeated: the draft is not a valid guess.
     """
-    draft = _lock(tx, game, player, version, now)
+    draft = _lock_draft(tx, game, player, version, now)
     slots = pinned(tx, game, player.id)
     if GAP in draft.symbols:
         chosen = len(draft.symbols) - draft.symbols.count(GAP)
@@ -152,7 +152,7 @@ def ready(
             NotFilling(chosen, game.places, slots.count(None)) if any(slots) else NotSix(chosen, game.places)
         )
     guess = merge(draft.symbols, slots, game.keyboard)
-    if version is None and not draft.symbols and _made_last(tx, draft) == "".join(guess):
+    if version is None and not draft.symbols and _last_submitted(tx, draft) == "".join(guess):
         raise StaleDraft  # All positions are pinned, and shared buttons have no version to reveal a double tap.
     return guess, draft
 
@@ -171,7 +171,9 @@ def draft_of(tx: Connection, game_id: int, player_id: int) -> DraftView | None:
     return None if row is None else _view(row)
 
 
-def _lock(tx: Connection, game: GameView, player: Player, version: int | None, now: datetime) -> DraftView:
+def _lock_draft(
+    tx: Connection, game: GameView, player: Player, version: int | None, now: datetime
+) -> DraftView:
     """Lock the player and return their draft, creating it if necessary."""
     lock_player(tx, player.id)
     draft = draft_of(tx, game.id, player.id)
@@ -183,7 +185,7 @@ def _lock(tx: Connection, game: GameView, player: Player, version: int | None, n
     return _view(tx.execute(insert(drafts).values(**values).returning(drafts)).one())
 
 
-def _made_last(tx: Connection, draft: DraftView) -> str | None:
+def _last_submitted(tx: Connection, draft: DraftView) -> str | None:
     """Return the symbols of the last guess submitted from a draft, if any."""
     last = replace(draft, version=draft.version - 1).message_id
     query = select(guesses.c.symbols).where(
@@ -205,7 +207,7 @@ def _last_guess(tx: Connection, draft: DraftView, pins: Slots) -> tuple[str, ...
     return tuple(GAP if symbol in pins else symbol for symbol, pin in zip(last, pins, strict=True) if not pin)
 
 
-def _tapped(
+def _apply_key(
     symbols: tuple[str, ...], key: int | Remove | Literal["del", "clear"], game: GameView, pins: Slots
 ) -> tuple[str, ...]:
     if key == "clear":

@@ -34,7 +34,7 @@ class Hint:
     left: int
 
 
-def ask(tx: Connection, game: GameView, player: Player, now: datetime, dice: Dice) -> Hint:
+def ask(tx: Connection, game: GameView, player: Player, now: datetime, rng: Dice) -> Hint:
     """Give the player a symbol of the secret that they have not been given yet.
 
     Raises:
@@ -43,23 +43,23 @@ def ask(tx: Connection, game: GameView, player: Player, now: datetime, dice: Dic
         OutOfGuesses, AlreadySolved: they could not use a hint.
     """
     # The lock ensures that no hint is given, or charged, after the game is settled.
-    held = lock_game(tx, game.id, now)
-    held.check_open()
-    had = given(tx, game.id, player.id)
-    if len(had) >= EACH:
+    locked = lock_game(tx, game.id, now)
+    locked.check_open()
+    revealed = given(tx, game.id, player.id)
+    if len(revealed) >= EACH:
         raise NoHintsLeft(EACH)
-    if _guesses(tx, game.id, player.id) >= game.guess_limit:
+    if _count_guesses(tx, game.id, player.id) >= game.guess_limit:
         raise OutOfGuesses(game.guess_limit)
-    if held.day is None and _cracked(tx, game.id):
+    if locked.day is None and _is_cracked(tx, game.id):
         raise GameOver
-    if held.day is not None and _cracked(tx, game.id, player.id):
+    if locked.day is not None and _is_cracked(tx, game.id, player.id):
         raise AlreadySolved
-    symbol = _draw(tx, game, had, dice)
-    number = len(had) + 1
+    symbol = _draw(tx, game, revealed, rng)
+    number = len(revealed) + 1
     values = {"game_id": game.id, "player_id": player.id, "number": number, "symbol": symbol, "asked_at": now}
     tx.execute(insert(hints), values)
     # In a shared game, a hint can change everyone's rank.
-    changes.note(tx, changes.game(game.id) if held.day is None else changes.player(player.id))
+    changes.note(tx, changes.game(game.id) if locked.day is None else changes.player(player.id))
     return Hint(symbol, number, EACH - number)
 
 
@@ -69,7 +69,7 @@ def given(tx: Connection, game_id: int, player_id: int) -> list[str]:
     return list(tx.execute(query.order_by(hints.c.number)).scalars())
 
 
-def _cracked(tx: Connection, game_id: int, player_id: int | None = None) -> bool:
+def _is_cracked(tx: Connection, game_id: int, player_id: int | None = None) -> bool:
     """Return whether anyone, or the given player, has cracked a game, even if that guess is not scored yet.
 
     The comparison runs in the database, so the secret is not read.
@@ -81,16 +81,18 @@ def _cracked(tx: Connection, game_id: int, player_id: int | None = None) -> bool
     return bool(tx.execute(query).scalar_one())
 
 
-def _guesses(tx: Connection, game_id: int, player_id: int) -> int:
+def _count_guesses(tx: Connection, game_id: int, player_id: int) -> int:
     query = select(func.count()).where(guesses.c.game_id == game_id, guesses.c.player_id == player_id)
     return tx.execute(query).scalar_one()
 
 
-def _draw(tx: Connection, game: GameView, had: Collection[str], dice: Dice) -> str:
+def _draw(tx: Connection, game: GameView, revealed: Collection[str], rng: Dice) -> str:
     """Draw another symbol of the secret. Candidates are in keyboard order, so the draw reveals no position.
 
     This reads the secret of an open game, which must not leave this function.
     """
     secret = tx.execute(select(games.c.secret).where(games.c.id == game.id)).scalar_one()
-    [symbol] = dice.sample([char for char in game.keyboard.chars if char in secret and char not in had], 1)
+    [symbol] = rng.sample(
+        [char for char in game.keyboard.chars if char in secret and char not in revealed], 1
+    )
     return symbol

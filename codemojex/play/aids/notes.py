@@ -22,7 +22,7 @@ def save(tx: Connection, game_id: int, player_id: int, notes: Notes) -> None:
         "crossed_out": "".join(notes.crossed_out),
         "locked": "".join(symbol or _UNLOCKED for symbol in notes.locked),
     }
-    tx.execute(_save(tx.dialect.name), values)
+    tx.execute(_upsert_notes(tx.dialect.name), values)
     changes.note(tx, changes.player(player_id))
 
 
@@ -33,7 +33,7 @@ def as_notes(crossed_out: str | None, locked: str | None, places: int) -> Notes:
 
 
 @cache
-def _save(dialect: str) -> Any:
-    saved = upsert(dialect, schema.notes)
-    changed = {name: saved.excluded[name] for name in ("crossed_out", "locked")}
-    return saved.on_conflict_do_update(index_elements=["game_id", "player_id"], set_=changed)
+def _upsert_notes(dialect: str) -> Any:
+    statement = upsert(dialect, schema.notes)
+    changed = {name: statement.excluded[name] for name in ("crossed_out", "locked")}
+    return statement.on_conflict_do_update(index_elements=["game_id", "player_id"], set_=changed)

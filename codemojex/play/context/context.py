@@ -210,12 +210,12 @@ class Context:
 
         An actor in the Mini App gets none.
         """
-        placed = [
-            replace(each, thread_id=self.actor.topic_in(each.chat_id) or each.thread_id)
-            for each in messages
-            if not self._uses_app(each.chat_id)
+        routed = [
+            replace(message, thread_id=self.actor.topic_in(message.chat_id) or message.thread_id)
+            for message in messages
+            if not self._uses_app(message.chat_id)
         ]
-        self.announce(*outbox.write_many(self.tx, self.rules.mint, self.now, placed))
+        self.announce(*outbox.write_many(self.tx, self.rules.mint, self.now, routed))
 
     def announce(self, *notices: NoticeRef | None) -> None:
         """Wake the chats of these notices after the commit. None is skipped."""

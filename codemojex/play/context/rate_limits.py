@@ -39,13 +39,13 @@ class Act(StrEnum):
     """Any request to the Mini App, including a malformed one. A player reaches the limit for its action first."""
 
 
-_GUESSES = Rate(1.0, 3)
+_DEFAULT_GUESS_RATE = Rate(1.0, 3)
 _MAX_TRACKED = 50_000
 
 _Key = tuple[int, Act]
 
 
-def rates(per_second: float, guesses: Rate = _GUESSES) -> Mapping[Act, Rate]:
+def rates(per_second: float, guesses: Rate = _DEFAULT_GUESS_RATE) -> Mapping[Act, Rate]:
     """Return the limit for each kind of request. At one command a second, a million codes take almost a year.
 
     Args:
@@ -61,7 +61,7 @@ def rates(per_second: float, guesses: Rate = _GUESSES) -> Mapping[Act, Rate]:
         Act.GUESS: Rate(guesses.per_second * 5 if per_second else 0.0, guesses.burst * 10),
         Act.MISTAKE: Rate(per_second, 10),
     }
-    actions = [limits[act] for act in (Act.WORD, Act.TAP, Act.GUESS)]
+    actions = [limits[kind] for kind in (Act.WORD, Act.TAP, Act.GUESS)]
     sustained = sum(rate.per_second for rate in actions) if all(rate.per_second for rate in actions) else 0.0
     return {**limits, Act.REQUEST: Rate(2 * sustained, 2 * sum(rate.burst for rate in actions))}
 
@@ -74,26 +74,26 @@ class RateCheck:
     before: Mapping[_Key, Pace]
     after: dict[_Key, Pace] = field(default_factory=dict)
 
-    def charge(self, actor: int, acts: Iterable[Act], at: datetime) -> None:
+    def charge(self, actor: int, kinds: Iterable[Act], at: datetime) -> None:
         """Count a request that ``actor`` made at the given time.
 
         Raises:
             TooMuch: a limit is exceeded. Only the first refusal of a flood has ``tell`` set.
         """
-        for act in acts:
-            rate, known = self.rates[act], self.after.get((actor, act)) or self.before.get((actor, act))
-            charged = step(known or Pace(), at, rate.per_second, rate.burst)
-            self.after[actor, act] = charged.pace
+        for kind in kinds:
+            rate, bucket = self.rates[kind], self.after.get((actor, kind)) or self.before.get((actor, kind))
+            charged = step(bucket or Pace(), at, rate.per_second, rate.burst)
+            self.after[actor, kind] = charged.pace
             if not charged.allowed:
                 raise TooMuch(charged.tell, (1 - (charged.pace.tokens or 0)) / rate.per_second)
 
-    def charge_refusal(self, actor: int, acts: Sequence[Act], at: datetime, refusal: Refusal) -> Refusal:
+    def charge_refusal(self, actor: int, kinds: Sequence[Act], at: datetime, refusal: Refusal) -> Refusal:
         """Count a refused guess as a mistake. Return the refusal to report: `TooMuch` after too many."""
-        if Act.GUESS in acts and not isinstance(refusal, TooFast):
+        if Act.GUESS in kinds and not isinstance(refusal, TooFast):
             try:
                 self.charge(actor, [Act.MISTAKE], at)
-            except TooMuch as flood:
-                return flood
+            except TooMuch as error:
+                return error
         return refusal
 
 
@@ -102,16 +102,16 @@ class RateLimiter:
 
     def __init__(self, rates: Mapping[Act, Rate]) -> None:
         self._rates = rates
-        self._paces: dict[_Key, Pace] = {}
+        self._buckets: dict[_Key, Pace] = {}
 
     def begin(self) -> RateCheck:
         """Start a set of tentative charges."""
-        return RateCheck(self._rates, self._paces)
+        return RateCheck(self._rates, self._buckets)
 
     def keep(self, check: RateCheck) -> None:
         """Apply the charges, and evict the least recently used buckets if there are too many."""
-        for key, pace in check.after.items():
-            self._paces.pop(key, None)
-            self._paces[key] = pace
-        for key in list(islice(self._paces, max(0, len(self._paces) - _MAX_TRACKED))):
-            del self._paces[key]
+        for key, bucket in check.after.items():
+            self._buckets.pop(key, None)
+            self._buckets[key] = bucket
+        for key in list(islice(self._buckets, max(0, len(self._buckets) - _MAX_TRACKED))):
+            del self._buckets[key]

@@ -49,7 +49,7 @@ _SATURDAY = 5
 
 
 def today(
-    tx: Connection, at: datetime, tz: str, now: datetime, dice: Dice, nonce: str, opener: Player
+    tx: Connection, at: datetime, tz: str, now: datetime, rng: Dice, nonce: str, opener: Player
 ) -> GameView:
     """Return the daily of the day that ``at`` falls on, opening it if necessary.
 
@@ -65,14 +65,14 @@ def today(
     if room is None:
         if day_end(day, tz) + GRACE <= now:
             raise DayOver(day)
-        room = _found(tx, day, now)
+        room = _create_room(tx, day, now)
     game = games_.running(tx, room)
     if game is not None:
         return game
     if games_.latest(tx, room) is not None:
         raise DayOver(day)
     options = GameOptions(level_of(day), Mode.PEGS, theme_of(day))
-    return games_.open_game(tx, room, opener, options, now, dice, nonce, Limits())
+    return games_.open_game(tx, room, opener, options, now, rng, nonce, Limits())
 
 
 def level_of(day: str) -> Level:
@@ -87,7 +87,7 @@ def theme_of(day: str) -> str:
 
 def room_of(tx: Connection, day: str) -> Room | None:
     """Return the room of a day; None until its daily is first requested."""
-    row = tx.execute(_ROOM_OF, {"day": day}).one_or_none()
+    row = tx.execute(_ROOM_BY_DAY, {"day": day}).one_or_none()
     return None if row is None else as_room(row)
 
 
@@ -103,18 +103,18 @@ def end(tx: Connection, player_id: int) -> None:
 
 def route(tx: Connection, player_id: int, day: str | None) -> None:
     """Route the player's private guesses to the daily of ``day``, or to no daily if it is None."""
-    tx.execute(_TURN, {"player": player_id, "day": day})
+    tx.execute(_SET_DAILY, {"player": player_id, "day": day})
 
 
 def begun(tx: Connection, player_id: int) -> str | None:
     """Return the day of the daily that a player has started and not left, if any."""
-    return tx.execute(_BEGUN, {"player": player_id}).scalar_one_or_none()
+    return tx.execute(_STARTED_DAY, {"player": player_id}).scalar_one_or_none()
 
 
 def busy(tx: Connection, player_ids: Iterable[int], day: str) -> set[int]:
     """Return those of these players who have started the daily of ``day`` and not finished it."""
-    begun = tx.execute(_BUSY, {"players": sorted(player_ids), "day": day})
-    return {id for id in begun.scalars() if not finished(tx, id, day)}
+    started = tx.execute(_STARTED_PLAYERS, {"players": sorted(player_ids), "day": day})
+    return {id for id in started.scalars() if not finished(tx, id, day)}
 
 
 def in_progress(tx: Connection, player_id: int, day: str) -> Room | None:
@@ -124,7 +124,7 @@ def in_progress(tx: Connection, player_id: int, day: str) -> Room | None:
         DayOver: it closed before the player finished it.
     """
     progress = _progress(tx, player_id, day)
-    if progress is None or _done(progress):
+    if progress is None or _is_finished(progress):
         return None
     if progress.state != GameState.OPEN:
         raise DayOver(day)
@@ -147,7 +147,7 @@ def finished(tx: Connection, player_id: int, day: str) -> bool:
 def progress(tx: Connection, player_id: int, day: str) -> tuple[int, bool]:
     """Return how many guesses a player has made in the daily of ``day``, and whether they have `finished` it."""
     row = _progress(tx, player_id, day)
-    return (0, False) if row is None else (row.used, _done(row))
+    return (0, False) if row is None else (row.used, _is_finished(row))
 
 
 def last_finished(tx: Connection, player_id: int, after: datetime | None = None) -> str | None:
@@ -159,10 +159,10 @@ def last_finished(tx: Connection, player_id: int, after: datetime | None = None)
 def solved(tx: Connection, player_id: int, day: str) -> Solved | None:
     """Return a player's result on ``day``; None until they have finished and all their guesses are scored."""
     progress = _progress(tx, player_id, day)
-    if progress is None or not _done(progress):
+    if progress is None or not _is_finished(progress):
         return None
-    who = player_id, progress.game_id
-    return puzzles.solved_by(tx, [who]).get(who)
+    key = player_id, progress.game_id
+    return puzzles.solved_by(tx, [key]).get(key)
 
 
 def shared(tx: Connection, player_id: int, day: str) -> SharedDaily | None:
@@ -184,10 +184,10 @@ def oldest_day(now: datetime, tz: str) -> str:
     return local_day(now - GRACE, tz)
 
 
-def _found(tx: Connection, day: str, now: datetime) -> Room:
+def _create_room(tx: Connection, day: str, now: datetime) -> Room:
     """Create the room of a day, or wait for the transaction that is creating it."""
     values = {"kind": RoomKind.DAILY, "title": day, "day": day, "created_at": now}
-    id = tx.execute(_make(tx.dialect.name), values).scalar_one()
+    id = tx.execute(_upsert_room(tx.dialect.name), values).scalar_one()
     return Room(id, RoomKind.DAILY, None, 0, day, day=day)
 
 
@@ -196,15 +196,17 @@ def _progress(tx: Connection, player_id: int, day: str) -> AnyRow | None:
     return tx.execute(_PROGRESS, {"player": player_id, "day": day}).one_or_none()
 
 
-def _done(progress: AnyRow) -> bool:
+def _is_finished(progress: AnyRow) -> bool:
     return bool(progress.cracked or progress.used >= progress.guess_limit)
 
 
 # Built once, because building them takes longer than running them.
-_ROOM_OF = select(*COLUMNS).where(rooms.c.day == bindparam("day"))
-_TURN = update(players).where(players.c.id == bindparam("player")).values(daily=bindparam("day"))
-_BEGUN = select(players.c.daily).where(players.c.id == bindparam("player"))
-_BUSY = select(players.c.id).where(listed(players.c.id, "players"), players.c.daily == bindparam("day"))
+_ROOM_BY_DAY = select(*COLUMNS).where(rooms.c.day == bindparam("day"))
+_SET_DAILY = update(players).where(players.c.id == bindparam("player")).values(daily=bindparam("day"))
+_STARTED_DAY = select(players.c.daily).where(players.c.id == bindparam("player"))
+_STARTED_PLAYERS = select(players.c.id).where(
+    listed(players.c.id, "players"), players.c.daily == bindparam("day")
+)
 _LAST_FINISHED = (
     select(days.c.day, days.c.finished_at)
     .where(days.c.player_id == bindparam("player"))
@@ -225,7 +227,7 @@ _PROGRESS = (
 
 
 @cache
-def _make(dialect: str) -> Any:
-    made = upsert(dialect, rooms)
-    again = {"title": made.excluded.title}
-    return made.on_conflict_do_update(index_elements=["day"], set_=again).returning(rooms.c.id)
+def _upsert_room(dialect: str) -> Any:
+    statement = upsert(dialect, rooms)
+    changes = {"title": statement.excluded.title}
+    return statement.on_conflict_do_update(index_elements=["day"], set_=changes).returning(rooms.c.id)

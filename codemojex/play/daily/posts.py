@@ -29,7 +29,7 @@ from codemojex.store.statements import pair_listed, upsert
 
 
 def publish(
-    tx: Connection, room: Room, opener: Player, now: datetime, mint: Mint, dice: Dice, tz: str
+    tx: Connection, room: Room, opener: Player, now: datetime, mint: Mint, rng: Dice, tz: str
 ) -> list[NoticeRef]:
     """Post today's daily in a group or topic, unless it is already posted there.
 
@@ -40,29 +40,29 @@ def publish(
     if room.chat_id is None:
         return []
     try:
-        game = daily.today(tx, now, tz, now, dice, secrets.token_hex(16), opener)
+        game = daily.today(tx, now, tz, now, rng, secrets.token_hex(16), opener)
     except DayOver:  # DAILY_TZ was changed today
         return []
     post = cards.post_card(tx, game.id, room.chat_id, room.thread_id)
     if post.message_id is not None:
         return []
-    shown = cards.refresh(tx, mint, now, post.id, Priority.BULK)
-    return [] if shown is None else [shown]
+    notice = cards.refresh(tx, mint, now, post.id, Priority.BULK)
+    return [] if notice is None else [notice]
 
 
 def enter(
     tx: Connection, mint: Mint, now: datetime, chat_id: int, message_id: int, player_id: int
 ) -> list[NoticeRef]:
     """List a player on the post in this message. Do nothing if it is not a post or already lists them."""
-    here = {"chat": chat_id, "message": message_id}
-    card_id = tx.execute(_POST, here).scalar_one_or_none()
+    params = {"chat": chat_id, "message": message_id}
+    card_id = tx.execute(_POST, params).scalar_one_or_none()
     if card_id is None:
         return []
-    entered = {"card_id": card_id, "player_id": player_id, "entered_at": now}
-    if tx.execute(_enter(tx.dialect.name), entered).one_or_none() is None:
+    values = {"card_id": card_id, "player_id": player_id, "entered_at": now}
+    if tx.execute(_insert_entrant(tx.dialect.name), values).one_or_none() is None:
         return []
-    shown = cards.refresh(tx, mint, now, card_id)
-    return [] if shown is None else [shown]
+    notice = cards.refresh(tx, mint, now, card_id)
+    return [] if notice is None else [notice]
 
 
 def refresh(
@@ -75,9 +75,9 @@ def refresh(
     """
     if not finished:
         return []
-    theirs = select(entrants.c.card_id).join(cards_, cards_.c.id == entrants.c.card_id)
-    these = theirs.where(pair_listed(entrants.c.player_id, cards_.c.game_id, "finished"))
-    ids = list(tx.execute(these, {"finished": finished}).scalars())
+    entrant_cards = select(entrants.c.card_id).join(cards_, cards_.c.id == entrants.c.card_id)
+    query = entrant_cards.where(pair_listed(entrants.c.player_id, cards_.c.game_id, "finished"))
+    ids = list(tx.execute(query, {"finished": finished}).scalars())
     return cards.refresh_all(tx, mint, now, ids) if ids else []
 
 
@@ -89,5 +89,5 @@ _POST = select(cards_.c.id).where(
 
 
 @cache
-def _enter(dialect: str) -> Any:
+def _insert_entrant(dialect: str) -> Any:
     return upsert(dialect, entrants).on_conflict_do_nothing().returning(entrants.c.player_id)

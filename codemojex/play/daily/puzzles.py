@@ -26,7 +26,7 @@ from codemojex.store.locks import lock_finishers
 from codemojex.store.schema import AnyRow, days, games, guesses, hints, reminders, rooms, tallies
 from codemojex.store.statements import given, pair_looked_up, upsert
 
-_A_DAY = timedelta(days=1)
+_ONE_DAY = timedelta(days=1)
 
 
 @dataclass(frozen=True, slots=True)
@@ -109,7 +109,11 @@ def lock_standings(tx: Connection, results: Sequence[Result]) -> dict[int, Stand
 
 
 def finish_puzzles(
-    tx: Connection, results: Sequence[Result], tables: Mapping[int, Standings], now: datetime, tz: str
+    tx: Connection,
+    results: Sequence[Result],
+    standings_by_game: Mapping[int, Standings],
+    now: datetime,
+    tz: str,
 ) -> list[Draft]:
     """Record the players who finish a daily with ``results``, and return their ``daily_done`` notices.
 
@@ -117,30 +121,30 @@ def finish_puzzles(
 
     Args:
         results: daily guesses scored in this transaction. Their players must be locked with `lock_finishers`.
-        tables: the result of `lock_standings`.
+        standings_by_game: the result of `lock_standings`.
     """
-    last: dict[tuple[int, int], Result] = {}
-    ended: dict[tuple[int, int], Finish] = {}
+    last_results: dict[tuple[int, int], Result] = {}
+    finishes: dict[tuple[int, int], Finish] = {}
     for result in results:
-        place = tables[result.game_id].of(result.player_id)
-        if place is not None and _is_through(place, result.limit):
-            who = result.player_id, result.game_id
-            took = place.guesses if place.cracked else 0
+        standing = standings_by_game[result.game_id].of(result.player_id)
+        if standing is not None and _has_finished(standing, result.limit):
+            key = result.player_id, result.game_id
+            guess_count = standing.guesses if standing.cracked else 0
             day = date.fromisoformat(str(result.day))
-            last[who], ended[who] = result, Finish(result.player_id, took, now, Run(day, 1))
-    if not last:
+            last_results[key], finishes[key] = result, Finish(result.player_id, guess_count, now, Run(day, 1))
+    if not last_results:
         return []
-    new, known = streaks.record(tx, ended.values())
-    _count(tx, new)
-    lately: dict[int, list[Finish]] = {}
+    new, known = streaks.record(tx, finishes.values())
+    _add_to_tallies(tx, new)
+    recent: dict[int, list[Finish]] = {}
     for finish in known:
-        lately.setdefault(finish.player_id, []).append(finish)
-    solved = solved_by(tx, list(last))
-    told = []
-    for who, result in last.items():
-        calendar = streaks.marks(lately[result.player_id], local_date(now, tz))
-        told.append(_draft(result, "daily_done", solved[who].told(calendar, now, tz)))
-    return told
+        recent.setdefault(finish.player_id, []).append(finish)
+    solved = solved_by(tx, list(last_results))
+    notices = []
+    for key, result in last_results.items():
+        calendar = streaks.marks(recent[result.player_id], local_date(now, tz))
+        notices.append(_draft(result, "daily_done", solved[key].told(calendar, now, tz)))
+    return notices
 
 
 def _draft(last: Result, kind: str, data: Mapping[str, Any]) -> Draft:
@@ -156,53 +160,55 @@ def _draft(last: Result, kind: str, data: Mapping[str, Any]) -> Draft:
     )
 
 
-def _is_through(place: Place, limit: int) -> bool:
+def _has_finished(standing: Place, limit: int) -> bool:
     """Return whether a player has cracked the code or used every guess, and all their guesses are scored."""
-    return place.scored == place.guesses and (place.cracked or place.guesses >= limit)
+    return standing.scored == standing.guesses and (standing.cracked or standing.guesses >= limit)
 
 
-def _count(tx: Connection, new: Iterable[Finish]) -> None:
+def _add_to_tallies(tx: Connection, new: Iterable[Finish]) -> None:
     """Add players to the tallies of their days. Rows are sorted, so that concurrent transactions cannot deadlock."""
     added = Counter((finish.day.isoformat(), finish.guesses) for finish in new)
     if added:
         rows = [{"day": day, "guesses": n, "players": players} for (day, n), players in sorted(added.items())]
-        tx.execute(_add(tx.dialect.name), {"tallies": rows})
+        tx.execute(_upsert_tallies(tx.dialect.name), {"tallies": rows})
 
 
-def solved_by(tx: Connection, who: Collection[tuple[int, int]]) -> dict[tuple[int, int], Solved]:
+def solved_by(tx: Connection, keys: Collection[tuple[int, int]]) -> dict[tuple[int, int], Solved]:
     """Return the results of finished dailies. Unfinished ones and those with an unscored guess are left out.
 
     Args:
-        who: (player id, game id) pairs.
+        keys: (player id, game id) pairs.
     """
-    found = groupby(tx.execute(_SOLVED, {"who": who}), key=lambda row: (row.player_id, row.game_id))
-    told = {whose: _solved(list(rows)) for whose, rows in found}
-    return {whose: solved for whose, solved in told.items() if solved is not None}
+    found = groupby(tx.execute(_SOLVED, {"who": keys}), key=lambda row: (row.player_id, row.game_id))
+    results = {key: _build_result(list(rows)) for key, rows in found}
+    return {key: solved for key, solved in results.items() if solved is not None}
 
 
-def _solved(rows: Sequence[AnyRow]) -> Solved | None:
+def _build_result(rows: Sequence[AnyRow]) -> Solved | None:
     """Build a result from a player's guesses in one daily, in order. Return None if it is not final yet."""
     row = rows[0]
     if row.secret is None:
         return None
     places = len(row.secret)
     last = next((n for n, guess in enumerate(rows) if guess.exact == places), len(rows) - 1)
-    mine = rows[: last + 1]
-    if any(guess.exact is None for guess in mine):
+    counted = rows[: last + 1]
+    if any(guess.exact is None for guess in counted):
         return None
     shared = SharedDaily(
         day=row.day,
         limit=row.guess_limit,
         places=places,
-        guesses=tuple((guess.exact, guess.misplaced) for guess in mine),
-        cracked=mine[-1].exact == places,
+        guesses=tuple((guess.exact, guess.misplaced) for guess in counted),
+        cracked=counted[-1].exact == places,
         streak=row.streak or 0,
         best_streak=row.best or 0,
         hints=row.hints,
     )
-    kept = row.freeze is not None and date.fromisoformat(row.day) - date.fromisoformat(row.freeze) == _A_DAY
+    frozen = (
+        row.freeze is not None and date.fromisoformat(row.day) - date.fromisoformat(row.freeze) == _ONE_DAY
+    )
     players = 0 if row.streak is None else row.finished or 0
-    return Solved(shared, row.secret, players, row.ahead or 0, kept, row.reminded, row.game_id)
+    return Solved(shared, row.secret, players, row.ahead or 0, frozen, row.reminded, row.game_id)
 
 
 def _solved_query() -> Any:
@@ -211,19 +217,19 @@ def _solved_query() -> Any:
     The code is selected only for players who have finished. The rank is a sum over the day's `tallies`, which has
     at most one row per number of guesses, however many people play.
     """
-    whole = guesses.c.player_id, guesses.c.game_id
-    cracked = func.max(guesses.c.exact).over(partition_by=whole) == func.length(games.c.secret)
-    spent = func.count(guesses.c.points).over(partition_by=whole) >= games.c.guess_limit
+    partition = guesses.c.player_id, guesses.c.game_id
+    cracked = func.max(guesses.c.exact).over(partition_by=partition) == func.length(games.c.secret)
+    exhausted = func.count(guesses.c.points).over(partition_by=partition) >= games.c.guess_limit
     best = days.alias()
     of_day = select(func.sum(tallies.c.players)).where(tallies.c.day == rooms.c.day)
     ahead = of_day.where(tallies.c.guesses > 0, or_(days.c.guesses == 0, tallies.c.guesses < days.c.guesses))
-    hinted = select(func.count()).where(
+    hint_count = select(func.count()).where(
         hints.c.game_id == games.c.id, hints.c.player_id == guesses.c.player_id
     )
     return (
         select(guesses.c.player_id, guesses.c.game_id, guesses.c.exact, guesses.c.misplaced)
         .add_columns(
-            rooms.c.day, games.c.guess_limit, case((or_(cracked, spent), games.c.secret)).label("secret")
+            rooms.c.day, games.c.guess_limit, case((or_(cracked, exhausted), games.c.secret)).label("secret")
         )
         .add_columns(days.c.streak, days.c.freeze, reminders.c.due_at.is_not(None).label("reminded"))
         .add_columns(
@@ -233,7 +239,7 @@ def _solved_query() -> Any:
             .label("best"),
             of_day.scalar_subquery().label("finished"),
             ahead.scalar_subquery().label("ahead"),
-            hinted.scalar_subquery().label("hints"),
+            hint_count.scalar_subquery().label("hints"),
         )
         .join(games, games.c.id == guesses.c.game_id)
         .join(rooms, rooms.c.id == games.c.room_id)
@@ -248,9 +254,9 @@ _SOLVED = _solved_query()
 
 
 @cache
-def _add(dialect: str) -> Any:
+def _upsert_tallies(dialect: str) -> Any:
     row = given(dialect, "tallies", day=String(10), guesses=Integer(), players=Integer())
     # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
-    put = upsert(dialect, tallies).from_select(list(row), select(*row.values()).where(true()))
-    more = {"players": tallies.c.players + put.excluded.players}
-    return put.on_conflict_do_update(index_elements=["day", "guesses"], set_=more)
+    statement = upsert(dialect, tallies).from_select(list(row), select(*row.values()).where(true()))
+    changes = {"players": tallies.c.players + statement.excluded.players}
+    return statement.on_conflict_do_update(index_elements=["day", "guesses"], set_=changes)

@@ -30,11 +30,11 @@ KIND = "reminder"
 MOST_UNANSWERED = 3
 """Reminders stop after this many in a row were not followed by a finished puzzle."""
 
-_DAY = 24 * 60
-_DAWN = 4 * 60  # a puzzle finished before this time belongs to the player's previous evening
-_EVENING = 19 * 60  # the usual time of a player who has never finished a puzzle
-_LATEST = _DAY - 60
-_STEP = 30
+_MINUTES_PER_DAY = 24 * 60
+_DAWN_MINUTE = 4 * 60  # a puzzle finished before this time belongs to the player's previous evening
+_DEFAULT_MINUTE = 19 * 60  # the usual time of a player who has never finished a puzzle
+_LATEST_MINUTE = _MINUTES_PER_DAY - 60
+_STEP_MINUTES = 30
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,7 +56,7 @@ class Reminder:
 
 
 @dataclass(frozen=True, slots=True)
-class _Choice:
+class _Settings:
     """The settings in a row of `reminders`. Earlier releases stored no zone, only an offset from DAILY_TZ."""
 
     minute: int | None = None
@@ -65,13 +65,13 @@ class _Choice:
     on: bool = False
 
     @classmethod
-    def of(cls, row: AnyRow | None) -> _Choice:
+    def of(cls, row: AnyRow | None) -> _Settings:
         return cls() if row is None else cls(row.minute, row.ahead, row.zone, row.due_at is not None)
 
     @property
     def local_minute(self) -> int | None:
         """The chosen time on the player's clock; None for their usual time."""
-        return None if self.minute is None else (self.minute + (self.ahead or 0)) % _DAY
+        return None if self.minute is None else (self.minute + (self.ahead or 0)) % _MINUTES_PER_DAY
 
     def zone_at(self, now: datetime, tz: str) -> str:
         """Return the player's time zone, as far as it is known."""
@@ -85,50 +85,64 @@ class _Choice:
             return usual_minute(finishes, tz), tz
         if self.zone is None:
             return self.minute, tz
-        return (self.minute + (self.ahead or 0)) % _DAY, self.zone
+        return (self.minute + (self.ahead or 0)) % _MINUTES_PER_DAY, self.zone
 
 
 def chosen(tx: Connection, player_id: int, now: datetime, tz: str) -> Reminder:
     """Return a player's reminder settings."""
-    choice = _choice(tx, player_id)
-    at, zone = _next(tx, player_id, choice, now, tz), choice.zone_at(now, tz)
-    minute = minute_of(at, zone) if choice.local_minute is None else choice.local_minute
-    return Reminder(at if choice.on else None, choice.minute is None, minute, zone, choice.ahead is not None)
+    settings = _load_settings(tx, player_id)
+    at, zone = _next_due_at(tx, player_id, settings, now, tz), settings.zone_at(now, tz)
+    minute = minute_of(at, zone) if settings.local_minute is None else settings.local_minute
+    return Reminder(
+        at if settings.on else None, settings.minute is None, minute, zone, settings.ahead is not None
+    )
 
 
 def choose(tx: Connection, player_id: int, minute: int | None, now: datetime, tz: str) -> None:
     """Turn a player's reminder on, at a minute of the day on their own clock or, for None, at their usual time."""
-    choice = _choice(tx, player_id)
-    choice = replace(choice, minute=None if minute is None else (minute - (choice.ahead or 0)) % _DAY)
-    _put(tx, player_id, minute=choice.minute, due_at=_next(tx, player_id, choice, now, tz), unanswered=0)
+    settings = _load_settings(tx, player_id)
+    settings = replace(
+        settings, minute=None if minute is None else (minute - (settings.ahead or 0)) % _MINUTES_PER_DAY
+    )
+    _save(
+        tx,
+        player_id,
+        minute=settings.minute,
+        due_at=_next_due_at(tx, player_id, settings, now, tz),
+        unanswered=0,
+    )
 
 
 def stop(tx: Connection, player_id: int) -> None:
     """Turn a player's reminder off."""
-    _put(tx, player_id, due_at=None)
+    _save(tx, player_id, due_at=None)
 
 
 def set_zone(tx: Connection, player_id: int, zone: str, now: datetime, tz: str) -> None:
     """Store a player's time zone. A chosen time stays the same on their clock."""
-    before = _choice(tx, player_id)
+    before = _load_settings(tx, player_id)
     ahead = zones.offset(zone, now) - zones.offset(tz, now)
-    minute = None if before.local_minute is None else (before.local_minute - ahead) % _DAY
-    due_at = _next(tx, player_id, _Choice(minute, ahead, zone), now, tz) if before.on else None
-    _put(tx, player_id, zone=zone, ahead=ahead, minute=minute, due_at=due_at)
+    minute = None if before.local_minute is None else (before.local_minute - ahead) % _MINUTES_PER_DAY
+    due_at = _next_due_at(tx, player_id, _Settings(minute, ahead, zone), now, tz) if before.on else None
+    _save(tx, player_id, zone=zone, ahead=ahead, minute=minute, due_at=due_at)
 
 
 def usual_minute(finishes: Iterable[Finish], tz: str) -> int:
     """Return the minute of the puzzle's day that is 30 to 60 minutes after a player usually finishes."""
     minutes = [minute_of(finish.at, tz) for finish in finishes][-7:]
-    return min((median_high(minutes) // _STEP + 2) * _STEP, _LATEST) if minutes else _EVENING
+    return (
+        min((median_high(minutes) // _STEP_MINUTES + 2) * _STEP_MINUTES, _LATEST_MINUTE)
+        if minutes
+        else _DEFAULT_MINUTE
+    )
 
 
-def _choice(tx: Connection, player_id: int) -> _Choice:
-    return _Choice.of(tx.execute(_CHOSEN, {"player": player_id}).one_or_none())
+def _load_settings(tx: Connection, player_id: int) -> _Settings:
+    return _Settings.of(tx.execute(_SETTINGS, {"player": player_id}).one_or_none())
 
 
-def _next(tx: Connection, player_id: int, choice: _Choice, now: datetime, tz: str) -> datetime:
-    minute, zone = choice.schedule(streaks.lately(tx, [player_id], local_date(now, tz)), tz)
+def _next_due_at(tx: Connection, player_id: int, settings: _Settings, now: datetime, tz: str) -> datetime:
+    minute, zone = settings.schedule(streaks.lately(tx, [player_id], local_date(now, tz)), tz)
     return next_at(minute, now, zone)
 
 
@@ -152,31 +166,31 @@ def remind(tx: Connection, mint: Mint, now: datetime, tz: str, limit: int) -> li
     finishes: dict[int, list[Finish]] = {row.player_id: [] for row in due}
     for finish in streaks.lately(tx, finishes, local_date(now, tz)):
         finishes[finish.player_id].append(finish)
-    looked = [_look(row, finishes[row.player_id], now, tz) for row in due]
-    tx.execute(_move(tx.dialect.name), {"reminders": [each for each, _ in looked]})
-    return outbox.write_many(tx, mint, now, [draft for _, draft in looked if draft is not None])
+    checked = [_check_due(row, finishes[row.player_id], now, tz) for row in due]
+    tx.execute(_update_reminders(tx.dialect.name), {"reminders": [each for each, _ in checked]})
+    return outbox.write_many(tx, mint, now, [draft for _, draft in checked if draft is not None])
 
 
-def _look(
+def _check_due(
     row: AnyRow, finishes: Sequence[Finish], now: datetime, tz: str
 ) -> tuple[dict[str, Any], Draft | None]:
     """Return the new values of a due row, and the reminder to send, if any."""
     today = local_day(now, tz)
     last = finishes[-1].day.isoformat() if finishes else ""
     unanswered = 0 if row.reminded is None or last >= row.reminded else row.unanswered
-    after = {"player_id": row.player_id, "reminded": row.reminded, "unanswered": unanswered}
+    values = {"player_id": row.player_id, "reminded": row.reminded, "unanswered": unanswered}
     if unanswered >= MOST_UNANSWERED:
-        return after | {"due_at": None}, None
-    choice = _Choice.of(row)
-    minute, zone = choice.schedule(finishes, tz)
+        return values | {"due_at": None}, None
+    settings = _Settings.of(row)
+    minute, zone = settings.schedule(finishes, tz)
     at = at_minute(local_day(now, zone), minute, zone)
     if at > now:  # the usual time has moved, or the sweeper was down since yesterday
-        return after | {"due_at": at}, None
-    after["due_at"] = next_at(minute, day_end(local_day(now, zone), zone), zone)
+        return values | {"due_at": at}, None
+    values["due_at"] = next_at(minute, day_end(local_day(now, zone), zone), zone)
     if last >= today or row.reminded == today or row.unreachable_at is not None:
-        return after, None
-    if finishes and finishes[-1].at >= _last_dawn(now, choice.zone_at(now, tz)):
-        return after, None
+        return values, None
+    if finishes and finishes[-1].at >= _last_dawn(now, settings.zone_at(now, tz)):
+        return values, None
     data = {
         "streak": finishes[-1].run.as_of(local_date(now, tz)) if finishes else 0,
         "now": int(now.timestamp()),
@@ -184,23 +198,23 @@ def _look(
         "last": unanswered + 1 == MOST_UNANSWERED,
     }
     reminder = Draft(row.player_id, KIND, data, player_id=row.player_id, priority=Priority.BULK)
-    return after | {"reminded": today, "unanswered": unanswered + 1}, reminder
+    return values | {"reminded": today, "unanswered": unanswered + 1}, reminder
 
 
 def _last_dawn(now: datetime, zone: str) -> datetime:
     """Return when the player's own day began. A new puzzle may have come out since."""
     today = local_day(now, zone)
-    return at_minute(today if minute_of(now, zone) >= _DAWN else day_before(today), _DAWN, zone)
+    return at_minute(today if minute_of(now, zone) >= _DAWN_MINUTE else day_before(today), _DAWN_MINUTE, zone)
 
 
-def _put(tx: Connection, player_id: int, **values: Any) -> None:
+def _save(tx: Connection, player_id: int, **values: Any) -> None:
     """Create or update a player's row."""
-    put = upsert(tx.dialect.name, reminders).values(player_id=player_id, **values)
-    tx.execute(put.on_conflict_do_update(index_elements=["player_id"], set_=values))
+    statement = upsert(tx.dialect.name, reminders).values(player_id=player_id, **values)
+    tx.execute(statement.on_conflict_do_update(index_elements=["player_id"], set_=values))
 
 
 # Built once, because building them takes longer than running them.
-_CHOSEN = select(reminders).where(reminders.c.player_id == bindparam("player"))
+_SETTINGS = select(reminders).where(reminders.c.player_id == bindparam("player"))
 _DUE = (
     select(reminders, players.c.unreachable_at)
     .join(players, players.c.id == reminders.c.player_id)
@@ -212,7 +226,7 @@ _DUE = (
 
 
 @cache
-def _move(dialect: str) -> Any:
+def _update_reminders(dialect: str) -> Any:
     types: dict[str, TypeEngine[Any]] = {
         "due_at": UtcDateTime(),
         "reminded": String(10),

@@ -17,8 +17,8 @@ from codemojex.store.statements import given, listed, upsert
 
 WEEKS = 5
 """The number of weeks in a calendar, including the current one."""
-_A_DAY = timedelta(days=1)
-_SHOWN = WEEKS * 7 * _A_DAY
+_ONE_DAY = timedelta(days=1)
+_CALENDAR_SPAN = WEEKS * 7 * _ONE_DAY
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,7 +67,7 @@ class Mark(StrEnum):
     """Today, not finished yet."""
 
 
-def record(tx: Connection, ended: Collection[Finish]) -> tuple[list[Finish], list[Finish]]:
+def record(tx: Connection, finishes: Collection[Finish]) -> tuple[list[Finish], list[Finish]]:
     """Store finished dailies and recompute their players' streaks. Idempotent, and days may arrive in any order.
 
     The caller must have locked the players with `lock_finishers`.
@@ -75,34 +75,37 @@ def record(tx: Connection, ended: Collection[Finish]) -> tuple[list[Finish], lis
     Returns:
         The finishes that were new, and all of these players' recent finishes, ordered by player and day.
     """
-    since = min(finish.day for finish in ended) - _SHOWN
-    about = {"players": {finish.player_id for finish in ended}, "since": since.isoformat()}
-    known = {(finish.player_id, finish.day): finish for finish in map(_finish, tx.execute(_SINCE, about))}
+    since = min(finish.day for finish in finishes) - _CALENDAR_SPAN
+    params = {"players": {finish.player_id for finish in finishes}, "since": since.isoformat()}
+    known = {
+        (finish.player_id, finish.day): finish
+        for finish in map(_as_finish, tx.execute(_FINISHES_SINCE, params))
+    }
     new = {
         (finish.player_id, finish.day): finish
-        for finish in ended
+        for finish in finishes
         if (finish.player_id, finish.day) not in known
     }
-    counted = _counted([finish for _, finish in sorted((known | new).items())])
+    counted = _with_streaks([finish for _, finish in sorted((known | new).items())])
     changed = [finish for finish in counted if known.get((finish.player_id, finish.day)) != finish]
     if changed:
-        tx.execute(_write(tx.dialect.name), {"days": [_row(finish) for finish in changed]})
+        tx.execute(_upsert_days(tx.dialect.name), {"days": [_as_row(finish) for finish in changed]})
     return [finish for finish in changed if (finish.player_id, finish.day) in new], counted
 
 
-def _counted(finishes: Sequence[Finish]) -> list[Finish]:
+def _with_streaks(finishes: Sequence[Finish]) -> list[Finish]:
     """Recompute the streaks of finishes sorted by player and day. Each player's first one is taken as correct."""
-    told: list[Finish] = []
+    result: list[Finish] = []
     for finish in finishes:
-        before = told[-1] if told and told[-1].player_id == finish.player_id else None
+        before = result[-1] if result and result[-1].player_id == finish.player_id else None
         run = finish.run if before is None else follow(before.run, finish.day)
-        told.append(replace(finish, run=run))
-    return told
+        result.append(replace(finish, run=run))
+    return result
 
 
 def of(tx: Connection, player_id: int, today: str) -> Streak:
     """Return a player's streak as of ``today``. It is unbroken as long as finishing today would extend it."""
-    row = tx.execute(_LAST, {"player": player_id}).one_or_none()
+    row = tx.execute(_LATEST_STREAK, {"player": player_id}).one_or_none()
     if row is None:
         return Streak(0, 0)
     return Streak(as_run(row).as_of(date.fromisoformat(today)), row.best)
@@ -116,28 +119,28 @@ def calendar(tx: Connection, player_id: int, today: str) -> str:
 
 def lately(tx: Connection, player_ids: Collection[int], today: date) -> list[Finish]:
     """Return these players' finishes in the last `WEEKS` weeks, ordered by player and day."""
-    rows = tx.execute(_SINCE, {"players": player_ids, "since": (today - _SHOWN).isoformat()})
-    return [_finish(row) for row in rows]
+    rows = tx.execute(_FINISHES_SINCE, {"players": player_ids, "since": (today - _CALENDAR_SPAN).isoformat()})
+    return [_as_finish(row) for row in rows]
 
 
-def marks(known: Iterable[Finish], today: date) -> str:
+def marks(finishes: Iterable[Finish], today: date) -> str:
     """Return the `calendar` for one player's recent finishes."""
-    shown = {finish.day: finish for finish in known if today - _SHOWN < finish.day <= today}
-    if not shown:
+    by_day = {finish.day: finish for finish in finishes if today - _CALENDAR_SPAN < finish.day <= today}
+    if not by_day:
         return Mark.OPEN
-    frozen = {finish.run.freeze for finish in shown.values()}
-    if max(shown) == today - 2 * _A_DAY:
-        frozen.add(today - _A_DAY)  # a freeze covers yesterday if the player finishes today
+    frozen = {finish.run.freeze for finish in by_day.values()}
+    if max(by_day) == today - 2 * _ONE_DAY:
+        frozen.add(today - _ONE_DAY)  # a freeze covers yesterday if the player finishes today
 
     def mark(day: date) -> Mark:
-        if day in shown:
-            return Mark.DONE if shown[day].guesses else Mark.LOST
+        if day in by_day:
+            return Mark.DONE if by_day[day].guesses else Mark.LOST
         if day == today:
             return Mark.OPEN
         return Mark.FROZEN if day in frozen else Mark.MISSED
 
-    first = min(shown)
-    return "".join(mark(first + n * _A_DAY) for n in range((today - first).days + 1))
+    first = min(by_day)
+    return "".join(mark(first + n * _ONE_DAY) for n in range((today - first).days + 1))
 
 
 def as_run(row: AnyRow) -> Run:
@@ -146,11 +149,11 @@ def as_run(row: AnyRow) -> Run:
     return Run(date.fromisoformat(row.day), row.streak, freeze)
 
 
-def _finish(row: AnyRow) -> Finish:
+def _as_finish(row: AnyRow) -> Finish:
     return Finish(row.player_id, row.guesses, row.finished_at, as_run(row))
 
 
-def _row(finish: Finish) -> Mapping[str, Any]:
+def _as_row(finish: Finish) -> Mapping[str, Any]:
     run = finish.run
     return {
         "player_id": finish.player_id,
@@ -163,15 +166,17 @@ def _row(finish: Finish) -> Mapping[str, Any]:
 
 
 # Built once, because building them takes longer than running them.
-_SINCE = (
+_FINISHES_SINCE = (
     select(days)
     .where(listed(days.c.player_id, "players"), days.c.day > bindparam("since"))
     .order_by(days.c.player_id, days.c.day)
 )
-_ALL = days.alias()
-_BEST = select(func.max(_ALL.c.streak)).where(_ALL.c.player_id == bindparam("player")).scalar_subquery()
-_LAST = (
-    select(days.c.day, days.c.streak, days.c.freeze, _BEST.label("best"))
+_ALL_DAYS = days.alias()
+_BEST_STREAK = (
+    select(func.max(_ALL_DAYS.c.streak)).where(_ALL_DAYS.c.player_id == bindparam("player")).scalar_subquery()
+)
+_LATEST_STREAK = (
+    select(days.c.day, days.c.streak, days.c.freeze, _BEST_STREAK.label("best"))
     .where(days.c.player_id == bindparam("player"))
     .order_by(days.c.day.desc())
     .limit(1)
@@ -179,9 +184,9 @@ _LAST = (
 
 
 @cache
-def _write(dialect: str) -> Any:
+def _upsert_days(dialect: str) -> Any:
     row = given(dialect, "days", **{column.name: column.type for column in days.columns})
     # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
-    put = upsert(dialect, days).from_select(list(row), select(*row.values()).where(true()))
-    counted = {name: put.excluded[name] for name in ("streak", "freeze")}
-    return put.on_conflict_do_update(index_elements=["player_id", "day"], set_=counted)
+    statement = upsert(dialect, days).from_select(list(row), select(*row.values()).where(true()))
+    counted = {name: statement.excluded[name] for name in ("streak", "freeze")}
+    return statement.on_conflict_do_update(index_elements=["player_id", "day"], set_=counted)

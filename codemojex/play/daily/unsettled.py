@@ -18,7 +18,7 @@ from codemojex.play.results.standings import Place, among
 from codemojex.store.predicates import IS_OPEN
 from codemojex.store.schema import days, games, rooms
 
-_MOST = 7  # more than two dailies are open only while the sweeper is down
+_MAX_DAILIES = 7  # more than two dailies are open only while the sweeper is down
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,29 +37,29 @@ class UnsettledDaily:
 def of(tx: Connection, player_id: int) -> list[UnsettledDaily]:
     """Return a player's unsettled dailies, oldest first."""
     rows = tx.execute(_UNSETTLED, {"player": player_id}).all()
-    tables = among(tx, [row.id for row in rows], [player_id], ()) if rows else {}
+    standings = among(tx, [row.id for row in rows], [player_id], ()) if rows else {}
     return [
         UnsettledDaily(row.id, row.day, Level(row.level), Mode(row.mode), row.guess_limit, row.at, place)
         for row in rows
-        if row.id in tables and (place := tables[row.id].of(player_id)) is not None
+        if row.id in standings and (place := standings[row.id].of(player_id)) is not None
     ]
 
 
 def rating_change(dailies: Iterable[UnsettledDaily], rating: int, rated_games: int) -> int:
     """Return how these dailies will move a rating, unless another game moves it first."""
-    moved = 0
-    for count, each in enumerate(dailies, rated_games):
-        puzzle = Puzzle(each.level.places, each.level.size, each.limit, each.mode)
-        attempt = Attempt(each.place.guesses + each.place.hints, each.place.cracked)
-        moved += change(rating + moved, count, puzzle, attempt) or 0
-    return moved
+    total = 0
+    for count, daily in enumerate(dailies, rated_games):
+        puzzle = Puzzle(daily.level.places, daily.level.size, daily.limit, daily.mode)
+        attempt = Attempt(daily.place.guesses + daily.place.hints, daily.place.cracked)
+        total += change(rating + total, count, puzzle, attempt) or 0
+    return total
 
 
 _latest = (
     select(days.c.day, days.c.finished_at)
     .where(days.c.player_id == bindparam("player"))
     .order_by(days.c.day.desc())
-    .limit(_MOST)
+    .limit(_MAX_DAILIES)
     .subquery()
 )
 _UNSETTLED = (

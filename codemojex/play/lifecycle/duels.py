@@ -14,7 +14,7 @@ from codemojex.play.rooms import rivalries
 from codemojex.store.schema import AnyRow
 
 
-def endings(tx: Connection, game: AnyRow, table: Standings) -> list[Draft]:
+def endings(tx: Connection, game: AnyRow, standings: Standings) -> list[Draft]:
     """Return one notice for each rival, or none if either was forgotten. An ordinary game costs no query.
 
     Call this after the game is closed and its results are written.
@@ -36,8 +36,12 @@ def endings(tx: Connection, game: AnyRow, table: Standings) -> list[Draft]:
         to_player |= {"mine": mine, "theirs": theirs, "score": asdict(rivalry.score)}
         to_rival |= {"mine": theirs, "theirs": mine, "score": asdict(rivalry.score.reversed())}
         kinds = "duel", "duel"
-    elif (place := table.of(player.id)) is not None:
-        to_rival["theirs"] = {"cracked": place.cracked, "guesses": place.guesses, "hints": place.hints}
+    elif (standing := standings.of(player.id)) is not None:
+        to_rival["theirs"] = {
+            "cracked": standing.cracked,
+            "guesses": standing.guesses,
+            "hints": standing.hints,
+        }
         kinds = "rematch_sent", "rematch"
     else:  # a rematch that ended without a guess has no result to beat
         return []

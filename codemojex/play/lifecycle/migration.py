@@ -34,7 +34,7 @@ from codemojex.store.schema import (
 )
 from codemojex.store.statements import upsert
 
-_KIND = "supergroup"
+_SUPERGROUP = "supergroup"
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,57 +63,58 @@ def move_chat(
     """
     if old == new:
         return None
-    places = _rooms(tx, old)
+    old_rooms = _lock_rooms(tx, old)
     moved = [_move_settings(tx, old, new)]
-    told: list[NoticeRef] = []
-    for place in places:
-        there = rooms_.enter(tx, ChatRef(new, _KIND, place.title, place.thread_id), now)
-        other = _in_the_way(tx, place, there)
-        settled = other and settlement.settle(tx, other, now, mint, EndReason.MOVED, tz)
-        told += settled.notices if settled else []
-        _merge(tx, there, place)
+    refs: list[NoticeRef] = []
+    for old_room in old_rooms:
+        new_room = rooms_.enter(tx, ChatRef(new, _SUPERGROUP, old_room.title, old_room.thread_id), now)
+        conflict = _conflicting_game(tx, old_room, new_room)
+        settled = conflict and settlement.settle(tx, conflict, now, mint, EndReason.MOVED, tz)
+        refs += settled.notices if settled else []
+        _merge(tx, new_room, old_room)
     moved += [_move_scope(tx, table, old, new) for table in (seasons, points, sums)]
-    moved.append(_move_told(tx, old, new))
-    told += _move_notices(tx, old, new)
-    shown = _move_cards(tx, old, new)
-    told += [ref for card in shown if (ref := cards_.refresh(tx, mint, now, card)) is not None]
-    return MovedChat(told) if places or told or any(moved) else None
+    moved.append(_move_once_flags(tx, old, new))
+    refs += _move_notices(tx, old, new)
+    to_resend = _move_cards(tx, old, new)
+    refs += [ref for card in to_resend if (ref := cards_.refresh(tx, mint, now, card)) is not None]
+    return MovedChat(refs) if old_rooms or refs or any(moved) else None
 
 
-def _rooms(tx: Connection, chat_id: int) -> list[Room]:
+def _lock_rooms(tx: Connection, chat_id: int) -> list[Room]:
     """Lock and return a chat's rooms. This waits for every transaction that has entered one of them."""
     query = select(*rooms_.COLUMNS).where(rooms.c.chat_id == chat_id).order_by(rooms.c.id)
     return [as_room(row) for row in tx.execute(query.with_for_update())]
 
 
-def _in_the_way(tx: Connection, place: Room, there: Room) -> int | None:
-    """Return the id of the open game in ``there`` if ``place`` also has one."""
-    both = games.c.room_id.in_([place.id, there.id]), games.c.state == IS_OPEN
-    found = tx.execute(select(games.c.room_id, games.c.id).where(*both))
-    open_ = {row.room_id: row.id for row in found}
-    return open_[there.id] if len(open_) > 1 else None
+def _conflicting_game(tx: Connection, old_room: Room, new_room: Room) -> int | None:
+    """Return the id of the open game in ``new_room`` if ``old_room`` also has one."""
+    conditions = games.c.room_id.in_([old_room.id, new_room.id]), games.c.state == IS_OPEN
+    found = tx.execute(select(games.c.room_id, games.c.id).where(*conditions))
+    game_by_room = {row.room_id: row.id for row in found}
+    return game_by_room[new_room.id] if len(game_by_room) > 1 else None
 
 
-def _merge(tx: Connection, there: Room, place: Room) -> None:
-    """Merge the room ``there`` into ``place``, which takes over its chat id."""
-    tx.execute(update(games).where(games.c.room_id == there.id).values(room_id=place.id))
-    tx.execute(delete(schedules).where(schedules.c.room_id == there.id))
-    tx.execute(delete(rooms).where(rooms.c.id == there.id))
-    tx.execute(update(rooms).where(rooms.c.id == place.id).values(chat_id=there.chat_id))
+def _merge(tx: Connection, new_room: Room, old_room: Room) -> None:
+    """Merge the room ``new_room`` into ``old_room``, which takes over its chat id."""
+    tx.execute(update(games).where(games.c.room_id == new_room.id).values(room_id=old_room.id))
+    tx.execute(delete(schedules).where(schedules.c.room_id == new_room.id))
+    tx.execute(delete(rooms).where(rooms.c.id == new_room.id))
+    tx.execute(update(rooms).where(rooms.c.id == old_room.id).values(chat_id=new_room.chat_id))
 
 
 def _move_settings(tx: Connection, old: int, new: int) -> bool:
-    """Copy the old chat's settings to the new one, which has at most an inferred language, and return True if moved.
+    """Copy the old chat's settings to the new one, and return False if there was nothing to copy.
 
-    The old row remains and points to the new id, for messages that were sent before the migration and arrive after it.
+    The old settings win, because the new chat has at most an inferred language. The old row remains and points to the
+    new id, for messages that were sent before the migration and arrive after it.
     """
     # The destination must not redirect elsewhere, or a move back would create a cycle.
     tx.execute(update(chats).where(chats.c.id == new).values(moved_to=None))
     row = tx.execute(select(chats).where(chats.c.id == old)).one_or_none()
     if row is None or row.moved_to == new:
         return False
-    values = {**row._mapping, "id": new, "kind": _KIND, "unreachable_at": None, "moved_to": None}
-    tx.execute(_take_settings(tx.dialect.name), values)
+    values = {**row._mapping, "id": new, "kind": _SUPERGROUP, "unreachable_at": None, "moved_to": None}
+    tx.execute(_upsert_settings(tx.dialect.name), values)
     tx.execute(update(chats).where(chats.c.id == old).values(moved_to=new))
     return True
 
@@ -127,19 +128,19 @@ def move_stranded_points(tx: Connection) -> None:
 
 
 def _move_scope(tx: Connection, table: Table, old: int, new: int) -> bool:
-    tx.execute(_take_sums(tx.dialect.name, table), {"old": old, "new": new})
+    tx.execute(_merge_sums(tx.dialect.name, table), {"old": old, "new": new})
     return tx.execute(delete(table).where(table.c.scope == old)).rowcount > 0
 
 
-def _move_told(tx: Connection, old: int, new: int) -> bool:
-    tx.execute(_take_told(tx.dialect.name), {"old": old, "new": new})
+def _move_once_flags(tx: Connection, old: int, new: int) -> bool:
+    tx.execute(_copy_once_flags(tx.dialect.name), {"old": old, "new": new})
     return tx.execute(delete(told_once).where(told_once.c.chat_id == old)).rowcount > 0
 
 
 def _move_notices(tx: Connection, old: int, new: int) -> list[NoticeRef]:
     """Redirect pending notices to the new id. They lose ``reply_to``, because that message is not in the new chat."""
-    waits = notices.c.chat_id == old, WAITS
-    moved = update(notices).where(*waits).values(chat_id=new, reply_to=None).returning(notices.c.id)
+    pending = notices.c.chat_id == old, WAITS
+    moved = update(notices).where(*pending).values(chat_id=new, reply_to=None).returning(notices.c.id)
     return [NoticeRef(id, new) for id in sorted(tx.execute(moved).scalars())]
 
 
@@ -148,32 +149,32 @@ def _move_cards(tx: Connection, old: int, new: int) -> list[int]:
     moved = update(cards).where(cards.c.chat_id == old).values(chat_id=new, message_id=None, shown_at=None)
     ids = list(tx.execute(moved.returning(cards.c.id)).scalars())
     query = select(cards.c.id).join(games, games.c.id == cards.c.game_id)
-    shown = tx.execute(query.where(cards.c.id.in_(ids), games.c.state == IS_OPEN).order_by(cards.c.id))
-    return list(shown.scalars())
+    to_resend = tx.execute(query.where(cards.c.id.in_(ids), games.c.state == IS_OPEN).order_by(cards.c.id))
+    return list(to_resend.scalars())
 
 
 @cache
-def _take_settings(dialect: str) -> Any:
-    taken = upsert(dialect, chats)
+def _upsert_settings(dialect: str) -> Any:
+    statement = upsert(dialect, chats)
     names = ("locale", "mode", "sees_all", "settings")
-    chosen = {name: func.coalesce(taken.excluded[name], chats.c[name]) for name in names}
-    return taken.on_conflict_do_update(index_elements=["id"], set_=chosen)
+    chosen = {name: func.coalesce(statement.excluded[name], chats.c[name]) for name in names}
+    return statement.on_conflict_do_update(index_elements=["id"], set_=chosen)
 
 
 @cache
-def _take_sums(dialect: str, table: Table) -> Any:
+def _merge_sums(dialect: str, table: Table) -> Any:
     names = [name for name in ("games", "wins", "points") if name in table.c]
-    taken = _copied(dialect, table, "scope")
-    summed = {name: table.c[name] + taken.excluded[name] for name in names}
-    return taken.on_conflict_do_update(index_elements=list(table.primary_key.columns), set_=summed)
+    statement = _copy_rows(dialect, table, "scope")
+    summed = {name: table.c[name] + statement.excluded[name] for name in names}
+    return statement.on_conflict_do_update(index_elements=list(table.primary_key.columns), set_=summed)
 
 
 @cache
-def _take_told(dialect: str) -> Any:
-    return _copied(dialect, told_once, "chat_id").on_conflict_do_nothing()
+def _copy_once_flags(dialect: str) -> Any:
+    return _copy_rows(dialect, told_once, "chat_id").on_conflict_do_nothing()
 
 
-def _copied(dialect: str, table: Table, key: str) -> Any:
+def _copy_rows(dialect: str, table: Table, key: str) -> Any:
     """Build an insert that copies the rows whose ``key`` is the parameter ``old`` to the parameter ``new``."""
     others = [column for column in table.c if column.name != key]
     moved = bindparam("new", type_=table.c[key].type)

@@ -32,7 +32,7 @@ from codemojex.store.schema import AnyRow, players, schedules
 from codemojex.store.statements import upsert
 
 PAUSE = timedelta(minutes=1)
-_LATEST = timedelta(minutes=30)  # a round that is overdue by more than this is dropped
+_MAX_DELAY = timedelta(minutes=30)  # a round that is overdue by more than this is dropped
 
 
 class ScheduleKind(StrEnum):
@@ -75,8 +75,10 @@ def after_rounds(tx: Connection, played: Sequence[AnyRow], now: datetime) -> set
     Returns:
         The ids of the games that another round follows.
     """
-    here = [game for game in played if game.kind in (RoomKind.GROUP, RoomKind.TOPIC)]
-    wanted = [game for game in here if game.next or preferences.is_chosen(game, "next", "on", game.thread_id)]
+    group_games = [game for game in played if game.kind in (RoomKind.GROUP, RoomKind.TOPIC)]
+    wanted = [
+        game for game in group_games if game.next or preferences.is_chosen(game, "next", "on", game.thread_id)
+    ]
     for game in wanted:
         _plan(tx, game.room_id, ScheduleKind.ROUND, now + PAUSE)
     return {game.id for game in wanted}
@@ -99,64 +101,64 @@ def plan_daily(tx: Connection, room: Room, now: datetime, tz: str) -> None:
     chosen = {} if room.chat_id is None else preferences.chosen(tx, room.chat_id, room.thread_id)
     minute = read_clock(chosen.get("daily", ""))
     if minute is None:
-        tx.execute(_FORGET, {"room": room.id, "kind": ScheduleKind.DAILY})
+        tx.execute(_CANCEL, {"room": room.id, "kind": ScheduleKind.DAILY})
     else:
         _plan(tx, room.id, ScheduleKind.DAILY, next_at(minute, now, tz))
 
 
 def take(
-    tx: Connection, what: Scheduled, now: datetime, mint: Mint, opening: Opening, tz: str = "UTC"
+    tx: Connection, scheduled: Scheduled, now: datetime, mint: Mint, opening: Opening, tz: str = "UTC"
 ) -> list[NoticeRef]:
     """Carry out a scheduled start, unless another process already has, and return the resulting notices.
 
     Args:
         tz: DAILY_TZ.
     """
-    seen = {"room": what.room_id, "kind": what.kind, "due": what.due_at}
-    if tx.execute(_TAKE, seen).one_or_none() is None:
+    params = {"room": scheduled.room_id, "kind": scheduled.kind, "due": scheduled.due_at}
+    if tx.execute(_CLAIM, params).one_or_none() is None:
         return []
-    room = rooms.room(tx, what.room_id)
+    room = rooms.room(tx, scheduled.room_id)
     if room is None or room.chat_id is None:
         return []
-    if what.kind is ScheduleKind.DAILY:
+    if scheduled.kind is ScheduleKind.DAILY:
         plan_daily(tx, room, now + timedelta.resolution, tz)  # even if today's post is skipped
     if not rooms.is_in(tx, room.chat_id):
         return []  # the bot was removed from the group
-    if what.kind is ScheduleKind.DAILY:
-        if local_day(what.due_at, tz) != local_day(now, tz):
+    if scheduled.kind is ScheduleKind.DAILY:
+        if local_day(scheduled.due_at, tz) != local_day(now, tz):
             return []
-        return posts.publish(tx, room, _nobody(tx, now), now, mint, opening.dice, tz)
-    if now - what.due_at > _LATEST:
+        return posts.publish(tx, room, _placeholder_player(tx, now), now, mint, opening.dice, tz)
+    if now - scheduled.due_at > _MAX_DELAY:
         return []
-    return _begin(tx, room, room.chat_id, now, mint, opening)
+    return _open_next_round(tx, room, room.chat_id, now, mint, opening)
 
 
-def _begin(
+def _open_next_round(
     tx: Connection, room: Room, chat_id: int, now: datetime, mint: Mint, opening: Opening
 ) -> list[NoticeRef]:
     """Open the next round. It has no real opener, so any member may end it before the first guess."""
-    player = _nobody(tx, now)
-    wished = game_options.wishes_said(games.planned(tx, room))
-    options = game_options.complete_wishes(tx, wished, room, player, opening.usual)
+    player = _placeholder_player(tx, now)
+    requested = game_options.wishes_said(games.planned(tx, room))
+    options = game_options.complete_wishes(tx, requested, room, player, opening.usual)
     nonce = secrets.token_hex(16)
     try:
         game = games.open_game(tx, room, player, options, now, opening.dice, nonce, opening.limits)
     except GameRunning:
         return []  # a player has already started a game
     card = cards.board_card(tx, game.id, chat_id, room.thread_id)
-    shown = cards.refresh(tx, mint, now, card)
-    return [] if shown is None else [shown]
+    notice = cards.refresh(tx, mint, now, card)
+    return [] if notice is None else [notice]
 
 
-def _nobody(tx: Connection, now: datetime) -> Player:
+def _placeholder_player(tx: Connection, now: datetime) -> Player:
     """Return the placeholder player who opens automatic games, creating their row if necessary."""
-    who = {"id": pseudonyms.NOBODY, "first_name": "", "created_at": now, "seen_at": now}
-    tx.execute(_meet(tx.dialect.name), who)
+    values = {"id": pseudonyms.NOBODY, "first_name": "", "created_at": now, "seen_at": now}
+    tx.execute(_insert_player(tx.dialect.name), values)
     return Player(pseudonyms.NOBODY, "", None, None, None, created_at=now, seen_at=now)
 
 
 def _plan(tx: Connection, room_id: int, kind: ScheduleKind, at: datetime) -> None:
-    tx.execute(_put(tx.dialect.name), {"room_id": room_id, "kind": kind, "due_at": at})
+    tx.execute(_upsert_schedule(tx.dialect.name), {"room_id": room_id, "kind": kind, "due_at": at})
 
 
 # Unknown kinds, which a newer version may have scheduled, are ignored.
@@ -165,19 +167,19 @@ _DUE = (
     .where(schedules.c.due_at <= bindparam("now"), schedules.c.kind.in_(list(ScheduleKind)))
     .order_by(schedules.c.due_at)
 )
-_FORGET = delete(schedules).where(
+_CANCEL = delete(schedules).where(
     schedules.c.room_id == bindparam("room"), schedules.c.kind == bindparam("kind")
 )
-_TAKE = _FORGET.where(schedules.c.due_at == bindparam("due")).returning(schedules.c.room_id)
+_CLAIM = _CANCEL.where(schedules.c.due_at == bindparam("due")).returning(schedules.c.room_id)
 
 
 @cache
-def _put(dialect: str) -> Any:
-    put = upsert(dialect, schedules)
-    moved = {"due_at": put.excluded.due_at}
-    return put.on_conflict_do_update(index_elements=["room_id", "kind"], set_=moved)
+def _upsert_schedule(dialect: str) -> Any:
+    statement = upsert(dialect, schedules)
+    changes = {"due_at": statement.excluded.due_at}
+    return statement.on_conflict_do_update(index_elements=["room_id", "kind"], set_=changes)
 
 
 @cache
-def _meet(dialect: str) -> Any:
+def _insert_player(dialect: str) -> Any:
     return upsert(dialect, players).on_conflict_do_nothing(index_elements=["id"])

@@ -35,8 +35,8 @@ from codemojex.store.statements import given, listed
 
 def as_result(row: AnyRow, score: Score) -> Result:
     """Build a result from a row of `RESULTS` and its score."""
-    chat, thread = _told_in(row)
-    answers = row.message_id > 0 and chat == row.chat_id
+    chat, thread = _result_destination(row)
+    is_reply = row.message_id > 0 and chat == row.chat_id
     return Result(
         id=row.id,
         game_id=row.game_id,
@@ -44,7 +44,7 @@ def as_result(row: AnyRow, score: Score) -> Result:
         name=full_name(row.first_name, row.last_name),
         chat_id=chat,
         thread_id=thread,
-        message_id=row.message_id if answers else None,
+        message_id=row.message_id if is_reply else None,
         ordinal=row.ordinal,
         number=row.number,
         limit=row.guess_limit,
@@ -108,9 +108,14 @@ def result_data(result: Result, standings: Standings) -> dict[str, Any]:
         "mode": str(result.mode),
         "late": result.late,
     }
-    place = standings.of(result.player_id) if _reports_standing(result.mode) else None
-    if place is not None:
-        data |= {"best": place.best, "hints": place.hints, "rank": place.rank, "of": standings.placed}
+    standing = standings.of(result.player_id) if _reports_standing(result.mode) else None
+    if standing is not None:
+        data |= {
+            "best": standing.best,
+            "hints": standing.hints,
+            "rank": standing.rank,
+            "of": standings.placed,
+        }
         data["new_best"] = before is not None and result.score.total > before
     return data
 
@@ -120,7 +125,7 @@ def _reports_standing(mode: Mode) -> bool:
     return mode.spec.live_ranking and mode.spec.ranks_by_points
 
 
-def _told_in(row: AnyRow) -> tuple[int, int]:
+def _result_destination(row: AnyRow) -> tuple[int, int]:
     """Return the chat and thread for a result: the group under its current id, or else where the guess was sent."""
     if row.room_chat_id is None or row.kind == RoomKind.PRIVATE:
         return row.chat_id, row.thread_id
@@ -171,28 +176,34 @@ def score(tx: Connection, ids: Sequence[str], now: datetime, mint: Mint, tz: str
     rows = fetch(tx, _UNSCORED, {"ids": ids})
     results = write_scores(tx, rows, now)
     scored = {result.id for result in results}
-    others = [] if len(scored) == len(set(ids)) else _others(tx, set(ids) - scored)
+    others = [] if len(scored) == len(set(ids)) else _load_existing(tx, set(ids) - scored)
     found = scored | {row.id for row in others}
     # A worker may have died between the score that ends a game and its settlement.
     rows += [row for row in others if row.state == GameState.OPEN]
     rows = [row for row in rows if row.kind != RoomKind.DAILY]
-    touched = {row.game_id for row in rows}
+    game_ids = {row.game_id for row in rows}
     # Other modes need no standings here: their cards read them when they are rendered.
-    pointed = {row.game_id for row in rows if _reports_standing(Mode(row.mode))}
-    tables = standings(tx, pointed, scored) if pointed else {}
-    reached = {row.game_id: row for row in fetch(tx, _REACHED, {"games": touched})} if touched else {}
-    cracks = {id: row.crack for id, row in reached.items() if row.crack is not None}
-    told = [result for result in results if result.ordinal < cracks.get(result.game_id, result.ordinal + 1)]
-    refs = _tell(tx, told, tables, now, mint, tz)
+    ranked_games = {row.game_id for row in rows if _reports_standing(Mode(row.mode))}
+    standings_by_game = standings(tx, ranked_games, scored) if ranked_games else {}
+    progress = (
+        {row.game_id: row for row in fetch(tx, _GAME_PROGRESS, {"games": game_ids})} if game_ids else {}
+    )
+    cracks = {id: row.crack for id, row in progress.items() if row.crack is not None}
+    to_notify = [
+        result for result in results if result.ordinal < cracks.get(result.game_id, result.ordinal + 1)
+    ]
+    refs = _write_notices(tx, to_notify, standings_by_game, now, mint, tz)
     # In a friends' room, each player's card shows the others' progress.
-    friends = {row.game_id for row in rows if row.kind == RoomKind.LINK}
-    refs += cards.refresh_games(tx, mint, now, friends | app_boards(told), _alone_in_app(results))
+    room_games = {row.game_id for row in rows if row.kind == RoomKind.LINK}
+    refs += cards.refresh_games(
+        tx, mint, now, room_games | app_boards(to_notify), _sole_app_guessers(results)
+    )
     return ScoredBatch(
         scored=[result.id for result in results],
         already=[row.id for row in others],
         missing=[id for id in dict.fromkeys(ids) if id not in found],
         notices=refs,
-        to_settle=set(cracks) | _exhausted(rows, reached),
+        to_settle=set(cracks) | _exhausted_games(rows, progress),
     )
 
 
@@ -201,7 +212,7 @@ def app_boards(results: Iterable[Result]) -> set[int]:
     return {result.game_id for result in results if result.in_app and LOWEST_CHAT <= result.chat_id < 0}
 
 
-def _alone_in_app(results: Sequence[Result]) -> set[tuple[int, int]]:
+def _sole_app_guessers(results: Sequence[Result]) -> set[tuple[int, int]]:
     """Return the game and player wherever one player made all of a game's ``results``, and made them in the app."""
     guessers: dict[int, set[int | None]] = {}
     for result in results:
@@ -211,7 +222,7 @@ def _alone_in_app(results: Sequence[Result]) -> set[tuple[int, int]]:
 
 def score_rest(tx: Connection, game_ids: Collection[int], now: datetime) -> list[Result]:
     """Score all unscored guesses of these games. The caller must hold the games' row locks."""
-    rows = fetch(tx, _REST, {"games": game_ids})
+    rows = fetch(tx, _UNSCORED_IN_GAMES, {"games": game_ids})
     return write_scores(tx, rows, now)
 
 
@@ -225,36 +236,36 @@ def write_scores(tx: Connection, rows: Sequence[AnyRow], now: datetime) -> list[
         for r in results.values()
     ]
     # The rows are locked and unscored, so the update cannot overwrite a score.
-    tx.execute(_score(tx.dialect.name), {"scores": scores, "now": now})
+    tx.execute(_update_scores(tx.dialect.name), {"scores": scores, "now": now})
     changes.note(tx, *(changes.player(result.player_id) for result in results.values()))
     # Thousands may have the daily open, and none of them sees another's guesses.
     changes.note(tx, *(changes.game(result.game_id) for result in results.values() if result.day is None))
     return [results[id] for id in sorted(results)]
 
 
-def _tell(
+def _write_notices(
     tx: Connection,
-    told: Sequence[Result],
-    tables: dict[int, Standings],
+    results: Sequence[Result],
+    standings_by_game: dict[int, Standings],
     now: datetime,
     mint: Mint,
     tz: str,
 ) -> list[NoticeRef]:
     """Write the notices of these results and of the dailies that they finish, and refresh cards and posts."""
-    dailies = [result for result in told if result.day is not None]
+    dailies = [result for result in results if result.day is not None]
     if not dailies:
-        return outbox.write_many(tx, mint, now, result_drafts(told, tables))
-    tables = tables | puzzles.lock_standings(tx, dailies)
-    finished = puzzles.finish_puzzles(tx, dailies, tables, now, tz)
-    refs = outbox.write_many(tx, mint, now, result_drafts(told, tables) + finished)
-    through = {(draft.player_id, draft.game_id) for draft in finished if draft.player_id and draft.game_id}
+        return outbox.write_many(tx, mint, now, result_drafts(results, standings_by_game))
+    standings_by_game = standings_by_game | puzzles.lock_standings(tx, dailies)
+    finished = puzzles.finish_puzzles(tx, dailies, standings_by_game, now, tz)
+    refs = outbox.write_many(tx, mint, now, result_drafts(results, standings_by_game) + finished)
+    finishers = {(draft.player_id, draft.game_id) for draft in finished if draft.player_id and draft.game_id}
     # A result in the chat removes the buttons of a finished daily's card. One in the Mini App is not sent.
     in_app = {(result.player_id, result.game_id) for result in dailies if result.in_app}
-    refs += cards.refresh_composers(tx, mint, now, through & in_app)
-    return refs + posts.refresh(tx, mint, now, through)
+    refs += cards.refresh_composers(tx, mint, now, finishers & in_app)
+    return refs + posts.refresh(tx, mint, now, finishers)
 
 
-def _unscored(condition: ColumnElement[bool]) -> AnySelect:
+def _unscored_query(condition: ColumnElement[bool]) -> AnySelect:
     """Build the query that locks unscored guesses in id order (see `store.locks`) and reads what scoring needs."""
     return (
         RESULTS.add_columns(games.c.secret)
@@ -265,11 +276,11 @@ def _unscored(condition: ColumnElement[bool]) -> AnySelect:
 
 
 # Built once, because building them takes longer than running them.
-_UNSCORED = _unscored(listed(guesses.c.id, "ids"))
-_REST = _unscored(listed(guesses.c.game_id, "games"))
+_UNSCORED = _unscored_query(listed(guesses.c.id, "ids"))
+_UNSCORED_IN_GAMES = _unscored_query(listed(guesses.c.game_id, "games"))
 
 # For each game, the ordinal of the earliest crack and the highest guess number of any player.
-_REACHED = (
+_GAME_PROGRESS = (
     select(guesses.c.game_id, func.max(guesses.c.number).label("number"))
     .add_columns(func.min(case((is_crack(), guesses.c.ordinal))).label("crack"))
     .where(listed(guesses.c.game_id, "games"))
@@ -278,7 +289,7 @@ _REACHED = (
 
 
 @cache
-def _score(dialect: str) -> Any:
+def _update_scores(dialect: str) -> Any:
     row = given(dialect, "scores", guess=JobId, total=Integer(), ex=Integer(), mis=Integer())
     return (
         update(guesses)
@@ -288,7 +299,7 @@ def _score(dialect: str) -> Any:
     )
 
 
-def _others(tx: Connection, ids: Collection[str]) -> list[AnyRow]:
+def _load_existing(tx: Connection, ids: Collection[str]) -> list[AnyRow]:
     """Return those of these guesses that exist, with the state of their games."""
     query = (
         select(guesses.c.id, guesses.c.game_id)
@@ -301,10 +312,10 @@ def _others(tx: Connection, ids: Collection[str]) -> list[AnyRow]:
     return list(tx.execute(query))
 
 
-def _exhausted(rows: Sequence[AnyRow], reached: Mapping[int, AnyRow]) -> set[int]:
+def _exhausted_games(rows: Sequence[AnyRow], progress: Mapping[int, AnyRow]) -> set[int]:
     """Return the solo games whose player has used every guess. Settlement scores any that are still unscored."""
     return {
         row.game_id
         for row in rows
-        if row.kind == RoomKind.PRIVATE and reached[row.game_id].number >= row.guess_limit
+        if row.kind == RoomKind.PRIVATE and progress[row.game_id].number >= row.guess_limit
     }

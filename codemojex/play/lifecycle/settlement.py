@@ -50,7 +50,7 @@ def lock(tx: Connection, game_ids: Collection[int]) -> list[AnyRow]:
 
     The rows include the secrets, which the endings reveal.
     """
-    return list(tx.execute(_OPEN, {"games": game_ids}))
+    return list(tx.execute(_LOCK_OPEN_GAMES, {"games": game_ids}))
 
 
 def earliest_cracks(tx: Connection, game_ids: Collection[int]) -> dict[int, AnyRow]:
@@ -63,59 +63,61 @@ def earliest_cracks(tx: Connection, game_ids: Collection[int]) -> dict[int, AnyR
 
 def guess_counts(tx: Connection, game_ids: Collection[int]) -> dict[int, int]:
     """Return the number of admitted guesses of each game that has any."""
-    rows = tx.execute(_ADMITTED, {"games": game_ids}) if game_ids else ()
+    rows = tx.execute(_GUESS_COUNTS, {"games": game_ids}) if game_ids else ()
     return {row.game_id: row.guesses for row in rows}
 
 
 def lock_guesses_of(tx: Connection, game_ids: Collection[int]) -> None:
     """Lock every guess of these games; see `store.locks`. On SQLite, the transaction already locks the whole file."""
     if tx.dialect.name == "postgresql":
-        tx.execute(_GUESSES, {"games": game_ids})
+        tx.execute(_LOCK_GUESSES, {"games": game_ids})
 
 
 def mark_late(tx: Connection, cracks: Mapping[int, AnyRow]) -> None:
     """Mark the guesses that were admitted after their game's crack as late."""
     if cracks:
         late = [{"game": id, "crack": crack.ordinal} for id, crack in cracks.items()]
-        tx.execute(_LATE, late)
+        tx.execute(_MARK_LATE, late)
 
 
 def close(
     tx: Connection, causes: Mapping[int, EndReason], cracks: Mapping[int, AnyRow], now: datetime
 ) -> dict[int, datetime]:
     """Close the games for the given reasons, and return the time of the last guess of each game that has one."""
-    latest = {row.game_id: row.at for row in tx.execute(_LATEST, {"games": causes.keys()})}
+    last_guess_at = {row.game_id: row.at for row in tx.execute(_LAST_GUESS_TIMES, {"games": causes.keys()})}
     closed = []
     for game_id, cause in causes.items():
         crack = cracks.get(game_id)
         # ``now`` may have been read before another transaction took the lock and admitted a guess.
-        at = max(now, latest.get(game_id, now))
-        about = {"game": game_id, "now": at, "cause": cause}
+        at = max(now, last_guess_at.get(game_id, now))
+        params = {"game": game_id, "now": at, "cause": cause}
         winner = {"winner": crack and crack.player_id, "guess": crack and crack.id}
-        closed.append(about | winner)
+        closed.append(params | winner)
     tx.execute(_CLOSE, closed)
-    tx.execute(_UNMARK, {"games": causes.keys()})
-    return latest
+    tx.execute(_DELETE_PSEUDONYM_LINKS, {"games": causes.keys()})
+    return last_guess_at
 
 
 def untold_results(tx: Connection, game_ids: Collection[int]) -> list[Result]:
     """Return the results that have no notice yet, ordered by game and admission."""
-    return [stored_result(row) for row in tx.execute(_UNTOLD, {"games": game_ids})]
+    return [stored_result(row) for row in tx.execute(_WITHOUT_NOTICE, {"games": game_ids})]
 
 
-def reword_late(tx: Connection, game_ids: Collection[int], tables: Mapping[int, Standings]) -> None:
+def reword_late(
+    tx: Connection, game_ids: Collection[int], standings_by_game: Mapping[int, Standings]
+) -> None:
     """Turn the result notices of late guesses into ``late`` notices, unless they were already passed to Telegram."""
-    reworded = []
+    params = []
     for row in tx.execute(_LATE_NOTICES, {"games": game_ids}) if game_ids else ():
-        data = result_data(stored_result(row), tables[row.game_id])
-        reworded.append({"notice": row.notice_id, "said": outbox.dumped(data)})
-    if reworded:
-        tx.execute(_REWORD, reworded)
+        data = result_data(stored_result(row), standings_by_game[row.game_id])
+        params.append({"notice": row.notice_id, "payload": outbox.dumped(data)})
+    if params:
+        tx.execute(_MARK_NOTICE_LATE, params)
 
 
-_THESE = listed(guesses.c.game_id, "games")
+_IN_GAMES = listed(guesses.c.game_id, "games")
 
-_OPEN = (
+_LOCK_OPEN_GAMES = (
     select(games, rooms.c.kind, rooms.c.chat_id, rooms.c.thread_id, rooms.c.day, chats.c.settings)
     .join(rooms, rooms.c.id == games.c.room_id)
     .outerjoin(chats, chats.c.id == rooms.c.chat_id)
@@ -125,19 +127,21 @@ _OPEN = (
 )
 _CRACKS = (
     select(guesses.c.game_id, guesses.c.id, guesses.c.player_id, guesses.c.ordinal, guesses.c.in_app)
-    .where(_THESE, is_crack())
+    .where(_IN_GAMES, is_crack())
     .order_by(guesses.c.game_id, guesses.c.ordinal)
 )
-_ADMITTED = select(guesses.c.game_id, func.count().label("guesses")).where(_THESE).group_by(guesses.c.game_id)
-_GUESSES = select(guesses.c.id).where(_THESE).order_by(guesses.c.id).with_for_update(key_share=True)
-_LATE = (
+_GUESS_COUNTS = (
+    select(guesses.c.game_id, func.count().label("guesses")).where(_IN_GAMES).group_by(guesses.c.game_id)
+)
+_LOCK_GUESSES = select(guesses.c.id).where(_IN_GAMES).order_by(guesses.c.id).with_for_update(key_share=True)
+_MARK_LATE = (
     update(guesses)
     .where(guesses.c.game_id == bindparam("game"), guesses.c.ordinal > bindparam("crack"))
     .values(late=True)
 )
-_LATEST = (
+_LAST_GUESS_TIMES = (
     select(guesses.c.game_id, func.max(guesses.c.admitted_at).label("at"))
-    .where(_THESE)
+    .where(_IN_GAMES)
     .group_by(guesses.c.game_id)
 )
 _CLOSE = (
@@ -152,21 +156,21 @@ _CLOSE = (
     )
 )
 # A forgotten player cannot return to a closed game, so the link to their pseudonym is deleted.
-_UNMARK = delete(pseudonyms).where(listed(pseudonyms.c.game_id, "games"))
-_UNTOLD = (
+_DELETE_PSEUDONYM_LINKS = delete(pseudonyms).where(listed(pseudonyms.c.game_id, "games"))
+_WITHOUT_NOTICE = (
     RESULTS.outerjoin(notices, notices.c.guess_id == guesses.c.id)
-    .where(_THESE, notices.c.id.is_(None))
+    .where(_IN_GAMES, notices.c.id.is_(None))
     .order_by(guesses.c.game_id, guesses.c.ordinal)
 )
 _LATE_NOTICES = (
     RESULTS.add_columns(notices.c.id.label("notice_id"))
     .join(notices, notices.c.guess_id == guesses.c.id)
-    .where(_THESE, guesses.c.late, notices.c.sends == 0)
+    .where(_IN_GAMES, guesses.c.late, notices.c.sends == 0)
 )
-_REWORD = (
+_MARK_NOTICE_LATE = (
     update(notices)
     .where(notices.c.id == bindparam("notice"), notices.c.sends == 0)
-    .values(kind="late", data=bindparam("said"))
+    .values(kind="late", data=bindparam("payload"))
 )
 
 
@@ -175,7 +179,7 @@ def endings(
     game: AnyRow,
     reason: EndReason,
     winner: Place | None,
-    table: Standings,
+    final_standings: Standings,
     *,
     followed: bool = False,
 ) -> list[Draft]:
@@ -183,12 +187,12 @@ def endings(
 
     Args:
         game: the game's row with its room's ``kind``, ``chat_id``, ``thread_id`` and ``day``.
-        table: the final standings.
+        final_standings: the standings with every guess scored.
         followed: another round starts automatically.
     """
     if reason is EndReason.REPLACED:
         return []
-    told = {
+    data = {
         "game": game.id,
         "reason": str(reason),
         "winner": None if winner is None else winner.name,
@@ -204,34 +208,36 @@ def endings(
     }
     topics = {} if game.kind in (RoomKind.GROUP, RoomKind.TOPIC) else _topics(tx, game)
     # Telegram gives a private chat the id of the person in it.
-    places = {place.player_id: place for place in table.places}
+    by_player = {standing.player_id: standing for standing in final_standings.places}
     return [
         Draft(
             chat_id,
             "ended",
-            told | _mine(places.get(chat_id), winner, table),
+            data | _own_result(by_player.get(chat_id), winner, final_standings),
             thread_id=topics.get(chat_id, game.thread_id),
             game_id=game.id,
         )
-        for chat_id in _chats(tx, game, winner, table)
+        for chat_id in _ending_recipients(tx, game, winner, final_standings)
     ]
 
 
-def _mine(place: Place | None, winner: Place | None, table: Standings) -> dict[str, Any]:
-    """Return the recipient's own result for an ending. In a group, ``place`` is None and the values are empty."""
+def _own_result(standing: Place | None, winner: Place | None, final_standings: Standings) -> dict[str, Any]:
+    """Return the recipient's own result for an ending. In a group, ``standing`` is None and the values are empty."""
     return {
-        "you_won": winner is not None and winner is place,
-        "guesses": place.guesses if place else 0,
-        "best": place.best if place else None,
-        "exact": place.exact if place else None,
-        "misplaced": place.misplaced if place else None,
-        "hints": place.hints if place else 0,
-        "rank": place.rank if place else None,
-        "of": table.placed,
+        "you_won": winner is not None and winner is standing,
+        "guesses": standing.guesses if standing else 0,
+        "best": standing.best if standing else None,
+        "exact": standing.exact if standing else None,
+        "misplaced": standing.misplaced if standing else None,
+        "hints": standing.hints if standing else 0,
+        "rank": standing.rank if standing else None,
+        "of": final_standings.placed,
     }
 
 
-def _chats(tx: Connection, game: AnyRow, winner: Place | None, table: Standings) -> list[int]:
+def _ending_recipients(
+    tx: Connection, game: AnyRow, winner: Place | None, final_standings: Standings
+) -> list[int]:
     """Return the chats that receive a game's ending. Forgotten players have negative ids and no chat.
 
     For a daily, these are the winner and the players who did not finish. The others have already seen the code, and are
@@ -240,18 +246,22 @@ def _chats(tx: Connection, game: AnyRow, winner: Place | None, table: Standings)
     if game.chat_id is not None:
         return [game.chat_id]
     if game.kind == RoomKind.DAILY:
-        curious = (place for place in table.places if place is winner or not _is_through(place, game))
-        return sorted(place.player_id for place in curious if place.player_id > 0)
+        recipients = (
+            standing
+            for standing in final_standings.places
+            if standing is winner or not _has_finished(standing, game)
+        )
+        return sorted(standing.player_id for standing in recipients if standing.player_id > 0)
     present = select(members.c.player_id).where(
         members.c.room_id == game.room_id, members.c.left_at.is_(None)
     )
     played = select(guesses.c.player_id).where(guesses.c.game_id == game.id)
-    everybody = tx.execute(union(present, played)).scalars()
-    return sorted(player_id for player_id in everybody if player_id > 0)
+    player_ids = tx.execute(union(present, played)).scalars()
+    return sorted(player_id for player_id in player_ids if player_id > 0)
 
 
-def _is_through(place: Place, game: AnyRow) -> bool:
-    return place.cracked or place.guesses >= game.guess_limit
+def _has_finished(standing: Place, game: AnyRow) -> bool:
+    return standing.cracked or standing.guesses >= game.guess_limit
 
 
 def _topics(tx: Connection, game: AnyRow) -> dict[int, int]:
@@ -304,10 +314,10 @@ def settle(
     Returns:
         None, with nothing changed, if the game has no reason to end or has already ended.
     """
-    done = settle_all(tx, [game_id], now, mint, cause, tz, app_user=app_user)
-    if game_id not in done.causes:
+    settled = settle_all(tx, [game_id], now, mint, cause, tz, app_user=app_user)
+    if game_id not in settled.causes:
         return None
-    return SettledGame(game_id, done.causes[game_id], done.winners.get(game_id), list(done.notices))
+    return SettledGame(game_id, settled.causes[game_id], settled.winners.get(game_id), list(settled.notices))
 
 
 def settle_all(
@@ -322,39 +332,45 @@ def settle_all(
 ) -> SettledGames:
     """Settle each of these games that has a reason to end; see `settle`."""
     games = lock(tx, game_ids)
-    causes = {game.id: cause for game in games} if cause else _reasons(tx, games, now, tz)
+    causes = {game.id: cause for game in games} if cause else _end_reasons(tx, games, now, tz)
     games = [game for game in games if game.id in causes]
     if not games:
         return SettledGames({}, {}, ())
-    scored, cracks = _last_scores(tx, games, now)
+    scored, cracks = _finish_scoring(tx, games, now)
     causes |= dict.fromkeys(cracks, EndReason.CRACKED)
-    latest = close(tx, causes, cracks, now)
+    last_guess_at = close(tx, causes, cracks, now)
     changes.note(tx, *map(changes.game, causes), *(changes.room(game.room_id) for game in games))
-    untold = untold_results(tx, causes)
-    tables = standings(tx, causes, [result.id for result in untold])
-    reword_late(tx, [game.id for game in games if _ends_at_once(game, cracks)], tables)
+    unreported = untold_results(tx, causes)
+    standings_by_game = standings(tx, causes, [result.id for result in unreported])
+    reword_late(tx, [game.id for game in games if _ended_by_crack(game, cracks)], standings_by_game)
     followed = schedules.after_rounds(
-        tx, [each for each in games if _is_followed(each, causes[each.id], tables[each.id])], now
+        tx, [each for each in games if _is_followed(each, causes[each.id], standings_by_game[each.id])], now
     )
     dailies = [result for result in scored if result.day is not None]
     if dailies:
         lock_finishers(tx, {result.player_id for result in dailies})
-    finished = puzzles.finish_puzzles(tx, dailies, tables, now, tz)
+    finished = puzzles.finish_puzzles(tx, dailies, standings_by_game, now, tz)
     drafts: list[Draft] = []
     ended: list[Ended] = []
     for game in games:
-        drafts += result_drafts([result for result in untold if result.game_id == game.id], tables)
+        drafts += result_drafts(
+            [result for result in unreported if result.game_id == game.id], standings_by_game
+        )
         drafts += [draft for draft in finished if draft.game_id == game.id]
         crack = cracks.get(game.id)
-        winner = None if crack is None else tables[game.id].of(crack.player_id)
-        drafts += endings(tx, game, causes[game.id], winner, tables[game.id], followed=game.id in followed)
-        last = latest.get(game.id, now)
-        over_at = _over_at(game, causes[game.id], last, now)
+        winner = None if crack is None else standings_by_game[game.id].of(crack.player_id)
+        drafts += endings(
+            tx, game, causes[game.id], winner, standings_by_game[game.id], followed=game.id in followed
+        )
+        last = last_guess_at.get(game.id, now)
+        over_at = _ended_at(game, causes[game.id], last, now)
         winner_id = None if crack is None else crack.player_id
-        ended.append(Ended(game, winner_id, over_at, max(now, last), tables[game.id], causes[game.id]))
+        ended.append(
+            Ended(game, winner_id, over_at, max(now, last), standings_by_game[game.id], causes[game.id])
+        )
     recorded = seasons.record(tx, ended, tz)
     drafts = [_with_rating(draft, recorded) for draft in drafts] + recorded.questions
-    drafts += [draft for game in games for draft in duels.endings(tx, game, tables[game.id])]
+    drafts += [draft for game in games for draft in duels.endings(tx, game, standings_by_game[game.id])]
     in_app = _ended_in_app(tx, games, causes, cracks) | {(id, app_user) for id in causes}
     drafts = [replace(each, in_app=True) if _is_shown_in_app(each, in_app) else each for each in drafts]
     refs = cards.retire(tx, mint, now, causes)  # first, so that the endings appear below the cards
@@ -366,7 +382,7 @@ def _ended_in_app(
     tx: Connection, games: Sequence[AnyRow], causes: Mapping[int, EndReason], cracks: Mapping[int, AnyRow]
 ) -> set[tuple[int | None, int | None]]:
     """Return the game and player of each guess from the Mini App that ended a game: a crack, or the last one."""
-    last = [cracks[game.id] for game in games if _ends_at_once(game, cracks)]
+    last = [cracks[game.id] for game in games if _ended_by_crack(game, cracks)]
     if exhausted := [id for id, cause in causes.items() if cause is EndReason.OUT_OF_GUESSES]:
         last += tx.execute(_LAST_ALLOWED, {"games": exhausted})
     return {(guess.game_id, guess.player_id) for guess in last if guess.in_app}
@@ -374,7 +390,7 @@ def _ended_in_app(
 
 _LIMIT = select(games.c.guess_limit).where(games.c.id == guesses.c.game_id).scalar_subquery()
 _LAST_ALLOWED = select(guesses.c.game_id, guesses.c.player_id, guesses.c.in_app).where(
-    _THESE, guesses.c.number == _LIMIT
+    _IN_GAMES, guesses.c.number == _LIMIT
 )
 
 
@@ -389,12 +405,12 @@ def _with_rating(draft: Draft, recorded: seasons.Recorded) -> Draft:
     return draft if change is None else replace(draft, data={**draft.data, **change})
 
 
-def _is_followed(game: AnyRow, cause: EndReason, table: Standings) -> bool:
+def _is_followed(game: AnyRow, cause: EndReason, final_standings: Standings) -> bool:
     """Return whether another round may follow: the game had players, or a next game was requested."""
-    return cause is not EndReason.MOVED and bool(table.places or game.next)
+    return cause is not EndReason.MOVED and bool(final_standings.places or game.next)
 
 
-def _over_at(game: AnyRow, cause: EndReason, last: datetime, closed_at: datetime) -> datetime:
+def _ended_at(game: AnyRow, cause: EndReason, last: datetime, closed_at: datetime) -> datetime:
     """Return when a game actually ended. A worker or a sweep may have closed it hours later.
 
     Args:
@@ -405,7 +421,7 @@ def _over_at(game: AnyRow, cause: EndReason, last: datetime, closed_at: datetime
     return last if cause in (EndReason.CRACKED, EndReason.OUT_OF_GUESSES) else closed_at
 
 
-def _reasons(tx: Connection, games: Sequence[AnyRow], now: datetime, tz: str) -> dict[int, EndReason]:
+def _end_reasons(tx: Connection, games: Sequence[AnyRow], now: datetime, tz: str) -> dict[int, EndReason]:
     """Return the reason for each game that ends automatically. Games that continue are left out."""
     ids = [game.id for game in games if game.kind != RoomKind.DAILY]
     cracks = earliest_cracks(tx, ids)
@@ -424,18 +440,18 @@ def _reasons(tx: Connection, games: Sequence[AnyRow], now: datetime, tz: str) ->
     return found
 
 
-def _last_scores(
+def _finish_scoring(
     tx: Connection, games: Sequence[AnyRow], now: datetime
 ) -> tuple[list[Result], dict[int, AnyRow]]:
     """Score the remaining guesses and mark the late ones. Return the new results, and the winning guess by game."""
-    at_once = [game.id for game in games if game.kind != RoomKind.DAILY]
-    lock_guesses_of(tx, at_once)
+    non_daily = [game.id for game in games if game.kind != RoomKind.DAILY]
+    lock_guesses_of(tx, non_daily)
     scored = score_rest(tx, [game.id for game in games], now)
     cracks = earliest_cracks(tx, [game.id for game in games])
-    mark_late(tx, {id: cracks[id] for id in at_once if id in cracks})
+    mark_late(tx, {id: cracks[id] for id in non_daily if id in cracks})
     return scored, cracks
 
 
-def _ends_at_once(game: AnyRow, cracks: Mapping[int, AnyRow]) -> bool:
+def _ended_by_crack(game: AnyRow, cracks: Mapping[int, AnyRow]) -> bool:
     """Return whether a crack ended the game for all players, so that some guesses may be late."""
     return game.kind != RoomKind.DAILY and game.id in cracks

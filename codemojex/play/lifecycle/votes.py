@@ -80,13 +80,13 @@ def give_up(
     game = games.running(tx, room)
     if game is None:
         raise NothingToGiveUp
-    timely = game.takes_guesses(now)
-    if timely and not room.alone:
-        vote = _vote(tx, game, room, player, now, admin=admin and room.chat_id is not None)
+    in_time = game.takes_guesses(now)
+    if in_time and not room.alone:
+        vote = _cast_vote(tx, game, room, player, now, admin=admin and room.chat_id is not None)
         if vote.votes < vote.needed:
             return vote
     app_user = player.id if in_app and player is not None else None
-    settled = settle(tx, game.id, now, mint, EndReason.GAVE_UP if timely else None, tz, app_user=app_user)
+    settled = settle(tx, game.id, now, mint, EndReason.GAVE_UP if in_time else None, tz, app_user=app_user)
     if settled is None:
         raise NothingToGiveUp
     return settled
@@ -107,9 +107,9 @@ def end(tx: Connection, game_id: int, now: datetime, mint: Mint, tz: str = "UTC"
 def so_far(tx: Connection, game_ids: Collection[int]) -> dict[int, Vote]:
     """Return the vote count of each of these group games that has any votes."""
     found = {}
-    for game_id, who in voters_of(tx, game_ids).items():
-        playing = _played(tx, game_id)
-        if votes := len(who & playing):
+    for game_id, voter_ids in voters_of(tx, game_ids).items():
+        playing = _eligible_voters(tx, game_id)
+        if votes := len(voter_ids & playing):
             found[game_id] = Vote(votes, majority(playing))
     return found
 
@@ -122,7 +122,7 @@ def voters(tx: Connection, game_id: int) -> set[int]:
 def voters_of(tx: Connection, game_ids: Collection[int]) -> dict[int, set[int]]:
     """Return `voters` for each of these games that has any, in at most one statement."""
     voted: dict[int, set[int]] = {}
-    for game_id, player_id in tx.execute(_VOTED, {"games": game_ids}) if game_ids else ():
+    for game_id, player_id in tx.execute(_VOTERS, {"games": game_ids}) if game_ids else ():
         voted.setdefault(game_id, set()).add(player_id)
     return voted
 
@@ -134,10 +134,10 @@ def has_voted(game_id: ColumnElement[int], player_id: ColumnElement[int]) -> Col
 
 def asked(tx: Connection, game_id: int) -> list[tuple[int, int]]:
     """Return the chat and message ids of the vote counts sent for a game."""
-    return [(row.chat_id, row.message_id) for row in tx.execute(_ASKED, {"game": game_id})]
+    return [(row.chat_id, row.message_id) for row in tx.execute(_VOTE_MESSAGES, {"game": game_id})]
 
 
-_ASKED = (
+_VOTE_MESSAGES = (
     select(notices.c.chat_id, notices.c.message_id)
     .where(notices.c.game_id == bindparam("game"), notices.c.kind == "vote")
     .where(notices.c.message_id.is_not(None))
@@ -145,14 +145,14 @@ _ASKED = (
 )
 
 
-def _vote(
+def _cast_vote(
     tx: Connection, game: GameView, room: Room, player: Player | None, now: datetime, *, admin: bool
 ) -> Vote:
     """Count a vote under the game's lock, so that of two concurrent votes the later sees the earlier."""
-    held = lock_game(tx, game.id, now)
-    if not held.open:
+    locked = lock_game(tx, game.id, now)
+    if not locked.open:
         raise NothingToGiveUp
-    playing = _playing(tx, game.id, room)
+    playing = _present_voters(tx, game.id, room)
     if player is None:
         if playing:
             raise NotAPlayer
@@ -164,17 +164,17 @@ def _vote(
     if player.id not in playing:
         raise NotYoursToGiveUp
     values = {"game_id": game.id, "player_id": player.id, "voted_at": now}
-    new = tx.execute(_cast(tx.dialect.name), values).one_or_none()
+    new = tx.execute(_insert_vote(tx.dialect.name), values).one_or_none()
     changes.note(tx, changes.game(game.id))
-    vote = _count(tx, game.id, playing)
+    vote = _count_votes(tx, game.id, playing)
     if new is None and vote.votes < vote.needed:
         raise VoteCounted(vote.votes, vote.needed)
     return vote
 
 
-def _count(tx: Connection, game_id: int, playing: Collection[int]) -> Vote:
-    counted = select(func.count()).where(votes.c.game_id == game_id, votes.c.player_id.in_(playing))
-    return Vote(tx.execute(counted).scalar_one(), majority(playing))
+def _count_votes(tx: Connection, game_id: int, playing: Collection[int]) -> Vote:
+    query = select(func.count()).where(votes.c.game_id == game_id, votes.c.player_id.in_(playing))
+    return Vote(tx.execute(query).scalar_one(), majority(playing))
 
 
 def majority(playing: Collection[int]) -> int:
@@ -182,15 +182,15 @@ def majority(playing: Collection[int]) -> int:
     return len(playing) // 2 + 1
 
 
-def _playing(tx: Connection, game_id: int, room: Room) -> set[int]:
+def _present_voters(tx: Connection, game_id: int, room: Room) -> set[int]:
     """Return the players who may vote and are still present."""
-    played = _played(tx, game_id)
+    played = _eligible_voters(tx, game_id)
     return played.intersection(members.chats_of(tx, room.id)) if room.kind is RoomKind.LINK else played
 
 
-def _played(tx: Connection, game_id: int) -> set[int]:
+def _eligible_voters(tx: Connection, game_id: int) -> set[int]:
     """Return the players who have guessed or voted, except forgotten ones."""
-    return set(tx.execute(_HAVE_A_SAY, {"game": game_id}).scalars())
+    return set(tx.execute(_ELIGIBLE_VOTERS, {"game": game_id}).scalars())
 
 
 def _is_gone(tx: Connection, opener_id: int, room: Room) -> bool:
@@ -199,15 +199,15 @@ def _is_gone(tx: Connection, opener_id: int, room: Room) -> bool:
     return is_pseudonym(opener_id) or left
 
 
-_HAVE_A_SAY = union(
+_ELIGIBLE_VOTERS = union(
     *(
         select(table.c.player_id).where(table.c.game_id == bindparam("game"), table.c.player_id > 0)
         for table in (guesses, votes)
     )
 )
-_VOTED = select(votes.c.game_id, votes.c.player_id).where(listed(votes.c.game_id, "games"))
+_VOTERS = select(votes.c.game_id, votes.c.player_id).where(listed(votes.c.game_id, "games"))
 
 
 @cache
-def _cast(dialect: str) -> Any:
+def _insert_vote(dialect: str) -> Any:
     return upsert(dialect, votes).on_conflict_do_nothing().returning(votes.c.player_id)

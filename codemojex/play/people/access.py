@@ -40,16 +40,16 @@ def gate(tx: Connection) -> Gate:
 
 def ban(tx: Connection, player_id: int, mark: str, now: datetime) -> bool:
     """Ban a player, even across being forgotten. Return False if they were already banned."""
-    theirs = players.c.id == player_id, players.c.banned_at.is_(None)
-    tx.execute(update(players).where(*theirs).values(banned_at=now))
-    noted = upsert(tx.dialect.name, bans).values(mark=mark, banned_at=now).on_conflict_do_nothing()
-    return tx.execute(noted.returning(bans.c.mark)).first() is not None
+    conditions = players.c.id == player_id, players.c.banned_at.is_(None)
+    tx.execute(update(players).where(*conditions).values(banned_at=now))
+    statement = upsert(tx.dialect.name, bans).values(mark=mark, banned_at=now).on_conflict_do_nothing()
+    return tx.execute(statement.returning(bans.c.mark)).first() is not None
 
 
 def unban(tx: Connection, player_id: int, mark: str) -> bool:
     """Lift a ban. Return False if there was none."""
-    theirs = players.c.id == player_id, players.c.banned_at.is_not(None)
-    known = tx.execute(update(players).where(*theirs).values(banned_at=None)).rowcount
+    conditions = players.c.id == player_id, players.c.banned_at.is_not(None)
+    known = tx.execute(update(players).where(*conditions).values(banned_at=None)).rowcount
     return bool(tx.execute(delete(bans).where(bans.c.mark == mark)).rowcount or known)
 
 

@@ -15,11 +15,11 @@ IN_WORDS = "-x-words"
 
 def language_for(code: str | None) -> str:
     """Return the supported language for a Telegram language code such as ``ru-RU``, or English if there is none."""
-    known = (code or "").lower().replace("_", "-").split("-")[0]
-    return known if known in LANGUAGES else DEFAULT
+    language = (code or "").lower().replace("_", "-").split("-")[0]
+    return language if language in LANGUAGES else DEFAULT
 
 
 def adopt_language(tx: Connection, chat_id: int, code: str | None) -> None:
     """Set a group's language, if it has none, to that of the user who added the bot or started a game."""
-    undecided = chats.c.id == chat_id, chats.c.locale.is_(None)
-    tx.execute(update(chats).where(*undecided).values(locale=language_for(code)))
+    conditions = chats.c.id == chat_id, chats.c.locale.is_(None)
+    tx.execute(update(chats).where(*conditions).values(locale=language_for(code)))

@@ -12,7 +12,7 @@ from sqlalchemy import Connection, bindparam, null, select, update
 from codemojex.store.schema import players
 from codemojex.store.statements import upsert
 
-_TOLD = ("first_name", "last_name", "username", "language", "seen_at")
+_PROFILE_COLUMNS = ("first_name", "last_name", "username", "language", "seen_at")
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,17 +77,19 @@ def seen(tx: Connection, person: Person, now: datetime, *, private: bool = True)
         private: they wrote in private, so they are reachable again. A player who has blocked the bot can still
             be seen in a group.
     """
-    told = told_of(person) | {"seen_at": now}
-    met = tx.execute(_meet(tx.dialect.name, private), {"id": person.id, "created_at": now, **told})
-    return Player(id=person.id, **met.one()._mapping, **told)
+    profile = told_of(person) | {"seen_at": now}
+    result = tx.execute(
+        _upsert_player(tx.dialect.name, private), {"id": person.id, "created_at": now, **profile}
+    )
+    return Player(id=person.id, **result.one()._mapping, **profile)
 
 
 def seen_again(tx: Connection, person: Person, now: datetime, *, private: bool) -> Player | None:
     """Update a stored player as `seen` does. Return None, and store nothing, for an unknown person."""
-    told = told_of(person) | {"seen_at": now}
+    profile = told_of(person) | {"seen_at": now}
     reachable = {"unreachable_at": None} if private else {}
-    row = tx.execute(_UPDATE, {"player": person.id, **told, **reachable}).one_or_none()
-    return None if row is None else Player(id=person.id, **row._mapping, **told)
+    row = tx.execute(_UPDATE, {"player": person.id, **profile, **reachable}).one_or_none()
+    return None if row is None else Player(id=person.id, **row._mapping, **profile)
 
 
 def known_player(tx: Connection, player_id: int) -> Player | None:
@@ -122,11 +124,11 @@ _UNREACHABLE = (
 
 
 @cache
-def _meet(dialect: str, private: bool) -> Any:
+def _upsert_player(dialect: str, private: bool) -> Any:
     """Build the upsert of a player, which returns the columns that it does not set."""
-    met = upsert(dialect, players)
-    changed = {name: met.excluded[name] for name in _TOLD}
+    statement = upsert(dialect, players)
+    changed = {name: statement.excluded[name] for name in _PROFILE_COLUMNS}
     if private:
         changed["unreachable_at"] = null()
-    met = met.on_conflict_do_update(index_elements=["id"], set_=changed)
-    return met.returning(*_RETURNED)
+    statement = statement.on_conflict_do_update(index_elements=["id"], set_=changed)
+    return statement.returning(*_RETURNED)

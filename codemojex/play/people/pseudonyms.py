@@ -21,14 +21,14 @@ from codemojex.store.schema import drafts, games, guesses, hints, pseudonyms, vo
 
 # Telegram's user and chat ids have at most 52 bits, so none is below this.
 LOWEST_CHAT = -(1 << 53)
-_MANY = 1 << 60
+_ID_RANGE = 1 << 60
 # The opener of games that start automatically.
-NOBODY = LOWEST_CHAT - 1 - _MANY
+NOBODY = LOWEST_CHAT - 1 - _ID_RANGE
 
 
 def pseudonym() -> int:
     """Return a random id outside Telegram's range."""
-    return LOWEST_CHAT - 1 - secrets.randbelow(_MANY)
+    return LOWEST_CHAT - 1 - secrets.randbelow(_ID_RANGE)
 
 
 def is_pseudonym(id: int) -> bool:
@@ -42,41 +42,47 @@ def mark_of(player_id: int, key: bytes) -> str:
 
 
 # The tables that hold a player's progress in a game.
-_SPENT = (guesses, hints, votes, drafts)
+_PROGRESS_TABLES = (guesses, hints, votes, drafts)
 
 
-def keep(tx: Connection, player_id: int, nobody: int, mark: str) -> None:
-    """Record the open games in which the pseudonym ``nobody`` is about to replace a player."""
-    played = union(*(select(table.c.game_id).where(table.c.player_id == player_id) for table in _SPENT))
+def keep(tx: Connection, player_id: int, pseudonym_id: int, mark: str) -> None:
+    """Record the open games in which the pseudonym ``pseudonym_id`` is about to replace a player."""
+    played = union(
+        *(select(table.c.game_id).where(table.c.player_id == player_id) for table in _PROGRESS_TABLES)
+    )
     still_open = select(games.c.id).where(games.c.id.in_(played), games.c.state == IS_OPEN)
-    kept = [{"game_id": id, "player_id": nobody, "mark": mark} for id in tx.execute(still_open).scalars()]
-    if kept:
-        tx.execute(insert(pseudonyms), kept)
+    links = [
+        {"game_id": id, "player_id": pseudonym_id, "mark": mark} for id in tx.execute(still_open).scalars()
+    ]
+    if links:
+        tx.execute(insert(pseudonyms), links)
 
 
 def take_back(tx: Connection, player_id: int, mark: str, now: datetime) -> None:
     """Restore a returning player's guesses, hints, votes and drafts in games that are still open."""
-    left = list(tx.execute(_MARKED, {"mark": mark}).scalars())
-    if not left:
+    game_ids = list(tx.execute(_GAMES_BY_MARK, {"mark": mark}).scalars())
+    if not game_ids:
         return
-    lock_games(tx, left, now)
-    changes.note(tx, changes.player(player_id), *map(changes.game, left))
-    theirs = delete(pseudonyms).where(pseudonyms.c.mark == mark)
-    for game_id, nobody in (tx.execute(theirs.returning(pseudonyms.c.game_id, pseudonyms.c.player_id))).all():
-        for table in _SPENT:
-            place = table.c.game_id == game_id, table.c.player_id == nobody
-            tx.execute(update(table).where(*place).values(player_id=player_id))
+    lock_games(tx, game_ids, now)
+    changes.note(tx, changes.player(player_id), *map(changes.game, game_ids))
+    statement = delete(pseudonyms).where(pseudonyms.c.mark == mark)
+    for game_id, pseudonym_id in (
+        tx.execute(statement.returning(pseudonyms.c.game_id, pseudonyms.c.player_id))
+    ).all():
+        for table in _PROGRESS_TABLES:
+            conditions = table.c.game_id == game_id, table.c.player_id == pseudonym_id
+            tx.execute(update(table).where(*conditions).values(player_id=player_id))
 
 
 def has_left(tx: Connection, mark: str) -> bool:
     """Return whether the forgotten player with this mark has something to restore."""
-    return tx.execute(_MARKED, {"mark": mark}).first() is not None
+    return tx.execute(_GAMES_BY_MARK, {"mark": mark}).first() is not None
 
 
 def any_left(tx: Connection) -> bool:
     """Return whether any forgotten player has something to restore."""
-    return bool(tx.execute(_ANY).scalar_one())
+    return bool(tx.execute(_ANY_LINK).scalar_one())
 
 
-_MARKED = select(pseudonyms.c.game_id).where(pseudonyms.c.mark == bindparam("mark"))
-_ANY = select(exists(select(pseudonyms.c.game_id)))
+_GAMES_BY_MARK = select(pseudonyms.c.game_id).where(pseudonyms.c.mark == bindparam("mark"))
+_ANY_LINK = select(exists(select(pseudonyms.c.game_id)))

@@ -76,36 +76,36 @@ class ExportPart:
     after: str | None
 
 
-def export(tx: Connection, player_id: int, after: str | None = None, most: int = PAGE) -> ExportPart:
-    """Return the next ``most`` rows stored about a person, starting at the cursor ``after``.
+def export(tx: Connection, player_id: int, after: str | None = None, limit: int = PAGE) -> ExportPart:
+    """Return the next ``limit`` rows stored about a person, starting at the cursor ``after``.
 
     Scores of open games are left out, because the game's mode may still hide them.
     """
-    nth, last = (0, None) if after is None else json.loads(after)
+    position, last = (0, None) if after is None else json.loads(after)
     plan_each_call(tx)
     found: dict[str, list[str]] = {}
-    while most > 0 and nth < len(_SUBJECTS):
-        subject = _SUBJECTS[nth]
-        result = tx.execute(_page(subject, player_id, last, most))
+    while limit > 0 and position < len(_SUBJECTS):
+        subject = _SUBJECTS[position]
+        result = tx.execute(_page_query(subject, player_id, last, limit))
         names = [str(name) for name in result.keys()][: -len(subject.key)]  # noqa: SIM118
         rows = result.all()
         # The key's columns come last.
         found.setdefault(subject.name, []).extend(
-            _dumped(dict(zip(names, row, strict=False))) for row in rows
+            _to_json(dict(zip(names, row, strict=False))) for row in rows
         )
-        if len(rows) < most:
-            nth, last = nth + 1, None
+        if len(rows) < limit:
+            position, last = position + 1, None
         else:
             last = list(rows[-1][len(names) :])
-        most -= len(rows)
-    return ExportPart(found, None if nth == len(_SUBJECTS) else _dumped([nth, last]))
+        limit -= len(rows)
+    return ExportPart(found, None if position == len(_SUBJECTS) else _to_json([position, last]))
 
 
-def _dumped(value: Any) -> str:
+def _to_json(value: Any) -> str:
     return json.dumps(value, ensure_ascii=False, default=datetime.isoformat)
 
 
-_KEY = "key_"
+_KEY_PREFIX = "key_"
 
 
 class _Subject(NamedTuple):
@@ -116,33 +116,33 @@ class _Subject(NamedTuple):
     of: Callable[[int], AnySelect]
 
 
-def _page(subject: _Subject, player_id: int, last: Sequence[Any] | None, most: int) -> AnySelect:
+def _page_query(subject: _Subject, player_id: int, last: Sequence[Any] | None, limit: int) -> AnySelect:
     query = subject.of(player_id)
-    query = query.add_columns(*(column.label(f"{_KEY}{n}") for n, column in enumerate(subject.key)))
+    query = query.add_columns(*(column.label(f"{_KEY_PREFIX}{n}") for n, column in enumerate(subject.key)))
     # If an older version began this subject with a different sort key, the subject starts again.
     if last is not None and len(last) == len(subject.key):
-        query = query.where(tuple_(*subject.key) > tuple_(*map(_read, subject.key, last)))
-    return query.order_by(*subject.key).limit(most)
+        query = query.where(tuple_(*subject.key) > tuple_(*map(_cursor_value, subject.key, last)))
+    return query.order_by(*subject.key).limit(limit)
 
 
-def _read(column: ColumnElement[Any], value: Any) -> ColumnElement[Any]:
+def _cursor_value(column: ColumnElement[Any], value: Any) -> ColumnElement[Any]:
     """Convert a cursor value from JSON to a SQL literal."""
     return literal(
         datetime.fromisoformat(value) if isinstance(column.type, UtcDateTime) else value, column.type
     )
 
 
-def _simply(
-    query: AnySelect, whose: ColumnElement[int], *conditions: ColumnElement[bool] | TextClause
+def _for_player(
+    query: AnySelect, player_column: ColumnElement[int], *conditions: ColumnElement[bool] | TextClause
 ) -> Any:
     """Return a function that restricts ``query`` to one player's rows."""
-    return lambda player_id: query.where(whose == player_id, *conditions)
+    return lambda player_id: query.where(player_column == player_id, *conditions)
 
 
-def _mine(table: Any, *order: ColumnElement[Any]) -> _Subject:
+def _table_subject(table: Any, *order: ColumnElement[Any]) -> _Subject:
     columns = [column for column in table.c if column.name not in ("player_id", "counted")]
     key = order or [column for column in table.primary_key.columns if column.name != "player_id"]
-    return _Subject(table.name, key, _simply(select(*columns), table.c.player_id))
+    return _Subject(table.name, key, _for_player(select(*columns), table.c.player_id))
 
 
 _ENDED = games.c.state == IS_CLOSED
@@ -162,30 +162,30 @@ def _games(player_id: int) -> AnySelect:
     return _GAMES.add_columns(opened.label("opened_by_you"), won.label("won_by_you"))
 
 
-def _guessed(player_id: int) -> ColumnElement[bool]:
+def _has_guessed(player_id: int) -> ColumnElement[bool]:
     return exists().where(guesses.c.game_id == games.c.id, guesses.c.player_id == player_id)
 
 
 _ALL_OPEN = select(games.c.id).where(games.c.state == IS_OPEN)
 
 
-def _open(player_id: int) -> ColumnElement[bool]:
+def _is_open_game(player_id: int) -> ColumnElement[bool]:
     """Match the player's open games. The subquery keeps SQLite from scanning all games to satisfy ORDER BY."""
-    return games.c.id.in_(_ALL_OPEN.where(_guessed(player_id)))
+    return games.c.id.in_(_ALL_OPEN.where(_has_guessed(player_id)))
 
 
-def _finished(player_id: int) -> ColumnElement[bool]:
+def _has_finished(player_id: int) -> ColumnElement[bool]:
     return exists().where(finishes.c.game_id == games.c.id, finishes.c.player_id == player_id)
 
 
-_BY_END = (finishes.c.closed_at, finishes.c.game_id)
-_THEIR_END = and_(finishes.c.game_id == guesses.c.game_id, finishes.c.player_id == guesses.c.player_id)
+_BY_CLOSE_TIME = (finishes.c.closed_at, finishes.c.game_id)
+_FINISH_OF_GUESS = and_(finishes.c.game_id == guesses.c.game_id, finishes.c.player_id == guesses.c.player_id)
 # Always true. It gives the first page an index range too; otherwise SQLite reads and sorts all the player's guesses.
-_EVER = finishes.c.closed_at > datetime(1970, 1, 1, tzinfo=UTC)
+_ANY_TIME = finishes.c.closed_at > datetime(1970, 1, 1, tzinfo=UTC)
 _BY_GAME = (guesses.c.game_id, guesses.c.number)
 _UPDATES = select(updates.c.update_id, updates.c.kind, updates.c.message_id, updates.c.seen_at)
 _MESSAGES = select(notices.c.kind, notices.c.created_at, notices.c.sent_at)
-_OF_NO_GUESS = (notices.c.chat_id == notices.c.player_id, notices.c.guess_id.is_(None))
+_NOT_ABOUT_A_GUESS = (notices.c.chat_id == notices.c.player_id, notices.c.guess_id.is_(None))
 _OWN_DAYS = days.c.player_id == players.c.id
 _LAST_STREAK = select(days.c.streak).where(_OWN_DAYS).order_by(days.c.day.desc()).limit(1)
 _PLAYER = select(
@@ -199,7 +199,7 @@ _SEASONS = select(
     func.coalesce(points.c.points, 0).label("points"),
 ).outerjoin_from(seasons, points, and_(*(points.c[key.name] == key for key in seasons.primary_key)))
 # A player whose guesses all arrived after the winning one has no row in `finishes`.
-_ONLY_LATE = guesses.c.late, ~exists().where(_THEIR_END)
+_ONLY_LATE = guesses.c.late, ~exists().where(_FINISH_OF_GUESS)
 
 
 def _joined_too_late(player_id: int) -> AnySelect:
@@ -209,11 +209,11 @@ def _joined_too_late(player_id: int) -> AnySelect:
 
 # Append new subjects: an export in progress stores its position in this tuple.
 _SUBJECTS = (
-    _Subject("player", [players.c.id], _simply(_PLAYER, players.c.id)),
+    _Subject("player", [players.c.id], _for_player(_PLAYER, players.c.id)),
     _Subject(
         "rooms",
         [members.c.room_id],
-        _simply(
+        _for_player(
             select(rooms.c.code, members.c.joined_at, members.c.left_at, members.c.active_at).join(
                 rooms, rooms.c.id == members.c.room_id
             ),
@@ -223,55 +223,63 @@ _SUBJECTS = (
     # Finished games, then open ones, then those that the player opened but did not play.
     _Subject(
         "games",
-        _BY_END,
-        lambda who: (
-            _games(who).join(finishes, finishes.c.game_id == games.c.id).where(finishes.c.player_id == who)
+        _BY_CLOSE_TIME,
+        lambda player_id: (
+            _games(player_id)
+            .join(finishes, finishes.c.game_id == games.c.id)
+            .where(finishes.c.player_id == player_id)
         ),
     ),
-    _Subject("games", [games.c.id], lambda who: _games(who).where(_open(who))),
+    _Subject("games", [games.c.id], lambda player_id: _games(player_id).where(_is_open_game(player_id))),
     _Subject(
         "games",
         [games.c.id],
-        lambda who: _games(who).where(games.c.opened_by == who, ~_finished(who), or_(_ENDED, ~_guessed(who))),
+        lambda player_id: _games(player_id).where(
+            games.c.opened_by == player_id, ~_has_finished(player_id), or_(_ENDED, ~_has_guessed(player_id))
+        ),
     ),
     _Subject(
         "guesses",
-        (*_BY_END, guesses.c.number),
-        _simply(_GUESSES.join(finishes, _THEIR_END), finishes.c.player_id, _EVER),
+        (*_BY_CLOSE_TIME, guesses.c.number),
+        _for_player(_GUESSES.join(finishes, _FINISH_OF_GUESS), finishes.c.player_id, _ANY_TIME),
     ),
-    _Subject("guesses", _BY_GAME, _simply(_GUESSES, guesses.c.player_id, guesses.c.game_id.in_(_ALL_OPEN))),
-    *map(_mine, (challenges, pins, hints, coachings, votes, drafts)),
-    _mine(finishes, *_BY_END),
-    _mine(entrants),
-    _Subject("seasons", [seasons.c.scope, seasons.c.period], _simply(_SEASONS, seasons.c.player_id)),
-    *map(_mine, (sums, days)),
-    _Subject("reminders", [reminders.c.player_id], _simply(select(reminders), reminders.c.player_id)),
+    _Subject(
+        "guesses", _BY_GAME, _for_player(_GUESSES, guesses.c.player_id, guesses.c.game_id.in_(_ALL_OPEN))
+    ),
+    *map(_table_subject, (challenges, pins, hints, coachings, votes, drafts)),
+    _table_subject(finishes, *_BY_CLOSE_TIME),
+    _table_subject(entrants),
+    _Subject("seasons", [seasons.c.scope, seasons.c.period], _for_player(_SEASONS, seasons.c.player_id)),
+    *map(_table_subject, (sums, days)),
+    _Subject("reminders", [reminders.c.player_id], _for_player(select(reminders), reminders.c.player_id)),
     # The notice of a guess is exported with that guess.
     _Subject(
         "messages",
         [notices.c.id],
-        _simply(_MESSAGES, notices.c.player_id, *_OF_NO_GUESS),
+        _for_player(_MESSAGES, notices.c.player_id, *_NOT_ABOUT_A_GUESS),
     ),
-    _Subject("messages", [notices.c.id], _simply(_MESSAGES, notices.c.chat_id, OF_OTHERS)),
+    _Subject("messages", [notices.c.id], _for_player(_MESSAGES, notices.c.chat_id, OF_OTHERS)),
     _Subject(
         "set_aside",
         [poison.c.id],
-        _simply(select(poison.c.update_id, poison.c.raw, poison.c.error, poison.c.at), poison.c.player_id),
+        _for_player(
+            select(poison.c.update_id, poison.c.raw, poison.c.error, poison.c.at), poison.c.player_id
+        ),
     ),
-    _Subject("told_once", [told_once.c.subject], _simply(select(told_once), told_once.c.chat_id)),
+    _Subject("told_once", [told_once.c.subject], _for_player(select(told_once), told_once.c.chat_id)),
     _Subject(
         "updates",
         [updates.c.message_id, updates.c.update_id],
-        _simply(_UPDATES, updates.c.chat_id, updates.c.message_id.is_not(None)),
+        _for_player(_UPDATES, updates.c.chat_id, updates.c.message_id.is_not(None)),
     ),
     _Subject(
         "updates",
         [updates.c.update_id],
-        _simply(_UPDATES, updates.c.chat_id, updates.c.message_id.is_(None)),
+        _for_player(_UPDATES, updates.c.chat_id, updates.c.message_id.is_(None)),
     ),
-    *map(_mine, (points, rating_changes)),
-    _mine(totals, totals.c.player_id),
+    *map(_table_subject, (points, rating_changes)),
+    _table_subject(totals, totals.c.player_id),
     _Subject("games", [games.c.id], _joined_too_late),
-    _Subject("guesses", _BY_GAME, _simply(_GUESSES, guesses.c.player_id, *_ONLY_LATE)),
-    _mine(notes),
+    _Subject("guesses", _BY_GAME, _for_player(_GUESSES, guesses.c.player_id, *_ONLY_LATE)),
+    _table_subject(notes),
 )

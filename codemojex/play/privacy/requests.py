@@ -46,8 +46,8 @@ class Request:
 
 def ask(tx: Connection, request: Request, now: datetime) -> Request | None:
     """Store a request and return None. If one of the same kind is in progress, return that instead."""
-    known = _of(tx, request.player_id, request.kind)
-    if known is None:
+    existing = _find(tx, request.player_id, request.kind)
+    if existing is None:
         values = {
             "player_id": request.player_id,
             "kind": request.kind,
@@ -55,16 +55,16 @@ def ask(tx: Connection, request: Request, now: datetime) -> Request | None:
             "asked_at": now,
         }
         tx.execute(upsert(tx.dialect.name, requests).on_conflict_do_nothing(), values)
-    return known
+    return existing
 
 
 def pending(tx: Connection, limit: int) -> list[Request]:
     """Return the requests that can proceed, oldest first. A request waits while its player has an unsent file."""
-    untold = select(notices.c.id).where(
+    unsent_file = select(notices.c.id).where(
         notices.c.chat_id == requests.c.player_id, WAITS, notices.c.kind == "document"
     )
-    query = select(*_COLUMNS).where(~untold.exists()).order_by(requests.c.asked_at, requests.c.player_id)
-    return [_request(row) for row in tx.execute(query.limit(limit))]
+    query = select(*_COLUMNS).where(~unsent_file.exists()).order_by(requests.c.asked_at, requests.c.player_id)
+    return [_as_request(row) for row in tx.execute(query.limit(limit))]
 
 
 def any_left(tx: Connection) -> bool:
@@ -75,8 +75,8 @@ def any_left(tx: Connection) -> bool:
 def advance(tx: Connection, request: Request, rows: int, after: str | None = None, files: int = 0) -> bool:
     """Save a request's progress. Return False, and save nothing, if another process has advanced it meanwhile."""
     values = {"rows": request.rows + rows, "after": after, "files": request.files + files}
-    same = requests.c.rows == request.rows, requests.c.files == request.files
-    return tx.execute(update(requests).where(*_is(request), *same).values(values)).rowcount > 0
+    unchanged = requests.c.rows == request.rows, requests.c.files == request.files
+    return tx.execute(update(requests).where(*_matches(request), *unchanged).values(values)).rowcount > 0
 
 
 def hand_over(
@@ -96,25 +96,25 @@ def hand_over(
     if not advance(tx, request, rows, after, files=1):
         return []
     if after is None:
-        tx.execute(delete(requests).where(*_is(request)))
-    alone, nth = after is None and not request.files, request.files + 1
-    name = "codemojex.json" if alone else f"codemojex-{nth}.json"
-    data = {"name": name, "packed": packed, "part": None if alone else nth, "more": after is not None}
+        tx.execute(delete(requests).where(*_matches(request)))
+    single_file, part = after is None and not request.files, request.files + 1
+    name = "codemojex.json" if single_file else f"codemojex-{part}.json"
+    data = {"name": name, "packed": packed, "part": None if single_file else part, "more": after is not None}
     return outbox.write_many(tx, mint, now, [Draft(request.player_id, "document", data)])
 
 
 _COLUMNS = tuple(requests.c[name] for name in Request.__dataclass_fields__)
 
 
-def _is(request: Request) -> tuple[ColumnElement[bool], ...]:
+def _matches(request: Request) -> tuple[ColumnElement[bool], ...]:
     return requests.c.player_id == request.player_id, requests.c.kind == request.kind
 
 
-def _of(tx: Connection, player_id: int, kind: RequestKind) -> Request | None:
+def _find(tx: Connection, player_id: int, kind: RequestKind) -> Request | None:
     query = select(*_COLUMNS).where(requests.c.player_id == player_id, requests.c.kind == kind)
     row = tx.execute(query).one_or_none()
-    return None if row is None else _request(row)
+    return None if row is None else _as_request(row)
 
 
-def _request(row: AnyRow) -> Request:
+def _as_request(row: AnyRow) -> Request:
     return Request(**{**row._mapping, "kind": RequestKind(row.kind)})

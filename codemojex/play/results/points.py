@@ -64,7 +64,7 @@ def record(tx: Connection, results: Iterable[Result], tz: str) -> None:
         names = table.primary_key.columns.keys()
         # Sorted, so that concurrent transactions lock rows in the same order.
         if rows := [dict(zip(names, key, strict=True), **sums[key]) for key in sorted(sums)]:
-            tx.execute(_add(tx.dialect.name, table), {"rows": rows})
+            tx.execute(_upsert_sums(tx.dialect.name, table), {"rows": rows})
 
 
 def is_behind(tx: Connection) -> bool:
@@ -88,7 +88,7 @@ def expire(tx: Connection, player_ids: Collection[int], before: datetime) -> Non
 
 
 @cache
-def _add(dialect: str, table: Table) -> Any:
+def _upsert_sums(dialect: str, table: Table) -> Any:
     row = given(dialect, "rows", **{column.name: column.type for column in table.c})
     # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
     insert = upsert(dialect, table).from_select(list(row), select(*row.values()).where(true()))

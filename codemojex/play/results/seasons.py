@@ -49,7 +49,7 @@ class Ended:
 
 
 @dataclass(slots=True)
-class _Rated:
+class _Rating:
     """A player's rating and number of rated games.
 
     Attributes:
@@ -83,111 +83,124 @@ def record(tx: Connection, ended: Sequence[Ended], tz: str) -> Recorded:
     Args:
         tz: DAILY_TZ, an IANA time zone name.
     """
-    alone = [each for each in ended if each.game.kind not in SHARED]
-    known = _ratings(tx, alone)
-    finished: list[dict[str, Any]] = []
+    rated_games = [ending for ending in ended if ending.game.kind not in SHARED]
+    ratings = _load_ratings(tx, rated_games)
+    finish_rows: list[dict[str, Any]] = []
     sums: dict[tuple[int, str, int], dict[str, Any]] = {}
     recorded = Recorded([], {})
-    for each in sorted(ended, key=lambda each: each.over_at):
-        month = month_of(each.game.day or local_day(each.over_at, tz))
-        for place in _present(each):
-            rated = known.get(place.player_id)
-            moved = None if rated is None or each.game.kind in SHARED else _move(rated, each, place)
-            finished.append(_finish(each, place, moved))
-            if each.game.kind in SHARED:
-                _add(sums, each.game.chat_id, month, place, won=place.player_id == each.winner_id)
-            elif rated is not None and moved is not None:
-                _add(sums, EVERYBODY, month, place, won=place.cracked, moved=moved, rated=rated)
-                recorded.ratings[each.game.id, place.player_id] = {"rating": rated.rating, "moved": moved}
+    for ending in sorted(ended, key=lambda ending: ending.over_at):
+        month = month_of(ending.game.day or local_day(ending.over_at, tz))
+        for standing in _known_players(ending):
+            rated = ratings.get(standing.player_id)
+            delta = (
+                None
+                if rated is None or ending.game.kind in SHARED
+                else _apply_rating(rated, ending, standing)
+            )
+            finish_rows.append(_finish_row(ending, standing, delta))
+            if ending.game.kind in SHARED:
+                _add_to_sums(
+                    sums, ending.game.chat_id, month, standing, won=standing.player_id == ending.winner_id
+                )
+            elif rated is not None and delta is not None:
+                _add_to_sums(sums, EVERYBODY, month, standing, won=standing.cracked, delta=delta, rated=rated)
+                recorded.ratings[ending.game.id, standing.player_id] = {
+                    "rating": rated.rating,
+                    "moved": delta,
+                }
                 if rated.games == PROVISIONAL and not rated.named:
                     # It names no game, so it is sent even after a game in the Mini App, which cannot ask it.
-                    recorded.questions.append(Draft(place.player_id, "ranked", {"rating": rated.rating}))
-    if finished:
-        tx.execute(_FINISH, finished)
+                    recorded.questions.append(Draft(standing.player_id, "ranked", {"rating": rated.rating}))
+    if finish_rows:
+        tx.execute(_INSERT_FINISH, finish_rows)
     if sums:
         # Sorted, so that concurrent transactions lock rows in the same order.
-        tx.execute(_sum(tx.dialect.name), [sums[key] for key in sorted(sums)])
-    points.record(tx, (_result(each, place) for each in ended for place in _present(each)), tz)
+        tx.execute(_upsert_seasons(tx.dialect.name), [sums[key] for key in sorted(sums)])
+    points.record(
+        tx, (_result(ending, standing) for ending in ended for standing in _known_players(ending)), tz
+    )
     return recorded
 
 
-def _present(each: Ended) -> list[Place]:
-    return [place for place in each.table.places if place.player_id > 0]
+def _known_players(ending: Ended) -> list[Place]:
+    return [standing for standing in ending.table.places if standing.player_id > 0]
 
 
-def _ratings(tx: Connection, ended: Sequence[Ended]) -> dict[int, _Rated]:
+def _load_ratings(tx: Connection, ended: Sequence[Ended]) -> dict[int, _Rating]:
     """Return the current ratings of the players of these games."""
-    player_ids = {place.player_id for each in ended for place in _present(each)}
-    about = {"players": player_ids, "games": [each.game.id for each in ended]}
-    found: dict[int, _Rated] = {}
-    for row in tx.execute(_RATINGS, about) if player_ids else ():
-        rated = found.setdefault(row.id, _Rated(row.rating, row.games, row.named))
+    player_ids = {standing.player_id for ending in ended for standing in _known_players(ending)}
+    params = {"players": player_ids, "games": [ending.game.id for ending in ended]}
+    found: dict[int, _Rating] = {}
+    for row in tx.execute(_RATINGS, params) if player_ids else ():
+        rated = found.setdefault(row.id, _Rating(row.rating, row.games, row.named))
         rated.coached.add(row.coached)  # None if the coach did not help
     return found
 
 
-def _move(rated: _Rated, each: Ended, place: Place) -> int | None:
+def _apply_rating(rated: _Rating, ending: Ended, standing: Place) -> int | None:
     """Apply a game to a player's rating and return the change, or None if the game is unrated."""
-    game = each.game
+    game = ending.game
     if game.challenge_id is not None:  # the challenger knows the code
         return None
     puzzle = Puzzle(len(game.secret), len(game.keyboard), game.guess_limit, Mode(game.mode))
     # A game can be cut short by another player, and a daily by midnight.
-    others = len(each.table.places) > 1 or game.kind == RoomKind.DAILY
-    stopped = others and place.guesses < game.guess_limit
-    attempt = Attempt(place.guesses + place.hints, place.cracked, stopped, coached=game.id in rated.coached)
-    moved = change(rated.rating, rated.games, puzzle, attempt)
-    if moved is not None:
-        rated.rating, rated.games = rated.rating + moved, rated.games + 1
-    return moved
+    interruptible = len(ending.table.places) > 1 or game.kind == RoomKind.DAILY
+    stopped = interruptible and standing.guesses < game.guess_limit
+    attempt = Attempt(
+        standing.guesses + standing.hints, standing.cracked, stopped, coached=game.id in rated.coached
+    )
+    delta = change(rated.rating, rated.games, puzzle, attempt)
+    if delta is not None:
+        rated.rating, rated.games = rated.rating + delta, rated.games + 1
+    return delta
 
 
-def _finish(each: Ended, place: Place, moved: int | None) -> dict[str, Any]:
+def _finish_row(ending: Ended, standing: Place, delta: int | None) -> dict[str, Any]:
     return {
-        "game_id": each.game.id,
-        "player_id": place.player_id,
-        "points": place.net,
-        "rank": place.rank,
-        "guesses": place.guesses,
-        "hints": place.hints,
-        "won": place.player_id == each.winner_id,
-        "cracked": place.cracked,
-        "moved": moved,
-        "closed_at": each.closed_at,
+        "game_id": ending.game.id,
+        "player_id": standing.player_id,
+        "points": standing.net,
+        "rank": standing.rank,
+        "guesses": standing.guesses,
+        "hints": standing.hints,
+        "won": standing.player_id == ending.winner_id,
+        "cracked": standing.cracked,
+        "moved": delta,
+        "closed_at": ending.closed_at,
         "counted": True,
     }
 
 
-def _result(each: Ended, place: Place) -> points.Result:
+def _result(ending: Ended, standing: Place) -> points.Result:
     return points.Result(
-        player_id=place.player_id,
-        group_id=each.game.chat_id if each.game.kind in SHARED else None,
-        closed_at=each.closed_at,
-        reason=each.reason,
-        score=place.net,
-        guesses=place.guesses,
-        won=place.player_id == each.winner_id,
-        cracked=place.cracked,
+        player_id=standing.player_id,
+        group_id=ending.game.chat_id if ending.game.kind in SHARED else None,
+        closed_at=ending.closed_at,
+        reason=ending.reason,
+        score=standing.net,
+        guesses=standing.guesses,
+        won=standing.player_id == ending.winner_id,
+        cracked=standing.cracked,
     )
 
 
-def _add(
+def _add_to_sums(
     sums: dict[tuple[int, str, int], dict[str, Any]],
     scope: int,
     month: str,
-    place: Place,
+    standing: Place,
     *,
     won: bool,
-    moved: int = 0,
-    rated: _Rated | None = None,
+    delta: int = 0,
+    rated: _Rating | None = None,
 ) -> None:
     """Add a game to its month and to all time."""
     for period in (month, EVER):
-        here = {"scope": scope, "period": period, "player_id": place.player_id}
-        row = sums.setdefault((scope, period, place.player_id), here | {"games": 0, "wins": 0, "by": 0})
+        key = {"scope": scope, "period": period, "player_id": standing.player_id}
+        row = sums.setdefault((scope, period, standing.player_id), key | {"games": 0, "wins": 0, "by": 0})
         row["games"] += 1
         row["wins"] += won
-        row["by"] += moved
+        row["by"] += delta
         row["rating"] = None if rated is None else rated.rating
         row["ranked"] = rated is not None and rated.games >= PROVISIONAL
 
@@ -206,11 +219,11 @@ _RATINGS = (
     )
     .where(listed(players.c.id, "players"))
 )
-_FINISH = finishes.insert()
+_INSERT_FINISH = finishes.insert()
 
 
 @cache
-def _sum(dialect: str) -> Any:
+def _upsert_seasons(dialect: str) -> Any:
     """Build the upsert of season totals. The all-time rating is incremented, so concurrent settlements both count."""
     new = upsert(dialect, seasons)
     summed = {name: seasons.c[name] + new.excluded[name] for name in ("games", "wins")}

@@ -80,58 +80,60 @@ class Standings:
     @property
     def placed(self) -> int:
         """The number of players who have a rank."""
-        return sum(place.rank is not None for place in self.places)
+        return sum(standing.rank is not None for standing in self.places)
 
     def of(self, player_id: int) -> Place | None:
         """Return a player's standing; None before their first guess."""
-        return next((place for place in self.places if place.player_id == player_id), None)
+        return next((standing for standing in self.places if standing.player_id == player_id), None)
 
 
 def standings(
-    tx: Connection, game_ids: Collection[int], untold: Collection[str] = ()
+    tx: Connection, game_ids: Collection[int], unreported: Collection[str] = ()
 ) -> dict[int, Standings]:
     """Return the standings of these games, in at most two statements. A game without guesses has empty standings.
 
     Args:
-        untold: the guesses about to be reported, for which `Standings.before` is filled in.
+        unreported: the guesses about to be reported, for which `Standings.before` is filled in.
     """
     found = {game_id: Standings() for game_id in game_ids}
-    return found | _read(tx, {"games": found.keys()}, untold)
+    return found | _read(tx, {"games": found.keys()}, unreported)
 
 
 def published(tx: Connection, game_ids: Collection[int]) -> dict[int, Standings]:
     """Return `standings` as players may see them at any moment: a crack counts only once its game is settled."""
-    rows = fetch(tx, _query(some_players=False, only_published=True), {"games": game_ids})
-    return {id: Standings(tuple(_places(group))) for id, group in groupby(rows, key=lambda row: row.game_id)}
+    rows = fetch(tx, _best_guesses_query(some_players=False, only_published=True), {"games": game_ids})
+    return {
+        id: Standings(tuple(_rank_players(group))) for id, group in groupby(rows, key=lambda row: row.game_id)
+    }
 
 
 def among(
-    tx: Connection, game_ids: Collection[int], player_ids: Collection[int], untold: Collection[str]
+    tx: Connection, game_ids: Collection[int], player_ids: Collection[int], unreported: Collection[str]
 ) -> dict[int, Standings]:
     """Return `standings` for these players only, ranked among themselves. A daily can have thousands of players."""
-    return _read(tx, {"games": game_ids, "players": player_ids}, untold)
+    return _read(tx, {"games": game_ids, "players": player_ids}, unreported)
 
 
 def _read(
-    tx: Connection, whose: Mapping[str, Collection[Any]], untold: Collection[str]
+    tx: Connection, params: Mapping[str, Collection[Any]], unreported: Collection[str]
 ) -> dict[int, Standings]:
-    rows = fetch(tx, _query("players" in whose), whose)
-    wanted = list(untold)
-    befores: dict[int, dict[str, int]] = {}
+    rows = fetch(tx, _best_guesses_query("players" in params), params)
+    wanted = list(unreported)
+    previous_bests: dict[int, dict[str, int]] = {}
     if rows and wanted:
-        for row in tx.execute(_BEFORE, {"untold": wanted}):
-            befores.setdefault(row.game_id, {})[row.id] = max(row.earlier_best, row.told_best)
+        for row in tx.execute(_PREVIOUS_BEST, {"unreported": wanted}):
+            previous_bests.setdefault(row.game_id, {})[row.id] = max(row.earlier_best, row.reported_best)
     return {
-        game_id: Standings(tuple(_places(group)), befores.get(game_id, {}))
+        game_id: Standings(tuple(_rank_players(group)), previous_bests.get(game_id, {}))
         for game_id, group in groupby(rows, key=lambda row: row.game_id)
     }
 
 
 # More than any game has guesses, so that a guess's value and its ordinal can be packed into one number.
-_MANY = 2**32
+_ORDINAL_RANGE = 2**32
 
 
-def _worth(spec: ModeSpec) -> ColumnElement[int]:
+def _guess_value(spec: ModeSpec) -> ColumnElement[int]:
     terms = (
         guesses.c[name] if weight == 1 else guesses.c[name] * weight for name, weight in spec.rank.items()
     )
@@ -139,71 +141,77 @@ def _worth(spec: ModeSpec) -> ColumnElement[int]:
 
 
 # The value of a guess for ranking. The query must join the guess to its game.
-WORTH: ColumnElement[int] = case(*((games.c.mode == mode, _worth(spec)) for mode, spec in MODES.items()))
+WORTH: ColumnElement[int] = case(
+    *((games.c.mode == mode, _guess_value(spec)) for mode, spec in MODES.items())
+)
 
 
 @cache
-def _query(some_players: bool, only_published: bool = False) -> AnySelect:
+def _best_guesses_query(some_players: bool, only_published: bool = False) -> AnySelect:
     """Build the query for each player's best guess in each game.
 
     Value and ordinal are packed into one number, whose maximum is the earliest guess with the highest value. This reads
     each guess once in index order, whereas a window function would sort and copy them all.
     """
-    which = listed(games.c.id, "games")
+    condition = listed(games.c.id, "games")
     if some_players:
-        which &= listed(guesses.c.player_id, "players")
-    worth = case((is_published(), WORTH)) if only_published else WORTH
-    height = cast(func.coalesce(worth, -1) + 1, BigInteger)
-    place = cast(guesses.c.ordinal, BigInteger)
-    each = (
+        condition &= listed(guesses.c.player_id, "players")
+    raw_value = case((is_published(), WORTH)) if only_published else WORTH
+    value = cast(func.coalesce(raw_value, -1) + 1, BigInteger)
+    ordinal = cast(guesses.c.ordinal, BigInteger)
+    per_player = (
         select(
             guesses.c.game_id,
             guesses.c.player_id,
-            func.max(height * _MANY + (_MANY - 1 - place)).label("best"),
+            func.max(value * _ORDINAL_RANGE + (_ORDINAL_RANGE - 1 - ordinal)).label("best"),
             func.count().label("guesses"),
             func.count(guesses.c.points).label("scored"),
         )
         .join(games, games.c.id == guesses.c.game_id)
-        .where(which, guesses.c.late.is_(False))
+        .where(condition, guesses.c.late.is_(False))
         .group_by(guesses.c.game_id, guesses.c.player_id)
         .subquery()
     )
     best = guesses.alias()
-    hinted = (
+    hint_count = (
         select(func.count())
-        .where(hints.c.game_id == each.c.game_id, hints.c.player_id == each.c.player_id)
+        .where(hints.c.game_id == per_player.c.game_id, hints.c.player_id == per_player.c.player_id)
         .scalar_subquery()
     )
     return (
-        select(each.c.game_id, each.c.player_id, each.c.guesses, each.c.scored)
-        .add_columns(func.nullif(each.c.best // _MANY - 1, -1).label("best"))
-        .add_columns(best.c.exact, best.c.misplaced, best.c.ordinal, hinted.label("hints"))
+        select(per_player.c.game_id, per_player.c.player_id, per_player.c.guesses, per_player.c.scored)
+        .add_columns(func.nullif(per_player.c.best // _ORDINAL_RANGE - 1, -1).label("best"))
+        .add_columns(best.c.exact, best.c.misplaced, best.c.ordinal, hint_count.label("hints"))
         .add_columns(func.coalesce(is_crack(best), false()).label("cracked"))
         .add_columns(players.c.first_name, players.c.last_name)
-        .join(best, (best.c.game_id == each.c.game_id) & (best.c.ordinal == _MANY - 1 - each.c.best % _MANY))
-        .join(players, players.c.id == each.c.player_id)
-        .order_by(each.c.game_id)
+        .join(
+            best,
+            (best.c.game_id == per_player.c.game_id)
+            & (best.c.ordinal == _ORDINAL_RANGE - 1 - per_player.c.best % _ORDINAL_RANGE),
+        )
+        .join(players, players.c.id == per_player.c.player_id)
+        .order_by(per_player.c.game_id)
     )
 
 
-def _before() -> AnySelect:
+def _previous_best_query() -> AnySelect:
     """Build the query for `Standings.before`. Scores arrive in any order, so reported later guesses count too."""
-    asked, earlier, told = guesses.alias(), guesses.alias(), guesses.alias()
-    had = select(func.max(func.coalesce(earlier.c.points, func.length(earlier.c.symbols) * IN_PLACE))).where(
-        *_same(earlier, asked), earlier.c.number < asked.c.number
-    )
-    was_told = select(func.max(func.coalesce(told.c.points, 0))).where(
-        *_same(told, asked), not_(listed(told.c.id, "untold"))
+    requested, earlier, reported = guesses.alias(), guesses.alias(), guesses.alias()
+    earlier_best = select(
+        func.max(func.coalesce(earlier.c.points, func.length(earlier.c.symbols) * IN_PLACE))
+    ).where(*_same_player_and_game(earlier, requested), earlier.c.number < requested.c.number)
+    reported_best = select(func.max(func.coalesce(reported.c.points, 0))).where(
+        *_same_player_and_game(reported, requested), not_(listed(reported.c.id, "unreported"))
     )
     return select(
-        asked.c.game_id,
-        asked.c.id,
-        func.coalesce(had.scalar_subquery(), 0).label("earlier_best"),
-        func.coalesce(was_told.scalar_subquery(), 0).label("told_best"),
-    ).where(listed(asked.c.id, "untold"), asked.c.late.is_(False))
+        requested.c.game_id,
+        requested.c.id,
+        func.coalesce(earlier_best.scalar_subquery(), 0).label("earlier_best"),
+        func.coalesce(reported_best.scalar_subquery(), 0).label("reported_best"),
+    ).where(listed(requested.c.id, "unreported"), requested.c.late.is_(False))
 
 
-def _same(one: FromClause, other: FromClause) -> tuple[ColumnElement[bool], ...]:
+def _same_player_and_game(one: FromClause, other: FromClause) -> tuple[ColumnElement[bool], ...]:
     """Match the guesses in ``one`` that are not late and have the same player and game as ``other``."""
     return (
         one.c.game_id == other.c.game_id,
@@ -212,12 +220,12 @@ def _same(one: FromClause, other: FromClause) -> tuple[ColumnElement[bool], ...]
     )
 
 
-_BEFORE = _before()
+_PREVIOUS_BEST = _previous_best_query()
 
 
-def _places(bests: Iterable[AnyRow]) -> Iterator[Place]:
+def _rank_players(bests: Iterable[AnyRow]) -> Iterator[Place]:
     """Turn each player's best guess into a standing, best first."""
-    for rank, row in enumerate(sorted(bests, key=_order), 1):
+    for rank, row in enumerate(sorted(bests, key=_rank_key), 1):
         yield Place(
             player_id=row.player_id,
             name=full_name(row.first_name, row.last_name),
@@ -232,5 +240,5 @@ def _places(bests: Iterable[AnyRow]) -> Iterator[Place]:
         )
 
 
-def _order(row: AnyRow) -> tuple[int, bool, int, int]:
+def _rank_key(row: AnyRow) -> tuple[int, bool, int, int]:
     return -net(row.best, row.hints), row.best is None, row.ordinal, row.player_id

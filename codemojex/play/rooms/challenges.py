@@ -27,7 +27,7 @@ from codemojex.store.schema import AnySelect, challenges, finishes, games, guess
 from codemojex.store.statements import upsert
 
 CODE_LENGTH = 8
-_DRAWS = 5
+_MAX_CODE_ATTEMPTS = 5
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,25 +69,25 @@ def finished(tx: Connection, player_id: int, game_id: int | None = None) -> Fini
     marks = list(tx.execute(_MARKS, {"game": game.id, "player": player_id}))
     cracked = any(guess.cracks for guess in marks)
     pegs = tuple((guess.exact or 0, guess.misplaced or 0) for guess in marks)
-    return FinishedGame(game, row.kind == RoomKind.PRIVATE and _opens_again(game), pegs, cracked, row.hints)
+    return FinishedGame(game, row.kind == RoomKind.PRIVATE and _can_reopen(game), pegs, cracked, row.hints)
 
 
-def _opens_again(game: GameView) -> bool:
+def _can_reopen(game: GameView) -> bool:
     """Return whether the game's keyboard, which may come from an earlier release, is still offered."""
     return keyboard(game.theme, game.level).chars == game.keyboard.chars
 
 
-def code_of(tx: Connection, player: Player, game: GameView, now: datetime, dice: Dice) -> str:
+def code_of(tx: Connection, player: Player, game: GameView, now: datetime, rng: Dice) -> str:
     """Return the challenge code for a solo game that ``player`` has finished. It is the same on every call."""
-    known = select(challenges.c.code).where(challenges.c.game_id == game.id)
+    existing_code = select(challenges.c.code).where(challenges.c.game_id == game.id)
     root = tx.execute(_ROOT, {"game": game.id}).scalar_one_or_none() or game.id
-    for _ in range(_DRAWS):
-        code = tx.execute(known).scalar_one_or_none()
+    for _ in range(_MAX_CODE_ATTEMPTS):
+        code = tx.execute(existing_code).scalar_one_or_none()
         if code is not None:
             return str(code)
-        values = {"code": "".join(dice.sample(ALPHABET, CODE_LENGTH)), "game_id": game.id, "root_id": root}
-        made = upsert(tx.dialect.name, challenges).on_conflict_do_nothing()
-        tx.execute(made, {**values, "player_id": player.id, "created_at": now})
+        values = {"code": "".join(rng.sample(ALPHABET, CODE_LENGTH)), "game_id": game.id, "root_id": root}
+        statement = upsert(tx.dialect.name, challenges).on_conflict_do_nothing()
+        tx.execute(statement, {**values, "player_id": player.id, "created_at": now})
     raise TryAgain("cannot generate an unused challenge code")
 
 
@@ -96,7 +96,7 @@ def code_behind(tx: Connection, game_id: int) -> str | None:
     return tx.execute(_ROOT.with_only_columns(challenges.c.code), {"game": game_id}).scalar_one_or_none()
 
 
-def accept(tx: Connection, player: Player, room: Room, code: str, now: datetime, dice: Dice) -> Challenge:
+def accept(tx: Connection, player: Player, room: Room, code: str, now: datetime, rng: Dice) -> Challenge:
     """Open a solo game without a time limit, with the secret of a challenge.
 
     Args:
@@ -108,21 +108,21 @@ def accept(tx: Connection, player: Player, room: Room, code: str, now: datetime,
         GameRunning: they must finish their open game first.
     """
     row = tx.execute(_CHALLENGE, {"code": code.upper()}).one_or_none() if may_be_code(code) else None
-    sealed = None if row is None else games_.game(tx, row.game_id)
+    original = None if row is None else games_.game(tx, row.game_id)
     if (
         row is None
-        or sealed is None
-        or sealed.secret is None
-        or sealed.nonce is None
-        or not _opens_again(sealed)
+        or original is None
+        or original.secret is None
+        or original.nonce is None
+        or not _can_reopen(original)
     ):
         raise NoSuchChallenge(code)
-    if tx.execute(_KNOWN, {"root": row.root_id, "player": player.id}).scalar_one():
+    if tx.execute(_ALREADY_PLAYED, {"root": row.root_id, "player": player.id}).scalar_one():
         raise CodeKnown
-    options = GameOptions(sealed.level, sealed.mode, sealed.theme, fixed_secret=sealed.secret)
-    limits = Limits(alone=sealed.guess_limit)
-    game = games_.open_game(tx, room, player, options, now, dice, sealed.nonce, limits)
-    tx.execute(_ACCEPT, {"opened": game.id, "challenge": row.id})
+    options = GameOptions(original.level, original.mode, original.theme, fixed_secret=original.secret)
+    limits = Limits(alone=original.guess_limit)
+    game = games_.open_game(tx, room, player, options, now, rng, original.nonce, limits)
+    tx.execute(_LINK_TO_CHALLENGE, {"opened": game.id, "challenge": row.id})
     name = full_name(row.first_name, row.last_name)
     return Challenge(game, row.player_id, name, DuelResult(row.won, row.guesses, row.hints))
 
@@ -162,14 +162,14 @@ _CHALLENGE = (
 )
 
 
-def _known() -> AnySelect:
+def _already_played_query() -> AnySelect:
     """Build the query for whether a player opened the original game, or any challenge derived from it."""
-    led = select(challenges.c.id).where(challenges.c.root_id == bindparam("root"))
-    same = or_(games.c.id == bindparam("root"), games.c.challenge_id.in_(led))
+    derived = select(challenges.c.id).where(challenges.c.root_id == bindparam("root"))
+    same = or_(games.c.id == bindparam("root"), games.c.challenge_id.in_(derived))
     return select(exists().where(same, games.c.opened_by == bindparam("player")))
 
 
-_KNOWN = _known()
-_ACCEPT: Any = (
+_ALREADY_PLAYED = _already_played_query()
+_LINK_TO_CHALLENGE: Any = (
     update(games).where(games.c.id == bindparam("opened")).values(challenge_id=bindparam("challenge"))
 )

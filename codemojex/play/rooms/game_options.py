@@ -50,13 +50,15 @@ def wishes_said(words: str | None) -> Wishes:
     return Wishes(Level(level), Mode(mode), theme, int(minutes[0]) if minutes else None)
 
 
-def complete_wishes(tx: Connection, wishes: Wishes, room: Room, player: Player, usual: Wishes) -> GameOptions:
+def complete_wishes(
+    tx: Connection, requested: Wishes, room: Room, player: Player, defaults: Wishes
+) -> GameOptions:
     """Return the options of the game that ``player`` gets in ``room``.
 
-    Unset options come from the settings of the group, or else of the player, and then from ``usual``. The last resort
-    is the default mode and theme, at the level of the group's or the player's last game.
+    Unset options come from the settings of the group, or else of the player, and then from ``defaults``. The last
+    resort is the default mode and theme, at the level of the group's or the player's last game.
     """
-    return options_for(tx, room, player.id, player.mode, usual, wishes)
+    return options_for(tx, room, player.id, player.mode, defaults, requested)
 
 
 def options_for(
@@ -64,21 +66,21 @@ def options_for(
     room: Room,
     player_id: int,
     chosen_mode: str | None,
-    usual: Wishes,
-    wishes: Wishes | None = None,
+    defaults: Wishes,
+    requested: Wishes | None = None,
 ) -> GameOptions:
     """Return what `complete_wishes` does, for a player or a room that may not be stored yet."""
-    together = room.chat_id is not None and not room.alone
-    if together and room.chat_id is not None:
-        said = chosen(tx, room.chat_id, room.thread_id)
+    in_group = room.chat_id is not None and not room.alone
+    if in_group and room.chat_id is not None:
+        settings = chosen(tx, room.chat_id, room.thread_id)
     else:
-        said = {} if chosen_mode is None else {"mode": chosen_mode}
-    wished = (wishes or Wishes()).before(_read(said)).before(usual)
-    level = wished.level or (played_in(tx, room.id) if together else standing_level(tx, player_id))
-    return GameOptions(level, wished.mode or DEFAULT_MODE, wished.theme or DEFAULT_THEME, wished.minutes)
+        settings = {} if chosen_mode is None else {"mode": chosen_mode}
+    merged = (requested or Wishes()).before(_from_settings(settings)).before(defaults)
+    level = merged.level or (played_in(tx, room.id) if in_group else standing_level(tx, player_id))
+    return GameOptions(level, merged.mode or DEFAULT_MODE, merged.theme or DEFAULT_THEME, merged.minutes)
 
 
-def _read(chosen: Chosen) -> Wishes:
+def _from_settings(chosen: Chosen) -> Wishes:
     """Return the game options among a chat's settings."""
     level, mode, clock = (chosen.get(name) for name in ("level", "mode", "clock"))
     return Wishes(
@@ -91,24 +93,24 @@ def _read(chosen: Chosen) -> Wishes:
 
 def standing_level(tx: Connection, player_id: int) -> Level:
     """Return the level of the player's last finished game alone or with friends, or the first level."""
-    found = tx.execute(_LAST, {"player": player_id}).scalar_one_or_none()
+    found = tx.execute(_LAST_LEVEL_OF_PLAYER, {"player": player_id}).scalar_one_or_none()
     return Level.FIRST if found is None else Level(found)
 
 
 def played_in(tx: Connection, room_id: int) -> Level:
     """Return the level of the last game played in a group, or the first level."""
-    found = tx.execute(_LAST_IN, {"room": room_id}).scalar_one_or_none()
+    found = tx.execute(_LAST_LEVEL_IN_ROOM, {"room": room_id}).scalar_one_or_none()
     return Level.FIRST if found is None else Level(found)
 
 
-_LAST_IN = (
+_LAST_LEVEL_IN_ROOM = (
     select(games.c.level)
     .where(games.c.room_id == bindparam("room"), exists().where(finishes.c.game_id == games.c.id))
     .order_by(games.c.id.desc())
     .limit(1)
 )
 # Dailies and group games are left out, because the player did not choose their level.
-_LAST = (
+_LAST_LEVEL_OF_PLAYER = (
     select(games.c.level)
     .join(finishes, finishes.c.game_id == games.c.id)
     .join(rooms, rooms.c.id == games.c.room_id)

@@ -55,7 +55,7 @@ class Limits:
 LEAST_MINUTES, MOST_MINUTES = 1, 24 * 60
 INSTEAD = "instead"  # argument of `/new`: give up the open game
 NEXT = "next"  # argument of `/new`: start after the open game
-_MINUTES_TOGETHER = 15
+_DEFAULT_SHARED_MINUTES = 15
 
 
 class GameState(StrEnum):
@@ -142,7 +142,7 @@ def open_game(
     player: Player,
     options: GameOptions,
     now: datetime,
-    dice: Dice,
+    rng: Dice,
     nonce: str,
     limits: Limits,
 ) -> GameView:
@@ -152,14 +152,14 @@ def open_game(
         GameRunning: the room already has an open game.
         BadOption: an option is invalid.
     """
-    keys = keyboard(options.theme, options.level)
-    secret = _secret(options, keys, dice)
+    game_keyboard = keyboard(options.theme, options.level)
+    secret = _secret(options, game_keyboard, rng)
     values = {
         "room_id": room.id,
         "mode": options.mode,
         "level": options.level,
         "theme": options.theme,
-        "keyboard": "".join(keys.chars),
+        "keyboard": "".join(game_keyboard.chars),
         "secret": "".join(secret),
         "nonce": nonce,
         "commitment": commitment(secret, nonce),
@@ -169,20 +169,20 @@ def open_game(
         "opened_at": now,
         "closes_at": _closes_at(room, options, now),
     }
-    row = tx.execute(_open(tx.dialect.name), values).one_or_none()
+    row = tx.execute(_insert_game(tx.dialect.name), values).one_or_none()
     if row is not None:
         changes.note(tx, changes.room(room.id))
         return as_view(row)
-    present = running(tx, room)
-    if present is None:
+    existing = running(tx, room)
+    if existing is None:
         raise TryAgain("the conflicting game has just ended")
     wanted = words(options) if room.alone or room.chat_id is not None else None
-    raise GameRunning(present.opened_at, wanted, alone=room.alone)
+    raise GameRunning(existing.opened_at, wanted, alone=room.alone)
 
 
 def running(tx: Connection, room: Room) -> GameView | None:
     """Return the open game of ``room``, without its secret."""
-    return _one(tx, _RUNNING, {"room": room.id})
+    return _fetch_one(tx, _RUNNING, {"room": room.id})
 
 
 def unplayed(tx: Connection, room: Room) -> int | None:
@@ -192,8 +192,8 @@ def unplayed(tx: Connection, room: Room) -> int | None:
 
 def plan_next(tx: Connection, room: Room, options: GameOptions) -> bool:
     """Schedule a game to follow the room's open one. Return False if none is open."""
-    here = games.c.room_id == room.id, games.c.state == IS_OPEN
-    planned = update(games).where(*here).values(next=words(options)).returning(games.c.id)
+    conditions = games.c.room_id == room.id, games.c.state == IS_OPEN
+    planned = update(games).where(*conditions).values(next=words(options)).returning(games.c.id)
     return tx.execute(planned).one_or_none() is not None
 
 
@@ -204,12 +204,12 @@ def planned(tx: Connection, room: Room) -> str | None:
 
 def latest(tx: Connection, room: Room) -> GameView | None:
     """Return the last closed game of ``room``, with its secret and nonce."""
-    return _one(tx, _LATEST, {"room": room.id})
+    return _fetch_one(tx, _LATEST, {"room": room.id})
 
 
 def game(tx: Connection, game_id: int) -> GameView | None:
     """Return a game by id, with its secret only if it is closed."""
-    return _one(tx, _GAME, {"game": game_id}) if is_valid_id(game_id) else None
+    return _fetch_one(tx, _GAME, {"game": game_id}) if is_valid_id(game_id) else None
 
 
 def is_valid_id(game_id: int) -> bool:
@@ -219,8 +219,8 @@ def is_valid_id(game_id: int) -> bool:
 
 def words(options: GameOptions) -> str:
     """Return the arguments of `/new` that give these options."""
-    said = [options.level, options.mode, options.theme]
-    return " ".join(said if options.minutes is None else [*said, str(options.minutes)])
+    arguments = [options.level, options.mode, options.theme]
+    return " ".join(arguments if options.minutes is None else [*arguments, str(options.minutes)])
 
 
 def check_minutes(minutes: int) -> None:
@@ -234,16 +234,16 @@ def _closes_at(room: Room, options: GameOptions, now: datetime) -> datetime | No
     if room.kind is RoomKind.DAILY:
         return None
     if minutes is None:
-        return None if room.alone else now + timedelta(minutes=_MINUTES_TOGETHER)
+        return None if room.alone else now + timedelta(minutes=_DEFAULT_SHARED_MINUTES)
     check_minutes(minutes)
     return now + timedelta(minutes=minutes)
 
 
-def _secret(options: GameOptions, keys: Keyboard, dice: Dice) -> tuple[str, ...]:
+def _secret(options: GameOptions, game_keyboard: Keyboard, rng: Dice) -> tuple[str, ...]:
     if options.fixed_secret is None:
-        return draw(keys, dice)
+        return draw(game_keyboard, rng)
     try:
-        return check_guess(options.fixed_secret, keys)
+        return check_guess(options.fixed_secret, game_keyboard)
     except GuessRefused:
         raise BadOption("".join(options.fixed_secret)) from None
 
@@ -293,12 +293,12 @@ _GAME = _QUERY.where(games.c.id == bindparam("game"))
 
 
 @cache
-def _open(dialect: str) -> Any:
+def _insert_game(dialect: str) -> Any:
     return upsert(dialect, games).on_conflict_do_nothing().returning(*COLUMNS)
 
 
-def _one(tx: Connection, query: AnySelect, about: dict[str, int]) -> GameView | None:
-    row = tx.execute(query, about).one_or_none()
+def _fetch_one(tx: Connection, query: AnySelect, params: dict[str, int]) -> GameView | None:
+    row = tx.execute(query, params).one_or_none()
     return None if row is None else as_view(row)
 
 

@@ -16,7 +16,7 @@ from sqlalchemy import Connection, bindparam, func, select
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store.schema import chats
 
-_PLACE = struct.Struct(">qq")
+_CHAT_AND_TOPIC = struct.Struct(">qq")
 _SIGNATURE_BYTES = 14  # makes 30 bytes in all, which base64 encodes without padding
 _TOKEN = re.compile(r"[A-Za-z0-9_-]{40}")
 
@@ -27,25 +27,25 @@ def token(key: bytes, chat_id: int, thread_id: int = 0) -> str:
     Args:
         key: `Rules.key`, the bot token as bytes.
     """
-    place = _PLACE.pack(chat_id, thread_id)
-    signature = hmac.digest(key, b"codemojex group link " + place, "sha256")[:_SIGNATURE_BYTES]
-    return base64.urlsafe_b64encode(place + signature).decode()
+    payload = _CHAT_AND_TOPIC.pack(chat_id, thread_id)
+    signature = hmac.digest(key, b"codemojex group link " + payload, "sha256")[:_SIGNATURE_BYTES]
+    return base64.urlsafe_b64encode(payload + signature).decode()
 
 
 def parse(key: bytes, text: str) -> tuple[int, int] | None:
     """Return the chat id and topic that a token was made for, or None if ``text`` is not a valid token."""
     if not _TOKEN.fullmatch(text):
         return None
-    chat_id, thread_id = _PLACE.unpack_from(base64.urlsafe_b64decode(text))
+    chat_id, thread_id = _CHAT_AND_TOPIC.unpack_from(base64.urlsafe_b64decode(text))
     return (chat_id, thread_id) if hmac.compare_digest(text, token(key, chat_id, thread_id)) else None
 
 
 def find(tx: Connection, key: bytes, text: str) -> ChatRef | None:
     """Return the group of a token, or the supergroup that it has become. None if either is unknown."""
-    place = parse(key, text)
-    if place is None:
+    parsed = parse(key, text)
+    if parsed is None:
         return None
-    chat_id, thread_id = place
+    chat_id, thread_id = parsed
     row = tx.execute(_GROUP, {"chat": chat_id}).one_or_none()
     return None if row is None else ChatRef(row.id, row.kind, row.title, thread_id)
 

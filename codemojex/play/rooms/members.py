@@ -29,7 +29,7 @@ from codemojex.store.statements import listed, upsert
 ALPHABET = "23456789ABCDEFGHJKMNPQRSTUVWXYZ"
 CODE_LENGTH = 6
 IDLE = timedelta(hours=24)
-_DRAWS = 5
+_MAX_CODE_ATTEMPTS = 5
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,15 +58,15 @@ class Membership:
         return not self.playing and now - self.used_at >= IDLE
 
 
-def open_link(tx: Connection, player: Player, now: datetime, dice: Dice) -> Room:
+def open_link(tx: Connection, player: Player, now: datetime, rng: Dice) -> Room:
     """Return the player's link room, creating and joining one if they are in none."""
-    _lock(tx, player.id)
-    present = joined(tx, player.id)
-    if present is not None:
-        wake(tx, present, player.id, now)
-        return present
-    room = _open(tx, now, dice)
-    _enter(tx, room, player.id, now)
+    _lock_player(tx, player.id)
+    current = joined(tx, player.id)
+    if current is not None:
+        wake(tx, current, player.id, now)
+        return current
+    room = _create_room(tx, now, rng)
+    _add_member(tx, room, player.id, now)
     return room
 
 
@@ -77,7 +77,7 @@ def may_be_code(text: str) -> bool:
 
 def has_room(tx: Connection, code: str) -> bool:
     """Return whether `join` would find a room with ``code``."""
-    return may_be_code(code) and tx.execute(_coming_in(code.strip().upper())).first() is not None
+    return may_be_code(code) and tx.execute(_room_by_code(code.strip().upper())).first() is not None
 
 
 def join(tx: Connection, player: Player, code: str, now: datetime) -> Room:
@@ -86,17 +86,17 @@ def join(tx: Connection, player: Player, code: str, now: datetime) -> Room:
     Raises:
         NoSuchRoom: no room has this code. The player stays where they were.
     """
-    row = tx.execute(_coming_in(code.strip().upper())).one_or_none() if may_be_code(code) else None
+    row = tx.execute(_room_by_code(code.strip().upper())).one_or_none() if may_be_code(code) else None
     if row is None:
         raise NoSuchRoom(code)
     room = as_room(row)
-    _lock(tx, player.id)
-    present = joined(tx, player.id)
-    if present is None or present.id != room.id:
-        _go(tx, player.id, now)
-        _enter(tx, room, player.id, now)
-        if present is not None:
-            _close_unused(tx, present)
+    _lock_player(tx, player.id)
+    current = joined(tx, player.id)
+    if current is None or current.id != room.id:
+        _remove_member(tx, player.id, now)
+        _add_member(tx, room, player.id, now)
+        if current is not None:
+            _delete_if_unused(tx, current)
     else:
         wake(tx, room, player.id, now)
     return room
@@ -104,31 +104,31 @@ def join(tx: Connection, player: Player, code: str, now: datetime) -> Room:
 
 def wake(tx: Connection, room: Room, player_id: int, now: datetime) -> None:
     """Record that a member has used their room, which keeps it from being dormant for them."""
-    theirs = members.c.room_id == room.id, members.c.player_id == player_id
-    tx.execute(update(members).where(*theirs).values(active_at=now))
+    conditions = members.c.room_id == room.id, members.c.player_id == player_id
+    tx.execute(update(members).where(*conditions).values(active_at=now))
 
 
 def leave(tx: Connection, player: Player, now: datetime) -> Room | None:
     """Take the player out of their link room, and return it; None if they were in none."""
-    _lock(tx, player.id)
-    present = joined(tx, player.id)
-    if present is not None:
-        _go(tx, player.id, now)
-        _close_unused(tx, present)
-    return present
+    _lock_player(tx, player.id)
+    current = joined(tx, player.id)
+    if current is not None:
+        _remove_member(tx, player.id, now)
+        _delete_if_unused(tx, current)
+    return current
 
 
 def owned(tx: Connection, player_id: int) -> tuple[Room, list[Member]] | None:
     """Return the link room that a player owns, and its other members. The longest-standing member is the owner."""
     room = joined(tx, player_id)
-    here = [] if room is None else present(tx, room.id)
-    return (room, here[1:]) if room is not None and here[0].player_id == player_id else None
+    room_members = [] if room is None else present(tx, room.id)
+    return (room, room_members[1:]) if room is not None and room_members[0].player_id == player_id else None
 
 
 def put_out(tx: Connection, player_id: int, now: datetime) -> None:
     """Remove a player from their link room. Call `change_code` too, or they can rejoin."""
-    _lock(tx, player_id)
-    _go(tx, player_id, now)
+    _lock_player(tx, player_id)
+    _remove_member(tx, player_id, now)
 
 
 def wait_for(tx: Connection, room: Room, friends: int | None) -> None:
@@ -136,10 +136,10 @@ def wait_for(tx: Connection, room: Room, friends: int | None) -> None:
     tx.execute(update(rooms).where(rooms.c.id == room.id).values(awaits=friends))
 
 
-def change_code(tx: Connection, room: Room, dice: Dice) -> str:
+def change_code(tx: Connection, room: Room, rng: Dice) -> str:
     """Give a link room a new code, which invalidates the old one."""
-    for _ in range(_DRAWS):
-        code = _draw(dice)
+    for _ in range(_MAX_CODE_ATTEMPTS):
+        code = _draw_code(rng)
         if tx.execute(_LINK.where(rooms.c.code == code)).first() is None:
             tx.execute(update(rooms).where(rooms.c.id == room.id).values(code=code, title=code))
             changes.note(tx, changes.room(room.id))
@@ -147,15 +147,15 @@ def change_code(tx: Connection, room: Room, dice: Dice) -> str:
     raise TryAgain("cannot generate an unused room code")
 
 
-def _draw(dice: Dice) -> str:
+def _draw_code(rng: Dice) -> str:
     """Draw a code with both letters and digits, because either alone could be read as a guess."""
     while True:
-        code = "".join(dice.sample(ALPHABET, CODE_LENGTH))
+        code = "".join(rng.sample(ALPHABET, CODE_LENGTH))
         if not (code.isalpha() or code.isdigit()):
             return code
 
 
-def _close_unused(tx: Connection, room: Room) -> None:
+def _delete_if_unused(tx: Connection, room: Room) -> None:
     """Delete a link room that has no members and no games."""
     # A joining player holds this row, so the check below sees them.
     tx.execute(select(rooms.c.id).where(rooms.c.id == room.id).with_for_update())
@@ -230,48 +230,48 @@ _MEMBERSHIP = _JOINED.add_columns(
 )
 
 
-def _coming_in(code: str) -> AnySelect:
+def _room_by_code(code: str) -> AnySelect:
     """Build the query for the room with a code, locked against deletion."""
     return _LINK.where(rooms.c.code == code).with_for_update(read=True, key_share=True)
 
 
-def _lock(tx: Connection, player_id: int) -> None:
+def _lock_player(tx: Connection, player_id: int) -> None:
     """Lock the player's row, so that two joins from different processes are serialized."""
     tx.execute(select(players.c.id).where(players.c.id == player_id).with_for_update(key_share=True))
 
 
-def _open(tx: Connection, now: datetime, dice: Dice) -> Room:
-    for _ in range(_DRAWS):
-        code = _draw(dice)
+def _create_room(tx: Connection, now: datetime, rng: Dice) -> Room:
+    for _ in range(_MAX_CODE_ATTEMPTS):
+        code = _draw_code(rng)
         # The title must not be a person's name, which would survive their being forgotten.
         values = {"kind": RoomKind.LINK, "title": code, "code": code, "created_at": now}
-        id = tx.execute(_found(tx.dialect.name), values).scalar_one_or_none()
+        id = tx.execute(_insert_room(tx.dialect.name), values).scalar_one_or_none()
         if id is not None:
             return Room(id, RoomKind.LINK, None, 0, code, code)
     raise TryAgain("cannot generate an unused room code")
 
 
-def _enter(tx: Connection, room: Room, player_id: int, now: datetime) -> None:
+def _add_member(tx: Connection, room: Room, player_id: int, now: datetime) -> None:
     values = {"room_id": room.id, "player_id": player_id, "joined_at": now}
-    tx.execute(_come(tx.dialect.name), values)
+    tx.execute(_upsert_member(tx.dialect.name), values)
     changes.note(tx, changes.player(player_id), changes.room(room.id))
 
 
-def _go(tx: Connection, player_id: int, now: datetime) -> None:
-    here = members.c.player_id == player_id, _PRESENT
-    left = tx.execute(update(members).where(*here).values(left_at=now).returning(members.c.room_id))
+def _remove_member(tx: Connection, player_id: int, now: datetime) -> None:
+    conditions = members.c.player_id == player_id, _PRESENT
+    left = tx.execute(update(members).where(*conditions).values(left_at=now).returning(members.c.room_id))
     changes.note(tx, changes.player(player_id), *map(changes.room, left.scalars()))
 
 
 @cache
-def _found(dialect: str) -> Any:
+def _insert_room(dialect: str) -> Any:
     """Build the insert of a room, which returns no row if the code is taken."""
     return upsert(dialect, rooms).on_conflict_do_nothing(index_elements=["code"]).returning(rooms.c.id)
 
 
 @cache
-def _come(dialect: str) -> Any:
+def _upsert_member(dialect: str) -> Any:
     """Build the upsert of a membership."""
-    coming = upsert(dialect, members)
-    again = {"joined_at": coming.excluded.joined_at, "left_at": null()}
-    return coming.on_conflict_do_update(index_elements=["room_id", "player_id"], set_=again)
+    statement = upsert(dialect, members)
+    rejoined = {"joined_at": statement.excluded.joined_at, "left_at": null()}
+    return statement.on_conflict_do_update(index_elements=["room_id", "player_id"], set_=rejoined)

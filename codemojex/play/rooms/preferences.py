@@ -51,8 +51,8 @@ class Setting:
 
     def word(self, typed: str) -> str | None:
         """Return the normalized form of a typed value; None if it is invalid."""
-        low = typed.lower()
-        return low if low in self.words else self.other(typed)
+        lowered = typed.lower()
+        return lowered if lowered in self.words else self.other(typed)
 
     def word_of(self, stored: object) -> str | None:
         """Return the value for a stored form; None if it is unset or no longer valid."""
@@ -66,7 +66,7 @@ def _words(words: Iterable[str]) -> dict[str, Any]:
     return {str(word): str(word) for word in words}
 
 
-def _minutes(typed: str) -> str | None:
+def _parse_minutes(typed: str) -> str | None:
     if not (typed.isascii() and typed.isdigit()) or len(typed) > 4:
         return None
     return str(int(typed)) if LEAST_MINUTES <= int(typed) <= MOST_MINUTES else None
@@ -75,16 +75,16 @@ def _minutes(typed: str) -> str | None:
 _HOURS = ("08:00", "09:00", "10:00", "12:00", "15:00", "18:00", "19:00", "20:00", "21:00")
 
 
-def _hour(typed: str) -> str | None:
+def _parse_time(typed: str) -> str | None:
     minute = read_clock(typed)
     return None if minute is None else clock(minute)
 
 
-def _table_of(*settings: Setting) -> Mapping[str, Setting]:
+def _by_name(*settings: Setting) -> Mapping[str, Setting]:
     return MappingProxyType({setting.name: setting for setting in settings})
 
 
-PERSONAL = _table_of(
+PERSONAL = _by_name(
     Setting("language", {**_words(LANGUAGES), "auto": None}, "auto", column="locale"),
     Setting("mode", _words(Mode), DEFAULT_MODE, column="mode"),
     Setting("name", {"shown": True, "hidden": False}, "hidden", column="named"),
@@ -93,14 +93,14 @@ PERSONAL = _table_of(
 )
 """The settings of a player."""
 
-SHARED = _table_of(
+SHARED = _by_name(
     Setting("level", _words(Level), Level.FIRST, of_topic=True),
     Setting("mode", _words(Mode), DEFAULT_MODE, column="mode", of_topic=True),
-    Setting("clock", _words(["5", "10", "15", "30", "60"]), "15", of_topic=True, other=_minutes),
+    Setting("clock", _words(["5", "10", "15", "30", "60"]), "15", of_topic=True, other=_parse_minutes),
     Setting("theme", _words(THEMES), DEFAULT_THEME, of_topic=True),
     Setting("start", _words(["everybody", "admins"]), "everybody"),
     Setting("next", _words(["off", "on"]), "off", of_topic=True),
-    Setting("daily", _words(["off", *_HOURS]), "off", of_topic=True, inherited=False, other=_hour),
+    Setting("daily", _words(["off", *_HOURS]), "off", of_topic=True, inherited=False, other=_parse_time),
     Setting("coach", _words(["off", "on"]), "off", of_topic=True),
     Setting("quiet", _words(["off", "on"]), "off"),
     Setting("pin", _words(["on", "off"]), "on"),
@@ -117,11 +117,11 @@ def settings_of(chat_id: int) -> Mapping[str, Setting]:
 
 def chosen(tx: Connection, chat_id: int, thread_id: int = 0) -> dict[str, str]:
     """Return the chosen values that apply in a chat or topic; empty for an unknown chat."""
-    row = tx.execute(_row(_table(chat_id)), {"id": chat_id}).one_or_none()
+    row = tx.execute(_settings_query(_table(chat_id)), {"id": chat_id}).one_or_none()
     return {} if row is None else words_in(row, settings_of(chat_id), thread_id)
 
 
-class _Kept(Protocol):
+class _HasSettings(Protocol):
     """Anything with a ``settings`` JSON column."""
 
     @property
@@ -130,17 +130,17 @@ class _Kept(Protocol):
 
 def words_in(row: AnyRow, settings: Mapping[str, Setting], thread_id: int = 0) -> dict[str, str]:
     """Return the chosen values in a row of `players` or `chats`."""
-    kept = json.loads(row.settings or "{}")
-    kept |= {name: row._mapping[each.column] for name, each in settings.items() if each.column is not None}
-    found = {name: _word_in(kept, setting, thread_id) for name, setting in settings.items()}
+    values = json.loads(row.settings or "{}")
+    values |= {name: row._mapping[each.column] for name, each in settings.items() if each.column is not None}
+    found = {name: _word_in(values, setting, thread_id) for name, setting in settings.items()}
     return {name: word for name, word in found.items() if word is not None}
 
 
-def _word_in(kept: Mapping[str, Any], setting: Setting, thread_id: int) -> str | None:
+def _word_in(values: Mapping[str, Any], setting: Setting, thread_id: int) -> str | None:
     """Return the chosen value of one setting."""
-    stored = kept.get("topics", {}).get(str(thread_id), {}).get(setting.name) if setting.of_topic else None
+    stored = values.get("topics", {}).get(str(thread_id), {}).get(setting.name) if setting.of_topic else None
     if stored is None and (setting.inherited or not thread_id):
-        stored = kept.get(setting.name)
+        stored = values.get(setting.name)
     return setting.word_of(stored)
 
 
@@ -151,32 +151,34 @@ def choose(tx: Connection, chat_id: int, setting: Setting, word: str, thread_id:
         word: a result of `Setting.word`.
     """
     table, value = _table(chat_id), setting.words.get(word, word)
-    here = update(table).where(table.c.id == chat_id)
+    statement = update(table).where(table.c.id == chat_id)
     topic = thread_id if setting.of_topic else 0
     if setting.column is not None and not topic:
-        tx.execute(here.values({setting.column: value}))
+        tx.execute(statement.values({setting.column: value}))
         return
     # Lock the row, so that concurrent changes do not overwrite each other.
-    before = select(table.c.settings).where(table.c.id == chat_id).with_for_update()
-    kept = json.loads(tx.execute(before).scalar_one_or_none() or "{}")
-    place = kept.setdefault("topics", {}).setdefault(str(topic), {}) if topic else kept
-    place[setting.name] = value
-    tx.execute(here.values(settings=json.dumps(kept)))
+    query = select(table.c.settings).where(table.c.id == chat_id).with_for_update()
+    values = json.loads(tx.execute(query).scalar_one_or_none() or "{}")
+    target = values.setdefault("topics", {}).setdefault(str(topic), {}) if topic else values
+    target[setting.name] = value
+    tx.execute(statement.values(settings=json.dumps(values)))
 
 
 def opened_by_admins(tx: Connection, ids: Collection[int]) -> set[int]:
     """Return those of these groups in which only admins may start games."""
-    return {row.id for row in tx.execute(_KEPT, {"ids": ids}) if is_chosen(row, "start", "admins")}
+    return {row.id for row in tx.execute(_GROUP_SETTINGS, {"ids": ids}) if is_chosen(row, "start", "admins")}
 
 
-def is_chosen(group: _Kept, name: str, word: str, thread_id: int = 0) -> bool:
+def is_chosen(group: _HasSettings, name: str, word: str, thread_id: int = 0) -> bool:
     """Return whether a group or topic has chosen ``word``, which must not be the default."""
     if group.settings is None:
         return False
     return _word_in(json.loads(group.settings), SHARED[name], thread_id) == word
 
 
-_KEPT = select(chats.c.id, chats.c.settings).where(listed(chats.c.id, "ids"), chats.c.settings.is_not(None))
+_GROUP_SETTINGS = select(chats.c.id, chats.c.settings).where(
+    listed(chats.c.id, "ids"), chats.c.settings.is_not(None)
+)
 
 
 def _table(chat_id: int) -> Table:
@@ -184,7 +186,7 @@ def _table(chat_id: int) -> Table:
 
 
 @cache
-def _row(table: Table) -> Any:
+def _settings_query(table: Table) -> Any:
     settings = PERSONAL if table is players else SHARED
     columns = [table.c[each.column] for each in settings.values() if each.column is not None]
     return select(table.c.settings, *columns).where(table.c.id == bindparam("id"))

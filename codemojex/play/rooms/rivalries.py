@@ -96,25 +96,25 @@ def between(tx: Connection, player_id: int, rival_id: int) -> Rivalry | None:
 def scores(tx: Connection, pairs: Collection[tuple[int, int]]) -> dict[tuple[int, int], DuelScore]:
     """Return the score of each (player, rival) pair from the player's side, in at most one statement."""
     rows: dict[tuple[int, int], list[AnyRow]] = {pair: [] for pair in pairs}
-    about = {"players": {player for player, _ in pairs}, "rivals": {rival for _, rival in pairs}}
-    for row in tx.execute(_grouped_by_pair(), about) if pairs else ():
+    params = {"players": {player for player, _ in pairs}, "rivals": {rival for _, rival in pairs}}
+    for row in tx.execute(_grouped_by_pair(), params) if pairs else ():
         rows.get((row.player_id, row.rival_id), []).append(row)
     return {pair: _score(duels) for pair, duels in rows.items()}
 
 
 def latest(tx: Connection, player_id: int, limit: int) -> list[Rivalry]:
     """Return up to ``limit`` rivalries, the most recently played first. Forgotten rivals are left out."""
-    rivals = tx.execute(_latest(), {"player": player_id, "limit": limit}).scalars().all()
+    rivals = tx.execute(_recent_rivals(), {"player": player_id, "limit": limit}).scalars().all()
     return [found for rival_id in rivals if (found := between(tx, player_id, rival_id)) is not None]
 
 
 def standings(tx: Connection, player_id: int, limit: int) -> list[Standing]:
     """Like `latest`, but rivals whose rematch is waiting come first. Takes at most three statements."""
-    rivals = tx.execute(_most_urgent(), {"player": player_id, "limit": limit}).all()
+    rivals = tx.execute(_rivals_by_priority(), {"player": player_id, "limit": limit}).all()
     if not rivals:
         return []
-    about = {"player": player_id, "games": {each.last for each in rivals}}
-    duels = {row.game_id: row for row in tx.execute(_described(), about)}
+    params = {"player": player_id, "games": {each.last for each in rivals}}
+    duels = {row.game_id: row for row in tx.execute(_duel_details(), params)}
     score = scores(tx, [(player_id, each.rival_id) for each in rivals])
     found = []
     for rival_id, last, received, sent in rivals:
@@ -133,12 +133,14 @@ def total(tx: Connection, player_id: int) -> DuelScore:
 
 def results(tx: Connection, game_id: int, player_id: int, rival_id: int) -> tuple[DuelResult, DuelResult]:
     """Return the player's result and the rival's in one of their duels."""
-    return _results(tx.execute(_one(), {"player": player_id, "rival": rival_id, "game": game_id}).one())
+    return _results(
+        tx.execute(_single_duel(), {"player": player_id, "rival": rival_id, "game": game_id}).one()
+    )
 
 
 def pending_rematches(tx: Connection, player_id: int, rival_id: int) -> dict[int, int]:
     """Return the game ids of a pair's pending rematches, keyed by the player who sent them."""
-    rows = tx.execute(_pending(), {"player": player_id, "rival": rival_id})
+    rows = tx.execute(_pending_rematches_query(), {"player": player_id, "rival": rival_id})
     return {row.opened_by: row.id for row in rows}
 
 
@@ -204,25 +206,27 @@ def _duels(*, pair: bool, many: bool = False) -> Subquery:
 def _grouped(*, pair: bool) -> AnySelect:
     """Group duels by their results, which bounds the rows however many friends play a link."""
     duels = _duels(pair=pair)
-    same = [column for column in duels.c if column.name not in ("game_id", "player_id", "rival_id")]
-    return select(*same, func.count().label("duels"), func.max(duels.c.game_id).label("last")).group_by(*same)
+    columns = [column for column in duels.c if column.name not in ("game_id", "player_id", "rival_id")]
+    return select(*columns, func.count().label("duels"), func.max(duels.c.game_id).label("last")).group_by(
+        *columns
+    )
 
 
 @cache
 def _grouped_by_pair() -> AnySelect:
     duels = _duels(pair=True, many=True)
-    same = [column for column in duels.c if column.name != "game_id"]
-    return select(*same, func.count().label("duels")).group_by(*same)
+    columns = [column for column in duels.c if column.name != "game_id"]
+    return select(*columns, func.count().label("duels")).group_by(*columns)
 
 
 @cache
-def _one() -> AnySelect:
+def _single_duel() -> AnySelect:
     duels = _duels(pair=True)
     return select(duels).where(duels.c.game_id == bindparam("game"))
 
 
 @cache
-def _latest() -> AnySelect:
+def _recent_rivals() -> AnySelect:
     duels = _duels(pair=False)
     return (
         select(duels.c.rival_id)
@@ -234,7 +238,7 @@ def _latest() -> AnySelect:
 
 
 @cache
-def _most_urgent() -> AnySelect:
+def _rivals_by_priority() -> AnySelect:
     duels, rematch = _duels(pair=False), games.alias("rematch")
     pending = (rematch.c.rematch_of == duels.c.game_id) & _is_pending(rematch, duels.c.rival_id)
     last = func.max(duels.c.game_id).label("last")
@@ -251,7 +255,7 @@ def _most_urgent() -> AnySelect:
 
 
 @cache
-def _described() -> AnySelect:
+def _duel_details() -> AnySelect:
     duels = _duels(pair=False)
     return (
         select(duels, games.c.opened_by, players.c.first_name, players.c.last_name)
@@ -262,7 +266,7 @@ def _described() -> AnySelect:
 
 
 @cache
-def _pending() -> AnySelect:
+def _pending_rematches_query() -> AnySelect:
     rematch = games.alias("rematch")
     return select(rematch.c.id, rematch.c.opened_by).where(
         rematch.c.rematch_of.in_(select(_duels(pair=True).c.game_id)),

@@ -83,7 +83,7 @@ def enter(tx: Connection, chat: ChatRef, now: datetime) -> Room:
     if kind is not RoomKind.PRIVATE:
         chat_id = met(tx, chat, now)
     values = {"kind": kind, "chat_id": chat_id, "thread_id": thread_id, "title": title, "created_at": now}
-    entered = tx.execute(_enter(tx.dialect.name), values)
+    entered = tx.execute(_upsert_room(tx.dialect.name), values)
     return Room(entered.scalar_one(), kind, chat_id, thread_id, title)
 
 
@@ -91,7 +91,7 @@ def find(tx: Connection, chat: ChatRef) -> Room | None:
     """Return the room of ``chat`` if it exists. Unlike `enter`, this writes nothing."""
     chat_id = supergroups_of(tx, [chat.id]).get(chat.id, chat.id)
     thread_id = 0 if chat.type == "private" else chat.thread_id or 0
-    row = tx.execute(_OF_CHAT, {"chat": chat_id, "thread": thread_id}).one_or_none()
+    row = tx.execute(_ROOM_BY_CHAT, {"chat": chat_id, "thread": thread_id}).one_or_none()
     return None if row is None else as_room(row)
 
 
@@ -107,24 +107,24 @@ def met(tx: Connection, group: ChatRef, now: datetime) -> int:
     Returns:
         Its id, or the supergroup's if it has been migrated.
     """
-    told = {"kind": group.type, "title": group.title or ""}
-    known = tx.execute(_KNOWN, {"chat": group.id}).one_or_none()
-    if known is not None and known.moved_to is not None:
-        return int(known.moved_to)
+    profile = {"kind": group.type, "title": group.title or ""}
+    stored = tx.execute(_GROUP_BY_ID, {"chat": group.id}).one_or_none()
+    if stored is not None and stored.moved_to is not None:
+        return int(stored.moved_to)
     # Most messages change nothing about their group, so skip the write.
     if (
-        known is None
-        or known.unreachable_at is not None
-        or told != {"kind": known.kind, "title": known.title}
+        stored is None
+        or stored.unreachable_at is not None
+        or profile != {"kind": stored.kind, "title": stored.title}
     ):
-        tx.execute(_meet(tx.dialect.name), {"id": group.id, "created_at": now, **told})
+        tx.execute(_upsert_group(tx.dialect.name), {"id": group.id, "created_at": now, **profile})
     return group.id
 
 
 def is_in(tx: Connection, chat_id: int) -> bool:
     """Return whether the bot is known to be in a group."""
-    known = tx.execute(_KNOWN, {"chat": chat_id}).one_or_none()
-    return known is not None and known.unreachable_at is None and known.moved_to is None
+    stored = tx.execute(_GROUP_BY_ID, {"chat": chat_id}).one_or_none()
+    return stored is not None and stored.unreachable_at is None and stored.moved_to is None
 
 
 def sees(tx: Connection, chat_id: int, everything: bool) -> None:
@@ -139,8 +139,8 @@ def sees_all(tx: Connection, chat_id: int) -> bool:
 
 def unreachable(tx: Connection, chat_id: int, now: datetime) -> None:
     """Mark a group as unreachable until it is seen again. An unknown id is ignored."""
-    gone = chats.c.id == chat_id, chats.c.unreachable_at.is_(None)
-    tx.execute(update(chats).where(*gone).values(unreachable_at=now))
+    conditions = chats.c.id == chat_id, chats.c.unreachable_at.is_(None)
+    tx.execute(update(chats).where(*conditions).values(unreachable_at=now))
 
 
 def met_in_private(tx: Connection, person_id: int) -> bool:
@@ -173,24 +173,24 @@ def as_room(row: AnyRow) -> Room:
 
 
 @cache
-def _enter(dialect: str) -> Any:
+def _upsert_room(dialect: str) -> Any:
     """Build the upsert of a room, which returns its id."""
-    entered = upsert(dialect, rooms)
-    changed = {"title": entered.excluded.title}
-    here = ["chat_id", "thread_id"]
-    return entered.on_conflict_do_update(index_elements=here, set_=changed).returning(rooms.c.id)
+    statement = upsert(dialect, rooms)
+    changed = {"title": statement.excluded.title}
+    key_columns = ["chat_id", "thread_id"]
+    return statement.on_conflict_do_update(index_elements=key_columns, set_=changed).returning(rooms.c.id)
 
 
 @cache
-def _meet(dialect: str) -> Any:
+def _upsert_group(dialect: str) -> Any:
     """Build the upsert of a group."""
-    found = upsert(dialect, chats)
-    changed = {"kind": found.excluded.kind, "title": found.excluded.title, "unreachable_at": null()}
-    return found.on_conflict_do_update(index_elements=["id"], set_=changed)
+    statement = upsert(dialect, chats)
+    changed = {"kind": statement.excluded.kind, "title": statement.excluded.title, "unreachable_at": null()}
+    return statement.on_conflict_do_update(index_elements=["id"], set_=changed)
 
 
 _BY_ID = select(*COLUMNS).where(rooms.c.id == bindparam("room"))
-_OF_CHAT = select(*COLUMNS).where(
+_ROOM_BY_CHAT = select(*COLUMNS).where(
     rooms.c.chat_id == bindparam("chat"), rooms.c.thread_id == bindparam("thread")
 )
 # Telegram gives a private chat the id of the person in it.
@@ -204,6 +204,6 @@ _MOVED = select(chats.c.id, chats.c.moved_to).where(
     listed(chats.c.id, "chats"), chats.c.moved_to.is_not(None)
 )
 _SEES_ALL = select(chats.c.sees_all).where(chats.c.id == bindparam("chat"))
-_KNOWN = select(chats.c.kind, chats.c.title, chats.c.unreachable_at, chats.c.moved_to).where(
+_GROUP_BY_ID = select(chats.c.kind, chats.c.title, chats.c.unreachable_at, chats.c.moved_to).where(
     chats.c.id == bindparam("chat")
 )

@@ -78,8 +78,8 @@ class BoardView:
 
 
 # Boards with at least this many players are cached for this long.
-_CROWD = 500
-_KEPT = timedelta(seconds=15)
+_MIN_PLAYERS_TO_CACHE = 500
+_CACHE_TTL = timedelta(seconds=15)
 
 
 class SharedBoard(NamedTuple):
@@ -94,13 +94,13 @@ def board(
     tx: Connection,
     game_id: int,
     viewer_id: int | None = None,
-    kept: dict[tuple[int, bool], SharedBoard] | None = None,
+    cache: dict[tuple[int, bool], SharedBoard] | None = None,
     now: datetime | None = None,
 ) -> BoardView:
     """Return the board of a game as ``viewer_id`` may see it.
 
     Args:
-        kept: a cache that lets the viewers of a very large game share one query for a few seconds. It needs ``now``.
+        cache: a cache that lets the viewers of a very large game share one query for a few seconds. It needs ``now``.
 
     Raises:
         LookupError: there is no such game.
@@ -108,64 +108,64 @@ def board(
     view = games.game(tx, game_id)
     if view is None:
         raise LookupError(f"no game has the id {game_id}")
-    known = None if kept is None else kept.get((game_id, view.open))
-    if known is not None and now is not None and abs(now - known.at) < _KEPT:
-        mine = None if viewer_id is None else _standing(tx, view, known.table, viewer_id)
-        own = None if viewer_id is None else among(tx, [game_id], [viewer_id], ()).get(game_id)
-        if mine is not None and own is not None:
-            mine = replace(mine, guesses=own.places[0].guesses, hints=own.places[0].hints)
-        return BoardView(view, known.rows, mine)
-    table = standings(tx, [game_id])[game_id]
-    rows = board_rows(view, table)
-    if kept is not None and now is not None and len(rows) >= _CROWD:
-        for old in [key for key, each in kept.items() if abs(now - each.at) >= _KEPT]:
-            del kept[old]
-        kept[game_id, view.open] = SharedBoard(now, rows, table)
-    mine = None if viewer_id is None else _standing(tx, view, table, viewer_id)
+    cached = None if cache is None else cache.get((game_id, view.open))
+    if cached is not None and now is not None and abs(now - cached.at) < _CACHE_TTL:
+        mine = None if viewer_id is None else _standing(tx, view, cached.table, viewer_id)
+        own_standings = None if viewer_id is None else among(tx, [game_id], [viewer_id], ()).get(game_id)
+        if mine is not None and own_standings is not None:
+            mine = replace(mine, guesses=own_standings.places[0].guesses, hints=own_standings.places[0].hints)
+        return BoardView(view, cached.rows, mine)
+    game_standings = standings(tx, [game_id])[game_id]
+    rows = board_rows(view, game_standings)
+    if cache is not None and now is not None and len(rows) >= _MIN_PLAYERS_TO_CACHE:
+        for old in [key for key, each in cache.items() if abs(now - each.at) >= _CACHE_TTL]:
+            del cache[old]
+        cache[game_id, view.open] = SharedBoard(now, rows, game_standings)
+    mine = None if viewer_id is None else _standing(tx, view, game_standings, viewer_id)
     return BoardView(view, rows, mine)
 
 
-def boards(tx: Connection, these: Collection[GameView]) -> dict[int, BoardView]:
+def boards(tx: Connection, views: Collection[GameView]) -> dict[int, BoardView]:
     """Return the boards of these games without a viewer's standing, by game id."""
-    tables = standings(tx, [view.id for view in these])
-    return {view.id: BoardView(view, board_rows(view, tables[view.id])) for view in these}
+    standings_by_game = standings(tx, [view.id for view in views])
+    return {view.id: BoardView(view, board_rows(view, standings_by_game[view.id])) for view in views}
 
 
-def _hidden(view: GameView) -> bool:
+def _is_ranking_hidden(view: GameView) -> bool:
     """Return whether the ranking, and with it each player's best guess, is still secret."""
     return view.open and not view.mode.spec.live_ranking
 
 
-def board_rows(view: GameView, table: Standings) -> tuple[BoardRow, ...]:
+def board_rows(view: GameView, game_standings: Standings) -> tuple[BoardRow, ...]:
     """Return the standings as the game's mode shows them, in an order that reveals nothing more."""
-    rows = [_row(place, view) for place in table.places]
-    if _hidden(view):
+    rows = [_row(standing, view) for standing in game_standings.places]
+    if _is_ranking_hidden(view):
         rows.sort(key=lambda row: row.player_id)
     return tuple(rows)
 
 
-def _row(place: Place, view: GameView) -> BoardRow:
+def _row(standing: Place, view: GameView) -> BoardRow:
     best = Feedback()
-    if not _hidden(view):
-        best = feedback(view.mode, place.best, place.exact, place.misplaced, over=not view.open)
+    if not _is_ranking_hidden(view):
+        best = feedback(view.mode, standing.best, standing.exact, standing.misplaced, over=not view.open)
     return BoardRow(
-        rank=None if _hidden(view) else place.rank,
-        player_id=place.player_id,
-        name=place.name,
+        rank=None if _is_ranking_hidden(view) else standing.rank,
+        player_id=standing.player_id,
+        name=standing.name,
         best=best.points,
         exact=best.exact,
         misplaced=best.misplaced,
-        guesses=place.guesses,
-        hints=place.hints,
+        guesses=standing.guesses,
+        hints=standing.hints,
     )
 
 
-def _standing(tx: Connection, view: GameView, table: Standings, player_id: int) -> Standing:
-    place, of = table.of(player_id), 0 if _hidden(view) else table.placed
-    if place is None:
+def _standing(tx: Connection, view: GameView, game_standings: Standings, player_id: int) -> Standing:
+    standing, of = game_standings.of(player_id), 0 if _is_ranking_hidden(view) else game_standings.placed
+    if standing is None:
         return Standing(None, None, of, hints=len(hints.given(tx, view.id, player_id)))
-    row = _row(place, view)
-    return Standing(row.best, row.rank, of, place.guesses, place.hints)
+    row = _row(standing, view)
+    return Standing(row.best, row.rank, of, standing.guesses, standing.hints)
 
 
 class FeedLine(NamedTuple):
@@ -196,39 +196,39 @@ class Feed(NamedTuple):
     total: int
 
 
-def feed(tx: Connection, game: GameView, carried: Collection[str], most: int, page: int = 1) -> Feed:
+def feed(tx: Connection, game: GameView, carried: Collection[str], limit: int, page: int = 1) -> Feed:
     """Return the guesses ``carried``, and as many others from the given page as fit.
 
     Args:
         carried: the ids of the guesses whose results this message delivers.
-        most: the maximum number of lines, exceeded only if there are more carried guesses.
+        limit: the maximum number of lines, exceeded only if there are more carried guesses.
         page: 1 has the newest guesses.
     """
-    about = {"game": game.id, "carried": carried, "most": most, "skip": (page - 1) * most}
-    rows = fetch(tx, _PAGE, about)
-    told = {row.id for row in rows if row.id in carried}
-    others = [row.id for row in rows if row.id not in told]
-    shown = told.union(others[: max(0, most - len(told))])
+    params = {"game": game.id, "carried": carried, "max_rows": limit, "skip": (page - 1) * limit}
+    rows = fetch(tx, _PAGE, params)
+    carried_ids = {row.id for row in rows if row.id in carried}
+    others = [row.id for row in rows if row.id not in carried_ids]
+    shown = carried_ids.union(others[: max(0, limit - len(carried_ids))])
     lines = [_line(row, game) for row in reversed(rows) if row.id in shown]
     return Feed(lines, rows[0].last if rows else 0)
 
 
-def guesses_on(tx: Connection, theirs: Mapping[int, GameView]) -> dict[int, list[FeedLine]]:
+def guesses_on(tx: Connection, games_by_card: Mapping[int, GameView]) -> dict[int, list[FeedLine]]:
     """Return the guesses of each card's player in admission order, by card id.
 
     Args:
-        theirs: the game of each card.
+        games_by_card: the game of each card.
     """
     found: dict[int, list[FeedLine]] = {}
-    for row in fetch(tx, _ON_CARDS, {"cards": theirs.keys()}) if theirs else ():
-        found.setdefault(row.card, []).append(_line(row, theirs[row.card]))
+    for row in fetch(tx, _ON_CARDS, {"cards": games_by_card.keys()}) if games_by_card else ():
+        found.setdefault(row.card, []).append(_line(row, games_by_card[row.card]))
     return found
 
 
 def told_guesses(tx: Connection, game: GameView, player_id: int) -> list[FeedLine]:
     """Return a player's guesses whose results were delivered, in admission order."""
     query = (
-        select(*_SHOWN)
+        select(*_LINE_COLUMNS)
         .join(players, players.c.id == guesses.c.player_id)
         .where(guesses.c.game_id == game.id, guesses.c.player_id == player_id, guesses.c.told_at.is_not(None))
         .order_by(guesses.c.ordinal)
@@ -237,41 +237,41 @@ def told_guesses(tx: Connection, game: GameView, player_id: int) -> list[FeedLin
 
 
 # The columns that `_line` needs. Timestamps are left out, because they are slow to convert.
-_SHOWN = (
+_LINE_COLUMNS = (
     *(guesses.c.id, guesses.c.player_id, guesses.c.symbols, guesses.c.late, guesses.c.ordinal),
     *(guesses.c.points, guesses.c.exact, guesses.c.misplaced),
     *(players.c.first_name, players.c.last_name),
 )
 # Only guesses with a notice: any other may be a crack, which stays secret until the game is settled.
-_TOLD: AnySelect = (
-    select(*_SHOWN)
+_REPORTED: AnySelect = (
+    select(*_LINE_COLUMNS)
     .join(players, players.c.id == guesses.c.player_id)
     .join(notices, notices.c.guess_id == guesses.c.id)
 )
 _ON_CARDS = (
-    _TOLD.add_columns(cards.c.id.label("card"))
+    _REPORTED.add_columns(cards.c.id.label("card"))
     .join(cards, (cards.c.game_id == guesses.c.game_id) & (cards.c.player_id == guesses.c.player_id))
     .where(listed(cards.c.id, "cards"))
     .order_by(guesses.c.ordinal)
 )
 
 
-def _page() -> AnySelect:
-    here = guesses.c.game_id == bindparam("game")
+def _page_query() -> AnySelect:
+    in_game = guesses.c.game_id == bindparam("game")
     others = guesses.alias()
     last: Any = (
         select(func.max(others.c.ordinal)).where(others.c.game_id == bindparam("game")).scalar_subquery()
     )
     top = last - bindparam("skip")
-    there = (guesses.c.ordinal <= top) & (guesses.c.ordinal > top - bindparam("most"))
+    on_page = (guesses.c.ordinal <= top) & (guesses.c.ordinal > top - bindparam("max_rows"))
     return (
-        _TOLD.add_columns(last.label("last"))
-        .where(here, or_(listed(guesses.c.id, "carried"), there))
+        _REPORTED.add_columns(last.label("last"))
+        .where(in_game, or_(listed(guesses.c.id, "carried"), on_page))
         .order_by(guesses.c.ordinal.desc())
     )
 
 
-_PAGE = _page()
+_PAGE = _page_query()
 
 
 def _line(row: AnyRow, game: GameView) -> FeedLine:

@@ -35,7 +35,7 @@ from codemojex.store.statements import listed
 
 FAR = 3
 """The number of messages below a group's card that push it out of sight."""
-_FAR_IN_PRIVATE = (
+_OUT_OF_SIGHT_IN_PRIVATE = (
     2  # with a phone's keyboard open, only one message fits under the newest result and the keys
 )
 
@@ -94,20 +94,22 @@ class CardView(NamedTuple):
         return self.player_id is None
 
 
-def card_views(tx: Connection, these: Collection[Card]) -> dict[int, CardView]:
+def card_views(tx: Connection, requested: Collection[Card]) -> dict[int, CardView]:
     """Return the view of each card, by card id. Group cards are returned without their guesses.
 
     The number of statements is constant, unless players have pins.
     """
-    about = fetch(tx, _ABOUT, {"cards": [card.id for card in these]})
-    games = {row.id: as_view(row) for row in about}
-    own = guesses_on(tx, {row.card: games[row.id] for row in about if row.player_id is not None})
-    together = {row.id for row in about if row.kind not in (RoomKind.PRIVATE, RoomKind.DAILY)}
-    tables = boards(tx, [games[id] for id in together]) if together else {}
-    votable = [row.id for row in about if row.id in together and row.player_id is None and games[row.id].open]
-    wishes: Mapping[int, Vote] = votes.so_far(tx, votable) if votable else {}
+    rows = fetch(tx, _CARD_ROWS, {"cards": [card.id for card in requested]})
+    games = {row.id: as_view(row) for row in rows}
+    own = guesses_on(tx, {row.card: games[row.id] for row in rows if row.player_id is not None})
+    shared_ids = {row.id for row in rows if row.kind not in (RoomKind.PRIVATE, RoomKind.DAILY)}
+    boards_by_game = boards(tx, [games[id] for id in shared_ids]) if shared_ids else {}
+    votable = [
+        row.id for row in rows if row.id in shared_ids and row.player_id is None and games[row.id].open
+    ]
+    vote_counts: Mapping[int, Vote] = votes.so_far(tx, votable) if votable else {}
     views = {}
-    for row in about:
+    for row in rows:
         game = games[row.id]
         views[row.card] = CardView(
             game=game,
@@ -115,15 +117,15 @@ def card_views(tx: Connection, these: Collection[Card]) -> dict[int, CardView]:
             player_id=row.player_id,
             guesses=own.get(row.card, ()),
             used=row.used,
-            players=tables[game.id].rows if game.id in tables else (),
+            players=boards_by_game[game.id].rows if game.id in boards_by_game else (),
             draft=tuple(row.symbols or ()),
             version=row.version or 0,
             pins=pinned(tx, game, row.player_id) if row.pins else no_pins(game.places),
             playing=game.open and not row.solved and row.used < game.guess_limit,
             code=row.code,
             day=row.day,
-            vote=wishes.get(game.id),
-            far=row.heard + row.said >= (FAR if row.player_id is None else _FAR_IN_PRIVATE),
+            vote=vote_counts.get(game.id),
+            far=row.received + row.sent >= (FAR if row.player_id is None else _OUT_OF_SIGHT_IN_PRIVATE),
             topic=row.topic,
             learning=row.learning,
             hints=row.hints,
@@ -139,29 +141,31 @@ def is_learning(tx: Connection, player_id: int, game_id: int | None) -> bool:
 
 
 def _learning(game: ColumnElement[int], player: ColumnElement[int]) -> ColumnElement[bool]:
-    before = exists().where(guesses.c.chat_id == player, guesses.c.game_id != game)
+    played_before = exists().where(guesses.c.chat_id == player, guesses.c.game_id != game)
     skipped = exists().where(told_once.c.chat_id == player, told_once.c.subject == NO_TIPS)
-    return ~before & ~skipped
+    return ~played_before & ~skipped
 
 
-def _about() -> AnySelect:
+def _card_query() -> AnySelect:
     """Build the query for each card's game and room, its player's progress, and the messages below it."""
     game, player = cards.c.game_id, cards.c.player_id
-    mine = guesses.c.game_id == game, guesses.c.player_id == player
-    solved = exists().where(*mine, is_crack())
-    pinning = exists().where(pins.c.game_id == game, pins.c.player_id == player)
-    hinted = select(func.count()).where(hints.c.game_id == game, hints.c.player_id == player)
-    beside = notices.c.message_id.is_not(None) & notices.c.guess_id.is_(None) & notices.c.card_id.is_(None)
+    own_guesses = guesses.c.game_id == game, guesses.c.player_id == player
+    solved = exists().where(*own_guesses, is_crack())
+    has_pins = exists().where(pins.c.game_id == game, pins.c.player_id == player)
+    hint_count = select(func.count()).where(hints.c.game_id == game, hints.c.player_id == player)
+    standalone = (
+        notices.c.message_id.is_not(None) & notices.c.guess_id.is_(None) & notices.c.card_id.is_(None)
+    )
     return (
         select(*COLUMNS, cards.c.id.label("card"), player, cards.c.topic)
         .add_columns(rooms.c.kind, rooms.c.code, rooms.c.day)
-        .add_columns(drafts.c.symbols, drafts.c.version, solved.label("solved"), pinning.label("pins"))
+        .add_columns(drafts.c.symbols, drafts.c.version, solved.label("solved"), has_pins.label("pins"))
         .add_columns(and_(player.is_not(None), _learning(game, player)).label("learning"))
         .add_columns(
-            hinted.scalar_subquery().label("hints"), games.c.challenge_id.is_not(None).label("challenge")
+            hint_count.scalar_subquery().label("hints"), games.c.challenge_id.is_not(None).label("challenge")
         )
-        .add_columns(select(func.count()).where(*mine).scalar_subquery().label("used"))
-        .add_columns(_below(updates).label("heard"), _below(notices, beside).label("said"))
+        .add_columns(select(func.count()).where(*own_guesses).scalar_subquery().label("used"))
+        .add_columns(_count_below(updates).label("received"), _count_below(notices, standalone).label("sent"))
         .add_columns(and_(rooms.c.kind == RoomKind.LINK, votes.has_voted(game, player)).label("voted"))
         .select_from(cards)
         .join(games, games.c.id == game)
@@ -171,14 +175,14 @@ def _about() -> AnySelect:
     )
 
 
-def _below(table: FromClause, *which: ColumnElement[bool]) -> ColumnElement[int]:
+def _count_below(table: FromClause, *conditions: ColumnElement[bool]) -> ColumnElement[int]:
     """Count the messages in ``table`` that come after a card, up to `FAR`."""
     row = table.c
     lower = row.chat_id == cards.c.chat_id, row.message_id > cards.c.message_id
-    there = select(row.message_id).where(*lower, row.thread_id == cards.c.topic, *which)
-    few = there.distinct().limit(FAR).correlate(cards).subquery()
-    return select(func.count()).select_from(few).scalar_subquery()
+    later = select(row.message_id).where(*lower, row.thread_id == cards.c.topic, *conditions)
+    limited = later.distinct().limit(FAR).correlate(cards).subquery()
+    return select(func.count()).select_from(limited).scalar_subquery()
 
 
-_ABOUT = _about()
+_CARD_ROWS = _card_query()
 _LEARNING = select(_learning(bindparam("game"), bindparam("player")))

@@ -82,29 +82,29 @@ def board_of_everybody(
     tx: Connection, period: Period, at: datetime, tz: str, viewer_id: int | None = None
 ) -> LeaderBoard:
     """Return the global rating leaderboard. It names only the viewer and the players who agreed to be named."""
-    here = {"period": period_key(period, local_day(at, tz))}
-    best = tx.execute(_BEST, here).all()
+    params = {"period": period_key(period, local_day(at, tz))}
+    best = tx.execute(_TOP, params).all()
 
-    def shown(row: AnyRow, rank: int) -> Leader:
+    def as_leader(row: AnyRow, rank: int) -> Leader:
         named = row.named or row.player_id == viewer_id
         return Leader(rank, row.player_id, _name(row) if named else None, row.rating)
 
-    first = tuple(shown(row, 1 + sum(other.rating > row.rating for other in best)) for row in best)
-    if viewer_id is None or len(first) < FIRST or any(row.player_id == viewer_id for row in first):
-        return LeaderBoard(first)
-    mine = tx.execute(_MINE, here | {"player": viewer_id}).one_or_none()
+    top = tuple(as_leader(row, 1 + sum(other.rating > row.rating for other in best)) for row in best)
+    if viewer_id is None or len(top) < FIRST or any(row.player_id == viewer_id for row in top):
+        return LeaderBoard(top)
+    mine = tx.execute(_VIEWER_ROW, params | {"player": viewer_id}).one_or_none()
     if mine is None:
-        return LeaderBoard(first)
-    before = tx.execute(_AHEAD, here | {"rating": mine.rating, "most": RANKED}).scalar_one()
-    before -= tx.execute(_BANNED_AHEAD, here | {"rating": mine.rating}).scalar_one()
-    return LeaderBoard(first, shown(mine, before + 1))
+        return LeaderBoard(top)
+    ahead = tx.execute(_COUNT_AHEAD, params | {"rating": mine.rating, "max_rows": RANKED}).scalar_one()
+    ahead -= tx.execute(_BANNED_AHEAD, params | {"rating": mine.rating}).scalar_one()
+    return LeaderBoard(top, as_leader(mine, ahead + 1))
 
 
 def board_of_group(
     tx: Connection, chat_id: int, period: Period, at: datetime, tz: str, viewer_id: int | None = None
 ) -> LeaderBoard:
     """Return a group's leaderboard, ordered by rating and then by wins in the group."""
-    about = {"chat": chat_id, "period": period_key(period, local_day(at, tz)), "viewer": viewer_id}
+    params = {"chat": chat_id, "period": period_key(period, local_day(at, tz)), "viewer": viewer_id}
     rows = [
         Leader(
             row.place,
@@ -114,7 +114,7 @@ def board_of_group(
             row.rating is not None and not row.ranked,
             row.wins,
         )
-        for row in tx.execute(_GROUP, about)
+        for row in tx.execute(_GROUP, params)
     ]
     mine = rows[FIRST] if len(rows) > FIRST else None
     return LeaderBoard(tuple(rows[:FIRST]), mine)
@@ -130,16 +130,16 @@ _ROWS = (
     .join(players, players.c.id == seasons.c.player_id)
     .where(players.c.banned_at.is_(None))
 )
-_AMONG_ALL = and_(
+_GLOBAL = and_(
     seasons.c.scope == EVERYBODY, seasons.c.period == bindparam("period"), seasons.c.ranked.is_(True)
 )
-_BEST = _ROWS.where(_AMONG_ALL).order_by(seasons.c.rating.desc(), seasons.c.player_id).limit(FIRST)
-_MINE = _ROWS.where(_AMONG_ALL, seasons.c.player_id == bindparam("player"))
-_AHEAD = select(func.count()).select_from(
+_TOP = _ROWS.where(_GLOBAL).order_by(seasons.c.rating.desc(), seasons.c.player_id).limit(FIRST)
+_VIEWER_ROW = _ROWS.where(_GLOBAL, seasons.c.player_id == bindparam("player"))
+_COUNT_AHEAD = select(func.count()).select_from(
     select(literal(1))
     .select_from(seasons)
-    .where(_AMONG_ALL, seasons.c.rating > bindparam("rating"))
-    .limit(bindparam("most"))
+    .where(_GLOBAL, seasons.c.rating > bindparam("rating"))
+    .limit(bindparam("max_rows"))
     .subquery()
 )
 # Few players are banned, so they are counted separately instead of joining every player who is ahead.
@@ -147,38 +147,38 @@ _BANNED_AHEAD = (
     select(func.count())
     .select_from(players)
     .join(seasons, seasons.c.player_id == players.c.id)
-    .where(players.c.banned_at.is_not(None), _AMONG_ALL, seasons.c.rating > bindparam("rating"))
+    .where(players.c.banned_at.is_not(None), _GLOBAL, seasons.c.rating > bindparam("rating"))
 )
 
 
-def _of_group() -> Any:
+def _group_query() -> Any:
     """Build the query for a group's top players and the viewer.
 
     A player who has no rated game in the period is shown with their current rating.
     """
-    here, then, now = seasons.alias("here"), seasons.alias("then"), seasons.alias("now")
+    in_group, in_period, all_time = seasons.alias("here"), seasons.alias("then"), seasons.alias("now")
 
-    def theirs(rated: Any, period: Any) -> Any:
+    def same_player(rated: Any, period: Any) -> Any:
         return and_(
-            rated.c.scope == EVERYBODY, rated.c.period == period, rated.c.player_id == here.c.player_id
+            rated.c.scope == EVERYBODY, rated.c.period == period, rated.c.player_id == in_group.c.player_id
         )
 
-    rating = func.coalesce(then.c.rating, now.c.rating)
-    ranked = func.coalesce(then.c.ranked, now.c.ranked, False)
-    better = (ranked.desc(), func.coalesce(rating, 0).desc(), here.c.wins.desc())
-    each = (
-        select(here.c.player_id, here.c.wins, rating.label("rating"), ranked.label("ranked"), *_NAMES)
-        .add_columns(func.rank().over(order_by=better).label("place"))
-        .add_columns(func.row_number().over(order_by=(*better, here.c.player_id)).label("nth"))
-        .join(players, players.c.id == here.c.player_id)
-        .outerjoin(then, theirs(then, bindparam("period")))
-        .outerjoin(now, theirs(now, EVER))
-        .where(here.c.scope == bindparam("chat"), here.c.period == bindparam("period"))
+    rating = func.coalesce(in_period.c.rating, all_time.c.rating)
+    ranked = func.coalesce(in_period.c.ranked, all_time.c.ranked, False)
+    order = (ranked.desc(), func.coalesce(rating, 0).desc(), in_group.c.wins.desc())
+    candidates = (
+        select(in_group.c.player_id, in_group.c.wins, rating.label("rating"), ranked.label("ranked"), *_NAMES)
+        .add_columns(func.rank().over(order_by=order).label("place"))
+        .add_columns(func.row_number().over(order_by=(*order, in_group.c.player_id)).label("nth"))
+        .join(players, players.c.id == in_group.c.player_id)
+        .outerjoin(in_period, same_player(in_period, bindparam("period")))
+        .outerjoin(all_time, same_player(all_time, EVER))
+        .where(in_group.c.scope == bindparam("chat"), in_group.c.period == bindparam("period"))
         .where(players.c.banned_at.is_(None))
         .subquery()
     )
-    wanted = or_(each.c.nth <= FIRST, each.c.player_id == bindparam("viewer"))
-    return select(each).where(wanted).order_by(each.c.nth)
+    wanted = or_(candidates.c.nth <= FIRST, candidates.c.player_id == bindparam("viewer"))
+    return select(candidates).where(wanted).order_by(candidates.c.nth)
 
 
-_GROUP = _of_group()
+_GROUP = _group_query()

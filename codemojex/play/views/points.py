@@ -38,23 +38,23 @@ class PointsBoard:
 
 def points_board(tx: Connection, scope: int, period: Period, today: str, viewer_id: int) -> PointsBoard:
     """Return the leaderboard of a group's chat id or of `EVERYBODY`, without banned players."""
-    board = {"scope": scope, "period": period_key(period, today)}
+    params = {"scope": scope, "period": period_key(period, today)}
 
-    def shown(row: AnyRow, rank: int) -> PointsRow:
+    def as_row(row: AnyRow, rank: int) -> PointsRow:
         named = scope != EVERYBODY or row.named or row.player_id == viewer_id
         name = full_name(row.first_name, row.last_name) if named else None
         return PointsRow(rank, row.player_id, name, row.points, row.wins)
 
-    top = tuple(shown(row, rank) for rank, row in enumerate(tx.execute(_TOP, board), 1))
+    top = tuple(as_row(row, rank) for rank, row in enumerate(tx.execute(_TOP, params), 1))
     if len(top) < FIRST or any(row.player_id == viewer_id for row in top):
         return PointsBoard(top)
-    mine = tx.execute(_MINE, board | {"player": viewer_id}).one_or_none()
+    mine = tx.execute(_VIEWER_ROW, params | {"player": viewer_id}).one_or_none()
     if mine is None:
         return PointsBoard(top)
     ahead = tx.execute(
-        _AHEAD, board | {"player": viewer_id, "points": mine.points, "most": RANKED}
+        _COUNT_AHEAD, params | {"player": viewer_id, "points": mine.points, "max_rows": RANKED}
     ).scalar_one()
-    return PointsBoard(top, shown(mine, min(ahead, RANKED) + 1))
+    return PointsBoard(top, as_row(mine, min(ahead, RANKED) + 1))
 
 
 _BANNED = select(players.c.id).where(players.c.banned_at.is_not(None)).correlate(None)
@@ -71,16 +71,16 @@ _ROWS = (
     .where(points.c.points > 0)
 )
 _TOP = _ROWS.order_by(points.c.points.desc(), points.c.player_id).limit(FIRST)
-_MINE = _ROWS.where(points.c.player_id == bindparam("player"))
+_VIEWER_ROW = _ROWS.where(points.c.player_id == bindparam("player"))
 
 
 def _count(*conditions: ColumnElement[bool]) -> ColumnElement[int]:
-    rows = _LISTED.where(*conditions).limit(bindparam("most")).subquery()
+    rows = _LISTED.where(*conditions).limit(bindparam("max_rows")).subquery()
     return select(func.count()).select_from(rows).scalar_subquery()
 
 
 # Two index ranges; a single OR would scan the whole leaderboard.
-_AHEAD = select(
+_COUNT_AHEAD = select(
     _count(points.c.points > bindparam("points"))
     + _count(points.c.points == bindparam("points"), points.c.player_id < bindparam("player"))
 )

@@ -69,13 +69,13 @@ def post_view(tx: Connection, card: Card, game: GameView, day: str) -> PostView:
         Entrant(row.id, full_name(row.first_name, row.last_name), row.guesses, row.hints)
         for row in tx.execute(_ENTRANTS, {"card": card.id, "game": game.id, "day": day})
     ]
-    before = {"chat": card.chat_id, "thread": card.thread_id, "day": day_before(day)}
-    row = tx.execute(_BEFORE, before).one_or_none() if game.open else None
+    params = {"chat": card.chat_id, "thread": card.thread_id, "day": day_before(day)}
+    row = tx.execute(_YESTERDAY, params).one_or_none() if game.open else None
     yesterday = None if row is None else DayResult(row.secret, row.players, row.cracked)
-    return PostView(game, day, sorted(found, key=_place), yesterday)
+    return PostView(game, day, sorted(found, key=_sort_key), yesterday)
 
 
-def _place(entrant: Entrant) -> tuple[bool, bool]:
+def _sort_key(entrant: Entrant) -> tuple[bool, bool]:
     """Sort players who cracked the code first, then those who failed. The query already orders them by guesses."""
     return entrant.guesses is None, entrant.guesses == 0
 
@@ -89,7 +89,7 @@ _ENTRANTS = (
     .where(entrants.c.card_id == bindparam("card"))
     .order_by(days.c.guesses, days.c.finished_at, entrants.c.entered_at, players.c.id)
 )
-_BEFORE = (
+_YESTERDAY = (
     select(games.c.secret, func.count(days.c.player_id).label("players"))
     .add_columns(func.count(days.c.player_id).filter(days.c.guesses > 0).label("cracked"))
     .join(rooms, rooms.c.id == games.c.room_id)

@@ -122,11 +122,11 @@ def stats(tx: Connection, player_id: int, today: str) -> StatsView:
     Args:
         today: the local day; a streak that ended before yesterday is broken.
     """
-    who = {"player": player_id}
-    played = tx.execute(_EVER, who).all()
+    params = {"player": player_id}
+    played = tx.execute(_ALL_TIME, params).all()
     groups = [row for row in played if row.scope != EVERYBODY]
     levels: dict[Level, tuple[dict[int, int], list[int]]] = {}
-    by_level = tx.execute(_BY_LEVEL, who).all()
+    by_level = tx.execute(_BY_LEVEL, params).all()
     for row in by_level:
         cracked, missed = levels.setdefault(Level(row.level), ({}, []))
         if row.cracked:
@@ -142,7 +142,7 @@ def stats(tx: Connection, player_id: int, today: str) -> StatsView:
         together=sum(row.games for row in groups),
         first=sum(row.wins for row in groups),
         streak=streaks.of(tx, player_id, today),
-        totals=Totals(*tx.execute(_TOTALS, who).one_or_none() or ()),
+        totals=Totals(*tx.execute(_TOTALS, params).one_or_none() or ()),
         duels=rivalries.total(tx, player_id),
         unrated=sum(row.unrated for row in by_level),
     )
@@ -153,20 +153,20 @@ def stats(tx: Connection, player_id: int, today: str) -> StatsView:
     return reduce(_with_daily, dailies, view)
 
 
-def _with_daily(view: StatsView, each: UnsettledDaily) -> StatsView:
+def _with_daily(view: StatsView, result: UnsettledDaily) -> StatsView:
     """Add a daily to the statistics, as its settlement will."""
-    place, old = each.place, view.totals
+    standing, old = result.place, view.totals
     levels = {stats.level: stats for stats in view.levels}
-    before = levels.get(each.level, LevelStats(each.level, {}, 0))
-    cracked = Counter(before.cracked) + Counter({place.guesses: int(place.cracked)})
-    levels[each.level] = LevelStats(each.level, dict(cracked), before.missed + (not place.cracked))
+    before = levels.get(result.level, LevelStats(result.level, {}, 0))
+    cracked = Counter(before.cracked) + Counter({standing.guesses: int(standing.cracked)})
+    levels[result.level] = LevelStats(result.level, dict(cracked), before.missed + (not standing.cracked))
     totals = replace(
         old,
         games=old.games + 1,
-        cracks=old.cracks + place.cracked,
-        guesses=old.guesses + place.guesses,
-        points=old.points + place.net,
-        best=max(old.best, place.net),
+        cracks=old.cracks + standing.cracked,
+        guesses=old.guesses + standing.guesses,
+        points=old.points + standing.net,
+        best=max(old.best, standing.net),
     )
     return replace(view, levels=tuple(levels[level] for level in Level if level in levels), totals=totals)
 
@@ -208,31 +208,31 @@ def history(
         page: starts at 1; each page has `PAGE` games.
         private: only the player sees the list, so its first page also has their unsettled dailies.
     """
-    about = {"player": player_id, "most": PAGE + 1, "before": PAGE * (page - 1)}
-    rows = tx.execute(_HISTORY, about).all()
-    found = [_played(row) for row in rows[:PAGE]]
+    params = {"player": player_id, "max_rows": PAGE + 1, "before": PAGE * (page - 1)}
+    rows = tx.execute(_HISTORY, params).all()
+    found = [_as_played_game(row) for row in rows[:PAGE]]
     if private and page == 1:
         found += map(_played_daily, unsettled.of(tx, player_id))
         found.sort(key=lambda game: game.closed_at, reverse=True)
     return found, len(rows) > PAGE
 
 
-def _played_daily(each: UnsettledDaily) -> PlayedGame:
+def _played_daily(result: UnsettledDaily) -> PlayedGame:
     return PlayedGame(
-        game_id=each.game_id,
-        level=each.level,
-        mode=each.mode,
-        guesses=each.place.guesses,
-        of=each.limit,
-        cracked=each.place.cracked,
+        game_id=result.game_id,
+        level=result.level,
+        mode=result.mode,
+        guesses=result.place.guesses,
+        of=result.limit,
+        cracked=result.place.cracked,
         won=False,
         moved=None,
-        closed_at=each.finished_at,
-        day=each.day,
+        closed_at=result.finished_at,
+        day=result.day,
     )
 
 
-def _played(row: AnyRow) -> PlayedGame:
+def _as_played_game(row: AnyRow) -> PlayedGame:
     return PlayedGame(**{**row._mapping, "level": Level(row.level), "mode": Mode(row.mode)})
 
 
@@ -249,21 +249,21 @@ def replay(
         day = next((each.day for each in unsettled.of(tx, player_id) if each.game_id == game_id), None)
         if day is not None and (solved := daily.solved(tx, player_id, day)) is not None:
             return replace(game, secret=tuple(solved.code)), told_guesses(tx, game, player_id)
-    theirs = finishes.c.game_id == game_id, finishes.c.player_id == player_id
-    if game is None or tx.execute(select(finishes.c.game_id).where(*theirs)).first() is None:
+    conditions = finishes.c.game_id == game_id, finishes.c.player_id == player_id
+    if game is None or tx.execute(select(finishes.c.game_id).where(*conditions)).first() is None:
         return None
     return game, told_guesses(tx, game, player_id)
 
 
-_THEIRS = finishes.c.player_id == bindparam("player")
-_EVER = select(seasons.c.scope, seasons.c.rating, seasons.c.games, seasons.c.wins).where(
+_OF_PLAYER = finishes.c.player_id == bindparam("player")
+_ALL_TIME = select(seasons.c.scope, seasons.c.rating, seasons.c.games, seasons.c.wins).where(
     seasons.c.player_id == bindparam("player"), seasons.c.period == EVER
 )
 _BY_LEVEL = union_all(
     select(games.c.level, finishes.c.cracked, finishes.c.guesses, func.count().label("games"))
     .add_columns(func.count().filter(finishes.c.moved.is_(None)).label("unrated"))
     .join(games, games.c.id == finishes.c.game_id)
-    .where(_THEIRS, finishes.c.moved.is_not(None) | games.c.challenge_id.is_not(None))
+    .where(_OF_PLAYER, finishes.c.moved.is_not(None) | games.c.challenge_id.is_not(None))
     .group_by(games.c.level, finishes.c.cracked, finishes.c.guesses),
     # Games that retention has deleted. It keeps challenge games.
     select(sums.c.level, sums.c.guesses > 0, sums.c.guesses, sums.c.games, literal(0)).where(
@@ -281,9 +281,9 @@ _HISTORY = (
     .add_columns(or_(games.c.challenge_id.is_not(None), games.c.rematch_of.is_not(None)).label("challenge"))
     .join(games, games.c.id == finishes.c.game_id)
     .join(rooms, rooms.c.id == games.c.room_id)
-    .where(_THEIRS)
+    .where(_OF_PLAYER)
     .order_by(finishes.c.closed_at.desc(), finishes.c.game_id.desc())
-    .limit(bindparam("most"))
+    .limit(bindparam("max_rows"))
     .offset(bindparam("before"))
 )
 

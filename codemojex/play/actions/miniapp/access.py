@@ -48,7 +48,7 @@ def in_private(ctx: Context) -> Context:
     """Return a context for the same request in the actor's private chat. Use it in a ``with`` block."""
     if ctx.actor.person is None:
         raise NotAPlayer
-    return _as(ctx, Actor.of_app(ctx.actor.person, reachable=ctx.actor.reachable))
+    return _with_actor(ctx, Actor.of_app(ctx.actor.person, reachable=ctx.actor.reachable))
 
 
 def at_seat(ctx: Context, seat: Seat) -> Context:
@@ -58,8 +58,8 @@ def at_seat(ctx: Context, seat: Seat) -> Context:
     chat = replace(ctx.actor.chat, thread_id=seat.thread_id)
     if chat.id != seat.chat_id:
         chat = replace(chat, id=seat.chat_id, type="supergroup")
-    return _as(ctx, replace(ctx.actor, chat=chat))
+    return _with_actor(ctx, replace(ctx.actor, chat=chat))
 
 
-def _as(ctx: Context, actor: Actor) -> Context:
+def _with_actor(ctx: Context, actor: Actor) -> Context:
     return Context(ctx.session, actor, ctx.at, ctx.effects)

@@ -63,7 +63,7 @@ class Entered:
 
 
 @action()
-def start(ctx: Context, wishes: Wishes, in_group: bool = False) -> GameSnapshot:
+def start(ctx: Context, requested: Wishes, in_group: bool = False) -> GameSnapshot:
     """Start a game where `games.start` would, or resume the open one.
 
     A solo game without guesses is replaced if it has other options than those requested.
@@ -77,8 +77,8 @@ def start(ctx: Context, wishes: Wishes, in_group: bool = False) -> GameSnapshot:
     if in_group and (running := ctx.running(ctx.room())) is not None:
         ctx.register()
         return snapshot(ctx, running.id)  # any member may join it, even where only admins start games
-    with nullcontext(ctx) if in_group else in_private(ctx) as here:
-        started = games.start(here, wishes, IfRunning.RESUME | IfRunning.CORRECT_UNPLAYED)
+    with nullcontext(ctx) if in_group else in_private(ctx) as chat_ctx:
+        started = games.start(chat_ctx, requested, IfRunning.RESUME | IfRunning.CORRECT_UNPLAYED)
     if isinstance(started, Queued):
         raise TypeError("a game was queued without IfRunning.QUEUE")
     return snapshot(ctx, started.game.id)
@@ -87,16 +87,16 @@ def start(ctx: Context, wishes: Wishes, in_group: bool = False) -> GameSnapshot:
 @action()
 def daily(ctx: Context) -> GameSnapshot:
     """Start or resume today's daily. If the player has finished it, the snapshot has their ending."""
-    with in_private(ctx) as here:
-        started = daily_actions.start(here)
+    with in_private(ctx) as chat_ctx:
+        started = daily_actions.start(chat_ctx)
     return snapshot(ctx, started.game.id if isinstance(started, Finished) else started.id)
 
 
 @action(cost=challenges.accept.cost)
 def accept(ctx: Context, code: str) -> Entered:
     """Accept a friend's challenge. See `challenges.accept` for refusals."""
-    with in_private(ctx) as here:
-        return _enter(here, lambda: challenges.accept(here, code))
+    with in_private(ctx) as chat_ctx:
+        return _enter(chat_ctx, lambda: challenges.accept(chat_ctx, code))
 
 
 @action()
@@ -104,8 +104,8 @@ def rematch(ctx: Context, game_id: int) -> Entered:
     """Continue the rivalry of a duel or a rematch, whichever side played it. See `challenges.rematch` for refusals."""
     if rivalries.rival_in(ctx.tx, game_id, ctx.actor.id) is None:
         seat_in(ctx, game_id)
-    with in_private(ctx) as here:
-        return _enter(here, lambda: challenges.rematch(here, game_id))
+    with in_private(ctx) as chat_ctx:
+        return _enter(chat_ctx, lambda: challenges.rematch(chat_ctx, game_id))
 
 
 @action()
@@ -119,13 +119,13 @@ def hint(ctx: Context, game_id: int, number: int) -> GameSnapshot:
     seat = seat_in(ctx, game_id)
     if number > given_hints.EACH:
         raise NoHintsLeft(given_hints.EACH)
-    with at_seat(ctx, seat) as here:
+    with at_seat(ctx, seat) as chat_ctx:
         # Storing the player locks their row, so a repeated request sees the hint of the first.
-        taken = len(given_hints.given(ctx.tx, game_id, here.player_in(seat.game).id))
+        taken = len(given_hints.given(ctx.tx, game_id, chat_ctx.player_in(seat.game).id))
         if not 1 <= number <= taken + 1:
             raise HintOutOfOrder
         if number > taken:
-            hints.ask(here, game_id)
+            hints.ask(chat_ctx, game_id)
     return snapshot(ctx, game_id)
 
 
@@ -152,8 +152,8 @@ def give_up(ctx: Context, game_id: int) -> GameSnapshot:
     if seat.kind is GameKind.DAILY:
         raise DailyNotGivenUp
     if seat.game.open:
-        with at_seat(ctx, seat) as here, suppress(VoteCounted, NothingToGiveUp):
-            endings.give_up(here, confirmed=True, game_id=game_id)
+        with at_seat(ctx, seat) as chat_ctx, suppress(VoteCounted, NothingToGiveUp):
+            endings.give_up(chat_ctx, confirmed=True, game_id=game_id)
     return snapshot(ctx, game_id)
 
 
@@ -165,8 +165,8 @@ def share(ctx: Context, game_id: int) -> Shared:
         NothingToShare: they have not finished it.
     """
     seat = seat_in(ctx, game_id)
-    with at_seat(ctx, seat) as here:
-        shared = sharing.share(here, seat.day or game_id)
+    with at_seat(ctx, seat) as chat_ctx:
+        shared = sharing.share(chat_ctx, seat.day or game_id)
     if shared is None:
         raise NothingToShare
     return shared
@@ -181,16 +181,18 @@ def set_reminder(ctx: Context, enabled: bool, time_zone: str | None = None) -> b
     Raises:
         UnknownArgument: there is no such time zone.
     """
-    with in_private(ctx) as here:
+    with in_private(ctx) as chat_ctx:
         try:
             chosen = (
-                daily_actions.reminder(here) if time_zone is None else daily_actions.set_zone(here, time_zone)
+                daily_actions.reminder(chat_ctx)
+                if time_zone is None
+                else daily_actions.set_zone(chat_ctx, time_zone)
             )
         except NotRegistered:
             return False
         if not enabled:
-            return daily_actions.stop_reminders(here).at is not None
-        chosen = daily_actions.remind_at(here, None if chosen.usual else chosen.minute)
+            return daily_actions.stop_reminders(chat_ctx).at is not None
+        chosen = daily_actions.remind_at(chat_ctx, None if chosen.usual else chosen.minute)
     # The app asks for permission to write first, but its initData is from before that.
     players.reachable(ctx.tx, ctx.actor.id)
     return chosen.at is not None

@@ -89,7 +89,7 @@ def submit_many(session: Session, guesses: Sequence[AppGuess]) -> list[Receipt |
             results[index] = outcome
             if isinstance(outcome, Receipt):
                 admitted[key] = Admitted(replace(outcome, duplicate=True), submission.symbols)
-                _follow(session, seat, known)
+                _update_routing(session, seat, known)
     receipts = {each.id: each for each in results.values() if isinstance(each, Receipt)}
     session.effects.guesses += [receipt.item for receipt in receipts.values()]
     return [results[index] for index in range(len(guesses))]
@@ -124,7 +124,7 @@ def _register(session: Session, actors: Sequence[Actor], known: Mapping[int, Sen
             Context(session, actor).register()
 
 
-def _follow(session: Session, seat: Seat, known: dict[int, Sender]) -> None:
+def _update_routing(session: Session, seat: Seat, known: dict[int, Sender]) -> None:
     """Route the player's guesses in their private chat to or from the daily, to match their guess in the app."""
     sender = known.get(seat.player_id, Sender())
     if seat.kind is GameKind.GROUP or sender.daily == seat.day:

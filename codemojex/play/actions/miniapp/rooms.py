@@ -15,9 +15,9 @@ from codemojex.play.views.miniapp.snapshots import GameSnapshot, RoomSnapshot
 @action()
 def enter(ctx: Context) -> RoomSnapshot:
     """Return the player's room, creating one if they are in none."""
-    with in_private(ctx) as here:
-        chats.register(here)
-        friend_rooms.invite(here)
+    with in_private(ctx) as private_ctx:
+        chats.register(private_ctx)
+        friend_rooms.invite(private_ctx)
     return _room(ctx)
 
 
@@ -28,30 +28,30 @@ def join(ctx: Context, code: str) -> RoomSnapshot:
     Raises:
         NoSuchRoom: no room has this code.
     """
-    with in_private(ctx) as here:
-        friend_rooms.join(here, code)
-        chats.register(here)
+    with in_private(ctx) as private_ctx:
+        friend_rooms.join(private_ctx, code)
+        chats.register(private_ctx)
     return _room(ctx)
 
 
 @action()
 def leave(ctx: Context) -> None:
     """Leave the player's room, if they are in one."""
-    with in_private(ctx) as here:
-        if here.find_player() is not None:
-            friend_rooms.leave_room(here)
+    with in_private(ctx) as private_ctx:
+        if private_ctx.find_player() is not None:
+            friend_rooms.leave_room(private_ctx)
 
 
 @action()
-def start(ctx: Context, wishes: Wishes) -> GameSnapshot:
+def start(ctx: Context, requested: Wishes) -> GameSnapshot:
     """Start a game for everyone in the player's room, or resume its open one.
 
     Raises:
         NotInRoom: the player is in no room.
     """
-    with in_private(ctx) as here:
-        here.room()  # the game's results may be sent to this chat
-        started = friend_rooms.start(here, wishes)
+    with in_private(ctx) as private_ctx:
+        private_ctx.room()  # the game's results may be sent to this chat
+        started = friend_rooms.start(private_ctx, requested)
     if started is None:
         raise NotInRoom
     return snapshot(ctx, started.game.id)

@@ -34,9 +34,9 @@ from codemojex.play.views.miniapp.seats import Seat
 from codemojex.play.views.miniapp.snapshots import GameSnapshot, RoomSnapshot
 from codemojex.play.views.miniapp.versions import Version
 
-_RIVALS = 5
+_MAX_RIVALS = 5
 
-_read = action(cost=(Act.TAP,), keeps_cache=True, read_only=True)
+_read_action = action(cost=(Act.TAP,), keeps_cache=True, read_only=True)
 
 
 class DailyState(StrEnum):
@@ -84,7 +84,7 @@ class AppStats:
     distribution: Sequence[tuple[int, int]]
 
 
-@_read
+@_read_action
 def session(ctx: Context) -> AppSession:
     """Return the actor's current state."""
     actor, tx = ctx.actor, ctx.tx
@@ -105,17 +105,17 @@ def session(ctx: Context) -> AppSession:
         daily=_daily_state(ctx),
         level=options.level,
         mode=options.mode,
-        rivals=rivalries.standings(tx, actor.id, _RIVALS),
+        rivals=rivalries.standings(tx, actor.id, _MAX_RIVALS),
     )
 
 
-@_read
+@_read_action
 def group(ctx: Context, token: str) -> ChatRef | None:
     """Return the group that a link's token names. The front end must still verify that the actor is a member."""
     return group_links.find(ctx.tx, ctx.rules.key, token)
 
 
-@_read
+@_read_action
 def game(ctx: Context, game_id: int) -> GameSnapshot:
     """Return a game as the actor sees it.
 
@@ -125,7 +125,7 @@ def game(ctx: Context, game_id: int) -> GameSnapshot:
     return snapshot(ctx, game_id)
 
 
-@_read
+@_read_action
 def stats(ctx: Context) -> AppStats:
     """Return the actor's statistics."""
     view = stats_view.stats(ctx.tx, ctx.actor.id, ctx.today)

@@ -51,11 +51,13 @@ def read(
             duel = Duel(_result(finished.get(key)), theirs, scores[key[1], opponent.id])
             found[key] = replace(found[key], duel=duel, can_rematch=True)
 
-    done = {
+    finished_dailies = {
         (seat.player_id, seat.game.id): seat for seat in seats if _finished_daily(seat, guesses[seat.key])
     }
-    for who, solved in puzzles.solved_by(tx, done.keys()).items() if done else ():
-        seat = done[who]
+    for player_game, solved in (
+        puzzles.solved_by(tx, finished_dailies.keys()).items() if finished_dailies else ()
+    ):
+        seat = finished_dailies[player_game]
         found[seat.key] = _daily_ending(seat, solved, _rating(finished.get(seat.key)), now, tz)
     return found
 

@@ -32,14 +32,16 @@ def snapshots(tx: Connection, seats: Sequence[Seat], now: datetime, tz: str) -> 
         return []
     own = _own_guesses(tx, seats)
     keys = [{"game_id": game_id, "player_id": player_id} for game_id, player_id in own]
-    aids = {(row.game_id, row.player_id): row for row in fetch(tx, _aids(tx.dialect.name), {"seats": keys})}
-    together = shared.SharedGames.read(tx, [seat for seat in seats if seat.shared])
+    aids = {
+        (row.game_id, row.player_id): row for row in fetch(tx, _aids_query(tx.dialect.name), {"seats": keys})
+    }
+    shared_games = shared.SharedGames.read(tx, [seat for seat in seats if seat.shared])
     opponents = rivals.read(tx, seats)
     ended = endings.read(tx, seats, own, opponents, now, tz)
     today = local_day(now, tz)
 
     def snapshot(seat: Seat) -> GameSnapshot:
-        game, made, aid, ending = seat.game, own[seat.key], aids[seat.key], ended.get(seat.key)
+        game, own_guesses, aid, ending = seat.game, own[seat.key], aids[seat.key], ended.get(seat.key)
         opponent = opponents.get(game.id)
         hinted = tuple(symbol for symbol in aid[-EACH:] if symbol is not None)
         in_time = game.takes_guesses(now) and seat.day in (None, today)
@@ -47,14 +49,14 @@ def snapshots(tx: Connection, seats: Sequence[Seat], now: datetime, tz: str) -> 
             game=game,
             kind=seat.kind,
             day=seat.day,
-            playing=in_time and ending is None and len(made) < game.guess_limit,
-            guesses=tuple(made),
-            feed=together.feed(seat),
-            players=together.players(seat),
+            playing=in_time and ending is None and len(own_guesses) < game.guess_limit,
+            guesses=tuple(own_guesses),
+            feed=shared_games.feed(seat),
+            players=shared_games.players(seat),
             hints=hinted,
             hints_left=EACH - len(hinted),
             notes=as_notes(aid.crossed_out, aid.locked, game.places),
-            vote=together.vote(seat),
+            vote=shared_games.vote(seat),
             rival=None if opponent is None else opponent.rival,
             ending=ending,
         )
@@ -89,15 +91,17 @@ _GUESSES = (
 
 
 @cache
-def _aids(dialect: str) -> Any:
+def _aids_query(dialect: str) -> Any:
     """Build the query for each seat's notes and, in its last columns, hints."""
     row = given(dialect, "seats", game_id=BigInteger(), player_id=BigInteger())
     seat = select(*row.values()).offset(0).subquery("seat").c
     # Subqueries, not joins: PostgreSQL estimates 100 input rows, and would scan whole tables to join them.
-    noted = notes.c.game_id == seat.game_id, notes.c.player_id == seat.player_id
+    own_notes = notes.c.game_id == seat.game_id, notes.c.player_id == seat.player_id
     hint = select(hints.c.symbol).where(hints.c.game_id == seat.game_id, hints.c.player_id == seat.player_id)
     return (
         select(seat.game_id, seat.player_id)
-        .add_columns(*(select(notes.c[name]).where(*noted).label(name) for name in ("crossed_out", "locked")))
+        .add_columns(
+            *(select(notes.c[name]).where(*own_notes).label(name) for name in ("crossed_out", "locked"))
+        )
         .add_columns(*(hint.where(hints.c.number == n).label(f"hint_{n}") for n in range(1, EACH + 1)))
     )

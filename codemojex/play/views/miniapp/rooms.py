@@ -19,13 +19,18 @@ def snapshots(tx: Connection, player_ids: Collection[int]) -> dict[int, RoomSnap
     rows = fetch(tx, _JOINED, {"players": player_ids}) if player_ids else []
     present = present_in(tx, {row.id for row in rows})
     # Each list is built once, so that a large room whose members all watch it stays cheap.
-    names = {id: [RoomMember(each.name, you=False) for each in here] for id, here in present.items()}
-    places = {each.player_id: place for here in present.values() for place, each in enumerate(here)}
+    names = {
+        id: [RoomMember(each.name, you=False) for each in room_members]
+        for id, room_members in present.items()
+    }
+    indexes = {
+        each.player_id: index for room_members in present.values() for index, each in enumerate(room_members)
+    }
     found = {}
     for row in rows:
-        here, place = names[row.id].copy(), places[row.player_id]
-        here[place] = RoomMember(here[place].name, you=True)
-        found[row.player_id] = RoomSnapshot(row.id, row.code, place == 0, tuple(here), row.game_id)
+        room_members, index = names[row.id].copy(), indexes[row.player_id]
+        room_members[index] = RoomMember(room_members[index].name, you=True)
+        found[row.player_id] = RoomSnapshot(row.id, row.code, index == 0, tuple(room_members), row.game_id)
     return found
 
 

@@ -67,7 +67,9 @@ def find(tx: Connection, claims: Sequence[Claim]) -> list[Seat | GameRefused]:
     rows = {row.id: row for row in fetch(tx, _GAMES, {"games": ids})} if ids else {}
     views = {id: as_view(row) for id, row in rows.items()}
     present = members.present_in(tx, {row.room_id for row in rows.values() if row.kind == RoomKind.LINK})
-    inside = {(room_id, member.player_id) for room_id, here in present.items() for member in here}
+    inside = {
+        (room_id, member.player_id) for room_id, room_members in present.items() for member in room_members
+    }
     outsiders = [
         (row.id, claim.player_id)
         for claim in claims
@@ -93,9 +95,16 @@ def find(tx: Connection, claims: Sequence[Claim]) -> list[Seat | GameRefused]:
         if not allowed:
             return NotYourGame()
         winner = None if row.first_name is None else full_name(row.first_name, row.last_name)
-        here = present.get(row.room_id, ())
+        room_members = present.get(row.room_id, ())
         return Seat(
-            claim.player_id, views[row.id], _kind(row), row.chat_id, row.thread_id, row.day, winner, here
+            claim.player_id,
+            views[row.id],
+            _kind(row),
+            row.chat_id,
+            row.thread_id,
+            row.day,
+            winner,
+            room_members,
         )
 
     return [seat(claim) for claim in claims]

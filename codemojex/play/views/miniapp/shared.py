@@ -44,8 +44,8 @@ class SharedGames:
     def read(cls, tx: Connection, seats: Sequence[Seat]) -> SharedGames:
         """Read the games of these seats."""
         by_game = {seat.game.id: seat for seat in seats}
-        tables = published(tx, by_game.keys()) if seats else {}
-        boards = {id: _board(seat, tables.get(id, Standings())) for id, seat in by_game.items()}
+        standings_by_game = published(tx, by_game.keys()) if seats else {}
+        boards = {id: _board(seat, standings_by_game.get(id, Standings())) for id, seat in by_game.items()}
         groups = [id for id, seat in by_game.items() if seat.kind is GameKind.GROUP]
         latest: dict[int, list[AnyRow]] = {}
         for row in fetch(tx, _LATEST, {"games": groups}) if groups else ():
@@ -97,9 +97,9 @@ class SharedGames:
         return VoteCount(count, votes.majority(playing), seat.player_id in voters) if count else None
 
 
-def _board(seat: Seat, table: Standings) -> dict[int, BoardRow]:
+def _board(seat: Seat, standings: Standings) -> dict[int, BoardRow]:
     """Return a game's board. While it is open, the members of its room who have not guessed come last."""
-    rows = {row.player_id: row for row in board_rows(seat.game, table)}
+    rows = {row.player_id: row for row in board_rows(seat.game, standings)}
     for member in seat.members if seat.game.open else ():
         rows.setdefault(member.player_id, BoardRow(None, member.player_id, member.name, None, None, None, 0))
     return rows

@@ -145,7 +145,7 @@ class GameSnapshot:
         playing: the player can still guess.
         feed: the latest guesses of a group's game, oldest first.
         players: the leading players of a shared game, and the player if they take part.
-        vote: None until somebody votes to give up.
+        vote: None until a player votes to give up.
     """
 
     game: GameView

@@ -35,13 +35,13 @@ def read(tx: Connection, watched: Sequence[tuple[int | None, int]]) -> list[Vers
         return []
     seats = [
         {
-            "place": place,
+            "place": index,
             "game_id": game_id if game_id and is_valid_id(game_id) else 0,
             "player_id": player_id,
         }
-        for place, (game_id, player_id) in enumerate(watched)
+        for index, (game_id, player_id) in enumerate(watched)
     ]
-    rows = tx.execute(_own(tx.dialect.name), {"seats": seats}).all()
+    rows = tx.execute(_own_state_query(tx.dialect.name), {"seats": seats}).all()
     found = tx.execute(_SHARED, {"games": {seat["game_id"] for seat in seats}})
     shared = {row[0]: tuple(row) for row in found}
     return [
@@ -55,7 +55,7 @@ def _progress(*conditions: ColumnElement[bool]) -> Any:
 
 
 @cache
-def _own(dialect: str) -> Any:
+def _own_state_query(dialect: str) -> Any:
     row = given(dialect, "seats", place=Integer(), game_id=BigInteger(), player_id=BigInteger())
     seat = select(*row.values()).offset(0).subquery("seat").c
 
