@@ -31,10 +31,10 @@ def statements() -> Callable[[Store], AbstractContextManager[list[str]]]:
     """A context manager that collects the SQL statements sent to a store, except BEGIN."""
 
     @contextmanager
-    def noted(store: Store) -> Iterator[list[str]]:
+    def record(store: Store) -> Iterator[list[str]]:
         found: list[str] = []
         with sent_by(store) as sent:
             yield found
         found.extend(statement for statement, _ in sent if not statement.startswith("BEGIN"))
 
-    return noted
+    return record

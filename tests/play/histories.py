@@ -30,17 +30,17 @@ _messages = itertools.count(1)
 
 def play_history(tx: Connection, seed: int, count: int) -> datetime:
     """Play ``count`` games of every room kind, mode and ending, about one a day, and return when the last ended."""
-    dice, now = random.Random(seed), T0
+    rng, now = random.Random(seed), T0
     everyone = [players.seen(tx, person, now) for person in PEOPLE]
-    friends = members.open_link(tx, everyone[0], now, dice)
+    friends = members.open_link(tx, everyone[0], now, rng)
     for player in everyone[1:]:
         members.join(tx, player, friends.code, now)
     for _ in range(count):
-        now += timedelta(hours=dice.randint(25, 40))
-        playing, ending = dice.sample(everyone, dice.randint(1, 3)), EndReason.CLOCK
-        match dice.choice(["solo", "solo", "solo", "group", "friends", "daily"]):
+        now += timedelta(hours=rng.randint(25, 40))
+        playing, ending = rng.sample(everyone, rng.randint(1, 3)), EndReason.CLOCK
+        match rng.choice(["solo", "solo", "solo", "group", "friends", "daily"]):
             case "solo":
-                playing, ending = dice.choices(everyone, [6, 1, 1]), EndReason.GAVE_UP
+                playing, ending = rng.choices(everyone, [6, 1, 1]), EndReason.GAVE_UP
                 room = rooms.enter(tx, ChatRef(playing[0].id, "private", ""), now)
             case "group":
                 room = rooms.enter(tx, ChatRef(GROUP, "supergroup", "Fruit"), now)
@@ -50,26 +50,26 @@ def play_history(tx: Connection, seed: int, count: int) -> datetime:
                 day = local_day(now, TZ)
                 tx.execute(schema.rooms.insert().values(kind="daily", title=day, day=day, created_at=now))
                 room, ending = daily.room_of(tx, day), EndReason.DAY_OVER
-        _play_game(tx, dice, room, playing, ending, now)
+        _play_game(tx, rng, room, playing, ending, now)
     return now
 
 
-def _play_game(tx, dice, room, playing, ending, now):
-    level, mode = dice.choice(list(Level)), Mode.PEGS if room.kind == "daily" else dice.choice(list(Mode))
+def _play_game(tx, rng, room, playing, ending, now):
+    level, mode = rng.choice(list(Level)), Mode.PEGS if room.kind == "daily" else rng.choice(list(Mode))
     codes = list(
         itertools.islice(itertools.permutations(keyboard(DEFAULT_THEME, level).chars, level.places), 200)
     )
-    secret, *wrong = dice.sample(codes, 3)
+    secret, *wrong = rng.sample(codes, 3)
     game = games.open_game(
-        tx, room, playing[0], GameOptions(level, mode, fixed_secret=secret), now, dice, NONCE, EASY_GOING
+        tx, room, playing[0], GameOptions(level, mode, fixed_secret=secret), now, rng, NONCE, EASY_GOING
     )
-    if room.alone and dice.random() < 0.2:
-        hints.ask(tx, game, playing[0], now, dice)
+    if room.alone and rng.random() < 0.2:
+        hints.ask(tx, game, playing[0], now, rng)
     admission = Guesses(tx, now, mint, EASY_GOING, tz=TZ)
     ids = [
         admission.submit(game, player, list(code), Source(room.chat_id or player.id, next(_messages), now)).id
         for player in playing
-        for code in wrong[: dice.randint(0, 2)] + [secret] * (dice.random() < 0.7)
+        for code in wrong[: rng.randint(0, 2)] + [secret] * (rng.random() < 0.7)
     ]
     scores.score(tx, ids, now, mint, TZ)
     settlement.settle(tx, game.id, now, mint, ending, TZ)

@@ -165,15 +165,15 @@ async def seat(
     room: Room | None = None,
 ) -> Table:
     """Open a game in ``room``, in ``chat`` or, by default, in the first person's private chat."""
-    where = chat or ChatRef(people[0].id, "private", people[0].first_name)
+    chat_ref = chat or ChatRef(people[0].id, "private", people[0].first_name)
 
     def make(tx):
         known = {person.id: players.seen(tx, person, T0) for person in people}
-        here = room or rooms.enter(tx, where, T0)
+        game_room = room or rooms.enter(tx, chat_ref, T0)
         options = GameOptions(level, mode, minutes=minutes, fixed_secret=tuple(secret))
         first = known[people[0].id]
-        game = games.open_game(tx, here, first, options, T0, random.Random(1), NONCE, limits)
-        return here, game, known
+        game = games.open_game(tx, game_room, first, options, T0, random.Random(1), NONCE, limits)
+        return game_room, game, known
 
     return Table(store, *await store.transact(make), limits=limits)
 
@@ -186,14 +186,14 @@ async def group(store: Store, people: Sequence[Person] = (ADA, BO, CY), **option
 async def circle(store: Store, people: Sequence[Person] = (ADA, BO, CY), **options: Any) -> Table:
     """Open a game in a friends' room, where each member plays in their private chat."""
 
-    def gather(tx):
+    def create_room(tx):
         known = [players.seen(tx, person, T0) for person in people]
         room = members.open_link(tx, known[0], T0, random.Random(people[0].id))
         for player in known[1:]:
             members.join(tx, player, room.code, T0)
         return room
 
-    return await seat(store, people, room=await store.transact(gather), **options)
+    return await seat(store, people, room=await store.transact(create_room), **options)
 
 
 async def puzzle(store: Store, people: Sequence[Person] = (ADA, BO, CY), **options: Any) -> Table:
@@ -201,11 +201,11 @@ async def puzzle(store: Store, people: Sequence[Person] = (ADA, BO, CY), **optio
     options = {"mode": Mode.PEGS, "limits": Limits(daily=8, per_second=0), **options}
     day = daily.local_day(T0, "UTC")
 
-    def found(tx):
+    def create_room(tx):
         tx.execute(schema.rooms.insert(), {"kind": "daily", "title": day, "day": day, "created_at": T0})
         return daily.room_of(tx, day)
 
-    return await seat(store, people, room=await store.transact(found), **options)
+    return await seat(store, people, room=await store.transact(create_room), **options)
 
 
 def finish_days(tx: Connection, player_id: int, *days: str) -> None:

@@ -17,14 +17,14 @@ from tests.statements import sent_by
 
 _TABLES = {*metadata.tables, "other", "first", "pin", "hint"}  # the extra names are aliases
 # Partial indexes that still grow with the table's history.
-_OF_MANY = {"ix_games_winner_id", "ix_notices_card_id", "ix_notices_of_others"}
+_GROWING = {"ix_games_winner_id", "ix_notices_card_id", "ix_notices_of_others"}
 # Scanning a partial index of pending rows is cheap. Scanning any other index counts as a full scan.
 _PARTIAL = {
     index.name
     for table in metadata.tables.values()
     for index in table.indexes
     if index.dialect_options["sqlite"]["where"] is not None
-} - _OF_MANY
+} - _GROWING
 # PostgreSQL plans from statistics, so its plans are meaningful only for the tables that the tests fill.
 _LARGE = {"players", "rooms", "games", "guesses", "updates", "notices", "finishes", "cards"}
 
@@ -48,25 +48,29 @@ async def whole(store: Store, sent: Sent, *, as_configured: bool = False) -> set
     Args:
         as_configured: let PostgreSQL choose hash and merge joins, as it may in production.
     """
-    explain = _of_postgresql if store.kind == "PostgreSQL" else _of_sqlite
+    explain = _explain_postgresql if store.kind == "PostgreSQL" else _explain_sqlite
 
-    def look(tx: Any) -> set[tuple[str, str]]:
+    def explain_all(tx: Any) -> set[tuple[str, str]]:
         if store.kind == "PostgreSQL":
             tx.connection.driver_connection.prepare_threshold = (
                 None  # "explained" is a different statement each time
             )
             # PostgreSQL prefers to scan small tables. With these off, it does so only if no index applies.
-            for way in () if as_configured else ("seqscan", "hashjoin", "mergejoin"):
-                tx.execute(text(f"SET LOCAL enable_{way} = off"))
+            for method in () if as_configured else ("seqscan", "hashjoin", "mergejoin"):
+                tx.execute(text(f"SET LOCAL enable_{method} = off"))
         if PLAN_EACH_CALL in sent:
             tx.exec_driver_sql(PLAN_EACH_CALL)
-        queries = {said: how for said, how in sent.items() if said != PLAN_EACH_CALL}
-        return {(step, said) for said, how in queries.items() for step in explain(tx, said, how)}
+        queries = {statement: params for statement, params in sent.items() if statement != PLAN_EACH_CALL}
+        return {
+            (step, statement)
+            for statement, params in queries.items()
+            for step in explain(tx, statement, params)
+        }
 
-    return await store.transact(look)
+    return await store.transact(explain_all)
 
 
-def _of_sqlite(tx: Any, statement: str, parameters: Any) -> list[str]:
+def _explain_sqlite(tx: Any, statement: str, parameters: Any) -> list[str]:
     steps = [row.detail for row in tx.exec_driver_sql(f"EXPLAIN QUERY PLAN {statement}", parameters)]
     return [
         step
@@ -75,23 +79,23 @@ def _of_sqlite(tx: Any, statement: str, parameters: Any) -> list[str]:
     ]
 
 
-def _of_postgresql(tx: Any, statement: str, parameters: Any) -> list[str]:
+def _explain_postgresql(tx: Any, statement: str, parameters: Any) -> list[str]:
     """Explain it as a prepared statement, which gets a generic plan unless the run asked for custom ones."""
     numbered = statement % {name: f"${number}" for number, name in enumerate(parameters, 1)}
     tx.exec_driver_sql(f"PREPARE explained AS {numbered}".replace("%", "%%"))
     values = ", ".join(sql.Literal(value).as_string() for value in parameters.values()).replace("%", "%%")
     execute = f"EXECUTE explained({values})" if values else "EXECUTE explained"
-    told = tx.exec_driver_sql(f"EXPLAIN (FORMAT JSON) {execute}").scalar_one()
+    explained = tx.exec_driver_sql(f"EXPLAIN (FORMAT JSON) {execute}").scalar_one()
     tx.exec_driver_sql("DEALLOCATE explained")
-    [plan] = json.loads(told) if isinstance(told, str) else told
+    [plan] = json.loads(explained) if isinstance(explained, str) else explained
     return [
         f"{node['Node Type']} {node.get('Index Name', '')} {node.get('Relation Name', '')}"
         for node in _nodes(plan["Plan"])
-        if _walks(node)
+        if _is_full_scan(node)
     ]
 
 
-def _walks(node: dict[str, Any]) -> bool:
+def _is_full_scan(node: dict[str, Any]) -> bool:
     """Return whether a step scans a large table from end to end."""
     reads = node["Node Type"] in ("Seq Scan", "Index Scan", "Index Only Scan")
     if not reads or node["Relation Name"] not in _LARGE:

@@ -60,13 +60,13 @@ STRANGER = 5_000_000_999
 
 async def _bot(table):
     def take(tx):
-        mark = UpdateKey(1, "message", ADA.id, 999)
-        updates.seen(tx, [mark])
+        key = UpdateKey(1, "message", ADA.id, 999)
+        updates.seen(tx, [key])
         players.seen(tx, ADA, T0)
         room = rooms.enter(tx, ChatRef(ADA.id, "private", "Ada"), T0)
         games.running(tx, room)
         games.latest(tx, room)
-        updates.record(tx, mark, "handled", T0)
+        updates.record(tx, key, "handled", T0)
 
     await table.store.transact(take)
     receipt = await table.guess(NEAR)
@@ -120,8 +120,8 @@ async def _stranger(table):
         outbox.sent(tx, [ref.id], 1, T0)
 
     await table.store.transact(answered)
-    look = await table.store.transact(lambda tx: sweep.forget_strangers(tx, 10))
-    assert look.people == 1
+    result = await table.store.transact(lambda tx: sweep.forget_strangers(tx, 10))
+    assert result.people == 1
 
 
 async def _operator(table):
@@ -255,19 +255,19 @@ RUNS = [
 ]
 
 # Small tables that may be scanned: quarantined updates, privacy requests, bans and the one row of `deployment`.
-FEW = ("poison", "requests", "bans", "deployment")
+SMALL_TABLES = ("poison", "requests", "bans", "deployment")
 
 
 @pytest.mark.parametrize("run", RUNS)
-async def test_no_query_of_the_running_system_reads_a_whole_table_of_sqlite(sqlite_url, run):
+async def test_no_runtime_query_scans_a_whole_table_on_sqlite(sqlite_url, run):
     """SQLite's plans do not depend on the number of rows."""
-    assert await _whole(sqlite_url, run) == set()
+    assert await _full_scans(sqlite_url, run) == set()
 
 
 @pytest.mark.parametrize("run", RUNS)
-async def test_no_query_of_the_running_system_reads_a_whole_table_of_postgresql(own_postgres_url, run):
+async def test_no_runtime_query_scans_a_whole_table_on_postgresql(own_postgres_url, run):
     """PostgreSQL's plans depend on the data, so the database is filled first."""
-    assert await _whole(own_postgres_url, run, past=5_000) == set()
+    assert await _full_scans(own_postgres_url, run, history_size=5_000) == set()
 
 
 async def test_the_apps_reads_use_indexes_when_planned_on_a_new_postgresql_database(own_postgres_url):
@@ -286,7 +286,7 @@ async def test_the_apps_reads_use_indexes_when_planned_on_a_new_postgresql_datab
     assert found == set()
 
 
-def _larger(tx):
+def _add_bulk_rows(tx):
     """Add the rows that the generated history lacks: many players, their rooms, and cracks."""
     many = "FROM generate_series(7000000000, 7000020000) AS n"
     tx.exec_driver_sql(
@@ -299,15 +299,15 @@ def _larger(tx):
     tx.exec_driver_sql("ANALYZE")
 
 
-async def _whole(url, run, past=0):
+async def _full_scans(url, run, history_size=0):
     store = open_store(url)
     table = await seat(store)
     with plans.noted(store) as sent:
         await run(table)
     assert sent
-    if past:
-        await fill(store, 100_000, 100_000 + past)
-        await store.transact(_larger, long=True)
+    if history_size:
+        await fill(store, 100_000, 100_000 + history_size)
+        await store.transact(_add_bulk_rows, long=True)
     found = await plans.whole(store, sent)
     await store.aclose()
-    return {(step, said) for step, said in found if not set(step.split()) & set(FEW)}
+    return {(step, statement) for step, statement in found if not set(step.split()) & set(SMALL_TABLES)}

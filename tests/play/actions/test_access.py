@@ -122,16 +122,16 @@ async def test_the_coach_helps_in_a_solo_game_only_with_consent(runner, dispatch
 async def test_a_banned_player_is_refused_every_action_except_privacy_requests(runner):
     await runner.run(ADA, games.start, HARD)
     await ban(runner, ADA)
-    told = []
+    announced = []
 
     for name in ACTIONS.keys() - {"privacy.request"}:
         with pytest.raises(Banned) as refused:
             await runner.run(ADA, ACTIONS[name])  # without arguments: the function must not be reached
-        told.append(refused.value.tell)
+        announced.append(refused.value.tell)
     await runner.run(ADA, privacy.request, RequestKind.EXPORT)
 
-    assert {"guesses.submit", "app.guesses.submit"} <= ACTIONS.keys()
-    assert told == [True] + [False] * (len(ACTIONS) - 2)
+    assert {"guesses.submit", "miniapp.guesses.submit"} <= ACTIONS.keys()
+    assert announced == [True] + [False] * (len(ACTIONS) - 2)
     assert [row.player_id for row in await rows(runner.store, schema.requests)] == [ADA.id]
 
 

@@ -31,8 +31,8 @@ class Table:
 
     _ids = itertools.count(1_000)
 
-    def __init__(self, runner, dice):
-        self.runner, self.dice = runner, dice
+    def __init__(self, runner, rng):
+        self.runner, self.rng = runner, rng
         self.player, self.host = (Actor.in_private(Person(next(self._ids), name)) for name in ("Ada", "Bo"))
 
     async def open(self, kind):
@@ -42,8 +42,8 @@ class Table:
         if kind == "daily":
             opened = await self.runner.run(self.player, daily.start)
         else:
-            wishes = Wishes(self.dice.choice([Level.FIRST, Level.EASY]), minutes=self.dice.choice([None, 5]))
-            opened = (await self.runner.run(self.player, games.start, wishes)).game
+            options = Wishes(self.rng.choice([Level.FIRST, Level.EASY]), minutes=self.rng.choice([None, 5]))
+            opened = (await self.runner.run(self.player, games.start, options)).game
         [self.game] = await rows(self.runner.store, schema.games, id=opened.id)
         codes = ("".join(code) for code in itertools.permutations(self.game.keyboard, opened.places))
         self.misses = (code for code in codes if code != self.game.secret)
@@ -105,21 +105,21 @@ class Table:
 
 @pytest.mark.parametrize("kind", ["solo", "room", "daily"])
 async def test_nothing_improves_on_a_certain_loss_and_it_stays_in_the_stats(runner, kind):
-    dice = random.Random(kind)
-    names = list(Table(runner, dice).moves(kind))
+    rng = random.Random(kind)
+    names = list(Table(runner, rng).moves(kind))
     # Each move leads one sequence, so that none is hidden by an earlier move that ends the game.
     for first in names:
         # Miss so often that even a crack with the next guess loses rating.
-        table = Table(runner, dice)
+        table = Table(runner, rng)
         await table.open(kind)
-        game, missed = table.game, table.game.guess_limit - dice.randint(1, 3)
+        game, missed = table.game, table.game.guess_limit - rng.randint(1, 3)
         for _ in range(missed):
             await table.guess(table.player, next(table.misses))
         puzzle = Puzzle(len(game.secret), len(game.keyboard), game.guess_limit, Mode(game.mode))
         at_best = change(START, 0, puzzle, Attempt(missed + 1, cracked=True))
         assert at_best < 0
 
-        sequence = [first, *dice.choices(names, k=dice.randrange(5))]
+        sequence = [first, *rng.choices(names, k=rng.randrange(5))]
         for name in sequence:
             await table.moves(kind)[name]()
         result = await table.finish()

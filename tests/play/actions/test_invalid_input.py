@@ -36,7 +36,7 @@ from codemojex.store import schema
 from tests.play.actions.front_end import ADA, BO, GROUP, GUESS, HARD, in_group
 from tests.play.makers import rows
 
-INVALID_WISHES = [
+INVALID_OPTIONS = [
     (Wishes(theme="cars"), BadOption),
     (Wishes(theme=""), BadOption),
     (Wishes(minutes=0), BadMinutes),
@@ -53,11 +53,11 @@ async def test_invalid_options_leave_the_open_game_as_it_is(runner, actor, if_ru
     await runner.run(actor, games.start, HARD)
     before = await rows(runner.store, schema.games)
 
-    for wishes, refusal in INVALID_WISHES:
+    for options, refusal in INVALID_OPTIONS:
         with pytest.raises(refusal):
-            await runner.run(actor, games.start, wishes, if_running)
+            await runner.run(actor, games.start, options, if_running)
         with pytest.raises(refusal):
-            await runner.run(actor, games.preview, wishes)
+            await runner.run(actor, games.preview, options)
 
     assert await rows(runner.store, schema.games) == before
 

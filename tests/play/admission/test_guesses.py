@@ -33,7 +33,7 @@ from tests.play.makers import (
 )
 
 
-async def test_a_guess_becomes_a_row_with_everything_operators_ask_for(table):
+async def test_submit_stores_the_guess_with_its_source_and_order(table):
     receipt = await table.guess(NEAR, message_id=77, update_id=900_001)
 
     row = (await table.guesses())[0]
@@ -44,12 +44,12 @@ async def test_a_guess_becomes_a_row_with_everything_operators_ask_for(table):
     assert (row.points, row.enqueued_at, row.scored_at, row.told_at) == (None, None, None, None)
 
 
-async def test_the_payload_names_the_game_and_nothing_secret(table):
+async def test_job_payload_holds_only_the_game_id(table):
     receipt = await table.guess(SECRET)
     assert json.loads(receipt.item.payload) == {"v": 1, "game": table.game.id}
 
 
-async def test_the_same_message_again_gets_the_first_receipt_and_costs_nothing(table):
+async def test_resubmitting_a_message_returns_the_first_receipt_and_uses_no_guess(table):
     first = await table.guess(NEAR, message_id=11)
 
     again = await table.guess(NEAR, message_id=11)
@@ -60,7 +60,7 @@ async def test_the_same_message_again_gets_the_first_receipt_and_costs_nothing(t
     assert (await table.guess(FAR)).number == 2
 
 
-async def test_the_same_message_after_the_end_still_gets_its_first_receipt(table):
+async def test_resubmitting_a_message_after_the_game_ends_returns_the_first_receipt(table):
     first = await table.guess(NEAR, message_id=11)
     await table.give_up()
 
@@ -69,7 +69,7 @@ async def test_the_same_message_after_the_end_still_gets_its_first_receipt(table
     assert (again.id, again.duplicate, again.game_id) == (first.id, True, table.game.id)
 
 
-async def test_message_ids_of_two_chats_are_different_messages(store):
+async def test_equal_message_ids_in_different_chats_are_not_duplicates(store):
     table = await group(store)
     first = await table.guess(NEAR, ADA, message_id=11)
     second = await table.guess(NEAR, BO, message_id=11, chat_id=BO.id)
@@ -77,7 +77,7 @@ async def test_message_ids_of_two_chats_are_different_messages(store):
     assert not second.duplicate
 
 
-async def test_the_same_message_many_times_at_once_is_one_guess(table):
+async def test_concurrent_submissions_of_one_message_store_one_guess(table):
     receipts = await asyncio.gather(*(table.guess(NEAR, message_id=11) for _ in range(8)))
     assert len({receipt.id for receipt in receipts}) == 1
     assert sum(not receipt.duplicate for receipt in receipts) == 1
@@ -95,20 +95,20 @@ async def test_the_same_message_many_times_at_once_is_one_guess(table):
         ("🍎🥥🍇🍓🍒🍍", Unknown),
     ],
 )
-async def test_what_is_no_guess_on_this_keyboard_is_refused_and_costs_nothing(table, symbols, refusal):
+async def test_invalid_symbols_are_refused_and_use_no_guess(table, symbols, refusal):
     with pytest.raises(refusal):
         await table.guess(symbols)
     assert await table.guesses() == []
     assert (await table.guess(NEAR)).number == 1
 
 
-async def test_a_closed_game_takes_no_guess(table):
+async def test_closed_game_refuses_guesses(table):
     await table.give_up()
     with pytest.raises(GameOver):
         await table.guess(NEAR)
 
 
-async def test_a_game_whose_time_is_up_takes_no_guess_even_before_it_is_settled(store):
+async def test_expired_game_refuses_guesses_before_it_is_settled(store):
     table = await seat(store, minutes=1)
     await table.guess(NEAR, seconds=59.9)
 
@@ -118,7 +118,7 @@ async def test_a_game_whose_time_is_up_takes_no_guess_even_before_it_is_settled(
     assert len(await table.guesses()) == 1
 
 
-async def test_the_guess_after_the_last_one_is_refused_with_the_limit(store):
+async def test_guess_beyond_the_limit_raises_out_of_guesses(store):
     table = await seat(store, limits=Limits(alone=2, per_second=0))
     assert [(await table.guess(wrong)).number for wrong in WRONG[:2]] == [1, 2]
 
@@ -129,7 +129,7 @@ async def test_the_guess_after_the_last_one_is_refused_with_the_limit(store):
     assert len(await table.guesses()) == 2
 
 
-async def test_each_player_of_a_group_has_guesses_of_their_own(store):
+async def test_guess_limit_is_per_player_in_a_group(store):
     table = await group(store, limits=Limits(group=1, per_second=0))
     for person in (ADA, BO, CY):
         assert (await table.guess(NEAR, person)).number == 1
@@ -142,9 +142,7 @@ async def test_each_player_of_a_group_has_guesses_of_their_own(store):
     ("mode", "shown"),
     [(Mode.CLASSIC, (560, None, None)), (Mode.PEGS, (None, 4, 2)), (Mode.BLIND, (None, None, None))],
 )
-async def test_the_same_guess_again_is_refused_with_what_its_mode_has_shown_and_costs_nothing(
-    store, mode, shown
-):
+async def test_repeated_guess_is_refused_with_the_score_that_the_mode_reveals(store, mode, shown):
     table = await group(store, mode=mode)
     await table.guess(FAR, ADA)
     first = await table.guess(NEAR, ADA)
@@ -156,13 +154,13 @@ async def test_the_same_guess_again_is_refused_with_what_its_mode_has_shown_and_
     with pytest.raises(AlreadyTried) as late:
         await table.guess(NEAR, ADA)
 
-    told = [(each.value.number, each.value.total, each.value.exact) for each in (early, late)]
-    assert told == [(2, None, None), (2, shown[0], shown[1])]
+    reported = [(each.value.number, each.value.total, each.value.exact) for each in (early, late)]
+    assert reported == [(2, None, None), (2, shown[0], shown[1])]
     assert late.value.misplaced == shown[2]
     assert (await table.guess(MISS, ADA)).number == 3
 
 
-async def test_what_others_tried_and_what_was_tried_in_an_earlier_game_may_be_tried(store):
+async def test_guess_from_another_player_or_an_earlier_game_is_not_a_repeat(store):
     table = await group(store)
     await table.guess(NEAR, ADA)
     assert (await table.guess(NEAR, BO)).number == 1
@@ -173,13 +171,13 @@ async def test_what_others_tried_and_what_was_tried_in_an_earlier_game_may_be_tr
     assert (await again.guess(NEAR, ADA, message_id=99)).number == 1
 
 
-async def test_of_the_same_guess_many_times_at_once_one_is_admitted(table):
+async def test_only_one_of_concurrent_identical_guesses_is_admitted(table):
     outcomes = await asyncio.gather(*(table.guess(NEAR) for _ in range(8)), return_exceptions=True)
     assert sum(isinstance(outcome, AlreadyTried) for outcome in outcomes) == 7
     assert [row.number for row in await table.guesses()] == [1]
 
 
-async def test_the_same_guess_over_and_over_is_a_flood_as_well(store):
+async def test_repeated_guesses_count_against_the_rate_limit(store):
     table = await seat(store, limits=Limits())
     await table.guess(NEAR)
 
@@ -194,7 +192,7 @@ async def test_the_same_guess_over_and_over_is_a_flood_as_well(store):
 
 async def _flood(table, tries):
     """Submit ``tries`` guesses at the same instant, committing refusals as the bot does, and return the outcomes."""
-    seen = []
+    outcomes = []
     for wrong in WRONG[:tries]:
 
         def submit(tx, wrong=wrong):
@@ -202,19 +200,19 @@ async def _flood(table, tries):
             try:
                 Guesses(tx, T0, mint, Limits()).submit(table.game, table.ada, list(wrong), source)
             except TooFast as refusal:
-                return "told" if refusal.tell else "silent"
+                return "warned" if refusal.tell else "silent"
             return "admitted"
 
-        seen.append(await table.store.transact(submit))
-    return seen
+        outcomes.append(await table.store.transact(submit))
+    return outcomes
 
 
-async def test_a_flood_is_told_once_and_costs_no_guesses(table):
-    assert await _flood(table, 6) == ["admitted"] * 3 + ["told"] + ["silent"] * 2
+async def test_rate_limit_warns_once_and_uses_no_guesses(table):
+    assert await _flood(table, 6) == ["admitted"] * 3 + ["warned"] + ["silent"] * 2
     assert len(await table.guesses()) == 3
 
 
-async def test_a_pace_is_kept_by_the_messages_own_times(store):
+async def test_rate_limit_uses_message_timestamps(store):
     """Eight guesses sent a second apart are within the limit, even if they are all handled after an outage."""
     table = await seat(store, limits=Limits())
     for seconds in range(8):
@@ -222,7 +220,7 @@ async def test_a_pace_is_kept_by_the_messages_own_times(store):
     assert len(await table.guesses()) == 8
 
 
-async def test_one_players_flood_is_not_anothers(store):
+async def test_rate_limit_is_per_player(store):
     table = await group(store, limits=Limits())
     for wrong in WRONG[:3]:
         await table.guess(wrong, ADA)
@@ -231,7 +229,7 @@ async def test_one_players_flood_is_not_anothers(store):
     assert not (await table.guess(NEAR, BO)).duplicate
 
 
-async def test_an_id_that_exists_already_is_minted_again(table, monkeypatch):
+async def test_id_collision_is_retried_with_a_new_id(table, monkeypatch):
     first = await table.guess(NEAR)
     ids = iter([first.id, first.id])
     monkeypatch.setattr(makers, "mint", lambda namespace: next(ids, None) or mint(namespace))
@@ -242,7 +240,7 @@ async def test_an_id_that_exists_already_is_minted_again(table, monkeypatch):
     assert [row.id for row in await table.guesses()] == [first.id, second.id]
 
 
-async def test_guesses_at_once_are_admitted_one_after_another(store):
+async def test_concurrent_guesses_are_serialized(store):
     """Ordinals have no gaps or duplicates, and ids and numbers follow the same order."""
     table = await group(store)
 
@@ -256,7 +254,7 @@ async def test_guesses_at_once_are_admitted_one_after_another(store):
         assert numbers == list(range(1, 8))
 
 
-async def test_a_guess_that_races_the_end_is_scored_or_refused(store):
+async def test_guess_that_races_settlement_is_scored_or_refused(store):
     """Whichever comes first, no guess is left in a closed game without a score."""
     for round_ in range(12):
         table = await seat(store, [makers.Person(6_000_000_000 + round_, "Di")])
@@ -273,7 +271,7 @@ async def test_a_guess_that_races_the_end_is_scored_or_refused(store):
         assert all(guess.admitted_at <= row.closed_at for guess in found)
 
 
-async def test_a_guess_costs_four_statements_and_one_of_a_puzzle_one_more(store, statements):
+async def test_submit_takes_four_statements_and_five_in_the_daily(store, statements):
     """The game lock, the stored state, the rate limit and the insert. The daily also checks for an earlier crack."""
     for n, (make, cost) in enumerate([(seat, 4), (group, 4), (circle, 4), (puzzle, 5)], 1):
         table = await make(store, [ADA], limits=Limits())
@@ -301,22 +299,22 @@ def test_admit_is_an_alias_of_submit_many():
     assert Guesses.admit is Guesses.submit_many
 
 
-async def test_each_of_many_guesses_is_judged_as_if_those_before_it_were_written(store):
+async def test_submit_many_judges_each_guess_as_if_earlier_ones_were_written(store):
     table = await group(store, limits=Limits(group=3, per_second=0))
     day = await puzzle(store)
     day.messages = table.messages
 
     # Refused: a repeat, a guess over the limit, guesses that are too fast, and a guess after a crack.
-    shots = (NEAR, ADA), (NEAR, BO), (FAR, ADA), (NEAR, ADA), (MISS, BO)
-    assert await _admit(table, *shots) == [1, 1, 2, "already_tried", 2]
+    attempts = (NEAR, ADA), (NEAR, BO), (FAR, ADA), (NEAR, ADA), (MISS, BO)
+    assert await _admit(table, *attempts) == [1, 1, 2, "already_tried", 2]
     assert await _admit(table, (MISS, ADA), (FAR, ADA), (FAR, BO)) == [3, "out_of_guesses", 3]
-    shots = [(wrong, CY) for wrong in WRONG[:4]]
-    assert await _admit(table, *shots, limits=Limits(burst=2)) == [1, 2, "too_fast", "too_fast"]
+    attempts = [(wrong, CY) for wrong in WRONG[:4]]
+    assert await _admit(table, *attempts, limits=Limits(burst=2)) == [1, 2, "too_fast", "too_fast"]
     assert await _admit(day, (NEAR, ADA), (SECRET, ADA), (FAR, ADA)) == [1, 2, "already_solved"]
     assert [row.ordinal for row in await table.guesses()] == list(range(1, 9))
 
 
-async def test_many_guesses_cost_as_many_statements_as_one(store, statements):
+async def test_submit_many_takes_as_many_statements_as_submit(store, statements):
     table = await group(store, limits=Limits())
     with statements(store) as sent:
         admitted = await _admit(
@@ -325,7 +323,7 @@ async def test_many_guesses_cost_as_many_statements_as_one(store, statements):
     assert (len(admitted), len(sent)) == (9, 4)
 
 
-async def test_a_time_without_a_zone_is_refused_before_it_is_stored(table):
+async def test_naive_datetime_is_rejected_before_it_is_stored(table):
     naive = (T0 + timedelta(seconds=1)).replace(tzinfo=None)
 
     def submit(tx):

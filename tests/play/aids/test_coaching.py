@@ -12,47 +12,47 @@ from emq import mint
 from tests.play.makers import ADA, FAR, NEAR
 
 
-async def _ask(table, **about) -> str:
+async def _ask(table, **fields) -> str:
     """Ask a question as Ada, and return its job id."""
-    question = Question(table.game.id, ADA.id, **{"helps": True} | about)
+    question = Question(table.game.id, ADA.id, **{"helps": True} | fields)
     await table.store.transact(lambda tx: coaching.ask(tx, question, mint, table.at(5)))
     [job] = await table.store.read(lambda tx: coaching.waiting(tx, 10))
     return job.id
 
 
-async def test_two_workers_with_one_question_give_one_answer(table):
+async def test_concurrent_workers_answer_a_question_once(table):
     job = await _ask(table)
     again = await _ask(table)
-    said = Draft(ADA.id, "coach_waits", {})
+    answer = Draft(ADA.id, "coach_waits", {})
 
-    told = await asyncio.gather(
+    written = await asyncio.gather(
         *(
-            table.store.transact(lambda tx: coaching.answer(tx, job, said, mint, table.at(6)))
+            table.store.transact(lambda tx: coaching.answer(tx, job, answer, mint, table.at(6)))
             for _ in range(2)
         )
     )
 
     assert again == job
-    assert sorted(map(len, told)) == [0, 1]
+    assert sorted(map(len, written)) == [0, 1]
     assert await table.store.read(lambda tx: coaching.waiting(tx, 10)) == []
     assert await table.store.read(lambda tx: coaching.asked(tx, job)) is None
 
 
-async def test_a_question_holds_only_the_answers_that_were_told(table):
+async def test_question_contains_only_scored_guesses(table):
     await table.score(await table.guess(NEAR))
     await table.guess(FAR)
 
-    asked = await table.store.read(coaching_asked(await _ask(table)))
+    asked = await table.store.read(_question_reader(await _ask(table)))
 
     assert [(each.symbols, each.points) for each in asked.told] == [(NEAR, 560)]
     assert asked.question.helps
 
 
-async def test_who_was_helped_while_they_played_stays_marked(table):
+async def test_helped_flag_survives_a_later_review_request(table):
     # Ask during the game, and again after it has ended.
     job = await _ask(table)
-    said = Draft(ADA.id, "coach_waits", {})
-    await table.store.transact(lambda tx: coaching.answer(tx, job, said, mint, table.at(6)))
+    answer = Draft(ADA.id, "coach_waits", {})
+    await table.store.transact(lambda tx: coaching.answer(tx, job, answer, mint, table.at(6)))
     await table.settle(EndReason.GAVE_UP)
     other = await _ask(table, helps=False)
 
@@ -62,6 +62,6 @@ async def test_who_was_helped_while_they_played_stays_marked(table):
     assert helped == {(table.game.id, ADA.id)}
 
 
-def coaching_asked(job: str):
+def _question_reader(job: str):
     """Return a function that reads a job's question."""
     return lambda tx: coaching.asked(tx, job)

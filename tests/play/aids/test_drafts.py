@@ -36,21 +36,21 @@ async def _submit(table, version=0, person=ADA):
     return await table.store.transact(submit)
 
 
-async def test_taps_gather_symbols_in_order(table):
+async def test_taps_add_symbols_in_order(table):
     draft = await _tap(table, 2, 0, 1)
     assert draft.symbols == tuple("🍇🍎🍌")
     assert draft == await table.store.read(lambda tx: drafts.draft_of(tx, table.game.id, ADA.id))
     assert draft.version == 0
 
 
-async def test_the_last_symbol_or_all_are_taken_away(table):
+async def test_del_removes_the_last_symbol_and_clear_removes_all(table):
     await _tap(table, 2, 0, 1)
     assert (await _tap(table, "del")).symbols == tuple("🍇🍎")
     assert (await _tap(table, "clear")).symbols == ()
     assert (await _tap(table, "del")).symbols == ()
 
 
-async def test_a_symbol_twice_or_a_seventh_changes_nothing(table):
+async def test_tap_ignores_a_repeated_or_seventh_symbol(table):
     assert (await _tap(table, 0, 0, 0)).symbols == ("🍎",)
     full = await _tap(table, 1, 2, 3, 4, 5)
     assert len(full.symbols) == 6
@@ -58,12 +58,12 @@ async def test_a_symbol_twice_or_a_seventh_changes_nothing(table):
 
 
 @pytest.mark.parametrize("key", [12, 99, -1])
-async def test_a_key_that_is_not_there_is_refused(table, key):
+async def test_tap_refuses_a_key_outside_the_keyboard(table, key):
     with pytest.raises(NotOnKeyboard):
         await _tap(table, key)
 
 
-async def test_with_pins_only_the_other_positions_are_gathered(table):
+async def test_taps_fill_only_unpinned_positions(table):
     for position in (1, 2):
         await table.store.transact(
             lambda tx, position=position: drafts.pin(
@@ -78,7 +78,7 @@ async def test_with_pins_only_the_other_positions_are_gathered(table):
     assert [(row.id, row.symbols) for row in await table.guesses()] == [(receipt.id, SECRET)]
 
 
-async def test_a_submitted_draft_is_a_guess_and_begins_anew_in_the_next_version(table):
+async def test_submitting_a_draft_stores_a_guess_and_starts_the_next_version(table):
     draft = await _tap(table, 0, 1, 2, 3, 4, 5)
 
     receipt, next_ = await _submit(table)
@@ -91,7 +91,7 @@ async def test_a_submitted_draft_is_a_guess_and_begins_anew_in_the_next_version(
 
 
 @pytest.mark.parametrize("tap", [0, "del", "clear"])
-async def test_a_button_of_an_earlier_version_changes_nothing(table, tap):
+async def test_tap_with_a_stale_version_changes_nothing(table, tap):
     await _tap(table, 0, 1, 2, 3, 4, 5)
     await _submit(table)
     await _tap(table, 0, version=1)
@@ -104,7 +104,7 @@ async def test_a_button_of_an_earlier_version_changes_nothing(table, tap):
     assert (draft.symbols, draft.version) == ("🍎", 1)
 
 
-async def test_a_submit_that_is_tapped_many_times_at_once_is_one_guess(table):
+async def test_concurrent_submits_of_a_draft_store_one_guess(table):
     await _tap(table, 0, 1, 2, 3, 4, 5)
     outcomes = await asyncio.gather(*(_submit(table) for _ in range(6)), return_exceptions=True)
     assert sum(isinstance(outcome, StaleDraft) for outcome in outcomes) == 5
@@ -123,7 +123,7 @@ async def test_shared_buttons_submit_each_players_own_draft_once(store):
     assert (await _tap(table, 2, version=None, person=BO)).symbols == tuple("🍍🍒🍓🍇")
 
 
-async def test_with_every_position_pinned_a_second_tap_on_shared_buttons_is_no_second_guess(store):
+async def test_double_submit_on_shared_buttons_stores_one_guess_when_every_position_is_pinned(store):
     # With every position pinned, the draft is empty both before and after it is submitted.
     table = await group(store)
     for position, symbol in enumerate(SECRET[::-1], 1):
@@ -144,13 +144,13 @@ async def test_with_every_position_pinned_a_second_tap_on_shared_buttons_is_no_s
     assert len(await table.guesses()) == 2
 
 
-async def test_taps_at_once_are_all_kept(table):
+async def test_concurrent_taps_are_all_kept(table):
     await asyncio.gather(*(_tap(table, key) for key in range(6)))
     [draft] = await rows(table.store, schema.drafts)
     assert sorted(draft.symbols) == sorted(SECRET)
 
 
-async def test_what_is_no_guess_yet_is_refused_and_kept(table):
+async def test_incomplete_draft_is_refused_and_kept(table):
     with pytest.raises(Empty):
         await _submit(table)
     await _tap(table, 0, 1)
@@ -160,7 +160,7 @@ async def test_what_is_no_guess_yet_is_refused_and_kept(table):
     assert (await _tap(table, 2)).symbols == tuple(SECRET[:3])
 
 
-async def test_what_does_not_fill_the_positions_without_a_pin_is_refused(table):
+async def test_draft_that_leaves_unpinned_positions_empty_is_refused(table):
     await table.store.transact(lambda tx: drafts.pin(tx, table.game, table.ada, 1, "🍎", table.at(1)))
     await _tap(table, 1, 2)
     with pytest.raises(NotFilling) as refusal:
@@ -168,7 +168,7 @@ async def test_what_does_not_fill_the_positions_without_a_pin_is_refused(table):
     assert (refusal.value.count, refusal.value.free) == (2, 5)
 
 
-async def test_a_game_whose_time_is_up_takes_no_taps(store):
+async def test_expired_game_refuses_taps(store):
     table = await seat(store, minutes=1)
     with pytest.raises(GameOver):
         await _tap(table, 0, seconds=60)

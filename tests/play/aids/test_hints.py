@@ -29,7 +29,7 @@ async def _board(table, viewer=None):
 
 
 @pytest.mark.parametrize("mode", Mode)
-async def test_two_hints_name_two_symbols_of_the_secret(store, mode):
+async def test_two_hints_reveal_two_different_symbols_of_the_secret(store, mode):
     table = await circle(store, [ADA], mode=mode)
     first, second = await _ask(table), await _ask(table)
     assert {first.symbol, second.symbol} < set(SECRET)
@@ -37,7 +37,7 @@ async def test_two_hints_name_two_symbols_of_the_secret(store, mode):
     assert [(hint.number, hint.left) for hint in (first, second)] == [(1, 1), (2, 0)]
 
 
-async def test_there_is_no_third_hint(table):
+async def test_third_hint_is_refused(table):
     await _ask(table)
     await _ask(table)
     with pytest.raises(NoHintsLeft) as refusal:
@@ -46,28 +46,28 @@ async def test_there_is_no_third_hint(table):
     assert len(await rows(table.store, schema.hints)) == 2
 
 
-async def test_every_symbol_of_the_secret_can_be_the_first_hint_and_no_other(store):
+async def test_first_hint_can_be_any_symbol_of_the_secret_and_nothing_else(store):
     table = await group(store, [Person(8_000_000_000 + n, "Di") for n in range(40)])
     given = {(await _ask(table, Person(id, "Di"), seed=id)).symbol for id in table.people}
     assert given == set(SECRET)
 
 
-async def test_a_hint_says_nothing_of_positions(store):
+async def test_hint_reveals_no_position(store):
     """The same seed gives the same symbol, however the secret is ordered."""
-    named = set()
+    symbols = set()
     for n, secret in enumerate((SECRET, SECRET[::-1], SECRET[3:] + SECRET[:3])):
         person = Person(8_100_000_000 + n, "Di")
-        named.add((await _ask(await seat(store, [person], secret=secret), person)).symbol)
-    assert len(named) == 1
+        symbols.add((await _ask(await seat(store, [person], secret=secret), person)).symbol)
+    assert len(symbols) == 1
 
 
-async def test_each_player_has_hints_of_their_own(store):
+async def test_hint_limit_is_per_player(store):
     table = await group(store)
     for person in (ADA, BO):
         assert [(await _ask(table, person)).number for _ in range(2)] == [1, 2]
 
 
-async def test_hints_asked_for_at_once_are_two_and_differ(table):
+async def test_concurrent_requests_get_two_distinct_hints(table):
     outcomes = await asyncio.gather(*(_ask(table) for _ in range(5)), return_exceptions=True)
     given = [outcome for outcome in outcomes if isinstance(outcome, hints.Hint)]
     assert sorted(hint.number for hint in given) == [1, 2]
@@ -75,7 +75,7 @@ async def test_hints_asked_for_at_once_are_two_and_differ(table):
     assert sum(isinstance(outcome, NoHintsLeft) for outcome in outcomes) == 3
 
 
-async def test_a_game_that_takes_no_guesses_gives_no_hints(store):
+async def test_expired_or_closed_game_refuses_hints(store):
     table = await seat(store, minutes=1)
     with pytest.raises(GameOver):
         await _ask(table, seconds=60)
@@ -85,7 +85,7 @@ async def test_a_game_that_takes_no_guesses_gives_no_hints(store):
     assert await rows(store, schema.hints) == []
 
 
-async def test_who_has_no_guess_left_gets_no_hint(store):
+async def test_hint_is_refused_when_the_player_has_no_guesses_left(store):
     table = await group(store, limits=Limits(group=1, per_second=0))
     await table.guess(NEAR, ADA)
     with pytest.raises(OutOfGuesses):
@@ -93,7 +93,7 @@ async def test_who_has_no_guess_left_gets_no_hint(store):
     assert (await _ask(table, BO)).number == 1
 
 
-async def test_nobody_pays_for_a_hint_once_a_crack_is_admitted(store):
+async def test_hint_is_refused_once_a_crack_is_admitted(store):
     """Any further guess would be late, so a hint is useless even before the crack is scored."""
     table = await group(store)
     await table.guess(NEAR, BO)
@@ -105,7 +105,7 @@ async def test_nobody_pays_for_a_hint_once_a_crack_is_admitted(store):
     assert await rows(store, schema.hints) == []
 
 
-async def test_who_has_cracked_the_puzzle_of_the_day_gets_no_hint(store):
+async def test_daily_refuses_hints_after_the_players_crack_or_the_end_of_the_day(store):
     table = await puzzle(store)
     await table.guess(SECRET, ADA)
     with pytest.raises(AlreadySolved):
@@ -116,7 +116,7 @@ async def test_who_has_cracked_the_puzzle_of_the_day_gets_no_hint(store):
         await _ask(table, BO)
 
 
-async def test_a_hint_costs_sixty_of_the_best_when_players_are_ranked(store):
+async def test_each_hint_costs_sixty_points_in_the_ranking(store):
     # 560 with one hint ranks above 480 without hints.
     table = await group(store)
     await _ask(table, ADA)
@@ -137,7 +137,7 @@ async def test_a_hint_costs_sixty_of_the_best_when_players_are_ranked(store):
 
 
 @pytest.mark.parametrize("first", [ADA, BO])
-async def test_equal_after_hints_the_earlier_guess_stands_above(store, first):
+async def test_earlier_guess_breaks_a_tie_after_hint_costs(store, first):
     # 560 with a hint ties with 500 without one.
     table = await group(store)
     await _ask(table, ADA)
@@ -150,13 +150,13 @@ async def test_equal_after_hints_the_earlier_guess_stands_above(store, first):
     assert board.rows[0].player_id == first.id
 
 
-async def test_who_has_paid_all_points_for_hints_is_not_placed(store):
+async def test_player_with_no_points_after_hint_costs_has_no_rank(store):
     table = await group(store)
     await _ask(table, ADA)
     await _ask(table, ADA)
-    little = "🍓🥝🍋🍉🍈🍐"  # 40
+    low_guess = "🍓🥝🍋🍉🍈🍐"  # 40
 
-    await table.score(*await table.admit((little, ADA), (MISS, CY), (little, BO)))
+    await table.score(*await table.admit((low_guess, ADA), (MISS, CY), (low_guess, BO)))
 
     board = await _board(table, ADA.id)
     assert [(row.player_id, row.rank, row.best) for row in board.rows] == [
@@ -165,13 +165,13 @@ async def test_who_has_paid_all_points_for_hints_is_not_placed(store):
     assert (board.mine.rank, board.mine.of) == (None, 1)
 
 
-async def test_hints_before_the_first_guess_are_shown_to_who_asked(table):
+async def test_standing_shows_hints_taken_before_the_first_guess(table):
     await _ask(table)
     assert (await _board(table, ADA.id)).mine == boards.Standing(None, None, 0, 0, hints=1)
     assert (await _board(table, BO.id)).mine == boards.Standing(None, None, 0, 0, hints=0)
 
 
-async def test_a_crack_wins_whatever_its_hints(store):
+async def test_crack_wins_regardless_of_hints(store):
     # Bo's 560 ranks above Ada's 600 less two hints.
     table = await group(store)
     await _ask(table, ADA)

@@ -39,12 +39,12 @@ async def test_a_pin_is_kept_and_can_be_replaced(table):
     assert await _pinned(table) == (B, None, C, None, None, None)
 
 
-async def test_the_same_pin_again_changes_nothing(table):
+async def test_repeating_a_pin_changes_nothing(table):
     await _pin(table, 3, C)
     assert await _pin(table, 3, C) == await _pinned(table) == (None, None, C, None, None, None)
 
 
-async def test_a_refused_pin_leaves_the_others(table):
+async def test_refused_pin_leaves_existing_pins_unchanged(table):
     await _pin(table, 3, C)
     for position, symbol, refusal in ((7, A, BadPosition), (1, "🚀", NotOnKeyboard), (1, C, PinTaken)):
         with pytest.raises(refusal):
@@ -52,13 +52,13 @@ async def test_a_refused_pin_leaves_the_others(table):
     assert await _pinned(table) == (None, None, C, None, None, None)
 
 
-async def test_a_pin_that_is_let_go_may_go_elsewhere(table):
+async def test_unpinned_symbol_can_be_pinned_elsewhere(table):
     await _pin(table, 3, C)
     assert await _unpin(table, 3) == no_pins(6)
     assert await _pin(table, 1, C) == (C, None, None, None, None, None)
 
 
-async def test_all_pins_are_let_go_at_once_and_none_is_fine(table):
+async def test_unpin_without_a_position_removes_all_pins_and_is_idempotent(table):
     await _pin(table, 3, C)
     await _pin(table, 1, A)
     assert await _unpin(table) == await _unpin(table) == await _unpin(table, 2) == no_pins(6)
@@ -66,7 +66,7 @@ async def test_all_pins_are_let_go_at_once_and_none_is_fine(table):
         await _unpin(table, 0)
 
 
-async def test_each_player_of_a_game_has_their_own(store):
+async def test_pins_are_per_player(store):
     table = await group(store)
     await _pin(table, 3, C, ADA)
     assert await _pin(table, 1, C, BO) == (C, None, None, None, None, None)
@@ -89,7 +89,7 @@ async def test_pins_end_with_the_game(store):
     assert await _pinned(again) == no_pins(6)
 
 
-async def test_pins_set_at_once_are_all_kept_and_one_symbol_is_pinned_once(store):
+async def test_concurrent_pins_never_pin_a_symbol_twice(store):
     table = await circle(store)
     outcomes = await asyncio.gather(
         *(_pin(table, position, symbol) for position, symbol in enumerate(SECRET, 1)),
@@ -101,7 +101,7 @@ async def test_pins_set_at_once_are_all_kept_and_one_symbol_is_pinned_once(store
     assert len(kept) == len(set(kept))
 
 
-async def test_a_guess_with_pins_is_admitted_as_the_six_it_makes(table):
+async def test_guess_merged_with_pins_is_stored_as_a_full_code(table):
     slots = await _pin(table, 3, C)
     await table.guess("".join(merge([A, B, D, E, F], slots, table.game.keyboard)))
     assert [row.symbols for row in await table.guesses()] == [SECRET]

@@ -29,10 +29,10 @@ DAY = "2026-12-01"
 MIDNIGHT = datetime(2026, 12, 2, tzinfo=UTC)
 
 
-async def _today(store, person=ADA, at=T0, now=None, tz="UTC", secret=1):
+async def _today(store, person=ADA, at=T0, now=None, tz="UTC", seed=1):
     def ask(tx):
         player = seen(tx, person, T0)
-        return daily.today(tx, at, tz, now or at, random.Random(secret), NONCE, player)
+        return daily.today(tx, at, tz, now or at, random.Random(seed), NONCE, player)
 
     return await store.transact(ask)
 
@@ -76,7 +76,7 @@ async def _finish(store, game, person=ADA, *, misses=0, crack=True, at=T0):
         await _guess(store, game, secret, person, at=at)
 
 
-async def _where(store, person=ADA, at=T0, tz="UTC"):
+async def _routed_room(store, person=ADA, at=T0, tz="UTC"):
     def ask(tx):
         own = rooms.enter(tx, ChatRef(person.id, "private", person.first_name), T0)
         return routing.find_room(tx, seen(tx, person, T0).id, own, at, tz)
@@ -84,9 +84,9 @@ async def _where(store, person=ADA, at=T0, tz="UTC"):
     return await store.transact(ask)
 
 
-async def test_everybody_gets_the_same_game_on_a_day(store):
+async def test_all_players_get_the_same_game_on_one_day(store):
     first = await _today(store, ADA)
-    second = await _today(store, BO, T0 + timedelta(hours=3), secret=2)
+    second = await _today(store, BO, T0 + timedelta(hours=3), seed=2)
 
     assert first.id == second.id
     assert (first.mode, first.level, first.guess_limit, first.closes_at) == (Mode.PEGS, Level.EASY, 10, None)
@@ -95,29 +95,29 @@ async def test_everybody_gets_the_same_game_on_a_day(store):
     assert (room.kind, room.chat_id, room.day) == ("daily", None, DAY)
 
 
-async def test_another_day_has_another_game(store):
+async def test_each_day_has_its_own_game(store):
     first = await _today(store)
     second = await _today(store, at=T0 + timedelta(days=1))
     assert first.id != second.id
 
 
-async def test_themes_take_turns(store):
+async def test_themes_rotate(store):
     days = [(date(2026, 1, 1) + timedelta(days=n)).isoformat() for n in range(len(THEMES))]
     assert {daily.theme_of(day) for day in days} == set(THEMES)
 
 
-async def test_many_who_ask_first_get_the_same_game(store):
-    asked = await asyncio.gather(*(_today(store, who, secret=n) for n, who in enumerate((ADA, BO, CY) * 2)))
+async def test_concurrent_first_requests_open_one_game(store):
+    asked = await asyncio.gather(*(_today(store, who, seed=n) for n, who in enumerate((ADA, BO, CY) * 2)))
     assert len({game.id for game in asked}) == 1
 
 
-async def test_a_message_of_yesterday_that_arrives_within_the_grace_still_plays_yesterday(store):
+async def test_message_from_yesterday_plays_yesterdays_daily_within_the_grace_period(store):
     game = await _today(store, at=MIDNIGHT - timedelta(seconds=1), now=MIDNIGHT + timedelta(minutes=9))
     [room] = await rows(store, schema.rooms, id=game.room_id)
     assert room.day == DAY
 
 
-async def test_a_day_that_nobody_played_is_not_opened_after_its_grace(store):
+async def test_daily_is_not_opened_after_its_grace_period(store):
     with pytest.raises(DayOver) as refused:
         await _today(store, at=MIDNIGHT - timedelta(seconds=1), now=MIDNIGHT + timedelta(minutes=10))
     assert refused.value.day == DAY
@@ -131,7 +131,7 @@ async def _due(store, now, tz="UTC"):
     return await store.read(lambda tx: sweep.unsettled(tx, now, tz))
 
 
-async def test_a_day_is_due_to_be_closed_after_its_grace_and_only_once(store):
+async def test_daily_is_due_for_settlement_after_its_grace_period_until_settled(store):
     game = await _today(store)
     await _today(store, at=MIDNIGHT)
     due = MIDNIGHT + daily.GRACE
@@ -148,7 +148,7 @@ async def test_a_day_is_due_to_be_closed_after_its_grace_and_only_once(store):
     ("day", "ends"),
     [("2026-03-29", "2026-03-29T22:00:00+00:00"), ("2026-10-25", "2026-10-25T23:00:00+00:00")],
 )
-async def test_a_day_of_23_or_25_hours_is_closed_at_its_own_end(store, day, ends):
+async def test_daily_closes_at_local_midnight_on_daylight_saving_days(store, day, ends):
     ends = datetime.fromisoformat(ends)
     game = await _today(store, at=ends - timedelta(hours=22, minutes=59), tz=BERLIN)
     [room] = await rows(store, schema.rooms)
@@ -157,7 +157,7 @@ async def test_a_day_of_23_or_25_hours_is_closed_at_its_own_end(store, day, ends
     assert await _due(store, ends + timedelta(minutes=10), BERLIN) == [game.id]
 
 
-async def test_a_crack_does_not_make_the_puzzle_due_for_the_others(store):
+async def test_crack_does_not_end_the_daily_for_others(store):
     game = await _today(store)
     await _finish(store, game)
     later = T0 + timedelta(hours=1)
@@ -177,64 +177,64 @@ async def test_the_earliest_crack_wins_when_the_day_is_over(store):
     [row] = await rows(store, schema.games)
     assert (row.winner_id, row.closed_reason) == (ADA.id, "cracked")
     assert {guess.late for guess in await rows(store, schema.guesses)} == {False}
-    told = [notice for notice in await rows(store, schema.notices) if notice.kind == "ended"]
-    assert {notice.chat_id for notice in told} == {ADA.id}
+    endings = [notice for notice in await rows(store, schema.notices) if notice.kind == "ended"]
+    assert {notice.chat_id for notice in endings} == {ADA.id}
 
 
 # ---- routing
 
 
-async def test_plain_guesses_go_to_the_days_puzzle_only_after_it_was_begun(store):
+async def test_guesses_are_routed_to_the_daily_only_after_it_is_started(store):
     game = await _today(store)
-    assert (await _where(store)).kind is RoomKind.PRIVATE
+    assert (await _routed_room(store)).kind is RoomKind.PRIVATE
     await _begin(store)
-    room = await _where(store)
+    room = await _routed_room(store)
     assert (room.kind, room.id, room.day) == (RoomKind.DAILY, game.room_id, DAY)
 
 
-async def test_a_message_of_the_next_day_goes_where_it_went_before(store):
+async def test_guesses_on_the_next_day_are_routed_to_the_private_room(store):
     await _today(store)
     await _begin(store)
-    assert (await _where(store, at=MIDNIGHT - timedelta(seconds=1))).kind is RoomKind.DAILY
-    assert (await _where(store, at=MIDNIGHT)).kind is RoomKind.PRIVATE
+    assert (await _routed_room(store, at=MIDNIGHT - timedelta(seconds=1))).kind is RoomKind.DAILY
+    assert (await _routed_room(store, at=MIDNIGHT)).kind is RoomKind.PRIVATE
 
 
-async def test_the_puzzle_may_be_left(store):
+async def test_leaving_the_daily_routes_guesses_to_the_private_room(store):
     await _today(store)
     await _begin(store)
     await store.transact(lambda tx: daily.end(tx, ADA.id))
-    assert (await _where(store)).kind is RoomKind.PRIVATE
+    assert (await _routed_room(store)).kind is RoomKind.PRIVATE
 
 
-async def test_who_is_in_a_link_room_plays_there_and_in_the_puzzle_first(store):
+async def test_daily_takes_precedence_over_a_friends_room(store):
     def enter(tx):
         return members.open_link(tx, seen(tx, ADA, T0), T0, random.Random(1))
 
     link = await store.transact(enter)
     await _today(store)
 
-    assert (await _where(store)).id == link.id
+    assert (await _routed_room(store)).id == link.id
     await _begin(store)
-    assert (await _where(store)).kind is RoomKind.DAILY
-    assert (await _where(store, at=MIDNIGHT)).id == link.id
+    assert (await _routed_room(store)).kind is RoomKind.DAILY
+    assert (await _routed_room(store, at=MIDNIGHT)).id == link.id
 
 
 @pytest.mark.parametrize("how", ["cracked", "all used"])
-async def test_who_has_finished_plays_elsewhere(store, how):
+async def test_finishing_the_daily_routes_guesses_to_the_private_room(store, how):
     game = await _today(store)
     await _begin(store)
     await _finish(store, game, misses=10 if how == "all used" else 3, crack=how == "cracked")
-    assert (await _where(store)).kind is RoomKind.PRIVATE
+    assert (await _routed_room(store)).kind is RoomKind.PRIVATE
 
 
-async def test_a_guess_for_a_day_that_is_closed_is_told_so_and_goes_nowhere_else(store):
+async def test_guess_for_a_closed_daily_raises_day_over_and_is_not_rerouted(store):
     game = await _today(store)
     await _begin(store)
     await store.transact(lambda tx: settlement.settle(tx, game.id, MIDNIGHT + daily.GRACE, mint))
 
     # A message from that day arrives hours later.
     with pytest.raises(DayOver):
-        await _where(store, at=MIDNIGHT - timedelta(seconds=1))
+        await _routed_room(store, at=MIDNIGHT - timedelta(seconds=1))
     with pytest.raises(DayOver):
         await _today(store, at=MIDNIGHT - timedelta(seconds=1), now=MIDNIGHT + timedelta(hours=3))
 
@@ -246,7 +246,7 @@ async def _shared(store, person=ADA, day=DAY):
     return await store.read(lambda tx: daily.shared(tx, person.id, day))
 
 
-async def test_a_finished_puzzle_is_shared_as_counts_without_symbols(store):
+async def test_shared_result_has_marks_but_no_symbols(store):
     game = await _today(store)
     await _finish(store, game, misses=2)
 
@@ -258,14 +258,14 @@ async def test_a_finished_puzzle_is_shared_as_counts_without_symbols(store):
     assert not any(symbol in repr(shared) for symbol in game.keyboard.chars)
 
 
-async def test_a_puzzle_with_every_guess_used_is_finished_too(store):
+async def test_using_every_guess_finishes_the_daily(store):
     game = await _today(store)
     await _finish(store, game, misses=10, crack=False)
     shared = await _shared(store)
     assert (shared.cracked, len(shared.guesses), shared.streak) == (False, 10, 1)
 
 
-async def test_nothing_is_shared_before_the_puzzle_is_finished(store):
+async def test_unfinished_daily_has_no_shared_result(store):
     assert await _shared(store) is None
     game = await _today(store)
     assert await _shared(store) is None
@@ -273,7 +273,7 @@ async def test_nothing_is_shared_before_the_puzzle_is_finished(store):
     assert await _shared(store) is None
 
 
-async def test_nothing_is_shared_while_a_guess_waits_for_its_score(store):
+async def test_daily_has_no_shared_result_while_a_guess_is_unscored(store):
     # Nine guesses are scored, and the tenth is only admitted.
     game = await _today(store)
     await _finish(store, game, misses=9, crack=False)
@@ -291,7 +291,7 @@ async def test_nothing_is_shared_while_a_guess_waits_for_its_score(store):
     assert (await _shared(store)).streak == 1
 
 
-async def test_a_day_shared_later_tells_the_streak_as_of_then(store):
+async def test_shared_result_has_the_streak_as_of_its_day(store):
     for n in range(2):
         at = T0 + timedelta(days=n)
         await _finish(store, await _today(store, at=at), at=at)
@@ -300,7 +300,7 @@ async def test_a_day_shared_later_tells_the_streak_as_of_then(store):
     assert (await _shared(store, day=DAY)).streak == 1
 
 
-async def test_the_game_of_a_day_shows_its_secret_only_when_the_day_is_over(store):
+async def test_secret_is_revealed_only_when_the_day_is_over(store):
     game = await _today(store)
     await _finish(store, game)
     assert (await store.read(lambda tx: games.game(tx, game.id))).secret is None

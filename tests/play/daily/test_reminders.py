@@ -23,38 +23,38 @@ EVENING = T0.replace(hour=20, second=1)
 CROWD = [Person(8_600_000_000 + n, "Di") for n in range(12)]
 
 
-async def _want(store, *people):
+async def _subscribe(store, *people):
     """Turn on these people's reminders for 20:00."""
 
-    def want(tx):
+    def subscribe(tx):
         for person in people:
             seen(tx, person, T0)
             reminders.choose(tx, person.id, 20 * 60, T0, "UTC")
 
-    await store.transact(want)
+    await store.transact(subscribe)
 
 
 async def _remind(store, now=EVENING, limit=5):
-    look = partial(reminders.remind, mint=mint, now=now, tz="UTC", limit=limit)
-    return [ref.chat_id for ref in await store.transact(look)]
+    remind = partial(reminders.remind, mint=mint, now=now, tz="UTC", limit=limit)
+    return [ref.chat_id for ref in await store.transact(remind)]
 
 
-async def test_everybody_hears_of_it_once_however_many_look(store):
-    await _want(store, *CROWD)
+async def test_concurrent_sweeps_remind_each_player_once(store):
+    await _subscribe(store, *CROWD)
     assert await _remind(store, EVENING - timedelta(seconds=2)) == []
 
-    told = []
+    reminded_ids = []
     while found := await asyncio.gather(*(_remind(store) for _ in range(3))):
-        told += [chat_id for each in found for chat_id in each]
+        reminded_ids += [chat_id for each in found for chat_id in each]
         if not any(found):
             break
 
-    assert sorted(told) == [person.id for person in CROWD]
+    assert sorted(reminded_ids) == [person.id for person in CROWD]
 
 
 @pytest.mark.parametrize(("priority", "due"), [(Priority.REPLY, True), (Priority.BULK, False)])
 async def test_only_a_backlog_of_bulk_messages_postpones_reminders(store, priority, due):
-    await _want(store, ADA)
+    await _subscribe(store, ADA)
     backlog = [Draft(ADA.id, "text", {"text": "pending"}, priority=priority)] * outbox.MAX_PENDING_BULK
 
     await store.transact(lambda tx: outbox.write_many(tx, mint, T0, backlog))
@@ -63,7 +63,7 @@ async def test_only_a_backlog_of_bulk_messages_postpones_reminders(store, priori
 
 
 async def test_a_reminder_that_may_have_arrived_is_not_sent_again(store):
-    await _want(store, ADA)
+    await _subscribe(store, ADA)
     await _remind(store)
 
     [notice] = await store.read(lambda tx: outbox.waiting(tx, ADA.id, 9))
@@ -72,7 +72,7 @@ async def test_a_reminder_that_may_have_arrived_is_not_sent_again(store):
     assert (notice.spent, taken.spent) == (False, True)
 
 
-async def test_the_usual_hour_follows_when_somebody_plays(store):
+async def test_default_reminder_time_follows_when_the_player_usually_plays(store):
     # Ada always finishes at noon.
     def choose(tx):
         seen(tx, ADA, T0)
@@ -81,20 +81,20 @@ async def test_the_usual_hour_follows_when_somebody_plays(store):
 
     await store.transact(choose)
 
-    told = await _remind(store, T0.replace(hour=13))
+    reminded_ids = await _remind(store, T0.replace(hour=13))
 
-    assert told == [ADA.id]
+    assert reminded_ids == [ADA.id]
     [row] = await rows(store, schema.reminders)
     assert row.due_at == T0.replace(hour=13) + timedelta(days=1)
 
 
-async def _want_in(store, zone, now):
-    def want(tx):
+async def _subscribe_in_zone(store, zone, now):
+    def subscribe(tx):
         seen(tx, ADA, now)
         reminders.choose(tx, ADA.id, 20 * 60, now, "UTC")
         reminders.set_zone(tx, ADA.id, zone, now, "UTC")
 
-    await store.transact(want)
+    await store.transact(subscribe)
 
 
 async def _due(store):
@@ -107,7 +107,7 @@ async def _due(store):
     [("Europe/Berlin", "2026-10-24"), ("Europe/Berlin", "2026-03-28"), ("America/New_York", "2026-10-31")],
 )
 async def test_a_reminder_keeps_its_local_time_when_the_clocks_change(store, zone, eve):
-    await _want_in(store, zone, at_minute(eve, 12 * 60, zone))
+    await _subscribe_in_zone(store, zone, at_minute(eve, 12 * 60, zone))
     for _ in range(3):
         due = await _due(store)
         assert minute_of(due, zone) == 20 * 60
@@ -127,7 +127,7 @@ async def test_a_reminder_keeps_its_local_time_when_the_clocks_change(store, zon
 async def test_a_player_who_has_played_during_their_own_day_is_not_reminded(
     store, zone, played_hours_before, reminded
 ):
-    await _want_in(store, zone, at_minute("2026-12-02", 12 * 60, zone))
+    await _subscribe_in_zone(store, zone, at_minute("2026-12-02", 12 * 60, zone))
     due = await _due(store)
     at = due - timedelta(hours=played_hours_before)
     await store.transact(lambda tx: streaks.record(tx, [Finish(ADA.id, 4, at, Run(at.date(), 1))]))

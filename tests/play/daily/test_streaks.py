@@ -34,7 +34,7 @@ async def _violations(store):
     return {found.name for found in report.violations}
 
 
-async def test_days_are_the_same_streak_in_whatever_order_they_are_written_down(store, ada):
+async def test_streak_is_the_same_in_any_recording_order(store, ada):
     # The fourth day is missed.
     days = ["2026-12-30", "2026-12-31", "2027-01-01", "2027-01-03", "2027-01-04"]
 
@@ -47,17 +47,17 @@ async def test_days_are_the_same_streak_in_whatever_order_they_are_written_down(
     assert "streak_wrong" not in await _violations(store)
 
 
-async def test_a_streak_goes_on_through_a_day_that_was_missed_and_no_further(store, ada):
+async def test_streak_survives_one_missed_day_but_not_two(store, ada):
     await store.transact(lambda tx: finish_days(tx, ADA.id, "2026-12-01", "2026-12-02"))
     for today, days in (("2026-12-02", 2), ("2026-12-03", 2), ("2026-12-04", 2), ("2026-12-05", 0)):
         assert await _streak(store, today) == Streak(days, 2)
 
 
-async def test_who_never_finished_a_day_has_no_streak(store, ada):
+async def test_player_without_a_finished_daily_has_no_streak(store, ada):
     assert await _streak(store, "2026-12-01") == Streak(0, 0)
 
 
-async def test_a_calendar_says_what_each_day_was(store, ada):
+async def test_calendar_marks_finished_missed_frozen_and_open_days(store, ada):
     await store.transact(
         lambda tx: finish_days(
             tx, ADA.id, "2026-11-01", "2026-12-01", "2026-12-02", "2026-12-04", "2026-12-07"
@@ -91,7 +91,7 @@ async def _score(store, id):
 
 
 @pytest.mark.parametrize("order", list(itertools.permutations(range(3))))
-async def test_three_days_whose_scores_come_in_any_order_are_a_streak_of_three(store, order):
+async def test_three_days_scored_in_any_order_make_a_streak_of_three(store, order):
     ids = [await _crack(store, day) for day in range(3)]
 
     for n in order:
@@ -100,7 +100,7 @@ async def test_three_days_whose_scores_come_in_any_order_are_a_streak_of_three(s
     assert await _streak(store, "2026-12-03") == Streak(3, 3)
 
 
-async def test_a_late_score_closes_a_gap_and_gives_the_freeze_back(store):
+async def test_late_score_closes_a_gap_and_returns_the_freeze(store):
     # Days 0, 1, 3 and 5 are played, and day 1 is scored last.
     ids = {day: await _crack(store, day) for day in (0, 1, 3, 5)}
     for day in (0, 3, 5):

@@ -38,14 +38,14 @@ async def _ended(table):
     return {row.chat_id: json.loads(row.data) for row in found}
 
 
-async def test_a_topic_is_told_in_its_topic(store):
+async def test_ending_of_a_topic_game_goes_to_that_topic(store):
     table = await seat(store, [ADA], chat=ChatRef(GROUP, "supergroup", "Fruit", 7))
     await table.give_up()
     [notice] = await rows(store, schema.notices, kind="ended")
     assert (notice.chat_id, notice.thread_id) == (GROUP, 7)
 
 
-async def test_a_group_is_told_in_the_chat_it_is_now(store):
+async def test_ending_goes_to_the_groups_current_chat_id(store):
     """The guesses keep the id that the group had when they were admitted."""
     table = await group(store)
     await table.guess(NEAR, ADA)
@@ -55,7 +55,7 @@ async def test_a_group_is_told_in_the_chat_it_is_now(store):
     assert list(await _ended(table)) == [GROUP - 1]
 
 
-async def test_friends_are_told_each_in_their_own_chat_how_they_did(store):
+async def test_each_friend_gets_their_own_result_in_their_private_chat(store):
     table = await circle(store)
     await table.score(*await table.admit((NEAR, ADA), (FAR, BO), (SECRET, BO)))
 
@@ -69,7 +69,7 @@ async def test_friends_are_told_each_in_their_own_chat_how_they_did(store):
     assert {(data["winner"], data["winner_id"]) for data in ended.values()} == {("Bo", BO.id)}
 
 
-async def test_who_has_left_is_told_if_they_played_and_not_otherwise(store):
+async def test_former_member_gets_the_ending_only_if_they_guessed(store):
     table = await circle(store, (ADA, BO, CY, DI))
     await table.guess(NEAR, BO)
     for person in (BO, CY):
@@ -82,7 +82,7 @@ async def test_who_has_left_is_told_if_they_played_and_not_otherwise(store):
     assert set(await _ended(table)) == {ADA.id, BO.id, DI.id}
 
 
-async def test_who_was_too_late_is_told_of_the_end_too(store):
+async def test_player_with_only_late_guesses_gets_the_ending(store):
     table = await circle(store, (ADA, BO))
     await table.admit((SECRET, ADA), (NEAR, BO))
     await store.transact(lambda tx: members.leave(tx, table.people[BO.id], table.at(2)))
@@ -91,22 +91,22 @@ async def test_who_was_too_late_is_told_of_the_end_too(store):
     assert (ended[BO.id]["best"], ended[BO.id]["guesses"], ended[BO.id]["you_won"]) == (None, 0, False)
 
 
-async def test_who_was_forgotten_has_no_chat_to_be_told_in(store):
+async def test_forgotten_player_gets_no_ending(store):
     table = await circle(store, (ADA, Person(-77, "Nobody")))
     await table.guess(NEAR, Person(-77, "Nobody"))
     await table.settle(EndReason.CLOCK)
     assert set(await _ended(table)) == {ADA.id}
 
 
-@pytest.mark.parametrize("gather", [group, circle])
-async def test_a_room_of_several_outlives_anybodys_last_guess(store, gather):
-    table = await gather(store)
+@pytest.mark.parametrize("make_game", [group, circle])
+async def test_shared_game_continues_after_one_players_last_guess(store, make_game):
+    table = await make_game(store)
     last = [await table.guess(wrong, ADA) for wrong in WRONG[: table.game.guess_limit]][-1]
     assert (await table.score(last)).to_settle == set()
     assert await table.settle() is None
 
 
-async def test_a_board_is_shown_a_last_time_above_the_end(store):
+async def test_board_is_refreshed_before_the_ending_is_sent(store):
     table = await group(store)
     card = await store.transact(lambda tx: cards.board_card(tx, table.game.id, GROUP))
     shown = update(schema.cards).where(schema.cards.c.id == card).values(message_id=44)
@@ -115,12 +115,12 @@ async def test_a_board_is_shown_a_last_time_above_the_end(store):
 
     settled = await table.settle()
 
-    told = await rows(store, schema.notices)
-    assert [(row.kind, row.card_id) for row in told] == [("card", card), ("result", None), ("ended", None)]
-    assert [ref.id for ref in settled.notices] == [row.id for row in told]
+    notices = await rows(store, schema.notices)
+    assert [(row.kind, row.card_id) for row in notices] == [("card", card), ("result", None), ("ended", None)]
+    assert [ref.id for ref in settled.notices] == [row.id for row in notices]
 
 
-async def test_how_each_player_ended_is_written_down_and_counts_for_the_seasons(store):
+async def test_settlement_stores_each_players_result_and_updates_the_seasons(store):
     table = await group(store)
     await table.score(*await table.admit((NEAR, ADA), (SECRET, BO), (NEAR, CY)))
 
@@ -134,7 +134,7 @@ async def test_how_each_player_ended_is_written_down_and_counts_for_the_seasons(
     assert {row.scope for row in await rows(store, schema.seasons)} == {GROUP}
 
 
-async def test_a_season_counts_by_the_zone_of_the_days(store):
+async def test_season_month_follows_the_daily_time_zone(store):
     table = await seat(store)
     await table.score(await table.guess(NEAR))
 

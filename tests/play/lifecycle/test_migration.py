@@ -38,10 +38,10 @@ async def _group(store, chat_id=OLD, **options):
     return await seat(store, (ADA, BO), chat=ChatRef(chat_id, kind, "Fruit"), **options)
 
 
-async def test_the_room_keeps_its_game_and_settings_under_the_new_id(store):
+async def test_room_keeps_its_game_and_settings_under_the_new_id(store):
     table = await _group(store)
-    these = {"language": "ru", "mode": "blind", "level": "hard"}
-    for name, word in these.items():
+    settings = {"language": "ru", "mode": "blind", "level": "hard"}
+    for name, word in settings.items():
         await store.transact(lambda tx, it=(SHARED[name], word): preferences.choose(tx, OLD, *it))
 
     moved = await _move(store)
@@ -51,12 +51,12 @@ async def test_the_room_keeps_its_game_and_settings_under_the_new_id(store):
     assert room.id == table.room.id
     running = await store.read(lambda tx: games.running(tx, room))
     assert running.id == table.game.id
-    assert await store.read(lambda tx: preferences.chosen(tx, NEW)) == these
+    assert await store.read(lambda tx: preferences.chosen(tx, NEW)) == settings
     found = [(row.id, row.kind, row.moved_to) for row in await rows(store, schema.chats)]
     assert found == [(NEW, "supergroup", None), (OLD, "group", NEW)]
 
 
-async def test_told_again_it_moves_nothing(store):
+async def test_repeated_migration_moves_nothing(store):
     await _group(store)
     await _move(store)
     before = {table: await rows(store, table) for table in schema.metadata.sorted_tables}
@@ -64,12 +64,12 @@ async def test_told_again_it_moves_nothing(store):
     assert {table: await rows(store, table) for table in schema.metadata.sorted_tables} == before
 
 
-async def test_a_chat_that_nobody_knows_moves_nothing(store):
+async def test_migration_of_an_unknown_chat_moves_nothing(store):
     assert await _move(store) is None
     assert await _move(store, NEW, NEW) is None
 
 
-async def test_the_new_chat_may_be_met_before_the_move_is_told(store):
+async def test_new_chat_may_be_seen_before_the_migration_is_reported(store):
     table = await _group(store)
     await _enter(store, NEW, "Fruit, large")
 
@@ -81,7 +81,7 @@ async def test_the_new_chat_may_be_met_before_the_move_is_told(store):
     assert (await table.row()).state == "open"
 
 
-async def test_a_game_that_was_opened_in_the_new_chat_only_goes_on(store):
+async def test_game_open_only_in_the_new_chat_continues(store):
     first = await _group(store)
     await first.settle(games.EndReason.GAVE_UP)
     second = await _group(store, NEW)
@@ -93,7 +93,7 @@ async def test_a_game_that_was_opened_in_the_new_chat_only_goes_on(store):
     assert (await second.row()).state == "open"
 
 
-async def test_of_two_open_games_the_old_chats_goes_on_and_the_other_is_settled_and_told(store):
+async def test_old_chats_game_continues_and_the_new_chats_is_settled_if_both_are_open(store):
     kept = await _group(store)
     other = await _group(store, NEW)
     await kept.admit((NEAR, ADA))
@@ -110,17 +110,17 @@ async def test_of_two_open_games_the_old_chats_goes_on_and_the_other_is_settled_
     assert await _move(store) is None
 
 
-async def test_what_waits_is_told_under_the_new_id_and_replies_to_nothing(store):
+async def test_pending_notices_move_to_the_new_id_and_lose_their_reply_target(store):
     table = await _group(store)
     drafts = [Draft(OLD, "text", {"text": str(n)}, reply_to=7) for n in range(2)]
-    told, waits = await store.transact(lambda tx: outbox.write_many(tx, mint, T0, drafts))
-    await store.transact(lambda tx: outbox.sent(tx, [told.id], 8, T0))
+    sent, pending = await store.transact(lambda tx: outbox.write_many(tx, mint, T0, drafts))
+    await store.transact(lambda tx: outbox.sent(tx, [sent.id], 8, T0))
 
     moved = await _move(store)
 
-    assert [(ref.id, ref.chat_id) for ref in moved.notices] == [(waits.id, NEW)]
+    assert [(ref.id, ref.chat_id) for ref in moved.notices] == [(pending.id, NEW)]
     found = {row.id: (row.chat_id, row.reply_to) for row in await rows(store, schema.notices)}
-    assert found == {told.id: (OLD, 7), waits.id: (NEW, None)}
+    assert found == {sent.id: (OLD, 7), pending.id: (NEW, None)}
     assert table.room.chat_id == OLD
 
 
@@ -133,7 +133,7 @@ async def test_a_notice_written_for_the_old_id_after_the_move_moves_too(store):
     assert [(found.id, found.chat_id) for found in moved.notices] == [(ref.id, NEW)]
 
 
-async def test_the_board_of_the_open_game_is_shown_anew(store):
+async def test_board_of_the_open_game_is_sent_again(store):
     # The board was already sent to the old chat.
     table = await _group(store)
     card = await store.transact(lambda tx: cards.board_card(tx, table.game.id, OLD))
@@ -164,7 +164,7 @@ async def test_seasons_of_both_ids_are_added_up(store):
     assert found == [(NEW, 7, 2), (0, 5, 1)]
 
 
-async def test_what_was_told_once_is_not_told_again(store):
+async def test_one_time_warnings_are_not_repeated_after_migration(store):
     await _group(store)
     for chat_id in (OLD, NEW):
         await store.transact(lambda tx, c=chat_id: once.first_time(tx, c, "edited", T0))
@@ -187,8 +187,8 @@ async def test_a_guess_after_the_move_may_have_the_message_id_of_one_before_it(s
     assert [row.symbols for row in await table.guesses()] == [NEAR, SECRET]
 
 
-@pytest.mark.parametrize("turn", range(3))
-async def test_told_by_several_at_once_it_moves_once(store, turn):
+@pytest.mark.parametrize("attempt", range(3))
+async def test_concurrent_migrations_move_the_chat_once(store, attempt):
     table = await _group(store)
     await table.admit((NEAR, ADA))
     drafts = [Draft(OLD, "text", {"text": "hello"})]
@@ -204,7 +204,7 @@ async def test_told_by_several_at_once_it_moves_once(store, turn):
     assert {row.chat_id for row in await rows(store, schema.notices)} == {NEW}
 
 
-async def test_a_message_from_before_the_move_that_arrives_after_it_plays_the_same_game(store):
+async def test_message_sent_before_the_migration_and_delivered_after_it_plays_the_same_game(store):
     # The notifier learned of the migration first.
     table = await _group(store)
     await _move(store)
@@ -220,7 +220,7 @@ async def test_a_message_from_before_the_move_that_arrives_after_it_plays_the_sa
     assert (await store.read(lambda tx: audit(tx, LATER))).holds
 
 
-async def test_a_move_there_and_back_loses_nothing(store):
+async def test_migrating_back_loses_nothing(store):
     table = await _group(store)
     await _move(store)
 
@@ -237,8 +237,8 @@ async def test_a_new_game_may_be_opened_after_the_move(store):
     await table.settle(games.EndReason.GAVE_UP)
     await _move(store)
     room = await _enter(store, NEW)
-    dice = random.Random(1)
+    rng = random.Random(1)
     view = await store.transact(
-        lambda tx: games.open_game(tx, room, table.ada, GameOptions(), LATER, dice, NONCE, EASY_GOING)
+        lambda tx: games.open_game(tx, room, table.ada, GameOptions(), LATER, rng, NONCE, EASY_GOING)
     )
     assert view.room_id == table.room.id

@@ -27,11 +27,11 @@ async def _notices(table, **where):
     return [(row, json.loads(row.data)) for row in found]
 
 
-async def _told(table):
+async def _notice_summaries(table):
     return [(row.kind, row.chat_id, data) for row, data in await _notices(table)]
 
 
-async def test_only_a_guess_above_everything_before_it_is_a_new_best(store):
+async def test_new_best_is_set_only_if_a_guess_beats_all_the_players_earlier_ones(store):
     # All guesses are scored in one batch, together with another player's.
     table = await group(store)
     receipts = [
@@ -42,18 +42,18 @@ async def test_only_a_guess_above_everything_before_it_is_a_new_best(store):
 
     await table.score(other, *receipts)
 
-    told = {notice.guess_id: data["new_best"] for notice, data in await _notices(table)}
-    assert [told[receipt.id] for receipt in receipts] == [False, True, False, False, True, False, False]
-    assert told[other.id] is True
+    new_best = {notice.guess_id: data["new_best"] for notice, data in await _notices(table)}
+    assert [new_best[receipt.id] for receipt in receipts] == [False, True, False, False, True, False, False]
+    assert new_best[other.id] is True
 
 
-async def test_a_tie_in_a_later_batch_is_no_new_best(table):
+async def test_tie_in_a_later_batch_is_not_a_new_best(table):
     for symbols in (FAR, FAR_TOO, NEAR):
         await table.score(await table.guess(symbols))
     assert [data["new_best"] for _, data in await _notices(table)] == [True, False, True]
 
 
-async def test_scores_out_of_order_never_claim_a_best_that_the_player_saw_beaten(table):
+async def test_out_of_order_scoring_never_claims_a_false_new_best(table):
     first, second, third = [await table.guess(symbols) for symbols in (MISS, FAR, NEAR)]
 
     await table.score(third)
@@ -65,16 +65,16 @@ async def test_scores_out_of_order_never_claim_a_best_that_the_player_saw_beaten
     ]  # fmt: skip
 
 
-async def test_results_told_with_the_ending_know_what_came_before_them(table):
+async def test_results_written_by_settlement_compare_with_earlier_guesses(table):
     await table.score(await table.guess(NEAR))
     for symbols in (FAR, MISS):
         await table.guess(symbols)
     await table.give_up()
-    said = [data["new_best"] for kind, _, data in await _told(table) if kind == "result"]
-    assert said == [True, False, False]
+    new_best = [data["new_best"] for kind, _, data in await _notice_summaries(table) if kind == "result"]
+    assert new_best == [True, False, False]
 
 
-async def test_a_result_the_sweep_tells_knows_what_came_before_it(table):
+async def test_results_written_by_the_sweep_compare_with_earlier_guesses(table):
     # Two scores are committed without their notices.
     await table.score(await table.guess(NEAR))
     await table.guess(MISS)
@@ -83,5 +83,5 @@ async def test_a_result_the_sweep_tells_knows_what_came_before_it(table):
 
     await table.store.transact(lambda tx: sweep.untold(tx, 10, table.at(60), mint))
 
-    told = [data["new_best"] for _, data in await _notices(table)]
-    assert told == [True, False, False]
+    new_best = [data["new_best"] for _, data in await _notices(table)]
+    assert new_best == [True, False, False]

@@ -34,7 +34,7 @@ async def _notices(table, **where):
     return [(row, json.loads(row.data)) for row in found]
 
 
-async def test_a_scored_guess_has_its_points_and_its_notice(table):
+async def test_score_writes_the_points_and_a_result_notice(table):
     receipt = await table.guess(NEAR, message_id=42)
 
     batch = await table.score(receipt)
@@ -67,18 +67,18 @@ async def test_scoring_the_same_guesses_again_changes_nothing(table):
     assert (await table.guesses(), await _notices(table)) == before
 
 
-async def test_an_id_without_a_guess_is_missing_and_its_neighbours_are_scored(table):
+async def test_unknown_id_is_reported_missing_and_the_rest_are_scored(table):
     receipt = await table.guess(NEAR)
     batch = await table.score("JOB0KHTOWnGLuA", receipt, receipt)
     assert (batch.missing, batch.scored) == (["JOB0KHTOWnGLuA"], [receipt.id])
 
 
-async def test_an_empty_batch_is_fine(table):
+async def test_empty_batch_scores_nothing(table):
     batch = await table.score()
     assert (batch.scored, batch.already, batch.missing, batch.notices) == ([], [], [], [])
 
 
-async def test_many_workers_that_score_the_same_guesses_score_each_once(store):
+async def test_concurrent_workers_score_each_guess_once(store):
     table = await group(store)
     receipts = [await table.guess(wrong, who) for wrong in WRONG[:4] for who in (ADA, BO, CY)]
 
@@ -89,7 +89,7 @@ async def test_many_workers_that_score_the_same_guesses_score_each_once(store):
     assert len(await _notices(table)) == len(receipts)
 
 
-async def test_a_pegs_notice_tells_pegs_and_nothing_else(store):
+async def test_pegs_notice_reveals_only_pegs(store):
     table = await seat(store, mode=Mode.PEGS)
     await table.score(await table.guess("🍎🍒🍇🥝🍌🍑"))
     [(_, data)] = await _notices(table)
@@ -97,7 +97,7 @@ async def test_a_pegs_notice_tells_pegs_and_nothing_else(store):
     assert {data[name] for name in ("total", "percent", "best", "new_best", "rank", "of")} == {None}
 
 
-async def test_a_blind_notice_tells_nothing_about_points(store):
+async def test_blind_notice_reveals_no_score(store):
     table = await circle(store, [ADA], mode=Mode.BLIND)
     await table.score(await table.guess(NEAR))
     [(_, data)] = await _notices(table)
@@ -106,7 +106,7 @@ async def test_a_blind_notice_tells_nothing_about_points(store):
     assert (data["number"], data["mode"]) == (1, "blind")
 
 
-async def test_a_result_is_told_in_the_rooms_chat_under_its_present_id(store):
+async def test_result_goes_to_the_groups_current_chat_id(store):
     """The group became a supergroup after the guess was admitted."""
     table = await group(store)
     receipt = await table.guess(NEAR, message_id=7)
@@ -120,7 +120,7 @@ async def test_a_result_is_told_in_the_rooms_chat_under_its_present_id(store):
     assert (notice.chat_id, notice.reply_to) == (GROUP - 1, None)
 
 
-async def test_a_composed_guess_has_no_message_to_answer(table):
+async def test_result_of_a_draft_replies_to_no_message(table):
     await table.score(await table.guess(NEAR, message_id=-10_001))
     [(notice, _)] = await _notices(table)
     assert (notice.chat_id, notice.reply_to) == (ADA.id, None)
@@ -136,7 +136,7 @@ async def test_best_and_rank_are_as_of_the_batch(store):
     assert (data["total"], data["best"], data["rank"], data["of"]) == (0, 240, 2, 2)
 
 
-async def test_a_crack_is_told_by_the_settlement_not_by_the_score(table):
+async def test_notice_of_a_crack_is_left_to_settlement(table):
     crack = await table.guess(SECRET)
 
     batch = await table.score(crack)
@@ -157,7 +157,7 @@ async def test_a_guess_admitted_after_a_crack_waits_for_the_settlement_too(store
     assert len(batch.notices) == 1
 
 
-async def test_the_last_guess_alone_asks_for_settlement_in_whatever_order_scores_come(store):
+async def test_last_solo_guess_requests_settlement_in_any_scoring_order(store):
     table = await seat(store, limits=Limits(alone=3, per_second=0))
     first, second, third = [await table.guess(wrong) for wrong in WRONG[:3]]
 
@@ -173,7 +173,7 @@ async def test_the_last_guess_of_one_player_does_not_end_a_groups_game(store):
 
 
 @pytest.mark.parametrize("size", [1, 60])
-async def test_a_batch_takes_the_same_few_statements_whatever_its_size(store, size):
+async def test_batch_takes_a_constant_number_of_statements(store, size):
     tables = [await seat(store, [person], limits=Limits(alone=99, per_second=0)) for person in (ADA, BO, CY)]
     receipts = [await tables[n % 3].guess(WRONG[n], (ADA, BO, CY)[n % 3]) for n in range(size)]
 

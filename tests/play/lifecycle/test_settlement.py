@@ -32,7 +32,7 @@ from tests.play.makers import (
 )
 
 
-async def _told(table):
+async def _notices(table):
     return [(row.kind, row.chat_id, json.loads(row.data)) for row in await rows(table.store, schema.notices)]
 
 
@@ -64,17 +64,17 @@ async def test_the_first_admitted_crack_wins_even_if_its_id_sorts_last(store, mo
     assert (row.winner_id, row.winning_guess_id) == (ADA.id, first_id)
 
 
-async def test_the_winner_is_told_the_score_then_the_ending(table):
+async def test_winner_gets_the_result_and_then_the_ending(table):
     await table.score(await table.guess(NEAR), await table.guess(SECRET))
 
     settled = await table.settle()
 
-    told = await _told(table)
-    assert [(kind, data.get("total")) for kind, _, data in told] == [
+    notices = await _notices(table)
+    assert [(kind, data.get("total")) for kind, _, data in notices] == [
         ("result", 560), ("result", 600), ("ended", None),
     ]  # fmt: skip
     assert len(settled.notices) == 2
-    assert told[-1][2] == {
+    assert notices[-1][2] == {
         "game": table.game.id,
         "reason": "cracked", "winner": "Ada Lovelace", "winner_id": ADA.id, "you_won": True, "guesses": 2,
         "best": 600, "exact": 6, "misplaced": 0, "mode": "classic", "secret": list(SECRET), "nonce": NONCE,
@@ -86,13 +86,13 @@ async def test_the_winner_is_told_the_score_then_the_ending(table):
 async def test_settling_again_changes_nothing(table):
     await table.score(await table.guess(SECRET))
     await table.settle()
-    before = await table.row(), await _told(table), await table.guesses()
+    before = await table.row(), await _notices(table), await table.guesses()
     assert await table.settle(seconds=99) is None
     assert await table.settle(EndReason.GAVE_UP, seconds=99) is None
-    assert (await table.row(), await _told(table), await table.guesses()) == before
+    assert (await table.row(), await _notices(table), await table.guesses()) == before
 
 
-async def test_a_game_without_a_reason_to_end_goes_on(table):
+async def test_game_without_a_reason_to_end_stays_open(table):
     await table.score(await table.guess(NEAR))
     await table.guess(FAR)
     assert await table.settle() is None
@@ -100,7 +100,7 @@ async def test_a_game_without_a_reason_to_end_goes_on(table):
     assert [row.points for row in await table.guesses()] == [560, None]
 
 
-async def test_an_unknown_game_is_nothing_to_settle(store):
+async def test_settling_an_unknown_game_returns_none(store):
     assert await store.transact(lambda tx: settlement.settle(tx, 99, T0, mint)) is None
 
 
@@ -127,29 +127,29 @@ async def test_guesses_after_the_winner_are_late_and_do_not_count(store):
 
     await table.settle()
 
-    told = await _told(table)
-    assert [(kind, data.get("late")) for kind, _, data in told] == [
+    notices = await _notices(table)
+    assert [(kind, data.get("late")) for kind, _, data in notices] == [
         ("result", False), ("result", False), ("late", True), ("ended", None),
     ]  # fmt: skip
-    late = told[2][2]
+    late = notices[2][2]
     assert (late["total"], late["best"], late["rank"]) == (560, None, None)
 
 
-async def test_a_late_guess_whose_result_waits_to_be_sent_is_told_to_be_late(store):
+async def test_pending_result_of_a_late_guess_becomes_a_late_notice(store):
     # Cy's guesses are scored before Bo's earlier crack.
     table = await group(store)
     crack = await table.guess(SECRET, BO)
     sent = await table.guess(NEAR, CY)
-    waits = await table.guess(FAR, CY)
-    await table.score(sent, waits)
+    pending = await table.guess(FAR, CY)
+    await table.score(sent, pending)
     await store.transact(lambda tx: _send(tx, table, sent))
 
     await table.score(crack)
     await table.settle()
 
     by_guess = {row.guess_id: row for row in await rows(store, schema.notices) if row.guess_id}
-    assert by_guess[waits.id].kind == "late"
-    assert json.loads(by_guess[waits.id].data)["late"] is True
+    assert by_guess[pending.id].kind == "late"
+    assert json.loads(by_guess[pending.id].data)["late"] is True
     assert by_guess[sent.id].kind == "result"
 
 
@@ -159,7 +159,7 @@ def _send(tx, table, receipt):
     outbox.sending(tx, mine, table.at(5))
 
 
-async def test_a_give_up_ends_the_game_without_a_winner(table):
+async def test_giving_up_ends_the_game_without_a_winner(table):
     await table.score(await table.guess(NEAR))
 
     settled = await table.give_up()
@@ -167,28 +167,28 @@ async def test_a_give_up_ends_the_game_without_a_winner(table):
     row = await table.row()
     assert (row.closed_reason, row.winner_id, row.winning_guess_id) == ("gave_up", None, None)
     assert settled.cause is EndReason.GAVE_UP
-    kind, chat_id, data = (await _told(table))[-1]
+    kind, chat_id, data = (await _notices(table))[-1]
     assert (kind, chat_id, data["reason"], data["winner"], data["you_won"]) == (
         "ended", ADA.id, "gave_up", None, False,
     )  # fmt: skip
     assert (data["best"], data["guesses"], data["secret"]) == (560, 1, list(SECRET))
 
 
-async def test_a_crack_that_was_admitted_before_the_give_up_still_wins(table):
+async def test_crack_admitted_before_giving_up_still_wins(table):
     await table.guess(SECRET)
     settled = await table.give_up()
     assert (settled.cause, settled.winner_id) == (EndReason.CRACKED, ADA.id)
 
 
-async def test_guesses_without_a_score_get_it_and_their_notice_when_the_game_ends(table):
+async def test_settlement_scores_and_reports_unscored_guesses(table):
     first, second = await table.guess(NEAR), await table.guess(FAR)
     await table.give_up()
     assert [row.points for row in await table.guesses()] == [560, 240]
-    assert [data.get("total") for _, _, data in await _told(table)] == [560, 240, None]
+    assert [data.get("total") for _, _, data in await _notices(table)] == [560, 240, None]
     assert (await table.score(first, second)).already == [first.id, second.id]
 
 
-async def test_nothing_to_give_up_when_no_game_runs(table):
+async def test_giving_up_without_an_open_game_is_refused(table):
     await table.give_up()
     with pytest.raises(NothingToGiveUp):
         await table.give_up()
@@ -204,14 +204,14 @@ async def test_the_clock_ends_a_game_when_its_time_is_up_and_not_before(store):
     assert (due.cause, due.winner_id) == (EndReason.CLOCK, None)
 
 
-async def test_a_crack_that_waits_when_the_clock_runs_out_wins(store):
+async def test_unscored_crack_wins_when_the_time_runs_out(store):
     table = await seat(store, minutes=1)
     await table.guess(SECRET)
     settled = await table.settle(seconds=61)
     assert (settled.cause, settled.winner_id) == (EndReason.CRACKED, ADA.id)
 
 
-async def test_the_last_guess_alone_ends_the_game_by_itself(store):
+async def test_last_solo_guess_ends_the_game(store):
     table = await seat(store, limits=Limits(alone=2, per_second=0))
     await table.score(await table.guess(NEAR), await table.guess(FAR))
     settled = await table.settle()
@@ -224,21 +224,21 @@ async def test_a_last_guess_that_cracks_wins(store):
     assert (await table.settle()).cause is EndReason.CRACKED
 
 
-async def test_a_group_is_told_the_ending_once_with_the_winners_name(store):
+async def test_group_gets_one_ending_with_the_winners_name(store):
     table = await group(store)
     await table.score(await table.guess(NEAR, ADA), await table.guess(SECRET, BO))
     await table.settle()
-    ended = [(chat_id, data) for kind, chat_id, data in await _told(table) if kind == "ended"]
+    ended = [(chat_id, data) for kind, chat_id, data in await _notices(table) if kind == "ended"]
     assert [chat_id for chat_id, _ in ended] == [GROUP]
     assert (ended[0][1]["winner"], ended[0][1]["you_won"], ended[0][1]["winner_id"]) == ("Bo", False, BO.id)
 
 
-async def test_a_blind_game_tells_points_only_with_its_ending(store):
+async def test_blind_game_reveals_points_only_in_its_ending(store):
     table = await circle(store, [ADA], mode=Mode.BLIND)
     await table.score(await table.guess(NEAR))
     await table.give_up()
-    told = await _told(table)
-    assert [(kind, data.get("total"), data["best"]) for kind, _, data in told] == [
+    notices = await _notices(table)
+    assert [(kind, data.get("total"), data["best"]) for kind, _, data in notices] == [
         ("result", None, None), ("ended", None, 560),
     ]  # fmt: skip
 

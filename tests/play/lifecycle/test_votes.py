@@ -23,7 +23,7 @@ async def _leave(table, *people):
         await table.store.transact(lambda tx, p=person: members.leave(tx, table.people[p.id], table.at(5)))
 
 
-async def test_a_vote_of_one_in_three_is_counted_and_a_second_ends_the_game(store):
+async def test_two_votes_of_three_end_the_game(store):
     table = await group(store)
     for person in (ADA, BO, CY):
         await table.guess(NEAR, person)
@@ -35,7 +35,7 @@ async def test_a_vote_of_one_in_three_is_counted_and_a_second_ends_the_game(stor
     assert (second.cause, (await table.row()).closed_reason) == (EndReason.GAVE_UP, "gave_up")
 
 
-async def test_half_is_no_majority(store):
+async def test_half_of_the_votes_is_not_a_majority(store):
     table = await group(store, (ADA, BO, CY, DI))
     for person in (ADA, BO, CY, DI):
         await table.guess(NEAR, person)
@@ -44,7 +44,7 @@ async def test_half_is_no_majority(store):
     assert isinstance(await table.give_up(CY), SettledGame)
 
 
-async def test_whoever_joins_the_game_counts_from_then_on(store):
+async def test_player_who_joins_after_a_vote_can_vote(store):
     table = await group(store)
     await table.guess(NEAR, ADA)
     await table.guess(NEAR, BO)
@@ -53,7 +53,7 @@ async def test_whoever_joins_the_game_counts_from_then_on(store):
     assert isinstance(await table.give_up(CY), SettledGame)
 
 
-async def test_the_same_vote_again_counts_once(store):
+async def test_repeated_vote_counts_once(store):
     table = await group(store)
     await table.guess(NEAR, ADA)
     await table.guess(NEAR, BO)
@@ -66,21 +66,21 @@ async def test_the_same_vote_again_counts_once(store):
     assert (await table.row()).state == "open"
 
 
-async def test_the_only_one_who_plays_may_end_a_groups_game(store):
+async def test_sole_player_can_end_a_group_game(store):
     table = await group(store)
     await table.guess(NEAR, BO)
     assert isinstance(await table.give_up(BO), SettledGame)
 
 
-@pytest.mark.parametrize("gather", [group, circle])
-async def test_before_the_first_guess_only_who_opened_the_game_may_end_it(store, gather):
-    table = await gather(store)
+@pytest.mark.parametrize("make_game", [group, circle])
+async def test_only_the_opener_can_end_a_game_before_the_first_guess(store, make_game):
+    table = await make_game(store)
     with pytest.raises(NotYoursToGiveUp):
         await table.give_up(BO)
     assert isinstance(await table.give_up(ADA), SettledGame)
 
 
-async def test_who_does_not_play_has_no_vote_not_even_who_opened_the_game(store):
+async def test_member_without_a_guess_cannot_vote_even_as_the_opener(store):
     table = await group(store)
     await table.guess(NEAR, BO)
     for person in (ADA, CY):
@@ -89,7 +89,7 @@ async def test_who_does_not_play_has_no_vote_not_even_who_opened_the_game(store)
     assert await rows(store, schema.votes) == []
 
 
-async def test_an_admin_has_a_vote_without_a_guess(store):
+async def test_admin_can_vote_without_a_guess(store):
     table = await group(store)
     await table.guess(NEAR, ADA)
     await table.guess(NEAR, BO)
@@ -99,18 +99,18 @@ async def test_an_admin_has_a_vote_without_a_guess(store):
     assert isinstance(await table.give_up(BO), SettledGame)
 
 
-async def test_an_admin_ends_alone_what_nobody_plays(store):
+async def test_admin_can_end_a_game_that_has_no_players(store):
     assert isinstance(await (await group(store)).give_up(CY, admin=True), SettledGame)
 
 
-async def test_nobody_is_admin_of_a_circle_of_friends(store):
+async def test_admin_flag_is_ignored_in_a_friends_room(store):
     table = await circle(store)
     await table.guess(NEAR, ADA)
     await table.guess(NEAR, BO)
     assert await table.give_up(ADA, admin=True) == Vote(1, 2)
 
 
-async def test_the_puzzle_of_the_day_ends_by_itself(store):
+async def test_daily_cannot_be_given_up(store):
     table = await puzzle(store)
     await table.guess(NEAR, ADA)
     for admin in (False, True):
@@ -119,7 +119,7 @@ async def test_the_puzzle_of_the_day_ends_by_itself(store):
     assert (await table.row()).state == "open"
 
 
-async def test_those_who_were_forgotten_neither_vote_nor_count(store):
+async def test_forgotten_players_do_not_count_towards_the_majority(store):
     table = await group(store, (ADA, BO, Person(-77, "Nobody"), Person(-78, "Nobody")))
     for id in table.people:
         await table.guess(NEAR, Person(id, ""))
@@ -140,7 +140,7 @@ async def test_friends_who_have_left_the_room_neither_vote_nor_count(store):
 
 
 @pytest.mark.parametrize("guessed", [(), (ADA,)])
-async def test_a_game_whose_opener_and_players_have_left_is_ended_by_who_is_there(store, guessed):
+async def test_remaining_member_can_end_a_game_whose_opener_and_players_have_left(store, guessed):
     table = await circle(store)
     for person in guessed:
         await table.guess(NEAR, person)
@@ -150,13 +150,13 @@ async def test_a_game_whose_opener_and_players_have_left_is_ended_by_who_is_ther
     assert isinstance(await table.give_up(BO), SettledGame)
 
 
-async def test_a_game_whose_opener_was_forgotten_is_ended_by_anybody(store):
+async def test_any_member_can_end_a_game_whose_opener_was_forgotten(store):
     table = await group(store)
     await table.store.transact(lambda tx: forget.forget(tx, table.people[ADA.id], "mark", table.at(3), mint))
     assert isinstance(await table.give_up(BO), SettledGame)
 
 
-async def test_a_game_whose_time_is_up_takes_no_votes_and_ends_by_its_clock(store):
+async def test_expired_game_ends_by_its_clock_without_a_vote(store):
     table = await group(store, minutes=1)
     await table.guess(NEAR, ADA)
     await table.guess(NEAR, BO)
@@ -174,7 +174,7 @@ async def test_a_crack_that_was_admitted_before_the_last_vote_wins(store):
     assert (settled.cause, settled.winner_id) == (EndReason.CRACKED, BO.id)
 
 
-async def test_votes_at_once_end_the_game_once(store):
+async def test_concurrent_votes_end_the_game_once(store):
     """Each vote sees the earlier ones, and the vote after the end finds no open game."""
     table = await group(store)
     for person in (ADA, BO, CY):

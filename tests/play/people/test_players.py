@@ -29,7 +29,7 @@ async def _enter(store, chat):
     return await store.transact(lambda tx: rooms.enter(tx, chat, T0))
 
 
-async def test_a_player_met_again_keeps_the_first_meeting_and_takes_the_new_name(store):
+async def test_seeing_a_player_again_updates_the_name_and_keeps_the_creation_time(store):
     await _seen(store, ADA)
 
     again = await _seen(store, Person(ADA.id, "Countess", language="en-GB"), LATER)
@@ -39,7 +39,7 @@ async def test_a_player_met_again_keeps_the_first_meeting_and_takes_the_new_name
     assert (row.first_name, row.last_name, row.username, row.language) == ("Countess", None, None, "en-GB")
 
 
-async def test_ids_beyond_32_bits_are_kept_whole(store):
+async def test_ids_beyond_32_bits_are_not_truncated(store):
     large = Person((1 << 52) - 1, "Far")
     assert (await _seen(store, large)).id == (await rows_of(store, schema.players))[0].id == large.id
 
@@ -54,71 +54,71 @@ async def test_a_player_who_blocked_the_bot_is_reachable_again_once_they_write(s
     assert (await rows_of(store, schema.players))[0].unreachable_at is None
 
 
-async def test_an_unknown_player_who_blocks_the_bot_is_no_error(store):
+async def test_marking_an_unknown_player_unreachable_does_nothing(store):
     await store.transact(lambda tx: players.unreachable(tx, 1, T0))
     assert await rows_of(store, schema.players) == []
 
 
-async def test_a_room_is_a_chat_or_a_topic_of_it(store):
+async def test_private_chat_group_and_topic_get_separate_rooms(store):
     private = await _enter(store, ChatRef(ADA.id, "private", "Ada"))
-    whole = await _enter(store, ChatRef(GROUP, "supergroup", "Fruit"))
+    group = await _enter(store, ChatRef(GROUP, "supergroup", "Fruit"))
     topic = await _enter(store, ChatRef(GROUP, "supergroup", "Fruit", thread_id=5))
-    assert [room.kind for room in (private, whole, topic)] == [
+    assert [room.kind for room in (private, group, topic)] == [
         RoomKind.PRIVATE,
         RoomKind.GROUP,
         RoomKind.TOPIC,
     ]
-    assert [room.alone for room in (private, whole, topic)] == [True, False, False]
-    assert len({private.id, whole.id, topic.id}) == 3
+    assert [room.alone for room in (private, group, topic)] == [True, False, False]
+    assert len({private.id, group.id, topic.id}) == 3
 
 
-async def test_a_room_entered_again_is_the_same_under_its_new_title(store):
+async def test_entering_a_room_again_updates_its_title(store):
     first = await _enter(store, ChatRef(GROUP, "group", "Fruit"))
     again = await _enter(store, ChatRef(GROUP, "group", "Vegetables"))
     assert (again.id, again.title) == (first.id, "Vegetables")
 
 
-async def test_many_who_enter_a_new_room_at_once_are_in_the_same_room(store):
+async def test_concurrent_entries_create_one_room(store):
     entered = await asyncio.gather(*(_enter(store, ChatRef(GROUP, "group", "Fruit")) for _ in range(6)))
     assert len({room.id for room in entered}) == 1
 
 
-async def _known(store, *marks):
-    return await store.read(lambda tx: updates.seen(tx, marks))
+async def _processed(store, *keys):
+    return await store.read(lambda tx: updates.seen(tx, keys))
 
 
-async def test_an_update_is_known_by_its_id_and_a_message_by_its_own_id_too(store):
-    mark = UpdateKey(900_001, "message", ADA.id, 11)
-    await store.transact(lambda tx: updates.record(tx, mark, "handled", T0))
+async def test_processed_update_is_recognized_by_update_id_or_message_id(store):
+    key = UpdateKey(900_001, "message", ADA.id, 11)
+    await store.transact(lambda tx: updates.record(tx, key, "handled", T0))
 
     other_id, other_chat = UpdateKey(900_009, "message", ADA.id, 11), UpdateKey(900_010, "message", GROUP, 11)
     edit, same_id = UpdateKey(900_011, "edited_message"), UpdateKey(900_001, "edited_message")
-    known = await _known(store, mark, other_id, other_chat, edit, same_id)
+    known = await _processed(store, key, other_id, other_chat, edit, same_id)
 
-    assert [known.has(m) for m in (mark, other_id, other_chat, edit, same_id)] == [
+    assert [known.has(m) for m in (key, other_id, other_chat, edit, same_id)] == [
         True, True, False, False, True,
     ]  # fmt: skip
 
 
-async def test_updates_without_a_message_are_never_taken_for_each_other(store):
-    known = await _known(store)
+async def test_updates_without_a_message_are_not_duplicates_of_each_other(store):
+    known = await _processed(store)
     known.add(UpdateKey(1, "poll"))
     assert not known.has(UpdateKey(2, "poll"))
 
 
-async def test_a_whole_batch_is_asked_about_at_once(store):
-    marks = [UpdateKey(n, "message", ADA.id, n) for n in range(2_500)]
+async def test_processed_updates_are_found_in_a_large_batch(store):
+    keys = [UpdateKey(n, "message", ADA.id, n) for n in range(2_500)]
 
     def record(tx):
-        for mark in marks[::500]:
-            updates.record(tx, mark, "handled", T0)
+        for key in keys[::500]:
+            updates.record(tx, key, "handled", T0)
 
     await store.transact(record)
-    known = await _known(store, *marks)
-    assert sum(known.has(mark) for mark in marks) == 5
+    known = await _processed(store, *keys)
+    assert sum(known.has(key) for key in keys) == 5
 
 
-async def test_an_update_that_another_transaction_dealt_with_starts_the_transaction_over(store):
+async def test_recording_an_update_that_another_transaction_processed_retries_the_transaction(store):
     await store.transact(lambda tx: updates.record(tx, UpdateKey(1, "message", ADA.id, 11), "handled", T0))
     tries = []
 
@@ -134,7 +134,7 @@ async def test_an_update_that_another_transaction_dealt_with_starts_the_transact
     assert tries[1].has(UpdateKey(2, "message", ADA.id, 11))
 
 
-async def test_poison_is_kept_whatever_is_in_it(store):
+async def test_quarantined_update_is_truncated_and_sanitized(store):
     raw = '{"text": "' + "\x00\ud83d" + "x" * 200_000
     await store.transact(lambda tx: updates.poisoned(tx, 7, "ValueError('\x00')", raw, T0))
 
@@ -144,7 +144,7 @@ async def test_poison_is_kept_whatever_is_in_it(store):
     assert "\x00" not in row.raw + row.error
 
 
-async def test_a_mark_is_rolled_back_with_the_effects_of_its_update(store):
+async def test_record_of_an_update_is_rolled_back_with_its_effects(store):
     def fail(tx):
         updates.record(tx, UpdateKey(1, "message", ADA.id, 11), "handled", T0)
         players.seen(tx, ADA, T0)

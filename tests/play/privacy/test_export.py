@@ -8,30 +8,30 @@ import pytest
 
 from codemojex.play.privacy.export import export
 from tests.play.makers import ADA, BO, FAR, MISS, NEAR, NONCE, SECRET, finish_days, group
-from tests.play.privacy.test_privacy import ZED, live
+from tests.play.privacy.test_privacy import ZED, populate
 
 
-async def _exported(store, player_id, most=500):
+async def _exported(store, player_id, page_size=500):
     """Return all pages of a player's export, merged."""
-    told, after = {}, None
+    exported, after = {}, None
     while True:
-        page = await store.read(lambda tx, after=after: export(tx, player_id, after, most))
+        page = await store.read(lambda tx, after=after: export(tx, player_id, after, page_size))
         for subject, found in page.rows.items():
-            told.setdefault(subject, []).extend(json.loads(row) for row in found)
+            exported.setdefault(subject, []).extend(json.loads(row) for row in found)
         after = page.after
         if after is None:
-            return told
+            return exported
 
 
-async def test_everything_about_a_person_is_handed_out_as_plain_json(store):
-    _, solo = await live(store)
+async def test_export_contains_all_of_a_players_data_as_json(store):
+    _, solo = await populate(store)
 
-    told = await _exported(store, ZED.id)
+    exported = await _exported(store, ZED.id)
 
-    [about] = told["player"]
-    assert (about["id"], about["username"], about["locale"]) == (ZED.id, "zedquux", "ru")
-    assert [row["symbols"] for row in told["guesses"]] == [NEAR, NEAR, FAR, MISS]
-    assert [row["points"] for row in told["guesses"]] == [560, None, None, None]
+    [player] = exported["player"]
+    assert (player["id"], player["username"], player["locale"]) == (ZED.id, "zedquux", "ru")
+    assert [row["symbols"] for row in exported["guesses"]] == [NEAR, NEAR, FAR, MISS]
+    assert [row["points"] for row in exported["guesses"]] == [560, None, None, None]
     for subject in (
         "pins",
         "hints",
@@ -46,33 +46,33 @@ async def test_everything_about_a_person_is_handed_out_as_plain_json(store):
         "updates",
         "set_aside",
     ):
-        assert told[subject], subject
-    assert {row["id"] for row in told["games"]} >= {solo.game.id}
+        assert exported[subject], subject
+    assert {row["id"] for row in exported["games"]} >= {solo.game.id}
 
 
-async def test_what_is_handed_out_tells_no_open_games_secret_and_nobody_else(store):
-    crowd, solo = await live(store)
-    told = json.dumps(await _exported(store, ZED.id), ensure_ascii=False)
-    assert SECRET not in told
-    assert NONCE not in told
-    assert str(BO.id) not in told
-    assert (crowd.game.commitment in told, solo.game.commitment in told) == (False, False)
+async def test_export_reveals_no_open_secret_and_no_other_player(store):
+    crowd, solo = await populate(store)
+    exported = json.dumps(await _exported(store, ZED.id), ensure_ascii=False)
+    assert SECRET not in exported
+    assert NONCE not in exported
+    assert str(BO.id) not in exported
+    assert (crowd.game.commitment in exported, solo.game.commitment in exported) == (False, False)
 
 
-async def test_of_somebody_who_is_not_known_nothing_is_handed_out(store):
-    told = await _exported(store, 42)
-    assert set(map(len, told.values())) == {0}
+async def test_export_of_an_unknown_person_is_empty(store):
+    exported = await _exported(store, 42)
+    assert set(map(len, exported.values())) == {0}
 
 
-@pytest.mark.parametrize("most", [1, 2, 3, 7])
-async def test_pages_of_any_length_hold_each_row_once(store, most):
-    await live(store)
-    assert await _exported(store, ZED.id, most) == await _exported(store, ZED.id)
+@pytest.mark.parametrize("page_size", [1, 2, 3, 7])
+async def test_export_has_each_row_once_for_any_page_size(store, page_size):
+    await populate(store)
+    assert await _exported(store, ZED.id, page_size) == await _exported(store, ZED.id)
 
 
-async def test_an_export_that_an_older_version_has_begun_goes_on(store):
+async def test_export_resumes_from_a_cursor_of_an_older_version(store):
     # The older version ordered guesses by game and number.
-    await live(store)
+    await populate(store)
     older = "[5, [1, 1]]"
 
     page = await store.read(lambda tx: export(tx, ZED.id, older))
@@ -98,7 +98,7 @@ async def test_export_includes_a_game_in_which_every_guess_was_late(store):
     await table.score(*await table.admit((SECRET, ADA), (NEAR, BO), (FAR, BO)))
     await table.settle()
 
-    exported = await _exported(store, BO.id, most=1)
+    exported = await _exported(store, BO.id, page_size=1)
 
     assert [row["id"] for row in exported["games"]] == [table.game.id]
     assert [row["symbols"] for row in exported["guesses"]] == [NEAR, FAR]

@@ -49,7 +49,7 @@ from tests.play.makers import (
 
 ZED = Person(5_000_000_777, "Zed & Zo", "Quux<3", "zedquux", "en")
 LATER = T0 + timedelta(minutes=5)
-WORDS = ("5000000777", "Zed", "Quux", "zedquux")
+IDENTIFIERS = ("5000000777", "Zed", "Quux", "zedquux")
 
 
 async def _forget(store, person=ZED):
@@ -60,7 +60,7 @@ async def _forget(store, person=ZED):
     return await store.transact(forget)
 
 
-async def _everything(store):
+async def _dump_rows(store):
     """Return every row of every table as a string."""
     found = []
     for table in schema.metadata.sorted_tables:
@@ -74,11 +74,11 @@ def _all(tx, query):
     return list(tx.execute(query))
 
 
-async def live(store):
+async def populate(store):
     """Give Zed data in as many tables as possible, and return his group game and his solo game."""
-    crowd = await group(store, (ZED, BO, CY))
-    await crowd.score(*await crowd.admit((NEAR, ZED), (FAR, BO)))
-    await crowd.settle(EndReason.GAVE_UP)
+    shared_game = await group(store, (ZED, BO, CY))
+    await shared_game.score(*await shared_game.admit((NEAR, ZED), (FAR, BO)))
+    await shared_game.settle(EndReason.GAVE_UP)
     solo = await seat(store, [ZED])
     await solo.score(*await solo.admit((NEAR, ZED), (FAR, ZED)))
     await solo.admit((MISS, ZED))
@@ -92,8 +92,8 @@ async def live(store):
         tx.execute(insert(schema.votes).values(**mine, voted_at=T0))
         card = insert(schema.cards).values(**mine, kind="composer", chat_id=ZED.id, message_id=9)
         [card_id] = tx.execute(card).inserted_primary_key
-        told = Draft(ZED.id, "text", {"text": "Hello Zed"}, reply_to=3)
-        [ref] = outbox.write_many(tx, mint, T0, [told])
+        greeting = Draft(ZED.id, "text", {"text": "Hello Zed"}, reply_to=3)
+        [ref] = outbox.write_many(tx, mint, T0, [greeting])
         tx.execute(update(schema.notices).where(schema.notices.c.id == ref.id).values(card_id=card_id))
         outbox.sent(tx, [ref.id], 10, T0)
         reply = Draft(GROUP, "text", {"text": "1. Zed"}, reply_to=4)
@@ -112,73 +112,73 @@ async def live(store):
         updates.poisoned(tx, 2, "ValueError", f'{{"from": {{"id": {ZED.id}}}}}', T0, ZED.id)
 
     await store.transact(leave_traces)
-    return crowd, solo
+    return shared_game, solo
 
 
-async def test_nothing_in_any_table_holds_who_was_forgotten(store):
-    await live(store)
-    assert any(word in row for row in await _everything(store) for word in WORDS)
-
-    await _forget(store)
-
-    assert [row for row in await _everything(store) if any(word in row for word in WORDS)] == []
-
-
-async def test_a_finished_game_keeps_the_guesses_of_somebody_without_a_name(store):
-    crowd, _ = await live(store)
+async def test_forget_leaves_no_id_or_name_in_any_table(store):
+    await populate(store)
+    assert any(word in row for row in await _dump_rows(store) for word in IDENTIFIERS)
 
     await _forget(store)
 
-    guessed = await crowd.guesses()
+    assert [row for row in await _dump_rows(store) if any(word in row for word in IDENTIFIERS)] == []
+
+
+async def test_finished_game_keeps_the_guesses_under_a_pseudonym(store):
+    shared_game, _ = await populate(store)
+
+    await _forget(store)
+
+    guessed = await shared_game.guesses()
     assert [row.symbols for row in guessed] == [NEAR, FAR]
     assert is_pseudonym(guessed[0].player_id)
     assert guessed[1].player_id == BO.id
-    [nobody] = [row for row in await rows(store, schema.players) if is_pseudonym(row.id)]
-    assert (nobody.id, nobody.first_name, nobody.username) == (guessed[0].player_id, "", None)
+    [placeholder] = [row for row in await rows(store, schema.players) if is_pseudonym(row.id)]
+    assert (placeholder.id, placeholder.first_name, placeholder.username) == (guessed[0].player_id, "", None)
 
 
-async def test_their_own_game_is_given_up(store):
-    _, solo = await live(store)
+async def test_forget_gives_up_the_players_solo_game(store):
+    _, solo = await populate(store)
     await _forget(store)
     row = await solo.row()
     assert (row.state, row.closed_reason) == ("closed", "gave_up")
 
 
-async def test_their_points_are_gone_from_the_boards_and_others_keep_theirs(store):
-    await live(store)
+async def test_forget_removes_only_that_player_from_the_leaderboards(store):
+    await populate(store)
     await _forget(store)
     assert {row.player_id for row in await rows(store, schema.seasons)} == {BO.id}
 
 
-async def test_a_game_of_a_group_goes_on_and_can_be_won_by_others(store):
-    crowd = await group(store, (ZED, BO, CY))
-    await crowd.admit((NEAR, ZED), (FAR, BO))
+async def test_group_game_continues_and_can_be_won_after_a_player_is_forgotten(store):
+    shared_game = await group(store, (ZED, BO, CY))
+    await shared_game.admit((NEAR, ZED), (FAR, BO))
 
     await _forget(store)
-    await crowd.score(await crowd.guess(SECRET, BO))
-    await crowd.settle()
+    await shared_game.score(await shared_game.guess(SECRET, BO))
+    await shared_game.settle()
 
-    row = await crowd.row()
+    row = await shared_game.row()
     assert (row.closed_reason, row.winner_id) == ("cracked", BO.id)
-    assert [guess.symbols for guess in await crowd.guesses()] == [NEAR, FAR, SECRET]
+    assert [guess.symbols for guess in await shared_game.guesses()] == [NEAR, FAR, SECRET]
     assert {row.player_id for row in await rows(store, schema.finishes)} == {BO.id}
 
 
-async def test_a_crack_that_waited_for_its_score_ends_the_game_as_nobodys(store):
-    crowd = await group(store, (ZED, BO))
-    await crowd.admit((SECRET, ZED))
+async def test_unscored_crack_of_a_forgotten_player_wins_under_the_pseudonym(store):
+    shared_game = await group(store, (ZED, BO))
+    await shared_game.admit((SECRET, ZED))
 
     forgotten = await _forget(store)
 
-    row = await crowd.row()
+    row = await shared_game.row()
     assert (row.state, row.closed_reason, is_pseudonym(row.winner_id)) == ("closed", "cracked", True)
     assert {ref.chat_id for ref in forgotten.notices} == {GROUP}
     ended = [notice for notice in await rows(store, schema.notices) if notice.kind == "ended"]
-    told = json.loads(ended[0].data)
-    assert (told["winner"], told["winner_id"]) == ("", row.winner_id)
+    data = json.loads(ended[0].data)
+    assert (data["winner"], data["winner_id"]) == ("", row.winner_id)
 
 
-async def test_guesses_with_friends_and_of_the_day_stay_and_nothing_waits_for_nobody(store):
+async def test_forget_keeps_daily_guesses_and_drops_the_membership_and_pending_notices(store):
     def open_both(tx):
         zed, bo = [players.seen(tx, person, T0) for person in (ZED, BO)]
         room = members.open_link(tx, zed, T0, random.Random(1))
@@ -200,15 +200,15 @@ async def test_guesses_with_friends_and_of_the_day_stay_and_nothing_waits_for_no
         assert row.chat_id == BO.id or row.failure == "forgotten"
 
 
-async def test_the_audit_finds_nothing_wrong_after_somebody_was_forgotten(store):
-    await live(store)
+async def test_audit_passes_after_a_player_is_forgotten(store):
+    await populate(store)
     await _forget(store)
     report = await store.read(lambda tx: audit(tx, LATER))
     assert {violation.name for violation in report.violations} <= {"poison_not_recorded"}
 
 
-async def test_who_comes_back_is_somebody_new(store):
-    await live(store)
+async def test_forgotten_player_returns_as_a_new_player(store):
+    await populate(store)
     await _forget(store)
     again = await store.transact(lambda tx: players.seen(tx, ZED, LATER))
     assert again.created_at == LATER
@@ -217,32 +217,34 @@ async def test_who_comes_back_is_somebody_new(store):
     assert "language" not in await store.read(lambda tx: preferences.chosen(tx, ZED.id))
 
 
-async def test_a_guess_composed_after_somebody_was_forgotten_is_not_taken_for_theirs(store):
+async def test_draft_id_of_a_forgotten_player_is_not_reused(store):
     """A draft's id identifies its guesses, so a reused id would make a new guess look like a duplicate."""
-    crowd = await group(store, (ZED, BO))
-    zeds = await crowd.store.transact(
-        lambda tx: drafts.tap(tx, crowd.game, crowd.people[ZED.id], 0, None, T0)
+    shared_game = await group(store, (ZED, BO))
+    zeds = await shared_game.store.transact(
+        lambda tx: drafts.tap(tx, shared_game.game, shared_game.people[ZED.id], 0, None, T0)
     )
-    await crowd.guess(NEAR, ZED, message_id=zeds.message_id)
+    await shared_game.guess(NEAR, ZED, message_id=zeds.message_id)
     await _forget(store)
 
-    bos = await crowd.store.transact(lambda tx: drafts.tap(tx, crowd.game, crowd.people[BO.id], 0, None, T0))
+    bos = await shared_game.store.transact(
+        lambda tx: drafts.tap(tx, shared_game.game, shared_game.people[BO.id], 0, None, T0)
+    )
 
     assert bos.message_id != zeds.message_id
-    assert not (await crowd.guess(FAR, BO, message_id=bos.message_id)).duplicate
+    assert not (await shared_game.guess(FAR, BO, message_id=bos.message_id)).duplicate
 
 
-async def test_two_who_are_forgotten_are_two_nobodies(store):
-    crowd = await group(store, (ZED, BO, CY))
-    await crowd.score(*await crowd.admit((NEAR, ZED), (FAR, BO), (MISS, CY)))
+async def test_each_forgotten_player_gets_a_different_pseudonym(store):
+    shared_game = await group(store, (ZED, BO, CY))
+    await shared_game.score(*await shared_game.admit((NEAR, ZED), (FAR, BO), (MISS, CY)))
     await _forget(store)
     await _forget(store, BO)
-    ids = [row.player_id for row in await crowd.guesses()]
+    ids = [row.player_id for row in await shared_game.guesses()]
     assert [is_pseudonym(id) for id in ids] == [True, True, False]
     assert len(set(ids)) == 3
 
 
-def test_a_pseudonym_is_no_id_that_telegram_gives():
+def test_pseudonyms_are_outside_telegrams_id_range():
     drawn = {pseudonym() for _ in range(1_000)}
     assert len(drawn) == 1_000
     assert all(-(1 << 63) < id < -(1 << 52) for id in drawn)
@@ -250,22 +252,22 @@ def test_a_pseudonym_is_no_id_that_telegram_gives():
 
 
 @pytest.mark.parametrize("name", ["a", "%", "_", '"', "&amp;", "🍌", "classic"])
-async def test_a_strange_name_is_forgotten_without_harm_to_what_others_wait_for(store, name):
+async def test_forgetting_an_unusual_name_does_not_corrupt_other_pending_notices(store, name):
     strange = Person(ZED.id, name)
-    crowd = await group(store, (strange, BO))
-    await crowd.score(*await crowd.admit((NEAR, strange), (FAR, BO)))
+    shared_game = await group(store, (strange, BO))
+    await shared_game.score(*await shared_game.admit((NEAR, strange), (FAR, BO)))
     hello = Draft(BO.id, "text", {"text": "a null & a % of _"})
     await store.transact(lambda tx: outbox.write_many(tx, mint, T0, [hello]))
 
     await _forget(store, strange)
 
     waiting = [json.loads(row.data) for row in await rows(store, schema.notices)]
-    assert [told.get("symbols") for told in waiting] == [list(NEAR), list(FAR), None]
+    assert [data.get("symbols") for data in waiting] == [list(NEAR), list(FAR), None]
     assert waiting[2]["text"] == "a null & a % of _"
     assert (waiting[0]["name"], waiting[1]["name"]) == ("", "Bo")
 
 
-async def _asks(store, kind, person=ZED):
+async def _request(store, kind, person=ZED):
     """Store a privacy request, and return a worker that can process it."""
 
     def ask(tx):
@@ -276,24 +278,24 @@ async def _asks(store, kind, person=ZED):
     return PrivacyWorker(store, lambda _: None, lambda id: mark_of(id, b"key"), clock=lambda: LATER)
 
 
-async def test_a_long_history_is_forgotten_bit_by_bit_and_as_wholly(store, monkeypatch):
+async def test_long_history_is_completely_forgotten_in_batches(store, monkeypatch):
     monkeypatch.setattr(forget_, "SOME", 2)
-    crowd, _ = await live(store)
-    privacy_worker = await _asks(store, RequestKind.FORGET)
+    shared_game, _ = await populate(store)
+    privacy_worker = await _request(store, RequestKind.FORGET)
 
     await privacy_worker.once()
 
-    left = [row for row in await _everything(store) if any(word in row for word in WORDS)]
+    left = [row for row in await _dump_rows(store) if any(word in row for word in IDENTIFIERS)]
     assert [row.partition(":")[0] for row in left] == ["notices"]
     assert "You are forgotten" in left[0]
-    assert [row.symbols for row in await crowd.guesses()] == [NEAR, FAR]
+    assert [row.symbols for row in await shared_game.guesses()] == [NEAR, FAR]
     report = await store.read(lambda tx: audit(tx, LATER))
     assert {violation.name for violation in report.violations} <= {"poison_not_recorded"}
 
 
-async def test_what_was_asked_for_goes_on_in_another_process_where_it_was(store):
-    await live(store)
-    first = await _asks(store, RequestKind.FORGET)
+async def test_another_worker_resumes_an_interrupted_request(store):
+    await populate(store)
+    first = await _request(store, RequestKind.FORGET)
     first.stop()
     await first.once()
     assert len(await rows(store, schema.requests)) == 1

@@ -54,12 +54,12 @@ async def season(store, person, scope=EVERYBODY, period=EVER):
     return (found[0].games, found[0].wins, found[0].rating) if found else None
 
 
-async def moved(store, table):
+async def rating_changes(store, table):
     """Return each player's rating change in a game."""
     return {row.player_id: row.moved for row in await rows(store, schema.finishes, game_id=table.game.id)}
 
 
-async def test_a_game_that_ends_is_a_finish_for_everybody_who_guessed(store):
+async def test_settlement_stores_a_result_for_every_player_who_guessed(store):
     table = await play(await group(store), (NEAR, ADA), (MISS, BO), (FAR, ADA))
 
     found = {row.player_id: row for row in await rows(store, schema.finishes)}
@@ -77,11 +77,11 @@ async def test_a_game_that_ends_is_a_finish_for_everybody_who_guessed(store):
     assert ada.closed_at == (await table.row()).closed_at
 
 
-async def test_who_cracks_it_alone_goes_up_and_who_gives_up_goes_down(store):
+async def test_solo_win_raises_the_rating_and_giving_up_lowers_it(store):
     won = await play(await seat(store), (FAR, ADA), (SECRET, ADA), cause=None)
     lost = await play(await seat(store), (FAR, ADA), cause=EndReason.GAVE_UP)
 
-    up, down = (await moved(store, won))[ADA.id], (await moved(store, lost))[ADA.id]
+    up, down = (await rating_changes(store, won))[ADA.id], (await rating_changes(store, lost))[ADA.id]
     assert up > 0 > down
     for period in (MONTH, EVER):
         assert await season(store, ADA, period=period) == (2, 1, START + up + down)
@@ -95,7 +95,7 @@ async def test_a_hint_counts_as_a_guess(store):
 
     await play(helped, (SECRET, BO), cause=None)
 
-    assert (await moved(store, helped))[BO.id] == (await moved(store, plain))[ADA.id]
+    assert (await rating_changes(store, helped))[BO.id] == (await rating_changes(store, plain))[ADA.id]
 
 
 async def test_the_coach_forfeits_the_gain_of_that_game_only(store):
@@ -106,20 +106,20 @@ async def test_the_coach_forfeits_the_gain_of_that_game_only(store):
 
     await play(table, (SECRET, ADA), cause=None)
 
-    assert await moved(store, table) == {ADA.id: 0}
+    assert await rating_changes(store, table) == {ADA.id: 0}
     assert await season(store, ADA) == (1, 1, START)
     await play(await seat(store), (SECRET, ADA), cause=None)
     assert (await season(store, ADA))[2] > START
 
 
-async def test_in_a_group_it_counts_who_was_first_and_no_rating_moves(store):
+async def test_group_game_counts_wins_and_changes_no_rating(store):
     # One game is cracked, one runs out of time, and one is given up.
     first = await play(await group(store), (NEAR, ADA), (SECRET, BO), cause=None)
     for cause in (EndReason.CLOCK, EndReason.GAVE_UP):
         await play(await group(store), (NEAR, ADA), (FAR, BO), cause=cause)
     await play(await seat(store, (ADA,), chat=ChatRef(OTHER, "supergroup", "Nuts")), (FAR, ADA))
 
-    assert await moved(store, first) == {ADA.id: None, BO.id: None}
+    assert await rating_changes(store, first) == {ADA.id: None, BO.id: None}
     for period in (MONTH, EVER):
         assert await season(store, BO, GROUP, period) == (3, 1, None)
         assert await season(store, ADA, GROUP, period) == (3, 0, None)
@@ -127,17 +127,17 @@ async def test_in_a_group_it_counts_who_was_first_and_no_rating_moves(store):
     assert await season(store, ADA) is None
 
 
-async def test_among_friends_whoever_was_not_through_loses_nothing(store):
+async def test_friend_who_was_cut_short_loses_no_rating(store):
     # Bo wins, Cy has guessed once, and Ada has used all her guesses.
     table = await circle(store, limits=Limits(alone=10, per_second=0))
     await play(table, *((wrong, ADA) for wrong in WRONG[:10]), (FAR, CY), (SECRET, BO), cause=None)
 
-    found = await moved(store, table)
+    found = await rating_changes(store, table)
     assert found[BO.id] > 0 > found[ADA.id]
     assert found[CY.id] is None
 
 
-async def test_guesses_that_came_too_late_are_nobodys(store):
+async def test_player_with_only_late_guesses_gets_no_result(store):
     await play(await group(store), (SECRET, ADA), (SECRET, BO), cause=None)
     assert [row.player_id for row in await rows(store, schema.finishes)] == [ADA.id]
 
@@ -148,7 +148,7 @@ async def test_a_game_that_is_settled_twice_counts_once(store):
     assert (await season(store, ADA))[0] == 1
 
 
-async def test_a_game_counts_for_the_month_in_which_it_was_over_however_late_it_is_settled(store):
+async def test_game_counts_for_the_month_in_which_it_ended_however_late_it_is_settled(store):
     # A game that runs out of time, a cracked game, and a daily.
     by_clock = await seat(store, [BO], minutes=15)
     cracked = await seat(store, [CY])
@@ -166,42 +166,42 @@ async def test_a_game_counts_for_the_month_in_which_it_was_over_however_late_it_
     assert {row.period for row in await rows(store, schema.seasons)} == {MONTH, EVER}
 
 
-async def test_with_the_tenth_game_they_have_a_place_among_everybody_and_are_asked_once(store):
-    async def at(games):
-        await seen_with(store, ADA, games)
+async def test_tenth_game_ranks_the_player_and_asks_once_about_showing_their_name(store):
+    async def play_after(games):
+        await store_rated_player(store, ADA, games)
         await play(await seat(store), (SECRET, ADA), cause=None)
         [row] = await rows(store, schema.seasons, period=EVER, player_id=ADA.id)
         asked = [row for row in await rows(store, schema.notices) if row.kind == "ranked"]
         return row.ranked, len(asked)
 
-    assert await at(PROVISIONAL - 2) == (False, 0)
-    assert await at(PROVISIONAL - 1) == (True, 1)
-    assert await at(PROVISIONAL) == (True, 1)
+    assert await play_after(PROVISIONAL - 2) == (False, 0)
+    assert await play_after(PROVISIONAL - 1) == (True, 1)
+    assert await play_after(PROVISIONAL) == (True, 1)
 
 
-async def test_who_has_agreed_to_be_named_is_not_asked(store):
-    await seen_with(store, ADA, PROVISIONAL - 1)
+async def test_player_who_agreed_to_be_named_is_not_asked(store):
+    await store_rated_player(store, ADA, PROVISIONAL - 1)
     await store.transact(lambda tx: tx.execute(update(schema.players).values(named=True)))
     await play(await seat(store), (SECRET, ADA), cause=None)
     assert "ranked" not in {row.kind for row in await rows(store, schema.notices)}
 
 
-async def test_a_rating_that_is_not_what_its_games_moved_is_found(store):
+async def test_audit_detects_a_rating_that_is_not_the_sum_of_its_changes(store):
     await play(await seat(store), (FAR, ADA), (SECRET, ADA), cause=None)
     await play(await seat(store), (FAR, ADA), cause=EndReason.GAVE_UP)
-    assert await _found(store) == []
+    assert await _violations(store) == []
 
     await store.transact(lambda tx: tx.execute(update(schema.seasons).values(rating=1_999)))
 
-    assert await _found(store) == ["season_not_the_sum"]
+    assert await _violations(store) == ["season_not_the_sum"]
 
 
-async def _found(store):
+async def _violations(store):
     report = await store.read(lambda tx: audit(tx, T0 + timedelta(minutes=1)))
     return [each.name for each in report.violations if each.name.startswith(("season", "finish"))]
 
 
-async def seen_with(store, person, games):
+async def store_rated_player(store, person, games):
     """Store a player with this many rated games."""
 
     def write(tx):
@@ -213,7 +213,7 @@ async def seen_with(store, person, games):
     await store.transact(write)
 
 
-async def test_games_of_the_same_players_that_end_at_once_are_all_counted(store):
+async def test_concurrent_settlements_with_the_same_players_are_all_counted(store):
     # Ada's solo game, a friends' room, and six groups with the same three players.
     tables = [await seat(store, [ADA]), await circle(store)]
     for n in range(6):
@@ -225,6 +225,6 @@ async def test_games_of_the_same_players_that_end_at_once_are_all_counted(store)
     await asyncio.gather(*(table.settle() for table in tables))
 
     games, wins, rating = await season(store, ADA)
-    both = [(await moved(store, table))[ADA.id] for table in tables[:2]]
+    both = [(await rating_changes(store, table))[ADA.id] for table in tables[:2]]
     assert (games, wins, rating) == (2, 2, START + sum(both))
     assert {(await season(store, ADA, OTHER - n))[:2] for n in range(6)} == {(1, 1)}

@@ -24,33 +24,33 @@ async def _board(table):
 
 async def _guess_at_random(table, seed):
     """Score five random guesses for each player, and return their rows in admission order."""
-    dice = random.Random(seed)
+    rng = random.Random(seed)
     chars = table.game.keyboard.chars
-    entries = [("".join(dice.sample(chars, 6)), person) for _ in range(5) for person in CROWD]
+    entries = [("".join(rng.sample(chars, 6)), person) for _ in range(5) for person in CROWD]
     await table.score(*await table.admit(*entries))
     return await table.guesses()
 
 
 @pytest.mark.parametrize("seat", [group, puzzle])
 @pytest.mark.parametrize("seed", [1, 2])
-async def test_pegs_are_ranked_by_what_is_in_place_then_elsewhere_then_by_who_was_earlier(store, seat, seed):
+async def test_pegs_rank_by_exact_then_misplaced_then_admission_order(store, seat, seed):
     table = await seat(store, CROWD, mode=Mode.PEGS)
     guesses = await _guess_at_random(table, seed)
 
-    told = {}
+    expected = {}
     for guess in sorted(guesses, key=lambda row: (-row.exact, -row.misplaced, row.ordinal)):
-        told.setdefault(guess.player_id, (guess.exact, guess.misplaced))
+        expected.setdefault(guess.player_id, (guess.exact, guess.misplaced))
     open_ = await _board(table)
     await table.settle(EndReason.CLOCK)
     closed = await _board(table)
 
     for board in (open_, closed):
-        assert [(row.player_id, (row.exact, row.misplaced)) for row in board.rows] == list(told.items())
+        assert [(row.player_id, (row.exact, row.misplaced)) for row in board.rows] == list(expected.items())
         assert [row.rank for row in board.rows] == list(range(1, len(CROWD) + 1))
     assert (await store.read(lambda tx: audit(tx, table.at(7)))).violations == []
 
 
-async def test_the_best_of_a_day_is_the_guess_with_more_pegs_however_near_the_other_was(store):
+async def test_best_daily_guess_is_chosen_by_pegs_and_not_by_classic_points(store):
     # One exact and four misplaced beats one exact and three misplaced, although the latter has more classic points.
     table = await puzzle(store, (ADA, BO), secret="🍍🍒🍇🍌🍎🍉")
     more, near = "🍎🍌🍇🍓🍒🍍", "🍋🍉🍎🍌🍇🍓"

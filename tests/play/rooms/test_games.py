@@ -34,7 +34,7 @@ async def _open(table, options=None, room=None):
     return await table.store.transact(make)
 
 
-async def test_a_game_alone_has_the_guesses_of_its_level_and_no_clock(store):
+async def test_solo_game_has_its_levels_guess_limit_and_no_time_limit(store):
     table = await seat(store, level=Level.FIRST, secret=SECRET[:4], limits=Limits())
 
     view = table.game
@@ -48,21 +48,21 @@ async def test_a_game_in_a_group_has_thirty_guesses_each_and_fifteen_minutes(sto
     assert (table.game.guess_limit, table.game.closes_at) == (30, T0 + timedelta(minutes=15))
 
 
-async def test_minutes_may_be_chosen_between_one_and_a_day(table):
+async def test_requested_time_limit_sets_the_closing_time(table):
     await table.give_up()
     view = await _open(table, GameOptions(minutes=5))
     assert view.closes_at == T0 + timedelta(minutes=5)
 
 
 @pytest.mark.parametrize("minutes", [0, -1, 1_441])
-async def test_other_minutes_are_refused(table, minutes):
+async def test_time_limit_out_of_range_is_refused(table, minutes):
     await table.give_up()
     with pytest.raises(BadOption):
         await _open(table, GameOptions(minutes=minutes))
 
 
 @pytest.mark.parametrize("secret", [SECRET[:5], "🍎🍎🍇🍓🍒🍍", "🍎🍌🍇🍓🍒🚀"])
-async def test_a_fixed_secret_that_is_no_guess_is_refused(table, secret):
+async def test_invalid_fixed_secret_is_refused(table, secret):
     await table.give_up()
     with pytest.raises(BadOption):
         await _open(table, GameOptions(fixed_secret=tuple(secret)))
@@ -78,7 +78,7 @@ async def test_a_drawn_secret_fits_its_commitment_and_its_keyboard(table):
     assert set(row.secret) <= set(view.keyboard.chars) == set(row.keyboard)
 
 
-async def test_a_second_game_in_the_room_is_refused_and_the_first_goes_on(table):
+async def test_second_game_in_a_room_is_refused_and_the_first_continues(table):
     with pytest.raises(GameRunning) as refusal:
         await _open(table)
     assert refusal.value.opened_at == T0
@@ -86,7 +86,7 @@ async def test_a_second_game_in_the_room_is_refused_and_the_first_goes_on(table)
     assert running == table.game
 
 
-async def test_who_wants_another_game_than_the_one_that_runs_is_told_how_to_have_it(store):
+async def test_game_running_refusal_carries_the_requested_options(store):
     alone, together = await seat(store), await group(store)
     other = GameOptions(Level.EASY, Mode.CLASSIC, "animals", 15)
 
@@ -102,7 +102,7 @@ async def test_a_blind_game_opens_alone_and_in_a_group(store):
     assert (await group(store, mode=Mode.BLIND)).game.mode is Mode.BLIND
 
 
-async def test_two_who_open_at_once_open_one_game(store):
+async def test_concurrent_requests_open_one_game(store):
     table = await group(store, [ADA, BO])
     await table.settle(EndReason.CLOCK)
 
@@ -114,7 +114,7 @@ async def test_two_who_open_at_once_open_one_game(store):
     assert len(await rows(store, schema.games, state="open")) == 1
 
 
-async def test_rooms_do_not_stand_in_each_others_way(store):
+async def test_different_rooms_can_have_open_games_at_the_same_time(store):
     first, second = await seat(store), await seat(store, [BO])
     assert first.game.id != second.game.id
 

@@ -46,7 +46,7 @@ async def _names(store, room):
     return [member.name for member in await store.read(lambda tx: members.present(tx, room.id))]
 
 
-async def test_a_new_link_room_has_a_code_and_whoever_opened_it(store):
+async def test_new_link_room_has_a_code_and_its_opener_as_a_member(store):
     room = await _open(store)
     assert (room.kind, room.chat_id, room.alone) == (RoomKind.LINK, None, False)
     assert len(room.code) == 6
@@ -55,19 +55,19 @@ async def test_a_new_link_room_has_a_code_and_whoever_opened_it(store):
     assert await store.read(lambda tx: rooms.room(tx, room.id)) == room
 
 
-def test_codes_have_no_signs_that_are_taken_for_each_other():
+def test_code_alphabet_has_no_confusable_characters():
     assert len(ALPHABET) == len(set(ALPHABET)) == 31
     assert not set("01IOL") & set(ALPHABET)
 
 
-async def test_who_is_in_a_room_gets_that_one_instead_of_a_new_one(store):
+async def test_open_link_returns_the_players_existing_room(store):
     first = await _open(store)
     assert await _open(store, seed=2) == first
     assert len(await rows_of(store, schema.rooms)) == 1
 
 
 @pytest.mark.parametrize("typed", [str, str.lower, lambda code: f"  {code} "])
-async def test_a_code_lets_in_however_it_is_typed(store, typed):
+async def test_join_ignores_case_and_surrounding_spaces(store, typed):
     room = await _open(store)
     assert await _join(store, BO, typed(room.code)) == room
     assert await _names(store, room) == ["Ada Lovelace", "Bo"]
@@ -83,7 +83,7 @@ async def test_joining_again_only_marks_the_member_as_active(store):
 
 
 @pytest.mark.parametrize("code", ["", "ZZZZZZ", "2026-12-01", "🍎" * 200, "%"])
-async def test_a_code_that_no_room_has_is_refused_and_nobody_moves(store, code):
+async def test_unknown_code_is_refused_and_the_player_stays_in_their_room(store, code):
     room = await _open(store)
     with pytest.raises(NoSuchRoom) as refused:
         await _join(store, ADA, code)
@@ -91,7 +91,7 @@ async def test_a_code_that_no_room_has_is_refused_and_nobody_moves(store, code):
     assert await store.read(lambda tx: members.joined(tx, ADA.id)) == room
 
 
-async def test_joining_another_room_leaves_the_one_before(store):
+async def test_joining_another_room_leaves_the_previous_one(store):
     first, second = await _open(store, ADA), await _open(store, BO, seed=2)
     await _join(store, CY, first.code)
 
@@ -115,14 +115,14 @@ async def test_a_room_may_be_left_and_joined_again(store):
     assert (row.joined_at, row.left_at) == (LATER, None)
 
 
-async def test_a_room_that_nobody_is_in_and_nobody_has_played_in_is_gone(store):
+async def test_empty_room_without_games_is_deleted(store):
     for seed in range(3):
         await _open(store, seed=seed)
         await _leave(store)
     assert await rows_of(store, schema.rooms) == []
 
 
-async def test_a_person_who_joins_two_rooms_at_once_is_in_one(store):
+async def test_concurrent_joins_leave_a_player_in_one_room(store):
     codes = [(await _open(store, who, seed=n)).code for n, who in enumerate((ADA, BO))]
 
     await asyncio.gather(*(_join(store, CY, code) for code in codes * 3))
@@ -131,22 +131,22 @@ async def test_a_person_who_joins_two_rooms_at_once_is_in_one(store):
     assert sum(row.left_at is None for row in mine) == 1
 
 
-async def test_many_who_invite_at_once_have_rooms_of_their_own_and_one_who_invites_twice_has_one(store):
+async def test_concurrent_invites_create_one_room_per_player(store):
     opened = await asyncio.gather(*(_open(store, who, seed=n) for n, who in enumerate((ADA, BO, ADA, ADA))))
     assert opened[0] == opened[2] == opened[3]
     assert len({room.code for room in opened}) == 2
 
 
-class _Loaded:
+class _FixedRandom:
     """A random source that always draws the same sample."""
 
     def sample(self, population, k):
         return [*population[: k - 1], population[-1]]
 
 
-async def test_a_code_that_is_taken_is_drawn_again_and_never_shared(store):
+async def test_code_collision_is_retried_and_never_shares_a_room(store):
     def open_(tx, person):
-        return members.open_link(tx, seen(tx, person, T0), T0, _Loaded())
+        return members.open_link(tx, seen(tx, person, T0), T0, _FixedRandom())
 
     room = await store.transact(lambda tx: open_(tx, ADA))
     assert room.code == ALPHABET[:5] + ALPHABET[-1]

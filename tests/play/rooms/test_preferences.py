@@ -18,13 +18,13 @@ from tests.play.makers import rows as rows_of
 IVAN = Person(5_000_000_201, "Иван", language="ru-RU")
 
 
-async def _met(store):
-    def meet(tx):
+async def _register(store):
+    def register(tx):
         seen(tx, ADA, T0)
         seen(tx, IVAN, T0)
         rooms.enter(tx, ChatRef(GROUP, "supergroup", "Fruit"), T0)
 
-    await store.transact(meet)
+    await store.transact(register)
 
 
 async def _set(store, id, name, word, thread_id=0):
@@ -37,8 +37,8 @@ async def _chosen(store, id, thread_id=0):
 
 
 @pytest.mark.parametrize("id", [ADA.id, GROUP])
-async def test_a_choice_holds_until_another_is_made_and_leaves_the_others_alone(store, id):
-    await _met(store)
+async def test_setting_keeps_its_value_until_changed_and_leaves_others_alone(store, id):
+    await _register(store)
     before = await _chosen(store, id)
     await _set(store, id, "language", "ru")
     await _set(store, id, "mode", "classic")
@@ -47,8 +47,8 @@ async def test_a_choice_holds_until_another_is_made_and_leaves_the_others_alone(
     assert await _chosen(store, id) == before | {"language": "en", "mode": "classic"}
 
 
-async def test_a_topic_has_what_was_chosen_there_and_else_what_the_group_has(store):
-    await _met(store)
+async def test_topic_settings_fall_back_to_the_groups(store):
+    await _register(store)
     await _set(store, GROUP, "level", "hard")
     await _set(store, GROUP, "mode", "classic")
 
@@ -65,29 +65,29 @@ async def test_a_topic_has_what_was_chosen_there_and_else_what_the_group_has(sto
     assert await _chosen(store, GROUP) == {"level": "hard", "mode": "classic", "language": "ru"}
 
 
-async def test_of_two_who_choose_at_once_neither_takes_back_the_others_choice(store):
-    await _met(store)
-    these = {"level": "hard", "clock": "5", "theme": "food"}
-    await asyncio.gather(*(_set(store, GROUP, name, word) for name, word in these.items()))
-    assert await _chosen(store, GROUP) == these
+async def test_concurrent_changes_do_not_overwrite_each_other(store):
+    await _register(store)
+    settings = {"level": "hard", "clock": "5", "theme": "food"}
+    await asyncio.gather(*(_set(store, GROUP, name, word) for name, word in settings.items()))
+    assert await _chosen(store, GROUP) == settings
 
 
-async def test_what_no_version_knows_any_more_counts_as_not_chosen(store):
-    await _met(store)
+async def test_invalid_stored_value_counts_as_unset(store):
+    await _register(store)
     await _set(store, GROUP, "level", "impossible")
     assert await _chosen(store, GROUP) == {}
 
 
-async def test_who_is_not_known_has_chosen_nothing(store):
+async def test_unknown_chat_has_no_settings(store):
     await _set(store, -1, "language", "ru")
     assert await _chosen(store, 1) == {}
     assert await _chosen(store, -1) == {}
 
 
-async def test_what_somebody_chose_survives_their_next_message(store):
-    await _met(store)
+async def test_settings_survive_the_players_next_message(store):
+    await _register(store)
     await _set(store, ADA.id, "mode", "classic")
-    await _met(store)
+    await _register(store)
     assert (await _chosen(store, ADA.id))["mode"] == "classic"
 
 
@@ -98,7 +98,7 @@ async def test_what_somebody_chose_survives_their_next_message(store):
         ("de", "en"), ("rue", "en"), (None, "en"), ("", "en"),
     ],
 )  # fmt: skip
-def test_what_telegram_calls_a_language_is_spoken_where_it_can_be(code, language):
+def test_language_for_maps_telegram_codes_and_falls_back_to_english(code, language):
     assert languages.language_for(code) == language
 
 
@@ -106,16 +106,16 @@ async def _languages(store, *ids):
     return await store.read(lambda tx: addressees.languages_of(tx, ids))
 
 
-async def test_a_chosen_language_goes_before_the_one_telegram_tells(store):
-    await _met(store)
+async def test_chosen_language_overrides_telegrams(store):
+    await _register(store)
     assert await _languages(store, ADA.id, IVAN.id) == {ADA.id: "en", IVAN.id: "ru"}
     await _set(store, ADA.id, "language", "ru")
     await _set(store, IVAN.id, "language", "en")
     assert await _languages(store, ADA.id, IVAN.id) == {ADA.id: "ru", IVAN.id: "en"}
 
 
-async def test_a_group_speaks_the_language_of_whoever_was_first_until_it_chooses(store):
-    await _met(store)
+async def test_group_adopts_the_first_users_language_until_it_chooses_one(store):
+    await _register(store)
     assert await _languages(store, GROUP) == {GROUP: "en"}
 
     await store.transact(lambda tx: languages.adopt_language(tx, GROUP, IVAN.language))
@@ -126,8 +126,8 @@ async def test_a_group_speaks_the_language_of_whoever_was_first_until_it_chooses
     assert await _languages(store, GROUP, ADA.id) == {GROUP: "en", ADA.id: "en"}
 
 
-async def test_thousands_of_chats_are_asked_about_at_once(store):
-    await _met(store)
+async def test_languages_of_handles_thousands_of_chats(store):
+    await _register(store)
     ids = [*range(1, 2_000), *range(-2_000, -1), IVAN.id]
     found = await _languages(store, *ids)
     assert set(found) == set(ids)
@@ -135,8 +135,8 @@ async def test_thousands_of_chats_are_asked_about_at_once(store):
     assert await _languages(store) == {}
 
 
-async def test_a_group_is_noted_with_its_title_and_is_reachable_once_it_is_heard_of(store):
-    await _met(store)
+async def test_entering_a_group_updates_its_title_and_marks_it_reachable(store):
+    await _register(store)
     await store.transact(lambda tx: rooms.unreachable(tx, GROUP, T0))
     await store.transact(lambda tx: rooms.unreachable(tx, -5, T0))
     [row] = await rows_of(store, schema.chats)
@@ -148,37 +148,37 @@ async def test_a_group_is_noted_with_its_title_and_is_reachable_once_it_is_heard
     assert (row.title, row.unreachable_at) == ("Nuts", None)
 
 
-async def test_a_private_chat_is_no_group(store):
+async def test_private_chat_is_not_stored_as_a_group(store):
     await store.transact(lambda tx: rooms.enter(tx, ChatRef(ADA.id, "private", "Ada"), T0))
     assert await rows_of(store, schema.chats) == []
 
 
-async def _first(store, chat_id, subject):
+async def _first_time(store, chat_id, subject):
     return await store.transact(lambda tx: once.first_time(tx, chat_id, subject, T0))
 
 
-async def test_a_subject_is_told_once_in_each_chat(store):
-    assert await _first(store, GROUP, "edited")
-    assert not await _first(store, GROUP, "edited")
-    assert await _first(store, GROUP, "anonymous")
-    assert await _first(store, ADA.id, "edited")
+async def test_first_time_is_true_once_per_chat_and_subject(store):
+    assert await _first_time(store, GROUP, "edited")
+    assert not await _first_time(store, GROUP, "edited")
+    assert await _first_time(store, GROUP, "anonymous")
+    assert await _first_time(store, ADA.id, "edited")
 
 
-async def test_of_many_who_are_about_to_tell_one_does(store):
-    told = await asyncio.gather(*(_first(store, GROUP, "edited") for _ in range(6)))
-    assert sum(told) == 1
+async def test_first_time_is_true_for_one_of_concurrent_callers(store):
+    results = await asyncio.gather(*(_first_time(store, GROUP, "edited") for _ in range(6)))
+    assert sum(results) == 1
 
 
-async def test_each_of_a_group_is_told_once(store):
+async def test_first_time_tracks_each_member_of_a_group_separately(store):
     subjects = [once.subject_for("edited", id) for id in (ADA.id, IVAN.id, ADA.id)]
-    assert [await _first(store, GROUP, subject) for subject in subjects] == [True, True, False]
+    assert [await _first_time(store, GROUP, subject) for subject in subjects] == [True, True, False]
 
 
-async def test_what_was_not_committed_was_not_told(store):
-    def tell(tx):
+async def test_first_time_is_true_again_after_a_rollback(store):
+    def warn_and_fail(tx):
         assert once.first_time(tx, GROUP, "edited", T0)
         raise RuntimeError("before the commit")
 
     with pytest.raises(RuntimeError, match="before the commit"):
-        await store.transact(tell)
-    assert await _first(store, GROUP, "edited")
+        await store.transact(warn_and_fail)
+    assert await _first_time(store, GROUP, "edited")

@@ -37,7 +37,7 @@ async def _played(store, mode=Mode.CLASSIC):
     return table
 
 
-async def test_rank_is_best_then_the_earlier_guess_that_reached_it(store):
+async def test_rank_is_by_best_guess_and_the_earlier_guess_breaks_ties(store):
     table = await _played(store)
 
     board = await _board(table, ADA.id)
@@ -49,18 +49,18 @@ async def test_rank_is_best_then_the_earlier_guess_that_reached_it(store):
     assert board.mine == boards.Standing(best=560, rank=2, of=2, guesses=2)
 
 
-async def test_a_player_without_points_is_not_placed(store):
+async def test_player_without_points_has_no_rank(store):
     table = await _played(store)
     assert await _standing(table, CY) == boards.Standing(best=0, rank=None, of=2, guesses=1)
 
 
-async def test_a_player_who_has_not_guessed_stands_nowhere(table):
+async def test_player_without_guesses_has_an_empty_standing(table):
     assert await _standing(table, BO) == boards.Standing(best=None, rank=None, of=0, guesses=0)
     assert (await _board(table)).rows == ()
     assert (await _board(table)).mine is None
 
 
-async def test_a_guess_without_a_score_counts_as_a_guess_only(table):
+async def test_unscored_guess_counts_only_in_the_number_of_guesses(table):
     await table.guess(NEAR)
     assert await _standing(table, ADA) == boards.Standing(best=None, rank=None, of=0, guesses=1)
 
@@ -78,7 +78,7 @@ async def test_late_guesses_never_count(store):
     ]
 
 
-async def test_an_open_blind_game_shows_who_guessed_how_often_and_no_order(store):
+async def test_open_blind_game_shows_guess_counts_but_no_ranking(store):
     table = await _played(store, Mode.BLIND)
     board = await _board(table, BO.id)
     assert [(row.player_id, row.guesses) for row in board.rows] == [(ADA.id, 2), (BO.id, 1), (CY.id, 1)]
@@ -110,12 +110,12 @@ async def test_an_unknown_game_is_an_error(store):
 
 
 @pytest.mark.parametrize("mode", list(Mode))
-async def test_nothing_a_player_can_see_of_an_open_game_holds_its_secret_or_nonce(store, mode):
+async def test_views_of_an_open_game_contain_neither_its_secret_nor_its_nonce(store, mode):
     """The secret shares no symbol with any guess here, so any trace of it is a leak."""
     table = await group(store, mode=mode, secret=OTHER)
     await table.score(*await table.admit((SECRET, ADA), (NEAR, BO), (FAR, CY)))
 
-    def look(tx):
+    def read_views(tx):
         return [
             games.running(tx, table.room),
             games.latest(tx, table.room),
@@ -125,7 +125,7 @@ async def test_nothing_a_player_can_see_of_an_open_game_holds_its_secret_or_nonc
             enqueued.unqueued(tx, 100),
         ]
 
-    seen = [table.game, *await table.store.read(look)]
+    seen = [table.game, *await table.store.read(read_views)]
 
     assert all(
         view.secret is None and view.nonce is None for view in (seen[0], seen[1], seen[3], seen[4].game)
@@ -135,7 +135,7 @@ async def test_nothing_a_player_can_see_of_an_open_game_holds_its_secret_or_nonc
     assert not set(OTHER) & set(hidden)
 
 
-async def test_no_statement_behind_a_view_reads_a_secret_without_asking_whether_the_game_is_closed(store):
+async def test_view_queries_select_the_secret_only_for_closed_games(store):
     """Checks the SQL that is actually sent."""
     table = await _played(store)
 
@@ -155,14 +155,14 @@ async def test_no_statement_behind_a_view_reads_a_secret_without_asking_whether_
         assert "CASE WHEN (games.state = " in text
 
 
-async def test_a_notice_of_an_open_game_never_tells_more_than_its_guess_earned(store):
+async def test_unsettled_crack_has_no_notice(store):
     table = await seat(store)
     await table.score(*await table.admit((NEAR, ADA), (SECRET, ADA)))
-    told = [json.loads(row.data) for row in await rows(store, schema.notices)]
-    assert [data["symbols"] for data in told] == [list(NEAR)]
+    notices = [json.loads(row.data) for row in await rows(store, schema.notices)]
+    assert [data["symbols"] for data in notices] == [list(NEAR)]
 
 
-async def test_a_name_that_changes_is_shown_as_it_is_now(store):
+async def test_board_shows_the_players_current_name(store):
     table = await _played(store)
     renamed = (
         update(schema.players).where(schema.players.c.id == BO.id).values(first_name="<3</a>", last_name="&")
@@ -171,24 +171,22 @@ async def test_a_name_that_changes_is_shown_as_it_is_now(store):
     assert (await _board(table)).rows[0].name == "<3</a> &"
 
 
-async def test_many_who_look_at_a_crowded_board_share_one_reading_and_see_their_own_guesses(
-    store, monkeypatch
-):
-    monkeypatch.setattr(boards, "_CROWD", 1)
-    table, kept = await group(store), {}
+async def test_large_board_is_cached_but_the_viewers_guess_count_is_current(store, monkeypatch):
+    monkeypatch.setattr(boards, "_MIN_PLAYERS_TO_CACHE", 1)
+    table, cache = await group(store), {}
     await table.score(*await table.admit((NEAR, ADA)))
 
-    async def look(seconds):
+    async def read_views(seconds):
         return await store.read(
-            lambda tx: boards.board(tx, table.game.id, ADA.id, kept, T0 + timedelta(seconds=seconds))
+            lambda tx: boards.board(tx, table.game.id, ADA.id, cache, T0 + timedelta(seconds=seconds))
         )
 
-    first = await look(0)
+    first = await read_views(0)
 
     await table.score(*await table.admit((FAR, ADA), (FAR, BO)))
 
-    soon, later = await look(14), await look(15)
+    soon, later = await read_views(14), await read_views(15)
     assert soon.rows is first.rows
     assert soon.mine.guesses == 2
     assert len(later.rows) == 2
-    assert (await look(-3600)).rows is not later.rows  # the clock was set back
+    assert (await read_views(-3600)).rows is not later.rows  # the clock was set back

@@ -27,11 +27,11 @@ MONTH = "2026-12"
         (Period.ALL, "2026-11-30", "all"),
     ],
 )
-def test_a_period_is_a_month_of_the_calendar(period, day, key):
+def test_period_key_names_the_calendar_month_or_all_time(period, day, key):
     assert period_key(period, day) == key
 
 
-async def write(store, rated, *, scope=EVERYBODY, period=EVER, ranked=True, wins=0):
+async def store_ratings(store, rated, *, scope=EVERYBODY, period=EVER, ranked=True, wins=0):
     """Store these ratings, given by player id, on a leaderboard."""
 
     def put(tx):
@@ -48,70 +48,70 @@ def numbered(*ratings):
     return dict(enumerate(ratings, 1))
 
 
-async def everybody(store, period=Period.ALL, at=T0, tz="UTC", viewer=None):
+async def global_board(store, period=Period.ALL, at=T0, tz="UTC", viewer=None):
     return await store.read(lambda tx: leaderboards.board_of_everybody(tx, period, at, tz, viewer))
 
 
-async def here(store, period=Period.ALL, viewer=None):
+async def group_board(store, period=Period.ALL, viewer=None):
     return await store.read(lambda tx: leaderboards.board_of_group(tx, GROUP, period, T0, "UTC", viewer))
 
 
-async def test_the_first_ten_and_the_own_place_behind_them_are_shown(store):
-    await write(store, numbered(*range(1_400, 1_550, 10)))
+async def test_leaderboard_shows_the_top_ten_and_the_viewers_row(store):
+    await store_ratings(store, numbered(*range(1_400, 1_550, 10)))
 
-    board = await everybody(store, viewer=3)
+    board = await global_board(store, viewer=3)
 
     assert [(row.rank, row.player_id) for row in board.rows] == [(n, 16 - n) for n in range(1, 11)]
     assert board.mine == Leader(13, 3, "P3", 1_420)
     assert {row.name for row in board.rows} == {None}  # no player has agreed to be named
-    assert (await everybody(store, viewer=15)).mine is None
-    assert (await everybody(store, viewer=99)).mine is None
+    assert (await global_board(store, viewer=15)).mine is None
+    assert (await global_board(store, viewer=99)).mine is None
 
     # A banned player does not count as being ahead.
     await store.transact(lambda tx: access.ban(tx, 5, "mark", T0))
-    assert (await everybody(store, viewer=3)).mine == Leader(12, 3, "P3", 1_420)
+    assert (await global_board(store, viewer=3)).mine == Leader(12, 3, "P3", 1_420)
 
 
-async def test_equal_ratings_share_a_place_also_below_the_ten(store):
-    await write(store, numbered(1_700, 1_600, 1_600, *[1_500] * 10, 1_400))
-    assert [row.rank for row in (await everybody(store)).rows] == [1, 2, 2, *[4] * 7]
-    assert [(await everybody(store, viewer=id)).mine.rank for id in (13, 14)] == [4, 14]
+async def test_equal_ratings_share_a_rank_even_below_the_top_ten(store):
+    await store_ratings(store, numbered(1_700, 1_600, 1_600, *[1_500] * 10, 1_400))
+    assert [row.rank for row in (await global_board(store)).rows] == [1, 2, 2, *[4] * 7]
+    assert [(await global_board(store, viewer=id)).mine.rank for id in (13, 14)] == [4, 14]
 
 
-async def test_nobody_counts_further_than_ranks_are_told(store, monkeypatch):
+async def test_ranks_are_capped_at_the_maximum(store, monkeypatch):
     monkeypatch.setattr(leaderboards, "RANKED", 12)
-    await write(store, numbered(*range(1_700, 1_500, -10), *[1_500] * 5))
-    ranks = [(await everybody(store, viewer=id)).mine.rank for id in (11, 12, 13, 14, 20, 21, 25)]
+    await store_ratings(store, numbered(*range(1_700, 1_500, -10), *[1_500] * 5))
+    ranks = [(await global_board(store, viewer=id)).mine.rank for id in (11, 12, 13, 14, 20, 21, 25)]
     assert ranks == [11, 12, 13, 13, 13, 13, 13]
 
 
-async def test_a_provisional_rating_has_no_place_among_everybody(store):
-    await write(store, {1: 1_900}, ranked=False)
-    assert (await everybody(store, viewer=1)).rows == ()
+async def test_provisional_rating_is_not_on_the_global_leaderboard(store):
+    await store_ratings(store, {1: 1_900}, ranked=False)
+    assert (await global_board(store, viewer=1)).rows == ()
 
 
-async def test_which_month_it_is_depends_on_the_zone(store):
-    await write(store, {1: 1_600}, period=MONTH)
+async def test_current_month_depends_on_the_time_zone(store):
+    await store_ratings(store, {1: 1_600}, period=MONTH)
     at = datetime(2026, 11, 30, 23, 30, tzinfo=UTC)
     found = {
-        (period, tz): len((await everybody(store, period, at, tz)).rows)
+        (period, tz): len((await global_board(store, period, at, tz)).rows)
         for period in (Period.MONTH, Period.LAST)
         for tz in ("UTC", "Europe/Berlin")
     }
     assert [key for key, number in found.items() if number] == [(Period.MONTH, "Europe/Berlin")]
-    assert len((await everybody(store, Period.LAST, at + timedelta(days=32))).rows) == 1
+    assert len((await global_board(store, Period.LAST, at + timedelta(days=32))).rows) == 1
 
 
-async def test_a_group_is_ranked_by_ratings_then_by_who_was_first_there(store):
+async def test_group_leaderboard_is_ordered_by_rating_then_wins(store):
     # Player 1 has a rating, 2 has a different one this month, 3 is provisional, and 4 and 5 have none.
-    await write(store, {1: 1_600, 2: 1_500})
-    await write(store, {2: 1_650}, period=MONTH)
-    await write(store, {3: 1_900}, ranked=False)
+    await store_ratings(store, {1: 1_600, 2: 1_500})
+    await store_ratings(store, {2: 1_650}, period=MONTH)
+    await store_ratings(store, {3: 1_900}, ranked=False)
     for period in (MONTH, EVER):
-        await write(store, {1: None, 2: None, 3: None, 4: None}, scope=GROUP, period=period)
-        await write(store, {5: None}, scope=GROUP, period=period, wins=2)
+        await store_ratings(store, {1: None, 2: None, 3: None, 4: None}, scope=GROUP, period=period)
+        await store_ratings(store, {5: None}, scope=GROUP, period=period, wins=2)
 
-    month, ever = await here(store, Period.MONTH), await here(store)
+    month, ever = await group_board(store, Period.MONTH), await group_board(store)
 
     assert [(row.rank, row.player_id, row.rating, row.provisional, row.wins) for row in month.rows] == [
         (1, 2, 1_650, False, 0),
@@ -124,9 +124,9 @@ async def test_a_group_is_ranked_by_ratings_then_by_who_was_first_there(store):
     assert {row.name for row in ever.rows} == {f"P{id}" for id in range(1, 6)}
 
 
-async def test_in_a_group_too_whoever_comes_after_the_ten_sees_their_own_place(store):
-    await write(store, dict.fromkeys(range(1, 13)), scope=GROUP)
-    assert (await here(store, viewer=12)).mine.rank == 1  # all are equal
-    assert (await here(store, viewer=12)).mine.player_id == 12
-    assert (await here(store, viewer=5)).mine is None
-    assert len((await here(store)).rows) == 10
+async def test_group_leaderboard_shows_the_viewers_row_below_the_top_ten(store):
+    await store_ratings(store, dict.fromkeys(range(1, 13)), scope=GROUP)
+    assert (await group_board(store, viewer=12)).mine.rank == 1  # all are equal
+    assert (await group_board(store, viewer=12)).mine.player_id == 12
+    assert (await group_board(store, viewer=5)).mine is None
+    assert len((await group_board(store)).rows) == 10

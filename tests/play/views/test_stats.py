@@ -27,14 +27,14 @@ async def _play(table, *guesses, cause=None, seconds=6):
     return table
 
 
-async def test_who_has_not_played_has_no_numbers(store):
+async def test_player_without_finished_games_has_empty_stats(store):
     assert await _stats(store) == StatsView()
     table = await group(store)
     await table.score(*await table.admit((NEAR, ADA)))
     assert await _stats(store) == StatsView()
 
 
-async def test_games_that_are_over_add_up(store):
+async def test_stats_sum_finished_games(store):
     # Solo: two games cracked and one given up. In groups: one won and one lost.
     await _play(await seat(store), (FAR, ADA), (SECRET, ADA))
     await _play(await seat(store), (FAR, ADA), (NEAR, ADA), (MISS, ADA), (SECRET, ADA))
@@ -52,12 +52,12 @@ async def test_games_that_are_over_add_up(store):
     assert (bo.games, bo.rating, bo.fastest, bo.together, bo.first) == (0, None, None, 1, 1)
 
 
-async def test_the_fastest_of_equals_is_the_hardest():
+async def test_fastest_crack_prefers_the_hardest_level_in_a_tie():
     levels = tuple(stats.LevelStats(level, {3: 1}, 0) for level in (Level.FIRST, Level.HARD))
     assert StatsView(levels=levels).fastest == (3, Level.HARD)
 
 
-async def test_the_last_games_come_by_pages(store):
+async def test_history_is_paginated_newest_first(store):
     tables = [await _play(await seat(store), (SECRET, ADA), seconds=n) for n in range(6, 6 + PAGE + 1)]
 
     first, more = await store.read(lambda tx: stats.history(tx, ADA.id, 1))
@@ -67,13 +67,13 @@ async def test_the_last_games_come_by_pages(store):
     assert (more, end, len(rest)) == (True, False, 1)
 
 
-async def test_a_game_is_shown_again_to_whoever_has_ended_it(store):
+async def test_replay_is_available_only_to_players_who_finished_the_game(store):
     table = await _play(await group(store), (FAR, BO), (SECRET, BO))
     running = await seat(store, [BO])
     await running.score(*await running.admit((FAR, BO)))
 
-    told = schema.guesses.update().values(told_at=T0)
-    await store.transact(lambda tx: tx.execute(told))
+    mark_delivered = schema.guesses.update().values(told_at=T0)
+    await store.transact(lambda tx: tx.execute(mark_delivered))
 
     game, guesses = await store.read(lambda tx: stats.replay(tx, BO.id, table.game.id))
 
@@ -83,7 +83,7 @@ async def test_a_game_is_shown_again_to_whoever_has_ended_it(store):
         assert await store.read(lambda tx, id=id, person=person: stats.replay(tx, person.id, id)) is None
 
 
-async def test_a_streak_is_shown_while_it_goes_on(store):
+async def test_stats_show_the_streak_until_it_is_broken(store):
     def finish(tx):
         seen(tx, ADA, T0)
         finish_days(tx, ADA.id, "2026-12-01")

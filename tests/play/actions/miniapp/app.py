@@ -49,20 +49,20 @@ class App:
             lambda session: function(session, *args), await self.runner.load_gate()
         )
 
-    async def solo(self, actor=ADA, wishes=HARD):
-        return (await self.run(actor, games.start, wishes)).game.id
+    async def solo(self, actor=ADA, options=HARD):
+        return (await self.run(actor, games.start, options)).game.id
 
     async def daily(self, actor=ADA):
         return (await self.run(actor, games.daily)).game.id
 
-    async def room(self, owner=ADA, others=(BO,), wishes=HARD):
+    async def room(self, owner=ADA, others=(BO,), options=HARD):
         room = await self.run(owner, rooms.enter)
         for other in others:
             await self.run(other, rooms.join, room.code)
-        return (await self.run(owner, rooms.start, wishes)).game.id
+        return (await self.run(owner, rooms.start, options)).game.id
 
-    async def group(self, opener=ADA, wishes=HARD):
-        return (await self.run(in_group(opener), games.start, wishes, in_group=True)).game.id
+    async def group(self, opener=ADA, options=HARD):
+        return (await self.run(in_group(opener), games.start, options, in_group=True)).game.id
 
     async def submit(self, actor, game_id, symbols, key=None):
         return await self.run(actor, guesses.submit, game_id, key or f"key-{next(self.keys)}", list(symbols))

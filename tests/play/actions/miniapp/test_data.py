@@ -27,7 +27,7 @@ LATER = T0 + timedelta(days=1)
 NOTES = Notes(("🍎",), ("🍌",))
 
 
-async def live(app):
+async def populate(app):
     """Ada finishes two solo games and has the first reviewed. She is still playing the daily and in a group."""
     solo = await app.solo()
     await app.run(ADA, games.save_notes, solo, NOTES)
@@ -49,7 +49,7 @@ async def violations(app):
 
 
 async def test_app_games_leave_no_work_for_the_audit_or_the_sweeper_and_are_folded(app):
-    solo, daily = await live(app)
+    solo, daily = await populate(app)
     assert await violations(app) == []
     assert await app.store.read(lambda tx: (enqueued.unqueued(tx, 9), sweep.left_untold(tx))) == ([], False)
 
@@ -63,7 +63,7 @@ async def test_app_games_leave_no_work_for_the_audit_or_the_sweeper_and_are_fold
 
 
 async def test_app_data_is_exported_and_forgotten(app):
-    _, daily = await live(app)
+    _, daily = await populate(app)
 
     exported = (await app.store.read(lambda tx: export(tx, ADA.id))).rows
     mark = app.runner.rules.mark(ADA.id)
@@ -88,7 +88,7 @@ async def test_app_data_survives_a_copy_and_its_games_survive_a_downgrade(
     own_database_url, dispatched, tmp_path
 ):
     app = App(new_runner(open_store(own_database_url), dispatched, fixed_secret=tuple(SECRET)), dispatched)
-    _, daily = await live(app)
+    _, daily = await populate(app)
     await app.guess(BO, last := await app.solo(BO), SECRET)
     await app.run(BO, reviews.request, last)
     before, copy = await app.see(ADA, daily), f"sqlite:///{tmp_path / 'copy.sqlite3'}"

@@ -33,17 +33,17 @@ from tests.play.makers import NEAR, SECRET
 
 
 async def test_start_resumes_a_game_and_replaces_only_an_unplayed_one_of_another_level(app):
-    easy = await app.solo(wishes=Wishes(Level.EASY))
-    assert await app.solo(wishes=Wishes(Level.EASY)) == await app.solo(wishes=Wishes()) == easy
+    easy = await app.solo(options=Wishes(Level.EASY))
+    assert await app.solo(options=Wishes(Level.EASY)) == await app.solo(options=Wishes()) == easy
 
     hard = await app.solo()
     await app.guess(ADA, hard, NEAR)
 
-    assert await app.solo(wishes=Wishes(Level.EASY)) == hard != easy
+    assert await app.solo(options=Wishes(Level.EASY)) == hard != easy
     assert (await app.see(ADA, easy)).ending.reason == "replaced"
 
 
-async def test_requests_for_a_place_that_the_player_is_not_in_are_refused(app):
+async def test_start_outside_a_group_or_room_and_giving_up_the_daily_are_refused(app):
     with pytest.raises(NotYourGame):
         await app.run(ADA, games.start, HARD, in_group=True)
     with pytest.raises(NotInRoom):

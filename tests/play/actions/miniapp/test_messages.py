@@ -115,7 +115,7 @@ async def test_an_app_guess_in_a_group_only_refreshes_the_board(app):
 
 
 async def test_a_timeout_reaches_the_chat(app):
-    game_id = await app.solo(wishes=replace(HARD, minutes=1))
+    game_id = await app.solo(options=replace(HARD, minutes=1))
     await app.guess(ADA, game_id, NEAR)
 
     await app.store.transact(lambda tx: settlement.settle(tx, game_id, T0 + timedelta(minutes=1), emq.mint))

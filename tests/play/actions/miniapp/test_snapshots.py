@@ -39,7 +39,7 @@ from tests.play.makers import FAR, MISS, NEAR, SECRET, T0, WRONG, rows
     ],
 )
 async def test_scores_are_masked_by_the_mode(app, mode, while_open, afterwards):
-    game_id = await app.group(wishes=replace(HARD, mode=mode))
+    game_id = await app.group(options=replace(HARD, mode=mode))
     await app.guess(in_group(ADA), game_id, MISS)
 
     seen = await app.guess(in_group(BO), game_id, NEAR)
