@@ -16,7 +16,7 @@ from codemojex.play.people.languages import DEFAULT, LANGUAGES
 from codemojex.store.engine import Store
 from codemojex.texts import texts_in
 
-# The texts of release 2272a5b, which did not record them.
+# Digests of the texts of version 0.1.0, which did not record them.
 _RELEASED = frozenset({"b0c5449dfec5fa15", "f9b4e57207046b20", "4f4d506d4cb66e19", "6ae32c1a761dfd89"})
 
 

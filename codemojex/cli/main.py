@@ -61,7 +61,7 @@ def run(app: typer.Typer) -> None:
         raise SystemExit(code)
 
 
-_command = cache(get_command)  # it reads every signature: once, where one process runs many command lines
+_command = cache(get_command)  # it inspects every signature, which adds up if a process runs many command lines
 
 
 def _misused(error: TyperException) -> NoReturn:
@@ -234,7 +234,7 @@ def _run(*, upgrade: bool = False, **roles: bool) -> None:
     settings = load_settings()
     from codemojex.process.run import Roles, run
 
-    upgrade = upgrade and settings.database_url is None  # another one may serve other processes as well
+    upgrade = upgrade and settings.database_url is None  # an external database may be shared with other processes
     runtime.run(lambda: run(settings, Roles(**roles), upgrade=upgrade))
 
 

@@ -1,4 +1,4 @@
-"""Buttons that release 80f80da left in chats. Today a menu button carries the command that it stands for."""
+"""Buttons that early 0.1.0 left in chats. A current menu button carries its command as its callback data."""
 
 COMMANDS = {
     "s:language:auto": "/settings language auto",

@@ -1,4 +1,4 @@
-"""Transactions written as ``async def``, as in release 80f80da. Today's are plain functions run in a greenlet."""
+"""Transactions written as ``async def``, as in early 0.1.0. Current ones are plain functions run in a greenlet."""
 
 from __future__ import annotations
 

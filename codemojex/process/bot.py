@@ -47,7 +47,7 @@ from emq import mint
 
 log = structlog.get_logger(__name__)
 
-# What trying again does not cure.
+# Errors that a restart cannot fix.
 FATAL = (InvalidToken,)
 
 # Enough for a message that Telegram holds for 8 s. Cancelling it would cause a duplicate after the restart.
@@ -59,13 +59,13 @@ _FIRST_WAIT_S, _LONGEST_WAIT_S = 1.0, 15.0
 async def open_telegram_parts(
     stack: contextlib.AsyncExitStack, settings: Settings, app: App, *, bot: bool, notifier: bool
 ) -> tuple[list[Part], list[Part]]:
-    """Make the parts that need Telegram: those of the bot, and those that send messages; ``stack`` closes them.
+    """Build and return the bot's parts and the outbound parts. ``stack`` closes their connections.
 
     Args:
-        bot, notifier: which of them this process runs.
+        bot, notifier: whether this process runs each role.
 
     Raises:
-        InvalidToken: Telegram does not know the token.
+        InvalidToken: Telegram rejects the token.
         BadSettings: the database belongs to another bot, or MINIAPP_LISTEN is unavailable.
     """
     telegram = await stack.enter_async_context(open_bot(settings))
@@ -85,10 +85,10 @@ async def open_telegram_parts(
 
 
 async def check_owner(store: Store, bot: Bot) -> None:
-    """Return when the database is this bot's, or nobody's yet; from then on it is.
+    """Check that the database belongs to this bot, and claim it if it has no owner.
 
     Raises:
-        BadSettings: it belongs to another one.
+        BadSettings: it belongs to another bot.
     """
     owner = await store.transact(lambda tx: deployment.owner(tx, bot.id))
     if owner != bot.id:
@@ -100,7 +100,7 @@ async def check_owner(store: Store, bot: Bot) -> None:
 
 
 async def _source(stack: contextlib.AsyncExitStack, settings: Settings) -> UpdateSource | None:
-    """Where to poll for updates; None where Telegram posts them."""
+    """Open the client that polls for updates. Return None if a webhook is configured."""
     if settings.webhook_url is not None:
         return None
     source = UpdateSource(settings.telegram_api_url, settings.token(), proxy=settings.proxy())
@@ -110,7 +110,7 @@ async def _source(stack: contextlib.AsyncExitStack, settings: Settings) -> Updat
 
 
 def _outbound_parts(app: App, bot: Bot) -> list[Part]:
-    """What sends the messages of one bot."""
+    """Build the parts that send the bot's messages."""
     settings, budgets = app.settings, app.overrides.budgets
     if settings.telegram_max_rate is not None:
         budgets = replace(budgets, overall=Rate.smooth(settings.telegram_max_rate))
@@ -132,13 +132,13 @@ def _bot_parts(app: App, bot: Bot, source: UpdateSource | None) -> tuple[Runner,
     settings, notifier = app.settings, app.notifier
 
     def reread() -> None:
-        """Look into the database for what nobody told of."""
+        """Search the database for committed guesses and notices that were never dispatched."""
         app.bursts.reread()
         if notifier is not None:
             notifier.reread()
 
     def look_after(chats: Iterable[int]) -> None:
-        """Have chats told while the queue is away; notifiers elsewhere find them by themselves."""
+        """Wake the local notifier while the queue is unavailable. Other notifiers find the chats by polling."""
         if notifier is not None:
             notifier.wake(chats)
 
@@ -149,7 +149,7 @@ def _bot_parts(app: App, bot: Bot, source: UpdateSource | None) -> tuple[Runner,
     questions = CoachRequests(GuessLanes(app.queue, settings.coach_queue), app.store)
 
     def wake() -> None:
-        """Somebody has asked for something that is done beside the game."""
+        """Wake the background tasks that handle privacy and coach requests."""
         privacy_worker.wake()
         questions.wake()
 
@@ -199,10 +199,10 @@ def _button_url(app: App) -> str | None:
 
 @contextlib.asynccontextmanager
 async def open_bot(settings: Settings) -> AsyncIterator[Bot]:
-    """A bot whose token Telegram has accepted; waits while Telegram cannot be reached.
+    """Yield an initialized bot, retrying for as long as Telegram is unreachable.
 
     Raises:
-        InvalidToken: Telegram does not know the token.
+        InvalidToken: Telegram rejects the token.
     """
     bot = make_bot(settings)
     try:
@@ -213,7 +213,7 @@ async def open_bot(settings: Settings) -> AsyncIterator[Bot]:
 
 
 async def _introduced(bot: Bot) -> None:
-    """Wait until Telegram has said who the bot is."""
+    """Initialize the bot, which calls ``getMe``, and retry with backoff until Telegram answers."""
     retry = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S)
     while True:
         try:

@@ -1,4 +1,4 @@
-"""What a database says about the deployment that wants to use a data folder or a queue."""
+"""Identify the deployment that wants to use a data folder or a queue, from its database."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ class Claimant:
         bot_id: the bot that owns the database, else the token's. None if neither is known.
         has_database: the database exists and could be read.
         is_new: no bot or player has used the database, so the deployment cannot have any jobs.
-        is_stopped: no worker or notifier is running. False if unknown, as for release 2272a5b, which has no heartbeats.
+        is_stopped: no worker or notifier is running. False if unknown, as for version 0.1.0, which has no heartbeats.
     """
 
     bot_id: int | None

@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True)
 class Connections:
-    """What is open while a process runs."""
+    """The open connections of a running process."""
 
     store: Store
     queue: emq.Connector
@@ -42,7 +42,7 @@ class Connections:
 
     @property
     def folders(self) -> dict[str, Path]:
-        """Where the database and the queue are written, as far as that is on this machine and ours to fill."""
+        """The local folders that this process writes to: those of a SQLite database and of the embedded queue."""
         found = {}
         if self.store.file is not None:
             found["database"] = self.store.file.parent
@@ -55,14 +55,14 @@ class Connections:
 async def open_database(
     settings: Settings, *, may_be_away: bool = False, any_revision: bool = False
 ) -> AsyncIterator[Store]:
-    """The database, its schema checked.
+    """Open the database and check its schema.
 
     Args:
-        may_be_away: an outage is left to whoever asks it something.
-        any_revision: the tables may be those of another version, which are not checked.
+        may_be_away: open it even during an outage, which the first query then reports.
+        any_revision: skip the schema check.
 
     Raises:
-        MalformedDatabaseUrl, StoreDown, SchemaError: one sentence that names the cure.
+        MalformedDatabaseUrl, StoreDown, SchemaError: the database is unusable. The message gives the fix.
     """
     store = open_store(settings.store_url)
     try:
@@ -138,13 +138,13 @@ async def check_queues(settings: Settings, claimant: Claimant, names: Collection
 
 @contextlib.asynccontextmanager
 async def open_queue(url: str) -> AsyncIterator[emq.Connector]:
-    """The queue server at ``url``.
+    """Connect to the queue server at ``url``.
 
     Raises:
-        BadSettings: one sentence that names the cure.
+        BadSettings: the connection failed. The message gives the fix.
     """
     try:
-        # The database knows what was scored. A guess whose score it has lost again must be let in at once.
+        # Remember no completed jobs: if the database loses a score, the guess must be accepted again at once.
         conn = await emq.connect(url, remember_ms=0)
     except emq.EmqError as error:
         raise BadSettings(f"REDIS_URL: {error}") from error
@@ -158,10 +158,10 @@ async def open_queue(url: str) -> AsyncIterator[emq.Connector]:
 async def open_queue_server(
     settings: Settings,
 ) -> AsyncIterator[tuple[emq.Connector, EmbeddedServer | None]]:
-    """The queue server: the one at REDIS_URL, else the embedded one of the home folder, started or joined.
+    """Connect to the server at REDIS_URL, or else start or join the embedded server in the home folder.
 
     Raises:
-        BadSettings, emq.EmqError: one sentence that names the cure.
+        BadSettings, emq.EmqError: the server is unusable. The message gives the fix.
     """
     async with queue_server(settings) as (url, server), open_queue(url) as queue:
         yield queue, server
@@ -169,10 +169,10 @@ async def open_queue_server(
 
 @contextlib.asynccontextmanager
 async def queue_server(settings: Settings) -> AsyncIterator[tuple[str, EmbeddedServer | None]]:
-    """Where the queue server is; the embedded one, where there is no other, is started or joined, and runs meanwhile.
+    """Yield the queue server's URL. Without REDIS_URL, start or join the embedded server and yield it too.
 
     Raises:
-        BadSettings, emq.EmqError: one sentence that names the cure.
+        BadSettings, emq.EmqError: the embedded server cannot start. The message gives the fix.
     """
     if settings.redis_url is not None:
         yield settings.redis_url, None
@@ -186,10 +186,10 @@ async def queue_server(settings: Settings) -> AsyncIterator[tuple[str, EmbeddedS
 
 @contextlib.contextmanager
 def queue_address(settings: Settings) -> Iterator[str]:
-    """Where the queue server is, for a tool that connects by itself; the embedded one runs meanwhile.
+    """Like `queue_server`, but synchronous and yielding only the URL, for a tool that opens its own connection.
 
     Raises:
-        BadSettings, emq.EmqError: one sentence that names the cure.
+        BadSettings, emq.EmqError: the embedded server cannot start. The message gives the fix.
     """
     if settings.redis_url is not None:
         yield settings.redis_url
@@ -202,9 +202,9 @@ def queue_address(settings: Settings) -> Iterator[str]:
 
 
 async def _embedded(settings: Settings) -> EmbeddedServer:
-    from emq.embedded.server import EmbeddedServer  # for whoever has no server
+    from emq.embedded.server import EmbeddedServer  # needed only without REDIS_URL
 
-    # The database is the truth: the sweep sends again what an empty queue lacks.
+    # The database is the source of truth: if the queue starts empty, the sweep enqueues the missing jobs again.
     return await EmbeddedServer.start(settings.make_home() / "queue", may_start_empty=True)
 
 
@@ -213,7 +213,7 @@ async def open_connections(settings: Settings) -> AsyncIterator[Connections]:
     """Open the queue server (starting the embedded one where no URL is set) and the database.
 
     Raises:
-        emq.EmqError, StoreDown, MalformedDatabaseUrl, SchemaError: one sentence that names the cure.
+        emq.EmqError, StoreDown, MalformedDatabaseUrl, SchemaError: either is unusable. The message gives the fix.
     """
     async with contextlib.AsyncExitStack() as stack:
         queue, server = await stack.enter_async_context(open_queue_server(settings))
@@ -222,8 +222,8 @@ async def open_connections(settings: Settings) -> AsyncIterator[Connections]:
 
 
 def make_bot(settings: Settings) -> Bot:
-    """A bot for this token and Bot API root; nothing is sent before it is initialised."""
-    from telegram import Bot  # takes its time to load, and a worker does without
+    """Return a bot for the configured token and Bot API URL. It sends nothing until it is initialized."""
+    from telegram import Bot  # slow to load, and workers do not need it
 
     from codemojex.net.bot_api import Calls
 
@@ -242,11 +242,11 @@ _ANSWER_S = 5.0
 async def examine(
     store: Store, settings: Settings, now: datetime, *, everything: bool = False
 ) -> AuditReport:
-    """Audit the database, and hold the queue against it; all that it writes is how far the database was in order.
+    """Audit the database and compare the queue with it. The only write is the checkpoint for the next audit.
 
-    What was in order before and cannot have changed is passed over, unless ``everything`` is to be looked at.
-    Guesses of paused players wait on purpose and break no promise. An embedded queue is asked, and started for it,
-    only where the database alone breaks a promise. A queue that does not answer breaks none; the report says so.
+    Data that passed an earlier audit and cannot have changed is skipped, unless ``everything`` is set. Pending guesses
+    of paused players are not violations. An embedded queue is started and checked only if the database has a
+    violation. An unreachable queue is not a violation; the report says that it was not checked.
     """
     began = time.monotonic()
     since = None if everything else await store.read(deployment.verified_at)
@@ -273,11 +273,11 @@ async def _examined(store: Store, settings: Settings, now: datetime, since: date
 async def _audited(
     store: Store, now: datetime, since: datetime | None, paused: Collection[int] = ()
 ) -> AuditReport:
-    """Audit the database, and remember how far it is in order. What has waited for no longer may still change."""
+    """Audit the database and save the checkpoint. It lags by `NOTICE_PATIENCE`, as newer rows may still change."""
     report = await store.read(lambda tx: audit_of(tx, now, paused, since), long=True)
     if report.holds or since is None:
         verified = now - NOTICE_PATIENCE if report.holds else None
-        # Who may only read, or finds the disk full, looks at more the next time.
+        # With a read-only account or a full disk, the next audit just checks more.
         with contextlib.suppress(StoreError):
             await store.transact(lambda tx: deployment.set_verified(tx, verified))
     return report

@@ -1,4 +1,4 @@
-"""The console as a process: pages about the game and its queues, until a signal ends it."""
+"""The console process, which serves pages about the game and its queues."""
 
 from __future__ import annotations
 
@@ -18,10 +18,10 @@ async def serve_console(settings: Settings, listen: str, as_json: bool) -> None:
     """Serve the console on ``listen``, which is ``[HOST:]PORT``, until Ctrl-C or SIGTERM.
 
     Raises:
-        SchemaError: the database is another version's. One that does not answer has a page that says so.
+        SchemaError: the schema belongs to another version. An unavailable database is reported on the pages instead.
     """
     async with queue_server(settings) as (url, server), open_database(settings, may_be_away=True) as store:
-        # Bots and workers share an embedded server, and wait for whoever owns it to start it again.
+        # Bots and workers may share this embedded server, and they rely on its owner to restart it.
         guarding = asyncio.create_task(ServerGuard(server).run()) if server else None
         queues = shard_names(settings.guess_queue, settings.guess_shards)
         site = Site(None, [*queues, settings.coach_queue, settings.notify_queue], name="codemojex")

@@ -25,7 +25,7 @@ from codemojex.store.clock import SharedClock
 
 log = structlog.get_logger(__name__)
 
-# The time from the signal to a forced exit. The promise is ten seconds, and the interpreter needs time to end.
+# The time from the signal to a forced exit. The documented limit is ten seconds, and exiting takes time too.
 _LAST_MOMENT_S = 9.0
 
 _SWITCH_S = 0.0005
@@ -36,7 +36,9 @@ class Roles:
     """Which parts of the system this process runs.
 
     Attributes:
-        bot: takes updates; worker: scores guesses; notifier: sends messages.
+        bot: receives updates.
+        worker: scores guesses.
+        notifier: sends messages.
     """
 
     bot: bool = False
@@ -58,12 +60,12 @@ async def run(
     """Run the parts of ``roles`` until SIGTERM or SIGINT.
 
     Args:
-        overrides: what local play sets differently.
+        overrides: used by local play and tests.
         upgrade: bring the database's schema up to date first.
-        started: called once everything is open, with the means to watch and to stop.
+        started: called once all connections are open, with the app and the supervisor that can stop it.
 
     Raises:
-        BadSettings, StoreDown, SchemaError, InvalidToken: one sentence with the cure.
+        BadSettings, StoreDown, SchemaError, InvalidToken: the process cannot run.
     """
     stopping = asyncio.Event()
     _stop_on_signals(stopping)
@@ -73,14 +75,14 @@ async def run(
         from codemojex.process.bot import FATAL
 
         fatal += FATAL
-    # SQLite's driver works in threads: its answers must not wait until the busy loop has had its usual 5 ms.
+    # SQLite's driver runs in threads, which must not wait the default 5 ms for a busy event loop to release the GIL.
     sys.setswitchinterval(_SWITCH_S)
     if settings.database_url is None or settings.redis_url is None:
         settings.make_home()
     async with contextlib.AsyncExitStack() as stack:
         listener = None
         if settings.ops_on is not None:
-            from codemojex.monitoring.listener import listening  # brings a server and a library of metrics
+            from codemojex.monitoring.listener import listening  # loads the HTTP server and metrics libraries
 
             listener = await stack.enter_async_context(listening(settings, settings.ops_on, stopping))
         if upgrade:
@@ -122,7 +124,7 @@ async def _open_own_parts(
 async def open_parts(
     stack: contextlib.AsyncExitStack, settings: Settings, roles: Roles, overrides: Overrides
 ) -> tuple[App, list[Part]]:
-    """Connect to everything and make the parts; what is opened is closed with ``stack``."""
+    """Open the connections and build the parts. ``stack`` closes the connections."""
     open_ = await stack.enter_async_context(open_connections(settings))
     return await _make_parts(stack, settings, roles, overrides, open_)
 
@@ -143,13 +145,13 @@ async def _make_parts(
         bot, outbound = await open_telegram_parts(
             stack, settings, app, bot=roles.bot, notifier=roles.notifier
         )
-    # They end in this order: scores before the messages that tell them.
+    # They stop in this order, so that the last scores are still delivered.
     worker = app.worker_parts() if roles.worker else []
     return app, [*bot, *worker, *outbound, *app.shared_parts()]
 
 
 async def _before_stop(opening: asyncio.Task[tuple[App, list[Part]]], stopping: asyncio.Event) -> bool:
-    """Wait for ``opening``; False when the process was told to stop first."""
+    """Wait for ``opening``. If ``stopping`` is set first, cancel it and return False."""
     stop = asyncio.create_task(stopping.wait())
     try:
         await asyncio.wait({opening, stop}, return_when=asyncio.FIRST_COMPLETED)
@@ -164,7 +166,7 @@ async def _before_stop(opening: asyncio.Task[tuple[App, list[Part]]], stopping: 
 def _stop_on_signals(stopping: asyncio.Event) -> None:
     loop = asyncio.get_running_loop()
     for name in (signal.SIGTERM, signal.SIGINT):
-        # A second signal finds the default again and ends the process at once.
+        # The handler removes itself, so a second signal ends the process at once.
         def handle(name: signal.Signals = name) -> None:
             loop.remove_signal_handler(name)
             _leave_in_time()
@@ -175,9 +177,9 @@ def _stop_on_signals(stopping: asyncio.Event) -> None:
 
 
 def _leave_in_time() -> None:
-    """End the process before anybody loses patience, even when a driver's thread never returns.
+    """Start a timer that exits the process at the shutdown deadline, even if a driver's thread never returns.
 
-    Nothing is lost by it: it is the same as being killed, and everything here bears that.
+    This is equivalent to a kill, which every part tolerates without losing data.
     """
 
     def leave() -> None:

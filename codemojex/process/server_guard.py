@@ -19,7 +19,7 @@ _LONGEST_WAIT_S = 15.0
 
 
 class ServerGuard:
-    """Starts the embedded server again when it has gone, or when the process that owned it has."""
+    """Restarts the embedded server after it, or the process that owned it, has exited."""
 
     def __init__(self, server: EmbeddedServer, every_s: float = 1.0) -> None:
         self._server = server
@@ -27,7 +27,7 @@ class ServerGuard:
         self._stop = asyncio.Event()
 
     async def run(self) -> None:
-        """Look every second until stopped; ever less often while no server can be started."""
+        """Check the server periodically until `stop`, backing off while it cannot be started."""
         retry, wait_s = Retry(self._every_s, _LONGEST_WAIT_S), self._every_s
         while True:
             await rest(self._stop, wait_s)
@@ -49,5 +49,5 @@ class ServerGuard:
                 wait_s = self._every_s
 
     def stop(self) -> None:
-        """Let `run` return."""
+        """Make `run` return."""
         self._stop.set()

@@ -14,17 +14,17 @@ log = structlog.get_logger(__name__)
 
 _FIRST_WAIT_S = 0.5
 _LONGEST_WAIT_S = 15.0
-_SOUND_S = 60.0  # what has run for so long had nothing to do with the failure before
+_SOUND_S = 60.0  # a part that has run this long before failing starts with a fresh backoff
 
 
 @dataclass(frozen=True, slots=True)
 class Part:
-    """One thing that runs until it is stopped.
+    """A component that runs until it is stopped.
 
     Attributes:
-        name: how the log calls it.
-        run: returns when `stop` was called; whatever it raises is a failure.
-        stop: asks `run` to return; returns at once.
+        name: its name in logs and metrics.
+        run: returns after `stop` is called. Any exception counts as a failure.
+        stop: asks `run` to return, without waiting.
         grace_s: how long after the start of the shutdown it may still run, if longer than the supervisor's grace.
     """
 
@@ -38,7 +38,7 @@ class Supervisor:
     """Runs parts, and stops them in the order given.
 
     Attributes:
-        restarts: how often each part failed and was started again, by its name.
+        restarts: the number of restarts of each part, by name.
     """
 
     def __init__(
@@ -56,11 +56,11 @@ class Supervisor:
         self._stopping = stopping or asyncio.Event()
 
     def stop(self) -> None:
-        """Ask everything to stop; `run` returns when it has."""
+        """Begin the shutdown. `run` returns when it is complete."""
         self._stopping.set()
 
     async def run(self) -> None:
-        """Run every part until `stop` or a fatal error; then stop them in order, within the grace.
+        """Run every part until `stop` or a fatal error, then stop them in order within the grace period.
 
         Raises:
             the fatal error that ended a part.
@@ -81,7 +81,7 @@ class Supervisor:
                 raise error
 
     async def _wind_down(self, tasks: dict[str, asyncio.Task[None]]) -> None:
-        """Stop the parts one after the other: what feeds a part ends before the part does."""
+        """Stop the parts one at a time, so that a producer stops before its consumer."""
         began = asyncio.get_running_loop().time()
         for part in self._parts:
             part.stop()
@@ -96,7 +96,7 @@ class Supervisor:
                 )
 
     async def _keep(self, part: Part) -> None:
-        """Run a part again whenever it fails, ever later."""
+        """Run a part, and restart it with exponential backoff whenever it fails."""
         retry = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S)
         while True:
             began = asyncio.get_running_loop().time()

@@ -11,12 +11,12 @@ import os
 import socket
 from collections.abc import AsyncIterator
 
-_OFTEN = 3  # times within the time after which systemd restarts a silent process
+_OFTEN = 3  # pings per watchdog timeout, after which systemd restarts a silent process
 
 
 @contextlib.asynccontextmanager
 async def watchdog_fed() -> AsyncIterator[None]:
-    """Say that the process is ready, and as long as the block lasts that it is alive."""
+    """Report readiness to systemd, and send watchdog pings while the block runs."""
     _say("READY=1")
     feeding = asyncio.create_task(_feed(int(os.environ.get("WATCHDOG_USEC") or 0) / 1e6), name="watchdog")
     try:
@@ -38,5 +38,5 @@ def _say(state: str) -> None:
         return
     with contextlib.suppress(OSError), socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as line:
         line.setblocking(False)
-        # An @ stands for the first byte of a name that is no file.
+        # A leading @ denotes an abstract socket, whose name starts with a null byte.
         line.sendto(state.encode(), f"\0{address[1:]}" if address.startswith("@") else address)

@@ -45,15 +45,15 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True)
 class Overrides:
-    """What local play and tests set differently from a deployment.
+    """Values that local play and tests use in place of a deployment's.
 
     Attributes:
-        usual: what a `/new` opens whose words leave something open, and nobody's settings say it.
-        fixed_secret: the secret of games whose keyboard has it.
-        budgets: how fast Telegram takes messages.
-        dice: draws secrets, codes of rooms and hints.
-        clock: what time it is for the game, aware UTC; None: what the database's server says.
-        simulated: Telegram is, and has another bot at each start: the database belongs to none of them.
+        usual: the options of `/new` for anything that neither its arguments nor the chat's settings specify.
+        fixed_secret: the secret of every game whose keyboard has these symbols.
+        budgets: the rate limits for sending to Telegram.
+        dice: the random source for secrets, room codes and hints.
+        clock: returns the game's time in aware UTC. None means the database server's time.
+        simulated: Telegram is simulated. The bot's id changes at each start, so no bot claims the database.
         monitored: send heartbeats although simulated, so that a load test can be watched in the console.
         miniapp_host: the origin of a local page that frames the Mini App and supplies Telegram's script.
     """
@@ -69,12 +69,12 @@ class Overrides:
 
 
 class App:
-    """Everything one process runs, wired but not yet running.
+    """The components of one process, wired together but not yet running.
 
     Attributes:
-        clock: the time of the game, aware UTC.
+        clock: returns the game's time in aware UTC.
         changes: tells other processes which Mini App streams to refresh.
-        notifier: None where the process sends no messages.
+        notifier: None if the process sends no messages.
     """
 
     def __init__(
@@ -106,7 +106,7 @@ class App:
 
     @property
     def limits(self) -> Limits:
-        """Of every game and every player."""
+        """The configured guess limits, which apply to every game and player."""
         return Limits(
             alone=self.settings.guesses_alone,
             group=self.settings.guesses_group,
@@ -115,10 +115,10 @@ class App:
         )
 
     def announce(self, refs: Sequence[NoticeRef]) -> None:
-        """Say that these notices are committed. Never waits and never fails.
+        """Wake a notifier for these committed notices. This never blocks or raises.
 
-        The notifier of this process is woken directly; where there is none, that of another is, through the queue. One
-        that is not woken finds them by its own look into the database.
+        A notifier in this process is woken directly, and any other through the queue. If the wake-up is lost, the
+        notifier finds the notices when it polls the database.
         """
         if self.notifier is None:
             self._waker.announce(refs)
@@ -127,7 +127,7 @@ class App:
                 self.notifier.wake([ref.chat_id], ref.priority)
 
     def worker_parts(self) -> list[Part]:
-        """The scoring worker, and the coach's."""
+        """Build the scoring worker and the coach's worker."""
         options = emq.WorkerOptions(lease_ms=self.settings.worker_lease_ms, batch=self.settings.worker_batch)
         worker = ScoreWorker(
             self.guess_lanes, self.store, self.announce, options, self.clock, self.settings.daily_tz
@@ -146,7 +146,7 @@ class App:
         return Part("heartbeat", writer.run, writer.stop)
 
     def shared_parts(self) -> list[Part]:
-        """What every process runs: the sweep, the clock, the embedded server's guard; wake-ups where no notifier is."""
+        """Build the parts that every process runs, such as the sweep, the clock and the embedded server's guard."""
         settings = self.settings
         wakeups = self.queue.queue(settings.notify_queue)
         reconciler = Reconciler(self.store, self.guess_lanes, wakeups, self.announce)

@@ -1,1 +1,1 @@
-"""Import paths of release 80f80da. This folder is on ``codemojex.testing.__path__``."""
+"""Import paths of early 0.1.0. This folder is on ``codemojex.testing.__path__``."""
