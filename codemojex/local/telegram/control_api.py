@@ -25,7 +25,7 @@ defaults to the owner.
     POST   groups/<id>/topics     {"name", "by"?}   -> {"id", "name"}
     POST   groups/<id>/<change>   {"person", "by"?}   change: promote, demote, join or leave
     POST   groups/<id>/add_bot    {"by"?, "admin"?}
-    POST   groups/<id>/<action>   {"by"?}   action: remove_bot, promote_bot or demote_bot
+    POST   groups/<id>/<turn>     {"by"?}   turn: remove_bot, promote_bot or demote_bot
     POST   groups/<id>/upgrade    {"by"?, "new_first"?}   -> {"id": of the supergroup}
     GET    groups/<id>/inbox      ?since=N   the bot's actions in a group or channel, from index N
     POST   channels               {"title", "admins"?: [id], "owner"?: id, "bot"?, "group"?: linked}
