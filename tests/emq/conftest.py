@@ -1,4 +1,4 @@
-"""Where the flows of emq run: a Valkey; those of `conformance` on everything there is."""
+"""Fixtures for emq's tests. They run on Valkey, except in `conformance`, which runs on every kind of server."""
 
 from __future__ import annotations
 
@@ -18,20 +18,20 @@ from tests.servers import Kind, ServerProcess
 
 @pytest.fixture(scope="session")
 def cluster_url() -> Iterator[str]:
-    """A Redis 7 cluster of this test process: share it, use queues of your own, never flush."""
+    """A Redis 7 cluster shared by this test process. Use unique queue names and never flush it."""
     with clustered(Kind.REDIS7) as cluster:
         yield cluster.url
 
 
 @pytest.fixture
 def anywhere_url(valkey_url: str) -> str:
-    """Where the connector goes."""
+    """The URL that `conn` connects to."""
     return valkey_url
 
 
 @pytest.fixture
 async def conn(anywhere_url: str) -> AsyncIterator[emq.Connector]:
-    """A connector to a server that others use, too: use queues of your own, never flush."""
+    """A connector to a shared server. Use unique queue names and never flush it."""
     async with await emq.connect(anywhere_url) as conn:
         yield conn
 
@@ -58,7 +58,7 @@ def make(conn: emq.Connector, queue: str) -> Maker:
 
 @pytest.fixture
 def replica_url(own_real_server: ServerProcess) -> str:
-    """A replica that knows our version; its primary is not there, so it keeps what it has."""
+    """A read-only replica that has emq's version key. Its primary does not exist, so it keeps its data."""
     own_real_server.command("SET", "{emq}:version", "echomq:3.0.0")
     own_real_server.command("REPLICAOF", "127.0.0.1", "1")
     return own_real_server.url

@@ -1,4 +1,4 @@
-"""Flows in tests: queues worked off by hand, and EchoMQ's own steps on flows, as its nodes would take them."""
+"""Helpers for flow tests: process queues without a worker, and imitate an EchoMQ node."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from emq.keys import Keyspace
 
 
 def job(payload: str = "") -> tuple[str, str]:
-    """A new job."""
+    """Return a new (id, payload) pair."""
     return emq.mint("JOB"), payload
 
 
 async def work_off(*queues: emq.Queue, deliver: bool = True) -> Counter[str]:
-    """Claim and complete whatever comes up, each job with "did " and its payload; how often each id was handed out."""
+    """Complete every claimable job with the result "did <payload>", and return the number of claims per id."""
     handed_out: Counter[str] = Counter()
     busy = True
     while busy:
@@ -32,14 +32,14 @@ async def work_off(*queues: emq.Queue, deliver: bool = True) -> Counter[str]:
 
 
 class EchoMQ:
-    """What EchoMQ's scripts do to flows, command by command."""
+    """Imitates EchoMQ's flow scripts with plain commands."""
 
     def __init__(self, conn: emq.Connector, queue: str) -> None:
         self._conn = conn
         self._keys = Keyspace(queue)
 
     async def add(self, parent: str, children: Sequence[str], *, queue: str | None = None) -> None:
-        """A parent in this queue with children in this one, or all in another."""
+        """Add a parent to this queue, and its children to ``queue`` (by default this one)."""
         k, there = self._keys, Keyspace(queue or self._keys.queue)
         await self._write(k.job(parent), "awaiting_children", "the parent")
         await self._conn.command("SET", k.job(parent) + ":dependencies", len(children))
@@ -50,7 +50,7 @@ class EchoMQ:
             await self._conn.command("ZADD", there.pending, 0, child)
 
     async def complete(self, id: str, result: str) -> None:
-        """A claimed job of this queue is done."""
+        """Complete a claimed job of this queue."""
         k, conn = self._keys, self._conn
         row = k.job(id)
         parent, elsewhere = await conn.command("HMGET", row, "parent", "parent_queue")
@@ -69,7 +69,7 @@ class EchoMQ:
         await conn.command("DEL", row)
 
     async def pump(self) -> None:
-        """Tell parents in other queues what children of this one came to, as the outbox says."""
+        """Deliver the child results in this queue's outbox to parents in other queues."""
         signals: list[bytes] = await self._conn.command("LRANGE", self._keys.outbox, 0, -1)
         for signal in signals:
             queue, parent, child, result = signal.split(b"\0", 3)

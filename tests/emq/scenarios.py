@@ -1,8 +1,9 @@
-"""What an EchoMQ system expects of a queue, and where emq is stricter, with the tests that show each.
+"""The behaviour that EchoMQ expects of a queue, and where emq is stricter, with the tests that cover each case.
 
-A test is named by its folder, its file and its sentence: "conformance/claim: an empty queue hands out nothing" is
-``core/test_claim.py::test_an_empty_queue_hands_out_nothing``. `test_scenarios.py` holds both to it. Streams are
-EchoMQ's alone (docs/emq/internals/echomq.md); repeats, rates and cancellation have their own tests in ``conformance/``.
+A test is given as its folder, file and name: "conformance/claim: claim returns nothing from an empty queue" means
+``conformance/test_claim.py::test_claim_returns_nothing_from_an_empty_queue``. `test_scenarios.py` checks that they
+exist. emq has no streams (docs/emq/internals/echomq.md). Repeats, rate limits and cancellation are tested separately
+in ``conformance/``.
 """
 
 from __future__ import annotations

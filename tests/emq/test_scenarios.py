@@ -1,4 +1,4 @@
-"""The tables of scenarios and the tests agree."""
+"""The scenario tables refer only to tests that exist."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from tests.emq.scenarios import SCENARIOS, STRICTER
 
 
 def found() -> set[str]:
-    """Every test of these folders, as the tables name it."""
+    """Return every test in the subfolders, in the notation of the tables."""
     here = Path(__file__).parent
     return {
         f"{path.parent.name}/{path.stem.removeprefix('test_')}: {node.name.removeprefix('test_').replace('_', ' ')}"

@@ -1,4 +1,4 @@
-"""A program in the style of release 80f80da passes mypy and pyright."""
+"""A program in the style of early 0.1.0 passes mypy and pyright."""
 
 from typing import assert_type
 

@@ -1,4 +1,4 @@
-"""Programs as users write them: they run, and type checkers at their strictest take them without a cast or ignore."""
+"""Typical user programs, which must run and pass strict type checking without a cast or an ignore."""
 
 # pyright: strict
 
@@ -20,7 +20,7 @@ from emq.results import KeyVerdict
 
 
 async def send_all(mail: emq.Queue, letters: Sequence[tuple[str, str]]) -> Counter[str]:
-    """A burst until each of its letters has a verdict that stays."""
+    """Resend a burst until every letter has a final verdict, and count the verdicts."""
     said: Counter[str] = Counter()
     while letters:
         try:
@@ -43,7 +43,7 @@ async def send_all(mail: emq.Queue, letters: Sequence[tuple[str, str]]) -> Count
 
 
 class Mailer:
-    """Handlers of both kinds, with what they need as attributes."""
+    """A single-job handler and a batch handler with shared state."""
 
     def __init__(self) -> None:
         self.sent: list[str] = []

@@ -1,4 +1,4 @@
-"""Where the conformance suite runs: each kind of server, and a cluster of three primaries."""
+"""Run the conformance suite on each kind of server, and on a cluster of three primaries."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ def anywhere_url(request: pytest.FixtureRequest) -> str:
 
 @pytest.fixture
 def own_server_of_redis(starts_processes: None, short_folder: Path) -> Iterator[ServerProcess]:
-    """A Redis 7 of this test's own: its users can be anything."""
+    """A private Redis 7 server, so that the test can create ACL users."""
     if binary_of(Kind.REDIS7) is None:
         pytest.skip("this machine has no redis7")
     server = ServerProcess(Kind.REDIS7, short_folder).start()

@@ -1,4 +1,4 @@
-"""A cancelled job leaves the queue at once, wherever it is, and whoever works on it hears of it soon."""
+"""Cancelling removes a job from any unfinished state at once and notifies its handler."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ async def test_a_job_that_has_not_ended_goes_at_once_and_its_id_stays_taken(
         id = (await getattr(make, place)()).id
 
     await jobs.cancel(id)
-    await jobs.cancel(id)  # its answer was lost
+    await jobs.cancel(id)  # resent, as after a lost reply
 
     assert await jobs.admin.state(id) is State.CANCELLED
     assert await wrong(make.conn, jobs.name) == []
@@ -53,7 +53,6 @@ async def test_what_has_ended_is_not_cancelled(jobs: emq.Queue, make: Maker) -> 
 
 
 async def test_the_handler_of_a_cancelled_job_is_cancelled_within_a_beat(jobs: emq.Queue) -> None:
-    # given a handler that would never end, and somebody who waits for its result
     begun, heard = asyncio.Event(), asyncio.Event()
 
     async def work(job: emq.HeldJob) -> None:
@@ -77,7 +76,7 @@ async def test_the_handler_of_a_cancelled_job_is_cancelled_within_a_beat(jobs: e
             with pytest.raises(Cancelled):
                 await result
 
-    # then it is told apart from a lease that was lost
+    # A cancellation is counted separately from a lost lease.
     assert (worker.stats.cancelled, worker.stats.lost, worker.stats.completed) == (1, 0, 0)
 
 

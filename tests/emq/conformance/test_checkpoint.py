@@ -1,4 +1,4 @@
-"""A checkpoint keeps data and lease in one step, for the holder alone; the next attempt finds it."""
+"""A checkpoint stores data and extends the lease atomically. Only the lease holder can write it."""
 
 from __future__ import annotations
 
@@ -29,18 +29,15 @@ async def test_only_the_holder_of_a_job_in_flight_keeps_something(
 
 
 async def test_what_was_kept_outlives_failures_and_death_and_not_the_job(jobs: emq.Jobs, make: Maker) -> None:
-    # given a job that failed after a checkpoint
     claim = await make.active()
     await jobs.checkpoint(claim.id, claim.token, "page 3", 60_000)
     await jobs.retry(claim.id, claim.token, max_attempts=1)
 
-    # when somebody lets it wait again
     await make.conn.run(
         script("dead_requeue"), (make.keys.dead, make.keys.job(claim.id), make.keys.base), (claim.id,)
     )
     again = await jobs.claim()
 
-    # then the payload is as it was, and the next attempt can go on
     assert again == emq.Claim(claim.id, claim.payload, 2, uncounted=1)
     assert await jobs.restore(claim.id) == b"page 3"
     await jobs.complete(claim.id, 2)

@@ -1,4 +1,4 @@
-"""Claim: the oldest waiting job, a fresh token, a lease on the server's clock; never a ghost, never in a pause."""
+"""Claiming from pending: order, fencing tokens, leases, pauses and wake tokens."""
 
 from __future__ import annotations
 
@@ -17,16 +17,13 @@ GROUP = "PRT0KHTxoFhxxo"
 
 
 async def test_a_claim_is_the_oldest_job_with_token_1_and_a_lease(jobs: emq.Jobs, make: Maker) -> None:
-    # given two jobs, the older enqueued last
     older, newer = ids(2)
     await jobs.enqueue_many([(newer, b"new"), (older, b"old")])
     before = await make.server_ms()
 
-    # when one is claimed
     claim = await jobs.claim(lease_ms=5_000)
     after = await make.server_ms()
 
-    # then it is the older, in flight until its deadline
     assert claim == emq.Claim(older, b"old", 1, None)
     assert before + 5_000 <= (await make.score(make.keys.active, older) or 0) <= after + 5_000
     assert await make.field(older, "state") == b"active"
@@ -119,18 +116,15 @@ async def test_the_scripts_take_digits_only_and_touch_nothing_else(make: Maker, 
 async def test_a_paused_queue_hands_out_nothing_and_takes_in_everything(
     jobs: emq.Jobs, make: Maker, queue: str
 ) -> None:
-    # given a paused queue
     admin = make.conn.queue(queue).admin
     await admin.pause()
     assert await admin.paused()
 
-    # when a job comes in, no claim gets it
     id = await make.waiting()
     assert await jobs.claim() is None
     assert await jobs.claim_batch(5) == []
     assert await make.members(make.keys.pending) == [id]
 
-    # then resuming wakes a parked worker, and the claim gets it
     await make.unwake()
     await admin.resume()
     assert not await admin.paused()
@@ -167,19 +161,16 @@ async def test_active_of_the_wrong_type_is_refused_before_a_job_is_taken(jobs: e
 async def test_a_claim_that_leaves_work_passes_the_wake_on_and_the_last_one_does_not(
     jobs: emq.Jobs, make: Maker
 ) -> None:
-    # given three jobs whose wake token a worker took
     await jobs.enqueue_many([(id, b"") for id in ids(3)])
     await make.unwake()
 
-    # when one is claimed, another worker is told
     await jobs.claim()
     assert await make.wakes() == 1
 
-    # when the token is still there, it is not doubled
+    # An existing token is not duplicated.
     await jobs.claim_batch(1)
     assert await make.wakes() == 1
 
-    # when the last is claimed, nobody is told
     await make.unwake()
     await jobs.claim_batch(1)
     assert await make.wakes() == 0
@@ -188,16 +179,14 @@ async def test_a_claim_that_leaves_work_passes_the_wake_on_and_the_last_one_does
 async def test_a_waiting_job_with_a_group_is_in_flight_there_once_claimed(
     jobs: emq.Jobs, make: Maker
 ) -> None:
-    # given a lane job that a foreign client put into flat pending, its group at a limit of two
+    # Another client can put a grouped job into pending instead of its lane.
     id = await make.in_lane(GROUP)
     await make.lane_active(GROUP)
     await make.conn.command("ZADD", make.keys.pending, 0, id)
     await make.conn.command("HSET", make.keys.glimit, GROUP, "2")
 
-    # when it is claimed
     claim = await jobs.claim()
 
-    # then it counts as in flight, and its group has left the rota
     assert claim is not None
     assert claim.group == GROUP
     assert await make.in_flight(GROUP) == 2

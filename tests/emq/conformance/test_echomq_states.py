@@ -1,7 +1,7 @@
-"""Flows, repeats, natural keys and the rest, in step with EchoMQ.
+"""Compatibility of stored state with EchoMQ.
 
-After each verb a queue is as EchoMQ's own scripts would have left it: key by key and field by field, but for what an
-EchoMQ node never looks at. Where emq is stricter a comment says so; docs/emq/internals/echomq.md has the reasons.
+After each operation, every key and field that an EchoMQ node reads is as EchoMQ's own scripts would have left it.
+Comments mark where emq is stricter; docs/emq/internals/echomq.md gives the reasons.
 """
 
 from __future__ import annotations
@@ -20,14 +20,14 @@ GONE = None
 
 
 class Steps:
-    """Tells what has changed in a queue since it was asked last."""
+    """Tracks the changes to a queue's keys."""
 
     def __init__(self, queue: emq.Queue) -> None:
         self._queue = queue
         self._before: dict[str, Any] = {}
 
     async def changes(self) -> dict[str, Any]:
-        """Each key that changed with what it holds now, ``GONE`` for none."""
+        """Return the keys that changed since the last call, with their values (``GONE`` if deleted)."""
         before, self._before = self._before, await seen(self._queue.conn, self._queue.name)
         keys = before.keys() | self._before.keys()
         return {key: self._before.get(key, GONE) for key in keys if before.get(key) != self._before.get(key)}
@@ -82,7 +82,7 @@ async def test_a_flow_in_one_queue(jobs: emq.Queue) -> None:
         "active": GONE,
         f"job:{PARENT}": GONE,
         "metrics:completed": {"count": "2"},
-        # EchoMQ leaves these for ever
+        # EchoMQ never deletes these.
         f"job:{PARENT}:dependencies": GONE,
         f"job:{PARENT}:processed": GONE,
         f"job:{PARENT}:unsuccessful": GONE,
@@ -117,7 +117,7 @@ async def test_a_flow_across_queues(jobs: emq.Queue) -> None:
         "metrics:completed": {"count": "1"},
     }
 
-    # and its pump finds that, and tells the parent as emq does
+    # EchoMQ's pump delivers the outbox entry that emq wrote.
     await EchoMQ(jobs.conn, other.name).pump()
     assert await there.changes() == {"flow:outbox": GONE}
     assert await here.changes() == {
@@ -132,7 +132,7 @@ async def test_a_flow_across_queues(jobs: emq.Queue) -> None:
     assert await here.changes() == {
         "dead": [PARENT],
         f"job:{PARENT}:failed": {TWO: "boom"},
-        # EchoMQ neither says why in the row, nor counts it
+        # EchoMQ neither stores the reason nor counts the failure.
         f"job:{PARENT}": {**ROW, "state": "dead", "last_error": f"its child {TWO} died: boom"},
         "metrics:failed": {"count": "1"},
     }
@@ -180,7 +180,7 @@ async def test_a_natural_key_a_cancellation_and_a_requeue(jobs: emq.Queue) -> No
         "dead": GONE,
         "pending": [TWO],
         f"job:{TWO}": {**ROW, "attempts": "1"},
-        # EchoMQ leaves keys to its callers
+        # EchoMQ leaves natural keys to its callers.
         "de:2": TWO,
     }
 
@@ -197,7 +197,7 @@ async def test_what_an_echomq_node_sees_nothing_of(jobs: emq.Queue) -> None:
     await jobs.lanes.recount()
     assert await here.changes() == {}
 
-    # and of a result that is kept no more than of any completed job
+    # To EchoMQ, a stored result looks like any other completion.
     await jobs.complete(ONE, 1, "a result")
     assert await here.changes() == {
         "active": GONE,

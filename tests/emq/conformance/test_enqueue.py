@@ -1,4 +1,4 @@
-"""Enqueue: a verdict per item, in input order; nothing undone; a burst sent again converges."""
+"""Enqueueing returns one verdict per item, in input order, and is idempotent."""
 
 from __future__ import annotations
 
@@ -30,23 +30,19 @@ async def test_a_job_is_written_with_exactly_its_three_fields(
 async def test_a_burst_of_five_gets_a_verdict_each_and_converges_when_sent_again(
     jobs: emq.Jobs, make: Maker
 ) -> None:
-    # given a job that is there already, two new ones, one more and an id that is none
     known = await make.waiting(b"first")
     new = ids(3)
     burst = [(new[0], "a"), (new[1], "b"), (known, "c"), (new[2], "d"), ("JOB0KHTOWnGLu-", "e")]
 
-    # when the burst is sent
     verdicts = await jobs.enqueue_many(burst)
 
-    # then each item has its own verdict and the others landed
     assert said(verdicts) == ["enqueued", "enqueued", "duplicate", "enqueued", "refused:kind"]
     assert await make.members(make.keys.pending) == sorted([known, *new])
     assert await make.field(known, "payload") == b"first"
 
-    # when it is sent again, every good one is known
     assert said(await jobs.enqueue_many(burst)) == ["duplicate"] * 4 + ["refused:kind"]
 
-    # and once completed, it is new again
+    # The id stays reserved after completion.
     claim = await jobs.claim()
     assert claim is not None
     await jobs.complete(claim.id, claim.token)
@@ -117,7 +113,7 @@ async def test_a_payload_that_cannot_travel_is_refused_at_its_place(jobs: emq.Jo
 
 @sends_nothing
 async def test_a_payload_that_no_server_takes_is_refused_at_its_place(jobs: emq.Jobs) -> None:
-    long = bytes(512 * 1024 * 1024 + 1)  # never touched, so it takes no memory
+    long = bytes(512 * 1024 * 1024 + 1)  # never written to, so it uses no memory
 
     verdicts = await jobs.enqueue_many([(emq.mint("JOB"), long), (emq.mint("JOB"), b"fine")])
 
@@ -159,14 +155,11 @@ async def test_a_burst_of_thousands_keeps_its_order(jobs: emq.Jobs) -> None:
 
 
 async def test_a_key_that_is_no_row_refuses_its_item_alone(jobs: emq.Jobs, make: Maker) -> None:
-    # given a string where the second job's row would be
     one, two, three = ids(3)
     await make.conn.command("SET", make.keys.job(two), "not a row")
 
-    # when the burst is sent
     verdicts = await jobs.enqueue_many([(one, b""), (two, b""), (three, b"")])
 
-    # then only that item is refused, with the server's code
     assert said(verdicts) == ["enqueued", "refused:WRONGTYPE", "enqueued"]
     assert isinstance(verdicts[1], emq.Refused)
     assert not verdicts[1].transient

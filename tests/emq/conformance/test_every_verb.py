@@ -1,4 +1,4 @@
-"""Every verb of lanes, dead letters and control, once on each kind of server and over both protocols."""
+"""Every lane, dead-letter and admin method, on each kind of server and over both protocols."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Lease extension, single and batch: the seed's table, row by row, under one clock read."""
+"""Extending leases, singly and in batches, for a job in each state."""
 
 from __future__ import annotations
 
@@ -55,17 +55,14 @@ async def test_the_batch_collects_what_it_could_not_extend(
 async def test_the_live_share_one_deadline_and_the_failed_keep_their_order_and_repeats(
     jobs: emq.Jobs, make: Maker
 ) -> None:
-    # given three live leases between jobs in every other state
     others = [await getattr(make, state)() for state, error in TABLE if error is not None]
     live = [await make.active() for _ in range(3)]
     gone, stale, reaped, scheduled, dead = ((claim.id, claim.token) for claim in others)
     one, two, three = ((claim.id, claim.token) for claim in live)
 
-    # when all are extended, two of them twice
     held = [dead, one, reaped, gone, two, dead, stale, scheduled, one, three]
     failed = await jobs.extend_locks(held, 600_000)
 
-    # then the live ones end together, and the others are named as they came
     assert failed == [id for id, _ in held if id not in {one[0], two[0], three[0]}]
     scores = {await make.score(make.keys.active, id) for id, _ in (one, two, three)}
     assert len(scores) == 1
@@ -87,7 +84,6 @@ async def test_a_reaped_lease_is_never_brought_back_and_its_job_can_be_claimed(
 async def test_thousands_of_leases_end_together_and_the_dead_among_them_are_named(
     jobs: emq.Jobs, make: Maker, broken: bool
 ) -> None:
-    # given 3,000 leases, every hundredth completed
     many = ids(3_000)
     await jobs.enqueue_many([(id, b"") for id in many])
     assert len(await jobs.claim_batch(3_000)) == 3_000
@@ -96,10 +92,9 @@ async def test_thousands_of_leases_end_together_and_the_dead_among_them_are_name
     if broken:
         await make.conn.command("SET", make.keys.job(done[3]), "x")
 
-    # when
     assert await jobs.extend_locks([(id, 1) for id in many], 600_000) == done
 
-    # then the clock was read once for all of them
+    # The clock was read once for the whole batch.
     end = await make.score(make.keys.active, many[1])
     assert end is not None
     assert end > await make.server_ms() + 500_000

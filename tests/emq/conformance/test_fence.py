@@ -1,4 +1,4 @@
-"""A new connection: its version fence, its credentials, and what the server says against it."""
+"""The connection handshake: version check, credentials and server errors."""
 
 from __future__ import annotations
 

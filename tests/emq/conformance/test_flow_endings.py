@@ -1,4 +1,4 @@
-"""A child that ends without success follows its ``on_death``, and a cancelled parent takes its descendants with it."""
+"""An unsuccessful child follows its ``on_death`` policy, and cancelling a parent cancels its descendants."""
 
 from __future__ import annotations
 
@@ -149,7 +149,7 @@ async def test_obliterating_a_queue_ends_the_wait_of_parents_elsewhere(
 async def test_cancelling_a_parent_cancels_its_descendants_in_every_state(
     here: emq.Queue, where: emq.Queue
 ) -> None:
-    # given leaves that are completed, dead, scheduled, active, pending and in a lane, two levels down
+    # Two levels down, there is a leaf in every state.
     done, dead, scheduled, active, pending, in_lane, middle, root = (job() for _ in range(8))
     leaves = [emq.Child(leaf, queue=here.name, on_death="ignore") for leaf in (done, dead, scheduled, active)]
     leaves += [emq.Child(pending, queue=here.name), emq.Child(in_lane, group=A)]

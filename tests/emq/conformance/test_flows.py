@@ -1,4 +1,4 @@
-"""Flows: a parent runs once, after all its children, whatever is said twice, late or in another queue."""
+"""A flow's parent runs once, after all its children, despite duplicate, late or cross-queue signals."""
 
 from __future__ import annotations
 
@@ -29,43 +29,38 @@ async def claimed(queue: emq.Queue) -> emq.Claim:
 
 
 async def die(queue: emq.Queue, error: str = "no hope") -> str:
-    """The oldest job that waits dies."""
+    """Claim the oldest pending job, dead-letter it and return its id."""
     claim = await claimed(queue)
     assert await queue.retry(claim.id, claim.token, max_attempts=1, error=error) == "dead"
     return claim.id
 
 
 async def test_a_parent_waits_for_all_its_children_and_reads_what_they_came_to(here: emq.Queue) -> None:
-    # given
     parent, one, two = job("sum"), job("1"), job("2")
     assert await here.flows.enqueue(emq.Flow(parent, [one, two])) is emq.ENQUEUED
     assert await here.admin.state(parent[0]) is State.AWAITING_CHILDREN
 
-    # when both are done, one of them with a result
     for result in ("one", ""):
         claim = await claimed(here)
         assert claim.id != parent[0]
         await here.complete(claim.id, claim.token, result)
 
-    # then
     claim = await claimed(here)
     assert (claim.id, claim.payload) == (parent[0], b"sum")
     assert await here.flows.children(claim.id) == Children({one[0]: b"one", two[0]: b""}, {})
 
-    # and only expiring keys are left once it is done
+    # Only expiring keys remain after completion.
     await here.complete(claim.id, claim.token)
     assert await keys_of(here.conn, here.name) == ["metrics:completed"]
 
 
 async def test_a_flow_waits_in_the_lane_of_its_group(here: emq.Queue, there: emq.Queue) -> None:
-    # given a limited lane; a child in it, one in a lane of its own, one in the lane of another queue
     await here.lanes.limit(A, 1)
     near, other, far = job("near"), job("other"), job("far")
     flow = emq.Flow(job("p"), [near, emq.Child(other, group=B), emq.Child(far, queue=there.name)], group=A)
     await here.flows.enqueue(flow)
     assert (await here.lanes.depths(), await there.lanes.depths()) == ({A: 1, B: 1}, {A: 1})
 
-    # when all have ended while another job of the lane is in flight
     for queue in (here, there):
         assert set(await queue.lanes.complete_many(await queue.lanes.claim_batch(9))) == {
             emq.Settlement.COMPLETED
@@ -75,7 +70,7 @@ async def test_a_flow_waits_in_the_lane_of_its_group(here: emq.Queue, there: emq
     assert first is not None
     assert await there.flows.deliver() == 1
 
-    # then the parent waits for its turn there
+    # The parent must respect the lane's limit.
     assert await wrong(here.conn, here.name) == []
     assert await here.lanes.claim_any(9) == []
     await here.complete(first.id, first.token)
@@ -114,58 +109,49 @@ async def test_many_flows_have_a_verdict_each(here: emq.Queue) -> None:
 
 
 async def test_a_flow_sent_again_starts_nothing_anew(conn: emq.Connector, queue: str) -> None:
-    # given a queue that forgets at once; a child that is done, one that runs, one that waits
     here = conn.queue(queue, remember_ms=0)
     flow = emq.Flow(job("p"), [job("a"), job("b"), job("c")])
     await here.flows.enqueue(flow)
     done, running = await here.claim_batch(2)
     await here.complete(done.id, done.token, "first")
 
-    # when
     assert await here.flows.enqueue(flow) is emq.DUPLICATE
 
-    # then
     assert await here.counts() == emq.results.Counts(1, 1, 0, 0, completed=1, parents=1)
     await here.complete(running.id, running.token)
     assert set(await work_off(here)) == {flow.job[0], flow.children[2][0]}  # type: ignore[index]
 
 
 async def test_what_a_producer_did_not_get_to_send_is_added(here: emq.Queue, there: emq.Queue) -> None:
-    # given a parent whose children are missing but for one, which is done
+    # The producer wrote only one of three children, and that one has completed.
     near, far, other = job("near"), job("far"), job("other")
     parent = job("p")
     await EchoMQ(here.conn, here.name).add(parent[0], [near[0]])
     await here.conn.command("SET", f"emq:{{{here.name}}}:job:{parent[0]}:dependencies", 3)
     assert await work_off(here) == {near[0]: 1}
 
-    # when
     flow = emq.Flow(parent, [near, emq.Child(far, queue=there.name), emq.Child(other, queue=there.name)])
     assert await here.flows.enqueue(flow) is emq.DUPLICATE
 
-    # then
     assert await work_off(here, there) == {far[0]: 1, other[0]: 1, parent[0]: 1}
 
 
 async def test_a_late_completion_counts_once(here: emq.Queue, make: Maker) -> None:
-    # given a child whose lease was reaped, and its late holder
     flow = emq.Flow(job("p"), [job("a"), job("b")])
     await here.flows.enqueue(flow)
     late = await claimed(here)
     await make.lapse(late.id)
     assert await here.reap() == 1
 
-    # when
     await here.complete(late.id, late.token)
     with pytest.raises(emq.Gone):
         await here.complete(late.id, late.token)
 
-    # then
     assert await here.admin.state(flow.job[0]) is State.AWAITING_CHILDREN
     assert len(await work_off(here)) == 2
 
 
 async def test_what_a_death_means_to_the_parent_is_said_by_the_child(here: emq.Queue) -> None:
-    # given three parents, each with one child that dies
     fail, ignore, remove = (
         emq.Flow(job(on_death), [emq.Child(job(), on_death=on_death)])
         for on_death in ("fail", "ignore", "remove")
@@ -174,7 +160,6 @@ async def test_what_a_death_means_to_the_parent_is_said_by_the_child(here: emq.Q
         await here.flows.enqueue(flow)
         child = await die(here, "boom")
 
-        # then
         if flow is fail:
             letter = await here.dead_letters.peek(flow.job[0])
             assert letter is not None
@@ -194,29 +179,24 @@ async def test_a_parent_that_died_with_a_child_waits_for_it_again_when_both_are_
     child = await die(here)
     assert await here.admin.state(flow.job[0]) is State.DEAD
 
-    # when
     await here.dead_letters.requeue(flow.job[0])
     assert await here.admin.state(flow.job[0]) is State.AWAITING_CHILDREN
     await here.dead_letters.requeue(child)
 
-    # then
     assert len(await work_off(here)) == 3
 
 
 async def test_a_death_goes_up_from_parent_to_parent(here: emq.Queue, there: emq.Queue) -> None:
-    # given: the top here, below it one there, and below that one here
     low = emq.Child(job("low"), queue=here.name)
     middle = emq.Child(job("middle"), [low], queue=there.name)
     top = emq.Flow(job("top"), [middle])
     await here.flows.enqueue(top)
 
-    # when the lowest dies, and the news goes there and back
     await die(here, "boom")
     assert await here.flows.deliver() == 1
     assert await there.admin.state(middle.job[0]) is State.DEAD
     assert await there.flows.deliver() == 1
 
-    # then
     letter = await here.dead_letters.peek(top.job[0])
     assert letter is not None
     assert letter.reason.endswith("died: boom")
@@ -225,22 +205,20 @@ async def test_a_death_goes_up_from_parent_to_parent(here: emq.Queue, there: emq
 async def test_a_parent_in_another_queue_hears_through_the_outbox_and_once(
     here: emq.Queue, there: emq.Queue
 ) -> None:
-    # given
     parent, child = job("p"), job("far")
     await here.flows.enqueue(emq.Flow(parent, [emq.Child(child, queue=there.name), job("near")]))
 
-    # when the far one is done, it is in the outbox until it is delivered
     assert await work_off(there, deliver=False) == {child[0]: 1}
     outbox = f"emq:{{{there.name}}}:flow:outbox"
     (signal,) = await here.conn.command("LRANGE", outbox, 0, -1)
     assert signal == f"{here.name}\0{parent[0]}\0{child[0]}\0did far".encode()
 
-    # and a worker that dies before it is taken out has it told twice
+    # A worker that crashes before trimming the outbox causes a second delivery.
     assert await there.flows.deliver() == 1
     await here.conn.command("RPUSH", outbox, signal)
     assert await there.flows.deliver() == 1
 
-    # then it counts once, and nothing once the parent is done
+    # A duplicate is ignored, both before and after the parent completes.
     assert await here.admin.state(parent[0]) is State.AWAITING_CHILDREN
     assert len(await work_off(here)) == 2
     await here.conn.command("RPUSH", outbox, signal)
@@ -251,7 +229,7 @@ async def test_a_parent_in_another_queue_hears_through_the_outbox_and_once(
 async def test_what_cannot_be_delivered_is_set_aside_and_holds_up_nobody(
     here: emq.Queue, there: emq.Queue
 ) -> None:
-    # given, before a signal that is right: one that is none, one to no queue, one to a parent with broken books
+    # Three bad signals come first: malformed, for an invalid queue, and for a parent with a corrupt counter.
     conn, parent, child = here.conn, job("p"), job("far")
     broken, base = job()[0], f"emq:{{{there.name}}}:"
     await conn.command("HSET", f"emq:{{{here.name}}}:job:{broken}:dependencies", "not", "a number")
@@ -261,7 +239,6 @@ async def test_what_cannot_be_delivered_is_set_aside_and_holds_up_nobody(
         await conn.command("RPUSH", base + "flow:outbox", signal)
     await here.flows.enqueue(emq.Flow(parent, [emq.Child(child, queue=there.name)]))
 
-    # when, then
     assert len(await work_off(there, here)) == 2
     assert await conn.command("LRANGE", base + "flow:poison", 0, -1) == bad
     assert await conn.command("EXISTS", base + "flow:outbox") == 0
@@ -294,17 +271,14 @@ async def test_a_cancelled_child_is_not_begun_anew(here: emq.Queue, there: emq.Q
 async def test_a_flow_that_was_forgotten_takes_its_remembered_children_as_done(
     conn: emq.Connector, queue: str
 ) -> None:
-    # given a parent that is forgotten at once, and children that are remembered
     here, there = conn.queue(queue, remember_ms=0), conn.queue(queue + ".b")
     parent, far = job("p"), job("far")
     flow = emq.Flow(parent, [emq.Child(far, queue=there.name)])
     await here.flows.enqueue(flow)
     assert len(await work_off(there, here)) == 2
 
-    # when
     assert await here.flows.enqueue(flow) is emq.ENQUEUED
 
-    # then
     assert await there.flows.deliver() == 1
     assert await here.flows.children(parent[0]) == Children({far[0]: b"did far"}, {})
     assert await work_off(there, here) == {parent[0]: 1}
@@ -342,18 +316,15 @@ async def test_a_flow_of_echomqs_is_served_here(here: emq.Queue, there: emq.Queu
 
 @pytest.mark.parametrize("across", [False, True])
 async def test_a_flow_of_ours_is_served_by_echomq(here: emq.Queue, there: emq.Queue, across: bool) -> None:
-    # given
     parent, child = job("p"), job()
     where = there if across else here
     await here.flows.enqueue(emq.Flow(parent, [emq.Child(child, queue=where.name)]))
 
-    # when its node completes the child, and its pump delivers what is for another queue
     await claimed(where)
     await EchoMQ(here.conn, where.name).complete(child[0], "theirs")
     if across:
         await EchoMQ(here.conn, there.name).pump()
 
-    # then
     assert (await claimed(here)).id == parent[0]
     assert await here.flows.children(parent[0]) == Children({child[0]: b"theirs"}, {})
 
@@ -381,7 +352,6 @@ async def test_a_child_whose_completion_is_refused_halfway_counts_once_in_the_en
     refused = ("-zadd", "-hset", "-del", "-decr", "-rpush", "-zrem", "-hexists")
     async with await emq.connect(own_real_server.url) as conn:
         for without, across, group in itertools.product(refused, (False, True), (None, A)):
-            # given
             here = conn.queue(f"{queue}{without}.{across}.{group}")
             where = conn.queue(f"{here.name}.b") if across else here
             parent = job("p")
@@ -389,12 +359,11 @@ async def test_a_child_whose_completion_is_refused_halfway_counts_once_in_the_en
             await here.flows.enqueue(emq.Flow(parent, children, group=group))
             claims = await where.lanes.claim_any(2)
 
-            # when its holder may not do everything, and then somebody who may does what is left
+            # A restricted user tries first, and an unrestricted one finishes.
             async with await login(own_real_server, without) as poor:
                 await poor.queue(where.name).complete_many(claims)
                 with contextlib.suppress(emq.EmqError):
                     await poor.queue(where.name).flows.deliver()
             await where.complete_many(claims)
 
-            # then
             assert await work_off(where, here) == {parent[0]: 1}, (without, across, group)

@@ -1,4 +1,4 @@
-"""A script that fails half-way: no job may end in no set at all, and nothing half-written may read as landed."""
+"""A script that fails halfway must not lose a job or report a partial write as a success."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ OTHER = "PRT0KHTxoFhxxp"
 
 
 async def login(own_real_server: ServerProcess, without: str) -> emq.Connector:
-    """A user who may do everything but one command, as a hand-written ACL easily has it."""
+    """Connect as a user who may run every command but one, a common mistake in hand-written ACLs."""
     own_real_server.command("ACL", "SETUSER", "w", "reset", "on", ">p", "~*", "&*", "+@all", without)
     return await emq.connect(own_real_server.url + "&username=w&password=p")
 
@@ -26,18 +26,16 @@ async def login(own_real_server: ServerProcess, without: str) -> emq.Connector:
 async def test_an_enqueue_that_was_refused_halfway_is_no_duplicate_when_it_is_sent_again(
     own_real_server: ServerProcess, queue: str
 ) -> None:
-    # given a user who may not ZADD
     (id,) = ids(1)
     async with await login(own_real_server, "-zadd") as poor:
         with pytest.raises(emq.ServerRefused, match="NOPERM"):
             await emq.Jobs(poor, queue).enqueue(id, b"x")
 
-    # when the permission was repaired and the item is sent again
     async with await emq.connect(own_real_server.url) as conn:
         jobs = emq.Jobs(conn, queue)
         verdict = await jobs.enqueue(id, b"x")
 
-        # then it landed, or it says why not; "duplicate" would be a lost job
+        # A "duplicate" verdict here would mean a lost job.
         assert (str(verdict), await jobs.pending_size()) == ("enqueued", 1)
 
 
@@ -49,16 +47,13 @@ async def test_a_repeat_that_may_not_be_fired_makes_no_job_and_stays_due(
         await jobs.repeats.every("sweep", 3_600_000, b"x")
         await conn.command("ZADD", keys.repeat, 1, "sweep")
 
-        # given workers who lack one permission each, and try more than once
         for without in ("-zadd", "-hset", "-hmget"):
             async with await login(own_real_server, without) as poor:
                 for _ in range(2):
                     assert await poor.queue(queue).repeats.fire() == 0
 
-        # when one comes who may
         assert await jobs.repeats.fire() == 1
 
-        # then there is one job
         assert len(await jobs.claim_batch(10)) == 1
 
 
@@ -80,7 +75,7 @@ async def test_a_claim_that_may_not_do_all_it_must_takes_no_job_out_of_the_queue
 async def test_a_limit_that_is_no_number_costs_no_job(
     conn: emq.Connector, jobs: emq.Jobs, keys: Keyspace
 ) -> None:
-    # given a job with a group in flat pending, as EchoMQ's reprocess leaves it, and a broken limit
+    # EchoMQ's reprocess leaves a grouped job in pending instead of its lane.
     five = ids(5)
     await jobs.enqueue_many([(id, b"x") for id in five])
     await conn.command("HSET", keys.job(five[2]), "group", GROUP)
@@ -96,14 +91,12 @@ async def test_a_limit_that_is_no_number_costs_no_job(
 async def test_a_completion_that_happened_does_not_read_refused(
     conn: emq.Connector, jobs: emq.Jobs, make: Maker
 ) -> None:
-    # given a lane with work and a broken limit
     claim = await make.lane_active(GROUP)
     await make.in_lane(GROUP, ring=False)
     await conn.command("HSET", make.keys.glimit, GROUP, "many")
 
     (settlement,) = await jobs.complete_many([(claim.id, claim.token)])
 
-    # then what it says and what it did agree
     job_is_there = await conn.command("HEXISTS", make.keys.job(claim.id), "payload") == 1
     assert (settlement is emq.Settlement.COMPLETED) == (not job_is_there)
 
@@ -112,7 +105,6 @@ async def test_a_completion_that_happened_does_not_read_refused(
 async def test_one_broken_lane_does_not_stop_the_others_from_moving(
     conn: emq.Connector, jobs: emq.Jobs, make: Maker, verb: str
 ) -> None:
-    # given the oldest of three due jobs in a lane whose key is no zset
     held = [await make.active() for _ in range(3)]
     source = make.keys.active
     if verb == "promote":
@@ -167,7 +159,7 @@ STEPS: dict[str, Step] = {
 
 
 async def arranged(conn: emq.Connector, make: Maker, step: str) -> emq.Claim:
-    """A lane's job where ``step`` finds it."""
+    """Return the claim of a lane job in the state that ``step`` acts on."""
     claim = await make.lane_active(GROUP)
     if step in ("reap", "reap_group", "reassign"):
         await make.lapse(claim.id)
@@ -190,14 +182,14 @@ async def test_no_step_that_is_refused_halfway_leaves_a_job_in_no_set(
         with contextlib.suppress(emq.EmqError):
             await STEPS[step](emq.Jobs(poor, queue), claim)
 
-        # then a job with a row is somewhere
+        # A job that has a row must be in some set.
         k = make.keys
         places = [k.pending, k.active, k.schedule, k.dead, k.lane(GROUP), k.lane(OTHER)]
         scores = await conn.pipeline([("ZSCORE", place, claim.id) for place in places])
         there = await conn.command("HEXISTS", k.job(claim.id), "payload") == 1
         assert any(score is not None for score in scores) or not there
 
-        # and whoever may do everything gets it moving again, unless it is done or dead
+        # An unrestricted user can still process it, unless it is completed or dead.
         if there and scores[3] is None:
             for place in (k.active, k.schedule):
                 await conn.command("ZADD", place, "XX", 1, claim.id)

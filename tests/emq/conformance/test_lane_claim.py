@@ -1,4 +1,4 @@
-"""Out of lanes: turn by turn, never a ghost, never past a limit, never in a pause."""
+"""Claiming from lanes: round-robin order, weights, limits and pauses."""
 
 from __future__ import annotations
 
@@ -85,17 +85,14 @@ async def test_ten_claimers_at_once_never_share_a_job(lanes: emq.Lanes, make: Ma
 async def test_weights_hold_whatever_the_size_of_a_claim(
     lanes: emq.Lanes, make: Maker, verb: str, size: int
 ) -> None:
-    # given two lanes of which one has three jobs a turn
     await fill(lanes, A, 200)
     await fill(lanes, B, 200)
     await lanes.weight(A, 3)
 
-    # when 200 jobs are claimed
     served: list[str | None] = []
     while len(served) < 200:
         served += [claim.group for claim in await getattr(lanes, verb)(min(size, 200 - len(served)))]
 
-    # then three of four are its, at any moment
     assert Counter(served) == {A: 150, B: 50}
     assert abs(served[:100].count(A) - 75) <= 3
     assert await wrong(make.conn, lanes.name) == []
@@ -119,7 +116,7 @@ async def test_a_turn_that_was_cut_short_goes_on_unless_its_lane_was_parked(
     assert [claim.group for claim in await lanes.claim_batch(2)] == [A, A]
     assert await make.conn.command("GET", make.keys.turn) == b"1 " + A.encode()
 
-    # when its lane is parked, the turn is over, and it begins anew afterwards
+    # Pausing the lane ends its turn. It gets a full one after resuming.
     await lanes.pause(A)
     assert [claim.group for claim in await lanes.claim_batch(2)] == [B, B]
     assert await make.conn.command("GET", make.keys.turn) is None
@@ -142,18 +139,16 @@ async def test_half_of_a_mixed_claim_is_for_lanes_and_what_one_side_lacks_the_ot
     await jobs.enqueue_many([(id, b"x") for id in flat])
     of_a = await fill(lanes, A, 4)
 
-    # when there is enough of both
     first = await lanes.claim_any(4)
     assert [claim.id for claim in first] == [*of_a[:2], *flat[:2]]
 
-    # when the odd one goes to one of them
     assert [c.group for c in await lanes.claim_any(1, first="pending")] == [None]
     assert [c.group for c in await lanes.claim_any(1, first="lanes")] == [A]
 
-    # when lanes lack
+    # The lanes have too few jobs.
     assert [c.group for c in await lanes.claim_any(6)] == [A, None, None, None, None, None]
 
-    # when pending lacks
+    # Pending has too few jobs.
     of_b = await fill(lanes, B, 5)
     assert [claim.id for claim in await lanes.claim_any(7)] == [*of_b[:4], *flat[8:], of_b[4]]
     assert await lanes.claim_any(3) == []
@@ -180,7 +175,6 @@ async def test_a_paused_queue_hands_out_nothing_of_its_lanes(
 async def test_members_without_a_row_are_dropped_and_counted_and_never_served(
     lanes: emq.Lanes, make: Maker, jobs: emq.Jobs
 ) -> None:
-    # given a lane of ghosts before a job, and a lane of ghosts alone
     ghosts = ids(30)
     for group in (A, B):
         await make.conn.command("ZADD", make.keys.lane(group), *(word for id in ghosts for word in ("0", id)))
@@ -198,7 +192,7 @@ async def test_members_without_a_row_are_dropped_and_counted_and_never_served(
 async def test_a_rota_full_of_lanes_that_cannot_be_served_is_cleared_in_one_claim(
     lanes: emq.Lanes, make: Maker
 ) -> None:
-    # given 2,500 empty lanes in the rota, more than one step looks at
+    # More lanes than one script call examines.
     groups = [emq.group("PLR", number) for number in range(2_500)]
     await make.conn.command("RPUSH", make.keys.ring, *groups)
     (id,) = await fill(lanes, emq.group("PLR", 9_999), 1)

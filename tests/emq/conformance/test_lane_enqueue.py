@@ -1,4 +1,4 @@
-"""Into lanes: a verdict per item, in input order; each job in the lane of its group; groups gated like ids."""
+"""Enqueueing into lanes: one verdict per item, in input order, and validation of groups."""
 
 from __future__ import annotations
 
@@ -29,23 +29,20 @@ async def test_a_lane_job_is_written_with_exactly_its_four_fields(
 async def test_a_burst_over_many_lanes_gets_a_verdict_each_in_one_flush(
     lanes: emq.Lanes, make: Maker
 ) -> None:
-    # given a job that is there already, in another lane
     (known,) = await fill(lanes, B, 1)
     one, two, three = ids(3)
 
-    # when a burst for three lanes is sent, some of it refused
     burst = [
         (A, one, "1"), (B, two, "2"), (A, known, "3"), ("nobody", three, "4"), (A, "JOB0KHTOWnGLu-", "5"),
         (A, three, "6"),
     ]  # fmt: skip
     verdicts = await lanes.enqueue_many(burst)
 
-    # then each item has its own verdict, and what landed is in its lane
     assert said(verdicts) == ["enqueued", "enqueued", "duplicate", "refused:kind", "refused:kind", "enqueued"]
     assert await make.members(make.keys.lane(A)) == sorted([one, three])
     assert await make.members(make.keys.lane(B)) == sorted([known, two])
 
-    # and sent again it converges
+    # Resending is idempotent.
     assert said(await lanes.enqueue_many(burst)) == ["duplicate"] * 3 + ["refused:kind"] * 2 + ["duplicate"]
     assert await wrong(make.conn, lanes.name) == []
 
@@ -96,7 +93,6 @@ async def test_a_burst_of_thousands_over_hundreds_of_lanes_keeps_its_order(lanes
 async def test_a_key_of_the_wrong_type_refuses_its_item_and_leaves_no_half_written_job(
     lanes: emq.Lanes, make: Maker, broken: str
 ) -> None:
-    # given a hash where a string, or a string where anything else is expected
     id, neighbour = ids(2)
     key = {"lane": make.keys.lane(A), "row": make.keys.job(id)}.get(broken) or getattr(make.keys, broken)
     await make.conn.command("SET", key, "x")

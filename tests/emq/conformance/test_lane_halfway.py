@@ -1,4 +1,4 @@
-"""Steps that are refused half-way, by a permission that an ACL forgot: no job is lost, no lane forgotten."""
+"""Lane operations that fail halfway, because of an ACL or a memory limit, lose no job and no lane."""
 
 from __future__ import annotations
 
@@ -21,12 +21,12 @@ WRITES = [
 async def test_a_user_who_may_not_do_one_thing_loses_no_job_and_no_lane(
     own_server_of_redis: ServerProcess, queue: str, forgotten: str
 ) -> None:
-    # given a user who may do everything but one command
     own = own_server_of_redis
     own.command("ACL", "SETUSER", "w", "reset", "on", ">p", "~*", "&*", "+@all", f"-{forgotten}")
     async with await emq.connect(own.url) as conn:
         async with await emq.connect(own.url + "&username=w&password=p") as poor:
-            # when both work on one queue, in any order; a flow that is refused half-way waits to be sent once more
+            # Both users run random operations on one queue. Flows are excluded, because an interrupted flow must be
+            # resent.
             able, stroll = Stroll(conn, queue, 3, flows=False), Stroll(poor, queue, 4, flows=False)
             for step in range(600):
                 if step % 3 == 0:
@@ -35,17 +35,17 @@ async def test_a_user_who_may_not_do_one_thing_loses_no_job_and_no_lane(
                     with contextlib.suppress(emq.ServerRefused):
                         await stroll.step()
 
-        # then every job that has a row is somewhere, and every lane that can be served by the books is in the rota
+        # Every job with a row is in some set, and every servable lane is in the ring.
         books = await Books.read(conn, queue)
         placed = {id for members in books.places.values() for id in members}
         assert set(books.rows) <= placed
         assert books.servable() - books.resting <= set(books.ring)
 
-        # and whoever may do everything works them all off
+        # The unrestricted user can process all remaining jobs.
         for group in groups(6):
             await conn.command("HDEL", Keyspace(queue).gactive, group)
         await able.wind_down()
-        # A natural key whose job was refused half-way names nobody, and so is free.
+        # The natural key of a half-written job points to no job, so it counts as free.
         left = {key for key in await keys_of(conn, queue) if not key.startswith("de:")}
         assert left <= METRICS | {"gactive"}
 
@@ -53,7 +53,6 @@ async def test_a_user_who_may_not_do_one_thing_loses_no_job_and_no_lane(
 async def test_a_full_server_refuses_new_jobs_and_lets_everything_else_go_on(
     own_real_server: ServerProcess, queue: str
 ) -> None:
-    # given lanes with work on a server that has no memory left
     async with await emq.connect(own_real_server.url) as conn:
         lanes, admin = emq.Lanes(conn, queue), conn.queue(queue).admin
         a, b = groups(2)
@@ -62,7 +61,6 @@ async def test_a_full_server_refuses_new_jobs_and_lets_everything_else_go_on(
         await lanes.weight(a, 5)
         own_real_server.command("CONFIG", "SET", "maxmemory", "1")
 
-        # then a new job is refused for now
         (verdict,) = await lanes.enqueue_many([(a, emq.mint("JOB"), b"")])
         assert str(verdict) == "refused:OOM"
         assert isinstance(verdict, emq.Refused)

@@ -1,4 +1,4 @@
-"""Lane jobs settled, delayed, lapsed: the lane is free again, the books right, a spent token opens nothing."""
+"""Settling, delaying and reaping lane jobs frees the lane, keeps its counters right and invalidates the token."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from tests.emq.lanes.books import A, fill, wrong
 
 
 async def claimed(lanes: emq.Lanes, more: int = 1) -> emq.Claim:
-    """A job in flight in a lane at its limit of one, with others behind it."""
+    """Claim a job from a lane with a limit of one, leaving ``more`` jobs pending behind it."""
     await fill(lanes, A, 1 + more)
     await lanes.limit(A, 1)
     claim = await lanes.claim()
@@ -21,15 +21,12 @@ async def claimed(lanes: emq.Lanes, more: int = 1) -> emq.Claim:
 
 
 async def test_a_delayed_job_frees_its_lane_and_keeps_its_attempts(lanes: emq.Lanes, make: Maker) -> None:
-    # given a job in flight in a lane with a limit of one, and another behind it
     claim = await claimed(lanes)
     await make.unwake()
 
-    # when its holder must wait
     before = await make.server_ms()
     await lanes.delay(claim.id, claim.token, delay_ms=60_000)
 
-    # then it is scheduled, the lane serves the next, and a worker is told
     assert before + 60_000 <= (await make.score(make.keys.schedule, claim.id) or 0) <= before + 70_000
     assert await make.field(claim.id, "state") == b"scheduled"
     assert await make.field(claim.id, "attempts") == b"1"
@@ -43,7 +40,6 @@ async def test_a_delayed_job_frees_its_lane_and_keeps_its_attempts(lanes: emq.La
 async def test_a_lane_at_its_limit_is_served_once_more_after_several_of_its_jobs_are_completed_at_once(
     lanes: emq.Lanes, make: Maker
 ) -> None:
-    # given a lane with three in flight, as many as it may have, and more behind them
     await fill(lanes, A, 6)
     await lanes.limit(A, 3)
     held = [await lanes.claim() for _ in range(3)]
@@ -51,10 +47,9 @@ async def test_a_lane_at_its_limit_is_served_once_more_after_several_of_its_jobs
     assert len(pairs) == 3
     assert await lanes.claim() is None
 
-    # when two of them are completed in one call
     assert await lanes.complete_many(pairs[:2]) == [emq.Settlement.COMPLETED] * 2
 
-    # then it stands in the rota once, two more are served, and the books are right
+    # The lane is in the ring exactly once.
     assert await make.conn.command("LRANGE", make.keys.ring, "0", "-1") == [A.encode()]
     assert len(await lanes.claim_batch(5)) == 2
     assert await wrong(make.conn, lanes.name) == []
@@ -82,7 +77,6 @@ async def test_a_delayed_job_comes_back_as_the_same_attempt_under_the_next_token
 
 @pytest.mark.parametrize("place", ["scheduled", "waiting", "in flight again", "gone"])
 async def test_a_token_spent_on_a_delay_opens_nothing(lanes: emq.Lanes, make: Maker, place: str) -> None:
-    # given a job that its holder gave back
     claim = await claimed(lanes, more=0)
     await lanes.delay(claim.id, 1, delay_ms=0)
     if place != "scheduled":
@@ -92,7 +86,6 @@ async def test_a_token_spent_on_a_delay_opens_nothing(lanes: emq.Lanes, make: Ma
     if place == "gone":
         await lanes.complete(claim.id, 2)
 
-    # when the same token is used again
     expected = emq.Gone if place == "gone" else emq.Stale
     for settle in (
         lanes.complete(claim.id, 1),
@@ -102,7 +95,6 @@ async def test_a_token_spent_on_a_delay_opens_nothing(lanes: emq.Lanes, make: Ma
         with pytest.raises(expected):
             await settle
 
-    # then nothing has changed
     assert await wrong(make.conn, lanes.name) == []
 
 

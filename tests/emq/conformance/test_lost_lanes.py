@@ -1,4 +1,4 @@
-"""A lane that somebody took out of the rota is seen, comes back with whatever happens to it, and with a recount."""
+"""A lane that is missing from the ring stays visible, and the next operation or a recount restores it."""
 
 from __future__ import annotations
 
@@ -10,12 +10,12 @@ from tests.emq.lanes.books import A, B, C, fill, wrong
 
 
 async def lose(make: Maker, how: str) -> None:
-    """Leave A and B out of the rota, as a deleted list or EchoMQ's sweep of lapsed leases does."""
+    """Remove lanes A and B from the ring, as deleting the list or EchoMQ's sweep of expired leases does."""
     if how == "deleted":
         await make.conn.command("DEL", make.keys.ring)
         return
     for group in (A, B):
-        # The job that kept the lane at its limit was buried; nobody looked whether others wait there.
+        # EchoMQ dead-letters the job that held the lane at its limit without checking for other jobs.
         await make.conn.command("HSET", make.keys.glimit, group, 1)
         await make.conn.command("LREM", make.keys.ring, 0, group)
 
@@ -25,7 +25,6 @@ async def lose(make: Maker, how: str) -> None:
 async def test_a_lost_lane_comes_back_with_the_next_job_that_comes_or_ends(
     lanes: emq.Lanes, make: Maker, how: str, verb: str
 ) -> None:
-    # given lanes with work that nobody would serve, and what the verb needs
     for group in (A, B):
         await fill(lanes, group, 3)
     held = await lanes.claim_batch(2) if verb in ("complete_many", "retry", "reap") else []
@@ -35,7 +34,6 @@ async def test_a_lost_lane_comes_back_with_the_next_job_that_comes_or_ends(
     await lose(make, how)
     assert await make.ring() == []
 
-    # when
     if verb == "enqueue":
         for group in (A, B):
             await lanes.enqueue(group, emq.mint("JOB"), b"")
@@ -53,7 +51,6 @@ async def test_a_lost_lane_comes_back_with_the_next_job_that_comes_or_ends(
     else:
         await lanes.promote()
 
-    # then both are served
     assert sorted(await make.ring()) == sorted([A, B])
     assert {claim.group for claim in await lanes.claim_batch(2)} == {A, B}
 
@@ -72,7 +69,6 @@ async def test_operators_see_lanes_that_are_not_in_the_rota(
 
 
 async def test_a_recount_puts_every_book_right(lanes: emq.Lanes, make: Maker) -> None:
-    # given lanes of every kind, one at its limit and one parked
     for group in (A, B, C):
         await fill(lanes, group, 3)
     await lanes.limit(A, 1)
@@ -81,12 +77,12 @@ async def test_a_recount_puts_every_book_right(lanes: emq.Lanes, make: Maker) ->
     assert await lanes.recount() == 0
     assert await wrong(make.conn, lanes.name) == []
 
-    # when all lists are lost, a count is too high, and another is of nobody
+    # Delete the ring and the group index, inflate one count and add a count for an unknown lane.
     k = make.keys
     await make.conn.command("DEL", k.ring, k.groups)
     await make.conn.command("HSET", k.gactive, A, 7, emq.group("PLR", 99), 1)
 
-    # then two counts and the lane that can be served are put right
+    # Three repairs: two counts and the one servable lane.
     assert await lanes.recount() == 3
     assert await wrong(make.conn, lanes.name) == []
     assert {claim.group for claim in held} == {A, C}

@@ -1,4 +1,4 @@
-"""Reap and promote: what is due becomes ready, once, in bounded steps; what has no row is dropped."""
+"""Reap and promote move due jobs to pending once, in bounded steps, and drop ids without a row."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ async def test_a_lapsed_lease_is_reaped_counted_and_wakes_a_worker(jobs: emq.Job
     assert await make.members(make.keys.active) == [held.id]
     assert await make.field(claim.id, "state") == b"pending"
     assert await make.field(claim.id, "lapses") == b"1"
-    assert await make.field(claim.id, "stalled") is None  # EchoMQ counts there, and buries a job by it
+    assert await make.field(claim.id, "stalled") is None  # EchoMQ dead-letters jobs by this counter
     assert await make.field(claim.id, "attempts") == b"1"
     assert await make.wakes() == 1
     assert await jobs.reap() == 0
@@ -46,13 +46,11 @@ async def test_a_lease_lapses_by_the_servers_clock(jobs: emq.Jobs, make: Maker) 
 
 @pytest.mark.parametrize(("limit", "moved"), [(1, 1), (7, 7), (700, 700), (5_000, 1_100)])
 async def test_a_limit_bounds_what_is_moved(jobs: emq.Jobs, make: Maker, limit: int, moved: int) -> None:
-    # given 1,100 lapsed leases
     many = ids(1_100)
     await jobs.enqueue_many([(id, b"") for id in many])
     await jobs.claim_batch(1_100)
     await make.conn.command("ZADD", make.keys.active, *(word for id in many for word in ("1", id)))
 
-    # when they are reaped, and promoted after a retry
     assert await jobs.reap(limit) == moved
 
     assert await jobs.pending_size() == moved
@@ -86,16 +84,13 @@ async def test_thousands_are_promoted_in_slices(jobs: emq.Jobs, make: Maker) -> 
 
 @pytest.mark.parametrize("verb", ["reap", "promote"])
 async def test_members_without_a_row_are_dropped_and_counted(jobs: emq.Jobs, make: Maker, verb: str) -> None:
-    # given ghosts and garbage beside a real job
     source = make.keys.active if verb == "reap" else make.keys.schedule
     claim = await make.lapsed() if verb == "reap" else await make.scheduled()
     for member in (ids(1)[0], "garbage", "", claim.id):
         await make.conn.command("ZADD", source, 1, member)
 
-    # when they are due
     assert await getattr(jobs, verb)() == 1
 
-    # then only the job waits, and no row was made for the others
     assert await make.members(make.keys.pending) == [claim.id]
     assert await make.members(source) == []
     assert (await jobs.counts()).dropped == 3
@@ -106,16 +101,14 @@ async def test_members_without_a_row_are_dropped_and_counted(jobs: emq.Jobs, mak
 async def test_a_settled_job_that_a_foreign_client_put_back_into_active_stays_where_it_belongs(
     jobs: emq.Jobs, make: Maker, state: str
 ) -> None:
-    # given an EchoMQ worker that extended a job after it was settled or reaped
+    # An EchoMQ worker can extend a job's lease after the job was settled or reaped.
     claim: emq.Claim = await getattr(make, state)()
     counts = await jobs.counts()
     stalled = await make.field(claim.id, "lapses")
     await make.lapse(claim.id)
 
-    # when that lapses
     assert await jobs.reap() == 0
 
-    # then the job is in one place only
     assert await jobs.counts() == counts
     assert await make.field(claim.id, "lapses") == stalled
 
@@ -175,7 +168,6 @@ async def test_a_job_so_far_off_is_looked_for_in_a_day(jobs: emq.Jobs) -> None:
 async def test_a_job_that_is_due_first_wakes_a_worker_and_one_that_is_due_later_does_not(
     conn: emq.Connector, queue: str, jobs: emq.Jobs, make: Maker
 ) -> None:
-    # given some ways to schedule a job
     lanes, group = emq.Lanes(conn, queue), emq.group("PLR", 1)
     one, two = await make.active(), await make.active()
     steps = [
@@ -187,13 +179,11 @@ async def test_a_job_that_is_due_first_wakes_a_worker_and_one_that_is_due_later_
     for ahead, schedule in enumerate(steps):
         await make.unwake()
 
-        # when one is due after another, nobody is woken
         if ahead < 2:
             await jobs.enqueue_in(emq.mint("JOB"), b"", 900_000 - 10_000 * ahead)
             await make.unwake()
             await schedule(950_000)
             assert await make.wakes() == 0
 
-        # when it is due before all others, somebody is
         await schedule(800_000 - 10_000 * ahead)
         assert await make.wakes() == 1

@@ -1,4 +1,4 @@
-"""One job of a natural key at a time: the first wins, or the last, and the answer says which one has the key."""
+"""A natural key has one job at a time. The first enqueue wins, or the last one if it is debounced."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ HOUR_MS = 3_600_000
 
 
 async def _end(make: Maker, how: str) -> None:
-    """Let the one job of the queue, which waits, come to an end."""
+    """End the queue's only pending job in the given way."""
     admin = make.conn.queue(make.jobs.name).admin
     if how == "drained":
         await admin.drain(scheduled=True)
@@ -37,11 +37,9 @@ async def _end(make: Maker, how: str) -> None:
     "how", ["completed", "buried", "removed", "drained", "completed by a client that knows no keys"]
 )
 async def test_a_key_has_one_job_until_that_has_ended(jobs: emq.Queue, make: Maker, how: str) -> None:
-    # given
     verdict, holder = await jobs.enqueue("first", key=KEY)
     assert verdict is emq.ENQUEUED
 
-    # then the next one hears whose key it is
     assert await jobs.enqueue("second", key=KEY) == (emq.DUPLICATE, holder)
 
     # and when that job has ended the key is free
@@ -72,7 +70,7 @@ async def test_each_job_of_a_burst_has_a_key_also_in_lanes(jobs: emq.Queue, make
         [(A, two, "2"), (B, three, "3"), ("b", two, "")], keys=[KEY, "x", "y"]
     )
 
-    # then each hears who has its key, which is one for all lanes
+    # Each result names the key's holder. Keys are shared across lanes.
     assert [(str(verdict), holder) for verdict, holder in burst + in_lanes] == [
         ("enqueued", one),
         ("duplicate", one),
@@ -84,7 +82,7 @@ async def test_each_job_of_a_burst_has_a_key_also_in_lanes(jobs: emq.Queue, make
     assert await jobs.lanes.depths() == {B: 1}
     assert await wrong(jobs.conn, jobs.name) == []
 
-    # and one whose time has yet to come waits in its lane then
+    # A debounced job enters its lane when it is due.
     assert (await jobs.lanes.enqueue(A, two, "2", key="z", debounce_ms=HOUR_MS)).verdict is emq.ENQUEUED
     await make.conn.command("ZADD", make.keys.schedule, 1, two)
     assert await jobs.promote() == 1
@@ -110,22 +108,20 @@ async def test_a_key_that_is_taken_for_a_time_outlives_its_job(jobs: emq.Queue, 
     await _end(make, "completed")
 
     assert await jobs.enqueue("y", key=KEY) == (emq.DUPLICATE, first)
-    await make.conn.command("DEL", make.keys.dedup(KEY))  # as its time to live does
+    await make.conn.command("DEL", make.keys.dedup(KEY))  # simulate expiry
     assert (await jobs.enqueue("y", key=KEY, ttl_ms=HOUR_MS)).verdict is emq.ENQUEUED
 
 
 async def test_the_last_wins_and_is_due_after_a_quiet_time(jobs: emq.Queue, make: Maker) -> None:
-    # given
     one, two, three = ids(3)
     assert await jobs.enqueue(one, "1", key=KEY, debounce_ms=HOUR_MS) == (emq.ENQUEUED, one)
     await make.conn.command("ZADD", make.keys.schedule, 1, one)
 
-    # when others come, the first of them twice, because its answer was lost
+    # The last two are resends after lost replies and must not overwrite the newest payload.
     for id, payload in ((two, "2"), (three, "3"), (two, "2"), (one, "1")):
         answer = await jobs.enqueue(id, payload, key=KEY, debounce_ms=HOUR_MS)
         assert answer == KeyVerdict(emq.DUPLICATE, one)
 
-    # then
     due_ms = await make.score(make.keys.schedule, one)
     assert due_ms is not None
     assert due_ms > await make.server_ms() + HOUR_MS / 2
@@ -135,7 +131,7 @@ async def test_the_last_wins_and_is_due_after_a_quiet_time(jobs: emq.Queue, make
 async def test_what_is_worked_on_goes_on_and_the_last_is_a_job_of_its_own(
     jobs: emq.Queue, make: Maker
 ) -> None:
-    # given a job whose lease has lapsed: its holder may still settle it
+    # The lease has expired, but its holder may still settle the job.
     _, one = await jobs.enqueue("1", key=KEY)
     claim = await jobs.claim()
     assert claim is not None

@@ -1,4 +1,4 @@
-"""Rates: no period sees more jobs handed out than it may, of a queue or of a lane, and whoever asks learns when to."""
+"""Rate limits cap the claims per period for a queue or a lane, and report when to claim again."""
 
 from __future__ import annotations
 
@@ -19,24 +19,21 @@ def admin(conn: emq.Connector, queue: str) -> Admin:
 
 
 async def let_pass(make: Maker, key: str) -> None:
-    """What was handed out lately counts no more, as if its period were over."""
+    """Reset a rate limit's usage, as if its period had passed."""
     await make.conn.command("DEL", key)
 
 
 async def test_a_queue_hands_out_what_its_rate_lets_through_and_says_when_there_is_more(
     make: Maker, lanes: emq.Lanes, admin: Admin
 ) -> None:
-    # given plain jobs, some in a lane, and five an hour
     await make.jobs.enqueue_many(pairs(6))
     await fill(lanes, A, 6)
     await admin.rate(5, per_ms=HOUR_MS)
 
-    # when
     first, told = await lanes.claim_any_and_look(3)
     rest = await make.jobs.claim_batch(9)
     none, wait_ms = await lanes.claim_any_and_look(9)
 
-    # then
     assert (len(first), told, len(rest), none) == (3, None, 2, [])
     assert wait_ms is not None
     assert HOUR_MS - 60_000 < wait_ms <= HOUR_MS * 51 / 50
@@ -44,35 +41,31 @@ async def test_a_queue_hands_out_what_its_rate_lets_through_and_says_when_there_
     await let_pass(make, make.keys.base + "taken")
     assert len(await lanes.claim_any(9)) == 5
 
-    # when it is lifted
     await admin.rate(0)
     assert len(await lanes.claim_any(9)) == 2
     assert await lanes.claim_any_and_look(9) == ([], None)
 
 
 async def test_a_lane_with_a_rate_rests_while_others_are_served(make: Maker, lanes: emq.Lanes) -> None:
-    # given a lane with two jobs an hour, and one without a rate
     await lanes.rate(A, 2, per_ms=HOUR_MS)
     await fill(lanes, A, 5)
     await fill(lanes, B, 3)
 
-    # when
     claims = await lanes.claim_batch(9)
     none, wait_ms = await lanes.claim_any_and_look(9)
 
-    # then
     assert [claim.group for claim in claims] == [A, B, A, B, B]
     assert none == []
     assert wait_ms is not None
     assert wait_ms > HOUR_MS - 60_000
     assert (await make.conn.queue(lanes.name).admin.ages()).in_lanes is not None
 
-    # when its jobs end, and others come, it still rests
+    # Completions and new jobs do not reset the rate limit.
     await lanes.complete_many(claims)
     await fill(lanes, A, 1)
     assert (await lanes.claim_any_and_look(9))[0] == []
 
-    # when its time has come
+    # Simulate the end of the period.
     await let_pass(make, make.keys.base + "taken:" + A)
     await make.conn.command("ZADD", make.keys.base + "resting", 1, A)
     assert [claim.group for claim in await lanes.claim_batch(9)] == [A, A]
@@ -81,12 +74,10 @@ async def test_a_lane_with_a_rate_rests_while_others_are_served(make: Maker, lan
 
 
 async def test_no_period_sees_more_than_the_rate(make: Maker, admin: Admin) -> None:
-    # given jobs in plenty, and ten in 200 ms
     await make.jobs.enqueue_many(pairs(200))
     await admin.rate(10, per_ms=200)
     claimed: list[tuple[int, int]] = []  # the server's clock before each claim, and after it
 
-    # when somebody takes as many as there are, one at a time, for three periods
     before = began = await make.server_ms()
     while before < began + 600:
         claim, after = await make.jobs.claim(), await make.server_ms()
@@ -94,7 +85,7 @@ async def test_no_period_sees_more_than_the_rate(make: Maker, admin: Admin) -> N
             claimed.append((before, after))
         before = after
 
-    # then of each eleven, the last came a period after the first, or later
+    # Any eleven consecutive claims span at least one period.
     assert len(claimed) > 20
     assert all(late[1] - early[0] >= 200 for early, late in zip(claimed, claimed[10:], strict=False))
 
@@ -103,7 +94,6 @@ async def test_no_period_sees_more_than_the_rate(make: Maker, admin: Admin) -> N
 async def test_a_worker_works_off_what_a_rate_holds_back_without_asking_in_vain(
     rated: str, make: Maker, admin: Admin, lanes: emq.Lanes, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    # given twelve jobs, and four in 100 ms
     await fill(lanes, A, 12)
     await (admin.rate(4, per_ms=100) if rated == "queue" else lanes.rate(A, 4, per_ms=100))
     done: list[str] = []
@@ -120,10 +110,8 @@ async def test_a_worker_works_off_what_a_rate_holds_back_without_asking_in_vain(
     async def work(job: emq.HeldJob) -> None:
         done.append(job.id)
 
-    # when
     await emq.Worker(make.jobs, work).run(until_empty=True)
 
-    # then
     assert len(set(done)) == len(done) == 12
     assert asked < 30
 

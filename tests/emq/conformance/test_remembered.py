@@ -1,4 +1,4 @@
-"""A burst that is sent again converges however quick the workers were: completed ids stay taken for a while."""
+"""Completed ids stay reserved for a while, so resending a burst is idempotent however fast the workers are."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ HOUR_MS = 3_600_000
 
 
 async def _served(jobs: emq.Jobs | emq.Lanes, count: int) -> list[str]:
-    """Everything that waits is claimed and completed; the ids."""
+    """Claim and complete up to ``count`` jobs, and return their ids."""
     claims = await jobs.claim_batch(count, lease_ms=60_000)
     done = await jobs.complete_many([(claim.id, claim.token) for claim in claims])
     assert set(done) == {emq.Settlement.COMPLETED}
@@ -51,14 +51,13 @@ async def test_so_it_is_in_lanes_and_for_jobs_that_wait_for_their_time(
 
 
 async def test_what_is_remembered_is_one_word_and_goes_by_itself(conn: emq.Connector, queue: str) -> None:
-    # given: one completed alone, and two together
+    # Complete one job alone and two in a batch.
     jobs, keys = emq.Jobs(conn, queue, remember_ms=HOUR_MS), Keyspace(queue)
     ids = []
     for count in (1, 2):
         await jobs.enqueue_many(pairs(count))
         ids += await _served(jobs, count)
 
-    # then
     for id in ids:
         assert fields_of(await conn.command("HGETALL", keys.job(id))) == {"state": b"completed"}
         assert HOUR_MS - 60_000 < await conn.command("PTTL", keys.job(id)) <= HOUR_MS
@@ -82,12 +81,10 @@ async def test_a_queue_that_remembers_nothing_admits_a_completed_id_at_once(
 async def test_to_whoever_holds_or_steers_jobs_a_completed_one_is_gone(
     conn: emq.Connector, queue: str
 ) -> None:
-    # given
     jobs, admin = emq.Jobs(conn, queue), conn.queue(queue).admin
     await jobs.enqueue_many(pairs(1))
     (id,) = await _served(jobs, 1)
 
-    # then
     for held in (
         jobs.complete(id, 1),
         jobs.retry(id, 1),
@@ -102,7 +99,7 @@ async def test_to_whoever_holds_or_steers_jobs_a_completed_one_is_gone(
     assert await jobs.complete_many([(id, 1)]) == [emq.Settlement.GONE]
     assert await admin.state(id) is State.COMPLETED
 
-    # and when it is to be done once more
+    # Removing the record frees the id.
     await admin.remove(id)
     assert await jobs.enqueue(id, b"") is emq.ENQUEUED
 

@@ -1,4 +1,4 @@
-"""Repeats: one job each time they are due, whoever fires them and whatever was missed."""
+"""A repeat creates one job each time it is due, regardless of concurrent workers and missed occurrences."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ NOT_LATER = "EMQARG the next time must be later than the due time, in whole ms"
 
 
 class Clock:
-    """A clock that a test turns."""
+    """A manually advanced clock."""
 
     def __init__(self) -> None:
         self.ms = 1_000
@@ -48,7 +48,7 @@ async def test_a_repeat_that_is_registered_again_keeps_its_times_and_has_the_new
     assert not await repeats.every("sweep", 60_000, "new")
     assert await repeats.browse() == [Repeat("sweep", b"new", 61_000, every_ms=60_000)]
 
-    # and another schedule begins anew, also one of the other kind
+    # A different schedule, interval or cron, resets the due time.
     assert await repeats.every("sweep", 30_000, "new")
     assert await repeats.browse() == [Repeat("sweep", b"new", 31_500, every_ms=30_000)]
     assert await repeats.cron("sweep", "*/5  * * * *", "new", tz="Asia/Kolkata")
@@ -70,7 +70,7 @@ async def test_of_many_that_fire_a_repeat_at_once_one_makes_the_job(
     assert claim is not None
     assert claim.payload == b"broom"
     assert await jobs.claim() is None
-    # and the next is due an interval after this one was, not after it was fired
+    # The next due time is counted from the previous due time, not from the time of firing.
     assert [repeat.next_ms for repeat in await repeats.browse()] == [1_200]
 
 
@@ -93,7 +93,7 @@ async def test_the_jobs_of_a_repeat_wait_in_its_lane(repeats: Repeats, clock: Cl
     assert await jobs.lanes.depths() == {A: 1}
     assert await wrong(jobs.conn, jobs.name) == []
 
-    # and outside of lanes once it was registered without one
+    # Registering it again without a group takes it out of the lane.
     assert not await repeats.every("sweep", 100, "broom")
     clock.ms += 100
     await repeats.fire()
@@ -107,7 +107,7 @@ async def test_a_cancelled_repeat_is_not_fired_any_more(
     await repeats.every("broken off", 100, "")
     assert await repeats.cancel("sweep")
     assert not await repeats.cancel("sweep")
-    # and one whose cancellation met another registration, and left its name
+    # A cancellation that races with a registration can leave a name without a record.
     await jobs.conn.command("DEL", keys.record("broken off"))
     clock.ms += 100
 
@@ -175,7 +175,7 @@ async def test_a_promotion_tells_when_the_next_repeat_is_due(jobs: emq.Jobs, mak
     _, left_ms = await jobs.promote_and_look()
     assert left_ms is not None
     assert 0 < left_ms <= 60_000
-    # and a worker that was parked is woken to learn of it
+    # An idle worker is woken so that it learns the due time.
     assert await make.wakes() == 1
 
     await make.conn.command("ZADD", make.keys.repeat, 5, "sweep")

@@ -1,4 +1,4 @@
-"""What came of a job can be had: its handler's result for a while, why it died, or that there is no such job."""
+"""Waiting for a job's result: its value, the reason it died, or an error if it is unknown."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ WITHIN_S = 20
 
 
 async def _listeners(conn: emq.Connector, queue: str) -> int:
-    channel = Keyspace(queue).events  # the first command leads to its server
+    channel = Keyspace(queue).events  # the first command routes the pipeline to the queue's node
     _, reply = await conn.pipeline([("EXISTS", channel), ("PUBSUB", "NUMSUB", channel)])
     return int(next(iter(reply.values())) if isinstance(reply, dict) else reply[1])
 
@@ -30,22 +30,19 @@ async def _answer(job: emq.HeldJob) -> object:
 
 
 async def test_whoever_waits_is_told_when_the_job_has_ended(conn: emq.Connector, queue: str) -> None:
-    # given: some wait for jobs that nobody works on yet, one of them in a lane
     jobs, (loud, silent, empty, laned) = conn.queue(queue), ids(4)
     await jobs.enqueue_many([(loud, "loud"), (silent, "silent"), (empty, "")])
     await jobs.lanes.enqueue(A, laned, "laned")
     waits = [asyncio.create_task(jobs.result(id, within_s=WITHIN_S)) for id in (loud, silent, empty, laned)]
 
-    # when
     async with running(emq.Worker(jobs, _answer)):
         results = await asyncio.gather(*waits, return_exceptions=True)
 
-    # then
     assert [results[0], results[1], results[3]] == [b"LOUD", b"", b"LANED"]
     assert isinstance(results[2], Died)
     assert results[2].reason == "nothing to answer"
 
-    # and whoever asks later is told, too
+    # The outcomes remain available afterwards.
     assert await jobs.result(loud) == b"LOUD"
     with pytest.raises(Died, match=f"{empty} is dead: nothing to answer"):
         await jobs.result(empty)
@@ -65,7 +62,6 @@ async def test_a_result_is_kept_beside_the_word_that_its_job_is_done(jobs: emq.Q
 async def test_a_result_whose_event_was_missed_is_found_in_the_row(
     jobs: emq.Queue, make: Maker, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    # given a worker that tells nobody
     monkeypatch.setattr(result_waiter, "LOOK_S", 0.05)
     claim = await make.active()
     waits = asyncio.create_task(jobs.result(claim.id, within_s=WITHIN_S))

@@ -1,4 +1,4 @@
-"""Complete and retry: only by the holder, only while the job is in flight or waits again, and gone means gone."""
+"""Complete and retry require the current token, and a job that is active or was reaped back to pending."""
 
 from __future__ import annotations
 
@@ -62,16 +62,13 @@ async def test_a_holder_whose_lease_was_reaped_may_still_settle_while_the_job_wa
 async def test_a_job_that_was_settled_otherwise_is_stale_and_leaves_no_ghost(
     jobs: emq.Jobs, make: Maker, state: str
 ) -> None:
-    # given a job that its holder scheduled again or buried, token unchanged
     claim: emq.Claim = await getattr(make, state)()
     counts = await jobs.counts()
 
-    # when the same holder settles it once more
     for settling in (jobs.complete(claim.id, claim.token), jobs.retry(claim.id, claim.token)):
         with pytest.raises(emq.Stale):
             await settling
 
-    # then it stays where it is
     assert await jobs.counts() == counts
     assert await make.field(claim.id, "state") == state.encode()
 
@@ -195,14 +192,12 @@ async def test_a_token_that_is_no_whole_number_is_refused(jobs: emq.Jobs, make: 
 
 
 async def test_many_are_completed_in_one_flush_each_on_its_own(jobs: emq.Jobs, make: Maker) -> None:
-    # given jobs in every state
     gone, dead, scheduled, stale = (
         await make.gone(), await make.dead(), await make.scheduled(), await make.stale(),
     )  # fmt: skip
     fine = await make.active()
     other = await make.active()
 
-    # when all are completed at once, one of them twice, with an id that is none
     settled = await jobs.complete_many(
         [
             (fine.id, fine.token),
@@ -216,7 +211,6 @@ async def test_many_are_completed_in_one_flush_each_on_its_own(jobs: emq.Jobs, m
         ]
     )
 
-    # then each has its own outcome in its own place
     assert [str(one) for one in settled] == [
         "completed", "gone", "stale", "refused:kind", "stale", "stale", "completed", "gone"
     ]  # fmt: skip

@@ -1,4 +1,4 @@
-"""An operator's hand on a lane: parked, limited, weighed, moved, emptied; the books stay right."""
+"""Pausing, limiting, weighting, reassigning and draining lanes keeps their bookkeeping consistent."""
 
 from __future__ import annotations
 
@@ -134,15 +134,12 @@ async def test_a_weight_of_one_is_what_every_lane_has(lanes: emq.Lanes, make: Ma
 async def test_a_waiting_job_moves_to_another_lane_and_is_counted_there(
     lanes: emq.Lanes, make: Maker
 ) -> None:
-    # given the only job of one lane and one of another
     (id,), (other,) = await fill(lanes, A, 1), await fill(lanes, B, 1)
     await make.unwake()
 
-    # when it moves into a third
     assert await lanes.reassign(id, C) is True
     assert await lanes.reassign(id, C) is False
 
-    # then it waits there at score 0, its old lane is out of the rota, and a claim counts it where it is
     assert await make.score(make.keys.lane(C), id) == 0
     assert await make.field(id, "group") == C.encode()
     assert await make.ring() == [B, C]
@@ -170,7 +167,6 @@ async def test_a_job_in_flight_or_without_a_row_does_not_move(lanes: emq.Lanes, 
 async def test_a_job_outside_of_lanes_moves_into_one(
     lanes: emq.Lanes, jobs: emq.Jobs, make: Maker, state: str
 ) -> None:
-    # given a job that waits outside of lanes, or a lane job that is scheduled or dead
     id = await make.waiting()
     if state != "flat":
         assert await lanes.reassign(id, A)
@@ -180,7 +176,6 @@ async def test_a_job_outside_of_lanes_moves_into_one(
 
     assert await lanes.reassign(id, B) is True
 
-    # then it waits there now, or once it is due
     if state == "scheduled":
         await lanes.promote()
     assert await lanes.depth(B) == (0 if state == "dead" else 1)
@@ -191,7 +186,7 @@ async def test_a_job_outside_of_lanes_moves_into_one(
 async def test_a_drained_lane_is_gone_with_rows_and_logs_and_touches_nothing_else(
     lanes: emq.Lanes, make: Maker
 ) -> None:
-    # given a lane with one job in flight and more waiting than one step removes, beside another lane
+    # More pending jobs than one step removes.
     waiting = await fill(lanes, A, 250)
     flying, sibling = await lanes.claim(), await fill(lanes, B, 1)
     assert flying is not None
@@ -222,7 +217,7 @@ async def test_a_drain_leaves_jobs_of_flows(lanes: emq.Lanes, make: Maker) -> No
 async def test_only_the_named_group_is_reaped_however_many_others_lapsed_before(
     lanes: emq.Lanes, make: Maker
 ) -> None:
-    # given 600 lapsed jobs of one lane, more than a step looks at, and two of another that lapsed later
+    # Another lane has more expired leases than one step examines, and they expired earlier.
     await fill(lanes, A, 600)
     others = await lanes.claim_batch(600, lease_ms=1)
     mine = await fill(lanes, B, 3)
@@ -241,7 +236,6 @@ async def test_only_the_named_group_is_reaped_however_many_others_lapsed_before(
 
 
 async def test_depths_tell_of_every_lane_that_has_work(lanes: emq.Lanes) -> None:
-    # given lanes in the rota, parked, and at their limit, and one that is named and empty
     for group, count in ((A, 3), (B, 2), (C, 4)):
         await fill(lanes, group, count)
     await lanes.pause(A)

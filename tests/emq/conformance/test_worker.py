@@ -1,4 +1,4 @@
-"""A worker serves lanes and what is outside of them: woken by any lane, never past a limit, whoever is killed."""
+"""Workers and lanes: wake-ups, attempts, and limits that hold even if a worker is killed."""
 
 from __future__ import annotations
 
@@ -25,7 +25,6 @@ from tests.emq.runtime.working import running
 async def test_one_worker_serves_lanes_and_what_is_outside_of_them(
     conn: emq.Connector, lanes: emq.Lanes, jobs: emq.Jobs
 ) -> None:
-    # given jobs of three kinds
     expected = dict.fromkeys(await fill(lanes, A, 5), A) | dict.fromkeys(await fill(lanes, B, 5), B)
     flat = ids(5)
     await jobs.enqueue_many([(id, b"x") for id in flat])
@@ -34,11 +33,9 @@ async def test_one_worker_serves_lanes_and_what_is_outside_of_them(
     async def handle(job: emq.HeldJob) -> None:
         given[job.id] = job.group
 
-    # when one worker runs
     async with running(emq.Worker(conn.queue(lanes.name), handle)) as worker:
         await until(lambda: worker.stats.completed == 15)
 
-    # then it was given all, each with its lane, and nothing is left
     assert given == expected | dict.fromkeys(flat)
     assert await keys_of(conn, lanes.name) == ["metrics:completed"]
 
@@ -49,7 +46,6 @@ async def test_one_worker_serves_lanes_and_what_is_outside_of_them(
 async def test_a_parked_worker_wakes_on_new_work_wherever_it_is(
     conn: emq.Connector, lanes: emq.Lanes, jobs: emq.Jobs, make: Maker, where: str
 ) -> None:
-    # given a worker that is parked for a long time, and a lane that is parked and one at its limit
     seen = asyncio.Event()
 
     async def handle(job: emq.HeldJob) -> None:
@@ -62,7 +58,7 @@ async def test_a_parked_worker_wakes_on_new_work_wherever_it_is(
     held = await lanes.claim()
     assert held is not None
     await make.unwake()
-    # and a consumer of EchoMQ's that has waited for longer, and takes the first token in its list
+    # An EchoMQ consumer has been waiting longer, so it takes the first token from the shared list.
     foreign = asyncio.create_task(
         conn.block_pop(make.keys.wake, 60) if where != "EchoMQ's lane" else seen.wait()
     )
@@ -71,7 +67,6 @@ async def test_a_parked_worker_wakes_on_new_work_wherever_it_is(
         await until(lambda: worker._waiting is not None)
         assert not seen.is_set()
 
-        # when work comes up
         if where == "new lane":
             await fill(lanes, C, 1)
         elif where == "flat":
@@ -87,7 +82,6 @@ async def test_a_parked_worker_wakes_on_new_work_wherever_it_is(
             await make.in_lane(C)
             await conn.command("LPUSH", make.keys.wake, "1")
 
-        # then it is served at once
         async with asyncio.timeout(60):
             await seen.wait()
     foreign.cancel()
@@ -96,7 +90,6 @@ async def test_a_parked_worker_wakes_on_new_work_wherever_it_is(
 async def test_a_handler_that_says_later_frees_the_lane_and_spends_no_attempt(
     conn: emq.Connector, lanes: emq.Lanes
 ) -> None:
-    # given a lane in order, whose first job must wait three times, with two attempts allowed
     first, second = await fill(lanes, A, 2)
     await lanes.limit(A, 1)
     seen: list[tuple[str, int, int]] = []
@@ -108,16 +101,14 @@ async def test_a_handler_that_says_later_frees_the_lane_and_spends_no_attempt(
 
     options = emq.WorkerOptions(beat_ms=50, max_attempts=2)
     async with running(emq.Worker(conn.queue(lanes.name), handle, options=options)) as worker:
-        # when it waits, the second is served meanwhile
         await until(lambda: worker.stats.completed == 1)
 
-        # when its time comes, again and again
         for delays in (1, 2, 3):
             await until(lambda: worker.stats.delayed == delays)  # noqa: B023
             await conn.command("ZADD", Keyspace(lanes.name).schedule, "XX", 1, first)
         await until(lambda: worker.stats.completed == 2)
 
-    # then all its claims were its first attempt
+    # Every claim of the first job was its first attempt.
     assert seen[1][0] == second
     assert [entry[1:] for entry in seen if entry[0] == first] == [(1, 1), (1, 2), (1, 3), (1, 4)]
     assert (worker.stats.delayed, worker.stats.retried, worker.stats.dead) == (3, 0, 0)
@@ -145,7 +136,6 @@ def test_later_takes_whole_milliseconds(delay: int) -> None:
 
 
 async def test_the_number_of_attempts_may_be_each_jobs_own(conn: emq.Connector, lanes: emq.Lanes) -> None:
-    # given a worker whose cap goes by the lane, and fails for one
     one, two, three = [(await fill(lanes, group, 1))[0] for group in (A, B, C)]
 
     def most(claim: emq.Claim) -> int:
@@ -168,7 +158,7 @@ async def test_the_number_of_attempts_may_be_each_jobs_own(conn: emq.Connector, 
 
 
 async def test_lapsed_leases_count_towards_the_attempts(conn: emq.Connector, lanes: emq.Lanes) -> None:
-    # given a job whose lease expired twice while it ran alone
+    # A job whose lease expired twice while it ran alone.
     (id,) = await fill(lanes, A, 1)
     for token in (1, 2):
         await lanes.claim()
@@ -181,7 +171,6 @@ async def test_lapsed_leases_count_towards_the_attempts(conn: emq.Connector, lan
         attempts.append(job.attempt)
         raise RuntimeError("once more")
 
-    # when a worker with three attempts fails it
     options = emq.WorkerOptions(beat_ms=20, max_attempts=3, backoff=fixed(0))
     async with running(emq.Worker(conn.queue(lanes.name), handle, options=options)) as worker:
         await until(lambda: worker.stats.dead == 1)
@@ -190,7 +179,6 @@ async def test_lapsed_leases_count_towards_the_attempts(conn: emq.Connector, lan
 
 
 async def test_one_slow_lane_holds_up_no_other(conn: emq.Connector, lanes: emq.Lanes) -> None:
-    # given one lane whose jobs never end, at a limit of one, and another
     await fill(lanes, A, 50)
     await lanes.limit(A, 1)
     await fill(lanes, B, 50)
@@ -211,7 +199,6 @@ async def test_one_slow_lane_holds_up_no_other(conn: emq.Connector, lanes: emq.L
 async def test_no_lane_is_ever_past_its_limit_with_eight_workers_in_four_processes_one_of_them_killed(
     valkey_url: str, queue: str, tmp_path: Path
 ) -> None:
-    # given 40 lanes with limits of one to three
     async with await emq.connect(valkey_url) as conn:
         lanes = emq.Lanes(conn, queue)
         limits = {group: 1 + at % 3 for at, group in enumerate(groups(40))}
@@ -219,7 +206,6 @@ async def test_no_lane_is_ever_past_its_limit_with_eight_workers_in_four_process
             await lanes.limit(group, limit)
         many = [(group, emq.mint("JOB"), b"") for _ in range(30) for group in limits]
 
-        # when eight workers in four processes serve them, and one process is killed on the way
         notes = [tmp_path / str(at) for at in range(4)]
         workers = [start(valkey_url, queue, path) for path in notes]
         try:
@@ -245,7 +231,7 @@ async def test_no_lane_is_ever_past_its_limit_with_eight_workers_in_four_process
                     worker.kill()
                 worker.wait(60)
 
-        # then no lane was ever past its limit, neither by the books nor in the workers' hands
+        # No lane exceeded its limit, according to either the server's counters or the workers' logs.
         assert killed
         assert over == []
         assert _most_at_once(notes[1:]) <= max(limits.values())
@@ -257,7 +243,7 @@ async def test_no_lane_is_ever_past_its_limit_with_eight_workers_in_four_process
 
 
 def _most_at_once(notes: Sequence[Path], group: str | None = None) -> int:
-    """The most jobs of one lane that were in hands at one moment."""
+    """Return the peak number of concurrent jobs in one lane, from the workers' logs."""
     changes = []
     for path in notes:
         for line in path.read_text().splitlines():

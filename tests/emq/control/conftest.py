@@ -1,4 +1,4 @@
-"""What an operator's flows share: everything about one queue."""
+"""Fixtures for the tests of admin methods and commands."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A queue under an operator's hand: looked at, paused, drained, obliterated; one job seen, changed, removed."""
+"""Queue administration: states, counts, ages, draining and obliterating."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from tests.emq.lanes.books import A, B, C, fill, keys_of, wrong
 
 
 async def in_every_state(make: Maker, lanes: emq.Lanes) -> dict[str, str]:
-    """A job in each state, one of them in a lane."""
+    """Create a job in each state, plus one in a lane, and return their ids by state."""
     made = {"dead": (await make.dead()).id, "scheduled": (await make.scheduled()).id}
     made["active"] = (await make.active()).id
     made["pending"] = await make.waiting()
@@ -65,7 +65,6 @@ async def test_a_row_in_no_set_is_unknown_and_a_parent_of_a_flow_waits(admin: Ad
 async def test_counts_are_of_every_state_lanes_included_in_one_round_trip(
     admin: Admin, make: Maker, lanes: emq.Lanes, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    # given jobs in every state, and lanes in the rota, parked and at their limit
     await in_every_state(make, lanes)
     await make.conn.command("HINCRBY", make.keys.metric("completed"), "count", 7)
     await fill(lanes, B, 3)
@@ -93,7 +92,6 @@ async def test_more_lanes_than_one_look_takes_in_are_counted_all_the_same(
 
 
 async def test_ages_are_those_of_the_oldest_ids(admin: Admin, make: Maker, lanes: emq.Lanes) -> None:
-    # given two waiting jobs, minted an hour and a minute ago, a lane job of two hours and one that is due
     now = await make.server_ms()
 
     def minted(ago_ms: int) -> str:
@@ -116,7 +114,6 @@ async def test_ages_are_those_of_the_oldest_ids(admin: Admin, make: Maker, lanes
 
 
 async def test_a_lease_that_lapsed_is_as_old_as_its_lapse(admin: Admin, make: Maker) -> None:
-    # given a job in flight, and one whose lease lapsed a minute ago
     await make.active()
     lapsed, now = (await make.active()).id, await make.server_ms()
     assert (await admin.ages()).lapsed is None
@@ -143,7 +140,7 @@ async def test_throughput_is_told_by_two_looks_at_the_counters(admin: Admin, mak
 async def test_a_drain_removes_what_waits_and_nothing_else(
     admin: Admin, make: Maker, lanes: emq.Lanes, scheduled: bool, lanes_too: bool, gone: int
 ) -> None:
-    # given jobs in every state, more waiting than one step removes, one with a log
+    # More pending jobs than one step removes.
     made = await in_every_state(make, lanes)
     await emq.Jobs(make.conn, lanes.name).enqueue_many([(id, b"") for id in ids(250)])
     await fill(lanes, B, 1)
@@ -189,7 +186,7 @@ async def test_only_a_paused_queue_without_jobs_in_flight_is_obliterated(
 async def test_an_obliteration_leaves_nothing_whatever_there_was_and_touches_no_other_queue(
     admin: Admin, make: Maker, lanes: emq.Lanes
 ) -> None:
-    # given everything a queue can have, also what only a foreign client makes, and a neighbour with a longer name
+    # Create every kind of key, including EchoMQ's, and a second queue whose name has the same prefix.
     await in_every_state(make, lanes)
     await fill(lanes, C, 3)
     await lanes.limit(C, 1)
@@ -217,11 +214,9 @@ async def test_an_obliteration_leaves_nothing_whatever_there_was_and_touches_no_
     neighbour = emq.Jobs(make.conn, lanes.name + "x")
     await neighbour.enqueue(emq.mint("JOB"), b"")
 
-    # when it is obliterated
     await admin.pause()
     assert await admin.obliterate(force=True) is True
 
-    # then nothing is left, and the queue can be used anew
     assert await keys_of(make.conn, lanes.name) == []
     assert await neighbour.pending_size() == 1
     assert await admin.paused() is False
@@ -229,11 +224,9 @@ async def test_an_obliteration_leaves_nothing_whatever_there_was_and_touches_no_
 
 
 async def test_an_obliteration_goes_on_where_it_was_stopped(admin: Admin, lanes: emq.Lanes) -> None:
-    # given more keys than the budget lets it look at in one go
     await lanes.enqueue_many([(A, id, b"") for id in ids(3_000)])
     await admin.pause()
 
-    # when it is stopped by its budget, then the pause still stands, and calling again ends it
     calls = 1
     while not await admin.obliterate(budget=1_000):
         assert await admin.paused()

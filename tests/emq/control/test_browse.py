@@ -1,4 +1,4 @@
-"""What there is: the queues of a server, and the jobs of one in each state, the newest first, page by page."""
+"""Listing queues, and paging through a queue's jobs in each state, newest first."""
 
 from __future__ import annotations
 
@@ -12,7 +12,6 @@ from tests.emq.lanes.books import A, B
 
 
 async def test_every_queue_with_a_job_or_a_count_is_named_once(make: Maker, queue: str) -> None:
-    # given queues of which one has jobs, one only a lane, one only what it counted, and one nothing
     flat, laned, counted, empty = (f"{queue}.{name}" for name in ("flat", "laned", "counted", "empty"))
     await make.conn.queue(flat).enqueue_many([(id, b"") for id in ids(20)])
     await make.conn.queue(laned).lanes.enqueue(A, emq.mint("JOB"), b"")
@@ -27,7 +26,6 @@ async def test_every_queue_with_a_job_or_a_count_is_named_once(make: Maker, queu
 async def test_what_waits_is_browsed_newest_first_in_lanes_and_outside_of_them(
     admin: Admin, make: Maker, lanes: emq.Lanes
 ) -> None:
-    # given twelve jobs, one after the other into two lanes and none
     minted = ids(12)
     for at, id in enumerate(minted):
         if at % 3:
@@ -36,12 +34,10 @@ async def test_what_waits_is_browsed_newest_first_in_lanes_and_outside_of_them(
             await make.jobs.enqueue(id, f"{at}")
     await lanes.pause(B)
 
-    # when all pages of five are read
     pages = [await admin.browse(limit=5)]
     while len(pages[-1]) == 5:
         pages.append(await admin.browse(limit=5, before=pages[-1][-1].id))
 
-    # then
     seen = [job for page in pages for job in page]
     assert [job.id for job in seen] == minted[::-1]
     assert [job.payload for job in seen] == [f"{at}".encode() for at in range(11, -1, -1)]
@@ -70,7 +66,6 @@ async def test_the_dead_tell_why_the_scheduled_when_and_the_active_until_when(
 
 
 async def test_parents_that_wait_are_counted_and_found(admin: Admin, make: Maker) -> None:
-    # given two parents, of which one dies with its child
     parents, children = ids(2), ids(2)
     for parent, child in zip(parents, children, strict=True):
         await make.jobs.flows.enqueue(emq.Flow((parent, b"p"), [(child, b"")]))
@@ -79,7 +74,6 @@ async def test_parents_that_wait_are_counted_and_found(admin: Admin, make: Maker
     assert claim is not None
     await make.jobs.retry(claim.id, claim.token, max_attempts=1)
 
-    # then the other is there alone, until both wait again
     assert [job.id for job in await admin.browse("parents")] == [parents[1]]
     await make.jobs.dead_letters.requeue(parents[0])
     assert (await admin.counts()).parents == 2

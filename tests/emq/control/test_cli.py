@@ -1,4 +1,4 @@
-"""The `emq` command: every verb on a real queue, as a person reads it and as a program does; errors in a sentence."""
+"""The `emq` command: text and JSON output of every subcommand, and one-line errors."""
 
 from __future__ import annotations
 
@@ -49,11 +49,11 @@ class Done:
 
 
 class Written(io.StringIO):
-    """What is written to stderr."""
+    """A stderr buffer with its own class, so that a test can patch ``isatty``."""
 
 
 def run_here(arguments: tuple[str, ...], input: str | io.StringIO, code: int) -> Done:
-    """Run the command's own entry in this process, as the shell would."""
+    """Run the command's entry point in this process, check its exit code and return its output."""
     out, err, ended = io.StringIO(), Written(), 0
     before = sys.argv, sys.stdin
     sys.argv, sys.stdin = ["emq", *arguments], io.StringIO(input) if isinstance(input, str) else input
@@ -70,7 +70,7 @@ def run_here(arguments: tuple[str, ...], input: str | io.StringIO, code: int) ->
 
 @pytest.fixture
 def emq_(valkey_url: str, queue: str, monkeypatch: pytest.MonkeyPatch) -> Run:
-    """Runs `emq VERB QUEUE ...` against the server."""
+    """A function that runs `emq SUBCOMMAND QUEUE ...` against the server."""
     for name, value in {"REDIS_URL": valkey_url, "COLUMNS": "160", "TERM": "dumb"}.items():
         monkeypatch.setenv(name, value)
 
@@ -81,7 +81,7 @@ def emq_(valkey_url: str, queue: str, monkeypatch: pytest.MonkeyPatch) -> Run:
 
 
 def lines(done: Done) -> list[dict[str, Any]]:
-    """The JSON objects that were printed."""
+    """Parse stdout as one JSON object per line."""
     return [json.loads(line) for line in done.stdout.splitlines()]
 
 
@@ -104,7 +104,7 @@ async def test_stats_tell_of_every_state_and_of_a_pause(emq_: Run, made: Maker, 
 
 
 async def test_stats_say_what_needs_somebody(emq_: Run, made: Maker, queue: str) -> None:
-    # given a queue without a worker: jobs of an hour ago wait, are due, and were in the hands of somebody who is gone
+    # No worker is running, so jobs become overdue and leases expire.
     assert lines(await emq_("stats", "--json"))[0]["notes"] == []
     await made.dead()
     await made.lapsed()
@@ -117,7 +117,6 @@ async def test_stats_say_what_needs_somebody(emq_: Run, made: Maker, queue: str)
     await made.conn.command("DEL", made.keys.active)
     await made.jobs.enqueue(encode("JOB", (hour_ago - 1_704_067_200_000) << 22), b"")
 
-    # when, then
     shown = (await emq_("stats")).stdout
     assert "none is active" in shown
     await emq_("rate", "90", "--per", "1m")
@@ -131,7 +130,7 @@ async def test_stats_say_what_needs_somebody(emq_: Run, made: Maker, queue: str)
 async def test_what_takes_long_tells_a_person_how_far_it_is(
     emq_: Run, made: Maker, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    # given more jobs than one step removes, a terminal, and a clock that runs
+    # A terminal, and a clock that advances on every reading.
     monkeypatch.setattr("emq.cli.shell.time", Mock(monotonic=Mock(side_effect=itertools.count())))
     monkeypatch.setattr(Written, "isatty", lambda _: True)
     for verb in (("drain", "--yes"), ("drain", "--yes", "--json")):
@@ -168,7 +167,6 @@ async def test_peek_shows_what_comes_next_and_claims_nothing(emq_: Run, made: Ma
 async def test_peek_takes_lanes_in_turn_and_leaves_those_out_that_are_not_served(
     emq_: Run, made: Maker, queue: str
 ) -> None:
-    # given lanes of which one is paused, and a job outside of them
     lanes = emq.Lanes(made.conn, queue)
     a, b = await fill(lanes, A, 3), await fill(lanes, B, 1)
     await fill(lanes, emq.group("PLR", 77), 1)
@@ -203,14 +201,11 @@ async def test_job_shows_a_row_and_its_log_and_says_when_there_is_none(
 async def test_a_job_that_was_completed_is_told_with_how_long_its_id_stays_taken(
     emq_: Run, made: Maker
 ) -> None:
-    # given
     claim = await made.active()
     await made.jobs.complete(claim.id, claim.token)
 
-    # when
     (found,) = lines(await emq_("job", claim.id, "--json"))
 
-    # then
     assert (found["state"], found["log"]) == ("completed", [])
     assert 0 < found["remembered_ms"] <= 300_000
     shown = (await emq_("job", claim.id)).stdout
@@ -223,7 +218,9 @@ async def test_a_dead_job_is_told_with_moments_and_its_payload(emq_: Run, made: 
     await made.conn.queue(made.jobs.name).admin.update_data(id, "to nobody")
     shown = (await emq_("job", id)).stdout
     year = f"{datetime.now(UTC):%Y-}"
-    assert len([line for line in shown.splitlines() if year in line]) == 2  # its death, and its one failure
+    assert (
+        len([line for line in shown.splitlines() if year in line]) == 2
+    )  # the time of death and of its one failure
     assert "claim 1:" in shown
     assert "to nobody" in (await emq_("dead")).stdout
 
@@ -237,17 +234,14 @@ async def test_a_lane_of_a_text_is_named_by_that_text(emq_: Run, made: Maker, qu
 
 
 async def test_queues_and_their_newest_jobs_are_shown(emq_: Run, made: Maker, queue: str) -> None:
-    # given
     old, new = await made.waiting(b"one"), await made.waiting(b"two")
     dead = f"{queue}.dead"
     doomed = await Maker(made.conn, dead).dead()
     await made.conn.command("SET", Keyspace(f"broken.{queue}").pending, "no zset")
 
-    # when
     listed = await asyncio.to_thread(run_here, ("queues", "--json"), "", 0)
     shown = (await asyncio.to_thread(run_here, ("queues",), "", 0)).stdout
 
-    # then
     found = {one["queue"]: one for one in lines(listed) if one["queue"].startswith(queue)}
     assert {name: (one["waiting"], one["dead"], one["paused"]) for name, one in found.items()} == {
         queue: (2, 0, False),
@@ -268,16 +262,13 @@ HOSTILE = "\x1b]0;owned\x07\x1b[2J\x9b31m\r\u202eelif\x7f"
 
 
 async def test_what_others_wrote_does_not_steer_the_terminal(emq_: Run, made: Maker, queue: str) -> None:
-    # given a job and a dead one that try
     doomed = await made.active()
     await emq.Jobs(made.conn, queue).retry(doomed.id, doomed.token, delay_ms=0, max_attempts=1, error=HOSTILE)
     job = await made.waiting(HOSTILE.encode())
 
     for words in (["peek"], ["job", job], ["job", doomed.id], ["dead"]):
-        # when
         shown, told = await emq_(*words), await emq_(*words, "--json")
 
-        # then
         for said in (shown.stdout, told.stdout):
             assert "owned" in said
             assert not set(said) & (set(HOSTILE) - set("]0;owned[2J31melif"))
@@ -300,7 +291,6 @@ async def test_jobs_are_cancelled(emq_: Run, made: Maker, queue: str) -> None:
 
 
 async def test_dead_letters_are_listed_requeued_and_removed(emq_: Run, made: Maker, queue: str) -> None:
-    # given three dead jobs and one that waits
     letters = made.conn.queue(queue).dead_letters
     one, two, three = [(await made.dead()).id for _ in range(3)]
     waiting = await made.waiting()
@@ -311,12 +301,10 @@ async def test_dead_letters_are_listed_requeued_and_removed(emq_: Run, made: Mak
     ]
     assert two in (await emq_("dead")).stdout
 
-    # when one is requeued, and one that is not dead
     done = await emq_("requeue", one, waiting, code=1)
     assert done.stdout == f"{one} requeued\n"
     assert done.stderr.endswith(f"\nemq: {waiting} not dead\n")
 
-    # when one is removed, and all that are left requeued
     await emq_("remove", two, "--yes")
     assert "Requeued 1 " in (await emq_("requeue", "--all")).stdout
     assert await letters.count() == 0
@@ -423,11 +411,10 @@ async def test_repeats_are_listed_with_their_schedule_and_next_time(
 
 
 async def test_what_became_of_each_job_is_an_object_a_line(emq_: Run, made: Maker) -> None:
-    # given two dead jobs, one that waits, and one that is nowhere
     one, two = (await made.dead()).id, (await made.dead()).id
     waiting, gone = await made.waiting(), ids(1)[0]
 
-    # when, then: those with which it did not work are told too, and the exit code says so
+    # Failures are listed too, and set the exit code.
     requeued = await emq_("requeue", one, waiting, gone, "--json", code=1)
     assert lines(requeued) == [
         {"id": one, "outcome": "requeued"},
@@ -443,7 +430,6 @@ async def test_what_became_of_each_job_is_an_object_a_line(emq_: Run, made: Make
 
 
 async def test_what_became_of_a_queue_or_a_lane_is_an_object(emq_: Run, made: Maker, queue: str) -> None:
-    # given
     dead = (await made.dead()).id
     await made.conn.command("HSET", made.keys.job(dead), "dead_at", 1_000)
     await made.waiting()
@@ -468,7 +454,6 @@ async def test_what_became_of_a_queue_or_a_lane_is_an_object(emq_: Run, made: Ma
         (("obliterate", "--yes"), {**the_queue, "outcome": "gone"}),
     ]
 
-    # when, then
     for words, object in said:
         assert lines(await emq_(*words, "--json")) == [object]
 
@@ -480,20 +465,19 @@ async def test_every_verb_speaks_json() -> None:
 
 
 class Terminal(io.StringIO):
-    """An input that a person types."""
+    """A stdin that reports itself as a terminal."""
 
     def isatty(self) -> bool:
         return True
 
 
 async def test_what_cannot_be_undone_asks_a_person_first(emq_: Run, made: Maker, queue: str) -> None:
-    # given jobs, and somebody at a terminal who says no
     id = await made.waiting()
     for verb in (("drain",), ("remove", id), ("purge", "--older", "1s"), ("obliterate",)):
         await emq_(*verb, input=Terminal("n\n"), code=1)
     assert await made.members(made.keys.pending) == [id]
 
-    # when the answer is yes, or nobody is there to be asked, or it was said before
+    # The command proceeds on "y", without a terminal, or with --yes.
     assert "Deleted 1 job" in (await emq_("drain", input=Terminal("y\n"))).stdout
     await made.waiting()
     await fill(emq.Lanes(made.conn, queue), A, 2)

@@ -1,4 +1,4 @@
-"""The console: every page of a queue whatever is in it, buttons that steer it, and who is let in."""
+"""The web console: its pages, its actions and access control."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ async def get(site: console.Site, path: str, **query: str) -> Page:
 async def press(
     site: console.Site, path: str, do: str, query: dict[str, str] | None = None, **form: str | list[str]
 ) -> str:
-    """What the console says after a button."""
+    """Submit an action and return the status message that the console shows."""
     filled = {name: [value] if isinstance(value, str) else value for name, value in form.items()}
     path_, query = tuple(path.split("/")), query or {}
     page = await site.answer(Request(path_, query, {"do": [do], **filled}))
@@ -60,7 +60,7 @@ async def press(
 
 
 async def test_every_page_shows_what_there_is_as_text(make: Maker, lanes: emq.Lanes, queue: str) -> None:
-    # given jobs in every state, with payloads that are no fun, and a queue that cannot be counted
+    # Jobs in every state with awkward payloads, and a corrupt queue.
     site, jobs = console.Site(make.conn, [queue, f"{queue}.broken"]), make.conn.queue(queue)
     dead = await make.active()
     await jobs.retry(dead.id, dead.token, max_attempts=1, error=HOSTILE, traceback=HOSTILE)
@@ -74,11 +74,9 @@ async def test_every_page_shows_what_there_is_as_text(make: Maker, lanes: emq.La
     await jobs.flows.enqueue(emq.Flow((emq.mint("JOB"), HOSTILE), [(child, HOSTILE)]))
     await make.conn.command("SET", f"emq:{{{queue}.broken}}:pending", "no zset")
 
-    # when
     pages = [await get(site, "queue"), *[await get(site, f"queue/{queue}/{tab}".rstrip("/")) for tab in TABS]]
     told = [await get(site, f"queue/{queue}/job", id=id) for id in (dead.id, child, *minted)]
 
-    # then
     whole = "".join(page.body for page in [*pages, *told])
     assert {page.status for page in [*pages, *told]} == {200}
     assert "Cannot count its jobs: WRONGTYPE" in pages[0].body
@@ -92,7 +90,6 @@ async def test_every_page_shows_what_there_is_as_text(make: Maker, lanes: emq.La
 
 
 async def test_buttons_steer_the_queue(make: Maker, lanes: emq.Lanes, queue: str) -> None:
-    # given
     site, admin, letters = (
         console.Site(make.conn),
         make.conn.queue(queue).admin,
@@ -102,7 +99,6 @@ async def test_buttons_steer_the_queue(make: Maker, lanes: emq.Lanes, queue: str
     waiting = await make.waiting()
     at = f"queue/{queue}"
 
-    # when, then: dead jobs wait again or go, and who was late is told
     assert await press(site, f"{at}/dead", "requeue") == "No jobs were selected."
     assert (
         await press(site, f"{at}/dead", "requeue", id=[one, waiting])
@@ -135,7 +131,6 @@ def ask(address: str, method: str = "GET", path: str = "/", body: str = "", **he
 
 
 async def test_this_machine_is_let_in_and_pages_of_others_are_not(make: Maker, queue: str) -> None:
-    # given a console with a page of somebody else
     async def greet(request: Request) -> Page:
         return Page("Hello", tag("p", f"hello {'/'.join(request.path)}"))
 
@@ -147,7 +142,6 @@ async def test_this_machine_is_let_in_and_pages_of_others_are_not(make: Maker, q
         async def status(*words: str, **headers: str) -> int:
             return (await asyncio.to_thread(ask, address, *words, **headers)).status
 
-        # when, then
         assert b"hello you" in await asyncio.to_thread(lambda: ask(address, "GET", "/mine/you").read())
         assert await status("GET", "/", Host="localhost:9") == 200, "through a tunnel"
         assert await status("GET", "/", Host="evil.example") == 403, "a name that leads here"
@@ -174,12 +168,11 @@ async def test_others_have_to_know_the_token(make: Maker, queue: str) -> None:
         token = urlsplit(address).query
         assert len(token) > 30
 
-        # when: without, with a wrong one, with the right one
         without = await asyncio.to_thread(ask, address)
         wrong = await asyncio.to_thread(ask, address, "POST", "/", urlencode({"token": "Ω" * 20}))
         right = await asyncio.to_thread(ask, address, "GET", f"/?{token}")
 
-        # then: a cookie that does not tell it, and an address without it
+        # The token is exchanged for a cookie that does not contain it, and is removed from the URL.
         assert (without.status, wrong.status, right.status) == (401, 401, 303)
         assert queue not in without.read().decode()
         cookie = right.headers["Set-Cookie"]

@@ -1,4 +1,4 @@
-"""Dead letters: why, since when, what came before; sent back to where they came from; removed by hand or by age."""
+"""Dead letters: their details, requeueing, removal and purging."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from tests.emq.lanes.books import A, fill, wrong
 
 
 async def buried(lanes: emq.Lanes, group: str, reason: str = "no hope", failures: int = 1) -> str:
-    """A job of a lane that failed so often, and died."""
+    """Enqueue a lane job, fail it ``failures`` times so that it dies, and return its id."""
     await fill(lanes, group, 1)
     for attempt in range(1, failures + 1):
         claim = await lanes.claim()
@@ -50,20 +50,18 @@ async def test_a_dead_letter_keeps_its_reason_its_history_and_its_lane(
 async def test_a_dead_letter_shows_where_its_last_failure_was_and_no_other(
     lanes: emq.Lanes, letters: DeadLetters, make: Maker
 ) -> None:
-    # given a job with a traceback longer than is kept
     one = await make.active()
     await lanes.retry(one.id, one.token, max_attempts=1, error="no", traceback="x" * 9_000 + "the end")
     (letter,) = await letters.browse()
     assert (len(letter.traceback), letter.traceback[-8:]) == (4_000, "xthe end")
 
-    # when another claims it, whose failure leaves none, as with a foreign client
+    # Another client claims the job and fails it without storing a traceback.
     await make.conn.command("HINCRBY", make.keys.job(one.id), "attempts", 1)
 
-    # then it is not taken for that one's
     (letter,) = await letters.browse()
     assert letter.traceback == ""
 
-    # and who lets the job wait again removes it
+    # Requeueing deletes the stored traceback.
     await letters.requeue(one.id)
     assert await make.field(one.id, "traceback") is None
 
@@ -85,14 +83,11 @@ async def test_the_dead_are_browsed_by_pages_in_mint_order(lanes: emq.Lanes, let
 async def test_a_requeued_job_waits_in_its_lane_with_all_its_attempts_before_it(
     lanes: emq.Lanes, letters: DeadLetters, make: Maker
 ) -> None:
-    # given a job that died in its third attempt
     id = await buried(lanes, A, failures=3)
     await make.unwake()
 
-    # when it is requeued
     await letters.requeue(id)
 
-    # then it waits in its lane, a worker is woken, and its reason is history
     assert await make.members(make.keys.lane(A)) == [id]
     assert await make.wakes() == 1
     assert await make.field(id, "last_error") is None
@@ -100,7 +95,7 @@ async def test_a_requeued_job_waits_in_its_lane_with_all_its_attempts_before_it(
     assert (await make.field(id, "history") or b"").count(b"\n") == 2
     assert await wrong(make.conn, lanes.name) == []
 
-    # and it has three attempts again, under tokens that nobody had before
+    # It has three attempts again, and its tokens keep increasing.
     for attempt in (1, 2, 3):
         claim = await lanes.claim()
         assert claim is not None
@@ -198,7 +193,7 @@ async def test_a_dead_job_is_removed_with_its_log(
 async def test_what_died_before_a_moment_is_purged_and_nothing_else(
     lanes: emq.Lanes, letters: DeadLetters, make: Maker
 ) -> None:
-    # given jobs that died a day ago, one of them minted long before, one just now, and one of a foreign client
+    # The last two jobs were dead-lettered by another client, which stores no time of death.
     old, older, new = [await buried(lanes, A) for _ in range(3)]
     day_ms = 86_400_000
     now = await make.server_ms()
@@ -211,10 +206,9 @@ async def test_what_died_before_a_moment_is_purged_and_nothing_else(
         await make.conn.command(*row)
         await make.conn.command("ZADD", make.keys.dead, 0, id)
 
-    # when what died more than two days ago is purged
     removed = await letters.purge(before=datetime.now(UTC) - timedelta(days=2))
 
-    # then by the time of death where one is kept, else by the id
+    # Without a time of death, the id's timestamp is used.
     assert removed == 2
     assert sorted(letter.id for letter in await letters.browse()) == sorted([old, new, foreign_new])
     assert await make.conn.command("EXISTS", make.keys.job(older), make.keys.job(foreign_old)) == 0
@@ -225,7 +219,7 @@ async def test_what_died_before_a_moment_is_purged_and_nothing_else(
 async def test_a_death_after_echomq_let_the_job_live_again_is_not_that_of_before(
     lanes: emq.Lanes, letters: DeadLetters, make: Maker
 ) -> None:
-    # given a job that died long ago, which EchoMQ requeued, claimed, found stalled and buried
+    # The job died long ago. EchoMQ then requeued it, claimed it and dead-lettered it as stalled.
     id = await buried(lanes, A)
     row = make.keys.job(id)
     await make.conn.command("HSET", row, "dead_at", 1_000)
@@ -233,7 +227,7 @@ async def test_a_death_after_echomq_let_the_job_live_again_is_not_that_of_before
     await make.conn.command("HINCRBY", row, "attempts", 1)
     await make.conn.command("HSET", row, "stalled", 1, "lapses", 2)
 
-    # then nobody knows when it died, and it is as old as its id
+    # The time of death is unknown, so purge uses the id's timestamp.
     (letter,) = await letters.browse()
     assert (letter.died_ms, letter.stalled) == (None, 3)
     assert await letters.purge(before=datetime.now(UTC) - timedelta(days=1)) == 0

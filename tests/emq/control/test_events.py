@@ -1,4 +1,4 @@
-"""Events: told by hosts after the verdict, always valid JSON, heard by whoever listens, over broken connections too."""
+"""Events: published after settling, always valid JSON, and received across reconnects."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ class Listener:
 
 @contextlib.asynccontextmanager
 async def listening(conn: emq.Connector, queue: str) -> AsyncIterator[Listener]:
-    """A listener whose subscription stands; what it raises is raised here."""
+    """Yield a listener once it has subscribed, and fail if it ends early."""
     listener = Listener(conn, queue)
     task = asyncio.create_task(listener.run())
     try:
@@ -102,7 +102,6 @@ def test_what_is_no_event_is_passed_over(data: bytes) -> None:
 async def test_a_worker_tells_what_its_jobs_came_to(
     conn: emq.Connector, lanes: emq.Lanes, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given four jobs of different fates
     done, later, again, hopeless = await enqueued(jobs, 4)
 
     async def handle(job: emq.HeldJob) -> None:
@@ -113,11 +112,9 @@ async def test_a_worker_tells_what_its_jobs_came_to(
         if job.id == hopeless:
             raise emq.Dead("never")
 
-    # when somebody listens
     async with listening(conn, queue) as listener, running(emq.Worker(conn.queue(queue), handle)):
         await until(lambda: len(listener.heard) == 4)
 
-    # then each end is told once, after the server agreed
     told = {event.job: (event.name, dict(event.fields)) for event in listener.heard}
     assert told == {
         done: ("completed", {}),
@@ -145,7 +142,6 @@ async def test_a_worker_that_stops_at_once_still_tells_of_its_last_job(
 async def test_a_job_that_was_somebody_elses_is_not_told_of(
     conn: emq.Connector, lanes: emq.Lanes, queue: str
 ) -> None:
-    # given a job that is removed while it is worked on, and one that is not
     gone, stays = await fill(lanes, A, 2)
     admin = conn.queue(queue).admin
 
@@ -175,13 +171,13 @@ async def test_a_worker_tells_nothing_when_it_is_told_not_to_or_nobody_listens(
     async def handle(job: emq.HeldJob) -> None:
         return None
 
-    # nobody listens
+    # No listener.
     await enqueued(jobs, 3)
     async with running(emq.Worker(conn.queue(queue), handle)) as worker:
         await until(lambda: worker.stats.completed == 3)
     assert published == []
 
-    # it is told not to
+    # A listener, but events are off.
     async with listening(conn, queue):
         await enqueued(jobs, 3)
         silent = emq.Worker(conn.queue(queue), handle, options=emq.WorkerOptions(events=False))
@@ -189,7 +185,7 @@ async def test_a_worker_tells_nothing_when_it_is_told_not_to_or_nobody_listens(
             await until(lambda: worker.stats.completed == 3)
         assert published == []
 
-        # somebody listens
+        # A listener, and events are on.
         await enqueued(jobs, 3)
         async with running(emq.Worker(conn.queue(queue), handle)):
             await until(lambda: len(published) > 0)
@@ -214,20 +210,17 @@ async def test_an_event_about_no_job_is_refused(conn: emq.Connector, queue: str)
 
 
 async def test_a_listener_outlives_cut_connections(valkey_url: str, queue: str) -> None:
-    # given a listener behind a proxy, and a publisher that is not
     async with FaultProxy(valkey_url) as proxy, await emq.connect(valkey_url) as direct:  # noqa: SIM117
         async with await emq.connect(proxy.url) as conn, listening(conn, queue) as listener:
             events, one, two = direct.queue(queue).events, *ids(2)
             await events.publish("completed", one)
             await until(lambda: len(listener.heard) == 1)
 
-            # when the line is cut, and nothing can be heard for a while
             listener.ready.clear()
             proxy.cut()
             async with asyncio.timeout(60):
                 await listener.ready.wait()
 
-            # then it listens again by itself
             await events.publish("completed", two)
             await until(lambda: len(listener.heard) == 2)
 
@@ -271,13 +264,11 @@ async def test_a_listener_on_another_event_loop_than_its_connector_is_told(
 async def test_a_line_that_is_dead_without_a_word_is_found_out(
     own_real_server: ServerProcess, queue: str
 ) -> None:
-    # given a subscription that wants a sign of life each 50 ms
     async with await emq.connect(own_real_server.url) as conn:
         server = await conn._topology.server(0)
         ear = Subscription(server, await server.take(), beat_s=0.05)
         await ear.subscribe(Keyspace(queue).events, 60)
 
-        # when the server is there and answers nothing
         own_real_server.pause()
         try:
             assert await asyncio.wait_for(ear.next(), 60) is None
@@ -291,7 +282,7 @@ async def test_signs_of_life_are_no_events(own_real_server: ServerProcess, queue
         server = await conn._topology.server(0)
         ear = Subscription(server, await server.take(), beat_s=2)
         await ear.subscribe(Keyspace(queue).events, 60)
-        await asyncio.sleep(4.8)  # two signs of life
+        await asyncio.sleep(4.8)  # two heartbeats
         await conn.queue(queue).events.publish("completed", emq.mint("JOB"))
 
         assert b"completed" in (await asyncio.wait_for(ear.next(), 60) or b"")

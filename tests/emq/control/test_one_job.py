@@ -1,4 +1,4 @@
-"""One job under an operator's hand: another payload, its progress, its log, its removal from wherever it is."""
+"""Admin methods for one job: payload, progress, log and removal."""
 
 from __future__ import annotations
 
@@ -56,7 +56,6 @@ async def test_every_verb_about_a_job_that_is_gone_says_so_and_makes_no_row(
 async def test_a_job_is_removed_from_wherever_it_is_and_the_books_stay_right(
     admin: Admin, make: Maker, lanes: emq.Lanes, place: str
 ) -> None:
-    # given a job somewhere, in a lane with a limit of one where it has one
     if place.startswith("lane"):
         id, other = await fill(lanes, A, 2)
         await lanes.limit(A, 1)

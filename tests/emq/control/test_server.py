@@ -1,4 +1,4 @@
-"""`emq server`: a queue server in the foreground, which keeps its jobs for the next time."""
+"""`emq server`: a persistent queue server that runs in the foreground."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def start(port: int, folder: Path) -> subprocess.Popen[str]:
 
 @contextmanager
 def serving(port: int, folder: Path) -> Iterator[int]:
-    """The server's own process, while the command runs; a signal ends both."""
+    """Run the command and yield the server's pid. Afterwards, check that SIGTERM stops both."""
     process = start(port, folder)
     assert process.stdout is not None
     try:
@@ -48,18 +48,15 @@ def serving(port: int, folder: Path) -> Iterator[int]:
 
 
 async def test_a_server_that_was_ended_has_its_jobs_when_it_is_started_again(port, short_folder):
-    # given
     id = emq.mint("JOB")
     with serving(port, short_folder):
         async with emq.connect(f"redis://127.0.0.1:{port}") as conn:
             await conn.queue("mail").enqueue(id, "a letter")
 
-    # when
     with serving(port, short_folder):
         async with emq.connect(f"redis://127.0.0.1:{port}") as conn:
             claim = await conn.queue("mail").claim()
 
-    # then
     assert claim is not None
     assert claim.id == id
 

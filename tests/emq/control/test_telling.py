@@ -1,4 +1,4 @@
-"""A publisher's memory: bounded by jobs, the oldest forgotten first, whatever holds it up."""
+"""The event publisher's buffer is bounded and drops its oldest events."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from emq.queue.events import MOST_WAITING, Event, EventPublisher
 
 
 class Unheard:
-    """Stands where events are published: nobody could hear them until now."""
+    """A fake `Events` that records what is published."""
 
     def __init__(self) -> None:
         self.told: list[Event] = []
@@ -21,7 +21,6 @@ class Unheard:
 
 
 async def test_what_does_not_fit_any_more_is_forgotten_the_oldest_first() -> None:
-    # given a publisher that was told of more than it keeps
     events: Any = Unheard()
     publisher = EventPublisher(events, on=True)
     jobs = [str(number) for number in range(MOST_WAITING + 400)]
@@ -29,10 +28,8 @@ async def test_what_does_not_fit_any_more_is_forgotten_the_oldest_first() -> Non
         publisher.publish_many("completed", jobs[at : at + 200])
     publisher.publish("failed", "last", error="no")
 
-    # when it tells at last
     await publisher.flush()
 
-    # then the newest are told, in order, and nothing twice
     told = [event.job for event in events.told]
     assert MOST_WAITING - 200 <= len(told) <= MOST_WAITING
     assert told == [*jobs, "last"][-len(told) :]

@@ -1,4 +1,4 @@
-"""Servers that belong together: a cluster of primaries, a master with a sentinel, a server behind TLS."""
+"""Multi-server test setups: a cluster, a primary with a replica and a sentinel, and TLS certificates."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from tests.servers import LAUNCHER, Kind, ServerProcess, binary_of
 
 
 def free_ports(count: int) -> list[int]:
-    """Ports nobody listens on right now, below the range that outgoing connections are given."""
+    """Return unused ports below the ephemeral range."""
     found: list[int] = []
     seed = os.getpid() * 37 + time.monotonic_ns() // 1_000_000
     for step in range(20_000):
@@ -39,7 +39,7 @@ def free_ports(count: int) -> list[int]:
 
 
 def wait_for(condition: Callable[[], bool], within_s: float = 90.0) -> None:
-    """Ask until it holds; a constellation has no signal to wait for."""
+    """Poll until the condition holds. Cluster and sentinel changes offer no signal to wait for."""
     deadline = time.monotonic() + within_s
     while not condition():
         assert time.monotonic() < deadline, "the constellation did not form"
@@ -47,7 +47,7 @@ def wait_for(condition: Callable[[], bool], within_s: float = 90.0) -> None:
 
 
 class ClusterNode(ServerProcess):
-    """One node of a cluster; reached by tests over its unix socket, by everyone else over TCP."""
+    """A cluster node. The test controls it over a Unix socket; clients and peers use TCP."""
 
     def __init__(self, kind: Kind, folder: Path, port: int, bus_port: int, *options: str) -> None:
         super().__init__(
@@ -63,7 +63,7 @@ class ClusterNode(ServerProcess):
         return self.text("CLUSTER", "MYID")
 
     def text(self, *words: str | int) -> str:
-        """The reply to one command as text, without its first line when it is a bulk."""
+        """Run a command and return its reply as text, without the header of a bulk string."""
         reply = self.command(*words).decode()
         return reply.split("\r\n", 1)[1].strip() if reply.startswith("$") else reply.strip()
 
@@ -90,8 +90,8 @@ class TestCluster:
         bounds = [0, 5461, 10923, 16384]
         for at, node in enumerate(self.primaries):
             node.command("CLUSTER", "ADDSLOTSRANGE", bounds[at], bounds[at + 1] - 1)
-        # Nodes that meet with the same epoch settle it between them for seconds, and a replica that takes over
-        # meanwhile may take an epoch its old primary has as well: then both keep the slots.
+        # Nodes that meet with the same epoch take seconds to resolve the conflict. A replica promoted meanwhile can get
+        # the same epoch as its old primary, and then both keep the slots.
         for epoch, node in enumerate(self.nodes, 1):
             node.command("CLUSTER", "SET-CONFIG-EPOCH", epoch)
         for node in self.nodes[1:]:
@@ -110,12 +110,12 @@ class TestCluster:
         wait_for(lambda: "master_link_status:up" in replica.text("INFO", "replication"))
 
     def catch_up(self, replica: ClusterNode, primary: ClusterNode) -> None:
-        """Wait until ``replica`` has all that ``primary`` was told so far."""
+        """Wait until ``replica`` has received all of ``primary``'s writes so far."""
         wanted = _figure(primary, "master_repl_offset")
         wait_for(lambda: _figure(replica, "slave_repl_offset") >= wanted)
 
     def promote(self, replica: ClusterNode) -> None:
-        """Let ``replica`` take over, whether its primary lives or not; returns when the other primaries know."""
+        """Force ``replica`` to take over, and wait until the other primaries know."""
         replica.command("CLUSTER", "FAILOVER", "TAKEOVER")
         wait_for(lambda: "role:master" in replica.text("INFO", "replication"))
         others = (self.primaries[0], self.primaries[2])
@@ -135,7 +135,7 @@ def _figure(node: ClusterNode, name: str) -> int:
 
 @contextlib.contextmanager
 def clustered(kind: Kind, *options: str) -> Iterator[TestCluster]:
-    """A cluster of a kind of server in a folder of its own; skips where the machine has none of that kind."""
+    """Run a cluster in a temporary folder, or skip the test if that kind of server is not installed."""
     if binary_of(kind) is None:
         pytest.skip(f"this machine has no {kind}")
     folder = Path(tempfile.mkdtemp(prefix="emq-"))
@@ -153,7 +153,7 @@ def _primaries_of(node: ClusterNode) -> str:
 
 
 def put_away(*servers: ServerProcess) -> None:
-    """End servers that may be replicas: asked nicely, one that is writing its own file anew refuses to leave."""
+    """Kill the servers. A replica that is rewriting its append-only file refuses a graceful shutdown."""
     for server in servers:
         if server.process is not None:
             server.kill()
@@ -194,11 +194,11 @@ class Watched:
         wait_for(lambda: self._says("SENTINEL", "REPLICAS", "main").count(b"127.0.0.1") > 0)
 
     def fail_over(self) -> None:
-        """Promote the replica; returns once the sentinel names it."""
+        """Promote the replica and wait until the sentinel reports it as the master."""
         wait_for(lambda: self._says("SENTINEL", "FAILOVER", "main").startswith(b"+OK"))
         named = str(self.ports[self.replica]).encode()
         wait_for(lambda: named in self._says("SENTINEL", "MASTER", "main"))
-        # The sentinel does this as well, ten seconds later.
+        # The sentinel would do this too, but ten seconds later.
         self.master.command("REPLICAOF", "127.0.0.1", self.ports[self.replica])
         wait_for(self._demoted)
 
@@ -211,7 +211,7 @@ class Watched:
     def _demoted(self) -> bool:
         try:
             return b"role:slave" in self.master.command("INFO", "replication")
-        except OSError:  # a server that becomes a replica hangs up on its clients
+        except OSError:  # a server that becomes a replica disconnects its clients
             return False
 
     def _says(self, *words: str) -> bytes:
@@ -225,7 +225,7 @@ class Watched:
 
 
 def start_guarded(program: list[str], folder: Path) -> subprocess.Popen[bytes]:
-    """Start a program that ends with this process, whatever happens."""
+    """Start a program that is killed when this process exits."""
     with (folder / "log").open("ab") as log:
         return subprocess.Popen(
             [sys.executable, "-I", "-S", str(LAUNCHER), "kernel", str(os.getpid()), *program],
@@ -237,7 +237,7 @@ def start_guarded(program: list[str], folder: Path) -> subprocess.Popen[bytes]:
 
 
 def make_certificate(folder: Path) -> tuple[Path, Path]:
-    """A self-signed certificate for 127.0.0.1: (certificate, key)."""
+    """Create a self-signed certificate for 127.0.0.1 and return the paths (certificate, key)."""
     certificate, key = folder / "cert.pem", folder / "key.pem"
     subprocess.run(
         [

@@ -1,4 +1,4 @@
-"""Jobs in any state, made by the shortest honest way; lane jobs by hand where the books are what is tested."""
+"""Create jobs in any state through the API. Lane jobs are written directly, for tests of lane bookkeeping."""
 
 from __future__ import annotations
 
@@ -18,17 +18,17 @@ def ids(count: int) -> list[str]:
 
 
 def pairs(count: int) -> list[tuple[str, bytes]]:
-    """A burst of new jobs."""
+    """Return ``count`` new (id, payload) pairs."""
     return [(id, b"x") for id in ids(count)]
 
 
 def said(outcomes: Sequence[object]) -> list[str]:
-    """What verdicts or settlements read."""
+    """Return verdicts or settlements as strings."""
     return [str(outcome) for outcome in outcomes]
 
 
 async def load_scripts(url: str) -> None:
-    """Let a server know every script, so that a fault that is armed next strikes a call and not its loading."""
+    """Load every script, so that a fault injected next hits a script call and not SCRIPT LOAD."""
     async with await emq.connect(url) as conn:
         await conn.pipeline([("SCRIPT", "LOAD", script(file.stem).text) for file in folder().glob("*.lua")])
 
@@ -47,7 +47,7 @@ class Maker:
         return id
 
     async def active(self, lease_ms: int = 60_000) -> emq.Claim:
-        """A job in flight; the queue must have none waiting."""
+        """Return the claim of a new job. The queue must have no pending jobs."""
         await self.waiting()
         claim = await self.jobs.claim(lease_ms=lease_ms)
         assert claim is not None
@@ -59,7 +59,7 @@ class Maker:
         return claim
 
     async def lapse(self, id: str) -> None:
-        """Let a lease end now, without waiting for it."""
+        """Expire a lease immediately."""
         await self.conn.command("ZADD", self.keys.active, 1, id)
 
     async def reaped(self) -> emq.Claim:
@@ -83,7 +83,7 @@ class Maker:
         return claim
 
     async def stale(self) -> emq.Claim:
-        """A claim whose job somebody else holds by now; its token is no longer the fence."""
+        """Return a claim whose job has since been claimed again under a newer token."""
         claim = await self.reaped()
         again = await self.jobs.claim()
         assert again is not None
@@ -91,7 +91,7 @@ class Maker:
         return claim
 
     async def in_lane(self, group: str, ring: bool = True) -> str:
-        """A job that waits in the lane of ``group``."""
+        """Write a pending job into the lane of ``group`` and return its id."""
         id = emq.mint("JOB")
         row = ("HSET", self.keys.job(id), "state", "pending", "attempts", "0", "payload", "x", "group", group)
         await self.conn.command(*row)
@@ -102,7 +102,7 @@ class Maker:
         return id
 
     async def lane_active(self, group: str) -> emq.Claim:
-        """A job of ``group`` in flight."""
+        """Write an active job of ``group`` and return its claim."""
         id = emq.mint("JOB")
         row = ("HSET", self.keys.job(id), "state", "active", "attempts", "1", "payload", "x", "group", group)
         await self.conn.command(*row)
@@ -121,7 +121,7 @@ class Maker:
         return [group.decode() for group in await self.conn.command("LRANGE", self.keys.ring, 0, -1)]
 
     async def wakes(self) -> int:
-        """Tokens for emq's parked workers."""
+        """Return the number of wake tokens for emq's idle workers."""
         return int(await self.conn.command("LLEN", self.keys.own_wake))
 
     async def unwake(self) -> None:
@@ -141,7 +141,7 @@ class Maker:
 
 
 async def live_through(url: str, queue: str) -> None:
-    """Every verb once, on a connector of its own."""
+    """Call every basic job method once, on a new connector."""
     async with await emq.connect(url) as conn:
         jobs, admin = emq.Jobs(conn, queue), conn.queue(queue).admin
         one, two, three = ids(3)
@@ -169,7 +169,7 @@ async def live_through(url: str, queue: str) -> None:
 
 
 async def steer_through(url: str, queue: str) -> None:
-    """Every verb of lanes, dead letters and control once, on a connector of its own; the queue is gone after it."""
+    """Call every lane, dead-letter and admin method once, on a new connector, then obliterate the queue."""
     a, b = emq.group("PLR", 1), emq.group("PLR", -1)
     async with await emq.connect(url) as conn:
         lanes, admin, letters = (

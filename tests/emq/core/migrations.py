@@ -44,7 +44,7 @@ class Migration:
             self._set(node, "NODE", self.target)
 
     async def refuses(self, calls: int = 1) -> None:
-        """Wait until the nodes have answered so many more calls with TRYAGAIN."""
+        """Wait until the nodes have answered ``calls`` more calls with TRYAGAIN."""
         wanted = self._refusals() + calls
         await until(lambda: self._refusals() >= wanted)
 

@@ -1,4 +1,4 @@
-"""Large bursts: ids are looked at all at once, calls are packed while the first ones are worked on."""
+"""Large bursts: ids are validated in bulk, and later commands are packed while the server runs earlier ones."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from emq.scripts import script
 
 KEYS = Keyspace("a.queue-with_a.long-name")
 GROUP = emq.group("PLR", 5_000_000_101)
-LATE = "JOBAzL8n0Y58m7"  # well formed, of the last millisecond there is
+LATE = "JOBAzL8n0Y58m7"  # valid, with the largest possible timestamp
 
 jobs = st.integers(0, 2**63 - 1).map(lambda number: encode("JOB", number))
 spoiled = st.one_of(
@@ -79,7 +79,7 @@ def test_things_on_demand_have_ends() -> None:
 
 
 async def test_later_parts_are_packed_when_the_first_have_left(valkey_url: str) -> None:
-    # given a wire, and parts that look whether the server has got those before
+    # Each part records how many bytes had been sent when it was packed.
     async with await emq.connect(valkey_url) as conn:
         server = await conn._topology.server(0)
         wire = await server.take()
@@ -90,17 +90,15 @@ async def test_later_parts_are_packed_when_the_first_have_left(valkey_url: str) 
                 left.append(wire._taken())
                 yield b"PING\r\n" * 1_000
 
-        # when
         replies = await wire.exchange(parts(), 3_000, 5.0)
         await server.give_back(wire)
 
-    # then
     assert replies == [b"PONG"] * 3_000
     assert [later - left[0] for later in left] == [0, 6_000, 12_000]
 
 
 class Watched:
-    """A wire's transport that notes how many commands are ahead of the replies at each write."""
+    """A transport that records the number of unanswered commands at each write."""
 
     def __init__(self, wire: Wire) -> None:
         self.wire, self.under, self.ahead = wire, wire._transport, list[int]()
@@ -136,7 +134,6 @@ async def test_no_more_commands_are_written_ahead_of_the_replies_than_was_said(
 async def test_long_script_calls_are_written_one_after_the_other(
     valkey_url: str, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    # given a server that knows the scripts
     async with await emq.connect(valkey_url, wire=4) as conn:
         jobs, lanes = emq.Jobs(conn, queue), emq.Lanes(conn, queue)
         burst = [(id, b"x") for id in emq.mint_many("JOB", 3_000)]
@@ -151,14 +148,13 @@ async def test_long_script_calls_are_written_one_after_the_other(
 
         monkeypatch.setattr(Wire, "exchange", noted)
 
-        # when many jobs are enqueued, extended, completed
         await jobs.enqueue_many(burst)
         held = [(claim.id, claim.token) for claim in await jobs.claim_batch(3_000)]
         assert await jobs.extend_locks(held, 60_000) == []
         assert set(await jobs.complete_many(held)) == {emq.Settlement.COMPLETED}
         await lanes.enqueue_many([(GROUP, id, body) for id, body in burst])
 
-    # then the server has two such calls at a time, or one that is long
+    # At most two calls are unanswered at a time, or one if the calls are slow.
     assert [limit for expected, limit in asked if expected > 2] == [2, 1, 2, 2]
     assert [expected for expected, limit in asked if limit == 1] == [-(-3_000 // EXTEND_SLICE)]
 
@@ -179,11 +175,9 @@ async def test_a_wire_whose_parts_fail_is_closed_and_the_next_one_works(valkey_u
         server = await conn._topology.server(0)
         wire = await server.take()
 
-        # when
         with pytest.raises(ZeroDivisionError):
             await wire.exchange((b"PING\r\n" * (1 // n) for n in (1, 1, 0)), 3, 5.0)
 
-        # then
         assert wire.dead
         await server.give_back(wire)
         assert await conn.command("PING", "again") == b"again"

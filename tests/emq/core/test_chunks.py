@@ -1,4 +1,4 @@
-"""Many items in one script call: verdicts, effects and errors are those of a call for each item."""
+"""A chunk of items in one script call has the same verdicts, effects and errors as one call per item."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ SENDS: list[Send] = [enqueue, lane_enqueue, complete]
 
 
 def told(outcomes: Sequence[Any]) -> list[tuple[str, str]]:
-    """What each outcome says; servers put the name of the script that met an error behind it."""
+    """Return each outcome with its message, without the script name that servers append to errors."""
     words = [getattr(outcome, "message", "") for outcome in outcomes]
     return [
         (str(outcome), re.sub(r",? script: .*|\(call to .*", "", message))
@@ -63,7 +63,7 @@ READS = {
 
 
 async def whole(conn: emq.Connector, queue: str) -> dict[bytes, Any]:
-    """Everything that is in a queue, by the ends of its keys."""
+    """Return the contents of a queue, indexed by key suffix."""
     base = Keyspace(queue).base
     named = await conn.on_each_primary("KEYS", base + "*")
     keys = [key for _, some in named for key in some]
@@ -81,9 +81,9 @@ async def whole(conn: emq.Connector, queue: str) -> dict[bytes, Any]:
 
 
 async def arrange(conn: emq.Connector, queue: str, seed: int) -> Burst:
-    """A queue of jobs in all states, with some keys that are not what they should be, and a burst that meets them.
+    """Fill a queue with jobs in all states and some corrupt keys, and return a burst that touches them.
 
-    The same seed makes the same queue, whatever its name.
+    The same seed produces the same contents under any queue name.
     """
     dice, keys = random.Random(seed), Keyspace(queue)
     known = [encode("JOB", (seed << 30) + at) for at in range(24)]
@@ -115,16 +115,13 @@ async def arrange(conn: emq.Connector, queue: str, seed: int) -> Burst:
 async def test_items_of_a_chunk_fare_as_items_that_travel_alone(
     conn: emq.Connector, queue: str, send: Send, seed: int
 ) -> None:
-    # given the same queue twice
     alone, together = queue + ".alone", queue + ".together"
     burst = await arrange(conn, alone, seed)
     assert await arrange(conn, together, seed) == burst
 
-    # when the same burst is sent, item by item to the one, in chunks to the other
     reference = await send(conn, alone, 1, burst)
     verdicts = await send(conn, together, random.Random(seed).choice([2, 7, 200]), burst)
 
-    # then nothing tells them apart
     assert told(verdicts) == told(reference)
     assert await whole(conn, together) == await whole(conn, alone)
 
@@ -132,7 +129,6 @@ async def test_items_of_a_chunk_fare_as_items_that_travel_alone(
 async def test_a_full_server_refuses_the_new_items_of_a_chunk_and_no_others(
     own_real_server: ServerProcess, queue: str
 ) -> None:
-    # given known jobs, some of them held, and a server out of memory
     async with await emq.connect(own_real_server.url) as conn:
         known, burst = pairs(8), []
         for part in ("alone", "together"):
@@ -142,7 +138,6 @@ async def test_a_full_server_refuses_the_new_items_of_a_chunk_and_no_others(
         own_real_server.command("CONFIG", "SET", "maxmemory-policy", "noeviction")
         own_real_server.command("CONFIG", "SET", "maxmemory", "1")
 
-        # when known and new ones are mixed
         burst = [item for both in zip(known, pairs(8), strict=True) for item in both]
         reference = await enqueue(conn, queue + ".alone", 1, burst)
         verdicts = await enqueue(conn, queue + ".together", 5, burst)
@@ -151,7 +146,6 @@ async def test_a_full_server_refuses_the_new_items_of_a_chunk_and_no_others(
             for part, chunk in (("alone", 1), ("together", 5))
         ]
 
-        # then each has its own verdict, and what frees memory goes on
         assert said(verdicts) == ["duplicate", "refused:OOM"] * 8
         assert told(verdicts) == told(reference)
         assert said(settled[1]) == ["completed", "gone"] * 4 + ["stale", "gone"] * 4
@@ -185,7 +179,7 @@ async def test_a_job_whose_log_a_user_may_not_delete_costs_those_settled_with_it
     async with await emq.connect(own_real_server.url) as conn:
         settled = []
         for part, chunk in (("alone", 1), ("together", 200)):
-            # given five jobs in hand, and a user who may not touch the log of the third
+            # The user may not access the third job's log.
             keys, jobs = Keyspace(f"{queue}.{part}"), emq.Jobs(conn, f"{queue}.{part}")
             held = ids(5)
             await jobs.enqueue_many([(id, b"") for id in held])
@@ -196,14 +190,12 @@ async def test_a_job_whose_log_a_user_may_not_delete_costs_those_settled_with_it
                 "ACL", "SETUSER", "w", "reset", "on", ">p", "&*", "+@all", "~{emq}*", *rows, *others
             )
 
-            # when all are settled, item by item and together, one of them twice
             url = own_real_server.url + "&username=w&password=p"
             async with await emq.connect(url) as poor:
                 burst = [(id, 1) for id in (*held, held[0])]
                 settled.append(await emq.Jobs(poor, jobs.name, chunk=chunk).complete_many(burst))
             assert await jobs.counts() == Counts(pending=0, active=1, scheduled=0, dead=0, completed=4)
 
-        # then it alone is refused
         assert said(settled[1]) == ["completed"] * 2 + ["refused:NOPERM"] + ["completed"] * 2 + ["gone"]
         assert told(settled[1]) == told(settled[0])
 
@@ -217,19 +209,18 @@ async def test_a_read_only_replica_refuses_each_item_of_a_chunk_for_now(replica_
 
 
 async def test_a_cut_between_chunks_keeps_the_verdicts_that_were_read(server_url: str, queue: str) -> None:
-    # given a burst of four chunks and an item that never travels
+    # Four chunks, and one invalid item that is never sent.
     burst: Burst = pairs(20)
     burst.insert(2, ("nonsense", b""))
     async with FaultProxy(server_url) as proxy, await emq.connect(proxy.url) as conn:
         await enqueue(conn, queue, 5, pairs(2))
         landed_before = await emq.Jobs(conn, queue).pending_size()
 
-        # when the line is cut once two of its calls were applied and answered
         proxy.cut_after_commands(2, deliver=True)
         with pytest.raises(emq.Uncertain) as uncertain:
             await enqueue(conn, queue, 5, burst)
 
-        # then what was read is known, whole calls of it, and the rest is not
+        # Verdicts are known only for whole chunks whose reply was read.
         known = said([verdict for verdict in uncertain.value.verdicts if verdict is not None])
         assert len(uncertain.value.verdicts) == 21
         assert known.count("enqueued") in (0, 5, 10)

@@ -1,4 +1,4 @@
-"""A cluster: every queue works on the node that holds it, while slots move, nodes fail over, or none serves."""
+"""Queues on a cluster, including slot migration, failover and unassigned slots."""
 
 from __future__ import annotations
 
@@ -26,13 +26,13 @@ def cluster(starts_processes: None, request: pytest.FixtureRequest) -> Iterator[
 
 @pytest.fixture(params=[Kind.REDIS7, Kind.VALKEY], ids=str)
 def mortal(starts_processes: None, request: pytest.FixtureRequest) -> Iterator[TestCluster]:
-    """The same for one test alone, which may leave other nodes in charge, or dead."""
+    """A cluster for one test only, which may fail over or kill its nodes."""
     with clustered(Kind(request.param)) as cluster:
         yield cluster
 
 
 def queues_by_node(cluster: TestCluster, prefix: str) -> list[str]:
-    """A queue name for each primary, in their order, in slots of the prefix's own."""
+    """Return a queue name with the given prefix for each primary, in order."""
     found: dict[ClusterNode, str] = {}
     for number in itertools.count():
         name = f"{prefix}.{number}"
@@ -79,7 +79,6 @@ async def test_a_cluster_of_another_version_is_left_alone(cluster: TestCluster) 
 
 
 async def test_a_burst_meets_a_slot_that_is_moving_and_lands_where_it_went(cluster: TestCluster) -> None:
-    # given a queue with jobs whose slot is half way to another node
     queue = queues_by_node(cluster, "move")[0]
     slot = slot_of(Keyspace(queue).pending)
     source, target = cluster.primaries[0], cluster.primaries[1]
@@ -92,7 +91,6 @@ async def test_a_burst_meets_a_slot_that_is_moving_and_lands_where_it_went(clust
         target.command("CLUSTER", "SETSLOT", slot, "IMPORTING", source.id)
         source.command("CLUSTER", "SETSLOT", slot, "MIGRATING", target.id)
 
-        # when a burst is sent while the keys move, and the move ends a moment later
         new = ids(5)
         burst = asyncio.create_task(jobs.enqueue_many([(id, b"y") for id in [*old, *new]]))
         await asyncio.sleep(0.05)
@@ -102,7 +100,6 @@ async def test_a_burst_meets_a_slot_that_is_moving_and_lands_where_it_went(clust
         for node in cluster.primaries:
             node.command("CLUSTER", "SETSLOT", slot, "NODE", target.id)
 
-        # then each item has its verdict, and the queue lives on at its new place
         assert await burst == [emq.DUPLICATE] * 5 + [emq.ENQUEUED] * 5
         assert await make.members(make.keys.pending) == [*old[1:], *new]
         await jobs.complete(claim.id, claim.token)
@@ -119,7 +116,6 @@ def _move_keys(source: ClusterNode, target: ClusterNode, slot: int) -> None:
 
 
 async def test_a_moved_queue_is_followed_by_a_connector_that_knew_its_old_place(cluster: TestCluster) -> None:
-    # given a warm connector
     queue = queues_by_node(cluster, "moved")[2]
     slot = slot_of(Keyspace(queue).pending)
     source, target = cluster.primaries[2], cluster.primaries[0]
@@ -127,14 +123,12 @@ async def test_a_moved_queue_is_followed_by_a_connector_that_knew_its_old_place(
         jobs = emq.Jobs(conn, queue)
         await jobs.enqueue(emq.mint("JOB"), b"x")
 
-        # when its queue's slot moves
         target.command("CLUSTER", "SETSLOT", slot, "IMPORTING", source.id)
         source.command("CLUSTER", "SETSLOT", slot, "MIGRATING", target.id)
         _move_keys(source, target, slot)
         for node in (target, source, cluster.primaries[1]):
             node.command("CLUSTER", "SETSLOT", slot, "NODE", target.id)
 
-        # then nobody notices
         assert await jobs.enqueue(emq.mint("JOB"), b"y") is emq.ENQUEUED
         assert await conn.block_pop(Keyspace(queue).own_wake, 1) == b"1"
         assert len(await jobs.claim_batch(5)) == 2
@@ -151,7 +145,6 @@ async def test_a_slot_nobody_serves_refuses_each_item_for_now_and_serves_again_w
         await jobs.enqueue(emq.mint("JOB"), b"x")
         owner.command("CLUSTER", "DELSLOTS", slot)
 
-        # when nobody serves it, items are refused in a way that says: again
         verdicts = await jobs.enqueue_many([(id, b"x") for id in ids(2)])
         assert [str(verdict) for verdict in verdicts] == ["refused:CLUSTERDOWN"] * 2
         assert all(isinstance(verdict, emq.Refused) and verdict.transient for verdict in verdicts)
@@ -159,10 +152,9 @@ async def test_a_slot_nobody_serves_refuses_each_item_for_now_and_serves_again_w
         with pytest.raises(emq.NotSent, match="owns slot"):
             await jobs.enqueue(emq.mint("JOB"), b"x")
 
-        # when it is served again, they land
         owner.command("CLUSTER", "ADDSLOTS", slot)
         assert await jobs.enqueue_many([(id, b"x") for id in ids(2)]) == [emq.ENQUEUED] * 2
-        # and when that comes while a burst waits, the burst lands
+        # A burst that is already waiting succeeds when the slot is reassigned.
         owner.command("CLUSTER", "DELSLOTS", slot)
         burst = asyncio.create_task(jobs.enqueue_many([(id, b"x") for id in ids(2)]))
         await asyncio.sleep(0.1)
@@ -176,7 +168,6 @@ async def test_a_server_that_is_no_cluster_is_one_sentence(valkey_url: str, own_
 
 
 async def test_a_promoted_replica_is_found(mortal: TestCluster) -> None:
-    # given a queue whose primary has a replica, and a warm connector
     cluster = mortal
     queue = queues_by_node(cluster, "failover")[1]
     primary, spare = cluster.primaries[1], cluster.spare
@@ -186,22 +177,20 @@ async def test_a_promoted_replica_is_found(mortal: TestCluster) -> None:
         one, two, three = ids(3)
         await jobs.enqueue(one, b"x")
 
-        # when the replica has that and takes over while the primary lives
+        # Fail over while the primary is alive.
         cluster.catch_up(spare, primary)
         cluster.promote(spare)
 
-        # then the same call goes there
         burst = [(one, b"x"), (two, b"y")]
         assert await jobs.enqueue_many(burst) == [emq.DUPLICATE, emq.ENQUEUED]
 
-        # when that one is killed, and the first, which has all by then, takes over again
+        # Kill the new primary and fail back.
         wait_for(lambda: "master_link_status:up" in primary.text("INFO", "replication"))
         cluster.catch_up(primary, spare)
         wait_for(lambda: primary.text("ZCARD", Keyspace(queue).pending).startswith("-MOVED"))
         spare.kill()
         cluster.promote(primary)
 
-        # then it goes there, and the jobs are there too
         assert await jobs.enqueue_many([*burst, (three, b"z")]) == [
             emq.DUPLICATE, emq.DUPLICATE, emq.ENQUEUED
         ]  # fmt: skip

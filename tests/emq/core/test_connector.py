@@ -1,4 +1,4 @@
-"""The connector: waiting, taking turns, closing, and living on any loop and thread."""
+"""The connector: blocking pops, the connection pool, closing, event loops and threads."""
 
 from __future__ import annotations
 
@@ -41,7 +41,6 @@ async def test_a_blocked_pop_ends_with_none_when_nothing_comes(conn: emq.Connect
 async def test_a_cancelled_pop_takes_nothing_from_those_who_still_wait(
     real_server_url: str, queue: str
 ) -> None:
-    # given two waiters, the first of them cancelled
     keys = Keyspace(queue)
     async with await emq.connect(real_server_url) as conn:
         first = asyncio.create_task(conn.block_pop(keys.wake, 60.0))
@@ -55,7 +54,6 @@ async def test_a_cancelled_pop_takes_nothing_from_those_who_still_wait(
         while not await _blocked(conn, 1):
             await asyncio.sleep(0.005)
 
-        # when a token comes, the second gets it
         await conn.command("LPUSH", keys.wake, "1")
         assert await asyncio.wait_for(second, 60) == b"1"
 
@@ -132,7 +130,6 @@ def test_every_verb_works_on_either_loop_and_either_protocol(
 
 
 def test_connectors_on_threads_of_their_own_do_not_meet(valkey_url: str, queue: str) -> None:
-    # given six threads, each with a loop and a connector of its own
     outcomes: list[object] = []
 
     async def work(number: int) -> None:
@@ -146,13 +143,11 @@ def test_connectors_on_threads_of_their_own_do_not_meet(valkey_url: str, queue: 
     runs = [(uvloop.run if number % 2 else asyncio.run, number) for number in range(6)]
     threads = [threading.Thread(target=lambda run=run, n=n: run(work(n))) for run, n in runs]
 
-    # when all work at once
     for thread in threads:
         thread.start()
     for thread in threads:
         thread.join()
 
-    # then each saw its own replies only
     assert sorted(outcomes, key=str) == [0] * 12 + [200] * 6
 
 
@@ -194,7 +189,7 @@ async def test_building_queue_objects_opens_no_socket(
 async def test_a_connection_is_tried_for_as_long_as_was_said(valkey_url: str) -> None:
     with pytest.raises(Unreachable):
         await emq.connect("redis://127.0.0.1:1", within_s=0.05)
-    with pytest.raises(ServerRefused, match="WRONGPASS"):  # which no waiting mends
+    with pytest.raises(ServerRefused, match="WRONGPASS"):  # retrying would not help
         await emq.connect(valkey_url.replace("://", "://nobody:wrong@"), within_s=None)
 
 

@@ -83,7 +83,7 @@ def test_encoding_out_of_range_is_refused(namespace: str, snowflake: int) -> Non
 
 
 def test_a_text_has_a_group_that_stays_the_same_and_a_number_in_letters_is_that_number():
-    # given a digest that others have written into their queues
+    # This digest is already stored in users' queues, so it must not change.
     assert emq.group("CUS", "8f14e45f-ceea-467f-a0c1-9f1f1b0a7a11") == "CUS9jZfXbrwsg2"
     assert emq.group("CUS", "42") == emq.group("CUS", 42)
     assert emq.group("CUS", "-7") == emq.group("CUS", -7)

@@ -1,4 +1,4 @@
-"""What `import emq` brings: every public name, and no more of the library than producers and workers need."""
+"""`import emq` exposes every public name but loads only what producers and workers need."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def test_nothing_is_loaded_for_a_connection_before_there_is_one() -> None:
     assert run("import sys, emq; print('redis' in sys.modules)") == "False"
 
 
-# Modules that Windows lacks, and names of others that Windows or macOS lack.
+# Modules missing on Windows, and attributes missing on Windows or macOS.
 NO_MODULES = "fcntl grp pty pwd readline resource syslog termios tty"
 NO_NAMES = """
 asyncio.open_unix_connection asyncio.start_unix_server asyncio.ThreadedChildWatcher
@@ -83,12 +83,10 @@ def test_every_module_is_imported_on_systems_that_lack_what_linux_has() -> None:
 
 @pytest.mark.usefixtures("starts_processes")
 def test_help_begins_with_a_program_that_runs(valkey_url: str, queue: str) -> None:
-    # given what `help(emq)` prints first
     (program,) = re.findall(r":\n\n((?:    .*\n|\n)+)", emq.__doc__ or "")
     program = re.sub("^    ", "", program, flags=re.MULTILINE)
     program = program.replace("redis://127.0.0.1:6379", valkey_url).replace('"mail"', repr(queue))
 
-    # then it does what it says
     assert run(program) in re.findall(r"print\(.*\) +# (.+)", program)
 
 

@@ -1,4 +1,4 @@
-"""Key names: what they are, and what never becomes one."""
+"""Key names and the validation of their parts."""
 
 from __future__ import annotations
 

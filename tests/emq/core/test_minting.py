@@ -1,4 +1,4 @@
-"""Minting: never the same id twice, never backwards, whatever threads, clocks and forks do."""
+"""Minted ids are unique and increasing despite threads, clock changes and forks."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from emq.ids import EPOCH_MS, Minter
 
 
 class Clock:
-    """A wall clock that says what it is told, then stands still."""
+    """A fake clock that returns the given readings and then repeats the last."""
 
     def __init__(self, *readings: int) -> None:
         self.readings = list(readings)
@@ -80,13 +80,10 @@ def test_an_id_carries_the_time_of_its_mint() -> None:
 
 
 def test_the_4097th_id_of_a_millisecond_borrows_from_the_next() -> None:
-    # given a clock that stands still
     minter = Minter(3, Clock(1_000))
 
-    # when more ids are minted than a millisecond has
     minted = [emq.parse(minter.mint("JOB")) for _ in range(4098)]
 
-    # then they run into the next one without a gap and without waiting
     assert [(id.unix_ms - EPOCH_MS, id.seq) for id in minted[:2]] == [(1_000, 0), (1_000, 1)]
     assert [(id.unix_ms - EPOCH_MS, id.seq) for id in minted[4095:]] == [
         (1_000, 4095),
@@ -106,7 +103,6 @@ def test_a_clock_that_steps_back_does_not_take_the_ids_with_it() -> None:
 
 
 def test_threads_never_mint_the_same_id() -> None:
-    # given eight threads that start together
     minted: list[list[str]] = [[] for _ in range(8)]
     start = threading.Barrier(8)
 
@@ -118,19 +114,17 @@ def test_threads_never_mint_the_same_id() -> None:
 
     threads = [threading.Thread(target=run, args=(mine,)) for mine in minted]
 
-    # when all mint at once
     for thread in threads:
         thread.start()
     for thread in threads:
         thread.join()
 
-    # then each thread saw increasing ids and no two are the same
     assert all(mine == sorted(mine) for mine in minted)
     assert len({id for mine in minted for id in mine}) == 16_000
 
 
 def test_a_signal_handler_may_mint_while_its_thread_does() -> None:
-    """A handler runs wherever its thread just is, and the thread waits for it."""
+    """A signal handler can interrupt mint() on the same thread, so a plain lock would deadlock."""
     minted: list[str] = []
 
     def interrupted() -> int:
@@ -139,13 +133,11 @@ def test_a_signal_handler_may_mint_while_its_thread_does() -> None:
             minted[0] = minter.mint("JOB")
         return EPOCH_MS + 5
 
-    # when
     minter = Minter(7, interrupted)
     thread = threading.Thread(target=lambda: minted.append(minter.mint("JOB")), daemon=True)
     thread.start()
     thread.join(10)
 
-    # then
     assert len(minted) == 2
     assert minted[0] < minted[1]
 
@@ -166,7 +158,7 @@ def test_who_has_a_node_alone_begins_each_millisecond_below_those_who_may_share_
     minter = Minter(clock=clock)
     before = emq.parse(minter.mint("JOB"))
 
-    # when it has a lease up to the millisecond 1,002
+    # The lease lasts until millisecond 1,002.
     minter.lease(before.node, EPOCH_MS + 1_002)
     leased, lapsed, after = (emq.parse(minter.mint("JOB")) for _ in range(3))
 
@@ -176,7 +168,7 @@ def test_who_has_a_node_alone_begins_each_millisecond_below_those_who_may_share_
 
 
 def test_two_who_were_given_the_same_node_begin_each_millisecond_elsewhere() -> None:
-    """A server that was restarted without its data knows nothing of the first."""
+    """A server restarted without its data can lease the same node id twice."""
     minters = [Minter(clock=Clock(1_000)) for _ in range(20)]
 
     for minter in minters:

@@ -1,4 +1,4 @@
-"""What a debugger, a log line or an error says of emq's objects and jobs: which one it is, and never a password."""
+"""Reprs and error messages identify the object or job, and never show a password."""
 
 from __future__ import annotations
 
@@ -23,13 +23,12 @@ async def handle(job: emq.HeldJob) -> None: ...
 
 
 async def test_what_has_a_connection_names_its_queue_and_its_server(valkey_url: str) -> None:
-    # given a URL with a password, which a user without one may have
+    # A user without a password accepts any password.
     here = valkey_url.partition("?")[0]
 
     async with emq.connect(f"{valkey_url}&username=default&password=hunter2") as conn:
         mail = conn.queue("mail")
 
-        # then
         assert repr(conn) == f"<Connector to {here}>"
         assert repr(mail) == f"<Queue mail on {here}>"
         assert repr(mail.lanes) == f"<Lanes of mail on {here}>"
@@ -72,7 +71,6 @@ def test_every_public_class_has_a_repr_of_its_own(name: str) -> None:
 
 
 async def test_what_is_wrong_with_one_job_names_it(conn: emq.Connector, queue: str) -> None:
-    # given a job that waits, and so is neither dead nor in flight
     jobs, id = conn.queue(queue), emq.mint("JOB")
     await jobs.enqueue(id, b"")
 

@@ -1,4 +1,4 @@
-"""The Lua files: each header says what its body does, and what its coroutine sends."""
+"""Each Lua file's header matches its body and the method that calls it."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ WRITES = (
 
 @dataclass
 class Header:
-    """What a file promises: slots by number, keys it builds, what it answers."""
+    """A parsed Lua header: numbered KEYS and ARGV, the keys that the script builds, and its replies."""
 
     title: str
     keys: dict[int, str] = field(default_factory=dict)
@@ -76,7 +76,7 @@ def header(verb: str) -> Header:
 
 
 def built_keys(code: str) -> set[str]:
-    """Every key made from a base: ``base .. 'g:' .. group .. ':pending'`` is ``g:<group>:pending``."""
+    """Return the keys built from the base: ``base .. 'g:' .. group .. ':pending'`` gives ``g:<group>:pending``."""
     chains = re.findall(r"base((?: \.\. (?:'[^']*'|\w+))+)", code)
     names = set()
     for chain in chains:
@@ -164,7 +164,7 @@ def test_every_shared_block_is_used() -> None:
 
 
 class Recorder:
-    """Stands where a connector would, and keeps what a coroutine would have sent."""
+    """A fake connector that records the script calls of a method."""
 
     def __init__(self, reply: Any) -> None:
         self.reply = reply
@@ -195,7 +195,7 @@ class Recorder:
 
     async def flush_frames(self, script: emq.Script, key: str, frames: Sequence[bytes]) -> list[Any]:
         for frame in frames:
-            reader = hiredis.Reader(encoding="utf-8")  # a command travels as a reply of many words does
+            reader = hiredis.Reader(encoding="utf-8")  # a command is encoded like an array reply
             reader.feed(frame)
             verb, sha, count, *words = reader.gets()
             assert (verb, sha, reader.gets()) == ("EVALSHA", script.sha, False)
@@ -347,17 +347,14 @@ COROUTINES: list[tuple[str, str, Any, Call]] = [
 async def test_a_coroutine_sends_the_keys_and_arguments_of_its_file(
     verb: str, name: str, reply: Any, call: Call
 ) -> None:
-    # given the coroutine over a connector that only records
     recorder: Any = Recorder(reply)
     keys = Keyspace("cm")
     owner, method = name.split(".")
     group = GROUP if owner == "Lanes" else ""
 
-    # when it is called
     jobs = emq.Jobs(recorder, "cm")
     await call(jobs, jobs.admin)
 
-    # then it ran its file once, with the slots the header names
     ((ran, sent_keys, sent_args),) = recorder.sent
     head = header(verb)
     named = {name: getattr(keys, name, None) for name in head.keys.values()} | {
@@ -376,7 +373,7 @@ async def test_a_coroutine_sends_the_keys_and_arguments_of_its_file(
         if slot in ("id", "base", "group"):
             assert sent_args[number - 1] == {"id": ID, "base": keys.base, "group": group}[slot]
 
-    # and its docstring says where that is
+    # The method's docstring names the script.
     assert f"Source: lua/{verb}.lua" in (getattr(OWNERS[owner], method).__doc__ or "")
 
 

@@ -1,4 +1,4 @@
-"""Sent or not sent: a broken line never leaves the caller guessing which of the two it was."""
+"""After a connection failure, the error distinguishes "not sent" from "outcome unknown"."""
 
 from __future__ import annotations
 
@@ -47,16 +47,14 @@ async def test_a_cut_before_anything_was_applied_is_uncertain_with_nothing_known
 async def test_a_cut_after_k_of_n_keeps_the_verdicts_that_were_read_and_a_second_burst_converges(
     proxy: FaultProxy, through: emq.Connector, queue: str
 ) -> None:
-    # given a burst with one item that never travels
+    # One item is invalid, so it is never sent.
     jobs, burst = emq.Jobs(through, queue, chunk=1), pairs(20)
     burst.insert(2, ("nonsense", b""))
 
-    # when the line is cut once seven of its twenty commands were applied and answered
     proxy.cut_after_commands(7, deliver=True)
     with pytest.raises(emq.Uncertain) as uncertain:
         await jobs.enqueue_many(burst)
 
-    # then what was read is known, and the rest is not
     known = [str(verdict) for verdict in uncertain.value.verdicts if verdict is not None]
     assert len(uncertain.value.verdicts) == 21
     assert known == ["enqueued", "enqueued", "refused:kind", *["enqueued"] * (len(known) - 3)]
@@ -123,11 +121,9 @@ async def test_a_lost_claim_is_not_repeated_and_its_jobs_return_when_the_lease_l
 async def test_a_server_that_cannot_be_reached_is_not_sent(
     proxy: FaultProxy, through: emq.Connector, queue: str
 ) -> None:
-    # given a proxy that was stopped, so that the warm connection is dead and no other can be made
     jobs, burst = emq.Jobs(through, queue), pairs(5)
     await proxy.stop()
 
-    # when a burst is sent
     for _ in range(3):
         with pytest.raises(emq.NotSent, match="Nothing was sent"):
             await jobs.enqueue_many(burst)

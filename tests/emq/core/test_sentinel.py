@@ -1,4 +1,4 @@
-"""Behind a sentinel: the master is found, and found again after a failover."""
+"""Sentinel URLs: finding the master, before and after a failover."""
 
 from __future__ import annotations
 
@@ -36,19 +36,17 @@ def watched() -> Iterator[Watched]:
 async def test_the_master_is_found_and_found_again_after_a_failover(watched: Watched, queue: str) -> None:
     await live_through(watched.url, queue)
     async with await emq.connect(watched.url) as conn:
-        # given a warm connector and a job
         jobs = emq.Jobs(conn, queue + ".2")
         old, new = ids(2)
         assert await jobs.enqueue(old, b"x") is emq.ENQUEUED
         row = Keyspace(queue + ".2").job(old)
         wait_for(lambda: watched.replica.command("EXISTS", row) == b":1\r\n")
 
-        # when the master is demoted, a warm connection may meet a replica: refused for now
+        # An open connection may still reach the demoted master, which refuses writes.
         watched.fail_over()
         (first,) = await jobs.enqueue_many([(new, b"x")])
         assert str(first) in ("refused:READONLY", "enqueued")
 
-        # then the same call again goes to the new master, which has the job
         second = await jobs.enqueue_many([(old, b"x"), (new, b"x"), (emq.mint("JOB"), b"y")])
         landed = "duplicate" if first is emq.ENQUEUED else "enqueued"
         assert [str(verdict) for verdict in second] == ["duplicate", landed, "enqueued"]

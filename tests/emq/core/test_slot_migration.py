@@ -57,7 +57,7 @@ def migration(cluster: TestCluster, keys: Keyspace) -> Iterator[Migration]:
 
 
 async def declared_keys() -> set[tuple[str, tuple[str, ...]]]:
-    """Each script, and the keys that its callers declare, without the base in front."""
+    """Return each script with the keys that its callers declare, without the base prefix."""
     recorder: Any = Recorder([0, 0, -2, 0, 0])
     budgets = SharedBudgets(recorder, 1, Budgets())
     await budgets.request([(7, Priority.REPLY)])

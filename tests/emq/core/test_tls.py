@@ -1,4 +1,4 @@
-"""TLS: the server's certificate is checked, and everything works behind it on either loop."""
+"""TLS: certificate verification, and job methods on both event loops."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from tests.servers import Kind, ServerProcess
 
 @pytest.fixture(scope="module")
 def tls(starts_processes: None) -> Iterator[tuple[str, Path]]:
-    """A server behind TLS: its URL without options, and the certificate to trust."""
+    """Run a TLS server, and yield its URL without options and the certificate to trust."""
     if shutil.which("openssl") is None:
         pytest.skip("this machine has no openssl to make a certificate with")
     folder = Path(tempfile.mkdtemp(prefix="emq-"))

@@ -30,7 +30,7 @@ def cluster(starts_processes: None) -> Iterator[TestCluster]:
 
 @pytest.fixture
 async def conn(cluster: TestCluster) -> AsyncIterator[emq.Connector]:
-    """A connector whose timeouts outlast the patience of every test."""
+    """A connector whose timeouts are longer than any test waits."""
     timeouts = ("migration_timeout", "socket_timeout", "socket_connect_timeout")
     options = "&".join(f"{name}={2 * PATIENCE_S}" for name in timeouts)
     async with emq.connect(f"{cluster.url}?{options}") as conn:

@@ -1,4 +1,4 @@
-"""Server URLs: every form, and one sentence with a cure for everything else."""
+"""Parsing server URLs: every valid form, and a helpful error for invalid ones."""
 
 from __future__ import annotations
 

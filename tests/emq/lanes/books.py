@@ -1,4 +1,4 @@
-"""The books of a queue, counted from scratch: what its keys say must be what can be counted."""
+"""A consistency checker: read a whole queue and compare its counters and indexes with its contents."""
 
 from __future__ import annotations
 
@@ -10,8 +10,8 @@ from emq.keys import Keyspace
 
 A, B, C = (emq.group("PLR", number) for number in (1, 2, 3))
 
-# As a script with a key it is asked of the node that holds the queue, in a cluster as well.
-# It leaves out the expiring remains of a finished job: its marker, and a parent's record of its children.
+# The script declares a key so that a cluster routes it to the queue's node. It omits the expiring remains of a finished
+# job: its marker, and a parent's record of its children.
 _SCAN = """
 local found = redis.call('SCAN', ARGV[1], 'MATCH', ARGV[2], 'COUNT', 1000)
 local keys = {}
@@ -40,7 +40,7 @@ def ids(count: int) -> list[str]:
 
 
 async def fill(lanes: emq.Lanes, group: str, count: int) -> list[str]:
-    """``count`` new jobs in a lane, oldest first."""
+    """Enqueue ``count`` jobs into a lane and return their ids, oldest first."""
     new = ids(count)
     for at in range(0, count, 5_000):
         verdicts = await lanes.enqueue_many([(group, id, b"x") for id in new[at : at + 5_000]])
@@ -49,7 +49,7 @@ async def fill(lanes: emq.Lanes, group: str, count: int) -> list[str]:
 
 
 async def keys_of(conn: emq.Connector, queue: str) -> list[str]:
-    """Every key of a queue, without the base; not what is remembered of completed jobs."""
+    """Return a queue's keys without the base prefix, omitting the expiring records of finished jobs."""
     base, cursor, found = Keyspace(queue).base, b"0", set()
     while True:
         cursor, some = await conn.command("EVAL", _SCAN, 1, base + "pending", cursor, base + "*")
@@ -59,13 +59,13 @@ async def keys_of(conn: emq.Connector, queue: str) -> list[str]:
 
 
 def pairs(reply: Any) -> dict[str, bytes]:
-    """A hash reply of either protocol."""
+    """Convert a RESP2 or RESP3 hash reply to a dict."""
     items = reply.items() if isinstance(reply, dict) else zip(reply[::2], reply[1::2], strict=True)
     return {key.decode(): value for key, value in items}
 
 
 class Books:
-    """A queue read whole: rows, places, lanes, counters."""
+    """A snapshot of a queue: its rows, sets, lanes and counters."""
 
     def __init__(self) -> None:
         self.rows: dict[str, dict[str, bytes]] = {}
@@ -94,7 +94,7 @@ class Books:
         return books
 
     def wrong(self) -> list[str]:
-        """Every place where the books do not agree with what can be counted."""
+        """Return a description of each inconsistency."""
         return [*self._wrong_places(), *self._wrong_counts(), *self._wrong_rota()]
 
     def _wrong_places(self) -> list[str]:
@@ -127,11 +127,11 @@ class Books:
         return [] if kept == dict(counted) else [f"gactive says {kept}, in flight are {dict(counted)}"]
 
     def waiting(self) -> set[str]:
-        """The groups whose lane has jobs."""
+        """Return the groups whose lane has jobs."""
         return {key.split(":")[1] for key in self.places if key.startswith("g:")}
 
     def servable(self) -> set[str]:
-        """The groups whose lane can be served: it has work, is not parked, and is below its limit."""
+        """Return the groups whose lane has jobs, is not paused and is below its limit."""
         limits = {group: int(limit) for group, limit in self.hashes.get("glimit", {}).items()}
         flying = {group: int(count) for group, count in self.hashes.get("gactive", {}).items()}
         waiting = self.waiting() - self.paused
@@ -142,7 +142,7 @@ class Books:
         found = [] if len(set(self.ring)) == len(self.ring) else [f"the rota has doubles: {self.ring}"]
         scheduled, ordered = self.places.get("schedule", []), self.hashes.get("gordered", {})
         blocked = {group for group, id in ordered.items() if id.decode() in scheduled}
-        # A lane that is resting or blocked may stay in the ring until a claim drops it.
+        # A rate-limited or blocked lane may stay in the ring until a claim drops it.
         if not servable - self.resting - blocked <= set(self.ring) <= servable:
             found.append(f"in the rota are {set(self.ring)}, servable are {servable}")
         if self.groups != self.waiting():
@@ -151,5 +151,5 @@ class Books:
 
 
 async def wrong(conn: emq.Connector, queue: str) -> list[str]:
-    """Every place where the books of a queue do not agree with what can be counted."""
+    """Return a description of each inconsistency in a queue."""
     return (await Books.read(conn, queue)).wrong()

@@ -1,4 +1,4 @@
-"""What the flows of lanes share: servers of a test's own."""
+"""Fixtures for the lane tests."""
 
 from __future__ import annotations
 
@@ -13,6 +13,6 @@ from tests.servers import Kind, ServerProcess, binary_of
 
 @pytest.fixture
 async def real(own_real_server: ServerProcess) -> AsyncIterator[emq.Connector]:
-    """A connector to a Redis, then to a Valkey, of this test's own: it may be filled, and is read whole."""
+    """A connector to a private Redis or Valkey server, which the test may fill and scan."""
     async with await emq.connect(own_real_server.url) as conn:
         yield conn

@@ -1,7 +1,7 @@
-"""What an EchoMQ node expects of a queue, key by key and field by field, and what in a queue it would not understand.
+"""A model of how an EchoMQ node reads a queue, for compatibility checks.
 
-``misread`` lists what would lead it astray: a key of another type, a member without a row, a row whose fields do
-not read as it reads them, a score that is no lease. ``ignored`` lists what it never looks at.
+``misread`` lists data that EchoMQ would misinterpret: a key of the wrong type, a member without a row, a malformed
+row field or an invalid score. ``ignored`` lists the data that it never reads.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ FIELDS = {
 
 
 async def misread(conn: emq.Connector, queue: str) -> list[str]:
-    """Everything in a queue that an EchoMQ node would take for something else, or stumble over."""
+    """Return everything in a queue that an EchoMQ node would misinterpret or fail on."""
     found = []
     for key in await keys_of(conn, queue):
         full = Keyspace(queue).base + key
@@ -46,7 +46,7 @@ async def misread(conn: emq.Connector, queue: str) -> list[str]:
 
 
 async def seen(conn: emq.Connector, queue: str) -> dict[str, Any]:
-    """All that an EchoMQ node looks at: each key with what it holds, without leases and due times."""
+    """Return the keys and values that an EchoMQ node reads, without lease deadlines and due times."""
     found: dict[str, Any] = {}
     for key in await keys_of(conn, queue):
         full = Keyspace(queue).base + key
@@ -68,7 +68,7 @@ async def seen(conn: emq.Connector, queue: str) -> dict[str, Any]:
 
 
 async def ignored(conn: emq.Connector, queue: str) -> set[str]:
-    """Keys and row fields that an EchoMQ node never looks at."""
+    """Return the keys and row fields that an EchoMQ node never reads."""
     found = set()
     for key in await keys_of(conn, queue):
         if _type_of(key) is None:
@@ -116,7 +116,7 @@ async def _inside(conn: emq.Connector, queue: str, key: str, full: str) -> list[
         return [f"{group} is parked and no group" for group in groups if not is_valid(group)]
     if key == "meta":
         meta = pairs(await conn.command("HGETALL", full))
-        ours = {"rate", "lane_rates"}  # asked for by name, fields are not in each other's way
+        ours = {"rate", "lane_rates"}  # fields are read by name, so extra ones are harmless
         return [] if set(meta) - ours <= {"paused", "concurrency", "max"} else [f"meta holds {meta}"]
     return []
 

@@ -1,4 +1,4 @@
-"""Random operations on one queue, as producers, workers that die, and operators do them, in any order."""
+"""Random operations on one queue, imitating producers, crashing workers and operators."""
 
 from __future__ import annotations
 
@@ -14,13 +14,13 @@ from tests.emq.lanes.books import Books, groups
 
 
 class Stroll:
-    """One random walk; the same seed walks the same way.
+    """A reproducible random sequence of queue operations.
 
     Args:
         conn: an open connector.
-        queue: a queue that nobody else touches.
-        seed: of the dice.
-        flows: whether jobs that wait for others are among them.
+        queue: a queue that nothing else uses.
+        seed: the seed of the random generator.
+        flows: whether to enqueue flows too.
     """
 
     def __init__(self, conn: emq.Connector, queue: str, seed: int, *, flows: bool = True) -> None:
@@ -28,7 +28,7 @@ class Stroll:
         self._flows = flows
         self._conn = conn
         self._keys = Keyspace(queue)
-        # What is remembered for longer than ids are used would only be in the way of those who count keys.
+        # Keep completed ids only while the walk may reuse them. Older records would disturb tests that count keys.
         self.jobs = emq.Jobs(conn, queue, remember_ms=20_000)
         self.lanes = self.jobs.lanes
         self.admin, self.letters = conn.queue(queue).admin, conn.queue(queue).dead_letters
@@ -38,7 +38,7 @@ class Stroll:
         self.steps = 0
 
     async def step(self) -> None:
-        """One operation; what the queue refuses as it should is no failure."""
+        """Run one random operation, ignoring the refusals that are expected."""
         verbs: list[tuple[int, Callable[[], Awaitable[object]]]] = [
             (22, self._enqueue), (22, self._claim), (22, self._settle), (4, self._settle_again), (4, self._kill),
             (5, self._tend), (3, self._later), (3, self._steer), (4, self._remove), (4, self._requeue),
@@ -51,7 +51,7 @@ class Stroll:
             await verb()
 
     async def wind_down(self) -> None:
-        """Work off everything there is, so that an honest queue is empty."""
+        """Process every remaining job, which must leave the queue empty."""
         for group in self._groups:
             await self.lanes.resume(group)
             await self.lanes.unlimit(group)
@@ -155,7 +155,7 @@ class Stroll:
             await self.lanes.complete_many([(id, token), self._one_held()])
 
     async def _kill(self) -> None:
-        """A worker is killed: some of what was in flight lapses, and nobody remembers it; or its ghost does."""
+        """Simulate a worker crash: some leases expire, and half the time their tokens are still used afterwards."""
         for id in await self._conn.command("ZRANGE", self._keys.active, 0, self._dice.choice([0, 5, -1])):
             await self._conn.command("ZADD", self._keys.active, "XX", 1_600_000_000_000, id)
         if self._dice.random() < 0.5:

@@ -1,6 +1,6 @@
-"""Whatever happens in whatever order: every counter equals what can be counted, and an emptied queue is empty.
+"""After any sequence of operations, counters match the queue's contents, and an emptied queue leaks no keys.
 
-``EMQ_STEPS=200000`` makes the walk a long one, and ``EMQ_SEED`` chooses another.
+Set ``EMQ_STEPS=200000`` for a long run, and ``EMQ_SEED`` for a different sequence.
 """
 
 from __future__ import annotations
@@ -33,7 +33,6 @@ async def test_after_any_operations_the_books_are_right_and_an_echomq_node_can_r
 ) -> None:
     stroll = Stroll(real, queue, SEED)
 
-    # given random operations, with the books looked at now and then
     while stroll.steps < STEPS:
         await stroll.step()
         if stroll.steps % 100 == 0:
@@ -42,25 +41,21 @@ async def test_after_any_operations_the_books_are_right_and_an_echomq_node_can_r
             assert await misread(real, queue) == []
             assert await ignored(real, queue) <= OURS
 
-    # when everything is worked off
     counts = await real.queue(queue).admin.counts()
     assert counts.waiting + counts.active + counts.scheduled + counts.dead > 0
     assert counts.dropped == 0
     await stroll.wind_down()
 
-    # then nothing is left but the metrics
     assert set(await keys_of(real, queue)) <= METRICS
     assert (await real.queue(queue).admin.counts()).completed > STEPS // 20
 
 
 async def test_the_checkers_find_what_is_wrong(real: emq.Connector, queue: str) -> None:
-    # given a queue that is in order, of every kind of thing
     keys, stroll = Keyspace(queue), Stroll(real, queue, 1)
     while stroll.steps < 200:
         await stroll.step()
     assert await wrong(real, queue) == await misread(real, queue) == []
 
-    # then each single fault is found
     ghost, group = emq.mint("JOB"), emq.group("PLR", 99)
     for fault, undo in (
         (("ZADD", keys.pending, "0", ghost), ("ZREM", keys.pending, ghost)),

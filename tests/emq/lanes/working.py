@@ -1,6 +1,6 @@
-"""A process with two workers on one queue that notes which jobs of which lanes it has in hand, and when.
+"""A process with two workers that logs when each job starts and ends.
 
-As a module it is that process: URL, queue, file. Each line of the file is one change of what is in hand.
+Run it as a module with a URL, a queue and a log file. Each line is a time, 1 or -1, a group and a job id.
 """
 
 from __future__ import annotations
@@ -16,12 +16,12 @@ import emq
 
 
 def start(url: str, queue: str, notes: Path) -> subprocess.Popen[bytes]:
-    """Start one."""
+    """Start the worker process."""
     return subprocess.Popen([sys.executable, "-m", "tests.emq.lanes.working", url, queue, str(notes)])
 
 
 async def work(url: str, queue: str, notes: Path) -> None:
-    """Two workers, one for each job and one for batches, until they are killed."""
+    """Run a single-job worker and a batch worker until the process is killed."""
     file = os.open(notes, os.O_WRONLY | os.O_CREAT | os.O_APPEND)
 
     def note(change: int, job: emq.HeldJob) -> None:

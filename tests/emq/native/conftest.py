@@ -1,4 +1,4 @@
-"""Servers with the native module, where this machine has a C compiler; else these tests say that it has none."""
+"""Servers with the native module. These tests are skipped if there is no C compiler."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def module() -> Iterator[Path]:
 
 
 def server_with(kind: Kind, folder: Path, module: Path, *options: str) -> ServerProcess:
-    """A server, not started, that loads the module and lets tests load and unload it."""
+    """Return an unstarted server that loads the module and allows MODULE LOAD and UNLOAD."""
     if binary_of(kind) is None:
         pytest.skip(f"this machine has no {kind}")
     return ServerProcess(
@@ -64,7 +64,7 @@ def native_valkey(module: Path) -> Iterator[ServerProcess]:
 
 @pytest.fixture
 def shared(kind: Kind, module: Path, request: pytest.FixtureRequest) -> ServerProcess:
-    """The shared server with the module, of each kind in turn: use queues of your own, never flush."""
+    """A shared server with the module, of each kind in turn. Use unique queue names and never flush it."""
     server: ServerProcess = request.getfixturevalue(f"native_{kind}")
     return server
 

@@ -1,4 +1,4 @@
-"""Random calls of the native commands, from nearly right to nonsense, between random changes of what they find."""
+"""Generate random calls of the native commands, from nearly valid to garbage, mixed with random state changes."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ BASES = ["emq:{fuzz}:", "emq:{fuzz.2}:", "", "x", "emq:{:"]
 
 
 def commands(seed: int, calls: int) -> Iterator[Commands]:
-    """Bursts of commands with ``calls`` calls of the module among them."""
+    """Yield batches of commands that contain ``calls`` native calls in total."""
     dice = random.Random(seed)
     while calls > 0:
         burst = [_change(dice) for _ in range(dice.randrange(4))]

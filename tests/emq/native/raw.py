@@ -1,4 +1,4 @@
-"""One blocking connection to a queue server, for tests that must see the very replies."""
+"""A blocking connection to a queue server, for tests that need the raw replies."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ class Raw:
         return self.flush([words])[0]
 
     def flush(self, commands: Sequence[Sequence[Word]]) -> list[Any]:
-        """All commands in one write, then all replies."""
+        """Send all commands in one write and return their replies."""
         self._wire.sendall(b"".join(pack(words) for words in commands))
         replies: list[Any] = []
         while len(replies) < len(commands):

@@ -1,4 +1,4 @@
-"""Random states of a queue and random extensions of its leases, told as commands that either executor can run."""
+"""Random queue states and lease extensions, as commands for either executor (script or native)."""
 
 from __future__ import annotations
 
@@ -34,8 +34,8 @@ ODD_LEASES: list[Word] = [
     "0@5",
     "5@5@5",
 ]
-FROM_THEN: list[Word] = ["5000@1700000000000", "1@2"]  # for many leases only
-FAR = 4_000_000_000_000_000  # a score that no extension makes
+FROM_THEN: list[Word] = ["5000@1700000000000", "1@2"]  # with an explicit start time; batch calls only
+FAR = 4_000_000_000_000_000  # a score that no extension produces
 
 Commands: TypeAlias = list[tuple[Word, ...]]
 
@@ -67,13 +67,13 @@ class Call:
 
 @dataclass(frozen=True)
 class State:
-    """What is in a queue before an extension."""
+    """The contents of a queue before an extension."""
 
     rows: dict[Word, tuple[Any, ...]]
     active: tuple[Any, ...]
 
     def commands(self, base: str) -> Commands:
-        """What makes it."""
+        """Return the commands that create this state."""
         made: Commands = []
         for id, (command, *words) in self.rows.items():
             made.append((command, row_key(base, id), *words))
@@ -83,7 +83,7 @@ class State:
         return made
 
     def look(self, base: str) -> Commands:
-        """What reads all of it back."""
+        """Return the commands that read this state back."""
         looks: Commands = [("ZRANGE", base + "active", 0, -1, "WITHSCORES"), ("DUMP", base + "active")]
         for id in self.rows:
             looks += [("HGETALL", row_key(base, id)), ("DUMP", row_key(base, id))]
@@ -149,7 +149,7 @@ def some_call(dice: random.Random, ids: Sequence[Word], state: State) -> Call:
 
 
 def _token(dice: random.Random, id: Word, state: State) -> Word:
-    """Mostly the right one."""
+    """Return a token for the job, usually the correct one."""
     command, *words = state.rows.get(id, ("",))
     if command == "HSET" and "attempts" in words and dice.random() < 0.8:
         right: Word = words[words.index("attempts") + 1]
@@ -162,5 +162,5 @@ def some_ids(dice: random.Random) -> list[Word]:
 
 
 def told(reply: Any) -> Any:
-    """A reply as both executors must give it: an error is its class."""
+    """Normalize a reply for comparison: an error becomes "!" and its code."""
     return f"!{reply.code}" if isinstance(reply, ServerError) else reply

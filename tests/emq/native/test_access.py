@@ -1,4 +1,4 @@
-"""Each row is opened as the caller: who may not is told so, the server's log keeps it, and nothing is written."""
+"""The native commands check the caller's ACL for each row. A denial is reported and logged, and writes nothing."""
 
 from __future__ import annotations
 
@@ -20,14 +20,14 @@ def k(queue: str) -> Keyspace:
 
 @pytest.fixture
 def user(raw: Raw, k: Keyspace) -> Iterator[str]:
-    """A user who may write the active set, and do with rows what a test allows."""
+    """A user who may write the active set. Each test grants its own permissions on rows."""
     raw.ask("ACL", "SETUSER", k.queue, "reset", "on", ">secret", "+@all", f"~{k.active}", f"~{k.base}")
     yield k.queue
     raw.ask("ACL", "DELUSER", k.queue)
 
 
 def denials(raw: Raw, user: str) -> list[tuple[bytes, bytes, bytes]]:
-    """(reason, context, object) of the log's entries about a user, newest first."""
+    """Return (reason, context, object) for each ACL log entry about a user, newest first."""
     found = []
     for entry in raw.ask("ACL", "LOG"):
         fields = dict(zip(entry[::2], entry[1::2], strict=True))
@@ -40,17 +40,14 @@ def denials(raw: Raw, user: str) -> list[tuple[bytes, bytes, bytes]]:
 def test_a_caller_who_may_not_write_rows_is_refused_logged_and_changes_nothing(
     raw: Raw, shared: ServerProcess, k: Keyspace, user: str, rights: list[str]
 ) -> None:
-    # given two live leases
     make(raw, k, ONE)
     make(raw, k, TWO)
     for right in rights:
         assert raw.ask("ACL", "SETUSER", user, right.format(k.base)) == b"OK"
 
-    # when a caller without the rights extends them
     with Raw(shared.socket_path, user=user) as caller:
         reply = caller.ask(*many(k, ONE, "1", TWO, "1"))
 
-    # then it is told, the log knows which row, and nothing changed
     assert isinstance(reply, ServerError)
     assert reply.code == "NOPERM"
     assert denials(raw, user)[0] == (b"key", b"module", k.job(ONE).encode())
@@ -68,7 +65,7 @@ def test_one_row_out_of_reach_refuses_all(raw: Raw, shared: ServerProcess, k: Ke
         assert raw.ask("ZMSCORE", k.active, ONE, TWO) == [b"5", b"5"]
         assert denials(raw, user)[0][2] == k.job(TWO).encode()
 
-        # what will not be written needs no right to write
+        # A row that will not be written needs no write permission.
         assert caller.ask(*many(k, ONE, "1", TWO, "9")) == [TWO.encode()]
         assert caller.ask(*one(k, ONE)) == 1
 

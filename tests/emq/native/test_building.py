@@ -1,4 +1,4 @@
-"""Building, finding and loading the module: `emq native`, its sentences, and servers that are too old."""
+"""Building and loading the module: `emq native`, its errors, and servers that are too old."""
 
 from __future__ import annotations
 
@@ -29,14 +29,13 @@ def emq_native(*words: str, **env: str) -> subprocess.CompletedProcess[str]:
 @pytest.mark.usefixtures("starts_processes")
 @pytest.mark.usefixtures("module")
 def test_the_path_is_the_last_line_and_the_file_may_be_loaded(tmp_path: Path) -> None:
-    # when it is built, on a machine that is careful with its files
+    # Build under a restrictive umask.
     old = os.umask(0o077)
     try:
         built = emq_native("build", XDG_CACHE_HOME=str(tmp_path))
     finally:
         os.umask(old)
 
-    # then the last line is its path, and the lines above say what a server needs
     assert built.returncode == 0, built.stderr
     path = Path(built.stdout.splitlines()[-1])
     assert path.is_relative_to(tmp_path)
@@ -44,7 +43,7 @@ def test_the_path_is_the_last_line_and_the_file_may_be_loaded(tmp_path: Path) ->
     assert "loadmodule" in built.stdout
     assert "enable-module-command" in built.stdout
 
-    # and asking for the path builds nothing
+    # `path` does not rebuild.
     before = path.stat().st_mtime_ns
     asked = emq_native("path", XDG_CACHE_HOME=str(tmp_path))
     assert asked.stdout.splitlines()[-1] == str(path)
@@ -95,13 +94,12 @@ def test_a_running_server_takes_the_module_if_its_configuration_says_so(
     server = ServerProcess(kind, short_folder / "p", "--enable-module-command", "local").start()
     cache = {"XDG_CACHE_HOME": str(tmp_path)}
 
-    # given a server without it
     found = emq_native("check", server.url)
     assert found.returncode == 1
     assert "does not have the native commands" in found.stdout
     assert "by scripts" in found.stdout
 
-    # when it is loaded, then it is there, and loading it again changes nothing
+    # Loading is idempotent.
     for _ in range(2):
         loaded = emq_native("load", server.url, **cache)
         assert loaded.returncode == 0, loaded.stdout + loaded.stderr
@@ -149,7 +147,7 @@ def test_the_module_needs_no_library_and_offers_two_names(module: Path) -> None:
 
 
 class OldServer:
-    """What the module sees of a server when it is loaded: functions by name. This one knows all but some."""
+    """A fake of the module API lookup, which provides every function except the given ones."""
 
     def __init__(self, *unknown: str) -> None:
         self.unknown = unknown
@@ -172,13 +170,11 @@ class OldServer:
 
 @pytest.mark.parametrize("unknown", ["ACLCheckKeyPermissions", "GetModuleUserFromUserName", "ACLAddLogEntry"])
 def test_a_server_before_7_refuses_to_load_it_and_its_log_says_why(module: Path, unknown: str) -> None:
-    # given a server that has no such function, as Redis 6.2 has none of these
+    # Redis 6.2 has none of these functions.
     server = OldServer(unknown)
 
-    # when
     outcome = ctypes.CDLL(str(module)).RedisModule_OnLoad(server.context, None, 0)
 
-    # then it was refused before anything else was called
     assert outcome == 1
     (told,) = server.logged
     assert b"Redis 7.0" in told

@@ -1,4 +1,4 @@
-"""The client: native commands where every primary has them, scripts elsewhere, and it always says which ran."""
+"""The client uses native commands if every primary has them, or else scripts, and reports which."""
 
 from __future__ import annotations
 
@@ -45,7 +45,6 @@ async def test_every_wire_gives_the_same_answers(
 
 
 async def test_keys_that_are_no_rows_fail_alone_between_the_others(conn: emq.Connector, queue: str) -> None:
-    # given broken keys among live leases and gone jobs
     jobs, make = emq.Jobs(conn, queue), Maker(conn, queue)
     live = [await make.active() for _ in range(3)]
     gone, one, two = ids(3)
@@ -62,10 +61,8 @@ async def test_keys_that_are_no_rows_fail_alone_between_the_others(conn: emq.Con
         (live[2].id, 1),
     ]
 
-    # when all are extended
     failed = await jobs.extend_locks(held, 600_000)
 
-    # then only what could not be is named, in order
     assert failed == [one, gone, one, live[1].id, two]
     for claim in live:
         assert (await make.score(make.keys.active, claim.id) or 0) > await make.server_ms() + 500_000
@@ -134,20 +131,18 @@ async def test_native_commands_that_are_not_there_are_one_sentence(server_url: s
 async def test_a_module_that_goes_away_is_made_up_for_and_not_asked_for_again(
     own: ServerProcess, module, queue: str
 ) -> None:
-    # given
     async with await emq.connect(own.url) as conn:
         jobs, claims = emq.Jobs(conn, queue), [await Maker(conn, queue).active() for _ in range(3)]
         held = [(claim.id, claim.token) for claim in claims]
         assert await jobs.extend_locks([*held, (held[0][0], 9)], 5_000) == [held[0][0]]
         assert conn.executor == "native"
 
-        # when it is unloaded, then the very next calls are scripts, with the same answers
         own.command("MODULE", "UNLOAD", "emq")
         assert await jobs.extend_locks([*held, (held[0][0], 9)], 5_000) == [held[0][0]]
         assert conn.executor == "scripts"
         await jobs.extend_lock(*held[0], 5_000)
 
-        # and they stay that on this connection, even when it is back
+        # This connector keeps using scripts, even after the module is back.
         own.command("MODULE", "LOAD", str(module))
         await jobs.extend_lock(*held[0], 5_000)
         assert conn.executor == "scripts"
@@ -170,14 +165,12 @@ async def test_a_forced_native_connection_says_so_when_the_module_goes_away(
 
 
 async def test_a_restarted_server_is_looked_at_again(own: ServerProcess, queue: str) -> None:
-    # given a connection that extends natively
     with_module = own.options
     async with await emq.connect(own.url) as conn:
         jobs, claim = emq.Jobs(conn, queue), await Maker(conn, queue).active()
         await jobs.extend_lock(claim.id, 1, 60_000)
         assert conn.executor == "native"
 
-        # when the server comes back without the module, and then with it
         own.options = ()
         own.restart()
         await jobs.extend_lock(claim.id, 1, 60_000)
@@ -187,7 +180,6 @@ async def test_a_restarted_server_is_looked_at_again(own: ServerProcess, queue: 
         await jobs.extend_lock(claim.id, 1, 60_000)
         await jobs.extend_lock(claim.id, 1, 60_000)
 
-        # then that is found out
         assert conn.executor == "native"
 
 
@@ -233,7 +225,7 @@ async def test_a_user_who_may_not_ask_is_served_by_scripts(
             "EMQARG",
             "a lease is a whole number of ms above 0",
             True,
-        ),  # of a module that is older than the client
+        ),  # from a module older than the client
     ],
 )
 def test_which_errors_mean_that_the_command_is_not_there(code: str, message: str, missing: bool) -> None:
@@ -249,7 +241,6 @@ async def test_a_worker_keeps_its_leases_as_its_connector_does_and_says_how(
     shared: ServerProcess, queue: str, wire: emq.connection.native.Wire, executor: str
 ) -> None:
     async with await emq.connect(shared.url, wire=wire) as conn:
-        # given a job that takes two leases
         await emq.Jobs(conn, queue).enqueue(emq.mint("JOB"), b"")
         held: list[bool] = []
 
@@ -260,10 +251,8 @@ async def test_a_worker_keeps_its_leases_as_its_connector_does_and_says_how(
 
         worker = emq.Worker(conn.queue(queue), slowly, options=emq.WorkerOptions(lease_ms=600))
 
-        # when it is worked on
         await asyncio.wait_for(worker.run(), 60)
 
-        # then its lease was kept, in the way that the stats name
         assert held == [True]
         assert (worker.stats.completed, worker.stats.lost) == (1, 0)
         assert worker.stats.executor == executor

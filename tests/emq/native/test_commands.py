@@ -1,4 +1,4 @@
-"""The native commands, word by word: what they answer, what they write, and what they refuse."""
+"""The native commands in detail: replies, writes and refusals."""
 
 from __future__ import annotations
 

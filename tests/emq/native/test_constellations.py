@@ -1,4 +1,4 @@
-"""Several primaries: native commands where all have them, after failovers too, and patience with moving slots."""
+"""Native commands on clusters and behind sentinels: detection, failover and slot migration."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def cluster(request: pytest.FixtureRequest, module: Path) -> Iterator[TestCluste
 
 @pytest.fixture(params=[Kind.REDIS7, Kind.VALKEY], ids=str)
 def mortal(request: pytest.FixtureRequest, module: Path) -> Iterator[TestCluster]:
-    """The same for one test alone, which may leave another node in charge."""
+    """A cluster for one test only, which may fail over."""
     with _native(Kind(request.param), module) as cluster:
         yield cluster
 
@@ -82,7 +82,7 @@ def test_the_server_routes_by_the_two_keys(cluster: TestCluster) -> None:
 
 
 def test_a_base_whose_rows_would_be_anywhere_is_refused(cluster: TestCluster) -> None:
-    # given bases without a closed hash tag that share a slot with their active set by chance
+    # These bases have no valid hash tag, and share a slot with their active set only by chance.
     for start in ("emq:q", "emq:{q", "emq:{}q"):
         base = next(
             base
@@ -91,12 +91,11 @@ def test_a_base_whose_rows_would_be_anywhere_is_refused(cluster: TestCluster) ->
         )
         node = cluster.owner(slot_of(base))
 
-        # then nothing is looked for under them
         assert node.command("EMQ.EXTENDS", "2", base + "active", base, "5000", "x", "1").startswith(
             b"-EMQARG "
         )
 
-    # and a closed tag anywhere in it will do
+    # A valid tag anywhere in the base is enough.
     base = "some{q}:"
     node = cluster.owner(slot_of(base))
     assert node.command("EMQ.EXTENDS", "2", base + "active", base, "5000", "x", "1") == b"*1\r\n$1\r\nx\r\n"
@@ -126,13 +125,13 @@ async def test_a_primary_that_does_not_answer_costs_a_moment_and_the_leases_live
 ) -> None:
     monkeypatch.setattr(native, "_ASK_WITHIN_S", 4.0)
     monkeypatch.setattr(native, "_ASK_AGAIN_S", 600.0)
-    # given a fresh connection, and another queue's primary that hangs
+    # The primary that hangs does not own this queue.
     queue = queues_by_node(cluster, "hang")[0]
     async with await emq.connect(cluster.url) as conn:
         jobs, claim = emq.Jobs(conn, queue), await Maker(conn, queue).active()
         cluster.primaries[1].pause()
         try:
-            # when leases are extended, then scripts do it, and only the first call waits
+            # Only the first call waits for the probe.
             await asyncio.wait_for(jobs.extend_lock(claim.id, 1, 60_000), 60)
             await asyncio.wait_for(jobs.extend_lock(claim.id, 1, 60_000), 3.5)
             assert conn.executor == "scripts"
@@ -142,7 +141,6 @@ async def test_a_primary_that_does_not_answer_costs_a_moment_and_the_leases_live
 
 
 async def test_an_extension_waits_for_a_slot_that_is_moving(cluster: TestCluster) -> None:
-    # given a lease whose slot is half way to another node, where its row is already
     queue = queues_by_node(cluster, "move")[0]
     k = Keyspace(queue)
     slot = slot_of(k.active)
@@ -157,7 +155,6 @@ async def test_an_extension_waits_for_a_slot_that_is_moving(cluster: TestCluster
         told = source.command("EMQ.EXTENDS", "2", k.active, k.base, "5000", claim.id, "1")
         assert told.startswith(b"-TRYAGAIN")
 
-        # when it is extended while the rest moves
         extending = asyncio.create_task(jobs.extend_locks([(claim.id, 1)], 600_000))
         await asyncio.sleep(0.05)
         assert not extending.done()
@@ -166,14 +163,12 @@ async def test_an_extension_waits_for_a_slot_that_is_moving(cluster: TestCluster
         for node in cluster.primaries:
             node.command("CLUSTER", "SETSLOT", slot, "NODE", target.id)
 
-        # then it is extended at its new place, natively
         assert await extending == []
         assert (await make.score(k.active, claim.id) or 0) > await make.server_ms() + 500_000
         assert conn.executor == "native"
 
 
 async def test_one_address_that_says_try_again_is_tried_again(cluster: TestCluster) -> None:
-    # given a connection that knows one address only, and a slot half away from there
     queue = queues_by_node(cluster, "back")[0]
     k = Keyspace(queue)
     slot = slot_of(k.active)
@@ -185,7 +180,6 @@ async def test_one_address_that_says_try_again_is_tried_again(cluster: TestClust
         await jobs.extend_lock(claim.id, 1, 60_000)  # both keys are still there
         source.command("DEL", k.job(claim.id))
 
-        # when a lease is extended, and the slot comes back a moment later
         extending = asyncio.create_task(jobs.extend_lock(claim.id, 1, 60_000))
         await asyncio.sleep(0.05)
         assert not extending.done()
@@ -193,7 +187,6 @@ async def test_one_address_that_says_try_again_is_tried_again(cluster: TestClust
         source.command("CLUSTER", "SETSLOT", slot, "STABLE")
         source.command("HSET", k.job(claim.id), "attempts", "1")
 
-        # then it is extended
         await extending
 
 
@@ -202,7 +195,7 @@ def _move(source: ClusterNode, target: ClusterNode, key: str) -> None:
 
 
 def test_a_server_that_moves_slots_in_one_piece_may_go_on_doing_so(cluster: TestCluster) -> None:
-    # given a lease on a server that refuses to do that with modules which do not say that they bear it
+    # Valkey refuses atomic migration unless every loaded module declares support for it.
     if cluster.primaries[0].kind is not Kind.VALKEY:
         pytest.skip("this server moves slots key by key only")
     k = Keyspace(queues_by_node(cluster, "whole")[2])
@@ -212,20 +205,17 @@ def test_a_server_that_moves_slots_in_one_piece_may_go_on_doing_so(cluster: Test
     extend = ("EMQ.EXTENDS", "2", k.active, k.base, "5000", "JOB0KHTOWnGLuA", "1")
     assert source.command(*extend) == b"*0\r\n"
 
-    # when its slot moves
     slot = slot_of(k.active)
     assert (
         source.command("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", target.id) == b"+OK\r\n"
     )
 
-    # then it is extended at its new place
     wait_for(lambda: target.command(*extend) == b"*0\r\n")
 
 
 async def test_a_promoted_replica_without_the_module_runs_scripts_and_one_with_it_natively(
     mortal: TestCluster, module: Path
 ) -> None:
-    # given a queue whose primary has a replica without the module, and a warm connector
     cluster = mortal
     queue = queues_by_node(cluster, "failover")[1]
     cluster.follow(cluster.spare, cluster.primaries[1])
@@ -234,7 +224,7 @@ async def test_a_promoted_replica_without_the_module_runs_scripts_and_one_with_i
         assert await jobs.extend_locks([(claim.id, 1)], 60_000) == []
         assert conn.executor == "native"
 
-        # when the replica has all that and takes over, and the old primary knows
+        # Wait for the replica to catch up before promoting it.
         written = _offset(cluster.primaries[1], "master_repl_offset")
         wait_for(lambda: _offset(cluster.spare, "slave_repl_offset") >= written)
         wait_for(lambda: len({_epoch(node) for node in cluster.nodes}) == 1)
@@ -242,11 +232,10 @@ async def test_a_promoted_replica_without_the_module_runs_scripts_and_one_with_i
         active = Keyspace(queue).active
         wait_for(lambda: _demoted(cluster.primaries[1], active))
 
-        # then the same call is served there, by scripts
         assert await jobs.extend_locks([(claim.id, 1), (claim.id, 2)], 60_000) == [claim.id]
         assert conn.executor == "scripts"
 
-    # and a new connection to a cluster that has it everywhere again is native
+    # Once every primary has the module again, a new connector uses it.
     cluster.spare.command("MODULE", "LOAD", str(module))
     async with await emq.connect(cluster.url) as conn:
         assert await emq.Jobs(conn, queue).extend_locks([(claim.id, 1)], 60_000) == []
@@ -254,7 +243,7 @@ async def test_a_promoted_replica_without_the_module_runs_scripts_and_one_with_i
 
 
 def _epoch(node: ClusterNode) -> str:
-    """The epoch a node knows of; one that knows an old one takes over with a claim that is outbid."""
+    """Return the node's current epoch. A takeover by a node with an outdated epoch would be overruled."""
     (line,) = (
         line for line in node.text("CLUSTER", "INFO").splitlines() if line.startswith("cluster_current_epoch")
     )
@@ -264,7 +253,7 @@ def _epoch(node: ClusterNode) -> str:
 def _demoted(node: ClusterNode, key: str) -> bool:
     try:
         return node.text("ZCARD", key).startswith("-MOVED")
-    except OSError:  # a server that becomes a replica hangs up on its clients
+    except OSError:  # a server that becomes a replica disconnects its clients
         return False
 
 
@@ -279,7 +268,6 @@ async def test_behind_a_sentinel_a_failover_is_looked_at_again(module: Path, que
     folder = Path(tempfile.mkdtemp(prefix="emq-"))
     watched = Watched(folder, *MAY_LOAD)
     try:
-        # given a master without the module, and a replica that has it
         watched.start()
         assert watched.replica.command("MODULE", "LOAD", str(module)) == b"+OK\r\n"
         async with await emq.connect(watched.url) as conn:
@@ -289,12 +277,12 @@ async def test_behind_a_sentinel_a_failover_is_looked_at_again(module: Path, que
             row = Keyspace(queue).job(claim.id)
             wait_for(lambda: b"active" in watched.replica.command("HGET", row, "state"))
 
-            # when the replica becomes the master
             watched.fail_over()
 
-            # then a beat or two later the leases are extended there, natively
             for _ in range(3):
-                with contextlib.suppress(emq.ServerRefused):  # a warm connection may meet the old master once
+                with contextlib.suppress(
+                    emq.ServerRefused
+                ):  # an open connection may reach the old master once
                     failed = await jobs.extend_locks([(claim.id, 1)], 60_000)
             assert failed == []
             assert conn.executor == "native"

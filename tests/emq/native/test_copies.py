@@ -1,4 +1,4 @@
-"""What the native commands wrote is written everywhere: on replicas without the module, and in the append-only file."""
+"""Writes of the native commands reach replicas without the module, and the append-only file."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from tests.servers import Kind, ServerProcess
 
 
 def everything(raw: Raw) -> dict[bytes, Any]:
-    """All keys of a server and what is in them."""
+    """Return all keys of a server with their values."""
     looks = {b"zset": ("ZRANGE", 0, -1, "WITHSCORES"), b"hash": ("HGETALL",), b"string": ("GET",)}
     found = {}
     for key in raw.ask("KEYS", "*"):
@@ -52,19 +52,16 @@ def caught_up(primary: Raw, replica: Raw) -> None:
 
 @pytest.mark.usefixtures("starts_processes")
 def test_a_replica_without_the_module_has_what_the_primary_has(pair: tuple[Raw, Raw]) -> None:
-    # given
     primary, replica = pair
     k = Keyspace("q")
     make(primary, k, ONE)
     make(primary, k, TWO)
     assert told(replica.ask(*many(k))) == "!ERR"
 
-    # when
     assert primary.ask(*many(k, ONE, "1", TWO, "1", TWO, "2")) == [TWO.encode()]
     assert primary.ask(*one(k, ONE, "1", "9000")) == 1
     assert primary.flush([("MULTI",), many(k, TWO, "1"), ("EXEC",)])[-1] == [[]]
 
-    # then
     caught_up(primary, replica)
     assert everything(replica) == everything(primary)
     assert replica.ask("HGET", k.job(ONE), "lease_epoch") == primary.run_id()
@@ -84,7 +81,6 @@ def test_a_replica_is_equal_after_thousands_of_random_calls(pair: tuple[Raw, Raw
 
 @pytest.mark.usefixtures("starts_processes")
 def test_an_unchanged_stamp_costs_the_replica_nothing(pair: tuple[Raw, Raw]) -> None:
-    # given a hundred leases, extended once
     primary, _ = pair
     k = Keyspace("q")
     ids = [f"JOB{at:011}" for at in range(100)]
@@ -93,15 +89,14 @@ def test_an_unchanged_stamp_costs_the_replica_nothing(pair: tuple[Raw, Raw]) -> 
     pairs = [word for id in ids for word in (id, "1")]
     first = _sent(primary, many(k, *pairs))
 
-    # when they are extended again
     second = _sent(primary, many(k, *pairs, lease="6000"))
 
-    # then only the new deadlines travel
+    # The second call replicates only the new deadlines.
     assert second < 100 * 50 < first
 
 
 def _sent(primary: Raw, words: Any) -> int:
-    """Bytes that one command put into the replication stream."""
+    """Run a command and return the number of bytes that it added to the replication stream."""
 
     def offset() -> int:
         (line,) = (
@@ -118,7 +113,6 @@ def _sent(primary: Raw, words: Any) -> int:
 def test_a_reloaded_append_only_file_makes_the_same_with_and_without_the_module(
     kind: Kind, module: Path, short_folder: Path
 ) -> None:
-    # given a server whose keys the module has worked on
     server = server_with(kind, short_folder / "p", module).start()
     k = Keyspace("q")
     with Raw(server.socket_path) as raw:
@@ -128,14 +122,12 @@ def test_a_reloaded_append_only_file_makes_the_same_with_and_without_the_module(
             raw.flush([words for words in burst if words[0] != "PEXPIRE"])
         before = everything(raw)
 
-    # when it is killed and started again with the module, and then without it
     server.restart()
     with Raw(server.socket_path) as raw:
         assert everything(raw) == before
     server.options = ()
     server.restart()
 
-    # then everything is there
     with Raw(server.socket_path) as raw:
         assert told(raw.ask(*many(k))) == "!ERR"
         assert everything(raw) == before

@@ -1,10 +1,9 @@
-"""A hundred thousand random calls: the server lives, every answer is one of the few, and no byte is touched that
-is not the module's.
+"""Fuzz the native commands: the server survives, every reply is a known one, and no memory access is out of bounds.
 
-The sanitised run builds the module with gcc's address and undefined-behaviour sanitisers and starts redis-server with
-their runtime preloaded. A redis-server that is linked to a shared allocator then takes all its memory from the
-sanitiser, so every access of the module is checked against the true bounds of the server's strings, too. Another
-test breaks the module on purpose and expects the sanitiser to say so. `EMQ_CALLS` sets the number of calls.
+The sanitised run builds the module with gcc's address and undefined-behaviour sanitisers and preloads their runtime
+into redis-server. If redis-server uses a shared allocator, the sanitiser then provides all its memory, so the module's
+accesses to the server's strings are checked too. Another test breaks the module on purpose to prove that the
+sanitiser notices. `EMQ_CALLS` sets the number of calls (100,000 by default).
 """
 
 from __future__ import annotations
@@ -33,7 +32,7 @@ KNOWN = {"ERR", "EMQARG", "EMQSTALE", "EMQIDLE", "WRONGTYPE"}
 
 
 def feed(raw: Raw, seed: int, calls: int) -> Counter[str]:
-    """Send the calls and judge each answer; how often each kind was given."""
+    """Send random calls, check each reply, and return the number of replies of each kind."""
     seen: Counter[str] = Counter()
     for burst in fuzz.commands(seed, calls):
         for words, reply in zip(burst, raw.flush(burst), strict=True):
@@ -72,7 +71,7 @@ def runtimes(module: Path) -> str:
 
 @pytest.fixture
 def seen_by_sanitiser(runtimes: str) -> None:
-    """Only where redis-server takes its memory from a shared allocator, which the sanitiser then replaces."""
+    """Skip the test unless redis-server uses a shared allocator, which the sanitiser can replace."""
     binary = binary_of(Kind.REDIS7)
     if binary is None:
         pytest.skip("this machine has no redis7")
@@ -81,7 +80,7 @@ def seen_by_sanitiser(runtimes: str) -> None:
 
 
 def start_sanitised(folder: Path, runtimes: str, module: Path) -> ServerProcess:
-    """A redis-server under the sanitisers that leaves their reports in ``folder``."""
+    """Start redis-server under the sanitisers, which write their reports to ``folder``."""
     server = server_with(Kind.REDIS7, folder / "p", module)
     with pytest.MonkeyPatch.context() as env:
         env.setenv("LD_PRELOAD", runtimes)
@@ -98,11 +97,9 @@ def reports(folder: Path) -> str:
 @pytest.mark.timeout(600)
 @pytest.mark.usefixtures("seen_by_sanitiser")
 def test_a_sanitised_build_has_nothing_to_report(runtimes: str, short_folder: Path) -> None:
-    # given
     native.compile_module(short_folder / "emq.so", SANITISED)
     server = start_sanitised(short_folder, runtimes, short_folder / "emq.so")
 
-    # when
     try:
         with Raw(server.socket_path) as raw:
             seen = feed(raw, 7, CALLS)
@@ -110,7 +107,6 @@ def test_a_sanitised_build_has_nothing_to_report(runtimes: str, short_folder: Pa
     finally:
         server.stop()
 
-    # then
     assert reports(short_folder) == ""
     assert sum(seen.values()) == CALLS
     assert seen.keys() >= {*KNOWN, "list", "1", "-1"}
@@ -121,7 +117,7 @@ def test_a_sanitised_build_has_nothing_to_report(runtimes: str, short_folder: Pa
 def test_the_sanitiser_would_report_a_byte_too_far(
     runtimes: str, short_folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    # given a module whose buffer for row names is four bytes short
+    # Make the buffer for row names four bytes too short.
     text = native.module_source().read_text()
     broken = text.replace("base.length + 4 + longest", "base.length + longest")
     assert broken != text
@@ -130,12 +126,10 @@ def test_the_sanitiser_would_report_a_byte_too_far(
     native.compile_module(short_folder / "emq.so", SANITISED)
     server = start_sanitised(short_folder, runtimes, short_folder / "emq.so")
 
-    # when
     with Raw(server.socket_path) as raw, pytest.raises((AssertionError, OSError)):
         raw.ask("EMQ.EXTENDS", "2", "emq:{q}:active", "emq:{q}:", "1", "JOB0KHTOWnGLuA", "1")
     server.stop()
 
-    # then
     assert "heap-buffer-overflow" in reports(short_folder)
 
 

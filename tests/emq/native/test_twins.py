@@ -1,6 +1,6 @@
-"""The scripts and the native commands are one transition each: on the same state they answer and leave the same.
+"""The scripts and the native commands give the same replies and leave the same state.
 
-`EMQ_CASES` says how many random cases each server gets; 2,000 without it.
+`EMQ_CASES` sets the number of random cases per server (2,000 by default).
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ AT_ONCE = 50
 
 @dataclass
 class Case:
-    """One state, one call, and what either executor made of them."""
+    """A queue state and a call, to run with both executors."""
 
     number: int
     state: State
@@ -52,7 +52,7 @@ class Outcome:
     window: tuple[int, int]
 
     def extended(self, lease: Any) -> dict[bytes, int]:
-        """The members that were re-scored: id to deadline."""
+        """Return the new deadline of each extended id."""
         scores, low, high = self.after["active"], *self.window
         if not isinstance(scores, dict):
             return {}
@@ -72,7 +72,7 @@ def some_cases(seed: str, count: int, queue: str) -> Iterator[Case]:
 
 
 def read(case: Case, replies: list[Any]) -> dict[str, Any]:
-    """What a look found, by the part of the queue."""
+    """Parse the replies to `State.look` into the active set and the rows."""
     scores, dumped, *rows = replies
     found: dict[str, Any] = {"active": dumped}
     if isinstance(scores, list):
@@ -85,7 +85,7 @@ def read(case: Case, replies: list[Any]) -> dict[str, Any]:
 
 
 def run(cases: list[Case], maker: Raw, caller: Raw, executor: str) -> list[Outcome]:
-    """Make every state, look, call, look again, one executor on a queue of its own for each case."""
+    """Run each case with one executor on its own queue, reading the state before and after."""
     made: Commands = []
     calls: Commands = []
     for case in cases:
@@ -115,11 +115,11 @@ def _ms(time: list[bytes]) -> int:
 
 
 def compare(case: Case, script: Outcome, twin: Outcome, run_id: bytes) -> str:
-    """Check that both did the same; returns what that was, for the counts."""
+    """Check that both executors did the same, and return a label for the outcome."""
     told_by = f"case {case.number}: {case.call}\n{case.state}\n{script.reply!r} {twin.reply!r}"
     assert script.before == {**twin.before}, told_by
     answer, expected = told(twin.reply), told(script.reply)
-    if answer == "!ERR":  # a command has an arity, a script has not
+    if answer == "!ERR":  # a command has an arity check, but a script does not
         assert "wrong number of arguments" in twin.reply.message, told_by
         assert expected in ("!EMQARG", "!ERR"), told_by
     else:
@@ -166,7 +166,7 @@ Compare = Callable[[Case, Outcome, Outcome, bytes], str]
 
 
 def both(maker: Raw, caller: Raw, cases: Iterator[Case], judge: Compare) -> Counter[str]:
-    """Run all cases with both executors; how often each answer was given."""
+    """Run all cases with both executors, and return the number of outcomes of each kind."""
     run_id, seen = maker.run_id(), Counter[str]()
     while batch := [case for _, case in zip(range(AT_ONCE), cases, strict=False)]:
         scripts, natives = run(batch, maker, caller, "s"), run(batch, maker, caller, "n")
@@ -182,7 +182,7 @@ def test_both_executors_answer_and_leave_the_same_on_random_states(
 ) -> None:
     seen = both(raw, raw, some_cases(f"twins {kind}", CASES, queue), compare)
 
-    # then there was something of everything
+    # The cases covered every kind of outcome.
     assert sum(seen.values()) == CASES
     assert {
         "!EMQARG",
@@ -201,7 +201,6 @@ def test_a_server_out_of_memory_extends_leases_with_either(own: ServerProcess, q
         flush = full.flush
 
         def flush_full(commands: Any) -> list[Any]:
-            # given no memory left while the calls run
             raw.ask("CONFIG", "SET", "maxmemory", 1)
             assert raw.ask("SET", "x", "y").code == "OOM"
             try:
@@ -230,13 +229,13 @@ def test_a_user_who_may_not_read_rows_is_refused_by_either(
 
 
 def _compare_stranger(case: Case, script: Outcome, twin: Outcome, run_id: bytes) -> str:
-    """A key outside the user's patterns is refused with NOPERM before either looks at it."""
+    """Compare the outcomes, allowing for NOPERM on keys outside the user's patterns."""
     answers = [str(told(script.reply)), str(told(twin.reply))]
     if answers[0] == answers[1] == "!NOPERM":
         assert (script.after, twin.after) == (script.before, twin.before)
         return "!NOPERM"
     if "!NOPERM" in answers and (case.call.numkeys != "2" or case.call.malformed):
-        # The server checks the keys it knows of before either looks at anything: two, or as many as EVALSHA says.
+        # The server checks declared keys first: always two for the command, but ``numkeys`` for EVALSHA.
         assert set(answers) <= {"!NOPERM", "!EMQARG", "!ERR"}
         return "!EMQARG"
     return compare(case, script, twin, run_id)
@@ -258,9 +257,9 @@ def _compare_reader(case: Case, script: Outcome, twin: Outcome, run_id: bytes) -
     malformed = case.call.numkeys != "2" or case.call.malformed
     if malformed or told(twin.reply) != "!NOPERM" or told(script.reply) == "!NOPERM":
         return _compare_stranger(case, script, twin, run_id)
-    # The command stamps what it extends, so it needs to write rows; it wrote none, and the script extended some.
+    # The command writes lease_epoch to each extended row, so it needs write access. The script does not.
     assert twin.after == twin.before
-    assert not case.call.single  # the server itself guards its row, which is a declared key
+    assert not case.call.single  # the server checks this row itself, because it is a declared key
     assert script.extended(case.call.args[0])
     return "NOPERM for the command"
 
@@ -269,7 +268,6 @@ def _compare_reader(case: Case, script: Outcome, twin: Outcome, run_id: bytes) -
 def test_a_replica_refuses_to_extend_with_either(
     kind: Kind, module: Path, short_folder: Path, queue: str
 ) -> None:
-    # given states on a primary, and a replica of it with the module
     primary = server_with(kind, short_folder / "p", module, "--port", "0").start()
     replica = server_with(kind, short_folder / "r", module).start()
     cases = list(some_cases("replica", CASES // 10, queue))
@@ -281,14 +279,13 @@ def test_a_replica_refuses_to_extend_with_either(
         raw.ask("REPLICAOF", "127.0.0.1", "1")
         wait_for(lambda: b"role:slave" in raw.ask("INFO", "replication"))
 
-        # when both executors are called there
         for case in cases:
             for executor in "sn":
                 look = case.state.look(case.base(executor))
                 before = raw.flush(look)
                 answer = told(raw.ask(*case.command(executor)))
 
-                # then nothing is written; the command is refused at once, the script where it would write
+                # The command is refused immediately; the script only when it tries to write.
                 assert raw.flush(look) == before
                 if executor == "n":
                     assert answer == "!READONLY"

@@ -1,4 +1,4 @@
-"""What the runtime's tests share: a connector, jobs, and a way to wait."""
+"""Fixtures and helpers for the runtime tests."""
 
 from __future__ import annotations
 
@@ -23,14 +23,14 @@ async def proxy(valkey_url: str) -> AsyncIterator[FaultProxy]:
 
 @pytest.fixture
 async def behind(valkey_url: str, queue: str) -> AsyncIterator[emq.Jobs]:
-    """This test's queue on the server behind the proxy, reached without it; the server knows every script."""
+    """The test's queue, reached directly instead of through the proxy, with all scripts loaded."""
     await load_scripts(valkey_url)
     async with await emq.connect(valkey_url) as conn:
         yield emq.Jobs(conn, queue)
 
 
 async def until(condition: Callable[[], bool], within_s: float = 60.0) -> None:
-    """Wait until ``condition()`` holds; the bound is for a machine that has much else to do."""
+    """Wait until ``condition()`` holds. The default timeout allows for a busy machine."""
     deadline = time.monotonic() + within_s
     while not condition():
         assert time.monotonic() < deadline, "it did not come about in time"
@@ -38,19 +38,19 @@ async def until(condition: Callable[[], bool], within_s: float = 60.0) -> None:
 
 
 async def enqueued(jobs: emq.Jobs, count: int) -> list[str]:
-    """The ids of ``count`` new jobs, in mint order."""
+    """Enqueue ``count`` jobs and return their ids in order."""
     ids = [emq.mint("JOB") for _ in range(count)]
     assert set(await jobs.enqueue_many([(id, b"payload of " + id.encode()) for id in ids])) == {emq.ENQUEUED}
     return ids
 
 
 async def lapse(conn: emq.Connector, queue: str, id: str) -> None:
-    """Let the lease of an active job have ended a second after 1970."""
+    """Expire an active job's lease."""
     await conn.command("ZADD", Keyspace(queue).active, "XX", 1000, id)
 
 
 async def steal(conn: emq.Connector, queue: str, id: str) -> emq.Claim:
-    """Make another the holder of an active job, as if it had lapsed, been reaped and been claimed again."""
+    """Give an active job a new token, as if its lease had expired and another worker had claimed it."""
     row = Keyspace(queue).job(id)
     token = await conn.command("HINCRBY", row, "attempts", 1)
     return emq.Claim(id, await conn.command("HGET", row, "payload"), token)

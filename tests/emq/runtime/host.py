@@ -1,7 +1,6 @@
-"""A process of its own that holds an embedded server, for tests that kill it.
+"""A process that hosts an embedded server, for tests that kill it.
 
-As a module it is that process: one line of stdin is one verb (``ensure``, ``stop``, ``thread``), one line of
-stdout is what it has then.
+Run as a module, it reads one command per line (``ensure``, ``stop``, ``thread``) and prints its state as JSON.
 """
 
 from __future__ import annotations
@@ -18,7 +17,7 @@ from typing import Any
 
 
 class Host:
-    """The test's handle on such a process."""
+    """Starts and controls the host process."""
 
     def __init__(self, folder: Path, binary: str = "", environment: dict[str, str] | None = None) -> None:
         self._process = subprocess.Popen(
@@ -43,7 +42,7 @@ class Host:
         return self._process.pid
 
     def ask(self, verb: str) -> dict[str, Any]:
-        """Send a verb and wait for what the process has then: url, pid, owned, or error."""
+        """Send a command and return the resulting state: url, pid and owned, or error."""
         self.tell(verb)
         return self.answer()
 
@@ -62,7 +61,7 @@ class Host:
         return answer
 
     def kill(self) -> None:
-        """SIGKILL: it gets no chance to stop its server."""
+        """Send SIGKILL, so that the process cannot stop its server."""
         self._process.kill()
         self._process.wait(60)
         for stream in (self._process.stdin, self._process.stdout, self._process.stderr):
@@ -71,9 +70,9 @@ class Host:
 
 
 def owned(server: Any) -> bool:
-    """Whether this process started the server, which then ends with it."""
+    """Return whether this process started the server."""
     try:
-        os.waitpid(server.pid, os.WNOHANG)  # only of a child of one's own can this be asked
+        os.waitpid(server.pid, os.WNOHANG)  # raises unless it is our child
     except ChildProcessError:
         return False
     return True

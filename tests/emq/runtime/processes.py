@@ -1,4 +1,4 @@
-"""Looking at processes from outside."""
+"""Helpers that inspect processes through /proc."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from pathlib import Path
 
 
 def alive(pid: int) -> bool:
-    """Whether the process runs; one that ended and was not yet waited for does not."""
+    """Return whether the process is running. A zombie is not."""
     try:
         state = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0]
     except (FileNotFoundError, ProcessLookupError):
@@ -17,7 +17,7 @@ def alive(pid: int) -> bool:
 
 
 def children(pid: int) -> list[int]:
-    """The processes that ``pid``'s threads started and that still run."""
+    """Return the pids of the children started by any thread of ``pid``."""
     found: list[int] = []
     for listing in Path(f"/proc/{pid}/task").glob("*/children"):
         found += [int(child) for child in listing.read_text().split()]

@@ -1,4 +1,4 @@
-"""A cancellation at any moment takes effect and leaves nothing open: each await is tried in turn."""
+"""Cancellation at any await takes effect and leaks nothing."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from tests.emq.runtime.conftest import enqueued
 
 
 async def cancel_after(steps: int, task: asyncio.Task[object]) -> object:
-    """Let the loop turn ``steps`` times, cancel the task, and return what it returned, if it did."""
+    """Cancel the task after ``steps`` loop iterations, and return its result or exception."""
     for _ in range(steps):
         await asyncio.sleep(0)
     was_done = task.done()
@@ -40,7 +40,7 @@ async def test_a_command_that_opens_a_connection_can_be_cancelled_at_any_moment(
             parked = asyncio.create_task(conn.block_pop(queue, 10))
             await asyncio.sleep(0)
             await cancel_after(steps, asyncio.create_task(conn.command("GET", queue)))
-            # and the next reader gets its own reply
+            # The next command must get its own reply.
             assert await conn.command("ECHO", str(steps)) == str(steps).encode()
             parked.cancel()
             await asyncio.gather(parked, return_exceptions=True)

@@ -1,4 +1,4 @@
-"""The embedded server: found, started, shared, kept, ended with its owner."""
+"""The embedded server: discovery, startup, sharing, persistence and shutdown with its owner."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ def host(short_folder: Path, binary: str) -> Iterator[Host]:
 
 
 async def say(url: str, *words: str) -> bytes:
-    """One command to a server on a unix socket or a port."""
+    """Send one command over a Unix socket or TCP, and return the raw reply."""
     address = urlsplit(url)
     if address.scheme == "unix":
         reader, writer = await asyncio.open_unix_connection(unquote(address.path))
@@ -65,13 +65,10 @@ async def say(url: str, *words: str) -> bytes:
 
 
 async def test_it_listens_on_a_private_unix_socket_only(short_folder: Path, binary: str) -> None:
-    # given
     folder = short_folder / "home"
 
-    # when
     server = await EmbeddedServer.start(folder, binary=binary)
 
-    # then
     try:
         where = Path(unquote(urlsplit(server.url).path))
         assert server.url == f"unix://{folder}/emq.sock?db=0"
@@ -91,17 +88,14 @@ async def test_it_listens_on_a_private_unix_socket_only(short_folder: Path, bina
 
 
 async def test_it_keeps_its_data_over_a_stop_and_a_start(short_folder: Path, binary: str) -> None:
-    # given
     server = await EmbeddedServer.start(short_folder, binary=binary)
     await say(server.url, "SET", "k", "v")
     await server.stop()
     await server.stop()
     assert not alive(server.pid)
 
-    # when
     again = await EmbeddedServer.start(short_folder, binary=binary)
 
-    # then
     reply = await say(again.url, "GET", "k")
     await again.stop()
     assert reply == b"$1\r\nv\r\n"
@@ -109,15 +103,12 @@ async def test_it_keeps_its_data_over_a_stop_and_a_start(short_folder: Path, bin
 
 
 async def test_without_persistence_it_forgets(short_folder: Path) -> None:
-    # given
     server = await EmbeddedServer.start(short_folder, persist=False)
     await say(server.url, "SET", "k", "v")
     await server.stop()
 
-    # when
     again = await EmbeddedServer.start(short_folder, persist=False)
 
-    # then
     reply = await say(again.url, "GET", "k")
     await again.stop()
     assert reply == b"$-1\r\n"
@@ -126,16 +117,13 @@ async def test_without_persistence_it_forgets(short_folder: Path) -> None:
 async def test_a_killed_owner_takes_its_server_along_and_the_next_finds_the_data(
     short_folder: Path, binary: str, host: Host
 ) -> None:
-    # given
     first = host.ask("ensure")
     assert first["owned"]
     await say(first["url"], "SET", "k", "v")
 
-    # when: killed, and started again without a pause
     host.kill()
     server = await EmbeddedServer.start(short_folder, binary=binary)
 
-    # then
     reply = await say(server.url, "GET", "k")
     assert owned(server)
     assert not alive(first["pid"])
@@ -144,13 +132,11 @@ async def test_a_killed_owner_takes_its_server_along_and_the_next_finds_the_data
 
 
 def test_the_end_of_the_thread_that_asked_does_not_end_the_server(host: Host) -> None:
-    # given
     server = host.ask("thread")
 
-    # when: a server that was told to end would be gone by then
+    # A server that had been signalled would have exited by then.
     time.sleep(0.5)
 
-    # then
     assert alive(server["pid"])
     assert host.ask("ensure")["pid"] == server["pid"]
     host.kill()
@@ -158,14 +144,12 @@ def test_the_end_of_the_thread_that_asked_does_not_end_the_server(host: Host) ->
 
 
 def test_an_owner_that_just_ends_takes_its_server_along(short_folder: Path) -> None:
-    # given
     program = (
         "import asyncio, sys, pathlib; from emq.embedded.server import EmbeddedServer\n"
         "server = asyncio.run(EmbeddedServer.start(pathlib.Path(sys.argv[1]), binary=sys.argv[2]))\n"
         "print(server.pid)"
     )
 
-    # when
     ended = subprocess.run(
         [sys.executable, "-c", program, str(short_folder), VALKEY or REDIS7 or ""],
         capture_output=True,
@@ -173,20 +157,16 @@ def test_an_owner_that_just_ends_takes_its_server_along(short_folder: Path) -> N
         check=True,
     )
 
-    # then
     eventually(lambda: not alive(int(ended.stdout)))
 
 
 async def test_two_processes_on_one_folder_share_one_server(
     short_folder: Path, binary: str, host: Host
 ) -> None:
-    # given
     first = host.ask("ensure")
 
-    # when
     joined = await EmbeddedServer.start(short_folder, binary=binary)
 
-    # then
     assert (joined.url, joined.pid, owned(joined)) == (first["url"], first["pid"], False)
     await joined.stop()
     assert alive(first["pid"])
@@ -195,17 +175,14 @@ async def test_two_processes_on_one_folder_share_one_server(
 async def test_a_joined_process_takes_over_when_the_owner_is_killed(
     short_folder: Path, binary: str, host: Host
 ) -> None:
-    # given
     first = host.ask("ensure")
     joined = await EmbeddedServer.start(short_folder, binary=binary)
     await say(joined.url, "SET", "k", "v")
 
-    # when
     host.kill()
     eventually(lambda: not alive(first["pid"]))
     await joined.ensure()
 
-    # then
     reply = await say(joined.url, "GET", "k")
     assert owned(joined)
     await joined.stop()
@@ -214,10 +191,8 @@ async def test_a_joined_process_takes_over_when_the_owner_is_killed(
 
 
 def test_many_processes_at_once_start_one_server(short_folder: Path) -> None:
-    # given
     hosts = [Host(short_folder) for _ in range(4)]
 
-    # when
     try:
         for host in hosts:
             host.tell("ensure")
@@ -226,23 +201,19 @@ def test_many_processes_at_once_start_one_server(short_folder: Path) -> None:
         for host in hosts:
             host.kill()
 
-    # then
     assert len({answer["pid"] for answer in answers}) == 1
     assert [answer["owned"] for answer in answers].count(True) == 1
     eventually(lambda: not alive(answers[0]["pid"]))
 
 
 async def test_a_server_killed_under_its_owner_is_started_again(short_folder: Path, binary: str) -> None:
-    # given
     server = await EmbeddedServer.start(short_folder, binary=binary)
     await say(server.url, "SET", "k", "v")
     os.kill(server.pid, 9)
 
-    # when
     eventually(lambda: not alive(server.pid))
     await server.ensure()
 
-    # then
     reply = await say(server.url, "GET", "k")
     await server.stop()
     assert reply == b"$1\r\nv\r\n"
@@ -251,18 +222,16 @@ async def test_a_server_killed_under_its_owner_is_started_again(short_folder: Pa
 async def test_a_new_start_waits_for_a_server_that_takes_its_time_to_end(
     short_folder: Path, binary: str, host: Host
 ) -> None:
-    # given: the server cannot react to the end of its owner yet
+    # SIGSTOP keeps the server from reacting to its owner's death.
     first = host.ask("ensure")
     os.kill(first["pid"], 19)
     host.kill()
 
-    # when
     starting = asyncio.create_task(EmbeddedServer.start(short_folder, binary=binary))
     done, _ = await asyncio.wait([starting], timeout=0.3)
     os.kill(first["pid"], 18)
     server = await starting
 
-    # then
     assert not done
     assert owned(server)
     assert server.pid != first["pid"]
@@ -270,13 +239,10 @@ async def test_a_new_start_waits_for_a_server_that_takes_its_time_to_end(
 
 
 async def test_a_path_with_spaces_and_signs_works(short_folder: Path, binary: str) -> None:
-    # given
     folder = short_folder / "a b'c\"d #?% é"
 
-    # when
     server = await EmbeddedServer.start(folder, binary=binary)
 
-    # then
     reply = await say(server.url, "PING")
     await server.stop()
     assert reply == b"+PONG\r\n"
@@ -284,14 +250,11 @@ async def test_a_path_with_spaces_and_signs_works(short_folder: Path, binary: st
 
 
 async def test_a_path_of_200_characters_gets_a_short_socket(short_folder: Path, binary: str) -> None:
-    # given
     folder = short_folder / ("x" * 200)
 
-    # when
     server = await EmbeddedServer.start(folder, binary=binary)
     joined = await EmbeddedServer.start(folder, binary=binary)
 
-    # then
     where = Path(urlsplit(server.url).path)
     assert len(str(where)) < 104
     assert stat.S_IMODE(where.parent.stat().st_mode) == 0o700
@@ -301,20 +264,16 @@ async def test_a_path_of_200_characters_gets_a_short_socket(short_folder: Path, 
 
 
 async def test_a_stale_socket_file_is_no_obstacle(short_folder: Path, binary: str) -> None:
-    # given
     with socket.socket(socket.AF_UNIX) as stale:
         stale.bind(str(short_folder / "emq.sock"))
 
-    # when
     server = await EmbeddedServer.start(short_folder, binary=binary)
 
-    # then
     assert await say(server.url, "PING") == b"+PONG\r\n"
     await server.stop()
 
 
 async def test_a_truncated_log_of_commands_costs_only_its_tail(short_folder: Path, binary: str) -> None:
-    # given
     server = await EmbeddedServer.start(short_folder, binary=binary)
     await say(server.url, "SET", "k", "v")
     await say(server.url, "SET", "tail", "x" * 100)
@@ -322,17 +281,15 @@ async def test_a_truncated_log_of_commands_costs_only_its_tail(short_folder: Pat
     (aof,) = (short_folder / "appendonlydir").glob("*.incr.aof")
     os.truncate(aof, aof.stat().st_size - 30)
 
-    # when
     server = await EmbeddedServer.start(short_folder, binary=binary)
 
-    # then
     replies = [await say(server.url, "GET", key) for key in ("k", "tail")]
     await server.stop()
     assert replies == [b"$1\r\nv\r\n", b"$-1\r\n"]
 
 
 async def stopped_with_data(folder: Path, binary: str) -> Path:
-    """The file of commands of a server that has set k to v and ended."""
+    """Start a server, set k to v, stop it and return the path of its append-only file."""
     server = await EmbeddedServer.start(folder, binary=binary)
     await say(server.url, "SET", "k", "v")
     await server.stop()
@@ -344,15 +301,12 @@ async def stopped_with_data(folder: Path, binary: str) -> Path:
 async def test_a_power_cut_that_leaves_zeros_costs_nothing_that_was_written(
     short_folder: Path, binary: str, tail: bytes
 ) -> None:
-    # given
     aof = await stopped_with_data(short_folder, binary)
     with aof.open("ab") as file:
         file.write(tail + bytes(100_000))
 
-    # when
     server = await EmbeddedServer.start(short_folder, binary=binary)
 
-    # then
     reply = await say(server.url, "GET", "k")
     await server.stop()
     assert reply == b"$1\r\nv\r\n"
@@ -369,15 +323,12 @@ def damage(aof: Path, harm: str) -> None:
 async def test_data_that_no_server_can_read_is_set_aside_where_it_may_be(
     short_folder: Path, binary: str, harm: str, caplog: pytest.LogCaptureFixture
 ) -> None:
-    # given
     aof = await stopped_with_data(short_folder, binary)
     damage(aof, harm)
     damaged = aof.read_bytes()
 
-    # when
     server = await EmbeddedServer.start(short_folder, binary=binary, may_start_empty=True)
 
-    # then
     reply = await say(server.url, "GET", "k")
     await server.stop()
     (aside,) = short_folder.glob("appendonlydir.unreadable-*")
@@ -389,14 +340,11 @@ async def test_data_that_no_server_can_read_is_set_aside_where_it_may_be(
 async def test_data_stays_where_it_is_when_it_is_not_what_keeps_a_server_from_starting(
     short_folder: Path, binary: str
 ) -> None:
-    # given
     await stopped_with_data(short_folder, binary)
 
-    # when
     with pytest.raises(NoServer, match="exited with code 1"):
         await EmbeddedServer.start(short_folder, binary="false", may_start_empty=True)
 
-    # then
     server = await EmbeddedServer.start(short_folder, binary=binary, may_start_empty=True)
     reply = await say(server.url, "GET", "k")
     await server.stop()
@@ -406,15 +354,12 @@ async def test_data_stays_where_it_is_when_it_is_not_what_keeps_a_server_from_st
 async def test_a_queue_that_may_be_the_only_copy_is_never_set_aside_and_the_cure_saves_it(
     short_folder: Path, binary: str
 ) -> None:
-    # given
     folder = short_folder / "a folder"
     damage(await stopped_with_data(folder, binary), "nonsense")
 
-    # when
     with pytest.raises(NoServer, match=r"move .* away to start empty, or keep") as refusal:
         await EmbeddedServer.start(folder, binary=binary)
 
-    # then
     assert "\n" not in str(refusal.value)
     cure = str(refusal.value).split("before the damage: ")[1].rpartition(" (log:")[0]
     subprocess.run(shlex.split(cure), check=True, input=b"y\n", capture_output=True)
@@ -428,16 +373,13 @@ async def test_a_queue_that_may_be_the_only_copy_is_never_set_aside_and_the_cure
 async def test_a_folder_that_is_removed_while_its_server_runs_is_made_again(
     short_folder: Path, name: str
 ) -> None:
-    # given
     folder = short_folder / name
     server = await EmbeddedServer.start(folder)
     first = server.pid
 
-    # when
     shutil.rmtree(folder)
     await server.ensure()
 
-    # then: others find the same server there
     joined = await EmbeddedServer.start(folder)
     assert (joined.url, joined.pid) == (server.url, server.pid)
     assert await say(server.url, "PING") == b"+PONG\r\n"
@@ -456,17 +398,14 @@ async def test_a_folder_that_is_removed_while_its_server_runs_is_made_again(
 async def test_a_wrong_emq_server_is_one_sentence_with_a_cure(
     monkeypatch: pytest.MonkeyPatch, short_folder: Path, named: str, said: str
 ) -> None:
-    # given
     (short_folder / "folder").mkdir()
     (short_folder / "text").write_text("not a program")
     path = str(short_folder / named)
     monkeypatch.setenv("EMQ_SERVER", path)
 
-    # when
     with pytest.raises(NoServer) as refusal:
         await EmbeddedServer.start(short_folder / "home")
 
-    # then
     assert str(refusal.value).startswith(f"EMQ_SERVER is {path!r}, which {said}: set it to")
 
 
@@ -474,14 +413,12 @@ async def test_a_wrong_emq_server_is_one_sentence_with_a_cure(
 async def test_a_program_that_is_no_server_is_one_sentence(
     monkeypatch: pytest.MonkeyPatch, short_folder: Path, named: str
 ) -> None:
-    # given
     monkeypatch.setenv("EMQ_SERVER", named)
 
-    # when
     with pytest.raises(NoServer, match=r"\(EMQ_SERVER\) exited with code \d") as refusal:
         await EmbeddedServer.start(short_folder)
 
-    # then: nothing is left behind that would keep the next from starting
+    # The failure must not prevent the next start.
     assert "\n" not in str(refusal.value)
     monkeypatch.delenv("EMQ_SERVER")
     server = await EmbeddedServer.start(short_folder)
@@ -491,37 +428,30 @@ async def test_a_program_that_is_no_server_is_one_sentence(
 async def test_a_program_that_never_answers_is_one_sentence_and_is_ended(
     monkeypatch: pytest.MonkeyPatch, short_folder: Path
 ) -> None:
-    # given
     monkeypatch.setattr("emq.embedded.server.START_WITHIN_S", 0.2)
     mute = short_folder / "mute"
     mute.write_text("#!/bin/sh\nexec sleep 600\n")
     mute.chmod(0o755)
 
-    # when
     with pytest.raises(NoServer, match=r"mute \(binary\) \(pid \d+\) has not responded") as refusal:
         await EmbeddedServer.start(short_folder, binary=str(mute))
 
-    # then
     pid = int(str(refusal.value).split("pid ")[1].split(")")[0])
     assert not alive(pid)
 
 
 async def test_a_file_in_the_way_of_the_log_is_one_sentence(short_folder: Path) -> None:
-    # given
     (short_folder / "server.log").mkdir()
 
-    # when
     with pytest.raises(NoServer, match="cannot start the queue server in") as refusal:
         await EmbeddedServer.start(short_folder)
 
-    # then
     assert "\n" not in str(refusal.value)
 
 
 async def test_a_program_that_cannot_run_here_gives_way_to_the_next(
     monkeypatch: pytest.MonkeyPatch, short_folder: Path, binary: str
 ) -> None:
-    # given: first on PATH is a program for another machine
     broken = short_folder / "bin" / "valkey-server"
     broken.parent.mkdir()
     broken.write_bytes(b"\x7fELF not for this machine")
@@ -530,10 +460,8 @@ async def test_a_program_that_cannot_run_here_gives_way_to_the_next(
     monkeypatch.setattr("emq.embedded.programs.bundled", list)
     monkeypatch.setenv("PATH", str(broken.parent))
 
-    # when
     server = await EmbeddedServer.start(short_folder / "home")
 
-    # then
     assert os.readlink(f"/proc/{server.pid}/exe") == os.path.realpath(binary)
     await server.stop()
 
@@ -541,16 +469,13 @@ async def test_a_program_that_cannot_run_here_gives_way_to_the_next(
 async def test_where_there_is_no_server_fakeredis_serves_and_says_so(
     monkeypatch: pytest.MonkeyPatch, short_folder: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
-    # given
     pytest.importorskip("fakeredis")
     monkeypatch.setattr("emq.embedded.programs.bundled", list)
     monkeypatch.setenv("PATH", str(short_folder))
 
-    # when
     server = await EmbeddedServer.start(short_folder / "home")
     joined = await EmbeddedServer.start(short_folder / "home")
 
-    # then
     where = Path(unquote(urlsplit(server.url).path))
     assert (urlsplit(server.url).scheme, stat.S_IMODE(where.stat().st_mode)) == ("unix", 0o600)
     assert joined.url == server.url
@@ -561,41 +486,35 @@ async def test_where_there_is_no_server_fakeredis_serves_and_says_so(
 
 
 def test_fakeredis_waits_for_who_does_not_read_yet(fakeredis_url: str) -> None:
-    # given: more replies than a unix socket holds
+    # More replies than a Unix socket can buffer.
     many, ping, pong = 2_000, packed("PING"), b"+PONG\r\n"
     with socket.socket(socket.AF_UNIX) as line:
         line.settimeout(60)
         line.connect(unquote(urlsplit(fakeredis_url).path))
 
-        # when
         line.sendall(ping * many)
-        time.sleep(0.3)  # it answers as many as there is room for
+        time.sleep(0.3)  # let it fill the socket buffer
         said = b""
         while len(said) < many * len(pong) and (more := line.recv(4_096)):
             said += more
 
-    # then
     assert said == pong * many
 
 
 async def test_a_server_that_is_too_old_is_one_sentence(
     monkeypatch: pytest.MonkeyPatch, short_folder: Path
 ) -> None:
-    # given
     monkeypatch.setattr("emq.embedded.server.OLDEST", (99, 0))
 
-    # when
     with pytest.raises(NoServer, match=r"needs Redis 7\.0 or Valkey 7\.2 or newer"):
         await EmbeddedServer.start(short_folder)
 
-    # then
     ours = str(short_folder)
     assert not [pid for pid in children(os.getpid()) if ours in Path(f"/proc/{pid}/cmdline").read_text()]
 
 
 @pytest.mark.parametrize("obstacle", ["a file", "no permission", "a folder for a socket"])
 async def test_a_folder_that_cannot_be_used_is_one_sentence(short_folder: Path, obstacle: str) -> None:
-    # given
     folder = short_folder / "home"
     if obstacle == "a file":
         folder.write_text("")
@@ -604,27 +523,22 @@ async def test_a_folder_that_cannot_be_used_is_one_sentence(short_folder: Path, 
     else:
         (folder / "emq.sock").mkdir(parents=True)
 
-    # when
     with pytest.raises(NoServer) as refusal:
         await EmbeddedServer.start(folder)
 
-    # then
     assert str(folder) in str(refusal.value)
     assert "\n" not in str(refusal.value)
 
 
 async def test_a_start_that_is_cancelled_leaves_no_server(short_folder: Path, binary: str) -> None:
-    # given
     starting = asyncio.create_task(EmbeddedServer.start(short_folder, binary=binary))
     while not (short_folder / "server.log").exists():
         await asyncio.sleep(0)
 
-    # when
     starting.cancel()
     with pytest.raises(asyncio.CancelledError):
         await starting
 
-    # then
     server = await EmbeddedServer.start(short_folder, binary=binary)
     assert owned(server)
     await server.stop()
@@ -638,14 +552,11 @@ def launch(mode: str, parent: int, *program: str) -> subprocess.Popen[bytes]:
 
 @pytest.mark.parametrize("mode", ["kernel", "watch"])
 def test_the_launcher_does_not_start_for_a_parent_that_is_gone(mode: str) -> None:
-    # given
     gone = subprocess.Popen(["true"])
     gone.wait()
 
-    # when
     launched = launch(mode, gone.pid, shutil.which("true") or "")
 
-    # then
     assert launched.wait(60) == PARENT_GONE
 
 
@@ -655,7 +566,6 @@ def test_the_launcher_says_when_a_program_cannot_run(mode: str) -> None:
 
 
 def test_the_launcher_can_keep_watch_itself() -> None:
-    # given: a parent that starts the launcher in watch mode and is then killed
     program = (
         "import os, subprocess, sys, time\n"
         "how = [sys.executable, '-I', '-S', sys.argv[1], 'watch', str(os.getpid()), sys.argv[2], '600']\n"
@@ -670,32 +580,26 @@ def test_the_launcher_can_keep_watch_itself() -> None:
     eventually(lambda: bool(children(watcher)))
     (server,) = children(watcher)
 
-    # when
     parent.kill()
     parent.wait()
     parent.stdout.close()
 
-    # then
     eventually(lambda: not alive(server) and not alive(watcher))
 
 
 @needs_redis7
 def test_a_program_named_by_emq_server_wins(short_folder: Path) -> None:
-    # when
     with Host(short_folder, environment={"EMQ_SERVER": "redis-server"}) as host:
         server = host.ask("ensure")
 
-        # then
         assert os.readlink(f"/proc/{server['pid']}/exe") == os.path.realpath(REDIS7 or "")
 
 
 def test_starting_waits_for_nothing_but_the_server(short_folder: Path) -> None:
-    # given
     with Host(short_folder) as host:
         begun = time.monotonic()
 
-        # when
         host.ask("ensure")
 
-        # then: it takes well under a second where nothing else is to be done
+        # It takes well under a second on an idle machine.
         assert time.monotonic() - begun < 15

@@ -1,4 +1,4 @@
-"""An embedded server whose owner left something behind."""
+"""The embedded server recovers from an orphaned child process and from a deleted socket."""
 
 from __future__ import annotations
 
@@ -43,7 +43,6 @@ asyncio.run(main())
 async def test_a_child_that_the_owner_forked_does_not_hold_the_queue_when_the_owner_is_killed(
     short_folder: Path, later_s: float
 ) -> None:
-    # given
     owner = subprocess.Popen(
         [sys.executable, "-c", OWNER, str(short_folder)], stdout=subprocess.PIPE, text=True
     )
@@ -51,13 +50,12 @@ async def test_a_child_that_the_owner_forked_does_not_hold_the_queue_when_the_ow
     child = int(owner.stdout.readline().split()[0])
     owner.stdout.close()
     try:
-        # when
         owner.kill()
         owner.wait()
         await asyncio.sleep(later_s)
         server = await EmbeddedServer.start(short_folder)
 
-        # then the next process gets a server, and not the one that is on its way out
+        # The new process must not have joined the server that is shutting down.
         await asyncio.sleep(1)
         assert await ping(server.url) is ServerStatus.THERE
         await server.stop()

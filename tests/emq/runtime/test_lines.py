@@ -1,4 +1,4 @@
-"""Lines that went silent, lines that are slow, and a connector that was closed."""
+"""Unresponsive connections, slow connections and closing a connector."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from tests.emq.core.makers import load_scripts, pairs
 
 
 class Relay:
-    """A TCP relay to a unix socket: it can forget its connections, as a firewall does, and can be slow."""
+    """A TCP relay to a Unix socket that can be slow, or silently drop traffic as a firewall does."""
 
     def __init__(self, target: str, bytes_a_second: float = 0.0, delay_s: float = 0.0) -> None:
         self._path = unquote(urlsplit(target).path)
@@ -38,16 +38,16 @@ class Relay:
         return f"redis://127.0.0.1:{self._server.sockets[0].getsockname()[1]}"
 
     def forget(self) -> None:
-        """Whatever comes on a connection of before is swallowed; new ones work."""
+        """Discard all traffic on existing connections. New connections work."""
         self._epoch += 1
 
     def cut(self) -> None:
-        """Every connection of now ends."""
+        """Close all existing connections."""
         for writer in self._writers:
             writer.close()
 
     async def __aenter__(self) -> Relay:
-        # A small window, so that what the sender has got rid of is about what the relay has taken.
+        # A small receive window, so that the sender is never far ahead of the relay.
         sock = socket.socket()
         sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 65536)
         sock.bind(("127.0.0.1", 0))
@@ -92,7 +92,7 @@ class Relay:
 
 @pytest.fixture
 async def conn(valkey_url: str) -> AsyncIterator[emq.Connector]:
-    """These tests are about lines, so one kind of server is enough."""
+    """These tests concern the connection, so one kind of server is enough."""
     async with await emq.connect(valkey_url) as conn:
         yield conn
 
@@ -106,13 +106,11 @@ async def relay(valkey_url: str) -> AsyncIterator[Relay]:
 async def test_a_silence_is_waited_for_once_and_not_once_for_every_idle_connection(
     relay: Relay, queue: str
 ) -> None:
-    # given ten idle connections whose other end has forgotten them
     async with await emq.connect(relay.url + "?socket_timeout=2") as conn:
         jobs = emq.Jobs(conn, queue)
         await asyncio.gather(*(jobs.enqueue_many(pairs(1)) for _ in range(10)))
         relay.forget()
 
-        # when a burst is sent until it lands
         burst, failures = pairs(3), 0
         while failures < 10:
             try:
@@ -121,13 +119,12 @@ async def test_a_silence_is_waited_for_once_and_not_once_for_every_idle_connecti
             except emq.Uncertain:
                 failures += 1
 
-    # then the first silence told about all of them
     assert failures <= 2
 
 
 async def test_a_payload_that_is_still_being_sent_is_not_a_silence(valkey_url: str, queue: str) -> None:
-    # given a line of 10 MB a second, and 40 MB to send: bytes leave all the time, but for what lies in buffers
-    # at the end, which is half a second and on a busy machine more
+    # The upload takes 4 s, longer than the timeout. The sender makes progress throughout, except while the buffers
+    # drain at the end, which takes half a second or more.
     async with (
         Relay(valkey_url, bytes_a_second=10e6) as relay,
         await emq.connect(relay.url + "?socket_timeout=3") as conn,
@@ -140,7 +137,6 @@ async def test_a_payload_that_is_still_being_sent_is_not_a_silence(valkey_url: s
 async def test_a_large_burst_is_handed_to_the_transport_in_slices(
     valkey_url: str, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    # given a line of 40 MB a second, and a look at what the transport holds after each write
     held: list[int] = []
     write = Wire._write
 
@@ -156,10 +152,8 @@ async def test_a_large_burst_is_handed_to_the_transport_in_slices(
     ):
         jobs = emq.Jobs(conn, queue)
 
-        # when
         verdicts = await jobs.enqueue_many(burst)
 
-        # then it all arrived, and was not copied at once
         assert set(verdicts) == {emq.ENQUEUED}
         assert max(held) < 2_000_000
         claims = await jobs.claim_batch(200)
@@ -184,7 +178,6 @@ async def test_the_log_of_a_worker_tells_what_happened_without_the_advice_for_a_
 async def test_a_call_that_waited_for_its_turn_does_not_run_after_the_close(
     valkey_url: str, conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given a call behind another one
     closing = await emq.connect(valkey_url + "&max_connections=1")
     slow = asyncio.create_task(closing.command("BLPOP", f"emq:{{{queue}}}:nothing", "60"))
     while b" cmd=blpop " not in await conn.command("CLIENT", "LIST"):
@@ -192,11 +185,9 @@ async def test_a_call_that_waited_for_its_turn_does_not_run_after_the_close(
     late = asyncio.create_task(emq.Jobs(closing, queue).enqueue_many(pairs(1)))
     await asyncio.sleep(0.05)
 
-    # when
     await closing.close()
     await asyncio.wait([slow, late])
 
-    # then
     assert isinstance(slow.exception(), emq.Uncertain)
     assert isinstance(late.exception(), emq.NotSent)
     assert await jobs.pending_size() == 0
@@ -206,7 +197,7 @@ async def test_a_call_that_waited_for_its_turn_does_not_run_after_the_close(
 async def test_leases_are_kept_over_a_slow_line(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, lease_ms: int, cut: bool
 ) -> None:
-    # given a lease ten or fifteen times as long as a round trip, whichever tests ran before
+    # The lease is 10 or 15 round trips long. Load the scripts first, so that earlier tests make no difference.
     await load_scripts(conn.url)
     await jobs.enqueue_many(pairs(1))
     leased_at = time.monotonic()
@@ -219,7 +210,7 @@ async def test_leases_are_kept_over_a_slow_line(
             lease = keeper.track(claim.id, claim.token, leased_at)
             await asyncio.sleep(1.5)
             if cut:
-                relay.cut()  # opening it again takes longer than a beat may
+                relay.cut()  # reconnecting takes longer than one renewal's timeout
             await asyncio.sleep(3.2)
             assert lease.held
         finally:

@@ -1,4 +1,4 @@
-"""What to watch: what a queue holds and what its workers did, under names that stay."""
+"""Queue and worker metrics, and their stable names."""
 
 from __future__ import annotations
 
@@ -22,7 +22,6 @@ def value(found: Sequence[Metric], name: str, *labels: str) -> float:
 async def test_a_queue_tells_its_depth_its_ages_and_what_it_has_done(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given: one completed, one dead, one in hand, two that wait, one of them in a lane, one for later
     await enqueued(jobs, 3)
     done, dead, _ = await jobs.claim_batch(3)
     await jobs.complete(done.id, done.token)
@@ -33,10 +32,8 @@ async def test_a_queue_tells_its_depth_its_ages_and_what_it_has_done(
     child = emq.Child((emq.mint("JOB"), b""), queue=f"{queue}.b")
     await jobs.flows.enqueue(emq.Flow((emq.mint("JOB"), b""), [child]))
 
-    # when
     found = await metrics.of_queue(conn.queue(queue))
 
-    # then
     for state in ("pending", "in_lanes", "active", "scheduled", "dead", "parents"):
         assert value(found, "emq_jobs", queue, state) == 1
         assert 0 <= value(found, "emq_oldest_job_seconds", queue, state) < 60
@@ -49,11 +46,9 @@ async def test_a_queue_tells_its_depth_its_ages_and_what_it_has_done(
 async def test_a_state_without_a_job_has_no_age_and_a_paused_queue_says_so(
     conn: emq.Connector, queue: str
 ) -> None:
-    # when
     await conn.queue(queue).admin.pause()
     found = await metrics.of_queue(conn.queue(queue))
 
-    # then
     assert value(found, "emq_paused", queue) == 1
     assert value(found, "emq_jobs", queue, "pending") == 0
     assert {metric.name: metric.samples for metric in found}["emq_oldest_job_seconds"] == {}
@@ -62,7 +57,6 @@ async def test_a_state_without_a_job_has_no_age_and_a_paused_queue_says_so(
 async def test_a_worker_tells_what_it_holds_and_which_executor_keeps_its_leases(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given: a job that takes longer than its lease
     leave = asyncio.Event()
 
     async def wait(job: emq.HeldJob) -> None:
@@ -73,14 +67,12 @@ async def test_a_worker_tells_what_it_holds_and_which_executor_keeps_its_leases(
     ) as worker:
         await enqueued(jobs, 1)
 
-        # when
         await until(lambda: worker.stats.leases.scripts >= 3)
         during = metrics.of_worker(queue, worker.stats)
         leave.set()
         await until(lambda: worker.stats.completed == 1)
         after = metrics.of_worker(queue, worker.stats)
 
-    # then
     assert value(during, "emq_worker_held", queue) == value(during, "emq_leases_held", queue) == 1
     assert value(during, "emq_lease_extensions", queue, "scripts") >= 3
     assert value(during, "emq_lease_extensions", queue, "native") == 0
@@ -94,24 +86,21 @@ async def test_a_worker_tells_what_it_holds_and_which_executor_keeps_its_leases(
 async def test_a_lost_lease_and_the_job_taken_back_are_counted(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given
     (id,) = await enqueued(jobs, 1)
     tries = 0
 
     async def work(job: emq.HeldJob) -> None:
         nonlocal tries
         tries += 1
-        if tries == 1:  # the thief does nothing, so its lease lapses
+        if tries == 1:  # the new holder does nothing, so its lease expires
             await steal(conn, queue, id)
             await asyncio.sleep(3600)
 
     options = emq.WorkerOptions(lease_ms=600, beat_ms=20, concurrency=2)
     async with running(emq.Worker(conn.queue(queue), work, options=options)) as worker:
-        # when
         await until(lambda: worker.stats.completed == 1)
         found = metrics.of_worker(queue, worker.stats)
 
-    # then
     assert value(found, "emq_worker_moved", queue, "reaped") == 1
     assert value(found, "emq_worker_jobs", queue, "lost") == 1
     assert value(found, "emq_leases_lost", queue) == 1
@@ -120,10 +109,8 @@ async def test_a_lost_lease_and_the_job_taken_back_are_counted(
 async def test_every_metric_is_named_as_prometheus_wants_it_and_says_what_it_means(
     conn: emq.Connector, queue: str
 ) -> None:
-    # when
     found = [*await metrics.of_queue(conn.queue(queue)), *metrics.of_worker(queue, WorkerStats())]
 
-    # then
     assert len({metric.name for metric in found}) == len(found)
     for metric in found:
         assert re.fullmatch(r"emq_[a-z_]+", metric.name)

@@ -1,4 +1,4 @@
-"""Middleware stands around a handler: it sees jobs, answers and errors, and may change all three."""
+"""Middleware wraps a handler and can change its jobs, results and errors."""
 
 from __future__ import annotations
 
@@ -51,7 +51,6 @@ async def test_the_first_is_outermost_around_either_kind_of_handler(
 async def test_it_may_change_the_job_and_what_becomes_of_it(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given
     await jobs.enqueue_many([(emq.mint("JOB"), text) for text in ("GOOD", "BAD", "SKIPPED")])
     given: list[bytes] = []
 
@@ -68,13 +67,11 @@ async def test_it_may_change_the_job_and_what_becomes_of_it(
         if job.payload == b"bad":
             raise KeyError
 
-    # when
     async with running(
         Worker(conn.queue(queue), handle, options=WorkerOptions(middleware=[lower], concurrency=1))
     ) as worker:
         await until(lambda: worker.stats.completed + worker.stats.dead == 3)
 
-    # then
     assert given == [b"good", b"bad"]
     assert worker.stats.dead == 1
 

@@ -1,4 +1,4 @@
-"""Node ids: no two processes mint on the same one, and whatever a server says, everybody mints."""
+"""Node id leases: processes get distinct ids, and minting works even without a lease."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from tests.servers import ServerProcess
 
 @pytest.fixture(autouse=True)
 def new_process(monkeypatch: pytest.MonkeyPatch) -> None:
-    """This process has minted nothing yet, and has no connector: other tests may have left some."""
+    """Reset the process-wide minter and node state, which other tests may have changed."""
     monkeypatch.delenv("EMQ_NODE", raising=False)
     monkeypatch.setattr(ids, "_process_minter", None)
     monkeypatch.setattr(nodes, "_process", nodes._Process())
@@ -31,7 +31,7 @@ def new_process(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.fixture
 async def own_url(valkey_url: str) -> AsyncIterator[str]:
-    """A database whose node ids are this test's alone."""
+    """The URL of a separate database, so that no other test leases its node ids."""
     url = valkey_url.replace("db=0", "db=7")
     yield url
     async with await open_connector(url) as conn:
@@ -40,19 +40,19 @@ async def own_url(valkey_url: str) -> AsyncIterator[str]:
 
 @pytest.fixture
 async def own(own_url: str) -> AsyncIterator[emq.Connector]:
-    """A look at that database which leases nothing."""
+    """A connector to that database that leases no node id."""
     async with await open_connector(own_url) as conn:
         yield conn
 
 
 async def leased(conn: emq.Connector) -> dict[int, int]:
-    """The numbers that somebody has, with the milliseconds for which they do."""
+    """Return the leased node ids with their remaining milliseconds."""
     left = await conn.pipeline([("PTTL", f"{{emq}}:node:{number}") for number in range(1024)])
     return {number: ms for number, ms in enumerate(left) if ms != -2}
 
 
 async def take(conn: emq.Connector, *numbers: int) -> None:
-    """Have these numbers leased by somebody else."""
+    """Lease these node ids to another process."""
     await conn.pipeline([("SET", f"{{emq}}:node:{number}", "somebody else") for number in numbers])
 
 
@@ -61,26 +61,24 @@ def minted_on() -> int:
 
 
 def is_alone(id: str) -> bool:
-    """Whether whoever minted this id had its node for itself, as its place in the millisecond says."""
+    """Return whether the id was minted on an exclusively leased node, judging by its sequence number."""
     return emq.parse(id).seq < 2048
 
 
 async def test_the_connectors_of_a_process_share_a_number_and_the_last_gives_it_back(
     own: emq.Connector, own_url: str
 ) -> None:
-    # given
     async with await emq.connect(own_url), await emq.connect(own_url):
         pass
 
-    # when
     first, second = await emq.connect(own_url), await emq.connect(own_url)
 
-    # then they have one number, and again the one that the process had before
+    # They share one node id, the one that the process had before.
     ((number, left_ms),) = (await leased(own)).items()
     assert minted_on() == number
     assert left_ms > nodes.TTL_MS - 30_000
 
-    # and it is theirs until the last is closed; then it rests
+    # After the last connector closes, the id stays reserved only for a short cooldown.
     await first.close()
     assert (await leased(own))[number] > nodes.REST_MS
     await second.close()
@@ -90,7 +88,7 @@ async def test_the_connectors_of_a_process_share_a_number_and_the_last_gives_it_
 async def test_who_mints_before_and_after_keeps_away_from_who_has_the_number_for_itself(own_url: str) -> None:
     before = emq.mint("JOB")
     async with await emq.connect(own_url):
-        await asyncio.sleep(0.002)  # into another millisecond
+        await asyncio.sleep(0.002)  # move to the next millisecond
         meanwhile = emq.mint("JOB")
     await asyncio.sleep(0.002)
     after = emq.mint("JOB")
@@ -114,10 +112,10 @@ async def test_a_number_that_was_chosen_is_kept_and_none_is_leased(
 
 
 async def test_who_mints_nothing_leases_nothing(own: emq.Connector, own_url: str, queue: str) -> None:
-    # given a worker's keeper, which has a connector of its own; as has each verb of the command line
+    # The keeper's own connector never mints, like those of the CLI commands.
     keeper = LeaseKeeper(own_url, queue)
     keeper.start()
-    keeper.track(emq.mint("JOB"), 1, time.monotonic() - 15)  # due at once, and with time for a busy machine
+    keeper.track(emq.mint("JOB"), 1, time.monotonic() - 15)  # due at once, with slack for a busy machine
 
     await until(lambda: keeper.beats > 0)
 
@@ -176,7 +174,6 @@ async def test_the_number_of_all_unnamed_echomq_nodes_is_never_taken(
 async def test_a_server_that_gives_out_no_number_costs_one_line_and_nothing_else(
     own_real_server: ServerProcess, caplog: pytest.LogCaptureFixture, why: str
 ) -> None:
-    # given
     url = own_real_server.url
     if why == "NOPERM":
         own_real_server.command("ACL", "SETUSER", "poor", "on", ">x", "~emq:*", "%R~{emq}:version", "+@all")
@@ -187,12 +184,10 @@ async def test_a_server_that_gives_out_no_number_costs_one_line_and_nothing_else
         elif why != "NOPERM":
             await take(conn, *NODES)
 
-    # when
     for _ in range(2):
         async with await emq.connect(url):
             assert not is_alone(emq.mint("JOB"))
 
-    # then
     (line,) = caplog.messages
     assert why in line
     assert "EMQ_NODE" in line
@@ -211,16 +206,15 @@ async def test_a_lost_number_is_leased_again_or_another(
 ) -> None:
     monkeypatch.setattr(nodes, "RENEW_EVERY_S", 0.01)
     async with await emq.connect(own_url):
-        # when the server forgets it
+        # If the server forgets the lease, the process takes it again.
         number = minted_on()
         await own.command("DEL", f"{{emq}}:node:{number}")
 
-        # then it is told again
         async with asyncio.timeout(60):
             while number not in await leased(own):
                 await asyncio.sleep(0.01)
 
-        # and when somebody else has it, the process takes another
+        # If another process holds the id, this one switches.
         await take(own, number)
         await until(lambda: process_minter().node != number)
         assert minted_on() in await leased(own)
@@ -229,16 +223,13 @@ async def test_a_lost_number_is_leased_again_or_another(
 async def test_a_process_has_one_number_on_all_its_servers(
     own: emq.Connector, own_url: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    # given a number on one server that somebody else has on the other
     monkeypatch.setattr(nodes, "RENEW_EVERY_S", 0.01)
     other_url = own_url.replace("db=7", "db=8")
     async with await open_connector(other_url) as other, await emq.connect(own_url):
         first = minted_on()
         await take(other, first)
 
-        # when
         async with await emq.connect(other_url):
-            # then
             assert minted_on() != first
             async with asyncio.timeout(60):
                 while minted_on() not in await leased(own) or minted_on() not in await leased(other):
@@ -276,7 +267,7 @@ async def test_a_connector_closes_in_time_whatever_the_server_does(proxy: FaultP
     else:
         proxy.half_open()
 
-    await asyncio.wait_for(conn.close(), 4)  # before a connection gives such a server up, after 5 s
+    await asyncio.wait_for(conn.close(), 4)  # less than the 5 s socket timeout
 
 
 @pytest.mark.skipif(not hasattr(os, "fork"), reason="this system has no fork")

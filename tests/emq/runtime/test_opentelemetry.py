@@ -1,4 +1,4 @@
-"""Spans of jobs: from enqueue to completion, in the producer's trace where it asked for that."""
+"""Job spans last from enqueue to completion, and join the producer's trace if the payload carries it."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ SPANS = InMemorySpanExporter()
 
 @pytest.fixture(scope="session")
 def provider() -> TracerProvider:
-    """A program has one, for good."""
+    """The global tracer provider, which can be set only once per process."""
     provider = TracerProvider()
     provider.add_span_processor(SimpleSpanProcessor(SPANS))
     trace.set_tracer_provider(provider)
@@ -47,7 +47,6 @@ def processed() -> list[ReadableSpan]:
 async def test_a_job_is_in_the_trace_of_its_producer_from_its_enqueue_on(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given a job that was sent within a span
     id, given = emq.mint("JOB"), list[bytes]()
     with trace.get_tracer("web").start_as_current_span("request") as request:
         await jobs.enqueue(id, enveloped("a letter"))
@@ -58,12 +57,11 @@ async def test_a_job_is_in_the_trace_of_its_producer_from_its_enqueue_on(
             if job.attempt == 1:
                 raise ConnectionError("busy")
 
-    # when its second attempt succeeds
     options = WorkerOptions(middleware=[trace_jobs], backoff=fixed(0))
     async with running(Worker(conn.queue(queue), send, options=options)) as worker:
         await until(lambda: worker.stats.completed == 1)
 
-    # then both are children of the request, and what the handler did is theirs
+    # Both attempts are children of the request, and the handler's spans are children of the attempts.
     failed, done = processed()
     assert given == [b"a letter"] * 2
     for span in (failed, done):
@@ -82,7 +80,6 @@ async def test_a_job_is_in_the_trace_of_its_producer_from_its_enqueue_on(
 async def test_a_batch_is_one_span_with_links_to_where_its_jobs_came_from(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given two jobs of two traces, and one of none
     letters, sent = [], []
     for text in ("one", "two"):
         with trace.get_tracer("web").start_as_current_span("request") as request:
@@ -95,13 +92,11 @@ async def test_a_batch_is_one_span_with_links_to_where_its_jobs_came_from(
         given.extend(job.payload for job in batch)
         return {batch[2].id: emq.Dead("no address")}
 
-    # when
     async with running(
         Worker(conn.queue(queue), batch=send, options=WorkerOptions(middleware=[trace_jobs]))
     ) as worker:
         await until(lambda: worker.stats.completed == 2)
 
-    # then
     (span,) = processed()
     assert given == [b"one", b"two", b"three"]
     assert [link.context.trace_id for link in span.links] == sent
@@ -142,7 +137,7 @@ def test_where_there_is_no_trace_a_payload_stays_as_it_is() -> None:
 
 @pytest.mark.usefixtures("starts_processes")
 def test_nothing_else_of_emq_imports_opentelemetry() -> None:
-    # redis-py does, where it is installed: that comes with the first connection
+    # redis-py imports it if it is installed, but not until the first connection.
     program = "import sys, emq, emq.cli.main; print('opentelemetry' in sys.modules)"
 
     run = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True)

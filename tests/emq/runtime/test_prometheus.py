@@ -1,4 +1,4 @@
-"""Figures on a port, in the words of Prometheus."""
+"""The Prometheus metrics endpoint."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from emq.worker.options import WorkerStats
 
 
 def scraped(port: int) -> dict[str, dict[frozenset[str], float]]:
-    """The samples there, by name and by the values of their labels."""
+    """Scrape the endpoint and return its samples by metric name and label values."""
     with urlopen(f"http://127.0.0.1:{port}/metrics") as answer:
         families = text_string_to_metric_families(answer.read().decode())
         return {
@@ -29,7 +29,6 @@ def scraped(port: int) -> dict[str, dict[frozenset[str], float]]:
 async def test_what_queues_and_workers_tell_is_there_as_it_is_now(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given
     other = f"{queue}.other"
 
     async def figures() -> Iterable[Metric]:
@@ -38,11 +37,9 @@ async def test_what_queues_and_workers_tell_is_there_as_it_is_now(
 
     async with prometheus.serving(0, figures) as port:
         before = await asyncio.to_thread(scraped, port)
-        # when
         await jobs.enqueue(emq.mint("JOB"), "")
         after = await asyncio.to_thread(scraped, port)
 
-    # then
     assert before["emq_jobs"][frozenset([queue, "pending"])] == 0
     assert after["emq_jobs"][frozenset([queue, "pending"])] == 1
     assert after["emq_jobs"][frozenset([other, "pending"])] == 0

@@ -1,4 +1,4 @@
-"""What handlers keep about their jobs: others see it, the next attempt finds it, who has lost the job cannot."""
+"""Progress, logs and checkpoints written by handlers."""
 
 from __future__ import annotations
 
@@ -21,7 +21,6 @@ from tests.emq.runtime.working import running
 async def test_the_next_attempt_goes_on_where_the_last_one_was(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given a handler that fails after half of its work
     (id,) = await enqueued(jobs, 1)
     looked: list[tuple[object, ...]] = []
     done: list[int] = []
@@ -37,12 +36,10 @@ async def test_the_next_attempt_goes_on_where_the_last_one_was(
         admin = Admin(conn, queue)
         looked.append(((await admin.job(id) or {})["progress"], await admin.logs(id)))
 
-    # when
     options = WorkerOptions(backoff=fixed(0))
     async with running(Worker(conn.queue(queue), handle, options=options)) as worker:
         await until(lambda: worker.stats.completed == 1)
 
-    # then
     assert done == [0, 1, 2, 3]
     assert looked == [(b"3 of 4", [f"page {page} of {queue}" for page in range(4)])]
 
@@ -51,7 +48,6 @@ async def test_the_next_attempt_goes_on_where_the_last_one_was(
 async def test_who_has_lost_a_job_hears_so_and_keeps_nothing(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, verb: str
 ) -> None:
-    # given a handler whose job another has claimed, or removed, without its knowledge
     (id,) = await enqueued(jobs, 1)
     heard: list[str] = []
 
@@ -67,12 +63,10 @@ async def test_who_has_lost_a_job_hears_so_and_keeps_nothing(
             assert not job.lease.held
             raise
 
-    # when
     options = WorkerOptions(beat_ms=600_000)
     async with running(Worker(conn.queue(queue), handle, options=options)) as worker:
         await until(lambda: worker.stats.lost == 1)
 
-    # then
     assert len(heard) == 1
     assert id in heard[0]
     assert (worker.stats.retried, worker.stats.stale, worker.stats.gone) == (0, 0, 0)

@@ -1,4 +1,4 @@
-"""Repeats over time: what clocks do to them, what dying workers do not, and a worker that fires them by itself."""
+"""Repeats over time: daylight saving changes, crashing workers and automatic firing."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from emq.queue.repeats import Repeat, Repeats
 from tests.emq.runtime.conftest import until
 from tests.emq.runtime.working import WorkerProcess, running
 
-# In each of them clocks go forward and back once in the year, on a Sunday, and forward at two.
+# Each zone changes its clocks twice a year, on a Sunday, and goes forward at 2:00.
 ZONES = ("Europe/Berlin", "Australia/Sydney", "America/New_York")
 SUNDAYS_AND_WEDNESDAYS = "30 2 * * 0,3"
 
@@ -29,19 +29,19 @@ def utc_ms(*moment: int) -> int:
 
 
 def by_the_wall(zone: str) -> list[int]:
-    """When it is half past two on the Sundays and Wednesdays of 2027, worked out day by day."""
+    """Return 2:30 local time on every Sunday and Wednesday of 2027, computed independently of cron."""
     found = []
     for day in range(365):
         time = datetime(2027, 1, 1, 2, 30, tzinfo=ZoneInfo(zone)) + timedelta(days=day)
         if time.isoweekday() in (7, 3):
             skipped = time.astimezone(UTC).astimezone(time.tzinfo) != time
-            # Then it comes when the clocks have gone forward, half an hour before Python places it.
+            # A skipped time fires when the clocks go forward, half an hour before the time that Python gives it.
             found.append(int(time.timestamp()) * 1_000 - 1_800_000 * skipped)
     return found
 
 
 class Mortal:
-    """A connector of workers that die before a command leaves, or when it was done and before they hear of it."""
+    """A connector that simulates random worker crashes, before a command is sent or before its reply is read."""
 
     def __init__(self, conn: emq.Connector, dice: random.Random) -> None:
         self._conn = conn
@@ -66,7 +66,6 @@ class Mortal:
 async def test_in_a_year_of_three_zones_each_time_comes_once_whoever_dies(
     conn: emq.Connector, queue: str
 ) -> None:
-    # given eight workers, any of which may die between any two steps
     now, dice = utc_ms(2026, 12, 31, 12), random.Random(7)
     mortal: Any = Mortal(conn, dice)
     repeats = Repeats(conn, queue, clock=lambda: now)
@@ -75,7 +74,7 @@ async def test_in_a_year_of_three_zones_each_time_comes_once_whoever_dies(
         await repeats.cron(zone, SUNDAYS_AND_WEDNESDAYS, zone, tz=zone)
     times = sorted((ms, zone) for zone in ZONES for ms in by_the_wall(zone))
 
-    # when they fire at each moment at which something should be due, and just before
+    # Fire just before each occurrence, and then at it.
     made: list[tuple[int, str]] = []
     for ms in sorted({ms for ms, _ in times}):
         now = ms - 1
@@ -88,14 +87,13 @@ async def test_in_a_year_of_three_zones_each_time_comes_once_whoever_dies(
             pass
         made += sorted((ms, claim.payload.decode()) for claim in await conn.queue(queue).claim_batch(50))
 
-    # then each made one job, at that moment
     assert made == times
 
 
 async def test_each_time_is_one_job_and_done_once_though_all_who_fire_it_are_killed(
     starts_processes: None, conn: emq.Connector, valkey_url: str, queue: str, tmp_path: Path
 ) -> None:
-    # given more repeats than go into one look, due when the test says so; in a pause their jobs can be counted
+    # More repeats than one step handles. The queue is paused so that their jobs can be counted.
     mail, keys, dice, rounds = conn.queue(queue), Keyspace(queue), random.Random(7), 3
     names = [str(number) for number in range(1_300)]
     await asyncio.gather(*(mail.repeats.every(name, 10**14, name) for name in names))
@@ -105,26 +103,25 @@ async def test_each_time_is_one_job_and_done_once_though_all_who_fire_it_are_kil
         return WorkerProcess(valkey_url, queue, tmp_path / name, lease_ms=500, beat_ms=20, batch=20)
 
     async def fired(due: int) -> None:
-        """All that are due were fired, but for so many."""
+        """Wait until at most ``due`` repeats are still due."""
         while await conn.command("ZCOUNT", keys.repeat, 0, 1) > due:
             await asyncio.sleep(0)
 
-    # when, over and over, two workers fire them and are killed while they do
+    # Kill two workers while they are firing, several times.
     for number in range(rounds):
         with worker(f"{number}.a"), worker(f"{number}.b"):
-            await fired(0)  # what those before have left
+            await fired(0)  # finish what the killed workers left
             await conn.command("ZADD", keys.repeat, "XX", *(word for name in names for word in (1, name)))
             await fired(len(names) - 1)
             await asyncio.sleep(dice.random() / 100)
 
-    # then each made one job each time
     with worker("first") as first, worker("second") as second:
         await fired(0)
         ids = await conn.command("ZRANGE", keys.pending, 0, -1)
         made = await conn.pipeline([("HGET", keys.job(id.decode()), "payload") for id in ids])
         assert Counter(made) == dict.fromkeys((name.encode() for name in names), rounds)
 
-        # and each of these is done once, though one of those who do them is killed as well
+        # Each job completes once, even though another worker is killed.
         await mail.admin.resume()
         await until(lambda: bool(first.given or second.given))
         (first if first.given else second).signal(9)
@@ -138,19 +135,19 @@ async def test_times_that_clocks_skip_or_show_twice_come_once() -> None:
         first = Repeat("", b"", utc_ms(*after), cron=cron)
         return [f"{time:%d %H:%M}" for time in first.times(4)[1:]]
 
-    # 2:30 in Berlin: skipped on the 28th of March, twice on the 31st of October
+    # In Berlin, 2:30 is skipped on 28 March and occurs twice on 31 October.
     assert times("30 2 * * * Europe/Berlin", 2027, 3, 27, 1, 30) == ["28 01:00", "29 00:30", "30 00:30"]
     assert times("30 2 * * * Europe/Berlin", 2027, 10, 30, 0, 30) == ["31 00:30", "01 01:30", "02 01:30"]
-    # and whoever looks in the second pass does not see the first again
+    # Starting within the repeated hour does not fire the same time again.
     assert times("30 2 * * * Europe/Berlin", 2027, 10, 31, 1, 10)[0] == "01 01:30"
-    # what comes all the time goes on through both
+    # A wildcard hour continues through both passes.
     assert times("*/30 * * * * Europe/Berlin", 2027, 10, 31, 0, 30) == ["31 01:00", "31 01:30", "31 02:00"]
 
 
 async def test_a_worker_fires_repeats_when_they_are_due_and_needs_no_beat(
     conn: emq.Connector, queue: str
 ) -> None:
-    # given a parked worker, and a repeat as EchoMQ registers it
+    # This repeat is registered as EchoMQ would write it.
     mail, keys, given = conn.queue(queue), Keyspace(queue), list[bytes]()
 
     async def each(job: emq.HeldJob) -> None:
@@ -162,10 +159,8 @@ async def test_a_worker_fires_repeats_when_they_are_due_and_needs_no_beat(
     async with running(worker):
         await until(lambda: given == [b"theirs"] and worker._waiting is not None)
 
-        # when another is registered
         await mail.repeats.every("ours", 50, "ours")
 
-        # then it comes again and again
         await until(lambda: given.count(b"ours") >= 3)
 
     assert given.count(b"theirs") == 1

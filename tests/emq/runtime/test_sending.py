@@ -1,4 +1,4 @@
-"""A burst is sent until it has landed, over lost answers, full servers and servers that are away."""
+"""send_until_landed resends a burst through lost replies, full servers and outages."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ FULL, FOREIGN = Refused("OOM", "no memory"), Refused("WRONGTYPE", "another key")
 
 
 class Answers:
-    """A queue that gives these answers, one after the other, and remembers what it was sent."""
+    """A fake queue that returns or raises the given responses in order, and records what it was sent."""
 
     def __init__(self, *answers: list[Verdict] | Exception) -> None:
         self.answers = list(answers)
@@ -32,7 +32,6 @@ class Answers:
 
 
 async def test_what_is_open_goes_again_in_its_order_and_verdicts_keep_their_places() -> None:
-    # given: an answer that was lost halfway, a server that is away, and one that is full
     queue = Answers(
         emq.Uncertain("cut", verdicts=[emq.ENQUEUED, None, FOREIGN, None, None]),
         emq.NotSent("away"),
@@ -40,10 +39,8 @@ async def test_what_is_open_goes_again_in_its_order_and_verdicts_keep_their_plac
         [emq.ENQUEUED],
     )
 
-    # when
     verdicts = await emq.send_until_landed(queue, iter("abcde"))
 
-    # then
     assert queue.sent == ["abcde", "bde", "bde", "d"]
     assert said(verdicts) == ["enqueued", "duplicate", "refused:WRONGTYPE", "enqueued", "enqueued"]
 
@@ -51,15 +48,12 @@ async def test_what_is_open_goes_again_in_its_order_and_verdicts_keep_their_plac
 async def test_a_burst_whose_answers_are_lost_lands_once(
     proxy: FaultProxy, behind: emq.Jobs, queue: str
 ) -> None:
-    # given
     burst = pairs(300)
     async with await emq.connect(proxy.url) as conn:
         proxy.cut_after_commands(1)
 
-        # when
         verdicts = await emq.send_until_landed(emq.Jobs(conn, queue), burst)
 
-    # then
     assert said(verdicts) == ["duplicate"] * 100 + ["enqueued"] * 200
     assert await behind.pending_size() == 300
 
@@ -80,14 +74,11 @@ async def test_after_the_time_it_is_not_sent_where_no_byte_left() -> None:
 
 
 async def test_after_the_time_it_is_uncertain_with_what_is_known() -> None:
-    # given: one landed, one that the server has no room for, and then nobody answers
     queue = Answers([emq.ENQUEUED, FULL], *[emq.NotSent("nobody there")] * 9)
 
-    # when
     with pytest.raises(emq.Uncertain, match=r"after 0.3 s 1 of 2 items have not surely landed") as raised:
         await emq.send_until_landed(queue, "ab", within_s=0.3)
 
-    # then
     assert raised.value.verdicts == [emq.ENQUEUED, FULL]
     assert queue.sent[:2] == ["ab", "b"]
 
@@ -105,13 +96,11 @@ async def test_a_server_that_says_nothing_is_given_up_in_time(
 
 
 async def test_it_can_be_cancelled_and_begun_again(proxy: FaultProxy, behind: emq.Jobs, queue: str) -> None:
-    # given
     burst = pairs(2)
     async with await emq.connect(proxy.url) as conn:
         jobs = emq.Jobs(conn, queue)
         await proxy.stop()
 
-        # when
         sending = asyncio.create_task(emq.send_until_landed(jobs, burst))
         await asyncio.wait([sending], timeout=0.05)
         sending.cancel()
@@ -119,7 +108,6 @@ async def test_it_can_be_cancelled_and_begun_again(proxy: FaultProxy, behind: em
             await sending
         await proxy.start()
 
-        # then
         assert await emq.send_until_landed(jobs, burst) == [emq.ENQUEUED] * 2
 
 

@@ -1,4 +1,4 @@
-"""Producing without an event loop: from threads, from processes that were forked, and when no server is there yet."""
+"""The synchronous producer: threads, forked processes and servers that start late."""
 
 from __future__ import annotations
 
@@ -29,11 +29,9 @@ def producer(valkey_url: str) -> Iterator[sync.Producer]:
 async def test_every_verb_enqueues_as_the_one_with_a_loop(
     producer: sync.Producer, conn: emq.Connector, queue: str
 ) -> None:
-    # given
     mail, group = producer.queue(queue), emq.group("USR", 7)
     one, two, three, four, five, six, seven, eight, nine = ids(9)
 
-    # when
     said = [
         mail.enqueue(one, "a"),
         *mail.enqueue_many([(one, b"a"), (two, "b"), ("nonsense", "")]),
@@ -45,7 +43,6 @@ async def test_every_verb_enqueues_as_the_one_with_a_loop(
         *mail.flows.send_until_landed([emq.Flow((eight, "h"), [(nine, "i")])]),
     ]
 
-    # then
     assert " ".join(map(str, said)) == (
         "enqueued duplicate enqueued refused:kind duplicate enqueued enqueued enqueued enqueued enqueued enqueued"
     )
@@ -54,11 +51,9 @@ async def test_every_verb_enqueues_as_the_one_with_a_loop(
 
 
 async def test_threads_share_one_producer(producer: sync.Producer, jobs: emq.Jobs, queue: str) -> None:
-    # when
     with ThreadPoolExecutor(8) as threads:
         verdicts = list(threads.map(lambda id: producer.queue(queue).enqueue(id, ""), ids(200)))
 
-    # then
     assert verdicts == [emq.ENQUEUED] * 200
     assert await jobs.pending_size() == 200
     assert sum(thread.name == "emq-producer" for thread in threading.enumerate()) == 1
@@ -80,13 +75,10 @@ def test_a_closed_producer_says_so(producer: sync.Producer, queue: str) -> None:
 
 
 def test_whoever_is_about_to_ask_while_another_thread_closes_it_is_told_so(producer: sync.Producer) -> None:
-    # given
     line = producer.line()
 
-    # when
     producer.close()
 
-    # then
     with pytest.raises(Closed, match="make another"):
         line.run(asyncio.sleep(0))
 
@@ -95,14 +87,11 @@ async def test_a_producer_that_is_forgotten_leaves_no_thread(valkey_url: str, qu
     def threads() -> int:
         return sum(thread.name == "emq-producer" for thread in threading.enumerate())
 
-    # given
     before = threads()
 
-    # when
     for id, payload in pairs(3):
         sync.Producer(valkey_url).queue(queue).enqueue(id, payload)
 
-    # then
     await until(lambda: threads() == before)
 
 
@@ -116,7 +105,7 @@ atexit.register(lambda: print(mail.enqueue(emq.mint("JOB"), "")))
 
 @pytest.mark.usefixtures("starts_processes")
 async def test_what_a_program_enqueues_last_of_all_arrives(proxy: FaultProxy, queue: str) -> None:
-    """It connects when no pool of threads takes work any more, and to a server that it knows by name."""
+    """It has to resolve a host name when thread pools no longer accept work."""
     url = proxy.url.replace("127.0.0.1", "localhost")
     command = [sys.executable, "-W", "error", "-c", AT_EXIT, url, queue]
 
@@ -128,19 +117,16 @@ async def test_what_a_program_enqueues_last_of_all_arrives(proxy: FaultProxy, qu
 async def test_a_server_that_comes_later_gets_the_burst(
     proxy: FaultProxy, behind: emq.Jobs, queue: str
 ) -> None:
-    # given
     await proxy.stop()
     with sync.Producer(proxy.url) as producer:
         mail = producer.queue(queue)
         with pytest.raises(emq.NotSent):
             await asyncio.to_thread(mail.enqueue, *pairs(1)[0])
 
-        # when
         sending = asyncio.create_task(asyncio.to_thread(mail.send_until_landed, pairs(2), within_s=60))
         await asyncio.wait([sending], timeout=0.05)
         await proxy.start()
 
-        # then
         assert await sending == [emq.ENQUEUED] * 2
         await asyncio.to_thread(producer.close)
 
@@ -148,22 +134,18 @@ async def test_a_server_that_comes_later_gets_the_burst(
 async def test_a_verb_may_wait_for_a_server_that_comes_later(
     proxy: FaultProxy, behind: emq.Jobs, queue: str
 ) -> None:
-    # given
     await proxy.stop()
     with sync.Producer(proxy.url, within_s=None) as producer:
         sending = asyncio.create_task(asyncio.to_thread(producer.queue(queue).enqueue, *pairs(1)[0]))
         await asyncio.wait([sending], timeout=0.05)
 
-        # when
         await proxy.start()
 
-        # then
         assert await sending is emq.ENQUEUED
         await asyncio.to_thread(producer.close)
 
 
 async def test_who_waits_for_an_answer_while_it_is_closed_is_told(proxy: FaultProxy, queue: str) -> None:
-    # given
     producer = sync.Producer(proxy.url)
     await asyncio.to_thread(producer.queue(queue).enqueue, *pairs(1)[0])
     proxy.delay(60)
@@ -171,10 +153,8 @@ async def test_who_waits_for_an_answer_while_it_is_closed_is_told(proxy: FaultPr
     waiting = asyncio.create_task(asyncio.to_thread(producer.queue(queue).enqueue, *pairs(1)[0]))
     await until(lambda: proxy.counts.commands > before)
 
-    # when
     await asyncio.to_thread(producer.close)
 
-    # then
     with pytest.raises(emq.Uncertain, match="closed before"):
         await waiting
 

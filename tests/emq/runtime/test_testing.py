@@ -1,4 +1,4 @@
-"""What emq gives to the tests of others."""
+"""The helpers in emq.testing."""
 
 from __future__ import annotations
 

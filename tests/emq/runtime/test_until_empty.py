@@ -1,4 +1,4 @@
-"""A worker that ends when nothing is left to do, and not before."""
+"""`run_until_empty` returns when no work is left, and not before."""
 
 from __future__ import annotations
 
@@ -17,7 +17,6 @@ from tests.proxy import FaultProxy
 async def test_what_fails_is_tried_again_and_what_is_for_later_stays(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given
     await enqueued(jobs, 40)
     late, dead = await enqueued(jobs, 2)
     await jobs.enqueue_in(emq.mint("JOB"), b"", 600_000)
@@ -28,10 +27,8 @@ async def test_what_fails_is_tried_again_and_what_is_for_later_stays(
         if job.attempt < 3 or job.id == dead:
             raise RuntimeError("not yet")
 
-    # when
     stats = await run_until_empty(conn.queue(queue), handle)
 
-    # then
     assert (stats.completed, stats.retried, stats.delayed, stats.dead) == (40, 80 + 19, 1, 1)
     counts = await jobs.counts()
     assert (counts.pending, counts.active, counts.scheduled, counts.dead) == (0, 0, 2, 1)
@@ -40,7 +37,6 @@ async def test_what_fails_is_tried_again_and_what_is_for_later_stays(
 async def test_what_comes_while_it_works_is_done_and_a_full_lane_is_waited_for(
     conn: emq.Connector, jobs: emq.Jobs, lanes: emq.Lanes, queue: str
 ) -> None:
-    # given
     group = emq.group("USR", 7)
     await lanes.limit(group, 1)
     await lanes.enqueue_many([(group, id, b"lane") for id in emq.mint_many("JOB", 3)])
@@ -50,17 +46,15 @@ async def test_what_comes_while_it_works_is_done_and_a_full_lane_is_waited_for(
             await asyncio.sleep(0.01)
             await jobs.enqueue(emq.mint("JOB"), b"")
 
-    # when
     stats = await run_until_empty(conn.queue(queue), handle)
 
-    # then
     assert stats.completed == 6
 
 
 async def test_parents_that_it_may_not_tell_keep_it_from_nothing(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """They are in a queue that its user may not write to."""
+    """The parents are in a queue that the worker's user may not write to."""
 
     async def refused(outbox: Outbox, limit: int) -> int:
         raise emq.ServerRefused("NOPERM", "no permissions to access one of the keys")
@@ -87,7 +81,6 @@ async def test_what_nobody_may_claim_keeps_it_from_nothing(
 
 
 async def test_a_server_that_is_away_is_not_empty(proxy: FaultProxy, behind: emq.Jobs, queue: str) -> None:
-    # given
     await enqueued(behind, 3)
 
     async def handle(job: emq.HeldJob) -> None: ...
@@ -95,11 +88,9 @@ async def test_a_server_that_is_away_is_not_empty(proxy: FaultProxy, behind: emq
     async with await emq.connect(proxy.url) as conn:
         await proxy.stop()
 
-        # when
         running = asyncio.create_task(run_until_empty(conn.queue(queue), handle))
         await asyncio.wait([running], timeout=0.1)
         assert not running.done()
         await proxy.start()
 
-        # then
         assert (await running).completed == 3

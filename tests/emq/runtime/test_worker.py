@@ -1,4 +1,4 @@
-"""The worker's flows: claimed, handed out, settled, parked, stopped."""
+"""The worker's life cycle: claiming, handling, settling, idling and stopping."""
 
 from __future__ import annotations
 
@@ -34,7 +34,6 @@ async def row(conn: emq.Connector, queue: str, id: str) -> dict[str, str]:
 async def test_each_job_is_handed_out_with_what_is_known_about_it_and_completed(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given
     ids = await enqueued(jobs, 30)
     given: list[HeldJob] = []
 
@@ -42,11 +41,9 @@ async def test_each_job_is_handed_out_with_what_is_known_about_it_and_completed(
         given.append(job)
         assert job.lease.held
 
-    # when
     async with running(Worker(conn.queue(queue), handle)) as worker:
         await until(lambda: worker.stats.completed == 30)
 
-    # then
     assert [job.id for job in given] == ids
     assert all(job.payload == b"payload of " + job.id.encode() for job in given)
     assert {(job.token, job.attempt, job.group) for job in given} == {(1, 1, None)}
@@ -56,33 +53,27 @@ async def test_each_job_is_handed_out_with_what_is_known_about_it_and_completed(
 async def test_a_batch_handler_gets_up_to_a_batch_in_mint_order(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given
     ids = await enqueued(jobs, 25)
     batches: list[list[str]] = []
 
     async def handle(batch: Sequence[HeldJob]) -> None:
         batches.append([job.id for job in batch])
 
-    # when
     async with running(Worker(conn.queue(queue), batch=handle, options=WorkerOptions(batch=10))) as worker:
         await until(lambda: worker.stats.completed == 25)
 
-    # then
     assert batches == [ids[:10], ids[10:20], ids[20:]]
 
 
 async def test_a_batch_handler_decides_job_by_job(conn: emq.Connector, jobs: emq.Jobs, queue: str) -> None:
-    # given
     done, unnamed, again, dead = await enqueued(jobs, 4)
 
     async def handle(batch: Sequence[HeldJob]) -> Mapping[str, Outcome]:
         return {done: DONE, again: Again(60_000, error="not yet"), dead: Dead("hopeless")}
 
-    # when
     async with running(Worker(conn.queue(queue), batch=handle)) as worker:
         await until(lambda: worker.stats.dead == 1 and worker.stats.completed == 2)
 
-    # then
     assert await row(conn, queue, done) == await row(conn, queue, unnamed) == {"state": "completed"}
     scheduled, buried = await row(conn, queue, again), await row(conn, queue, dead)
     assert (scheduled["state"], scheduled["last_error"]) == ("scheduled", "not yet")
@@ -93,7 +84,6 @@ async def test_a_batch_handler_decides_job_by_job(conn: emq.Connector, jobs: emq
 async def test_a_job_that_fails_comes_back_until_it_works(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given
     (id,) = await enqueued(jobs, 1)
     attempts: list[int] = []
 
@@ -102,11 +92,9 @@ async def test_a_job_that_fails_comes_back_until_it_works(
         if job.attempt < 4:
             raise RuntimeError("no luck")
 
-    # when
     async with running(Worker(conn.queue(queue), handle, options=SOON)) as worker:
         await until(lambda: worker.stats.completed == 1)
 
-    # then
     assert attempts == [1, 2, 3, 4]
     assert worker.stats.retried == 3
     assert await row(conn, queue, id) == {"state": "completed"}
@@ -115,7 +103,6 @@ async def test_a_job_that_fails_comes_back_until_it_works(
 async def test_a_job_that_always_fails_is_dead_after_its_last_attempt(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given
     (id,) = await enqueued(jobs, 1)
     attempts: list[int] = []
 
@@ -125,29 +112,24 @@ async def test_a_job_that_always_fails_is_dead_after_its_last_attempt(
 
     options = WorkerOptions(beat_ms=50, backoff=exponential(0, 0), max_attempts=3)
 
-    # when
     async with running(Worker(conn.queue(queue), handle, options=options)) as worker:
         await until(lambda: worker.stats.dead == 1)
 
-    # then
     buried = await row(conn, queue, id)
     assert attempts == [1, 2, 3]
     assert (buried["state"], buried["last_error"]) == ("dead", "ValueError: never works not even once")
 
 
 async def test_an_each_handler_raises_its_verdict(conn: emq.Connector, jobs: emq.Jobs, queue: str) -> None:
-    # given
     again, dead = await enqueued(jobs, 2)
 
     async def handle(job: HeldJob) -> None:
         raise Again(45_000, error="closed today") if job.id == again else Dead("gone for good")
 
-    # when
     began = time.time()
     async with running(Worker(conn.queue(queue), handle)) as worker:
         await until(lambda: worker.stats.dead == 1 and worker.stats.retried == 1)
 
-    # then
     scheduled, buried = await row(conn, queue, again), await row(conn, queue, dead)
     assert (scheduled["state"], scheduled["last_error"]) == ("scheduled", "closed today")
     assert (buried["state"], buried["last_error"]) == ("dead", "gone for good")
@@ -156,10 +138,8 @@ async def test_an_each_handler_raises_its_verdict(conn: emq.Connector, jobs: emq
 
 
 async def test_failures_wait_longer_each_time_up_to_a_cap() -> None:
-    # given
     least, most = exponential(1_000, 60_000, dice=lambda: 0.0), exponential(1_000, 60_000, dice=lambda: 1.0)
 
-    # then
     assert [most(attempt) for attempt in (1, 2, 3, 7, 100_000)] == [1_000, 2_000, 4_000, 60_000, 60_000]
     assert [least(attempt) for attempt in (1, 2, 3, 7, 100_000)] == [500, 1_000, 2_000, 30_000, 30_000]
     with pytest.raises(ValueError, match="first_ms <= cap_ms"):
@@ -169,7 +149,7 @@ async def test_failures_wait_longer_each_time_up_to_a_cap() -> None:
 async def test_a_job_whose_leases_lapsed_too_often_is_dead_without_being_handed_out(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given: it ran alone three times, and each time its worker died
+    # The job ran alone three times, and its worker died each time.
     (id,) = await enqueued(jobs, 1)
     for token in (1, 2, 3):
         assert await jobs.claim() is not None
@@ -181,11 +161,9 @@ async def test_a_job_whose_leases_lapsed_too_often_is_dead_without_being_handed_
     async def handle(job: HeldJob) -> None:
         given.append(job.id)
 
-    # when
     async with running(Worker(conn.queue(queue), handle, options=WorkerOptions(max_attempts=3))) as worker:
         await until(lambda: worker.stats.dead == 1)
 
-    # then
     buried = await row(conn, queue, id)
     assert given == []
     assert buried["state"] == "dead"
@@ -195,24 +173,21 @@ async def test_a_job_whose_leases_lapsed_too_often_is_dead_without_being_handed_
 async def test_a_parked_worker_is_woken_by_a_plain_enqueue(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given: a worker that would look by itself in some minutes only
+    # The tick is ten minutes, so only a wake token can start the job.
     async def handle(job: HeldJob) -> None: ...
 
     async with running(Worker(conn.queue(queue), handle, options=WorkerOptions(beat_ms=600_000))) as worker:
         for round in range(1, 6):
             await until(lambda: worker._waiting is not None)
 
-            # when
             await enqueued(jobs, 1)
 
-            # then
             await until(lambda round=round: worker.stats.completed == round)  # type: ignore[misc]
 
 
 async def test_one_burst_wakes_every_parked_worker_that_is_needed(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given: three parked workers that take one job at a time and do not finish it
     release = asyncio.Event()
     busy: list[str] = []
 
@@ -225,11 +200,9 @@ async def test_one_burst_wakes_every_parked_worker_that_is_needed(
     async with running(workers[0]), running(workers[1]), running(workers[2]):
         await until(lambda: all(worker._waiting is not None for worker in workers))
 
-        # when
         ids = await enqueued(jobs, 3)
         await until(lambda: len(busy) == 3)
 
-        # then
         assert sorted(busy) == ids
         release.set()
 
@@ -237,23 +210,21 @@ async def test_one_burst_wakes_every_parked_worker_that_is_needed(
 async def test_idle_workers_do_a_beats_worth_of_commands_and_no_more(
     own_real_server: ServerProcess, queue: str
 ) -> None:
-    # given
     async def handle(job: HeldJob) -> None: ...
 
     async with await emq.connect(own_real_server.url) as conn:
         options = WorkerOptions(beat_ms=400)
         async with running(Worker(conn.queue(queue), handle, options=options)) as worker:
             await until(lambda: worker._waiting is not None)
-            # Startup is not idling: wait for the first reap, promotion and look at the outbox.
+            # Exclude startup: wait for the first reap, promotion and outbox check.
             await until(lambda: own_real_server.calls().get("zrangebyscore", 0) >= 2)
             await until(lambda: "lrange" in own_real_server.calls())
             before, began = own_real_server.calls(), time.monotonic()
 
-            # when
             await asyncio.sleep(1.6)
             await until(lambda: own_real_server.calls().get("blpop", 0) >= before.get("blpop", 0) + 2)
 
-            # then: four beats, or more where all takes longer, of a reap, a promotion, a claim and a wait
+            # About four ticks, more on a slow machine, each with a reap, a promotion, a claim and a wait.
             after, beats = own_real_server.calls(), (time.monotonic() - began) / 0.4
     done = {name: after[name] - before.get(name, 0) for name in after if after[name] != before.get(name, 0)}
     done.pop("info", None)
@@ -263,7 +234,6 @@ async def test_idle_workers_do_a_beats_worth_of_commands_and_no_more(
 
 
 async def test_an_idle_worker_reaps_and_promotes(conn: emq.Connector, jobs: emq.Jobs, queue: str) -> None:
-    # given: a job of a worker that died, and one that is due soon
     (lapsed,) = await enqueued(jobs, 1)
     assert await jobs.claim() is not None
     await lapse(conn, queue, lapsed)
@@ -274,11 +244,9 @@ async def test_an_idle_worker_reaps_and_promotes(conn: emq.Connector, jobs: emq.
     async def handle(job: HeldJob) -> None:
         given.append(job.id)
 
-    # when
     async with running(Worker(conn.queue(queue), handle, options=SOON)) as worker:
         await until(lambda: worker.stats.completed == 2)
 
-    # then
     assert given == [lapsed, later]
     assert (worker.stats.reaped, worker.stats.promoted) == (1, 1)
 
@@ -286,7 +254,6 @@ async def test_an_idle_worker_reaps_and_promotes(conn: emq.Connector, jobs: emq.
 async def test_a_busy_worker_still_reaps_for_the_others(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given
     _, lapsed = await enqueued(jobs, 2)
     release = asyncio.Event()
 
@@ -298,10 +265,8 @@ async def test_a_busy_worker_still_reaps_for_the_others(
         await until(lambda: worker.stats.claimed == 1)
         assert await jobs.claim() is not None
 
-        # when
         await lapse(conn, queue, lapsed)
 
-        # then
         await until(lambda: worker.stats.reaped == 1)
         assert await jobs.pending_size() == 1
         release.set()
@@ -312,7 +277,6 @@ async def test_a_busy_worker_still_reaps_for_the_others(
 async def test_no_more_is_claimed_than_can_be_worked_on(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, mode: str
 ) -> None:
-    # given
     await enqueued(jobs, 30)
     release = asyncio.Event()
     running_now = most = 0
@@ -328,11 +292,9 @@ async def test_no_more_is_claimed_than_can_be_worked_on(
     async with running(
         Worker(conn.queue(queue), options=WorkerOptions(batch=4, concurrency=3), **how)
     ) as worker:
-        # when
         await until(lambda: running_now == 3)
         await asyncio.sleep(0.2)
 
-        # then
         assert worker.stats.claimed == (3 if mode == "handler" else 12)
         release.set()
         await until(lambda: worker.stats.completed == 30)
@@ -342,7 +304,6 @@ async def test_no_more_is_claimed_than_can_be_worked_on(
 async def test_a_paused_queue_hands_out_nothing_until_it_is_resumed(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given
     admin = conn.queue(queue).admin
     await admin.pause()
 
@@ -353,17 +314,14 @@ async def test_a_paused_queue_hands_out_nothing_until_it_is_resumed(
         await asyncio.sleep(0.2)
         assert worker.stats.claimed == 0
 
-        # when
         await admin.resume()
 
-        # then
         await until(lambda: worker.stats.completed == 3)
 
 
 async def test_stopping_lets_jobs_in_hand_finish_and_takes_no_more(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given
     await enqueued(jobs, 10)
     release, started = asyncio.Event(), []
 
@@ -375,14 +333,12 @@ async def test_stopping_lets_jobs_in_hand_finish_and_takes_no_more(
     run = asyncio.create_task(worker.run())
     await until(lambda: len(started) == 2)
 
-    # when
     worker.stop()
     await asyncio.sleep(0.05)
     assert not run.done()
     release.set()
     await worker.stopped()
 
-    # then
     await run
     assert worker.stats.completed == 2
     counts = await jobs.counts()
@@ -390,7 +346,7 @@ async def test_stopping_lets_jobs_in_hand_finish_and_takes_no_more(
 
 
 async def test_stopping_a_parked_worker_is_prompt(conn: emq.Connector, queue: str) -> None:
-    # given: it would look whether it is to stop, and be given up, in some minutes only
+    # The tick and the grace period are ten minutes, so neither can end the worker in time.
     async def handle(job: HeldJob) -> None: ...
 
     options = WorkerOptions(beat_ms=600_000, grace_ms=600_000)
@@ -398,17 +354,14 @@ async def test_stopping_a_parked_worker_is_prompt(conn: emq.Connector, queue: st
     run = asyncio.create_task(worker.run())
     await until(lambda: worker._waiting is not None)
 
-    # when
     worker.stop()
 
-    # then
     await asyncio.wait_for(run, 60)
 
 
 async def test_a_job_that_does_not_finish_in_its_grace_is_released(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given
     (id,) = await enqueued(jobs, 1)
 
     async def handle(job: HeldJob) -> None:
@@ -418,11 +371,9 @@ async def test_a_job_that_does_not_finish_in_its_grace_is_released(
     run = asyncio.create_task(worker.run())
     await until(lambda: worker.stats.claimed == 1)
 
-    # when
     worker.stop()
     await run
 
-    # then
     assert (await row(conn, queue, id))["state"] == "pending"
     assert worker.stats.released == 1
 
@@ -430,7 +381,6 @@ async def test_a_job_that_does_not_finish_in_its_grace_is_released(
 async def test_cancelling_a_worker_ends_it_at_once_and_leaves_nothing_running(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given
     await enqueued(jobs, 1)
     started, ended = asyncio.Event(), []
 
@@ -445,12 +395,10 @@ async def test_cancelling_a_worker_ends_it_at_once_and_leaves_nothing_running(
     run = asyncio.create_task(worker.run())
     await started.wait()
 
-    # when
     run.cancel()
     with pytest.raises(asyncio.CancelledError):
         await run
 
-    # then
     assert len(ended) == 1
     assert asyncio.all_tasks() == {asyncio.current_task()}
     await worker.stopped()
@@ -459,7 +407,6 @@ async def test_cancelling_a_worker_ends_it_at_once_and_leaves_nothing_running(
 async def test_many_workers_share_the_work_without_doing_it_twice(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given
     ids = await enqueued(jobs, 200)
     given: list[str] = []
 
@@ -469,11 +416,9 @@ async def test_many_workers_share_the_work_without_doing_it_twice(
 
     workers = [Worker(conn.queue(queue), batch=handle, options=WorkerOptions(batch=7)) for _ in range(3)]
 
-    # when
     async with running(workers[0]), running(workers[1]), running(workers[2]):
         await until(lambda: sum(worker.stats.completed for worker in workers) == 200)
 
-    # then
     assert sorted(given) == ids
 
 
@@ -500,20 +445,18 @@ async def test_a_worker_can_be_made_wrong_in_a_few_ways_and_says_so(conn: emq.Co
 
 
 async def test_a_worker_runs_once(conn: emq.Connector, queue: str) -> None:
-    # given
     async def handle(job: HeldJob) -> None: ...
 
     worker = Worker(conn.queue(queue), handle)
     worker.stop()
     await worker.run()
 
-    # then
     with pytest.raises(emq.EmqError, match="only once"):
         await worker.run()
 
 
 async def test_a_worker_on_another_event_loop_than_its_connector_ends_with_that(jobs: emq.Queue) -> None:
-    """It would try for ever otherwise."""
+    """Otherwise it would retry forever."""
 
     async def handle(job: HeldJob) -> None: ...
 
@@ -524,7 +467,6 @@ async def test_a_worker_on_another_event_loop_than_its_connector_ends_with_that(
 
 
 async def test_a_connector_closed_underneath_ends_the_worker_with_that(valkey_url: str, queue: str) -> None:
-    # given
     async def handle(job: HeldJob) -> None: ...
 
     conn = await emq.connect(valkey_url)
@@ -532,9 +474,7 @@ async def test_a_connector_closed_underneath_ends_the_worker_with_that(valkey_ur
     run = asyncio.create_task(worker.run())
     await asyncio.sleep(0.05)
 
-    # when
     await conn.close()
 
-    # then
     with pytest.raises(Closed):
         await asyncio.wait_for(run, 60)

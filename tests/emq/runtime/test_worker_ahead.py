@@ -1,4 +1,4 @@
-"""Jobs taken ahead: handlers that are quick never wait for a claim, and nothing waits long behind one that is slow."""
+"""Prefetching: fast handlers never wait for a claim, and jobs do not wait long behind a slow one."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from tests.emq.runtime.working import running
 
 
 class Stops:
-    """A handler that is quick up to one job, which it does not end before it is told to."""
+    """A handler that is instant except for job number ``at``, where it waits for ``go``."""
 
     def __init__(self, at: int) -> None:
         self.given: list[str] = []
@@ -55,7 +55,6 @@ async def test_a_worker_with_quick_handlers_has_jobs_in_hand_and_not_many(
         await until(lambda: len(handler.given) == 1_000)
         await asyncio.sleep(0.1)
 
-        # then prefetching is bounded, and every job runs once
         assert 0 <= worker.stats.claimed - worker.stats.released - 1_000 <= 400
         handler.go.set()
         await until(lambda: worker.stats.completed == 2_000)
@@ -65,7 +64,7 @@ async def test_a_worker_with_quick_handlers_has_jobs_in_hand_and_not_many(
 async def test_a_job_that_was_lost_before_its_turn_is_not_handed_out(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    # given a prefetched job whose lease is extended before it would be released
+    # Keep the prefetched jobs long enough for their leases to be extended.
     monkeypatch.setattr("emq.worker.dispatcher.MAX_WAIT_S", 600)
     ids = await enqueued(jobs, 400)
     handler = Stops(at=150)
@@ -77,12 +76,10 @@ async def test_a_job_that_was_lost_before_its_turn_is_not_handed_out(
         await asyncio.sleep(0.05)
         last = ids[worker.stats.claimed - 1]
 
-        # when another has become its holder
         again = await steal(conn, queue, last)
         await until(lambda: worker._keeper.lost == 1)
         handler.go.set()
 
-        # then it is left to that one
         await until(lambda: worker.stats.completed + worker.stats.lost == 400)
         assert worker.stats.lost == 1
     assert last not in handler.given

@@ -118,7 +118,7 @@ async def test_jobs_that_block_in_turn_are_each_completed_once(jobs: emq.Jobs) -
 
     async def handle(job: emq.HeldJob) -> None:
         await together.wait()
-        time.sleep(0.4)  # more than three leases in all, without a turn of the loop
+        time.sleep(0.4)  # over three leases in total, without yielding to the loop
         done.append(job.id)
 
     options = emq.WorkerOptions(max_attempts=1, lease_ms=900, timeout_ms=2_000)

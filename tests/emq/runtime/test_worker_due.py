@@ -1,4 +1,4 @@
-"""Jobs that wait for their time: a worker takes them up when it has come, and asks nobody in between."""
+"""A worker starts scheduled jobs when they are due, without polling."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def given() -> list[str]:
 
 @pytest.fixture
 def worker(conn: emq.Connector, queue: str, given: list[str]) -> emq.Worker:
-    """One that keeps what it was given, and that no beat helps."""
+    """A worker that records its jobs. Its tick is too long to affect the test."""
 
     async def each(job: emq.HeldJob) -> None:
         given.append(job.id)
@@ -76,7 +76,6 @@ async def test_a_second_attempt_begins_when_it_is_due(
 async def test_a_worker_that_waits_for_a_time_far_off_asks_for_nothing(
     jobs: emq.Jobs, worker: emq.Worker, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    # given a worker, and a job that is due in an hour
     asked: list[int] = []
     promote = emq.Jobs.promote_and_look
 
@@ -87,12 +86,11 @@ async def test_a_worker_that_waits_for_a_time_far_off_asks_for_nothing(
     monkeypatch.setattr("emq.queue.verbs.QueueVerbs.promote_and_look", noted)
     await jobs.enqueue_in(emq.mint("JOB"), b"", 3_600_000)
 
-    # when it has found out
     async with running(worker):
         await until(lambda: worker._waiting is not None and len(asked) >= 1)
         await jobs.enqueue(emq.mint("JOB"), b"")
         await until(lambda: worker.stats.completed == 1)
         await until(lambda: worker._waiting is not None)
 
-    # then it looked when it began and when it was woken
+    # It promotes only at startup and when woken.
     assert len(asked) <= 4

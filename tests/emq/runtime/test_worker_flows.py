@@ -1,4 +1,4 @@
-"""Workers and flows: results that handlers return, parents that are woken, children that kill their workers."""
+"""Workers and flows: child results, waking parents, and children that crash their worker."""
 
 from __future__ import annotations
 
@@ -18,7 +18,6 @@ from tests.emq.runtime.working import running
 async def test_a_parent_reads_what_handlers_returned_alone_and_in_batches(
     conn: emq.Connector, queue: str
 ) -> None:
-    # given two children, the first of which fails once
     here, heard = conn.queue(queue), []
     parent, one, two = job("p"), job("1"), job("2")
     await here.flows.enqueue(emq.Flow(parent, [one, two]))
@@ -34,14 +33,12 @@ async def test_a_parent_reads_what_handlers_returned_alone_and_in_batches(
     async def together(jobs: Sequence[HeldJob]) -> object:
         return {job.id: await alone(job) for job in jobs}
 
-    # when
     await run_until_empty(here, alone)
     again = emq.Flow(job(parent[1]), [job("3"), job("4")])
     parent = again.job
     await here.flows.enqueue(again)
     await run_until_empty(here, batch=together)
 
-    # then
     (three, _), (four, _) = again.children  # type: ignore[misc]
     assert heard == [Children({one[0]: b"11", two[0]: b"22"}, {}), Children({three: b"33", four: b"44"}, {})]
 
@@ -49,7 +46,7 @@ async def test_a_parent_reads_what_handlers_returned_alone_and_in_batches(
 async def test_parked_workers_are_woken_for_a_parent_in_another_queue(
     conn: emq.Connector, queue: str
 ) -> None:
-    # given two workers that would look by themselves in some minutes only
+    # The tick is ten minutes, so only a wake token can start the jobs.
     here, there = conn.queue(queue), conn.queue(queue + ".b")
     options = WorkerOptions(beat_ms=600_000)
 
@@ -62,15 +59,13 @@ async def test_parked_workers_are_woken_for_a_parent_in_another_queue(
         for round in range(1, 4):
             await until(lambda: above._waiting is not None and below._waiting is not None)
 
-            # when
             await here.flows.enqueue(emq.Flow(job(), [emq.Child(job(), queue=there.name)]))
 
-            # then
             await until(lambda round=round: above.stats.completed == round)  # type: ignore[misc]
 
 
 async def test_a_child_that_kills_its_workers_is_told_to_its_parent(conn: emq.Connector, queue: str) -> None:
-    # given a child whose only attempt ended with its worker
+    # The worker died during the child's only attempt.
     here = conn.queue(queue)
     parent, child = job(), job()
     await here.flows.enqueue(emq.Flow(parent, [emq.Child(child, on_death="ignore")]))
@@ -82,11 +77,9 @@ async def test_a_child_that_kills_its_workers_is_told_to_its_parent(conn: emq.Co
     async def handle(job: HeldJob) -> None:
         heard.append(await job.children())
 
-    # when
     async with running(Worker(here, handle, options=WorkerOptions(max_attempts=1, beat_ms=50))) as worker:
         await until(lambda: worker.stats.completed == 1)
 
-    # then
     assert "its lease expired" in heard[0].failures[child[0]]
 
 

@@ -1,4 +1,4 @@
-"""Handlers with faults, and handlers whose jobs are taken from them: no job is lost or settled wrongly."""
+"""Faulty handlers and lost leases never cause a job to be lost or settled incorrectly."""
 
 from __future__ import annotations
 
@@ -32,18 +32,15 @@ LEASE = WorkerOptions(beat_ms=600_000, lease_ms=600)
 async def test_whatever_a_handler_raises_its_job_is_tried_again(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, error: BaseException, caplog: pytest.LogCaptureFixture
 ) -> None:
-    # given
     (id,) = await enqueued(jobs, 1)
 
     async def handle(job: HeldJob) -> None:
         if job.attempt == 1:
             raise error
 
-    # when
     async with running(Worker(conn.queue(queue), handle, options=SOON)) as worker:
         await until(lambda: worker.stats.completed == 1)
 
-    # then
     assert worker.stats.retried == 1
     assert id in caplog.text
     assert type(error).__name__ in caplog.text
@@ -69,18 +66,15 @@ async def test_what_a_handler_leaves_in_its_context_is_not_there_for_the_next_jo
 async def test_an_inner_timeout_is_the_handlers_own_affair(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given
     await enqueued(jobs, 1)
 
     async def handle(job: HeldJob) -> None:
         async with asyncio.timeout(0.01 if job.attempt == 1 else 10):
             await asyncio.sleep(0.05)
 
-    # when
     async with running(Worker(conn.queue(queue), handle, options=SOON)) as worker:
         await until(lambda: worker.stats.completed == 1)
 
-    # then
     assert worker.stats.retried == 1
 
 
@@ -94,7 +88,6 @@ async def test_a_value_of_a_handlers_own_means_done_and_is_told_once(
     mode: str,
     caplog: pytest.LogCaptureFixture,
 ) -> None:
-    # given
     await enqueued(jobs, 3)
 
     async def each(job: HeldJob) -> Any:
@@ -105,11 +98,9 @@ async def test_a_value_of_a_handlers_own_means_done_and_is_told_once(
 
     how: dict[str, Any] = {"handler": each} if mode == "handler" else {"batch": batch}
 
-    # when
     async with running(Worker(conn.queue(queue), options=SOON, **how)) as worker:
         await until(lambda: worker.stats.completed == 3)
 
-    # then
     assert caplog.text.count(f"not an outcome ({type(garbage).__name__})") == 1
     assert worker.stats.retried == 0
 
@@ -117,17 +108,14 @@ async def test_a_value_of_a_handlers_own_means_done_and_is_told_once(
 async def test_a_value_of_its_own_beside_outcomes_means_done_as_well(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
-    # given
     first, second, third = await enqueued(jobs, 3)
 
     async def handle(batch: Sequence[HeldJob]) -> Any:
         return {first: emq.Again(delay_ms=0), second: "yes"} if len(batch) == 3 else None
 
-    # when
     async with running(Worker(conn.queue(queue), batch=handle, options=SOON)) as worker:
         await until(lambda: worker.stats.completed == 3)
 
-    # then
     assert worker.stats.retried == 1
     assert "not an outcome (str)" in caplog.text
     assert third
@@ -136,7 +124,6 @@ async def test_a_value_of_its_own_beside_outcomes_means_done_as_well(
 async def test_an_id_that_was_not_given_is_refused_and_silence_about_a_job_means_nothing_then(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
-    # given a handler that spells an id wrong
     first, second, third = await enqueued(jobs, 3)
     stranger = emq.mint("JOB")
 
@@ -145,11 +132,9 @@ async def test_an_id_that_was_not_given_is_refused_and_silence_about_a_job_means
             return {job.id: DONE for job in batch}
         return {first: DONE, stranger: emq.Dead("no address"), None: 1}
 
-    # when
     async with running(Worker(conn.queue(queue), batch=handle, options=SOON)) as worker:
         await until(lambda: worker.stats.completed == 3)
 
-    # then what it named is done, and those of which it said nothing came again
     assert (worker.stats.retried, worker.stats.dead) == (2, 0)
     assert f"returned 2 ids that it was not given, such as '{stranger}'" in caplog.text
     assert {second, third}
@@ -167,7 +152,7 @@ async def test_a_handler_that_is_a_plain_function_is_refused_when_the_worker_is_
 
 
 class Handler:
-    """An object that is called, and has a method that is."""
+    """A handler in several callable forms."""
 
     def __init__(self) -> None:
         self.given: list[str] = []
@@ -213,22 +198,19 @@ def test_an_option_that_cannot_be_is_refused_and_named(wrong: dict[str, Any]) ->
 async def test_a_batch_handler_that_raises_speaks_for_all(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given
     await enqueued(jobs, 3)
 
     async def handle(batch: Sequence[HeldJob]) -> None:
         raise Dead("the whole lot")
 
-    # when
     async with running(Worker(conn.queue(queue), batch=handle)) as worker:
         await until(lambda: worker.stats.dead == 3)
 
-    # then
     assert (await jobs.counts()).dead == 3
 
 
 async def test_a_verdict_is_checked_where_it_is_made(monkeypatch: pytest.MonkeyPatch) -> None:
-    """One that no server takes would leave its job unsettled, or all those that are settled with it."""
+    """An outcome that the server rejects would leave its job, or its whole batch, unsettled."""
     for outcome in (Again, emq.Later):
         for odd in (-1, 1.5, True, 10**15):
             with pytest.raises(ValueError, match="delay_ms must be"):
@@ -242,17 +224,14 @@ async def test_a_verdict_is_checked_where_it_is_made(monkeypatch: pytest.MonkeyP
 async def test_an_error_text_of_any_length_and_kind_can_be_kept(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given
     (id,) = await enqueued(jobs, 1)
 
     async def handle(job: HeldJob) -> None:
         raise Dead("\ud800 broken \n" + "x" * 100_000)
 
-    # when
     async with running(Worker(conn.queue(queue), handle)) as worker:
         await until(lambda: worker.stats.dead == 1)
 
-    # then
     kept = await conn.command("HGET", Keyspace(queue).job(id), "last_error")
     assert kept.startswith(b"\\ud800 broken")
     assert len(kept) < 1_100
@@ -261,7 +240,6 @@ async def test_an_error_text_of_any_length_and_kind_can_be_kept(
 async def test_a_job_whose_lease_is_lost_is_stopped_and_nothing_is_settled_for_it(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given
     stolen, kept = await enqueued(jobs, 2)
     started: list[str] = []
     stopped: list[str] = []
@@ -279,13 +257,11 @@ async def test_a_job_whose_lease_is_lost_is_stopped_and_nothing_is_settled_for_i
     async with running(Worker(conn.queue(queue), handle, options=LEASE)) as worker:
         await until(lambda: len(started) == 2)
 
-        # when
         thief = await steal(conn, queue, stolen)
         await until(lambda: bool(stopped))
         release.set()
         await until(lambda: worker.stats.completed == 1)
 
-    # then
     assert stopped == [stolen]
     assert (worker.stats.lost, worker.stats.stale, worker.stats.retried) == (1, 0, 0)
     await jobs.complete(thief.id, thief.token)
@@ -295,7 +271,6 @@ async def test_a_job_whose_lease_is_lost_is_stopped_and_nothing_is_settled_for_i
 async def test_a_handler_that_ignores_its_cancellation_settles_nothing_either(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given
     (id,) = await enqueued(jobs, 1)
     started, finished = asyncio.Event(), asyncio.Event()
 
@@ -309,12 +284,10 @@ async def test_a_handler_that_ignores_its_cancellation_settles_nothing_either(
     async with running(Worker(conn.queue(queue), handle, options=LEASE)) as worker:
         await started.wait()
 
-        # when
         thief = await steal(conn, queue, id)
         await finished.wait()
         await until(lambda: worker.stats.lost == 1)
 
-    # then
     assert (worker.stats.completed, worker.stats.stale) == (0, 0)
     await jobs.complete(thief.id, thief.token)
 
@@ -322,7 +295,6 @@ async def test_a_handler_that_ignores_its_cancellation_settles_nothing_either(
 async def test_in_a_batch_only_the_lost_job_is_left_alone(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given
     ids = await enqueued(jobs, 5)
     started = asyncio.Event()
     held_at_the_end: dict[str, bool] = {}
@@ -336,11 +308,9 @@ async def test_in_a_batch_only_the_lost_job_is_left_alone(
     async with running(Worker(conn.queue(queue), batch=handle, options=LEASE)) as worker:
         await started.wait()
 
-        # when
         thief = await steal(conn, queue, ids[2])
         await until(lambda: worker.stats.completed == 4)
 
-    # then
     assert [held_at_the_end[id] for id in ids] == [True, True, False, True, True]
     assert (worker.stats.lost, worker.stats.stale) == (1, 0)
     await jobs.complete(thief.id, thief.token)
@@ -349,7 +319,6 @@ async def test_in_a_batch_only_the_lost_job_is_left_alone(
 async def test_a_batch_with_nothing_left_to_work_on_is_cancelled(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given
     ids = await enqueued(jobs, 3)
     started, cancelled = asyncio.Event(), asyncio.Event()
 
@@ -363,11 +332,9 @@ async def test_a_batch_with_nothing_left_to_work_on_is_cancelled(
     async with running(Worker(conn.queue(queue), batch=handle, options=LEASE)) as worker:
         await started.wait()
 
-        # when
         for id in ids:
             await steal(conn, queue, id)
 
-        # then
         await asyncio.wait_for(cancelled.wait(), 60)
         await until(lambda: worker.stats.lost == 3)
 
@@ -375,23 +342,19 @@ async def test_a_batch_with_nothing_left_to_work_on_is_cancelled(
 async def test_a_handler_that_blocks_the_event_loop_for_leases_keeps_its_job(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given
     await enqueued(jobs, 3)
 
     async def handle(batch: Sequence[HeldJob]) -> None:
         time.sleep(0.8)
         batch[0].lease.check()
 
-    # when
     async with running(Worker(conn.queue(queue), batch=handle, options=LEASE)) as worker:
         await until(lambda: worker.stats.completed == 3)
 
-    # then
     assert (worker.stats.lost, worker.stats.retried) == (0, 0)
 
 
 async def test_a_job_that_takes_five_leases_lives_on_beside_200_others(valkey_url: str, queue: str) -> None:
-    # given
     options = WorkerOptions(lease_ms=600, concurrency=201, batch=201)
     async with await emq.connect(valkey_url) as conn:
         jobs = emq.Jobs(conn, queue)
@@ -400,11 +363,9 @@ async def test_a_job_that_takes_five_leases_lives_on_beside_200_others(valkey_ur
         async def handle(job: HeldJob) -> None:
             await asyncio.sleep(3)
 
-        # when
         async with running(Worker(conn.queue(queue), handle, options=options)) as worker:
             await until(lambda: worker.stats.completed == 201, within_s=90)
 
-        # then
         stats = worker.stats
         assert (stats.claimed, stats.reaped, stats.lost, stats.retried) == (201, 0, 0, 0)
 
@@ -419,17 +380,14 @@ async def test_options_that_are_none_are_answered_with_how_to_write_them(jobs: e
 async def test_a_failure_is_logged_with_its_attempt_and_the_next(
     jobs: emq.Jobs, caplog: pytest.LogCaptureFixture
 ) -> None:
-    # given
     await jobs.enqueue(emq.mint("JOB"), "x")
 
     async def fail(job: emq.HeldJob) -> None:
         raise RuntimeError("no address")
 
-    # when
     options = emq.WorkerOptions(max_attempts=2, backoff=fixed(0))
     await emq.Worker(jobs, fail, options=options).run(until_empty=True)
 
-    # then
     told = [record.getMessage().partition(" failed ")[2] for record in caplog.records if record.exc_info]
     assert "emq/worker" not in caplog.text
     assert told == ["in attempt 1 of 2; retrying in 0.0 s", "in attempt 2 of 2; dead-lettering it"]

@@ -1,4 +1,4 @@
-"""A worker that is in trouble of its handlers' making: it still ends, still holds what it should, and no more."""
+"""Despite misbehaving handlers, a worker still stops in time and holds the right leases."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from tests.servers import ServerProcess
 async def test_stopping_does_not_wait_for_threads_that_handlers_keep_busy(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given as many handlers in asyncio.to_thread as the event loop has threads
+    # Enough handlers to occupy every thread of the default executor.
     await enqueued(jobs, 40)
     release = threading.Event()
 
@@ -30,20 +30,18 @@ async def test_stopping_does_not_wait_for_threads_that_handlers_keep_busy(
     run = asyncio.create_task(worker.run())
     await until(lambda: worker.stats.claimed == 40)
 
-    # when
     worker.stop()
     _, late = await asyncio.wait([run], timeout=50)
     release.set()
     await run
 
-    # then it ended after its grace and a moment (10 s is promised for the whole process)
+    # The worker ends shortly after its grace period. The whole process must exit within 10 s.
     assert not late
 
 
 async def test_a_backoff_that_fails_neither_stops_the_worker_nor_holds_its_jobs_for_ever(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given a backoff with a table that is too short
     ids = await enqueued(jobs, 5)
     given: list[str] = []
 
@@ -60,7 +58,6 @@ async def test_a_backoff_that_fails_neither_stops_the_worker_nor_holds_its_jobs_
     async with running(worker):
         await until(lambda: len(given) >= 5)
 
-        # then every job comes back, and the worker goes on working
         await until(lambda: all(given.count(id) >= 2 for id in ids))
 
 
@@ -83,13 +80,13 @@ async def test_a_backoff_that_answers_a_fraction_is_a_delay(
 async def test_a_finished_job_keeps_its_lease_until_it_is_settled(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given eight handlers that block the event loop one after the other, for more than a lease in all
+    # Eight handlers block the event loop in turn, for longer than a lease in total.
     ids = await enqueued(jobs, 8)
     taken: list[str] = []
     ended = threading.Event()
 
     async def rival() -> None:
-        """Another worker's beat, on a thread of its own: reap, then look what can be claimed."""
+        """Imitate another worker on its own thread: reap, then claim whatever is pending."""
         async with await emq.connect(conn.url) as own:
             theirs = emq.Jobs(own, queue)
             while not ended.is_set():
@@ -117,7 +114,7 @@ async def test_a_finished_job_keeps_its_lease_until_it_is_settled(
         ended.set()
         await asyncio.to_thread(thread.join)
 
-    # then nobody else was handed a job that was done
+    # The other worker never received a finished job.
     assert set(done) == set(ids)
     assert taken == []
 
@@ -125,7 +122,6 @@ async def test_a_finished_job_keeps_its_lease_until_it_is_settled(
 async def test_a_worker_cancelled_twice_leaves_nothing_running(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given a handler that needs half a second to clean up
     await enqueued(jobs, 1)
     begun = asyncio.Event()
 
@@ -141,14 +137,12 @@ async def test_a_worker_cancelled_twice_leaves_nothing_running(
     run = asyncio.create_task(worker.run())
     await begun.wait()
 
-    # when
     run.cancel()
     await asyncio.sleep(0.1)
     run.cancel()
     with pytest.raises(asyncio.CancelledError):
         await run
 
-    # then
     def left() -> list[object]:
         tasks = asyncio.all_tasks() - {asyncio.current_task()}
         return [
@@ -162,7 +156,7 @@ async def test_a_worker_cancelled_twice_leaves_nothing_running(
 async def test_stopping_while_the_server_hangs_takes_no_longer_than_its_grace(
     own_real_server: ServerProcess, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    # given a job in hand, and a claim in flight to a server that answers nothing, which is long waited for
+    # One job is running, and a claim with a long timeout is in flight to a frozen server.
     async with await emq.connect(own_real_server.url + "&socket_timeout=2") as conn:
         jobs, go, claiming = emq.Jobs(conn, queue), asyncio.Event(), asyncio.Event()
         await enqueued(jobs, 1)
@@ -187,10 +181,9 @@ async def test_stopping_while_the_server_hangs_takes_no_longer_than_its_grace(
         await until(lambda: worker._waiting is not None)
         own_real_server.pause()
         hanging = True
-        await claiming.wait()  # the wait for work was given up
+        await claiming.wait()  # the blocking wait has timed out
         await asyncio.sleep(0.3)
 
-        # when
         worker.stop()
         _, late = await asyncio.wait([run], timeout=50)
         own_real_server.resume()

@@ -1,4 +1,4 @@
-"""What happens to servers, connections and processes never ends a worker and never loses a job."""
+"""Server, connection and process failures never stop a worker or lose a job."""
 
 from __future__ import annotations
 
@@ -26,12 +26,12 @@ from tests.proxy import FaultProxy
 from tests.servers import Kind, ServerProcess
 
 QUICK = WorkerOptions(beat_ms=100, lease_ms=1_000)
-# No lease lapses while a server restarts or a line is opened anew, however long that takes here.
+# Long enough that no lease expires during a restart or reconnect, even on a slow machine.
 LONG = WorkerOptions(beat_ms=100, lease_ms=300_000)
 
 
 async def landed(jobs: emq.Jobs, ids: Sequence[str]) -> None:
-    """Enqueue, as often as it takes."""
+    """Enqueue the ids, retrying until it succeeds."""
     deadline = time.monotonic() + 60
     while True:
         try:
@@ -48,7 +48,6 @@ async def landed(jobs: emq.Jobs, ids: Sequence[str]) -> None:
 async def test_a_server_that_restarts_does_not_end_the_worker(
     own_server: ServerProcess, queue: str, forget: bool, when: str, caplog: pytest.LogCaptureFixture
 ) -> None:
-    # given
     caplog.set_level(logging.INFO, "emq.worker")
     release = asyncio.Event()
 
@@ -64,12 +63,11 @@ async def test_a_server_that_restarts_does_not_end_the_worker(
             else:
                 await asyncio.sleep(0.15)
 
-            # when
             await asyncio.to_thread(own_server.restart, forget=forget)
             release.set()
             await landed(jobs, [emq.mint("JOB")])
 
-            # then: settled, or known to be gone with the data
+            # Each job is either completed or known to be lost with the server's data.
             expected = 4 if when == "working" else 1
             await until(lambda: worker.stats.completed + worker.stats.gone + worker.stats.lost == expected)
             assert worker.stats.completed >= 1
@@ -80,7 +78,6 @@ async def test_a_server_that_restarts_does_not_end_the_worker(
 async def test_an_outage_is_told_once_and_its_end_once(
     proxy: FaultProxy, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
-    # given
     caplog.set_level(logging.INFO, "emq.worker")
 
     async def handle(job: HeldJob) -> None: ...
@@ -89,7 +86,6 @@ async def test_an_outage_is_told_once_and_its_end_once(
     async with conn, running(Worker(conn.queue(queue), handle, options=WorkerOptions(beat_ms=50))) as worker:
         await asyncio.sleep(0.1)
 
-        # when
         await proxy.stop()
         await until(lambda: records(caplog, "emq.server.unavailable"))
         await asyncio.sleep(0.8)
@@ -98,7 +94,6 @@ async def test_an_outage_is_told_once_and_its_end_once(
         await until(lambda: worker.stats.completed == 1)
         await until(lambda: records(caplog, "emq.server.recovered"))
 
-    # then
     assert len(records(caplog, "emq.server.unavailable")) == 1
     assert len(records(caplog, "emq.server.recovered")) == 1
     assert not [record for record in caplog.records if record.exc_info]
@@ -107,7 +102,6 @@ async def test_an_outage_is_told_once_and_its_end_once(
 async def test_a_worker_that_starts_without_its_server_begins_when_it_comes(
     proxy: FaultProxy, behind: emq.Jobs, queue: str
 ) -> None:
-    # given
     async def handle(job: HeldJob) -> None: ...
 
     async with await emq.connect(proxy.url) as conn:
@@ -116,10 +110,8 @@ async def test_a_worker_that_starts_without_its_server_begins_when_it_comes(
         async with running(Worker(conn.queue(queue), handle, options=QUICK)) as worker:
             await asyncio.sleep(0.3)
 
-            # when
             await proxy.start()
 
-            # then
             await until(lambda: worker.stats.completed == 3)
 
 
@@ -127,7 +119,7 @@ async def test_a_worker_that_starts_without_its_server_begins_when_it_comes(
 async def test_a_settlement_whose_answer_was_lost_is_sent_again_until_it_is_known(
     proxy: FaultProxy, behind: emq.Jobs, queue: str, fault: str
 ) -> None:
-    # given: the trouble comes when the batch is done, which three script calls settle
+    # The fault strikes while the batch is being settled, which takes three script calls.
     ids = await enqueued(behind, 450)
     assert set(await behind.complete_many([(id, 1) for id in ids[:2]])) == {emq.Settlement.STALE}
     sha = script("complete").sha
@@ -141,7 +133,6 @@ async def test_a_settlement_whose_answer_was_lost_is_sent_again_until_it_is_know
         else:
             proxy.cut_after_commands(0 if fault == "nothing applied" else 1, match=sha)
 
-    # when
     conn = await emq.connect(proxy.url)
     async with (
         conn,
@@ -149,7 +140,6 @@ async def test_a_settlement_whose_answer_was_lost_is_sent_again_until_it_is_know
     ):
         await until(lambda: worker.stats.completed == 450)
 
-    # then
     assert (worker.stats.claimed, worker.stats.gone, worker.stats.stale, worker.stats.lost) == (450, 0, 0, 0)
     assert await behind.counts() == Counts(0, 0, 0, 0, completed=450)
     assert proxy.counts.cuts == (0 if fault == "not sent" else 1)
@@ -158,19 +148,16 @@ async def test_a_settlement_whose_answer_was_lost_is_sent_again_until_it_is_know
 async def test_a_retry_whose_answer_was_lost_is_not_done_twice(
     proxy: FaultProxy, behind: emq.Jobs, queue: str
 ) -> None:
-    # given
     await enqueued(behind, 3)
 
     async def handle(batch: Sequence[HeldJob]) -> None:
         proxy.swallow_replies(match=script("retry").sha)
         raise Again(3_600_000)
 
-    # when
     conn = await emq.connect(proxy.url)
     async with conn, running(Worker(conn.queue(queue), batch=handle, options=LONG)) as worker:
         await until(lambda: worker.stats.retried == 3)
 
-    # then
     assert (worker.stats.stale, worker.stats.claimed) == (0, 3)
     assert await behind.counts() == Counts(0, 0, 3, 0)
 
@@ -178,7 +165,6 @@ async def test_a_retry_whose_answer_was_lost_is_not_done_twice(
 async def test_a_claim_whose_reply_was_lost_is_not_repeated_blindly(
     proxy: FaultProxy, behind: emq.Jobs, queue: str
 ) -> None:
-    # given: twice the reply to a claim of five is lost
     ids = await enqueued(behind, 12)
     proxy.swallow_replies(match=script("claim").sha, times=2)
     given: list[HeldJob] = []
@@ -188,12 +174,11 @@ async def test_a_claim_whose_reply_was_lost_is_not_repeated_blindly(
 
     options = WorkerOptions(beat_ms=100, lease_ms=600, batch=5)
 
-    # when
     conn = await emq.connect(proxy.url)
     async with conn, running(Worker(conn.queue(queue), batch=handle, options=options)) as worker:
         await until(lambda: worker.stats.completed == 12)
 
-    # then: the second was of one job only; those six came back when their leases lapsed
+    # The lost claims were for five jobs and then one. Those six returned when their leases expired.
     assert sorted(job.id for job in given) == ids
     assert {job.id for job in given if job.token == 2} == set(ids[:6])
     assert {job.attempt for job in given} == {1}
@@ -201,20 +186,17 @@ async def test_a_claim_whose_reply_was_lost_is_not_repeated_blindly(
 
 
 async def test_a_line_that_goes_silent_is_given_up(proxy: FaultProxy, behind: emq.Jobs, queue: str) -> None:
-    # given
     async def handle(job: HeldJob) -> None: ...
 
     conn = await emq.connect(proxy.url + "&socket_timeout=1")
     async with conn, running(Worker(conn.queue(queue), handle, options=QUICK)) as worker:
         await asyncio.sleep(0.1)
 
-        # when
         proxy.half_open()
         await asyncio.sleep(2.5)
         proxy.heal()
         await enqueued(behind, 2)
 
-        # then
         await until(lambda: worker.stats.completed == 2)
 
 
@@ -222,7 +204,6 @@ async def test_a_line_that_goes_silent_is_given_up(proxy: FaultProxy, behind: em
 async def test_a_server_that_stands_still_for_longer_than_a_lease_loses_no_job(
     short_folder: Path, queue: str
 ) -> None:
-    # given
     server = ServerProcess(Kind.VALKEY, short_folder).start()
     given: list[HeldJob] = []
 
@@ -237,12 +218,10 @@ async def test_a_server_that_stands_still_for_longer_than_a_lease_loses_no_job(
             ids = await enqueued(jobs, 4)
             await until(lambda: worker.stats.claimed >= 4)
 
-            # when
             server.pause()
             await asyncio.sleep(2.5)
             server.resume()
 
-            # then
             await until(lambda: worker.stats.completed >= 4)
             assert {job.id for job in given} == set(ids)
             assert (await jobs.counts()).completed == 4
@@ -253,7 +232,6 @@ async def test_a_server_that_stands_still_for_longer_than_a_lease_loses_no_job(
 async def test_a_killed_workers_batch_is_finished_by_another(
     real_server_url: str, queue: str, tmp_path: Path
 ) -> None:
-    # given: a worker in the middle of a batch
     async with await emq.connect(real_server_url) as conn:
         jobs = emq.Jobs(conn, queue)
         ids = await enqueued(jobs, 20)
@@ -261,7 +239,6 @@ async def test_a_killed_workers_batch_is_finished_by_another(
         with first:
             await until(lambda: len(first.given) == 10)
 
-            # when
             first.signal(signal.SIGKILL)
         second = WorkerProcess(real_server_url, queue, tmp_path / "second", lease_ms=600, beat_ms=100)
         with second:
@@ -270,7 +247,6 @@ async def test_a_killed_workers_batch_is_finished_by_another(
                 assert time.monotonic() < deadline
                 await asyncio.sleep(0.02)
 
-        # then
         assert sorted(second.given) == ids
         assert sorted(first.given) == ids[:10]
         assert await jobs.counts() == Counts(0, 0, 0, 0, completed=20)
@@ -280,7 +256,6 @@ async def test_a_killed_workers_batch_is_finished_by_another(
 async def test_a_worker_frozen_past_its_lease_settles_nothing_of_what_another_took(
     valkey_url: str, queue: str, tmp_path: Path
 ) -> None:
-    # given
     async with await emq.connect(valkey_url) as conn:
         jobs = emq.Jobs(conn, queue)
         await enqueued(jobs, 5)
@@ -291,13 +266,12 @@ async def test_a_worker_frozen_past_its_lease_settles_nothing_of_what_another_to
             await asyncio.to_thread(frozen.pause)
             await asyncio.sleep(0.7)
 
-            # when: another has taken its jobs, and it goes on
+            # Another worker claims the jobs before this one resumes.
             assert await jobs.reap() == 5
             claims = await jobs.claim_batch(5)
             frozen.signal(signal.SIGCONT)
             await asyncio.sleep(given_at + 2.1 - time.monotonic())
 
-            # then
             settled = await jobs.complete_many([(claim.id, claim.token) for claim in claims])
             assert settled == [emq.Settlement.COMPLETED] * 5
 
@@ -305,7 +279,6 @@ async def test_a_worker_frozen_past_its_lease_settles_nothing_of_what_another_to
 async def test_a_server_error_on_one_job_leaves_the_others_settled(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
-    # given
     ids = await enqueued(jobs, 3)
 
     async def handle(batch: Sequence[HeldJob]) -> None:
@@ -313,9 +286,7 @@ async def test_a_server_error_on_one_job_leaves_the_others_settled(
         await conn.command("DEL", key)
         await conn.command("SET", key, "not a row")
 
-    # when
     async with running(Worker(conn.queue(queue), batch=handle)) as worker:
         await until(lambda: worker.stats.completed == 2 and worker.stats.refused == 1)
 
-    # then
     assert f"cannot settle {ids[1]}" in caplog.text

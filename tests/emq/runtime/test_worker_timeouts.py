@@ -1,4 +1,4 @@
-"""A lease proves that a job is worked on: handlers that hang, that ignore their end, that block the event loop."""
+"""Handlers that hang, ignore cancellation or block the event loop do not keep their leases forever."""
 
 from __future__ import annotations
 
@@ -30,19 +30,16 @@ async def hang() -> None:
 async def test_a_handler_that_hangs_is_cancelled_and_its_job_tried_again(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
-    # given a handler that hangs in its first attempt
     (id,) = await enqueued(jobs, 1)
 
     async def handle(job: HeldJob) -> None:
         if job.attempt == 1:
             await hang()
 
-    # when
     options = WorkerOptions(timeout_ms=50, backoff=fixed(0))
     async with running(Worker(conn.queue(queue), handle, options=options)) as worker:
         await until(lambda: worker.stats.completed == 1)
 
-    # then
     assert (worker.stats.retried, worker.stats.lost) == (1, 0)
     assert f"took longer than 50 ms for {id}, and is cancelled" in caplog.text
     assert "await asyncio.Event().wait()" in caplog.text
@@ -70,7 +67,6 @@ async def test_a_job_that_always_hangs_dies_and_its_letter_shows_where(
 async def test_a_handler_that_ignores_its_cancellation_keeps_neither_its_job_nor_its_place(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
-    # given a worker of one place, and a handler that does not end
     first, second = await enqueued(jobs, 2)
     ended, given = asyncio.Event(), list[tuple[str, int]]()
     deaf: list[HeldJob] = []
@@ -85,17 +81,16 @@ async def test_a_handler_that_ignores_its_cancellation_keeps_neither_its_job_nor
                 except asyncio.CancelledError:
                     continue
 
-    # when
     options = WorkerOptions(timeout_ms=50, backoff=fixed(0), concurrency=1, lease_ms=LEASE_MS, beat_ms=50)
     async with running(Worker(conn.queue(queue), handle, options=options)) as worker:
         await until(lambda: worker.stats.completed == 2)
 
-        # then both jobs were done beside it, and it can know that its job is not its own any more
+        # Both jobs completed while it was still running, and it can see that its lease is lost.
         assert sorted(given) == [(first, 1), (first, 2), (second, 1)]
         assert not deaf[0].lease.held
         assert f"the handler of {first} ignored its cancellation" in caplog.text
 
-        # and what it answers after all changes nothing
+        # Its late result is ignored.
         ended.set()
     assert (worker.stats.completed, worker.stats.retried, worker.stats.held) == (2, 1, 0)
 
@@ -103,7 +98,6 @@ async def test_a_handler_that_ignores_its_cancellation_keeps_neither_its_job_nor
 async def test_a_deaf_handler_whose_lease_is_lost_gives_its_place_free(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given
     lost, next = await enqueued(jobs, 2)
     begun, ended = asyncio.Event(), asyncio.Event()
 
@@ -121,10 +115,10 @@ async def test_a_deaf_handler_whose_lease_is_lost_gives_its_place_free(
     async with running(Worker(conn.queue(queue), handle, options=options)) as worker:
         await begun.wait()
 
-        # when
-        await conn.command("HINCRBY", Keyspace(queue).job(lost), "attempts", 1)  # another has claimed it
+        await conn.command(
+            "HINCRBY", Keyspace(queue).job(lost), "attempts", 1
+        )  # another worker has claimed it
 
-        # then
         await until(lambda: worker.stats.completed == 1)
         assert worker.stats.lost == 1
         ended.set()
@@ -152,7 +146,7 @@ async def test_what_a_handler_answers_when_its_time_is_up_is_not_believed(
 async def test_a_function_says_how_long_each_job_may_take(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
-    # given jobs that say so themselves, one that may take for ever, and one that says nonsense
+    # The payload is the timeout: two valid ones, none, and an invalid one.
     ids = [emq.mint("JOB") for _ in range(4)]
     await jobs.enqueue_many(zip(ids, ("40", "80", "", "soon"), strict=True))
     release = asyncio.Event()
@@ -163,14 +157,12 @@ async def test_a_function_says_how_long_each_job_may_take(
     def timeout_ms(claim: emq.Claim) -> int | None:
         return int(claim.payload) if claim.payload else None
 
-    # when
     options = WorkerOptions(timeout_ms=timeout_ms, max_attempts=1)
     async with running(Worker(conn.queue(queue), handle, options=options)) as worker:
         await until(lambda: worker.stats.dead == 2)
         release.set()
         await until(lambda: worker.stats.completed == 2)
 
-    # then
     reasons = [letter.reason for letter in await DeadLetters(conn, queue).browse()]
     assert reasons == [f"the handler took longer than {most} ms" for most in (40, 80)]
     assert f"timeout_ms failed for {ids[3]}" in caplog.text
@@ -197,7 +189,6 @@ async def test_a_batch_may_take_as_long_as_any_of_its_jobs(
 async def test_another_process_has_the_job_of_a_handler_that_hangs_or_blocks_its_loop(
     valkey_url: str, conn: emq.Connector, jobs: emq.Jobs, queue: str, tmp_path: Path, trouble: str
 ) -> None:
-    # given a process whose handler never ends
     (id,) = await enqueued(jobs, 1)
     how = {
         "lease_ms": LEASE_MS,
@@ -209,14 +200,14 @@ async def test_another_process_has_the_job_of_a_handler_that_hangs_or_blocks_its
     with WorkerProcess(valkey_url, queue, tmp_path / "given", **how) as stuck:
         await until(lambda: stuck.given == [id])
 
-        # when another serves the queue
         async def handle(job: HeldJob) -> None:
             raise emq.Dead(f"attempt {job.attempt}")
 
         async with running(Worker(conn.queue(queue), handle, options=WorkerOptions(beat_ms=50))) as worker:
             await until(lambda: worker.stats.dead == 1)
 
-    # then it has it before a lease lapsed, as a later attempt (who only hangs may claim it again); the first is told
+    # The job was retried before its lease expired, and the first failure is in its history. A worker that only hangs
+    # may claim it again, so the number of claims varies.
     letter = await DeadLetters(conn, queue).peek(id)
     assert letter is not None
     assert letter.claims > 1
@@ -229,16 +220,14 @@ async def test_another_process_has_the_job_of_a_handler_that_hangs_or_blocks_its
 async def test_without_a_timeout_a_blocked_loop_has_its_jobs_for_three_leases(
     valkey_url: str, conn: emq.Connector, jobs: emq.Jobs, queue: str, tmp_path: Path
 ) -> None:
-    # given
     (id,) = await enqueued(jobs, 1)
     how = {"lease_ms": 200, "max_attempts": 1, "seconds": 3600, "blocks": True}
     with WorkerProcess(valkey_url, queue, tmp_path / "given", **how):
-        # when
         letters = DeadLetters(conn, queue)
         while not await letters.count():
             await asyncio.sleep(0.01)
 
-    # then its only attempt is over, and the letter shows what blocks
+    # The traceback shows the blocking call.
     letter = await letters.peek(id)
     assert letter is not None
     assert letter.stalled == 0
@@ -254,7 +243,7 @@ async def test_a_loop_that_is_blocked_for_a_lease_is_told_and_keeps_its_jobs(
 
     async def handle(job: HeldJob) -> None:
         while "has been blocked" not in caplog.text:
-            time.sleep(0.001)  # else the keeper's thread hardly has a turn, and may connect too late
+            time.sleep(0.001)  # otherwise the keeper's thread is starved and may connect too late
 
     options = WorkerOptions(lease_ms=400, beat_ms=600_000)
     async with running(Worker(conn.queue(queue), handle, options=options)) as worker:

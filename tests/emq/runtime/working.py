@@ -1,4 +1,4 @@
-"""Running workers in tests, in this process and in others."""
+"""Helpers that run a worker in this process or in a subprocess."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from emq.worker.worker import Worker
 
 @contextlib.asynccontextmanager
 async def running(worker: Worker) -> AsyncIterator[Worker]:
-    """The worker runs inside the block and is stopped after it; what it raises is raised here."""
+    """Run the worker for the duration of the block, and re-raise its exception if it fails."""
     run = asyncio.create_task(worker.run())
     try:
         yield worker
@@ -30,11 +30,10 @@ async def running(worker: Worker) -> AsyncIterator[Worker]:
 
 
 class WorkerProcess:
-    """A worker in a process of its own, for tests that kill it; it writes what it is given to a file.
+    """A worker subprocess for tests that kill it. It logs the ids that it receives to a file.
 
-    As a module it is that process. ``seconds`` is how long its handler takes over each batch; it does not
-    touch its jobs before that is over. With ``blocks`` its event loop does nothing else meanwhile.
-    ``again_ms`` is its backoff.
+    The process runs this module. ``seconds`` is how long the handler takes per batch, ``blocks`` makes it block the
+    event loop meanwhile, and ``again_ms`` is the backoff.
     """
 
     def __init__(self, url: str, queue: str, notes: Path, **how: Any) -> None:
@@ -58,13 +57,13 @@ class WorkerProcess:
             os.kill(self._process.pid, number)
 
     def pause(self) -> None:
-        """Stop it where it is. Returns when every thread stands."""
+        """Send SIGSTOP and wait until every thread has stopped."""
         self.signal(signal.SIGSTOP)
         os.waitid(os.P_PID, self._process.pid, os.WSTOPPED)
 
     @property
     def given(self) -> list[str]:
-        """The ids that its handler was given so far, in order, repeats kept."""
+        """The ids that the handler has received so far, in order, including duplicates."""
         return self.notes.read_text().split()
 
 

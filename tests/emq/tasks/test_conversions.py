@@ -84,7 +84,7 @@ async def arrival(task: emq.Task[..., ..., Any], value: object) -> Any:
     return received.pop()
 
 
-# The annotation, the value that is sent, and the value that release 2272a5b passed to the function.
+# The annotation, the value that is sent, and the value that version 0.1.0 passed to the function.
 EXPLAINED = [
     (list[int], (1, 2), [1, 2]),
     (list, (1, "a"), [1, "a"]),

@@ -241,7 +241,7 @@ def test_a_value_that_contains_itself_is_refused() -> None:
 
 
 def test_a_payload_of_release_2272a5b_still_decodes() -> None:
-    """The expected text was written by that release."""
+    """The expected text was written by version 0.1.0."""
     kind = tuple[Page, bytes, timedelta, Decimal, frozenset[int]]
     value = (
         Page("ä", NOW, None, [Size.LARGE]),
