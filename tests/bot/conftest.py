@@ -1,4 +1,4 @@
-"""A desk on a database, for each kind of database."""
+"""Fixtures that provide a `Desk`."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from tests.bot.desk import Desk
 
 @pytest.fixture
 async def desk(store) -> Desk:
-    """Nobody has written yet."""
+    """A desk on an empty database, once for each database backend."""
     return Desk(store)
 
 

@@ -1,4 +1,4 @@
-"""A desk: the intake on a database, people and groups that write to it as Telegram would tell, and what it answers."""
+"""A test harness for the intake: builds Telegram updates, commits them, and reads back the replies."""
 
 from __future__ import annotations
 
@@ -45,10 +45,10 @@ Raw = dict[str, Any]
 
 
 class AdminBot(Bot):
-    """A bot that knows who the admins of its groups are, and sends nothing."""
+    """A bot that returns fixed group admins and makes no requests."""
 
     def __init__(self, admins: dict[int, list[int]]) -> None:
-        # Nothing is sent, so no store of certificates is loaded in each test.
+        # Nothing is sent, so skip the cost of loading CA certificates in each test.
         idle = HTTPXRequest(httpx_kwargs={"verify": False})
         token = f"{BOT_ID}:noTokenOfAnyBotInTheWorld0000000000"
         super().__init__(token, request=idle, get_updates_request=idle)
@@ -62,10 +62,10 @@ class AdminBot(Bot):
 
 @dataclass
 class Desk:
-    """What came in, what was left to be done after each commit, and what lies in the database.
+    """An intake on a real database, which records the effects that follow each commit.
 
     Attributes:
-        now: what the bot's clock says; messages are dated by it.
+        now: the bot's clock, which also dates the messages.
         fixed: the secret of every new game.
     """
 
@@ -87,7 +87,7 @@ class Desk:
         self.restart()
 
     def restart(self) -> None:
-        """A new intake, which remembers nothing of the last one."""
+        """Replace the intake with a new one that has no in-memory state."""
         self.bot = AdminBot(self.admins)
         rules = Rules(
             self.limits,
@@ -111,28 +111,28 @@ class Desk:
         self.rereads += 1
 
     async def take(self, *updates: Raw) -> None:
-        """A batch of updates."""
+        """Process the updates as one batch."""
         await self.intake.handle(updates)
 
-    # -- what people do ------------------------------------------------------------------------
+    # -- Player actions ------------------------------------------------------------------------
 
     async def private(self, who: int, *texts: str, **more: Any) -> None:
-        """Messages of a person in their chat with the bot, in one batch."""
+        """Send messages in a player's private chat, as one batch."""
         await self.take(*(self.message(who, text, **more) for text in texts))
 
     async def group(self, who: int, *texts: str, **more: Any) -> None:
-        """Messages of a person in the group Fruit, in one batch."""
+        """Send a player's messages in the group Fruit, as one batch."""
         await self.take(*(self.message(who, text, FRUIT, **more) for text in texts))
 
     async def tap(self, who: int, data: str, chat: int | None = None) -> str:
-        """A tap on a button; the answer shown over it, empty when it only stopped the clock."""
+        """Tap a button and return the text of the callback answer, which may be empty."""
         raw = self.callback(who, data, chat)
         await self.take(raw)
         [answer] = [answer for answer in self.answers if answer.id == raw["callback_query"]["id"]]
         return answer.text or ""
 
     def message(self, who: int, text: str, chat: int | None = None, **more: Any) -> Raw:
-        """An update with a new message; ``more`` goes into the message."""
+        """Build a message update. ``more`` adds fields to the message."""
         number = next(self.numbers)
         message: Raw = {
             "message_id": number,
@@ -147,7 +147,7 @@ class Desk:
         return {"update_id": number, "message": message | more}
 
     def callback(self, who: int, data: str, chat: int | None = None) -> Raw:
-        """An update with a tap."""
+        """Build a callback query update."""
         number = next(self.numbers)
         message = {
             "message_id": 90,
@@ -160,7 +160,7 @@ class Desk:
         return {"update_id": number, "callback_query": query | {"message": message}}
 
     def member(self, chat: int, who: int, before: str, after: str) -> Raw:
-        """An update that says that the bot's place in a chat has changed."""
+        """Build an update that changes the bot's membership status in a chat."""
         number = next(self.numbers)
         bot = {"id": BOT_ID, "is_bot": True, "first_name": "codemojex"}
         change = {
@@ -172,24 +172,24 @@ class Desk:
         }
         return {"update_id": number, "my_chat_member": change}
 
-    # -- what came of it -----------------------------------------------------------------------
+    # -- Results -------------------------------------------------------------------------------
 
     async def guesses(self) -> list[str]:
-        """The symbols of every admitted guess, in order."""
+        """Return the symbols of every admitted guess, in order."""
         found = await rows(self.store, schema.guesses)
         return [row.symbols for row in sorted(found, key=lambda row: (row.game_id, row.ordinal))]
 
     async def games(self, **where: Any) -> list[Any]:
-        """Rows of games, in the order in which they were opened."""
+        """Return the game rows, oldest first."""
         return await rows(self.store, schema.games, **where)
 
     async def game(self, chat: int) -> Any:
-        """The newest game of a chat's own room."""
+        """Return the newest game in a chat's own room."""
         [room] = await rows(self.store, schema.rooms, chat_id=chat)
         return (await self.games(room_id=room.id))[-1]
 
     async def score(self) -> None:
-        """Score every guess that is queued and settle what ends by it, as the worker does."""
+        """Score every queued guess and settle the games that end, as the worker does."""
         ids = [job.id for job in self.queued]
         scored = await self.store.transact(lambda tx: scores.score(tx, ids, self.now, emq.mint))
         for game_id in scored.to_settle:
@@ -198,12 +198,12 @@ class Desk:
             )
 
     async def notices(self, chat: int | None = None) -> list[Any]:
-        """Rows of the outbox, in order."""
+        """Return the outbox rows, in order."""
         found = await rows(self.store, schema.notices)
         return [row for row in found if chat is None or row.chat_id == chat]
 
     async def hears(self, chat: int) -> list[str]:
-        """What a chat is told, in order and without markup; a card is called by its name."""
+        """Return a chat's notices as plain text, in order. A card appears as ``[card]``."""
         said = []
         for row in await self.notices(chat):
             data = json.loads(row.data)
@@ -211,29 +211,29 @@ class Desk:
         return said
 
     async def last(self, chat: int) -> str:
-        """The newest of these."""
+        """Return the text of a chat's newest notice."""
         return (await self.hears(chat))[-1]
 
     async def outcomes(self, updates: Sequence[Raw]) -> list[str]:
-        """What the table `updates` says of these, in their order."""
+        """Return the stored outcome of each update, or "nothing" if it was not recorded."""
         seen = {row.update_id: row.outcome for row in await rows(self.store, schema.updates)}
         return [seen.get(update["update_id"], "nothing") for update in updates]
 
 
 def person(who: int) -> Raw:
-    """Somebody as Telegram describes them."""
+    """Build a Bot API ``User`` object."""
     return {"id": who, "is_bot": False, "first_name": NAMES.get(who, f"P{who}"), "language_code": "en"}
 
 
 def chat_of(id: int) -> Raw:
-    """A private chat, or a group."""
+    """Build a Bot API ``Chat`` object: private for a positive id, otherwise a supergroup."""
     if id > 0:
         return {"id": id, "type": "private", "first_name": NAMES.get(id, f"P{id}")}
     return {"id": id, "type": "supergroup", "title": "Fruit"}
 
 
 def state(bot: Raw, status: str) -> Raw:
-    """A chat member of the bot."""
+    """Build a Bot API ``ChatMember`` object for the bot."""
     made: Raw = {"user": bot, "status": status}
     if status == "kicked":
         made["until_date"] = 0

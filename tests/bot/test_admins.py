@@ -1,4 +1,4 @@
-"""Who may decide for a group is asked of Telegram: where it matters, once a minute, and not for long."""
+"""Group admins are fetched from Telegram only when needed, with a timeout, and cached for a minute."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def test_only_what_an_admin_alone_may_do_in_a_group_asks_who_they_are(desk_free)
 
 
 class Asked:
-    """A bot that counts how often it is asked for admins, and answers as told."""
+    """A fake bot that counts admin lookups and passes each to ``answer``."""
 
     def __init__(self, answer) -> None:
         self.times = 0

@@ -1,4 +1,4 @@
-"""What never counts is told once, and to the right people."""
+"""Edits and anonymous messages never count as moves, and each sender is warned once."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ def edited(desk, who, text, chat=None):
 
 
 def unseen(desk, text):
-    """A message of an anonymous admin."""
+    """Build a message from an anonymous admin."""
     return desk.message(1_087_968_824, text, FRUIT, sender_chat=GROUP_ITSELF)
 
 
@@ -70,7 +70,7 @@ async def test_somebody_who_writes_as_a_channel_decides_nothing(desk):
         )
     )
 
-    # then: told once
+    # The two commands get one warning between them.
     assert (await desk.game(FRUIT)).state == "open"
     assert (await rows(desk.store, schema.chats))[0].mode is None
     assert len(await desk.hears(FRUIT)) == 2

@@ -1,4 +1,4 @@
-"""A batch is one transaction: what it asks of the database and of Telegram, and what it leaves for after the commit."""
+"""A batch is one transaction: its statement counts, its handling of failures, and its effects after the commit."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from tests.statements import sent_by
 
 @contextmanager
 def statements(store):
-    """How often each kind of statement is sent, by its first words."""
+    """Count the SQL statements sent in the block, keyed by their first three words."""
     seen: Counter[str] = Counter()
     with sent_by(store) as sent:
         yield seen
@@ -33,7 +33,7 @@ def statements(store):
 
 
 async def _cost(desk, people) -> int:
-    """Statements of a batch with a plain guess of each of these, each in a game of their own."""
+    """Start a game for each player, and return the statement count of a batch with one plain guess from each."""
     for who in people:
         await desk.private(who, "/new")
     batch = [desk.message(who, NEAR) for who in people]
@@ -47,19 +47,19 @@ async def test_plain_guesses_cost_as_many_statements_as_one(desk):
     few = await _cost(desk, range(ADA, ADA + 2))
     many = await _cost(desk, range(ADA + 10, ADA + 32))
 
-    # then: seen twice, savepoint, players, rooms, games, facts, guesses, pace, marks, release
+    # Two duplicate checks, savepoint, players, rooms, games, facts, guesses, rate limits, update records, release.
     assert many == few <= 12
 
 
 async def _sent(desk, *batch) -> int:
-    """Statements of a batch."""
+    """Process a batch and return its statement count."""
     with statements(desk.store) as seen:
         await desk.take(*batch)
     return seen.total()
 
 
 async def test_who_talks_between_the_guesses_of_others_costs_them_nothing(desk):
-    # given: Bo has been told that these are too many
+    # Bo is already over the rate limit and has been warned.
     people = range(ADA + 10, ADA + 30)
     desk.acts_per_second = 1.0
     desk.restart()
@@ -79,7 +79,7 @@ async def test_who_talks_between_the_guesses_of_others_costs_them_nothing(desk):
 
 @pytest.mark.parametrize("said", ["hello", "/top", NEAR, "🍎"])
 async def test_a_flood_costs_no_statement_a_message_once_it_was_told(desk, said):
-    # given: somebody whose guesses are out of the ordinary, as they have a pin
+    # The pin keeps Ada's guesses off the batched path.
     desk.limits, desk.acts_per_second = Limits(), 1.0
     desk.restart()
     await desk.private(ADA, "/new", "/pin 1 🍌")
@@ -88,7 +88,7 @@ async def test_a_flood_costs_no_statement_a_message_once_it_was_told(desk, said)
 
     one, many = [await _sent(desk, *(desk.message(ADA, said) for _ in range(n))) for n in (1, 60)]
 
-    # then: seen twice, and the marks; SQLite begins with a statement
+    # Two duplicate checks and the update records, plus BEGIN on SQLite.
     assert one == many <= 4
     assert len(await desk.notices(ADA)) == told
     assert "Wait a moment" in "".join(await desk.hears(ADA))
@@ -104,7 +104,7 @@ async def test_what_is_odd_cuts_only_the_guesses_of_its_own_person_and_chat_out_
     monkeypatch.setattr("codemojex.bot.batch.submit_plain", noted)
     await desk.take(*(desk.message(who, "/new") for who in (ADA, BO, CY)), desk.message(ADA, "/new", FRUIT))
 
-    # when: Ada's first game ends, somebody asks for the board in the group, and a stranger greets
+    # Between the guesses, Ada's first game ends, a stranger says hello, and another sends /board in the group.
     batch = [
         desk.message(ADA, NEAR),
         desk.message(BO, NEAR),
@@ -148,7 +148,7 @@ async def test_guesses_of_one_room_look_for_its_game_once(desk):
 
 
 async def test_whose_guesses_are_special_is_asked_once_for_a_batch(desk, monkeypatch):
-    # given: every guess is looked at by itself
+    # Disable the batched path, so that every guess goes to a handler.
     monkeypatch.setattr("codemojex.bot.batch.read_plain", lambda _: None)
     asked = []
 
@@ -167,7 +167,6 @@ async def test_whose_guesses_are_special_is_asked_once_for_a_batch(desk, monkeyp
 
 
 async def test_what_a_command_changes_is_not_remembered_wrongly(desk):
-    # when: a game, a guess, its end, another game, and pins in between, in one batch
     await desk.private(
         ADA, "/new", NEAR, "/giveup yes", SECRET, "/new", "/pin 1 🍌", "🍎🍇🍓🍒🍍", "/unpin", SECRET
     )
@@ -181,7 +180,7 @@ async def test_what_a_command_changes_is_not_remembered_wrongly(desk):
 
 
 async def test_an_update_that_is_set_aside_is_forgotten_with_all_it_had_found_out(desk, monkeypatch):
-    # given: a guess of Ada's fails, in company and by itself
+    # Ada's guess fails on both the batched path and the handler path.
     monkeypatch.setattr("codemojex.play.admission.batches.check_guess", lambda *_: 1 / 0)
     monkeypatch.setattr("codemojex.play.actions.guesses.read_guess", lambda *_: 1 / 0)
     poison = desk.message(ADA, SECRET)
@@ -196,7 +195,7 @@ async def test_an_update_that_is_set_aside_is_forgotten_with_all_it_had_found_ou
 
 
 async def test_a_player_met_in_an_update_that_is_set_aside_is_met_again(desk, monkeypatch):
-    # given: every guess is looked at by itself
+    # Disable the batched path, so that every guess goes to a handler.
     monkeypatch.setattr("codemojex.bot.batch.read_plain", lambda _: None)
     await desk.group(BO, "/new")
     calls = iter([True, False])
@@ -208,14 +207,14 @@ async def test_a_player_met_in_an_update_that_is_set_aside_is_met_again(desk, mo
 
     monkeypatch.setattr("codemojex.play.context.Context.pinned", fails_once)
 
-    # when: Ada's first message fails after she was written down
+    # Ada's first message fails after her player row is inserted.
     await desk.group(ADA, SECRET, SECRET)
 
     assert await desk.guesses() == [SECRET]
 
 
 async def test_after_a_meeting_the_batch_starts_over_and_leaves_one_of_each(desk, monkeypatch):
-    # given: the marks meet another transaction once
+    # The first attempt to record the updates conflicts with another transaction.
     record, met = updates.record_all, []
 
     def meets_once(tx, marks, now):
@@ -253,7 +252,7 @@ async def test_nothing_is_answered_or_queued_before_the_commit(desk, monkeypatch
 async def test_an_update_that_has_the_database_cut_the_line_is_set_aside_and_its_neighbours_are_not(
     desk, monkeypatch
 ):
-    # given: PostgreSQL ends the transaction that Ada's command is in, as it does with one that takes too long
+    # PostgreSQL terminates any transaction that contains Ada's command, as it would one that takes too long.
     if desk.store.kind == "SQLite":
         pytest.skip("SQLite ends no transaction")
     people = range(ADA + 10, ADA + 16)
@@ -295,14 +294,14 @@ async def test_a_database_that_takes_nothing_is_an_outage_and_nobody_is_set_asid
         with pytest.raises(StoreDown):
             await desk.take(guess)
 
-    # then: it comes again, and counts
+    # The update was not recorded, so it counts when Telegram resends it.
     assert await desk.outcomes([guess]) == ["nothing"]
     await desk.take(guess)
     assert await desk.guesses() == [NEAR]
 
 
 async def test_who_is_locked_by_somebody_else_waits_alone_and_is_answered_afterwards(desk, monkeypatch):
-    # given: somebody has left a transaction open in which Ada's row is locked
+    # `meanwhile` processes updates while another transaction locks Ada's row.
     if desk.store.kind == "SQLite":
         pytest.skip("SQLite locks no rows")
     for who in (ADA, BO, CY):
@@ -320,7 +319,7 @@ async def test_who_is_locked_by_somebody_else_waits_alone_and_is_answered_afterw
     assert await desk.outcomes([*batch, later]) == ["waiting", "handled", "handled", "waiting"]
     assert [job.player_id for job in desk.queued] == [BO, CY, BO]
 
-    # and when: another process takes over, and Ada writes again
+    # Another process takes over, and Ada sends a new guess.
     desk.restart()
     await desk.private(ADA, SECRET)
 
@@ -394,7 +393,7 @@ async def test_a_guess_that_was_confirmed_and_came_to_nothing_has_left_why(desk)
         desk.message(BO, NEAR),
     ]
 
-    # when: one is a guess, one the same again, and Bo has no game
+    # The third update repeats the second guess, and Bo has no game.
     await desk.take(*batch)
 
     why = {row.update_id: (row.outcome, row.reason) for row in await rows(desk.store, schema.updates)}

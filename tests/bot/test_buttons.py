@@ -1,4 +1,4 @@
-"""The composer's buttons: each tap is answered, a guess counts once, and nobody taps into somebody else's game."""
+"""The composer's buttons: each tap is answered, a guess counts once, and only a game's players can use them."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from tests.play.makers import rows
 
 
 async def chosen(desk, who, game_id, version="0", chat=None, keys=range(6)):
-    """Tap these keys of the keyboard, one after the other; what the last tap was answered with."""
+    """Tap the given symbol keys in order, and return the answer to the last tap."""
     said = ""
     for key in keys:
         said = await desk.tap(who, f"g:{game_id}:{key}:{version}", chat)
@@ -46,7 +46,7 @@ async def test_the_card_is_refreshed_once_however_often_it_is_tapped(desk):
 
     await chosen(desk, ADA, game.id)
 
-    # then: one notice waits, for the newest state
+    # One pending notice renders the latest state.
     assert await desk.hears(ADA) == ["[card]"]
 
 
@@ -83,7 +83,7 @@ async def test_a_draft_that_is_not_full_is_refused_over_the_button(desk):
 
     said = await desk.tap(ADA, f"g:{game.id}:submit:0")
 
-    # then: a toast of plain text, no message
+    # The refusal is a plain-text toast, not a message.
     assert "6 emojis" in said
     assert "<" not in said
     assert await desk.hears(ADA) == ["[card]"]
@@ -108,7 +108,7 @@ async def test_whatever_a_button_sends_is_answered_and_changes_nothing(desk, dat
 
 
 async def test_nobody_taps_into_the_game_of_somebody_else(desk):
-    # given: Ada's game alone, and one in a room of Bo's
+    # Ada has a solo game, and Bo has a game in his room of friends.
     await desk.private(ADA, "/new")
     alone = await desk.game(ADA)
     await desk.private(BO, "/invite", "/new")
@@ -159,7 +159,7 @@ async def test_a_tap_delivered_twice_is_answered_twice_and_counts_once(desk):
 
 
 async def test_a_tap_that_is_set_aside_is_answered_all_the_same(desk):
-    # given: an id that no database holds
+    # The id does not fit in the database.
     tap = desk.callback(ADA, "g:1:1:0")
     tap["callback_query"]["from"]["id"] = 2**70
 
@@ -170,7 +170,6 @@ async def test_a_tap_that_is_set_aside_is_answered_all_the_same(desk):
 
 
 async def test_taps_count_for_the_pace_of_a_player(store):
-    # given: two at once, and no more
     desk = Desk(store, limits=Limits(per_second=1, burst=2))
     await desk.private(ADA, "/new")
     game = await desk.game(ADA)
@@ -180,7 +179,7 @@ async def test_taps_count_for_the_pace_of_a_player(store):
         await chosen(desk, ADA, game.id, version, keys=keys)
         said.append(await desk.tap(ADA, f"g:{game.id}:submit:{version}"))
 
-    # then: the third is refused, and its draft is kept
+    # The third guess is refused, and its draft is kept.
     assert ["Not so fast" in each for each in said] == [False, False, True]
     drafts = await rows(store, schema.drafts)
     assert [(draft.version, draft.symbols) for draft in drafts] == [(2, SECRET)]

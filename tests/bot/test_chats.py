@@ -1,4 +1,4 @@
-"""The bot comes and goes: people who block it, groups that add and remove it, groups that become supergroups."""
+"""Membership changes: players who block the bot, groups that add or remove it, and supergroup migrations."""
 
 from __future__ import annotations
 

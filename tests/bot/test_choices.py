@@ -1,4 +1,4 @@
-"""Settings and privacy: of people, and of groups, where admins choose."""
+"""`/settings` for players and groups, and `/privacy`."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ async def test_a_chosen_language_is_spoken_at_once_and_from_then_on(desk):
     assert "Настройки" in said[0]
     assert "I'm here" not in said[2]
 
-    # and: a button goes back to what Telegram tells
+    # "auto" returns to the language that Telegram reports.
     await desk.tap(ADA, "/settings language auto")
     assert "Settings" in await desk.last(ADA)
 
@@ -76,7 +76,6 @@ async def test_the_first_message_of_a_person_is_answered_in_their_language(desk)
 
 
 async def test_settings_have_buttons_for_who_may_choose(desk):
-    # when: in a group, Ada is an admin
     desk.admins[FRUIT] = [ADA]
     await desk.group(ADA, "/settings")
     await desk.group(BO, "/settings")

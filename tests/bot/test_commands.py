@@ -1,4 +1,4 @@
-"""Commands of a game from its beginning to the proof, in private and in groups."""
+"""The commands of a game, from `/new` to `/verify`, in private chats and in groups."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ async def test_new_with_a_game_on_is_refused(desk):
 async def test_a_game_in_a_group_has_one_board_which_board_brings_to_the_bottom(desk):
     await desk.group(ADA, "/new", "/board", "/board")
 
-    # then: one card, sent once, as a new message
+    # There is one card, with one pending notice.
     assert await desk.hears(FRUIT) == ["[card]"]
     [card] = await rows(desk.store, schema.cards)
     assert (card.kind, card.chat_id) == ("board", FRUIT)
@@ -123,7 +123,6 @@ async def test_a_majority_of_those_who_have_guessed_gives_up(desk):
 
 
 async def test_who_has_not_guessed_has_no_vote_unless_they_are_an_admin(desk):
-    # given: Bo is an admin
     desk.admins[FRUIT] = [BO]
     await desk.group(ADA, "/new", NEAR)
     await desk.group(CY, "/giveup")
@@ -173,7 +172,6 @@ async def test_stats_and_top_count_what_was_settled(desk):
 
     await desk.group(BO, "/top", "/top global all", "/top today", "/leaderboard month", "/stats")
 
-    # then: Bo won
     chat, everybody, today, month, mine = (await desk.hears(FRUIT))[-5:]
     assert all("Fruit · this month" in said and "1. Bo · 1 win" in said for said in (chat, month))
     assert "Fruit · today" in today
@@ -212,7 +210,7 @@ async def test_start_in_a_group_greets_it(desk):
 async def test_a_word_that_a_command_does_not_know_is_named_and_nothing_done(desk, words, known):
     await desk.private(ADA, "/new", words)
     said = await desk.last(ADA)
-    assert f"“{words.split()[1]}”" in said.replace("\u2060", "")  # which keeps it from being a mention
+    assert f"“{words.split()[1]}”" in said.replace("\u2060", "")  # the word joiner prevents a mention
     assert known in said
     assert (await desk.game(ADA)).state == "open"
     assert await rows(desk.store, schema.hints) == []

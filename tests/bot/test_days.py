@@ -1,4 +1,4 @@
-"""The daily through the bot: begun by command or link, by the day of the message's own time."""
+"""The daily puzzle in chat. A message's own date decides which day it belongs to."""
 
 from __future__ import annotations
 
@@ -21,13 +21,12 @@ async def secret_of(desk) -> str:
 
 
 def wrong(secret: str, n: int) -> str:
-    """The nth of the orders of the secret's symbols, from 1; none of them is the secret."""
+    """Return the nth permutation of the secret, which is a wrong guess for n >= 1."""
     return "".join(next(itertools.islice(itertools.permutations(secret), n, None)))
 
 
 @pytest.mark.parametrize("words", ["/daily", "/start daily"])
 async def test_guesses_go_to_the_puzzle_of_the_day_once_it_is_begun(desk, words):
-    # given: a game of her own is on
     await desk.private(ADA, "/new", NEAR)
 
     await desk.private(ADA, words)
@@ -63,7 +62,7 @@ async def test_after_the_last_guess_plain_guesses_are_for_the_own_game_again(des
     await desk.private(ADA, "/new", "/daily")
     secret = await secret_of(desk)
 
-    # when: twelve wrong ones, as it is a Sunday and one more, in one batch
+    # Sunday's puzzle allows twelve guesses, so the thirteenth in the batch goes to her own game.
     await desk.private(ADA, *(wrong(secret, n) for n in range(1, 13)), SECRET)
 
     own, daily = await desk.games()
@@ -89,18 +88,17 @@ async def test_a_finished_day_is_shared_without_a_symbol_and_not_begun_again(des
 
 
 async def test_the_day_is_that_of_the_message_however_late_it_arrives(desk):
-    # given: five minutes to midnight; Ada has begun
     desk.now = T0.replace(hour=23, minute=55)
     await desk.private(ADA, "/daily")
     secret = await secret_of(desk)
     in_time, too_late = desk.message(ADA, wrong(secret, 1)), desk.message(ADA, wrong(secret, 2))
 
-    # when: one arrives within the grace, one is of the next day
+    # Both arrive after midnight: one was sent before it and is within the grace period, the other was sent after it.
     desk.now += timedelta(minutes=10)
     too_late["message"]["date"] = int(desk.now.timestamp())
     await desk.take(in_time, too_late)
 
-    # then: the late one is for a game of her own, and there is none
+    # The late one would go to a solo game, and she has none.
     assert len(await desk.guesses()) == 1
     assert await desk.outcomes([in_time, too_late]) == ["handled", "refused"]
 
@@ -124,11 +122,11 @@ async def test_share_offers_the_last_finished_daily_on_later_days(desk):
     ("day", "hours"), [("2026-03-29", 23), ("2026-10-25", 25)], ids=["23 hours", "25 hours"]
 )
 async def test_days_on_which_clocks_change_are_days(store, day, hours):
-    # given: midnight in Berlin, as UTC
+    # Midnight in Berlin, in UTC.
     begins = day_end(day_before(day), "Europe/Berlin")
     desk = Desk(store, now=begins, tz="Europe/Berlin")
 
-    # when: at the first and the last moment of the day, and after it
+    # The first and last second of the day, then the first second of the next.
     for seconds in (0, hours * 3_600 - 1, hours * 3_600):
         desk.now = begins + timedelta(seconds=seconds)
         await desk.private(ADA, "/daily")

@@ -1,4 +1,4 @@
-"""Paces of acts: a batch that is tried again pays once, and what is remembered is bounded."""
+"""Action rate limits: a retried batch is charged once, and memory use is bounded."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ NOW = datetime(2026, 12, 1, 12, tzinfo=UTC)
 
 
 def _passes(kept: RateLimiter, act: Act, times: int, actor: int = 1, at: datetime = NOW) -> int:
-    """How many of these acts pass, each in a batch of its own."""
+    """Attempt the action ``times`` times, each in its own batch, and return how many attempts were allowed."""
     passed = 0
     for _ in range(times):
         check = kept.begin()

@@ -1,4 +1,4 @@
-"""Rooms that friends join: one secret, each in their own chat."""
+"""Rooms of friends, whose members guess the same code from their private chats."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ async def code_of(desk):
 
 @pytest.fixture
 async def room(desk):
-    """Ada's room, with Bo in it; its code."""
+    """The code of Ada's room, which Bo has joined."""
     await desk.private(ADA, "/invite")
     code = await code_of(desk)
     await desk.private(BO, f"/join {code.lower()}")
@@ -26,7 +26,7 @@ async def room(desk):
 async def test_an_invitation_leads_there_by_code_and_by_link(desk):
     await desk.private(ADA, "/invite", "/invite")
 
-    # then: the same room both times
+    # Both commands show the same room.
     code = await code_of(desk)
     first, second = await desk.hears(ADA)
     assert first == second
@@ -98,7 +98,7 @@ async def test_a_vote_is_told_to_everybody_in_the_room(desk, room):
     for who in (ADA, BO):
         assert "Bo wants to give up" in await desk.last(who)
 
-    # and when
+    # The second vote ends the game.
     await desk.private(ADA, "/giveup")
 
     assert [game.state for game in await desk.games()] == ["closed"]

@@ -1,4 +1,4 @@
-"""Which messages are guesses: in private nearly everything of emojis, in a group what is meant for its game."""
+"""Which messages count as guesses: almost any emojis in private, but in a group only those meant for its game."""
 
 from __future__ import annotations
 
@@ -125,14 +125,13 @@ async def test_a_guess_may_follow_the_command_after_anything_or_nothing(desk, ga
 
 
 async def test_pins_fill_their_places_in_plain_guesses(desk):
-    # when: as many emojis as there are other places, or six
+    # A guess may fill only the unpinned positions, or give all six.
     await desk.private(ADA, "/new", "/pin 1 🍌", "/pin 6 🍍", "🍎🍇🍓🍒", MISS)
 
     assert await desk.guesses() == [NEAR, "🍌🍑🍋🍉🍈🍍"]
 
 
 async def test_pins_of_one_player_are_not_those_of_another(desk):
-    # when: in one batch
     await desk.group(ADA, "/new", "/pin 1 🍌")
     await desk.take(
         desk.message(BO, SECRET, FRUIT),
@@ -146,7 +145,7 @@ async def test_pins_of_one_player_are_not_those_of_another(desk):
 async def test_a_topic_is_a_room_of_its_own_and_general_takes_no_thread_id(desk):
     topic = {"message_thread_id": 5, "is_topic_message": True}
 
-    # when: a game in a topic, another in General, where replies carry an id that is no topic's
+    # One game in a topic and one in General, where replies carry a thread id that is not a topic's.
     await desk.group(ADA, "/new", **topic)
     await desk.group(ADA, "/new")
     await desk.group(BO, NEAR, **topic)

@@ -1,4 +1,4 @@
-"""What a bot tells Telegram at its start: its commands in each language, and whether it polls."""
+"""What the bot publishes at startup: command menus and descriptions in each language, and webhook removal."""
 
 from __future__ import annotations
 
@@ -85,7 +85,7 @@ async def test_what_the_operator_set_in_botfather_is_kept_and_shown_in_every_lan
 
 
 async def test_texts_that_the_bot_published_earlier_are_updated(telegram, bot, store, monkeypatch):
-    # given: a description from another catalog, and the short description of release 2272a5b
+    # A description from an older catalog, and the short description of version 0.1.0.
     with monkeypatch.context() as earlier:
         earlier.setattr(Texts, "about", lambda _: "An earlier description")
         await introduce(bot, store, polls=True)
@@ -134,7 +134,7 @@ async def test_a_token_that_is_refused_ends_the_start(telegram, store):
 def test_the_help_lists_what_there_is_a_handler_for(code):
     handled = {name for handler in handlers() for name in getattr(handler, "commands", ())}
 
-    # then: each in Telegram's limits
+    # The list must also fit Telegram's limits.
     listed = texts_in(code).commands(command_table().listed())
     assert {name for name, _ in listed} <= handled
     unlisted = {name: command_table().find(name) for name in handled - {name for name, _ in listed}}

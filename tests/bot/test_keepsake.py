@@ -1,4 +1,4 @@
-"""A secret that is made once and kept."""
+"""The webhook secret is generated once and stored in a file."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from codemojex.bot.webhook import kept_secret
 def test_the_secret_is_the_same_every_time_and_readable_by_its_owner_alone(tmp_path):
     first, second = (kept_secret(tmp_path / "webhook.secret") for _ in range(2))
 
-    # then: one that Telegram takes
+    # The secret uses only characters that Telegram accepts.
     assert first == second
     assert re.fullmatch(r"[A-Za-z0-9_-]{32,256}", first)
     assert (tmp_path / "webhook.secret").stat().st_mode & 0o777 == 0o600

@@ -1,4 +1,4 @@
-"""The words after `/new`: any order, any language, each kind once, and a refusal that names what does not fit."""
+"""The options of `/new`: any order, any language, each kind once, and refusals that name the invalid word."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Polling: a batch is confirmed after it is committed, one process polls, trouble is waited out."""
+"""Polling: acknowledgement after commit, retries, and failover between processes."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from tests.system.deployment import until
 
 
 class Book:
-    """An intake that writes down what it was given, and fails when told to."""
+    """A fake intake that records batches, and raises `StoreDown` for the next ``outages`` calls."""
 
     def __init__(self) -> None:
         self.batches: list[list[int]] = []
@@ -143,7 +143,7 @@ async def test_trouble_at_telegram_is_waited_out(telegram, fault):
 
 @pytest.mark.parametrize("status", [200, 404, 409])
 async def test_a_proxy_that_answers_in_telegrams_place_is_waited_out(telegram, status):
-    # given: of Telegram itself these would mean an answer, a refused token, another process that polls
+    # From Telegram itself, these statuses would mean success, a rejected token and another poller.
     ada, book = telegram.person("Ada"), Book()
     telegram.intercept("<html>Try later</html>", "getUpdates", status=status, times=2)
     await ada.send("hello")
@@ -163,7 +163,7 @@ async def test_an_answer_that_was_lost_comes_again(telegram):
 
 
 async def test_a_bot_to_which_nobody_writes_knows_at_once_that_it_polls(telegram):
-    # given: polls that last for longer than this test
+    # The long-poll timeout is longer than this test.
     source = UpdateSource(telegram.url, telegram.token, poll_s=100)
     await source.open()
     poller = Poller(source, Book())  # type: ignore[arg-type]
@@ -190,7 +190,7 @@ async def test_a_webhook_that_somebody_sets_meanwhile_is_taken_away_again(telegr
     async with polled(telegram, book) as poller:
         await until(lambda: _true(telegram.polling), "it polls")
 
-        # when: and the first try to take it away fails
+        # The first attempt to delete the webhook fails.
         telegram.fail_next("deleteWebhook", status=502)
         with capture_logs() as said:
             async with aiohttp.ClientSession() as outsider:
@@ -198,7 +198,7 @@ async def test_a_webhook_that_somebody_sets_meanwhile_is_taken_away_again(telegr
             await ada.send("hello")
             await until(lambda: _taken(book, 1), "the update is taken after all")
 
-    # then: nobody is told of another process that polls
+    # The conflict is not mistaken for another poller.
     assert not poller.standby
     assert {line["event_key"] for line in said} == {
         "polling.webhook_conflict",
@@ -207,7 +207,7 @@ async def test_a_webhook_that_somebody_sets_meanwhile_is_taken_away_again(telegr
 
 
 class Deaf:
-    """Telegram that sends the same update again, whatever it is told."""
+    """A fake update source that ignores the offset and always returns the same update."""
 
     fetched = 0
 
@@ -217,7 +217,7 @@ class Deaf:
 
 
 async def test_who_stands_by_polls_as_soon_as_the_other_leaves(telegram, valkey_url, monkeypatch):
-    # given: by time alone it would take for ever
+    # The standby timer never fires, so only the handover signal can cause a takeover.
     monkeypatch.setattr(polling, "_STANDBY_S", (1_000.0, 1_000.0))
     monkeypatch.setattr(polling, "_LOOK_S", 0.02)
     ada, first, second = telegram.person("Ada"), Book(), Book()
@@ -237,7 +237,7 @@ async def test_who_stands_by_polls_as_soon_as_the_other_leaves(telegram, valkey_
 
 
 async def test_who_stands_by_polls_soon_after_the_other_was_killed(telegram, valkey_url, monkeypatch):
-    # given: by time alone it would take for ever
+    # The standby timer never fires, so only an expired heartbeat can cause a takeover.
     for name, value in {
         "_STANDBY_S": (1_000.0, 1_000.0),
         "_LOOK_S": 0.02,
@@ -257,7 +257,7 @@ async def test_who_stands_by_polls_soon_after_the_other_was_killed(telegram, val
             await asyncio.sleep(1)
             assert newcomer.standby
 
-            # when: it says nothing more
+            # Cancelling stops the heartbeat without a handover signal, as a kill does.
             working.cancel()
             await asyncio.gather(working, return_exceptions=True)
 
@@ -268,7 +268,7 @@ async def test_who_stands_by_polls_soon_after_the_other_was_killed(telegram, val
 
 
 async def test_updates_that_come_again_after_they_were_confirmed_are_asked_for_ever_less_often(monkeypatch):
-    # given: pauses that are written down instead of waited for
+    # Record the pauses instead of sleeping.
     pauses: list[float] = []
     source = Deaf()
     poller = Poller(source, Book())  # type: ignore[arg-type]
@@ -320,7 +320,7 @@ async def test_a_token_that_is_refused_ends_the_polling(telegram):
 
 
 async def test_of_two_one_polls_and_the_other_stands_by_until_it_leaves(telegram, monkeypatch):
-    # given: two that began at once, and time for the one in office to insist
+    # Both start at once. The intervals leave the leader time to poll again after a conflict.
     monkeypatch.setattr(polling, "_LEADER_AFTER_S", 2.0)
     monkeypatch.setattr(polling, "_STANDBY_S", (2.2, 2.8))
     ada, first, second = telegram.person("Ada"), Book(), Book()
@@ -329,17 +329,17 @@ async def test_of_two_one_polls_and_the_other_stands_by_until_it_leaves(telegram
         office, waits = (one, other) if other.standby else (other, one)
         await asyncio.sleep(polling._LEADER_AFTER_S)
 
-        # when: the one that waits asks now and then
+        # The standby process polls occasionally during this wait.
         with capture_logs() as said:
             await asyncio.sleep(6)
             await ada.send("hello")
             await until(lambda: _true(len(first.taken + second.taken) >= 1), "somebody takes the update")
 
-            # then: it stays so, and nobody talks about it
+            # The roles have not changed, and nothing was logged.
             assert (office.standby, waits.standby) == (False, True)
             assert said == []
 
-            # and when: the one in office leaves
+            # The leader stops.
             office.stop()
             await until(lambda: _true(not waits.standby), "the one that waited takes over")
             await ada.send("hello again")

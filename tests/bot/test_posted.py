@@ -1,4 +1,4 @@
-"""The body of a post: JSON in whatever encoding JSON may have, an update with an id, not too deep."""
+"""Parsing a webhook request body: JSON in any valid encoding, with an update id and limited nesting."""
 
 from __future__ import annotations
 

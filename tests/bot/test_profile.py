@@ -1,4 +1,4 @@
-"""What Telegram has on record of a bot can change behind its back: its name, and where its updates go."""
+"""The bot detects external changes to its username and webhook."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ async def bot(telegram: LocalTelegram) -> AsyncIterator[Bot]:
 
 @asynccontextmanager
 async def posted(bot: Bot, url: str = "") -> AsyncIterator[tuple[Webhook, BotRecord]]:
-    """A webhook that Telegram has taken; at ``url`` somebody else answers, or nobody."""
+    """Run a webhook until it is registered. If ``url`` is given, Telegram posts there instead of to the listener."""
     port = free_port()
     door = WebhookAddress(url or f"http://127.0.0.1:{port}/hook", "127.0.0.1", port, SECRET)
     webhook = Webhook(bot, Book().handle, door)

@@ -1,4 +1,4 @@
-"""Plain guesses admitted together come to exactly what they come to one by one."""
+"""Admitting plain guesses as a batch gives the same result as admitting them one by one."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from tests.bot.desk import ADA, BO, CY, FRUIT, MISS, NEAR, SECRET, Desk, Raw, pe
 from tests.play.makers import FAR, NEAR_TOO, WRONG, rows
 
 PEOPLE = (ADA, BO, CY)
-# Whom nobody has met; what they say first may be anything.
+# Users who are not players yet, and whose first message may be anything.
 STRANGERS = tuple(range(CY + 1, CY + 9))
 WORDS = (
     NEAR,
@@ -46,7 +46,7 @@ COMMANDS = (
 
 
 def _script(seed: int, desk: Desk) -> list[list[Raw]]:
-    """Batches in which everything happens that may happen between guesses."""
+    """Generate random batches of guesses mixed with commands, duplicates, renames and new users."""
     dice = random.Random(seed)
     batches: list[list[Raw]] = [
         [desk.message(who, "/new") for who in PEOPLE] + [desk.message(ADA, "/new", FRUIT)]
@@ -70,7 +70,7 @@ def _script(seed: int, desk: Desk) -> list[list[Raw]]:
 
 
 async def _played(store: Any, seed: int) -> dict[str, list[Any]]:
-    """What a script leaves in an empty database, without what is drawn or minted."""
+    """Play a script on an empty database and return the resulting rows, without random values and minted ids."""
     desk = Desk(store, limits=Limits(alone=6, group=5, per_second=0.5, burst=4))
     for batch in _script(seed, desk):
         await desk.take(*batch)
@@ -123,7 +123,7 @@ async def test_a_volley_comes_to_what_its_guesses_come_to_one_by_one(store, monk
 
 
 async def test_one_of_many_guesses_that_fails_is_found_by_halves_and_its_neighbours_stand(desk, monkeypatch):
-    # given: Cy's guess fails, in company and by itself
+    # Cy's guess fails on both the batched path and the handler path.
     people = tuple(range(ADA, ADA + 16))
     for who in people:
         await desk.private(who, "/new")

@@ -1,4 +1,4 @@
-"""The webhook over real HTTP: who may post, what is taken, and that 200 means committed."""
+"""The webhook over real HTTP: authentication, validation, and a 200 response only after the commit."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ UPDATE = {"update_id": 7, "message": {"text": "🍎"}}
 
 
 class Book:
-    """An intake that writes down what it was given, waits while it is closed, and fails when told to."""
+    """A fake intake that records batches, blocks until ``open`` is set, and raises any queued ``errors``."""
 
     def __init__(self) -> None:
         self.batches: list[list[int]] = []
@@ -72,7 +72,7 @@ def free_port() -> int:
 async def listening(
     telegram: LocalTelegram, book: Book, token: str | None = None
 ) -> AsyncIterator[WebhookAddress]:
-    """A webhook that runs, and where."""
+    """Run a webhook and yield its address."""
     port = free_port()
     door = WebhookAddress(f"http://127.0.0.1:{port}/hook", "127.0.0.1", port, SECRET)
     async with Bot(telegram.token, base_url=f"{telegram.url}/bot") as bot:
@@ -99,7 +99,7 @@ async def _answers(door: WebhookAddress, task: asyncio.Task[None]) -> bool:
 async def post(
     door: WebhookAddress, body: bytes | None = None, path: str = "/hook", **headers: str
 ) -> httpx.Response:
-    """Post as Telegram does, with other headers where they are given; an empty one is left out."""
+    """Post an update as Telegram does. ``headers`` override the defaults, and an empty value omits the header."""
     sent = {"Content-Type": "application/json", SECRET_HEADER: SECRET}
     sent |= {name.replace("_", "-"): value for name, value in headers.items()}
     async with httpx.AsyncClient(timeout=60, verify=False) as http:
@@ -115,7 +115,7 @@ async def _true(value: bool) -> bool:
 
 
 async def test_what_is_sent_arrives_and_what_waited_is_not_dropped(telegram):
-    # given: a message was sent while nobody listened
+    # This message is sent before the webhook is running.
     ada, book = telegram.person("Ada"), Book()
     await ada.send("before")
 
@@ -124,7 +124,6 @@ async def test_what_is_sent_arrives_and_what_waited_is_not_dropped(telegram):
         await until(lambda: _true(len(book.taken) == 2), "both are taken")
         await until(lambda: _true(not telegram.pending()), "both are confirmed")
 
-        # then: Telegram was told what to send
         assert sorted(telegram.world.updates.allowed) == sorted(ALLOWED_UPDATES)
         assert [delivery.status for delivery in telegram.deliveries] == [200, 200]
 
@@ -187,7 +186,7 @@ async def test_only_the_path_of_the_webhook_answers_and_only_to_posts(telegram):
 
 
 async def test_nothing_is_answered_before_it_is_committed(telegram):
-    # given: the database takes its time
+    # Block the commit.
     book = Book()
     book.open.clear()
     async with listening(telegram, book) as door:
@@ -254,7 +253,7 @@ async def test_what_is_in_hand_at_the_stop_is_committed_and_answered(telegram):
         posting = asyncio.create_task(post(door))
         await until(lambda: _true(book.begun == 1), "the intake has it")
 
-        # when: it stops while the commit is under way
+        # The webhook stops while the commit is in flight.
         asyncio.get_running_loop().call_later(0.3, book.open.set)
 
     assert (await posting).status_code == 200

@@ -1,4 +1,4 @@
-"""Parts that run side by side: failing ones start again, stopping goes in order, a fatal error ends all."""
+"""The supervisor restarts failed parts, stops parts in order, and stops them all on a fatal error."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from emq.errors import NoServer
 
 
 class Actor:
-    """A part that does as it is told and writes down what happened."""
+    """A fake part that fails ``failures`` times, then runs until it is stopped and records its shutdown."""
 
     def __init__(
         self, name: str, said: list[str], *, failures: int = 0, error: Exception | None = None
@@ -56,7 +56,7 @@ async def test_a_part_that_fails_is_started_again_and_its_neighbours_never_notic
         running = asyncio.create_task(supervisor.run())
         await asyncio.wait_for(frail.runs.wait(), 60)
 
-    # then: the first failures are told, and ever fewer of the others
+    # Failures are logged with decreasing frequency, so the third is not.
     assert [line["times"] for line in logged] == [1, 2]
     assert sound.runs.is_set()
     assert said == []
@@ -127,7 +127,7 @@ async def test_the_guard_goes_on_while_no_queue_server_can_be_started(monkeypatc
 
 
 async def test_who_is_cancelled_at_the_end_of_a_rest_goes_no_further():
-    """`asyncio.wait_for` forgets that a task was cancelled, where what it waits for has ended just then."""
+    """`asyncio.wait_for` can swallow a cancellation that coincides with the end of the wait."""
     stop = asyncio.Event()
 
     async def work() -> None:

@@ -1,4 +1,4 @@
-"""systemd hears when a process is ready, and that it lives."""
+"""A process reports readiness and liveness to systemd."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""One file opens connections; the rest is given them."""
+"""Only `process/connections.py` opens connections; other modules receive them."""
 
 from __future__ import annotations
 
@@ -17,5 +17,5 @@ def test_connections_are_opened_in_one_file_only():
         if "testing" not in path.relative_to(PACKAGE).parts
         if (found := list(OPENS.findall(path.read_text())))
     }
-    # The engine file is where the verb itself is defined.
+    # store/engine.py defines `open_store`.
     assert set(opening) == {"process/connections.py", "store/engine.py"}

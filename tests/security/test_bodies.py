@@ -1,4 +1,4 @@
-"""What somebody sends who is refused: it is neither unpacked nor read to its end, by any server of ours."""
+"""No server decompresses a request body, or reads all of a body that it rejects."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What is installed is what is pinned, and a registry that knows of a vulnerability stops the build."""
+"""The installed packages match the pins, and a known vulnerability fails the build."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ import emq
 
 ROOT = Path(__file__).parents[2]
 FILES = [ROOT / "requirements.txt", ROOT / "requirements-dev.txt"]
-# What makes the environment, and what is tested in it.
+# Packaging tools and the packages under test, which are not pinned.
 OURS = {"pip", "setuptools", "wheel", "codemojex", "emq"}
 PROJECTS = [ROOT / "pyproject.toml", ROOT / "packaging/emq/pyproject.toml"]
 
@@ -65,7 +65,7 @@ def test_what_a_project_asks_for_is_pinned_or_made_here(file):
 
 @contextmanager
 def _registry(status: int, answer: object) -> Iterator[tuple[str, list[tuple[str, str | None]]]]:
-    """A registry that answers every question alike; where it is, and what it was asked."""
+    """Run a fake registry with a fixed response. Yield its address and the list of requests it receives."""
     asked: list[tuple[str, str | None]] = []
 
     class Desk(BaseHTTPRequestHandler):

@@ -1,4 +1,4 @@
-"""No log line has a secret in it, in any format, tracebacks included."""
+"""No log line contains a secret, in any format, including tracebacks."""
 
 from __future__ import annotations
 
@@ -106,7 +106,7 @@ def test_a_secret_is_blotted_out_wherever_it_stands(form, level):
     url = "postgresql://me:hu%2Fsh@10.0.0.1/x"
     start_logs(_settings(database_url=url, log_format=form, log_level=level), said)
 
-    # when: as a value, in the text, in a traceback with its chain, by another library
+    # Log secrets in a field, in the message, in a chained traceback, and through another library's logger.
     log = structlog.get_logger("planted")
     log.warning(f"asked {url}", token=TOKEN, about={"secret": HOOK})
     try:

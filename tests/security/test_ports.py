@@ -1,4 +1,4 @@
-"""What listens while somebody plays on this machine: nothing there has an answer for a stranger."""
+"""The ports that `codemojex play` opens reject unauthenticated requests."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ WITHIN_S = 90.0
 
 
 def _ports(pid: int) -> set[int]:
-    """The TCP ports that a process and its children listen on."""
+    """Return the TCP ports that a process and its children listen on."""
     family = [pid, *children(pid)]
     files = {
         os.readlink(file)
@@ -71,7 +71,7 @@ def _answer(port: int, words: bytes) -> bytes:
 
 @pytest.fixture
 def played(starts_processes: None, short_folder: Path, request: pytest.FixtureRequest) -> Iterator[int]:
-    """A game that runs, on a terminal or a page; its process."""
+    """Run `codemojex play` in the terminal or with --web, and yield its pid."""
     words, settings = request.param
     said = short_folder / "said"
     with (

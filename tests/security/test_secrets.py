@@ -1,4 +1,4 @@
-"""No output of any verb has a secret in it, least of all when something goes wrong."""
+"""No command prints a secret, especially when it fails."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ EMQ = [["stats", "cm"], ["peek", "cm"], ["dead", "cm"], ["lanes", "cm"], ["nativ
 
 @contextmanager
 def _environment(home: Path, monkeypatch: pytest.MonkeyPatch, **settings: str) -> Iterator[None]:
-    """This process as a verb finds it, and afterwards as it was."""
+    """Set up a command's environment with planted secrets, and restore the process's state afterwards."""
     planted = {
         "TELEGRAM_TOKEN": TOKEN,
         "WEBHOOK_SECRET": HOOK,
@@ -70,7 +70,7 @@ def _environment(home: Path, monkeypatch: pytest.MonkeyPatch, **settings: str) -
 
 
 def _say(main, words: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
-    """Run a verb to its end; what nobody foresaw is printed as Python prints it."""
+    """Run a command in this process, printing any uncaught exception as the interpreter would."""
     monkeypatch.setattr(sys, "argv", ["codemojex", *words])
     try:
         main()
@@ -87,7 +87,7 @@ def _leaks(said: str) -> list[str]:
 
 @contextmanager
 def _refusing_postgres() -> Iterator[int]:
-    """Speaks as much of PostgreSQL's protocol as it takes to ask for a password and to refuse it."""
+    """Run a fake PostgreSQL server that asks for a password and rejects it. Yield its port."""
     listener = socket.create_server(("127.0.0.1", 0))
 
     def serve() -> None:
@@ -146,7 +146,7 @@ def test_the_database_refuses_the_password(short_folder, monkeypatch, capfd, wor
 
 @pytest.fixture(scope="module")
 def guarded_url() -> Iterator[str]:
-    """A queue server that wants another password."""
+    """The URL of a queue server, with the wrong password."""
     if binary_of(Kind.VALKEY) is None:
         pytest.skip("this machine has no valkey")
     with tempfile.TemporaryDirectory(prefix="emq-") as folder:
@@ -219,7 +219,7 @@ def test_a_setting_is_malformed(short_folder, monkeypatch, capfd, words, how):
 
 @pytest.fixture
 def telegram_url() -> Iterator[str]:
-    """A Telegram that knows another bot, in a loop of its own: the verbs have theirs in this thread."""
+    """A local Telegram that rejects the token. It has its own thread, since commands run an event loop in this one."""
     up, down = queue.Queue[str](), threading.Event()
 
     async def stand() -> None:
@@ -250,7 +250,7 @@ def test_telegram_rejects_the_token_while_a_game_runs(
 
 
 async def _game(url: str) -> None:
-    """A game that runs, with a guess that waits, and one whose commitment is wrong."""
+    """Create an open game with a pending guess and a wrong commitment."""
     opened = open_store(url)
     table = await seat(opened)
     await table.guess()

@@ -1,4 +1,4 @@
-"""Sentry is told where something went wrong, and nothing that a player or an operator would mind."""
+"""Sentry receives the location of an error, but no secrets or player data."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ WRITTEN = "Ada Lovelace wrote 🍎🍌🍇"
 
 
 class Kept(Transport):
-    """Carries nothing anywhere."""
+    """A Sentry transport that records events instead of sending them."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -61,7 +61,7 @@ def test_an_error_is_told_with_its_place_and_without_what_anybody_wrote() -> Non
     logging.getLogger().addHandler(SentryHandler(DSN, secrets_of(_settings(sentry_dsn=DSN)), told))
     log = structlog.get_logger("codemojex.planted")
 
-    # when: in a value, in the line, in a traceback with its chain and its variables, by another library
+    # Log sensitive data in a field, the message, a chained traceback with locals, and another library's logger.
     log.warning("this is no error")
     with structlog.contextvars.bound_contextvars(**named(guess=["JOB0KHTOWnGLuA"])):
         try:

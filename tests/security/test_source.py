@@ -1,4 +1,4 @@
-"""What the source never does: run what it was given, unpack what it was sent, write a value into a statement."""
+"""Static checks: the source never evaluates strings, unpickles data or interpolates values into SQL."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ import pytest
 ROOT = Path(__file__).parents[2]
 FILES = sorted(path for folder in ("codemojex", "emq", "alembic") for path in (ROOT / folder).rglob("*.py"))
 
-# Modules that make objects or code of bytes.
+# Modules that can turn untrusted bytes into objects or code.
 UNPACKERS = {
     "pickle",
     "cPickle",
@@ -28,10 +28,10 @@ UNPACKERS = {
 RUNNERS = {"eval", "exec", "compile", "__import__", "execfile"}
 SHELLS = {("os", "system"), ("os", "popen"), ("subprocess", "getoutput"), ("subprocess", "getstatusoutput")}
 
-# Takes the text of a statement.
+# Functions that take raw SQL.
 WORDS = {"text", "literal_column", "exec_driver_sql", "SQL"}
 RUNS = {"execute", "executemany", "executescript", "execute_fetchall"}
-# They write the name or the condition of an index, as the schema has it, or the name that SQLAlchemy gives a savepoint.
+# These interpolate only an index's name or condition from the schema, or a savepoint name from SQLAlchemy.
 KNOWN = {"_partial", "_index", "do_savepoint", "do_rollback_to_savepoint", "do_release_savepoint"}
 
 
@@ -42,7 +42,7 @@ def _tree(path: Path) -> ast.Module:
 
 @cache
 def _calls(tree: ast.AST) -> list[tuple[str, ast.Call]]:
-    """Every call, with the function it stands in."""
+    """Return every call, with the name of its enclosing function."""
     return list(_within(tree, ""))
 
 
@@ -59,7 +59,7 @@ def _name(call: ast.Call) -> str:
 
 
 def unpacks(tree: ast.AST) -> list[str]:
-    """What is imported to make objects of bytes."""
+    """Return the imported modules that deserialize unsafely."""
     found = []
     for node in ast.walk(tree):
         if isinstance(node, ast.Import):
@@ -70,7 +70,7 @@ def unpacks(tree: ast.AST) -> list[str]:
 
 
 def runs(tree: ast.AST) -> list[int]:
-    """Lines that run text as a program, here or in a shell."""
+    """Return the lines that execute a string as Python or in a shell."""
     found = []
     for _, call in _calls(tree):
         func = call.func
@@ -83,7 +83,7 @@ def runs(tree: ast.AST) -> list[int]:
 
 
 def builds(tree: ast.AST) -> list[int]:
-    """Lines that put anything but a constant of their file into the text of a statement."""
+    """Return the lines that interpolate anything but a constant into SQL."""
     imported = {
         each.asname or each.name
         for node in ast.walk(tree)
@@ -111,7 +111,7 @@ def _takes_words(call: ast.Call, imported: set[str]) -> bool:
 
 
 def _made_of_parts(words: ast.AST) -> bool:
-    """Whether a text is put together here: an f-string, a format, a sum. A driver that quotes names may do so."""
+    """Return whether a string is built by an f-string, formatting or concatenation, other than psycopg's quoting."""
     return any(
         isinstance(node, ast.JoinedStr)
         or (isinstance(node, ast.BinOp) and isinstance(node.op, ast.Mod | ast.Add))
@@ -125,20 +125,20 @@ def _made_of_parts(words: ast.AST) -> bool:
 
 
 def _quotes(call: ast.Call) -> bool:
-    """``sql.SQL(…).format(…)`` of psycopg, whose own words are looked at by themselves."""
+    """Return whether the call is psycopg's ``sql.SQL(…).format(…)``, whose template is checked separately."""
     made = getattr(call.func, "value", None)
     return isinstance(made, ast.Call) and _name(made) == "SQL"
 
 
 def _parts(words: ast.AST) -> Iterator[ast.AST]:
-    """Everything a text is made of; not what decides between two of them."""
+    """Yield the nodes of a string expression, skipping the test of a conditional."""
     yield words
     inner = [words.body, words.orelse] if isinstance(words, ast.IfExp) else ast.iter_child_nodes(words)
     for node in inner:
         yield from _parts(node)
 
 
-# Where somebody is asked for a secret.
+# The functions that verify a secret, by file.
 COMPARED = {
     "codemojex/bot/webhook.py": "_check_secret",
     "codemojex/local/access.py": "check",

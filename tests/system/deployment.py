@@ -1,4 +1,4 @@
-"""A whole deployment in real processes: the local Telegram, bots, workers; killed and restarted at will."""
+"""A deployment of real processes (the local Telegram, bots and workers) that tests can kill and restart."""
 
 from __future__ import annotations
 
@@ -20,13 +20,13 @@ from codemojex.store.engine import open_store
 from tests.forks import Program
 
 on_sqlite = pytest.mark.parametrize("database_url", ["sqlite"], indirect=True)
-"""For what a process does whatever its database is."""
+"""Marks a test whose behaviour does not depend on the database backend."""
 
 TOKEN = "7000000001:systemTestTokenOfNoBotInTheWorld00"
 
 
 async def until(what: Callable[[], Awaitable[bool]], said: str, within_s: float = 90.0) -> None:
-    """Wait until something is true; fail with ``said`` when it does not become so."""
+    """Poll until the condition is true, and fail with its description after ``within_s`` seconds."""
     deadline = time.monotonic() + within_s
     while not await what():
         if time.monotonic() > deadline:
@@ -36,7 +36,7 @@ async def until(what: Callable[[], Awaitable[bool]], said: str, within_s: float 
 
 @dataclass
 class Deployment:
-    """The processes of one test, their servers' addresses, and a person's view of the game."""
+    """The processes of one test, the addresses of their servers, and a client for the local Telegram."""
 
     folder: Path
     database_url: str
@@ -65,7 +65,7 @@ class Deployment:
         }
 
     def run(self, name: str, *words: str) -> Program:
-        """Start ``python -m words``; its output is kept."""
+        """Start ``python -m`` with these arguments, and capture its output."""
         log = self.folder / f"{name}-{len(self.processes)}.log"
         process = Program.start(name, words, self.environment, self.folder, log)
         self.processes.append(process)
@@ -103,7 +103,7 @@ class Deployment:
         return int((await self.control("GET", "health"))["pending"])
 
     async def audit(self) -> AuditReport:
-        """What `codemojex audit` would say now."""
+        """Audit the database, as `codemojex audit` does."""
         from datetime import UTC, datetime
 
         store = open_store(self.database_url)
@@ -115,7 +115,7 @@ class Deployment:
     async def close(self) -> None:
         for process in self.processes:
             process.kill()
-            # Shown by pytest where the test failed, and only there.
+            # pytest shows this only if the test failed.
             print(f"--- {process.name}: {process.code}\n{process.said[-3000:]}")
         with contextlib.suppress(RuntimeError):
             await self.http.aclose()
@@ -123,7 +123,7 @@ class Deployment:
 
 @dataclass(frozen=True)
 class Someone:
-    """A person with the bot in a private chat."""
+    """A simulated user in a private chat with the bot."""
 
     deployment: Deployment
     id: int
@@ -133,7 +133,7 @@ class Someone:
         await self.deployment.control("POST", f"people/{self.id}/send", {"text": text})
 
     async def inbox(self) -> list[str]:
-        """The texts the bot has sent, oldest first."""
+        """Return the texts that the bot has sent, oldest first."""
         events = await self.deployment.control("GET", f"people/{self.id}/inbox")
         return [event["text"] for event in events if event["kind"] in ("message", "edited") and event["text"]]
 

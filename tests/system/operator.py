@@ -1,4 +1,4 @@
-"""An operator at a process's side door."""
+"""A client for a process's /ready, /live and /metrics endpoints."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ _ADDRESS = re.compile(r"\baddress=(\S+) .*\bevent_key=ops\.listening")
 
 @dataclass(frozen=True)
 class Answer:
-    """What /ready said."""
+    """A response from /ready."""
 
     status: int
     body: dict[str, Any]
 
     def of(self, part: str) -> tuple[bool, str]:
-        """Whether a part is ready, and its state."""
+        """Return whether a part is ready, and its state."""
         told = self.body["parts"].get(part, {})
         return told.get("ready", False), told.get("state", "")
 
@@ -33,7 +33,7 @@ class Answer:
 
 @dataclass(frozen=True)
 class Operator:
-    """Asks one process."""
+    """A client for the monitoring endpoints of one process."""
 
     url: str
     http: httpx.AsyncClient
@@ -46,7 +46,7 @@ class Operator:
         return Answer(reply.status_code, json.loads(reply.text))
 
     async def figures(self) -> dict[str, float]:
-        """Every sample, under its name and the values of its labels in the order of their names: ``name{a,b}``."""
+        """Return every metric sample, keyed as ``name{a,b}`` with the label values sorted by label name."""
         reply = await self.get("/metrics")
         assert reply.status_code == 200, reply.text
         return {
@@ -56,7 +56,7 @@ class Operator:
         }
 
     async def waits_for(self, status: int, part: str, state: str, within_s: float = 90.0) -> Answer:
-        """Wait until /ready answers so."""
+        """Wait until /ready returns ``status`` and reports ``part`` in ``state``."""
         answer = await self.ready()
 
         async def so() -> bool:
@@ -72,7 +72,7 @@ class Operator:
 
 
 async def operator(deployment: Deployment, process: Program) -> Operator:
-    """An operator who asks ``process``, which was started with ``OPS_LISTEN=127.0.0.1:0``."""
+    """Wait until ``process`` listens, and return a client for it. It needs ``OPS_LISTEN=127.0.0.1:0``."""
 
     async def listens() -> bool:
         assert process.code is None, process.said

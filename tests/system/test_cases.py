@@ -1,6 +1,6 @@
-"""Updates that broke other people's bots, replayed through the intake: what is right stands in each file.
+"""Updates that have broken other bots, replayed through the intake.
 
-The files in `cases/` are raw updates as Telegram sends them, and what it answers.
+Each file in `cases/` holds raw updates or Bot API replies, and describes the expected behaviour.
 """
 
 from __future__ import annotations
@@ -34,12 +34,12 @@ from tests.system.operator import operator
 
 CASES = Path(__file__).with_name("cases")
 FRUIT = -1_009_000_000_001
-# The updates of the cases were sent then.
+# The date of the updates in the case files.
 THEN = datetime.fromtimestamp(1_796_000_000, UTC)
 
 
 def case(name: str) -> list[dict[str, Any]]:
-    """The updates of one case."""
+    """Load the updates of one case."""
     return json.loads((CASES / f"{name}.json").read_text("utf-8"))["updates"]
 
 
@@ -53,7 +53,7 @@ async def desk(store) -> Desk:
 
 @pytest.fixture
 async def in_group(desk) -> Desk:
-    """The group of the cases with an open game, too."""
+    """The desk, with a second open game in the group that the cases use."""
     await desk.group(BO, "/new")
     return desk
 
@@ -92,7 +92,6 @@ async def test_an_edited_message_is_no_guess_and_its_writer_is_told_so_once(desk
     (edited,) = case("edited-guess")
     before = len(await desk.hears(ADA))
 
-    # when: edited twice
     await desk.take(edited)
     await desk.take(edited | {"update_id": 900_081})
 
@@ -127,7 +126,7 @@ async def test_an_unknown_kind_of_update_is_noted_and_holds_nobody_up(desk):
 
 
 async def test_a_chain_of_joiners_is_refused_at_once_and_the_next_guess_is_taken(in_group):
-    # given: the chain of the case at the length in which it was sent
+    # Expand the case's text to the length at which it was originally sent.
     desk = in_group
     chain, guess = case("joiner-chain")
     chain["message"]["text"] = text = "\u200d".join("🍎" * 2_001)
@@ -137,7 +136,7 @@ async def test_a_chain_of_joiners_is_refused_at_once_and_the_next_guess_is_taken
     with capture_logs() as logged:
         await desk.take(chain, guess)
 
-    # then: it is no guess, and is neither worked through nor written down
+    # The text is refused, and is not copied to the log.
     assert await desk.guesses() == [SECRET]
     assert [row.game_id for row in await rows(desk.store, schema.guesses)] == [game.id]
     assert await desk.outcomes([chain, guess]) == ["refused", "handled"]
@@ -145,7 +144,7 @@ async def test_a_chain_of_joiners_is_refused_at_once_and_the_next_guess_is_taken
     assert "too long" in said
     assert len(str(logged)) < 1_000
 
-    # and: in less than ten milliseconds of this thread
+    # Refusing it takes less than 10 ms of CPU time.
     costs = []
     for _ in range(5):
         started = time.thread_time()
@@ -164,14 +163,13 @@ async def test_a_chain_of_joiners_that_just_fits_is_not_six_symbols(desk):
 
 
 async def test_a_double_tap_is_one_guess_and_both_taps_are_answered(in_group):
-    # given: six symbols are chosen
+    # Compose a full draft.
     desk = in_group
     game = await desk.game(FRUIT)
     for key in range(6):
         await desk.tap(ADA, f"g:{game.id}:{key}:-", FRUIT)
     first, second = (_of_game(tap, game.id) for tap in case("double-tap"))
 
-    # when: in one batch
     await desk.take(first, second)
 
     assert await desk.guesses() == [SECRET]
@@ -182,12 +180,11 @@ async def test_a_double_tap_is_one_guess_and_both_taps_are_answered(in_group):
 
 
 async def test_a_double_tap_on_a_versioned_keyboard_is_one_guess(desk):
-    # given: Ada's own buttons
     [game] = await desk.games()
     for key in range(6):
         await desk.tap(ADA, f"g:{game.id}:{key}:0")
 
-    # when: the second tap carries the version of the first
+    # The second tap carries the same draft version as the first.
     said = [await desk.tap(ADA, f"g:{game.id}:submit:0") for _ in range(2)]
 
     assert await desk.guesses() == [SECRET]
@@ -205,7 +202,7 @@ async def test_taps_on_a_game_that_never_was_are_answered_and_change_nothing(in_
 
 
 async def test_names_are_shown_as_they_are_whatever_stands_in_them(in_group):
-    # given: Zoë has won a game
+    # Zoë wins a game, which puts her on the group's leaderboard.
     desk = in_group
     (asked,) = case("html-names")
     zoe = asked["message"]["from"]
@@ -214,7 +211,7 @@ async def test_names_are_shown_as_they_are_whatever_stands_in_them(in_group):
 
     await desk.take(asked)
 
-    # then: on the board of the chat, escaped once
+    # Her name is escaped exactly once.
     written = json.loads((await desk.notices(FRUIT))[-1].data)["text"]
     assert "&lt;3&lt;/a&gt; &amp;&quot;Zoë" in written or '&lt;3&lt;/a&gt; &amp;"Zoë' in written
     assert "A &amp; B &lt;i&gt;" in written
@@ -227,11 +224,11 @@ async def test_senders_behind_a_chat_score_nothing_and_are_told_once(in_group):
     anonymous, as_channel, forwarded, posted = updates
     before = len(await desk.hears(FRUIT))
 
-    # when: twice, under other ids
+    # Send each update again under new ids.
     await desk.take(*updates)
     await desk.take(*(_again(update) for update in updates))
 
-    # then: each of the two people behind them once; the linked channel and the channel post never
+    # The anonymous admin and the user posting as a channel are warned once each. The two channel posts are ignored.
     said = (await desk.hears(FRUIT))[before:]
     assert said == [texts_in("en").anonymous_hint()] * 2
     assert await desk.guesses() == []
@@ -252,7 +249,7 @@ async def test_an_anonymous_admin_uses_the_admin_commands_of_the_chat(in_group):
 
 @pytest.mark.parametrize("order", [(0, 1), (1, 0), (0, 0, 1), (1, 0, 1, 0)], ids=str)
 async def test_a_group_that_becomes_a_supergroup_keeps_everything_in_any_order(store, order):
-    # given: a group with settings, a game and a guess that waits to be told
+    # The group has an open game and a guess whose result is pending.
     desk = Desk(store, now=THEN)
     old, new = -4_000_000_001, -1_009_000_000_002
     notices = case("supergroup-migration")
@@ -262,7 +259,7 @@ async def test_a_group_that_becomes_a_supergroup_keeps_everything_in_any_order(s
     for turn, which in enumerate(order):
         await desk.take(_again(notices[which], 10 * turn))
 
-    # then: the game goes on under the new id, where message ids begin anew
+    # The game continues under the new chat id, where message ids start over.
     await desk.take(_with_id(desk.message(ADA, SECRET, new), 2))
     await desk.take(_with_id(desk.message(ADA, NEAR, new), 3))
     assert await desk.guesses() == [NEAR, SECRET, NEAR]
@@ -290,7 +287,7 @@ async def test_privacy_mode_is_told_at_the_start_by_doctor_and_in_the_greeting(d
 
 
 async def test_with_privacy_mode_on_guess_and_replies_to_the_board_work(in_group):
-    # given: what reaches the bot then
+    # In privacy mode, the bot receives only commands and replies.
     desk = in_group
     board = {"message_id": 90, "date": 1, "chat": {"id": FRUIT, "type": "supergroup", "title": "Fruit"}}
     board["from"] = {"id": desk.bot.id, "is_bot": True, "first_name": "codemojex"}
@@ -302,19 +299,18 @@ async def test_with_privacy_mode_on_guess_and_replies_to_the_board_work(in_group
 
 
 async def test_the_bot_that_lost_stands_by_says_so_once_and_takes_over(watched):
-    # given: one that polls
     first = watched.start("bot")
     office = await operator(watched, first)
     await office.waits_for(200, "updates", "polling")
-    await asyncio.sleep(10)  # then it is in office
+    await asyncio.sleep(10)  # long enough to become the leader
 
-    # when: another comes, and asks twice
+    # Start a second bot, and wait long enough for it to poll again.
     second = watched.start("bot")
     loser = await operator(watched, second)
     answer = await loser.waits_for(503, "updates", "standing by")
     await asyncio.sleep(22)
 
-    # then: it stays so, for a reason that is told, and is talked about once
+    # It is still on standby, reports why, and has logged that once.
     assert (await loser.ready()).of("updates") == (False, "standing by")
     assert "another process is polling" in answer.reason("updates")
     assert (await office.ready()).status == 200
@@ -322,7 +318,7 @@ async def test_the_bot_that_lost_stands_by_says_so_once_and_takes_over(watched):
     assert "polling.standby" not in first.said
     assert (await loser.figures())["codemojex_ready{updates}"] == 0
 
-    # and when: the one in office leaves
+    # The leader stops.
     assert first.stop() == 0
     ada = await watched.person("Ada")
     await ada.send("/ping")
@@ -358,7 +354,7 @@ async def _is(value: bool) -> bool:
 
 
 class _Silent:
-    """A bot whose Telegram takes nothing."""
+    """A bot whose Bot API calls all fail."""
 
     def __init__(self, bot: Bot) -> None:
         self.bot, self.id = bot.bot, bot.id
@@ -371,20 +367,20 @@ class _Silent:
 
 
 def _of_game(tap: dict[str, Any], game_id: int) -> dict[str, Any]:
-    """A tap of the case, on the shared buttons of a game."""
+    """Redirect a case's tap to the submit button of a group game."""
     query = tap["callback_query"] | {"data": f"g:{game_id}:submit:-"}
     return tap | {"callback_query": query}
 
 
 def _again(update: dict[str, Any], by: int = 1_000) -> dict[str, Any]:
-    """The same once more, as something new."""
+    """Return a copy of a message update with new update and message ids."""
     kind = next(name for name in update if name != "update_id")
     moved = update[kind] | {"message_id": update[kind]["message_id"] + by}
     return {"update_id": update["update_id"] + by, kind: moved}
 
 
 def _worded(update: dict[str, Any], text: str, by: int) -> dict[str, Any]:
-    """A message of the case with other words."""
+    """Return a copy of a message update with new ids and a command as its text."""
     again = _again(update, by)
     length = len(text.split()[0])
     again["message"] |= {"text": text, "entities": [{"type": "bot_command", "offset": 0, "length": length}]}

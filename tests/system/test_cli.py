@@ -1,4 +1,4 @@
-"""The command line: a wrong setting gives one sentence that names the cure, never a traceback."""
+"""The command line: a wrong setting gives a one-line error with the fix, never a traceback."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ def _one_sentence(run: subprocess.CompletedProcess[str], *words: str) -> None:
 
 @pytest.fixture
 def migrated(short_folder: Path, sqlite_url: str) -> Path:
-    """A home with the tables in it, as `codemojex db upgrade` makes them."""
+    """A home folder with a migrated SQLite database."""
     shutil.copy(make_url(sqlite_url).database or "", short_folder / "codemojex.sqlite3")
     return short_folder
 
@@ -123,7 +123,7 @@ def test_the_doctor_of_a_fresh_home_says_what_is_there_and_what_is_missing(migra
 
 
 def test_the_doctor_says_why_an_embedded_queue_cannot_start(migrated):
-    # given: it was there before
+    # The queue folder exists, but its log file cannot be opened.
     (migrated / "queue" / "server.log").mkdir(parents=True)
 
     run = codemojex_here("doctor", home=migrated)
@@ -196,7 +196,7 @@ def test_a_name_in_the_env_file_that_nothing_reads_is_told_with_the_one_that_was
     assert checked.returncode == examined.returncode == 0
     assert "TELEGRAM_TOKN" in checked.stderr
     assert "meant=TELEGRAM_TOKEN" in checked.stderr
-    assert "POSTGRES_PASSWORD" not in checked.stderr  # another program's
+    assert "POSTGRES_PASSWORD" not in checked.stderr  # it may belong to another program
     assert "TELEGRAM_TOKN (for TELEGRAM_TOKEN?), POSTGRES_PASSWORD" in examined.stdout
     for run in (checked, examined):
         assert TOKEN not in run.stdout + run.stderr
@@ -218,7 +218,7 @@ def test_an_env_file_that_others_can_read_is_told(migrated):
 
 @pytest.mark.usefixtures("starts_processes")
 def test_the_queue_is_steered_where_the_settings_say(migrated, valkey_url, queue):
-    # given: a file that only codemojex reads, and the queue of the home folder
+    # With REDIS_URL in .env, which emq itself does not read, and then with the embedded server.
     (migrated / ".env").write_text(f"REDIS_URL={valkey_url}\n")
 
     there = codemojex_here("queue", "pause", queue, home=migrated)
@@ -281,7 +281,7 @@ def test_a_player_nobody_knows_is_paused_with_a_remark(migrated, valkey_url, que
 
 @pytest.mark.usefixtures("starts_processes")
 def test_bash_completes_commands_and_the_verbs_of_the_queue(short_folder):
-    # given: what --install-completion has bash read
+    # The script that --install-completion installs for bash.
     script = codemojex_here(home=short_folder, _CODEMOJEX_COMPLETE="source_bash").stdout
     program = Path(sys.executable).with_name("codemojex")
 

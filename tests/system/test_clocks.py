@@ -1,4 +1,4 @@
-"""Machines with wrong clocks: the game goes by the database's."""
+"""The game uses the database's clock, even if a machine's clock is wrong."""
 
 from __future__ import annotations
 
@@ -29,13 +29,12 @@ async def deployment(
 
 @pytest.mark.usefixtures("starts_processes")
 async def test_a_worker_two_hours_ahead_ends_no_game_before_its_time(deployment: Deployment) -> None:
-    # given a game of five minutes
     deployment.start("bot")
     ada = await deployment.person("Ada")
     await ada.send("/new hard classic 5")
     await ada.hears("Crack the code")
 
-    # when a worker whose machine is two hours ahead scores, and sweeps
+    # This worker, which also runs the sweep, has a clock that is two hours ahead.
     deployment.settings[CLOCK] = "7200"
     worker = deployment.run("worker", "tests.faults.host", "codemojex", "worker")
     await ada.send("🍌🍎🍇🍓🍒🍍")

@@ -1,4 +1,4 @@
-"""What the doctor says of how updates come in, and of the calendar."""
+"""`codemojex doctor` findings about update delivery, the database and the daily's time zone."""
 
 from __future__ import annotations
 

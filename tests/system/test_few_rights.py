@@ -1,4 +1,4 @@
-"""The accounts of the handbook: the whole game runs with them, on real servers."""
+"""The game and its tools run with the least-privilege accounts from the deployment guide, on real servers."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ ACCOUNT, ROLE = re.findall(
 
 @pytest.fixture
 def queue_url(own_real_server: ServerProcess, queue: str) -> str:
-    """The queue server, as the handbook's user."""
+    """The queue server's URL, for the account from the guide."""
     words = re.sub(r"\{cm([.a-z]*)\}", rf"{{{queue}\1}}", ACCOUNT)
     assert own_real_server.command(*shlex.split(words)) == b"+OK\r\n"
     return f"unix://codemojex:PASSWORD@{own_real_server.socket_path}?db=0"
@@ -33,7 +33,7 @@ def queue_url(own_real_server: ServerProcess, queue: str) -> str:
 
 @pytest.fixture
 def role_url(own_postgres_url: str) -> Iterator[str]:
-    """The database, as the handbook's role under a name of this test's own."""
+    """The database's URL, for the role from the guide under a unique name."""
     role, url = f"t_{uuid.uuid4().hex}", make_url(own_postgres_url)
     with psycopg.connect(conninfo(url), autocommit=True) as owner:
         for statement in filter(str.strip, ROLE.replace("codemojex", role).split(";")):
@@ -44,7 +44,7 @@ def role_url(own_postgres_url: str) -> Iterator[str]:
 
 
 async def _work(url: str, queue: str) -> None:
-    """What emq does as it comes, which the game may not ask of it."""
+    """Run a job with emq's defaults, which uses commands that the game itself may not."""
     async with await emq.connect(url) as conn:
         jobs = emq.Jobs(conn, queue)
         await jobs.enqueue(emq.mint("JOB"), b"")

@@ -1,4 +1,4 @@
-"""The one path everything serves, in real processes: a message in, the answer out, whatever is killed."""
+"""The path of a guess from message to reply, in real processes that may be killed."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ import pytest
 import emq
 from tests.system.deployment import Deployment, on_sqlite, until
 
-# Nobody may guess the same twice in a game.
+# A player cannot repeat a guess within a game.
 GUESSES = tuple("".join(six) for six in itertools.islice(itertools.permutations("🍎🍌🍇🍓🍒🍍"), 10))
 
 
@@ -34,7 +34,7 @@ async def test_a_guess_sent_to_the_bot_is_scored_by_the_worker_and_answered(depl
     await until(lambda: everything_told(deployment, 3), "three guesses are admitted and told")
     told = "\n".join(await ada.inbox())
     assert all(guess in told for guess in GUESSES[:3])
-    assert len(re.findall(r"[▰▱] \d+", told)) >= 3  # on the card, one under the other
+    assert len(re.findall(r"[▰▱] \d+", told)) >= 3  # one row per guess on the card
     report = await deployment.audit()
     assert report.counts["scored"] == 3
     assert not report.violations
@@ -42,12 +42,11 @@ async def test_a_guess_sent_to_the_bot_is_scored_by_the_worker_and_answered(depl
         woken = (await conn.queue(deployment.settings["NOTIFY_QUEUE"]).admin.counts()).completed
     assert woken > 0, "the worker has no notifier, so the queue wakes the bot's"
 
-    # and then
     assert (bot.stop(), worker.stop()) == (0, 0), bot.said + worker.said
 
 
 async def test_a_bot_killed_while_it_works_through_waiting_guesses_loses_and_doubles_none(deployment):
-    # given: 300 guesses of 30 people wait at Telegram
+    # 300 guesses from 30 players are pending at Telegram.
     deployment.settings |= {"GUESSES_ALONE": "1000", "GUESSES_PER_SECOND": "0"}
     people = [await deployment.person(f"P{n}") for n in range(30)]
     for person in people:
@@ -56,7 +55,7 @@ async def test_a_bot_killed_while_it_works_through_waiting_guesses_loses_and_dou
             await person.send(guess)
     deployment.start("worker")
 
-    # when: the bot is killed again and again while it works
+    # Kill the bot repeatedly while it processes them.
     for wanted in (1, 80, 180):
         bot = deployment.start("bot")
 
@@ -72,10 +71,10 @@ async def test_a_bot_killed_while_it_works_through_waiting_guesses_loses_and_dou
     assert report.counts["scored"] == 300
     assert not report.violations
     for person in people:
-        # A message in flight at a kill is sent once more, never twice more; every result is told.
+        # A message that is in flight at a kill is sent at most twice, and every result is delivered.
         messages = Counter(await person.inbox())
         assert max(messages.values()) <= 2
-        # One card has every guess, once. A card that was sent twice leaves the earlier one as it was then.
+        # One card lists every guess exactly once. If a card was sent twice, the earlier copy stays as it was.
         assert max(sum(card.count(guess) == 1 for guess in GUESSES) for card in messages) == 10
         assert all(card.count(guess) <= 1 for card in messages for guess in GUESSES)
 

@@ -1,4 +1,4 @@
-"""What an operator's day brings, in real processes and real databases: nothing is lost, told early, or stuck."""
+"""Operational faults with real processes and databases: nothing is lost, delivered early or stuck."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ from tests.system.deployment import TOKEN, Deployment, Program, until
 
 
 def written(text: str, update_id: int, message_id: int) -> dict[str, Any]:
-    """An update with a private message of Ada's."""
+    """Build an update with a private message from Ada."""
     message: dict[str, Any] = {
         "message_id": message_id,
         "date": 1_796_000_000 + message_id,
@@ -39,17 +39,17 @@ def written(text: str, update_id: int, message_id: int) -> dict[str, Any]:
     return {"update_id": update_id, "message": message}
 
 
-IMPATIENT = "%20-cstatement_timeout%3D3000"  # one more of the URL's options
+IMPATIENT = "%20-cstatement_timeout%3D3000"  # appended to the URL's `options`
 
 
 def plain(url: str) -> str:
-    """For psycopg itself."""
+    """Convert a SQLAlchemy URL to one that psycopg accepts."""
     return make_url(url).set(drivername="postgresql", query={}).render_as_string(hide_password=False)
 
 
 @contextlib.contextmanager
 def locked(url: str, statement: str) -> Iterator[None]:
-    """Somebody else's transaction holds a lock on a PostgreSQL database."""
+    """Run ``statement`` in another PostgreSQL transaction, and hold its locks during the block."""
     with psycopg.connect(plain(url)) as other:
         other.execute(statement)
         yield
@@ -77,14 +77,14 @@ async def small(starts_processes, short_folder, sqlite_url, redis7_url, queue):
 
 
 async def test_a_statement_the_server_cancels_makes_no_update_poison(own_postgres_url):  # noqa: F811
-    # given: a role with a statement_timeout, and a game whose row somebody holds
+    # The connection has a statement_timeout, and another transaction locks the game's row.
     store = open_store(own_postgres_url + IMPATIENT)
     desk = Desk(store)
     await desk.take(written("/new", 1, 1))
 
     with locked(own_postgres_url, "SELECT * FROM games FOR UPDATE"), contextlib.suppress(StoreDown):
         await desk.take(written("🍎🍌🍇🍓🍒🍍", 2, 2))
-    await desk.take(written("🍎🍌🍇🍓🍒🍍", 2, 2))  # unconfirmed, so Telegram sends it again
+    await desk.take(written("🍎🍌🍇🍓🍒🍍", 2, 2))  # unacknowledged, so Telegram resends it
 
     try:
         assert await rows(store, schema.poison) == []
@@ -94,7 +94,7 @@ async def test_a_statement_the_server_cancels_makes_no_update_poison(own_postgre
 
 
 async def test_a_statement_that_fails_shows_no_secret(own_postgres_url):  # noqa: F811
-    # given: a cracked game whose ending cannot be written
+    # The game is won, but a table lock prevents writing its ending.
     store = open_store(own_postgres_url + IMPATIENT)
     table = await seat(store)
     await table.score(await table.guess(SECRET))
@@ -108,7 +108,7 @@ async def test_a_statement_that_fails_shows_no_secret(own_postgres_url):  # noqa
     finally:
         await store.aclose()
 
-    # then: what a traceback in the log would say
+    # The traceback as it would appear in the log.
     said = "".join(traceback.format_exception(caught.value))
     assert not any(shown in said for shown in (SECRET, ", ".join(f'"{symbol}"' for symbol in SECRET), NONCE))
 
@@ -133,7 +133,7 @@ async def test_a_failed_mark_is_written_later(store):
 
     bursts.add(items)
 
-    # then: written, or the part says that it failed; never silence
+    # The guesses must be marked, or the task must fail; it must not drop them silently.
     async def marked() -> bool:
         return running.done() or all(row.enqueued_at for row in await rows(store, schema.guesses))
 
@@ -150,7 +150,7 @@ async def test_a_process_stops_in_time_while_somebody_else_holds_the_sqlite_file
     await runs(process)
     other = sqlite3.connect(make_url(small.database_url).database, isolation_level=None)
     other.execute("BEGIN IMMEDIATE")
-    await asyncio.sleep(1.5)  # the sweep, every half second, waits for its turn
+    await asyncio.sleep(1.5)  # the sweep runs every half second, so it is now blocked on the lock
 
     try:
         code = await asyncio.to_thread(process.stop, 10)
@@ -176,7 +176,7 @@ async def test_a_process_stops_in_time_while_a_server_listens_and_says_nothing(
         process = small.start(verb)
         await runs(process)
         proxy.half_open()
-        await asyncio.sleep(1.5)  # the sweep, every half second, waits for an answer
+        await asyncio.sleep(1.5)  # the sweep runs every half second, so it is now waiting for a reply
 
         code = await asyncio.to_thread(process.stop, 10)
 
@@ -255,7 +255,7 @@ async def test_a_commit_whose_answer_was_lost_is_told_of_when_the_batch_comes_ag
 
     store.transact = lost
     guess = written("🍎🍌🍇🍓🍒🍍", 2, 2)
-    with contextlib.suppress(trouble):  # what is no outage is tried again at once
+    with contextlib.suppress(trouble):  # an error other than an outage is retried at once
         await desk.take(guess)
 
     await desk.take(guess)

@@ -1,4 +1,4 @@
-"""What a process loads that it does not need, it loads at every start; and what Linux alone has, it does without."""
+"""Each entry point imports only the libraries that it needs, and nothing that exists only on Linux."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Several bots with one token: together they keep Telegram's limits, which belong to the token."""
+"""Several bots with one token share Telegram's rate limits, which apply per token."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ BOTS = 4
 async def test_four_bots_are_never_told_to_wait(
     starts_processes, short_folder, own_postgres_url, valkey_url, queue
 ):
-    # given: a Telegram that answers 429 beyond its limits; one bot polls, the others stand by and send as well
+    # This Telegram answers 429 beyond its limits. One bot polls; the others are on standby but also send.
     names = {"GUESS_QUEUE": queue, "NOTIFY_QUEUE": f"{queue}.notify", "ACTS_PER_SECOND": "0"}
     deployment = Deployment(short_folder, own_postgres_url, valkey_url, names)
     try:
@@ -22,7 +22,7 @@ async def test_four_bots_are_never_told_to_wait(
         for _ in range(BOTS):
             deployment.start("bot")
 
-        # when: each asks three times, and two of them in a group as well
+        # Each player sends /ping three times, and two of them also do so in a group.
         members = {"title": "Fruit", "members": [each.id for each in people[:2]]}
         group = (await deployment.control("POST", "groups", members))["id"]
         for n in range(3):

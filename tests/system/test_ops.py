@@ -1,4 +1,4 @@
-"""What an operator sees of real processes: who works, who stands by and why, which server is away."""
+"""The readiness and metrics endpoints of real processes, including during outages."""
 
 from __future__ import annotations
 
@@ -38,7 +38,6 @@ async def test_a_bot_and_a_worker_say_how_each_of_their_parts_is(watched):
 
 
 async def test_what_became_of_a_guess_can_be_counted_and_nothing_of_it_read(watched):
-    # given: a game over the webhook
     port = free_port()
     watched.settings |= {
         "WEBHOOK_URL": f"http://127.0.0.1:{port}/telegram/4f6b",
@@ -75,12 +74,12 @@ async def test_what_became_of_a_guess_can_be_counted_and_nothing_of_it_read(watc
     assert of_worker[f"emq_jobs_finished_total{{completed,{queue}}}"] == 1
     assert of_worker["process_resident_memory_bytes"] > 10_000_000
 
-    # and: the console reads the same
+    # The console reads the same values.
     report = await ask_process("127.0.0.1", urlsplit(bot.url).port)
     assert ("updates", "webhook set", "", True) in report.parts
     assert ("enqueued", 1) in report.verdicts
 
-    # and: no secret in it
+    # No endpoint reveals a secret.
     store = open_store(watched.database_url)
     [game] = await rows(store, games)
     await store.aclose()
@@ -108,7 +107,6 @@ async def test_a_database_that_is_away_is_told_until_it_is_back(watched, own_pos
         assert figures["codemojex_ready{database}"] == 0
         assert "codemojex_guesses_unscored" not in figures
 
-        # and when
         await line.start()
         await process.waits_for(200, "database", "answers")
         assert (await process.figures())["codemojex_database_outages_total"] > 0
@@ -126,14 +124,13 @@ async def test_a_queue_that_is_away_is_told_until_it_is_back(watched, short_fold
         server.kill() if trouble == "killed" else server.pause()
         away = await process.waits_for(503, "queue", "does not answer")
 
-        # then: at once, however long the server is silent, and however many ask
+        # /ready answers without waiting for the server, even to concurrent requests.
         answers = await asyncio.gather(*(process.ready() for _ in range(20)))
         assert {answer.status for answer in answers} == {503}
         assert away.reason("queue")
         assert away.of("database") == (True, "answers")
         assert (await process.figures())["codemojex_ready{queue}"] == 0
 
-        # and when
         server.restart() if trouble == "killed" else server.resume()
         await process.waits_for(200, "queue", "answers")
     finally:

@@ -1,4 +1,4 @@
-"""A paused player: guesses are admitted and wait, nothing counts as lost, and everything goes on afterwards."""
+"""A paused player's guesses are admitted and wait, are not treated as lost, and are scored after resuming."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ LATER = T0 + timedelta(hours=1)
 
 
 async def put(table: Table, lanes: GuessLanes, *people: object) -> list[str]:
-    """Admit a guess of each of ``people`` and put it into the queue; the verdicts."""
+    """Admit and enqueue one guess for each of ``people``, and return the verdicts."""
     fresh = WRONG[len(await table.guesses()) :]
     items = [(await table.guess(six, person)).item for person, six in zip(people, fresh, strict=False)]  # type: ignore[arg-type]
     verdicts = await lanes.enqueue_many(items)
@@ -39,7 +39,7 @@ async def put(table: Table, lanes: GuessLanes, *people: object) -> list[str]:
 
 
 async def scored(table: Table) -> list[int]:
-    """Whose guesses have their score, in the order of admission."""
+    """Return the player id of each scored guess, in admission order."""
     return [row.player_id for row in await table.guesses() if row.scored_at is not None]
 
 
@@ -72,7 +72,6 @@ async def test_guesses_of_a_paused_player_are_admitted_and_wait_while_others_go_
         await until(others, "Bo's guesses have their score")
         assert await lanes.waiting(ADA.id) == 2
 
-        # and when
         assert await lanes.resume(ADA.id)
 
         async def everybody() -> bool:
@@ -85,7 +84,7 @@ async def test_guesses_of_a_paused_player_are_admitted_and_wait_while_others_go_
 async def test_the_sweep_leaves_a_paused_player_alone_and_sends_again_what_was_lost_once_they_are_resumed(
     store: Store, valkey_url: str, queue: str
 ) -> None:
-    # given: a guess in the queue of a paused player, and a queue that then forgets its jobs
+    # Ada is paused, both players have a queued guess, and then the queue loses its jobs.
     table = await group(store)
     async with await emq.connect(valkey_url) as conn:
         lanes = GuessLanes(conn, queue)
@@ -98,12 +97,11 @@ async def test_the_sweep_leaves_a_paused_player_alone_and_sends_again_what_was_l
 
         await sweeper.once()
 
-        # then: Bo's guess is back, Ada's has not even been sent
+        # Only Bo's guess is enqueued again.
         assert sweeper.counts.requeued == 1
         assert [row.enqueued_at for row in await table.guesses()] == [stamps[0], table.at(60)]
         assert (await lanes.waiting(ADA.id), await lanes.waiting(BO.id)) == (0, 1)
 
-        # and when
         await lanes.resume(ADA.id)
         await sweeper.once()
 
@@ -112,7 +110,7 @@ async def test_the_sweep_leaves_a_paused_player_alone_and_sends_again_what_was_l
 
 
 class Idle(Reconciler):
-    """Mends nothing."""
+    """A reconciler that repairs nothing."""
 
     def __init__(self) -> None:
         pass
@@ -128,7 +126,7 @@ class Idle(Reconciler):
 
 
 class Away(GuessLanes):
-    """The lanes of a queue that does not answer."""
+    """Guess lanes on an unreachable queue server."""
 
     def __init__(self) -> None:
         pass
@@ -138,7 +136,7 @@ class Away(GuessLanes):
 
 
 async def test_games_end_while_the_queue_does_not_answer(store: Store) -> None:
-    # given: a crack that nobody settled, and a guess in another game that seems lost
+    # One game is won but not settled, and another has a guess that appears lost.
     table = await group(store)
     await table.score(await table.guess(SECRET))
     lost = await seat(store, (BO,))
@@ -155,7 +153,7 @@ async def test_games_end_while_the_queue_does_not_answer(store: Store) -> None:
 async def test_the_audit_and_the_doctor_tell_a_paused_player_from_a_lost_guess(
     store: Store, database_url: str, valkey_url: str, queue: str, short_folder
 ) -> None:
-    # given: both wait for an hour, one of them on purpose
+    # Both guesses have waited for an hour, but Ada is paused.
     table = await group(store)
     settings = Settings(
         database_url=database_url, redis_url=valkey_url, guess_queue=queue, codemojex_home=short_folder
@@ -173,7 +171,7 @@ async def test_the_audit_and_the_doctor_tell_a_paused_player_from_a_lost_guess(
         assert finding.seen == f"1 ({ADA.id}); waiting guesses: 1"
         assert "codemojex player resume" in finding.cure
 
-    # and nobody to be asked is nobody paused
+    # If the queue is unreachable, no player counts as paused.
     nowhere = settings.model_copy(update={"redis_url": "redis://127.0.0.1:1"})
     [late] = [bad for bad in (await examine(store, nowhere, LATER)).violations if "not_scored" in bad.name]
     assert late.count == 2

@@ -1,4 +1,4 @@
-"""`codemojex play` with piped input: a round of the real thing, from lines to lines."""
+"""`codemojex play` with piped input, end to end."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ def test_what_was_played_is_there_the_next_time(short_folder):
 
 
 def test_letters_are_those_of_the_game_that_guesses_go_to(short_folder):
-    # given: a game with other symbols than the puzzle of the day has, today or just after midnight
+    # Choose a theme that differs from the daily's, both today and after midnight.
     now = datetime.now(UTC)
     daily = {theme_of(local_day(now + timedelta(days=days), "UTC")) for days in (0, 1)}
     own = next(theme for theme in THEMES if theme not in daily)
@@ -65,7 +65,7 @@ def test_letters_are_those_of_the_game_that_guesses_go_to(short_folder):
         stdin=f"/new normal {own}\n/daily\nabcde\nabcdef\n/leave\nabcdef\n",
     )
 
-    # then: letters are symbols of the one, which has five places or on some days six, then of the other
+    # The letters select the daily's symbols (five, or six on some days), and after /leave those of the solo game.
     assert run.returncode == 0, run.stderr
     assert "This game doesn't use" not in run.stdout
     assert run.stdout.count("  🟢") == 2
@@ -84,7 +84,7 @@ def test_pins_take_letters_and_the_rest_of_a_guess_does_as_well(short_folder):
     lines = ["/new", "/pin 1 a", "/pin 2 banana", "cdfe"]
     run = codemojex_here(*CLASSIC, "--ephemeral", home=short_folder, stdin="\n".join(lines))
 
-    # then: the card of the game is not told again for each pin
+    # The card is not printed again for each pin.
     assert run.returncode == 0, run.stderr
     assert "🍎🍌🍇🍓🍍🍒 ▰▰▰▰▱ 560" in run.stdout
     assert run.stdout.count("Crack the code") == 1
@@ -129,7 +129,7 @@ def test_who_comes_back_is_told_how_the_game_stands(short_folder):
     first = codemojex_here(*CLASSIC, home=short_folder, stdin=f"/new\n{NEAR}\n/pin 3 c\n")
     assert first.returncode == 0, first.stderr
 
-    # when: a terminal that can only print lines, which is closed at once
+    # Resume in a dumb terminal, and exit at the first prompt.
     master, slave = pty.openpty()
     with subprocess.Popen(
         [sys.executable, "-m", "codemojex.cli.main", "play", "--secret", SECRET],
@@ -165,7 +165,7 @@ def test_bad_input_gets_a_short_answer_and_costs_nothing(short_folder):
     lines = ["/new", *bad, NEAR]
     run = codemojex_here(*CLASSIC, "--ephemeral", home=short_folder, stdin="\n".join(lines))
 
-    # then: the good guess after them is the first of twelve
+    # The valid guess at the end is the first of twelve.
     assert run.returncode == 0, run.stderr
     assert [answer for answer in bad.values() if answer not in run.stdout] == []
     assert "560/600" in run.stdout

@@ -1,4 +1,4 @@
-"""How `codemojex play` ends when something ends it: one sentence, an exit code, no traceback."""
+"""`codemojex play` exits with a one-line message and an exit code, never a traceback."""
 
 from __future__ import annotations
 

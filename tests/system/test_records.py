@@ -1,4 +1,4 @@
-"""What an operator asks of single games, guesses and people, and puts right."""
+"""The commands with which an operator inspects and repairs individual games, guesses and players."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from tests.play.makers import ADA, SECRET, T0, seat
 
 
 async def test_an_operator_follows_a_guess_and_puts_single_things_right(sqlite_url, short_folder):
-    # given: a game with a guess that has its score, and an update that could not be handled
+    # A game with a scored guess, and a quarantined update.
     store = open_store(sqlite_url)
     table = await seat(store)
     guess = await table.guess(update_id=77)
@@ -54,7 +54,6 @@ async def test_an_operator_follows_a_guess_and_puts_single_things_right(sqlite_u
 
 
 async def test_an_operator_speaks_to_everybody_and_has_updates_wait(sqlite_url, short_folder):
-    # given: a player
     store = open_store(sqlite_url)
     await seat(store)
     await store.aclose()
@@ -67,7 +66,7 @@ async def test_an_operator_speaks_to_everybody_and_has_updates_wait(sqlite_url, 
         assert done.returncode == code, done
         return done.stdout + done.stderr
 
-    # then: words are read as they were written, and there have to be some
+    # The text is sent literally, and must not be empty.
     assert "1 player (en):\n📣 1 < 2 & <b>" in await ask("broadcast", "--dry-run", "1 < 2 & <b>")
     for nothing in ((" ",), ("--dry-run",), ("--ru", "Привет")):
         assert "must not be empty" in await ask("broadcast", *nothing, code=1)
@@ -80,7 +79,7 @@ async def test_an_operator_speaks_to_everybody_and_has_updates_wait(sqlite_url, 
         assert "on since" in await ask(*words, code=int(words == ("doctor",)))
     assert "process the held messages" in await ask("maintenance", "off")
 
-    # then: a slip is noticed
+    # Banning an unknown id prints a warning.
     assert "has not written" not in await ask("player", "ban", str(ADA.id))
     assert "codemojex player unban 123" in await ask("player", "ban", "123")
     assert "players banned                     1\n" in await ask("stats")

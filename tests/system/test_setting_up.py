@@ -1,4 +1,4 @@
-"""From nothing but a token to a bot that can start, `codemojex init`, and to its webhook, `codemojex webhook`."""
+"""Setting up a bot from a token: `codemojex init` and `codemojex webhook`."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ SECRET = "whatTelegramRepeats"
 
 @pytest.fixture
 async def init(short_folder):
-    """`codemojex init` in a folder of its own, beside a Telegram that knows one token."""
+    """A valid token, and a function that runs `codemojex init` in an empty folder against a local Telegram."""
     async with LocalTelegram() as telegram:
         run = partial(codemojex_here, "init", home=short_folder, TELEGRAM_API_URL=telegram.url)
         yield telegram.token, lambda *words, **more: asyncio.to_thread(partial(run, *words), **more)
@@ -34,7 +34,7 @@ async def test_a_token_is_all_it_takes(init, short_folder):
 
     refused = await run(stdin=f"{token}\n", GUESS_QUEUE="cm two")
 
-    # then: a setting that cannot work is told before anything is written
+    # An invalid setting is reported before anything is written.
     file = short_folder / ".env"
     assert refused.returncode == 1
     assert "GUESS_QUEUE" in refused.stderr
@@ -154,12 +154,12 @@ async def test_init_refuses_an_oversized_token(init):
     assert "at most 1,024" in (await run(stdin="1:" + "x" * 2_000)).stderr
 
 
-HOOK = "http://127.0.0.1:9/hook"  # nobody listens there
+HOOK = "http://127.0.0.1:9/hook"  # nothing listens on this port
 
 
 async def test_an_operator_sets_looks_at_and_deletes_the_webhook(short_folder):
     async with LocalTelegram() as telegram:
-        # given: an update that waits
+        # Leave one update pending.
         await telegram.person("Ada").start()
         here = {"home": short_folder, "TELEGRAM_API_URL": telegram.url, "TELEGRAM_TOKEN": telegram.token}
 
@@ -169,7 +169,7 @@ async def test_an_operator_sets_looks_at_and_deletes_the_webhook(short_folder):
             assert SECRET not in done.stdout + done.stderr
             return done.stdout + done.stderr
 
-        # then: what cannot be has its cure
+        # Each error names its fix.
         assert "WEBHOOK_URL is not set" in await ask("set", code=1)
         assert "WEBHOOK_SECRET" in await ask("set", code=1, WEBHOOK_URL=HOOK)
         assert "@BotFather" in await ask("info", code=1, TELEGRAM_TOKEN=OTHER)

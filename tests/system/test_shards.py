@@ -1,4 +1,4 @@
-"""Guesses of different games wait in different queues, on different primaries of a cluster."""
+"""Games are sharded across several guess queues, on different primaries of a cluster."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def test_each_of_as_many_equal_primaries_has_one_shard(queue: str) -> None:
 async def test_the_number_of_shards_changes_while_guesses_wait(
     store: Store, valkey_url: str, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    # given: Ada is paused, and guesses of three games wait in three shards
+    # Ada is paused, and the guesses of three games are queued in three shards.
     tables = [await seat(store, (person,)) for person in (ADA, BO, CY)]
     async with await emq.connect(valkey_url) as conn:
         one, three = GuessLanes(conn, queue), GuessLanes(conn, queue, 3)
@@ -44,7 +44,7 @@ async def test_the_number_of_shards_changes_while_guesses_wait(
             await three.enqueue_many(jobs)
         assert [(await shard.counts()).waiting for shard in three.queues] == [2, 2, 2]
 
-        # when: a process that knows of one shard works
+        # A process that is configured for one shard discovers the others.
         await one.look()
         assert (len(one.queues), await one.waiting(ADA.id)) == (3, 2)
 
@@ -59,7 +59,7 @@ async def test_the_number_of_shards_changes_while_guesses_wait(
             await one.resume(ADA.id)
             await until(lambda: scored(0, 0, 0), "Ada's have theirs, too")
 
-        # and a shard that nobody sends to is forgotten when it is empty
+        # An empty shard that no process uses is dropped.
         monkeypatch.setattr(guess_lanes, "_UNUSED_S", -1)
         await one.drop_unused()
         await one.look()
@@ -67,7 +67,7 @@ async def test_the_number_of_shards_changes_while_guesses_wait(
 
 
 async def test_a_flood_in_one_shard_delays_no_other(store: Store, valkey_url: str, queue: str) -> None:
-    # given: forty guesses of Ada's wait in one shard, and one of Bo's in another
+    # Ada has forty guesses in one shard, and Bo has one in another.
     ada, bo = [await seat(store, (person,), limits=_many()) for person in (ADA, BO)]
     jobs = [receipt.item for receipt in await ada.admit(*((six, ADA) for six in WRONG[:40]))]
     told: list[int] = []
@@ -84,7 +84,7 @@ async def test_a_flood_in_one_shard_delays_no_other(store: Store, valkey_url: st
         async with running(worker):
             await until(everybody, "all have their score")
 
-    # then: not behind the flood; how far within it, two workers do not agree upon
+    # Bo's guess is not last. Its exact position depends on a race between the shards' workers.
     assert told.index(BO.id) < len(told) - 1
 
 
@@ -95,7 +95,6 @@ async def test_games_are_spread_over_the_primaries_of_a_cluster_and_outlive_ever
         names = {"GUESS_QUEUE": queue, "NOTIFY_QUEUE": f"{queue}.notify", "GUESSES_PER_SECOND": "0"}
         deployment = Deployment(short_folder, sqlite_url, cluster.url, names | {"GUESS_SHARDS": "3"})
         try:
-            # given: three people with a game each
             await deployment.start_telegram()
             roles = (("bot", "--no-notifier"), ("worker",), ("notifier",))
             running = [deployment.start(*role) for role in roles]
@@ -104,7 +103,7 @@ async def test_games_are_spread_over_the_primaries_of_a_cluster_and_outlive_ever
                 await person.send("/new hard classic")
                 await person.hears("Crack the code")
 
-            # when: every process dies in the middle of their guesses
+            # Kill and restart every process partway through the guesses.
             for guess in GUESSES:
                 for person in people:
                     await person.send(guess)

@@ -1,4 +1,4 @@
-"""A bot that Telegram posts to, in real processes: killed before it has committed, it is posted to again."""
+"""A webhook bot in real processes: if it is killed before a commit, Telegram resends the update."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ GUESS = "🍎🍌🍇🍓🍒🍍"
 
 
 def with_webhook(deployment: Deployment) -> None:
-    """Have bots of this deployment listen for posts."""
+    """Configure the deployment's bots to use a webhook."""
     port = free_port()
     deployment.settings |= {
         "WEBHOOK_URL": f"http://127.0.0.1:{port}/telegram/4f6b",
@@ -27,7 +27,7 @@ def with_webhook(deployment: Deployment) -> None:
 
 @contextlib.contextmanager
 def locked(url: str) -> Iterator[None]:
-    """Nobody commits the mark of an update meanwhile."""
+    """Hold a lock that prevents any update from being committed during the block."""
     address = make_url(url)
     if address.get_backend_name() == "sqlite":
         with contextlib.closing(sqlite3.connect(str(address.database), isolation_level=None)) as file:
@@ -49,7 +49,6 @@ async def told(deployment: Deployment, guesses: int) -> bool:
 
 
 async def test_a_bot_killed_before_it_has_committed_gets_the_update_again(deployment):
-    # given: a game over the webhook
     with_webhook(deployment)
     deployment.start("worker")
     bot = deployment.start("bot")
@@ -58,10 +57,10 @@ async def test_a_bot_killed_before_it_has_committed_gets_the_update_again(deploy
     await ada.hears("Crack the code")
     await until(lambda: told(deployment, 0), "everything so far is confirmed")
 
-    # when: the commit waits for the database, and the bot is killed meanwhile
+    # Kill the bot while its commit is blocked.
     with locked(deployment.database_url):
         await ada.send(GUESS)
-        await asyncio.sleep(0.5)  # the post is on its way, or in hand: either must be safe
+        await asyncio.sleep(0.5)  # the request may or may not have reached the bot; both must be safe
         assert await deployment.pending() == 1
         bot.kill()
     deployment.start("bot")
@@ -92,7 +91,7 @@ async def test_what_is_posted_while_the_database_is_locked_is_confirmed_once_it_
 
 @on_sqlite
 async def test_a_bot_that_polls_takes_an_earlier_webhook_away_and_loses_nothing(deployment):
-    # given: a webhook whose process has left
+    # A stopped bot leaves its webhook registered.
     with_webhook(deployment)
     before = deployment.start("bot")
     ada = await deployment.person("Ada")

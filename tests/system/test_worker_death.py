@@ -1,4 +1,4 @@
-"""A scoring worker dies or sleeps with guesses in hand: another one finishes, each guess is scored once."""
+"""If a worker dies or stalls with guesses in flight, another finishes them, and each guess is scored once."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ PEOPLE, EACH = 8, 5
 
 @pytest.fixture
 async def waiting(deployment: Deployment) -> list[Someone]:
-    """Forty guesses that wait in the queue; no worker runs."""
+    """The players, with forty guesses in the queue and no worker running."""
     deployment.settings |= {"WORKER_LEASE_MS": "3000", "GUESSES_PER_SECOND": "0", "SWEEP_AFTER_SECONDS": "60"}
     deployment.start("bot")
     people = [await deployment.person(f"P{n}") for n in range(PEOPLE)]
@@ -40,13 +40,13 @@ async def waiting(deployment: Deployment) -> list[Someone]:
 
 @asynccontextmanager
 async def scores_held_up(deployment: Deployment) -> AsyncIterator[None]:
-    """No transaction can write a score meanwhile: whoever claimed guesses holds them in mid-batch."""
+    """Block all score writes, so that a worker that claims guesses stalls in mid-batch."""
     store = open_store(deployment.database_url)
     held, done = asyncio.Event(), asyncio.Event()
 
     def hold(tx):
         if deployment.database_url.startswith("postgresql"):
-            # Idle in its transaction for as long as a worker takes to start, which the store would not allow.
+            # This transaction idles for as long as a worker takes to start, which exceeds the store's timeout.
             tx.execute(text("SET LOCAL idle_in_transaction_session_timeout = 0"))
         tx.execute(select(schema.guesses.c.id).with_for_update())
         held.set()
@@ -68,7 +68,7 @@ async def in_hand(deployment: Deployment) -> int:
 
 
 async def test_a_worker_killed_in_mid_batch_leaves_its_guesses_to_another(deployment, waiting):
-    # given: a worker that has claimed and cannot write yet
+    # The first worker claims guesses but cannot write their scores.
     async with scores_held_up(deployment):
         first = deployment.start("worker")
         await until(lambda: _some(deployment), "the first worker has guesses in hand")
@@ -83,7 +83,7 @@ async def test_a_worker_killed_in_mid_batch_leaves_its_guesses_to_another(deploy
 
 
 async def test_a_worker_that_slept_past_its_lease_writes_nothing_for_what_another_took(deployment, waiting):
-    # given: a worker that fell asleep in mid-batch
+    # Suspend a worker in mid-batch.
     async with scores_held_up(deployment):
         sleeper = deployment.start("worker")
         await until(lambda: _some(deployment), "the sleeper has guesses in hand")
