@@ -11,25 +11,25 @@ from __future__ import annotations
 SCENARIOS: dict[str, tuple[str, ...]] = {
     # -- one job ---------------------------------------------------------------------------------
     "The version on the server is the connector's.": (
-        "conformance/fence: the first connection claims the version and later ones verify it",
+        "conformance/fence: first connection sets the version and later ones verify it",
     ),
     "A fresh row has its state, its attempts and its payload, and nothing else.": (
         "conformance/enqueue: a job is written with exactly its three fields",
     ),
     "A second enqueue says duplicate and changes nothing.": (
-        "conformance/enqueue: a known id is a duplicate in whatever state",
+        "conformance/enqueue: enqueue returns duplicate for a known id in any state",
     ),
     "An id of another kind is refused and leaves no row.": (
-        "conformance/enqueue: an id that is no job id is refused at its place and touches nothing",
-        "conformance/enqueue: the scripts refuse another kind themselves",
+        "conformance/enqueue: enqueue many refuses only the items with an invalid id",
+        "conformance/enqueue: enqueue and schedule scripts reject non job ids",
     ),
     "What waits is in the order of minting.": ("conformance/enqueue: a burst of thousands keeps its order",),
     "A claim hands out token 1, the payload and the state active.": (
-        "conformance/claim: a claim is the oldest job with token 1 and a lease",
+        "conformance/claim: claim returns the oldest job with token 1 and a lease",
     ),
     "A wrong token is refused and the right one completes, also after the scripts were flushed.": (
-        "conformance/settle: a token that is not the fence settles nothing",
-        "conformance/burst_trouble: a flushed script inside a burst is healed for the items that missed it",
+        "conformance/settle: stale token cannot settle a job",
+        "conformance/burst_trouble: enqueue many reloads a flushed script",
     ),
     "A completed job has no row and is in flight no more.": (
         "conformance/settle: a completed job is gone from everywhere and counted",
@@ -39,82 +39,82 @@ SCENARIOS: dict[str, tuple[str, ...]] = {
     ),
     "A job is dead at the cap and can be browsed in the order of minting.": (
         "conformance/settle: a job is dead at its last attempt and not before",
-        "control/dead_letters: the dead are browsed by pages in mint order",
+        "control/dead_letters: dead letters are paged in id order",
     ),
     "A lapsed lease is reaped and the job is claimed under token 2.": (
-        "conformance/moving: a lapsed lease is reaped counted and wakes a worker",
+        "conformance/moving: reap requeues an expired lease counts it and wakes a worker",
         "conformance/claim: each claim of a job has the next token",
     ),
     "A job for later is hidden from claims until it is promoted.": (
-        "conformance/enqueue: a job for later is scheduled and known",
+        "conformance/enqueue: enqueue in and enqueue at schedule the job and reserve its id",
         "conformance/moving: scheduled jobs are promoted when due and not before",
     ),
     "A poisoned job dies at its last attempt with the last error, waiting longer each time.": (
         "runtime/worker: a job that always fails is dead after its last attempt",
-        "runtime/worker: failures wait longer each time up to a cap",
+        "runtime/worker: exponential backoff doubles up to its cap",
     ),
     "An extended lease outlives its first deadline; stale and gone ones say so.": (
-        "conformance/extend: one lease is extended or answers with an error of its own",
+        "conformance/extend: extend lock extends an active lease and raises for other states",
     ),
     "A batch of extensions returns exactly the stale and the gone.": (
-        "conformance/extend: the batch collects what it could not extend",
+        "conformance/extend: extend locks returns the ids it could not extend",
     ),
     "Lapses count: the first brings a job back, the last one lets it die.": (
-        "runtime/worker: a job whose leases lapsed too often is dead without being handed out",
-        "conformance/worker: lapsed leases count towards the attempts",
+        "runtime/worker: job that used its attempts on expired leases dies without running",
+        "conformance/worker: expired leases count towards the attempts",
     ),
     # -- lanes -----------------------------------------------------------------------------------
     "Two lanes are served a, b, a, b.": (
-        "conformance/lane_claim: two lanes are served by turns the oldest of each first",
+        "conformance/lane_claim: lanes are served round robin oldest job first",
     ),
     "A paused lane is skipped, keeps its backlog, and is served once resumed.": (
-        "conformance/steering: a parked lane is skipped and keeps its backlog",
+        "conformance/steering: paused lane is skipped and keeps its backlog",
     ),
     "A limit of one holds back the second claim until a completion.": (
-        "conformance/steering: a limit lets so many out and the next when one is settled",
+        "conformance/steering: lane limit caps jobs in flight until one is settled",
         "conformance/steering: a limit of one keeps the order of a lane",
     ),
-    "Lanes tell their depth.": ("conformance/steering: depths tell of every lane that has work",),
+    "Lanes tell their depth.": ("conformance/steering: depths reports every lane with pending jobs",),
     "A lapsed job returns to its lane.": (
-        "conformance/lane_settle: a lapsed job returns to its lane and its late holder may still settle it",
-        "conformance/lanes_books: a reaped job returns to its lane and the lane to the rota",
+        "conformance/lane_settle: reaped job returns to its lane and its holder can still complete it",
+        "conformance/lanes_books: reap returns the job to its lane and the lane to the ring",
     ),
     "A job that is reassigned waits in its new lane, once, and is counted there when claimed.": (
         "conformance/steering: a waiting job moves to another lane and is counted there",
     ),
     "A drained lane is gone with rows, logs and its place in the rota; its neighbours stay.": (
-        "conformance/steering: a drained lane is gone with rows and logs and touches nothing else",
+        "conformance/steering: lane drain deletes only its pending rows and logs",
     ),
     "Reaping one group recovers that group alone.": (
-        "conformance/steering: only the named group is reaped however many others lapsed before",
+        "conformance/steering: reap group reaps only the named group",
     ),
     "Weights of 3:1 give that, and the light lane is served.": (
-        "lanes/fairness: weights of three to one hold over 10 000",
-        "conformance/lane_claim: weights hold whatever the size of a claim",
+        "lanes/fairness: three to one weights hold over 10 000 claims",
+        "conformance/lane_claim: weights apply for any claim size",
     ),
     "Light lanes are served within nine turns beside heavy ones, and all drain.": (
-        "lanes/fairness: light lanes appear within nine turns and all drain",
+        "lanes/fairness: light lanes are served within ten claims of a heavy one and all drain",
     ),
     # -- batches ---------------------------------------------------------------------------------
     "A batch claim takes exactly n, the oldest, under token 1 and one deadline.": (
-        "conformance/claim: a batch is the oldest in order under one deadline",
+        "conformance/claim: claim batch returns the oldest jobs in order with one deadline",
     ),
     "A short, an empty and a paused queue are no errors.": (
-        "conformance/claim: an empty queue hands out nothing",
-        "conformance/claim: a paused queue hands out nothing and takes in everything",
+        "conformance/claim: claim returns nothing from an empty queue",
+        "conformance/claim: paused queue accepts jobs but refuses claims",
     ),
     "Of a batch one is retried and the others complete; it alone comes back, under token 2.": (
-        "runtime/worker: a batch handler decides job by job",
+        "runtime/worker: batch handler returns an outcome per job",
     ),
     "A batch whose handler forgets one of its jobs settles the others.": (
-        "runtime/worker_handlers: a value of its own beside outcomes means done as well",
-        "runtime/worker_handlers: an id that was not given is refused and silence about a job means nothing then",
+        "runtime/worker_handlers: non outcome value in a batch result completes its job",
+        "runtime/worker_handlers: unknown id in a batch result retries the unmentioned jobs",
     ),
     "A batch can be of one lane, under one deadline.": (
-        "conformance/lane_claim: a turn is as many jobs as the weight all of one lane",
+        "conformance/lane_claim: claim turn returns up to weight jobs from one lane",
     ),
     "A batch from lanes respects limits: three of eight, none, then one after a completion.": (
-        "conformance/steering: a limit lets so many out and the next when one is settled",
+        "conformance/steering: lane limit caps jobs in flight until one is settled",
     ),
     "A batch from lanes serves the light ones early.": (
         "conformance/lane_claim: a batch serves many lanes under one deadline",
@@ -124,131 +124,131 @@ SCENARIOS: dict[str, tuple[str, ...]] = {
         "conformance/lane_settle: a delayed job frees its lane and keeps its attempts",
     ),
     "The token of a job that was given back opens nothing.": (
-        "conformance/lane_settle: a token spent on a delay opens nothing",
+        "conformance/lane_settle: token is invalid after a delay",
     ),
     # -- flows -----------------------------------------------------------------------------------
     "A parent is held until its last child has ended, and then waits; a second completion counts for nothing.": (
-        "conformance/flows: a parent waits for all its children and reads what they came to",
+        "conformance/flows: parent waits for all children and reads their results",
         "conformance/flows: a late completion counts once",
     ),
     "What children came to is read by their ids.": (
-        "conformance/flows: a parent waits for all its children and reads what they came to",
-        "runtime/worker_flows: a parent reads what handlers returned alone and in batches",
+        "conformance/flows: parent waits for all children and reads their results",
+        "runtime/worker_flows: parent reads the results of single and batch handlers",
     ),
     "A child in another queue is in the outbox until it is delivered, and counts once.": (
-        "conformance/flows: a parent in another queue hears through the outbox and once",
+        "conformance/flows: cross queue result is delivered through the outbox and counted once",
     ),
     "A parent dies with its child, or goes on without it and reads why.": (
-        "conformance/flows: what a death means to the parent is said by the child",
+        "conformance/flows: child on death policy decides the outcome of the parent",
     ),
     "Many flows land together; one that cannot be is told, and the others land.": (
-        "conformance/flows: many flows have a verdict each",
+        "conformance/flows: flows enqueue many returns a verdict per flow",
     ),
     "A death goes up three levels, also between queues.": (
-        "conformance/flows: a death goes up from parent to parent",
+        "conformance/flows: child death propagates to all ancestors across queues",
     ),
     # -- control ---------------------------------------------------------------------------------
-    "Counts are the exact sizes.": (
-        "control/admin: counts are of every state lanes included in one round trip",
-    ),
+    "Counts are the exact sizes.": ("control/admin: counts covers every state and lane in one round trip",),
     "A job's state is read wherever it is; a row in no set is unknown.": (
-        "control/admin: the state of a job is where it is",
-        "control/admin: a row in no set is unknown and a parent of a flow waits",
+        "control/admin: state reports each job state",
+        "control/admin: state reports orphaned rows as unknown and parents as awaiting children",
     ),
     "Completions are counted from nought.": (
-        "control/admin: throughput is told by two looks at the counters",
+        "control/admin: throughput samples the counters and validates its interval",
     ),
     "A paused queue hands out nothing and keeps what waits.": (
-        "conformance/claim: a paused queue hands out nothing and takes in everything",
+        "conformance/claim: paused queue accepts jobs but refuses claims",
     ),
     "A drain removes what waits with its rows, and leaves what is in flight.": (
-        "control/admin: a drain removes what waits and nothing else",
+        "control/admin: drain removes only the requested waiting jobs",
     ),
     "An obliteration is refused before a pause and leaves no key at all, lanes included.": (
-        "control/admin: only a paused queue without jobs in flight is obliterated",
-        "control/admin: an obliteration leaves nothing whatever there was and touches no other queue",
+        "control/admin: obliterate requires a paused queue without active jobs",
+        "control/admin: obliterate deletes every key of the queue and no others",
     ),
     "A payload can be replaced; a missing job says gone.": (
-        "control/one_job: a payload is replaced and progress kept",
-        "control/one_job: every verb about a job that is gone says so and makes no row",
+        "control/one_job: update data and update progress change the row",
+        "control/one_job: job methods raise gone for a finished job and create no row",
     ),
-    "Progress is kept and told.": ("control/events: progress is told and a missing job tells nothing",),
+    "Progress is kept and told.": (
+        "control/events: update progress publishes an event only for an existing job",
+    ),
     "A log keeps its last lines in order.": ("control/one_job: a log keeps its last lines in order",),
     "A free job is removed with its deduplication key; one that is locked is not.": (
-        "control/one_job: a deduplication key goes with its job and with no other",
-        "control/one_job: a job that a foreign worker locked is not removed",
+        "control/one_job: remove frees a deduplication key only if the job holds it",
+        "control/one_job: remove refuses a job locked by another client",
     ),
     "A dead job waits again, its error cleared; a live one cannot be requeued.": (
-        "control/dead_letters: a requeued job waits in its lane with all its attempts before it",
-        "control/dead_letters: only the dead are requeued or removed here",
+        "control/dead_letters: requeued job returns to its lane with its attempts reset",
+        "control/dead_letters: requeue and remove accept only dead jobs",
     ),
     "A published event arrives, also after the listener's connection was killed.": (
         "control/events: a published event arrives with all its fields",
-        "control/events: a listener outlives cut connections",
+        "control/events: listener reconnects after a disconnect",
     ),
 }
 
 STRICTER: dict[str, tuple[str, ...]] = {
     "An unexpected reply inside a batch is that item's verdict.": (
-        "conformance/burst_trouble: a full server refuses new jobs and lets held ones go on",
-        "conformance/burst_trouble: a read only replica refuses each item for now",
+        "conformance/burst_trouble: out of memory server refuses new jobs but processes existing ones",
+        "conformance/burst_trouble: read only replica refuses each item as transient",
         "conformance/lane_enqueue: a key of the wrong type refuses its item and leaves no half written job",
     ),
     "Sent with an unknown outcome and never sent are different errors.": (
-        "core/sent_or_not: a cut after k of n keeps the verdicts that were read and a second burst converges",
-        "core/sent_or_not: a server that cannot be reached is not sent",
+        "core/sent_or_not: disconnect mid burst keeps the verdicts read and a resend completes it",
+        "core/sent_or_not: unreachable server raises not sent",
     ),
     "A job whose lease is lost is stopped and writes nothing.": (
-        "runtime/worker_handlers: a job whose lease is lost is stopped and nothing is settled for it",
-        "runtime/leases: an id in the failed list is lost once and the others go on",
+        "runtime/worker_handlers: lost lease cancels the handler and settles nothing",
+        "runtime/leases: failed extension reports the lease lost once and keeps the others",
     ),
     "An extension brings nothing back into flight.": (
-        "conformance/extend: a reaped lease is never brought back and its job can be claimed",
+        "conformance/extend: extend locks does not revive a reaped lease",
     ),
     "A settle needs its job in flight, or waiting after a reap.": (
-        "conformance/settle: a job that was settled otherwise is stale and leaves no ghost",
-        "conformance/settle: a holder whose lease was reaped may still settle while the job waits",
+        "conformance/settle: settling a scheduled or dead job raises stale",
+        "conformance/settle: holder can still settle a reaped job that is pending",
     ),
     "A waiting id without a row is dropped and counted, never served.": (
-        "conformance/ghosts: a member without a row is dropped counted and never served",
-        "conformance/lane_claim: members without a row are dropped and counted and never served",
+        "conformance/ghosts: claim drops and counts an id without a row",
+        "conformance/lane_claim: lane claim drops and counts ids without a row",
     ),
     "A pause is checked inside the claim.": (
-        "conformance/claim: a paused queue hands out nothing and takes in everything",
-        "conformance/lane_claim: a paused queue hands out nothing of its lanes",
+        "conformance/claim: paused queue accepts jobs but refuses claims",
+        "conformance/lane_claim: paused queue refuses lane claims",
     ),
     "One worker serves lanes and what is outside of them, reaps and promotes.": (
-        "conformance/worker: one worker serves lanes and what is outside of them",
-        "runtime/worker: a busy worker still reaps for the others",
+        "conformance/worker: one worker serves both lanes and pending",
+        "runtime/worker: busy worker still reaps expired leases",
         "runtime/worker: an idle worker reaps and promotes",
     ),
     "Completing and retrying a missing row both say gone.": (
-        "conformance/settle: a second completion finds it gone",
-        "control/one_job: every verb about a job that is gone says so and makes no row",
+        "conformance/settle: settling a completed job raises gone",
+        "control/one_job: job methods raise gone for a finished job and create no row",
     ),
     "Delay, removal and requeueing of lane jobs are counted and placed right.": (
         "conformance/lane_settle: a delayed job frees its lane and keeps its attempts",
-        "control/one_job: a job is removed from wherever it is and the books stay right",
-        "control/dead_letters: a requeued job does not slip past the limit or the pause of its lane",
-        "lanes/no_leak: after any operations the books are right and an echomq node can read them",
+        "control/one_job: remove deletes a job in any state and keeps the queue consistent",
+        "control/dead_letters: requeued job respects the limit and pause of its lane",
+        "lanes/no_leak: random operations keep the queue consistent and readable by echomq",
     ),
     "Lapsed leases are counted, and the cap is the number of attempts.": (
-        "conformance/moving: every lapse is counted",
-        "conformance/worker: lapsed leases count towards the attempts",
+        "conformance/moving: reap counts every expired lease",
+        "conformance/worker: expired leases count towards the attempts",
     ),
     "A plain enqueue wakes a parked worker.": (
-        "runtime/worker: a parked worker is woken by a plain enqueue",
-        "conformance/worker: a parked worker wakes on new work wherever it is",
+        "runtime/worker: idle worker is woken by an enqueue",
+        "conformance/worker: idle worker wakes for new work from any source",
     ),
     "A flow that is added again changes nothing but what is missing.": (
-        "conformance/flows: a flow sent again starts nothing anew",
-        "conformance/flows: what a producer did not get to send is added",
+        "conformance/flows: resending a flow restarts no child",
+        "conformance/flows: resending a partly written flow adds the missing children",
     ),
     "A parent without children, or with one twice, is refused.": (
-        "conformance/flows: many flows have a verdict each",
+        "conformance/flows: flows enqueue many returns a verdict per flow",
     ),
     "What cannot be delivered holds up nobody.": (
-        "conformance/flows: what cannot be delivered is set aside and holds up nobody",
+        "conformance/flows: undeliverable signals are quarantined and do not block the outbox",
     ),
-    "A queue's name is checked.": ("core/keyspace: any other queue name is refused",),
+    "A queue's name is checked.": ("core/keyspace: invalid queue name is refused",),
 }

@@ -67,7 +67,7 @@ class Mailer:
         return outcomes
 
 
-async def test_a_producer_and_workers(valkey_url: str, queue: str) -> None:
+async def test_producer_and_worker_apis_are_typed(valkey_url: str, queue: str) -> None:
     letters = [(emq.mint("JOB"), "one"), (emq.mint("JOB"), "two"), (emq.mint("JOB"), ""), ("JOB-what", "?")]
     mailer = Mailer()
     options = emq.WorkerOptions(concurrency=4, max_attempts=5, backoff=exponential(10, 1_000))
@@ -89,7 +89,7 @@ async def test_a_producer_and_workers(valkey_url: str, queue: str) -> None:
         assert await mail.dead_letters.purge(before=datetime.now(UTC) + timedelta(days=1)) == 1
 
 
-async def test_a_program_that_claims_by_itself(valkey_url: str, queue: str) -> None:
+async def test_manual_claim_api_is_typed(valkey_url: str, queue: str) -> None:
     conn = await emq.connect(valkey_url)
     try:
         lanes = conn.queue(queue).lanes
@@ -112,7 +112,7 @@ async def test_a_program_that_claims_by_itself(valkey_url: str, queue: str) -> N
         await conn.close()
 
 
-def test_a_program_without_an_event_loop(valkey_url: str, queue: str) -> None:
+def test_sync_producer_api_is_typed(valkey_url: str, queue: str) -> None:
     with emq.sync.Producer(valkey_url) as producer:
         mail = producer.queue(queue)
         assert mail.enqueue(emq.mint("JOB"), "a letter") is emq.ENQUEUED
@@ -126,7 +126,7 @@ async def greet(name: str, times: int = 1) -> str:
     return name * times
 
 
-async def test_a_task_is_a_function_here_and_a_job_there(valkey_url: str, queue: str) -> None:
+async def test_task_is_typed_as_a_function_and_as_a_job(valkey_url: str, queue: str) -> None:
     assert_type(await greet("Ada", times=2), str)
     async with emq.connect(valkey_url) as conn:
         greetings = conn.queue(queue)

@@ -11,9 +11,7 @@ from tests.emq.core.makers import Maker, ids, said
 from tests.servers import ServerProcess
 
 
-async def test_a_flushed_script_inside_a_burst_is_healed_for_the_items_that_missed_it(
-    own_server: ServerProcess, queue: str
-) -> None:
+async def test_enqueue_many_reloads_a_flushed_script(own_server: ServerProcess, queue: str) -> None:
     async with await emq.connect(own_server.url) as conn:
         jobs = emq.Jobs(conn, queue)
         await jobs.enqueue(emq.mint("JOB"), b"")
@@ -26,7 +24,7 @@ async def test_a_flushed_script_inside_a_burst_is_healed_for_the_items_that_miss
         assert await jobs.pending_size() == 201
 
 
-async def test_a_script_lost_halfway_through_a_burst_is_sent_again_for_the_rest_only(
+async def test_script_flush_during_a_burst_resends_only_the_remaining_items(
     own_server: ServerProcess, queue: str
 ) -> None:
     async with await emq.connect(own_server.url) as conn:
@@ -43,7 +41,7 @@ async def test_a_script_lost_halfway_through_a_burst_is_sent_again_for_the_rest_
         assert replies == [[0], [1], [1], b"OK", [1], [1], [1]]
 
 
-async def test_a_full_server_refuses_new_jobs_and_lets_held_ones_go_on(
+async def test_out_of_memory_server_refuses_new_jobs_but_processes_existing_ones(
     own_real_server: ServerProcess, queue: str
 ) -> None:
     async with await emq.connect(own_real_server.url) as conn:
@@ -72,7 +70,7 @@ async def test_a_full_server_refuses_new_jobs_and_lets_held_ones_go_on(
         assert await make.waiting()
 
 
-async def test_a_read_only_replica_refuses_each_item_for_now(replica_url: str, queue: str) -> None:
+async def test_read_only_replica_refuses_each_item_as_transient(replica_url: str, queue: str) -> None:
     async with await emq.connect(replica_url) as conn:
         verdicts = await emq.Jobs(conn, queue).enqueue_many([(id, b"x") for id in ids(2)])
 

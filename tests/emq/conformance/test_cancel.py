@@ -17,7 +17,7 @@ WITHIN_S = 20
 
 
 @pytest.mark.parametrize("place", ["pending", "lane", "active", "scheduled", "reaped"])
-async def test_a_job_that_has_not_ended_goes_at_once_and_its_id_stays_taken(
+async def test_cancel_removes_an_unfinished_job_and_keeps_its_id_reserved(
     jobs: emq.Queue, make: Maker, place: str
 ) -> None:
     if place == "lane":
@@ -39,7 +39,7 @@ async def test_a_job_that_has_not_ended_goes_at_once_and_its_id_stays_taken(
         await jobs.result(id)
 
 
-async def test_what_has_ended_is_not_cancelled(jobs: emq.Queue, make: Maker) -> None:
+async def test_cancel_refuses_a_finished_or_unknown_job(jobs: emq.Queue, make: Maker) -> None:
     done, dead = await make.gone(), await make.dead()
 
     for id in (done.id, emq.mint("JOB")):
@@ -52,7 +52,7 @@ async def test_what_has_ended_is_not_cancelled(jobs: emq.Queue, make: Maker) -> 
     assert await jobs.result(done.id) == b""
 
 
-async def test_the_handler_of_a_cancelled_job_is_cancelled_within_a_beat(jobs: emq.Queue) -> None:
+async def test_cancel_interrupts_the_running_handler(jobs: emq.Queue) -> None:
     begun, heard = asyncio.Event(), asyncio.Event()
 
     async def work(job: emq.HeldJob) -> None:
@@ -80,7 +80,7 @@ async def test_the_handler_of_a_cancelled_job_is_cancelled_within_a_beat(jobs: e
     assert (worker.stats.cancelled, worker.stats.lost, worker.stats.completed) == (1, 0, 0)
 
 
-async def test_a_handler_that_keeps_a_checkpoint_hears_of_it_at_once(jobs: emq.Queue) -> None:
+async def test_checkpoint_raises_lease_lost_after_a_cancellation(jobs: emq.Queue) -> None:
     told: list[tuple[str, bool]] = []
 
     async def work(job: emq.HeldJob) -> None:

@@ -11,7 +11,7 @@ from tests.emq.core.makers import Maker
 
 
 @pytest.mark.parametrize(("state", "error"), TABLE)
-async def test_only_the_holder_of_a_job_in_flight_keeps_something(
+async def test_checkpoint_requires_the_current_lease(
     jobs: emq.Jobs, make: Maker, state: str, error: type[emq.EmqError] | None
 ) -> None:
     claim: emq.Claim = await getattr(make, state)()
@@ -28,7 +28,9 @@ async def test_only_the_holder_of_a_job_in_flight_keeps_something(
         assert await make.score(make.keys.active, claim.id) == was
 
 
-async def test_what_was_kept_outlives_failures_and_death_and_not_the_job(jobs: emq.Jobs, make: Maker) -> None:
+async def test_checkpoint_survives_death_and_requeue_and_is_deleted_on_completion(
+    jobs: emq.Jobs, make: Maker
+) -> None:
     claim = await make.active()
     await jobs.checkpoint(claim.id, claim.token, "page 3", 60_000)
     await jobs.retry(claim.id, claim.token, max_attempts=1)
@@ -45,7 +47,7 @@ async def test_what_was_kept_outlives_failures_and_death_and_not_the_job(jobs: e
 
 
 @pytest.mark.parametrize("lease", ["0", "1e3", "-1", ""])
-async def test_the_script_takes_a_lease_of_digits_only(make: Maker, lease: str) -> None:
+async def test_checkpoint_script_rejects_a_malformed_lease(make: Maker, lease: str) -> None:
     claim = await make.active()
     keys = (make.keys.active, make.keys.job(claim.id))
     with pytest.raises(emq.ServerRefused) as refused:

@@ -16,7 +16,7 @@ from tests.emq.core.makers import Maker, ids
 GROUP = "PRT0KHTxoFhxxo"
 
 
-async def test_a_claim_is_the_oldest_job_with_token_1_and_a_lease(jobs: emq.Jobs, make: Maker) -> None:
+async def test_claim_returns_the_oldest_job_with_token_1_and_a_lease(jobs: emq.Jobs, make: Maker) -> None:
     older, newer = ids(2)
     await jobs.enqueue_many([(newer, b"new"), (older, b"old")])
     before = await make.server_ms()
@@ -38,12 +38,14 @@ async def test_each_claim_of_a_job_has_the_next_token(jobs: emq.Jobs, make: Make
     assert second == emq.Claim(first.id, first.payload, 2, None)
 
 
-async def test_an_empty_queue_hands_out_nothing(jobs: emq.Jobs) -> None:
+async def test_claim_returns_nothing_from_an_empty_queue(jobs: emq.Jobs) -> None:
     assert await jobs.claim() is None
     assert await jobs.claim_batch(5) == []
 
 
-async def test_a_batch_is_the_oldest_in_order_under_one_deadline(jobs: emq.Jobs, make: Maker) -> None:
+async def test_claim_batch_returns_the_oldest_jobs_in_order_with_one_deadline(
+    jobs: emq.Jobs, make: Maker
+) -> None:
     many = ids(7)
     await jobs.enqueue_many([(id, id) for id in reversed(many)])
 
@@ -65,7 +67,7 @@ async def test_a_batch_larger_than_a_slice_is_claimed_whole(jobs: emq.Jobs) -> N
     assert [claim.id for claim in claims] == many[:1_200]
 
 
-async def test_ten_claimers_at_once_never_share_a_job(jobs: emq.Jobs) -> None:
+async def test_concurrent_claims_never_return_the_same_job(jobs: emq.Jobs) -> None:
     many = ids(300)
     await jobs.enqueue_many([(id, b"") for id in many])
 
@@ -95,7 +97,7 @@ async def test_numbers_out_of_range_are_refused_before_anything_is_sent(
 
 
 @pytest.mark.parametrize("text", ["0", "1e3", " 5", "05", "-1", "5.0", "", "0x10", "9999999999999999"])
-async def test_the_scripts_take_digits_only_and_touch_nothing_else(make: Maker, text: str) -> None:
+async def test_claim_promote_and_reap_scripts_reject_malformed_numbers(make: Maker, text: str) -> None:
     id = await make.waiting()
     k = make.keys
 
@@ -113,9 +115,7 @@ async def test_the_scripts_take_digits_only_and_touch_nothing_else(make: Maker, 
     assert await make.field(id, "attempts") == b"0"
 
 
-async def test_a_paused_queue_hands_out_nothing_and_takes_in_everything(
-    jobs: emq.Jobs, make: Maker, queue: str
-) -> None:
+async def test_paused_queue_accepts_jobs_but_refuses_claims(jobs: emq.Jobs, make: Maker, queue: str) -> None:
     admin = make.conn.queue(queue).admin
     await admin.pause()
     assert await admin.paused()
@@ -132,9 +132,7 @@ async def test_a_paused_queue_hands_out_nothing_and_takes_in_everything(
     assert (await jobs.claim() or make).id == id  # type: ignore[union-attr]
 
 
-async def test_resuming_an_empty_queue_wakes_nobody_and_a_lane_in_the_rota_does(
-    make: Maker, queue: str
-) -> None:
+async def test_resume_wakes_a_worker_only_if_there_is_work(make: Maker, queue: str) -> None:
     admin = make.conn.queue(queue).admin
     await admin.pause()
     await admin.resume()
@@ -145,7 +143,7 @@ async def test_resuming_an_empty_queue_wakes_nobody_and_a_lane_in_the_rota_does(
     assert await make.wakes() == 1
 
 
-async def test_active_of_the_wrong_type_is_refused_before_a_job_is_taken(jobs: emq.Jobs, make: Maker) -> None:
+async def test_claim_takes_no_job_if_the_active_key_has_the_wrong_type(jobs: emq.Jobs, make: Maker) -> None:
     id = await make.waiting()
     await make.conn.command("SET", make.keys.active, "x")
 
@@ -158,9 +156,7 @@ async def test_active_of_the_wrong_type_is_refused_before_a_job_is_taken(jobs: e
     assert await make.field(id, "attempts") == b"0"
 
 
-async def test_a_claim_that_leaves_work_passes_the_wake_on_and_the_last_one_does_not(
-    jobs: emq.Jobs, make: Maker
-) -> None:
+async def test_claim_leaves_a_wake_token_only_if_jobs_remain(jobs: emq.Jobs, make: Maker) -> None:
     await jobs.enqueue_many([(id, b"") for id in ids(3)])
     await make.unwake()
 
@@ -176,9 +172,7 @@ async def test_a_claim_that_leaves_work_passes_the_wake_on_and_the_last_one_does
     assert await make.wakes() == 0
 
 
-async def test_a_waiting_job_with_a_group_is_in_flight_there_once_claimed(
-    jobs: emq.Jobs, make: Maker
-) -> None:
+async def test_claiming_a_grouped_job_from_pending_counts_it_in_its_lane(jobs: emq.Jobs, make: Maker) -> None:
     # Another client can put a grouped job into pending instead of its lane.
     id = await make.in_lane(GROUP)
     await make.lane_active(GROUP)
@@ -193,7 +187,7 @@ async def test_a_waiting_job_with_a_group_is_in_flight_there_once_claimed(
     assert await make.ring() == []
 
 
-async def test_counts_tell_where_the_jobs_are(jobs: emq.Jobs, make: Maker, queue: str) -> None:
+async def test_counts_reports_each_state(jobs: emq.Jobs, make: Maker, queue: str) -> None:
     await make.gone()
     await make.dead()
     await make.scheduled()
@@ -206,5 +200,5 @@ async def test_counts_tell_where_the_jobs_are(jobs: emq.Jobs, make: Maker, queue
     assert await jobs.pending_size() == 2
 
 
-async def test_the_row_of_no_job_is_none(make: Maker, queue: str) -> None:
+async def test_admin_job_returns_none_for_an_unknown_id(make: Maker, queue: str) -> None:
     assert await make.conn.queue(queue).admin.job(emq.mint("JOB")) is None

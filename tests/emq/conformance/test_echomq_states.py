@@ -33,7 +33,7 @@ class Steps:
         return {key: self._before.get(key, GONE) for key in keys if before.get(key) != self._before.get(key)}
 
 
-async def test_a_flow_in_one_queue(jobs: emq.Queue) -> None:
+async def test_flow_in_one_queue_matches_echomq_state(jobs: emq.Queue) -> None:
     here = Steps(jobs)
     child = {**ROW, "parent": PARENT, "parent_policy": "fp"}
 
@@ -89,7 +89,7 @@ async def test_a_flow_in_one_queue(jobs: emq.Queue) -> None:
     }
 
 
-async def test_a_flow_across_queues(jobs: emq.Queue) -> None:
+async def test_flow_across_queues_matches_echomq_state(jobs: emq.Queue) -> None:
     other = jobs.conn.queue(jobs.name + ".b")
     here, there = Steps(jobs), Steps(other)
     link = {"parent": PARENT, "parent_queue": jobs.name, "parent_policy": "fp"}
@@ -138,7 +138,7 @@ async def test_a_flow_across_queues(jobs: emq.Queue) -> None:
     }
 
 
-async def test_a_repeat(jobs: emq.Queue, keys: Keyspace) -> None:
+async def test_repeat_matches_echomq_state(jobs: emq.Queue, keys: Keyspace) -> None:
     here = Steps(jobs)
 
     await jobs.repeats.every("sweep", 60_000, "x")
@@ -157,7 +157,7 @@ async def test_a_repeat(jobs: emq.Queue, keys: Keyspace) -> None:
     assert await here.changes() == {"repeat": GONE, "repeat:sweep": GONE}
 
 
-async def test_a_natural_key_a_cancellation_and_a_requeue(jobs: emq.Queue) -> None:
+async def test_natural_key_cancel_and_requeue_match_echomq_state(jobs: emq.Queue) -> None:
     here = Steps(jobs)
 
     await jobs.enqueue_many([(ONE, "x"), (TWO, "x")], keys=["1", "2"])
@@ -185,7 +185,7 @@ async def test_a_natural_key_a_cancellation_and_a_requeue(jobs: emq.Queue) -> No
     }
 
 
-async def test_what_an_echomq_node_sees_nothing_of(jobs: emq.Queue) -> None:
+async def test_emq_only_features_are_invisible_to_echomq(jobs: emq.Queue) -> None:
     here = Steps(jobs)
     await jobs.lanes.enqueue(A, ONE, "x")
     await jobs.lanes.claim()

@@ -27,7 +27,7 @@ async def test_a_job_is_written_with_exactly_its_three_fields(
     assert await make.score(make.keys.pending, id) == 0
 
 
-async def test_a_burst_of_five_gets_a_verdict_each_and_converges_when_sent_again(
+async def test_enqueue_many_returns_a_verdict_per_item_and_duplicates_on_resend(
     jobs: emq.Jobs, make: Maker
 ) -> None:
     known = await make.waiting(b"first")
@@ -59,7 +59,9 @@ async def test_one_id_twice_in_one_burst_is_enqueued_once(jobs: emq.Jobs, make: 
 
 
 @pytest.mark.parametrize("state", ["active", "scheduled", "dead", "reaped"])
-async def test_a_known_id_is_a_duplicate_in_whatever_state(jobs: emq.Jobs, make: Maker, state: str) -> None:
+async def test_enqueue_returns_duplicate_for_a_known_id_in_any_state(
+    jobs: emq.Jobs, make: Maker, state: str
+) -> None:
     claim: emq.Claim = await getattr(make, state)()
     row = await make.conn.command("HGETALL", make.keys.job(claim.id))
 
@@ -72,7 +74,7 @@ async def test_a_known_id_is_a_duplicate_in_whatever_state(jobs: emq.Jobs, make:
 @pytest.mark.parametrize(
     "id", ["", "JOB", "job0KHTOWnGLuA", "USR0KHTOWnGLuC", "JOBAzL8n0Y58m8", "JOB0KHTOWnGLuA\n"]
 )
-async def test_an_id_that_is_no_job_id_is_refused_at_its_place_and_touches_nothing(
+async def test_enqueue_many_refuses_only_the_items_with_an_invalid_id(
     jobs: emq.Jobs, make: Maker, id: str
 ) -> None:
     good = emq.mint("JOB")
@@ -86,7 +88,9 @@ async def test_an_id_that_is_no_job_id_is_refused_at_its_place_and_touches_nothi
 
 
 @sends_nothing
-async def test_a_burst_of_refused_items_alone_asks_no_server(jobs: emq.Jobs, conn: emq.Connector) -> None:
+async def test_enqueue_many_sends_nothing_if_every_item_is_invalid(
+    jobs: emq.Jobs, conn: emq.Connector
+) -> None:
     await conn.close()
 
     assert said(await jobs.enqueue_many([("x", b""), ("y", b"")])) == ["refused:kind", "refused:kind"]
@@ -100,7 +104,9 @@ async def test_an_empty_burst_is_an_error(jobs: emq.Jobs) -> None:
 
 @sends_nothing
 @pytest.mark.parametrize("payload", [None, 7, bytearray(b"x"), ["x"], "\ud800"])
-async def test_a_payload_that_cannot_travel_is_refused_at_its_place(jobs: emq.Jobs, payload: str) -> None:
+async def test_enqueue_many_refuses_only_the_item_with_an_unencodable_payload(
+    jobs: emq.Jobs, payload: str
+) -> None:
     burst = [(emq.mint("JOB"), b"fine"), (emq.mint("JOB"), payload), (emq.mint("JOB"), "fine")]
 
     assert said(await jobs.enqueue_many(burst)) == ["enqueued", "refused:payload", "enqueued"]
@@ -112,7 +118,7 @@ async def test_a_payload_that_cannot_travel_is_refused_at_its_place(jobs: emq.Jo
 
 
 @sends_nothing
-async def test_a_payload_that_no_server_takes_is_refused_at_its_place(jobs: emq.Jobs) -> None:
+async def test_enqueue_many_refuses_only_the_item_with_an_oversized_payload(jobs: emq.Jobs) -> None:
     long = bytes(512 * 1024 * 1024 + 1)  # never written to, so it uses no memory
 
     verdicts = await jobs.enqueue_many([(emq.mint("JOB"), long), (emq.mint("JOB"), b"fine")])
@@ -124,7 +130,7 @@ async def test_a_payload_that_no_server_takes_is_refused_at_its_place(jobs: emq.
 @pytest.mark.parametrize(
     "item", ["JOB0KHTOWnGLuA", ("JOB0KHTOWnGLuA",), ("JOB0KHTOWnGLuA", b"x", 5), None, 7]
 )
-async def test_an_item_that_is_no_pair_is_refused_in_a_sentence_before_anything_is_sent(
+async def test_enqueue_many_raises_before_sending_if_an_item_is_not_a_pair(
     jobs: emq.Jobs, item: object
 ) -> None:
     with pytest.raises(
@@ -135,7 +141,7 @@ async def test_an_item_that_is_no_pair_is_refused_in_a_sentence_before_anything_
     assert await jobs.pending_size() == 0
 
 
-async def test_text_travels_as_utf_8(jobs: emq.Jobs) -> None:
+async def test_text_payload_is_encoded_as_utf_8(jobs: emq.Jobs) -> None:
     await jobs.enqueue(emq.mint("JOB"), "🍎")
 
     claim = await jobs.claim()
@@ -154,7 +160,7 @@ async def test_a_burst_of_thousands_keeps_its_order(jobs: emq.Jobs) -> None:
     assert await jobs.pending_size() == 5_000
 
 
-async def test_a_key_that_is_no_row_refuses_its_item_alone(jobs: emq.Jobs, make: Maker) -> None:
+async def test_job_key_of_the_wrong_type_refuses_only_its_item(jobs: emq.Jobs, make: Maker) -> None:
     one, two, three = ids(3)
     await make.conn.command("SET", make.keys.job(two), "not a row")
 
@@ -176,7 +182,9 @@ async def test_a_key_of_the_wrong_type_leaves_no_half_written_job(jobs: emq.Jobs
     assert await make.conn.command("EXISTS", make.keys.job(id)) == 0
 
 
-async def test_a_job_for_later_is_scheduled_and_known(jobs: emq.Jobs, make: Maker) -> None:
+async def test_enqueue_in_and_enqueue_at_schedule_the_job_and_reserve_its_id(
+    jobs: emq.Jobs, make: Maker
+) -> None:
     soon, later = ids(2)
     before = await make.server_ms()
 
@@ -200,7 +208,7 @@ async def test_a_past_time_is_due_at_once(jobs: emq.Jobs) -> None:
     assert await jobs.promote() == 2
 
 
-async def test_a_time_may_be_a_datetime(jobs: emq.Jobs, make: Maker) -> None:
+async def test_enqueue_at_accepts_a_datetime(jobs: emq.Jobs, make: Maker) -> None:
     id = emq.mint("JOB")
     await jobs.enqueue_at(id, b"x", datetime(2033, 5, 18, 3, 33, 20, tzinfo=UTC))
 
@@ -209,7 +217,7 @@ async def test_a_time_may_be_a_datetime(jobs: emq.Jobs, make: Maker) -> None:
 
 @sends_nothing
 @pytest.mark.parametrize("at", [1_900_000_000, 1_900_000_000.5, datetime(2033, 5, 18)])
-async def test_a_time_in_seconds_or_without_a_zone_is_refused_with_the_cure(
+async def test_enqueue_at_rejects_seconds_and_naive_datetimes_with_a_hint(
     jobs: emq.Jobs, lanes: emq.Lanes, at: int
 ) -> None:
     for enqueue in (jobs.enqueue_at, partial(lanes.enqueue_at, emq.group("PLR", 1))):
@@ -218,7 +226,7 @@ async def test_a_time_in_seconds_or_without_a_zone_is_refused_with_the_cure(
 
 
 @sends_nothing
-async def test_scheduling_refuses_other_kinds_and_impossible_times(jobs: emq.Jobs, make: Maker) -> None:
+async def test_enqueue_in_rejects_non_job_ids_and_invalid_delays(jobs: emq.Jobs, make: Maker) -> None:
     with pytest.raises(emq.ServerRefused, match="kind"):
         await jobs.enqueue_in("USR0KHTOWnGLuC", b"", 5)
     for ms in (-1, 1.5, True, 10**15):
@@ -228,7 +236,7 @@ async def test_scheduling_refuses_other_kinds_and_impossible_times(jobs: emq.Job
 
 
 @pytest.mark.parametrize("ms", ["1e3", " 5", "5 ", "05", "-1", "", "0x10", "1.0"])
-async def test_the_script_takes_digits_only(conn: emq.Connector, keys: Keyspace, ms: str) -> None:
+async def test_schedule_script_rejects_a_malformed_time(conn: emq.Connector, keys: Keyspace, ms: str) -> None:
     id = emq.mint("JOB")
 
     with pytest.raises(emq.ServerRefused, match="EMQARG"):
@@ -237,7 +245,7 @@ async def test_the_script_takes_digits_only(conn: emq.Connector, keys: Keyspace,
     assert await conn.command("EXISTS", keys.job(id)) == 0
 
 
-async def test_the_scripts_refuse_another_kind_themselves(conn: emq.Connector, keys: Keyspace) -> None:
+async def test_enqueue_and_schedule_scripts_reject_non_job_ids(conn: emq.Connector, keys: Keyspace) -> None:
     id = "ORD0KHTOWnGLuA"
 
     (verdict,) = await conn.run(script("enqueue"), (keys.pending, keys.base), (id, b""))
@@ -259,7 +267,7 @@ async def test_the_first_waiting_job_leaves_one_wake_token_and_later_ones_none(
     assert await make.wakes() == 0
 
 
-async def test_a_job_in_one_piece_or_half_a_job_is_answered_with_what_to_write(jobs: emq.Jobs) -> None:
+async def test_enqueue_with_wrong_arguments_suggests_the_correct_call(jobs: emq.Jobs) -> None:
     with pytest.raises(MalformedArgument, match="with a star"):
         await jobs.enqueue(pairs(1)[0])  # type: ignore[call-overload]
     with pytest.raises(MalformedArgument, match="with a star"):

@@ -8,5 +8,7 @@ from tests.emq.core.makers import steer_through
 
 
 @pytest.mark.parametrize("protocol", [2, 3])
-async def test_every_verb_works_over_either_protocol(server_url: str, queue: str, protocol: int) -> None:
+async def test_lane_and_admin_methods_work_over_resp2_and_resp3(
+    server_url: str, queue: str, protocol: int
+) -> None:
     await steer_through(f"{server_url}&protocol={protocol}", queue)

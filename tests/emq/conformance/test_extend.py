@@ -22,7 +22,7 @@ TABLE = [
 
 
 @pytest.mark.parametrize(("state", "error"), TABLE)
-async def test_one_lease_is_extended_or_answers_with_an_error_of_its_own(
+async def test_extend_lock_extends_an_active_lease_and_raises_for_other_states(
     jobs: emq.Jobs, make: Maker, state: str, error: type[emq.EmqError] | None
 ) -> None:
     claim: emq.Claim = await getattr(make, state)()
@@ -39,7 +39,7 @@ async def test_one_lease_is_extended_or_answers_with_an_error_of_its_own(
 
 
 @pytest.mark.parametrize(("state", "error"), TABLE)
-async def test_the_batch_collects_what_it_could_not_extend(
+async def test_extend_locks_returns_the_ids_it_could_not_extend(
     jobs: emq.Jobs, make: Maker, state: str, error: type[emq.EmqError] | None
 ) -> None:
     claim: emq.Claim = await getattr(make, state)()
@@ -52,7 +52,7 @@ async def test_the_batch_collects_what_it_could_not_extend(
         assert await make.score(make.keys.active, claim.id) == was
 
 
-async def test_the_live_share_one_deadline_and_the_failed_keep_their_order_and_repeats(
+async def test_extend_locks_uses_one_deadline_and_returns_failed_ids_in_input_order(
     jobs: emq.Jobs, make: Maker
 ) -> None:
     others = [await getattr(make, state)() for state, error in TABLE if error is not None]
@@ -69,9 +69,7 @@ async def test_the_live_share_one_deadline_and_the_failed_keep_their_order_and_r
     assert None not in scores
 
 
-async def test_a_reaped_lease_is_never_brought_back_and_its_job_can_be_claimed(
-    jobs: emq.Jobs, make: Maker
-) -> None:
+async def test_extend_locks_does_not_revive_a_reaped_lease(jobs: emq.Jobs, make: Maker) -> None:
     claim = await make.reaped()
 
     await jobs.extend_locks([(claim.id, claim.token)], 600_000)
@@ -81,7 +79,7 @@ async def test_a_reaped_lease_is_never_brought_back_and_its_job_can_be_claimed(
 
 
 @pytest.mark.parametrize("broken", [False, True], ids=["sound", "a key that is no row"])
-async def test_thousands_of_leases_end_together_and_the_dead_among_them_are_named(
+async def test_extend_locks_gives_thousands_of_leases_one_deadline_and_reports_completed_jobs(
     jobs: emq.Jobs, make: Maker, broken: bool
 ) -> None:
     many = ids(3_000)
@@ -119,15 +117,13 @@ async def test_one_script_call_of_five_thousand_pairs_does_not_overflow(jobs: em
 
 
 @sends_nothing
-async def test_extending_nothing_is_nothing(jobs: emq.Jobs, conn: emq.Connector) -> None:
+async def test_extend_locks_with_no_leases_sends_nothing(jobs: emq.Jobs, conn: emq.Connector) -> None:
     await conn.close()
 
     assert await jobs.extend_locks([], 5_000) == []
 
 
-async def test_a_key_that_is_no_row_fails_alone_in_a_batch_and_is_an_error_alone(
-    jobs: emq.Jobs, make: Maker
-) -> None:
+async def test_job_key_of_the_wrong_type_fails_only_its_own_extension(jobs: emq.Jobs, make: Maker) -> None:
     broken, live = ids(1)[0], await make.active()
     await make.conn.command("SET", make.keys.job(broken), "x")
 
@@ -138,7 +134,7 @@ async def test_a_key_that_is_no_row_fails_alone_in_a_batch_and_is_an_error_alone
 
 
 @sends_nothing
-async def test_one_malformed_id_means_that_nothing_was_sent(jobs: emq.Jobs, make: Maker) -> None:
+async def test_extend_locks_sends_nothing_if_one_id_is_malformed(jobs: emq.Jobs, make: Maker) -> None:
     claim = await make.active()
     was = await make.score(make.keys.active, claim.id)
 
@@ -162,7 +158,7 @@ async def test_a_lease_out_of_range_is_refused_before_anything_is_sent(
 
 
 @pytest.mark.parametrize("lease", ["0", "1e3", " 5", "05", "-1", "", "0x10"])
-async def test_the_scripts_take_a_lease_of_digits_only(make: Maker, lease: str) -> None:
+async def test_extend_scripts_reject_a_malformed_lease(make: Maker, lease: str) -> None:
     claim = await make.active()
     k = make.keys
     was = await make.score(k.active, claim.id)
@@ -178,7 +174,7 @@ async def test_the_scripts_take_a_lease_of_digits_only(make: Maker, lease: str) 
     assert await make.score(k.active, claim.id) == was
 
 
-async def test_the_batch_script_refuses_a_shape_that_is_not_its_own(make: Maker) -> None:
+async def test_extend_locks_script_rejects_malformed_keys_and_arguments(make: Maker) -> None:
     claim = await make.active()
     k = make.keys
     was = await make.score(k.active, claim.id)

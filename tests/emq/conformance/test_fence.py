@@ -14,7 +14,7 @@ from tests.emq.core.makers import pairs
 from tests.servers import ServerProcess
 
 
-async def test_the_first_connection_claims_the_version_and_later_ones_verify_it(
+async def test_first_connection_sets_the_version_and_later_ones_verify_it(
     own_server: ServerProcess,
 ) -> None:
     for _ in range(2):
@@ -23,7 +23,7 @@ async def test_the_first_connection_claims_the_version_and_later_ones_verify_it(
 
 
 @pytest.mark.parametrize("other", ["echomq:2.4.2", "echomq:3.0.1", "x"])
-async def test_queues_of_another_version_are_left_alone(own_server: ServerProcess, other: str) -> None:
+async def test_connect_refuses_a_server_with_another_version(own_server: ServerProcess, other: str) -> None:
     own_server.command("SET", VERSION_KEY, other)
 
     with pytest.raises(VersionMismatch, match=other) as mismatch:
@@ -33,7 +33,7 @@ async def test_queues_of_another_version_are_left_alone(own_server: ServerProces
     assert other.encode() in own_server.command("GET", VERSION_KEY)
 
 
-async def test_every_new_connection_is_fenced(own_server: ServerProcess, queue: str) -> None:
+async def test_every_new_connection_checks_the_version(own_server: ServerProcess, queue: str) -> None:
     async with await emq.connect(own_server.url) as conn:
         own_server.command("SET", VERSION_KEY, "echomq:9.0.0")
 
@@ -43,7 +43,7 @@ async def test_every_new_connection_is_fenced(own_server: ServerProcess, queue: 
     assert any(isinstance(outcome, VersionMismatch) for outcome in outcomes)
 
 
-async def test_an_error_on_the_fence_is_that_error(own_server: ServerProcess) -> None:
+async def test_server_error_during_the_version_check_is_raised_as_not_sent(own_server: ServerProcess) -> None:
     own_server.command("LPUSH", VERSION_KEY, "x")
 
     with pytest.raises(emq.ServerRefused) as refused:
@@ -54,7 +54,7 @@ async def test_an_error_on_the_fence_is_that_error(own_server: ServerProcess) ->
 
 
 @pytest.mark.parametrize("protocol", [2, 3])
-async def test_wrong_credentials_are_named_and_never_shown(
+async def test_wrong_credentials_are_reported_without_the_password(
     own_real_server: ServerProcess, protocol: int
 ) -> None:
     own_real_server.command("ACL", "SETUSER", "ada", "on", ">hunter2", "~*", "&*", "+@all")
@@ -71,7 +71,7 @@ async def test_wrong_credentials_are_named_and_never_shown(
     assert isinstance(refused.value, emq.NotSent)
 
 
-async def test_a_server_that_wants_a_password_says_so(own_real_server: ServerProcess) -> None:
+async def test_missing_password_raises_noauth(own_real_server: ServerProcess) -> None:
     own_real_server.command("CONFIG", "SET", "requirepass", "hunter2")
 
     for protocol in (2, 3):
@@ -92,7 +92,7 @@ async def test_a_user_without_rights_is_refused_per_item_and_nothing_is_written(
             await conn.command("GET", "other")
 
 
-async def test_nobody_listening_is_one_sentence_with_the_address(short_folder: object) -> None:
+async def test_unreachable_error_names_the_address(short_folder: object) -> None:
     for url in ("redis://127.0.0.1:1", f"unix://{short_folder}/nobody"):
         with pytest.raises(Unreachable, match="cannot connect") as unreachable:
             await emq.connect(url)
@@ -100,12 +100,14 @@ async def test_nobody_listening_is_one_sentence_with_the_address(short_folder: o
 
 
 @pytest.mark.parametrize("db", ["99999", "17"])
-async def test_a_database_number_the_server_lacks_is_refused(own_real_server: ServerProcess, db: str) -> None:
+async def test_connect_refuses_an_out_of_range_database_number(
+    own_real_server: ServerProcess, db: str
+) -> None:
     with pytest.raises(HandshakeRefused, match="DB index"):
         await emq.connect(own_real_server.url.replace("db=0", f"db={db}"))
 
 
-async def test_an_error_reply_in_a_pipeline_is_a_value_and_alone_an_exception(conn: emq.Connector) -> None:
+async def test_error_reply_is_returned_by_pipeline_and_raised_by_command(conn: emq.Connector) -> None:
     await conn.command("SET", "t:{p}", "x")
 
     replies = await conn.pipeline([("GET", "t:{p}"), ("LPUSH", "t:{p}", "y"), ("STRLEN", "t:{p}")])

@@ -35,7 +35,7 @@ async def die(queue: emq.Queue, error: str = "no hope") -> str:
     return claim.id
 
 
-async def test_a_parent_waits_for_all_its_children_and_reads_what_they_came_to(here: emq.Queue) -> None:
+async def test_parent_waits_for_all_children_and_reads_their_results(here: emq.Queue) -> None:
     parent, one, two = job("sum"), job("1"), job("2")
     assert await here.flows.enqueue(emq.Flow(parent, [one, two])) is emq.ENQUEUED
     assert await here.admin.state(parent[0]) is State.AWAITING_CHILDREN
@@ -77,7 +77,7 @@ async def test_a_flow_waits_in_the_lane_of_its_group(here: emq.Queue, there: emq
     assert [claim.id for claim in await here.lanes.claim_any(9)] == [flow.job[0]]
 
 
-async def test_many_flows_have_a_verdict_each(here: emq.Queue) -> None:
+async def test_flows_enqueue_many_returns_a_verdict_per_flow(here: emq.Queue) -> None:
     await here.enqueue("JOB0KHTOWnGLuA", "a job of its own")
     good, child = emq.Flow(job(), [job(), job()]), job()
     flows = [
@@ -108,7 +108,7 @@ async def test_many_flows_have_a_verdict_each(here: emq.Queue) -> None:
         await here.flows.enqueue(flows[2])
 
 
-async def test_a_flow_sent_again_starts_nothing_anew(conn: emq.Connector, queue: str) -> None:
+async def test_resending_a_flow_restarts_no_child(conn: emq.Connector, queue: str) -> None:
     here = conn.queue(queue, remember_ms=0)
     flow = emq.Flow(job("p"), [job("a"), job("b"), job("c")])
     await here.flows.enqueue(flow)
@@ -122,7 +122,9 @@ async def test_a_flow_sent_again_starts_nothing_anew(conn: emq.Connector, queue:
     assert set(await work_off(here)) == {flow.job[0], flow.children[2][0]}  # type: ignore[index]
 
 
-async def test_what_a_producer_did_not_get_to_send_is_added(here: emq.Queue, there: emq.Queue) -> None:
+async def test_resending_a_partly_written_flow_adds_the_missing_children(
+    here: emq.Queue, there: emq.Queue
+) -> None:
     # The producer wrote only one of three children, and that one has completed.
     near, far, other = job("near"), job("far"), job("other")
     parent = job("p")
@@ -151,7 +153,7 @@ async def test_a_late_completion_counts_once(here: emq.Queue, make: Maker) -> No
     assert len(await work_off(here)) == 2
 
 
-async def test_what_a_death_means_to_the_parent_is_said_by_the_child(here: emq.Queue) -> None:
+async def test_child_on_death_policy_decides_the_outcome_of_the_parent(here: emq.Queue) -> None:
     fail, ignore, remove = (
         emq.Flow(job(on_death), [emq.Child(job(), on_death=on_death)])
         for on_death in ("fail", "ignore", "remove")
@@ -171,7 +173,7 @@ async def test_what_a_death_means_to_the_parent_is_said_by_the_child(here: emq.Q
             assert await here.flows.children(claim.id) == Children({}, expected)
 
 
-async def test_a_parent_that_died_with_a_child_waits_for_it_again_when_both_are_requeued(
+async def test_requeued_parent_waits_again_for_its_requeued_child(
     here: emq.Queue,
 ) -> None:
     flow = emq.Flow(job("p"), [job("a"), job("b")])
@@ -186,7 +188,9 @@ async def test_a_parent_that_died_with_a_child_waits_for_it_again_when_both_are_
     assert len(await work_off(here)) == 3
 
 
-async def test_a_death_goes_up_from_parent_to_parent(here: emq.Queue, there: emq.Queue) -> None:
+async def test_child_death_propagates_to_all_ancestors_across_queues(
+    here: emq.Queue, there: emq.Queue
+) -> None:
     low = emq.Child(job("low"), queue=here.name)
     middle = emq.Child(job("middle"), [low], queue=there.name)
     top = emq.Flow(job("top"), [middle])
@@ -202,7 +206,7 @@ async def test_a_death_goes_up_from_parent_to_parent(here: emq.Queue, there: emq
     assert letter.reason.endswith("died: boom")
 
 
-async def test_a_parent_in_another_queue_hears_through_the_outbox_and_once(
+async def test_cross_queue_result_is_delivered_through_the_outbox_and_counted_once(
     here: emq.Queue, there: emq.Queue
 ) -> None:
     parent, child = job("p"), job("far")
@@ -226,7 +230,7 @@ async def test_a_parent_in_another_queue_hears_through_the_outbox_and_once(
     assert await keys_of(here.conn, here.name) == ["metrics:completed"]
 
 
-async def test_what_cannot_be_delivered_is_set_aside_and_holds_up_nobody(
+async def test_undeliverable_signals_are_quarantined_and_do_not_block_the_outbox(
     here: emq.Queue, there: emq.Queue
 ) -> None:
     # Three bad signals come first: malformed, for an invalid queue, and for a parent with a corrupt counter.
@@ -244,7 +248,7 @@ async def test_what_cannot_be_delivered_is_set_aside_and_holds_up_nobody(
     assert await conn.command("EXISTS", base + "flow:outbox") == 0
 
 
-async def test_a_removed_job_is_one_less_to_wait_for(here: emq.Queue, there: emq.Queue) -> None:
+async def test_parent_does_not_wait_for_removed_children(here: emq.Queue, there: emq.Queue) -> None:
     parent, near, far = job("p"), job("near"), job("far")
     await here.flows.enqueue(emq.Flow(parent, [near, emq.Child(far, queue=there.name)]))
 
@@ -254,7 +258,9 @@ async def test_a_removed_job_is_one_less_to_wait_for(here: emq.Queue, there: emq
     assert await work_off(there, here) == {parent[0]: 1}
 
 
-async def test_a_cancelled_child_is_not_begun_anew(here: emq.Queue, there: emq.Queue) -> None:
+async def test_resending_a_flow_does_not_restart_cancelled_children(
+    here: emq.Queue, there: emq.Queue
+) -> None:
     parent, near, far = job("p"), job("near"), job("far")
     flow = emq.Flow(
         parent, [emq.Child(near, on_death="ignore"), emq.Child(far, queue=there.name, on_death="ignore")]
@@ -268,7 +274,7 @@ async def test_a_cancelled_child_is_not_begun_anew(here: emq.Queue, there: emq.Q
     assert await work_off(there, here) == {parent[0]: 1}
 
 
-async def test_a_flow_that_was_forgotten_takes_its_remembered_children_as_done(
+async def test_resending_a_forgotten_flow_treats_remembered_children_as_completed(
     conn: emq.Connector, queue: str
 ) -> None:
     here, there = conn.queue(queue, remember_ms=0), conn.queue(queue + ".b")
@@ -284,7 +290,7 @@ async def test_a_flow_that_was_forgotten_takes_its_remembered_children_as_done(
     assert await work_off(there, here) == {parent[0]: 1}
 
 
-async def test_the_children_of_a_removed_parent_go_on_alone(here: emq.Queue) -> None:
+async def test_children_of_a_removed_parent_still_run(here: emq.Queue) -> None:
     flow = emq.Flow(job("p"), [job("a"), job("b")])
     await here.flows.enqueue(flow)
 
@@ -304,7 +310,7 @@ async def test_a_large_flow_waits_for_every_child(here: emq.Queue) -> None:
 
 
 @pytest.mark.parametrize("across", [False, True])
-async def test_a_flow_of_echomqs_is_served_here(here: emq.Queue, there: emq.Queue, across: bool) -> None:
+async def test_emq_processes_a_flow_added_by_echomq(here: emq.Queue, there: emq.Queue, across: bool) -> None:
     parent, child = job()[0], job()[0]
     await EchoMQ(here.conn, here.name).add(parent, [child], queue=there.name if across else None)
 
@@ -315,7 +321,7 @@ async def test_a_flow_of_echomqs_is_served_here(here: emq.Queue, there: emq.Queu
 
 
 @pytest.mark.parametrize("across", [False, True])
-async def test_a_flow_of_ours_is_served_by_echomq(here: emq.Queue, there: emq.Queue, across: bool) -> None:
+async def test_echomq_processes_a_flow_added_by_emq(here: emq.Queue, there: emq.Queue, across: bool) -> None:
     parent, child = job("p"), job()
     where = there if across else here
     await here.flows.enqueue(emq.Flow(parent, [emq.Child(child, queue=where.name)]))
@@ -330,7 +336,7 @@ async def test_a_flow_of_ours_is_served_by_echomq(here: emq.Queue, there: emq.Qu
 
 
 @sends_nothing
-async def test_what_is_no_flow_is_refused_before_anything_is_sent(here: emq.Queue) -> None:
+async def test_malformed_flows_are_refused_before_anything_is_sent(here: emq.Queue) -> None:
     flows: Any = here.flows
     for odd in ([job()], [emq.Flow(job(), [7])], [emq.Flow("JOB", [job()])]):  # type: ignore[arg-type, list-item]
         with pytest.raises(MalformedArgument):
@@ -346,7 +352,7 @@ async def test_what_is_no_flow_is_refused_before_anything_is_sent(here: emq.Queu
     assert isinstance(here.flows, Flows)
 
 
-async def test_a_child_whose_completion_is_refused_halfway_counts_once_in_the_end(
+async def test_child_completion_interrupted_by_an_acl_error_counts_once(
     own_real_server: ServerProcess, queue: str
 ) -> None:
     refused = ("-zadd", "-hset", "-del", "-decr", "-rpush", "-zrem", "-hexists")

@@ -8,9 +8,7 @@ import emq
 from tests.emq.core.makers import Maker, ids
 
 
-async def test_a_member_without_a_row_is_dropped_counted_and_never_served(
-    jobs: emq.Jobs, make: Maker
-) -> None:
+async def test_claim_drops_and_counts_an_id_without_a_row(jobs: emq.Jobs, make: Maker) -> None:
     ghost, real = ids(2)
     await make.conn.command("ZADD", make.keys.pending, 0, ghost)
     await jobs.enqueue(real, b"x")
@@ -30,7 +28,7 @@ GARBAGE: list[str | bytes] = [
 ]  # fmt: skip
 
 
-async def test_garbage_in_pending_is_dropped_whatever_its_form(jobs: emq.Jobs, make: Maker) -> None:
+async def test_claim_drops_malformed_ids_in_pending(jobs: emq.Jobs, make: Maker) -> None:
     for garbage in GARBAGE:
         await make.conn.command("ZADD", make.keys.pending, 0, garbage)
     await make.conn.command("HSET", make.keys.base + "job:JOBAzL8n0Y58m8", "attempts", "0", "payload", "x")
@@ -55,7 +53,7 @@ async def test_garbage_in_pending_is_dropped_whatever_its_form(jobs: emq.Jobs, m
     ],
     ids=str,
 )
-async def test_a_broken_row_is_dropped_and_costs_its_neighbours_nothing(
+async def test_claim_drops_a_corrupt_row_and_returns_the_other_jobs(
     jobs: emq.Jobs, make: Maker, row: tuple[str, ...]
 ) -> None:
     one, broken, three = ids(3)
@@ -69,7 +67,7 @@ async def test_a_broken_row_is_dropped_and_costs_its_neighbours_nothing(
     assert (await jobs.counts()).dropped == 1
 
 
-async def test_thousands_of_ghosts_do_not_hide_a_job(jobs: emq.Jobs, make: Maker) -> None:
+async def test_claim_finds_a_job_behind_thousands_of_ids_without_rows(jobs: emq.Jobs, make: Maker) -> None:
     # More than one script call examines.
     ghosts = ids(2_500)
     await make.conn.command("ZADD", make.keys.pending, *(word for id in ghosts for word in ("0", id)))

@@ -23,7 +23,7 @@ async def login(own_real_server: ServerProcess, without: str) -> emq.Connector:
     return await emq.connect(own_real_server.url + "&username=w&password=p")
 
 
-async def test_an_enqueue_that_was_refused_halfway_is_no_duplicate_when_it_is_sent_again(
+async def test_enqueue_interrupted_by_an_acl_error_succeeds_on_resend(
     own_real_server: ServerProcess, queue: str
 ) -> None:
     (id,) = ids(1)
@@ -39,7 +39,7 @@ async def test_an_enqueue_that_was_refused_halfway_is_no_duplicate_when_it_is_se
         assert (str(verdict), await jobs.pending_size()) == ("enqueued", 1)
 
 
-async def test_a_repeat_that_may_not_be_fired_makes_no_job_and_stays_due(
+async def test_repeat_refused_by_an_acl_creates_no_job_and_stays_due(
     own_real_server: ServerProcess, queue: str
 ) -> None:
     async with await emq.connect(own_real_server.url) as conn:
@@ -58,7 +58,7 @@ async def test_a_repeat_that_may_not_be_fired_makes_no_job_and_stays_due(
 
 
 @pytest.mark.parametrize("without", ["-zadd", "-hset", "-hmget"])
-async def test_a_claim_that_may_not_do_all_it_must_takes_no_job_out_of_the_queue(
+async def test_claim_refused_by_an_acl_loses_no_job(
     own_real_server: ServerProcess, queue: str, without: str
 ) -> None:
     async with await emq.connect(own_real_server.url) as conn, await login(own_real_server, without) as poor:
@@ -72,9 +72,7 @@ async def test_a_claim_that_may_not_do_all_it_must_takes_no_job_out_of_the_queue
         assert counts.pending + counts.active == 5
 
 
-async def test_a_limit_that_is_no_number_costs_no_job(
-    conn: emq.Connector, jobs: emq.Jobs, keys: Keyspace
-) -> None:
+async def test_corrupt_lane_limit_loses_no_job(conn: emq.Connector, jobs: emq.Jobs, keys: Keyspace) -> None:
     # EchoMQ's reprocess leaves a grouped job in pending instead of its lane.
     five = ids(5)
     await jobs.enqueue_many([(id, b"x") for id in five])
@@ -88,7 +86,7 @@ async def test_a_limit_that_is_no_number_costs_no_job(
     assert counts.pending + counts.active == 5
 
 
-async def test_a_completion_that_happened_does_not_read_refused(
+async def test_completion_result_matches_its_effect_despite_a_corrupt_lane_limit(
     conn: emq.Connector, jobs: emq.Jobs, make: Maker
 ) -> None:
     claim = await make.lane_active(GROUP)
@@ -102,7 +100,7 @@ async def test_a_completion_that_happened_does_not_read_refused(
 
 
 @pytest.mark.parametrize("verb", ["promote", "reap"])
-async def test_one_broken_lane_does_not_stop_the_others_from_moving(
+async def test_corrupt_lane_does_not_block_promote_or_reap_for_other_jobs(
     conn: emq.Connector, jobs: emq.Jobs, make: Maker, verb: str
 ) -> None:
     held = [await make.active() for _ in range(3)]
@@ -123,7 +121,9 @@ async def test_one_broken_lane_does_not_stop_the_others_from_moving(
     assert await make.members(make.keys.pending) == [held[1].id, held[2].id]
 
 
-async def test_a_full_queue_can_be_paused(own_real_server: ServerProcess, queue: str) -> None:
+async def test_queue_can_be_paused_when_the_server_is_out_of_memory(
+    own_real_server: ServerProcess, queue: str
+) -> None:
     async with await emq.connect(own_real_server.url) as conn:
         own_real_server.command("CONFIG", "SET", "maxmemory", "1")
 
@@ -132,7 +132,7 @@ async def test_a_full_queue_can_be_paused(own_real_server: ServerProcess, queue:
         assert await conn.queue(queue).admin.paused()
 
 
-async def test_a_group_that_is_no_text_costs_the_other_jobs_of_a_claim_nothing(
+async def test_undecodable_group_does_not_affect_the_other_jobs_in_a_claim(
     conn: emq.Connector, jobs: emq.Jobs, keys: Keyspace
 ) -> None:
     five = ids(5)
@@ -172,7 +172,7 @@ async def arranged(conn: emq.Connector, make: Maker, step: str) -> emq.Claim:
 
 @pytest.mark.parametrize("without", ["-zadd", "-zrem", "-hset", "-del", "-hincrby", "-lpush", "-rpush"])
 @pytest.mark.parametrize("step", STEPS)
-async def test_no_step_that_is_refused_halfway_leaves_a_job_in_no_set(
+async def test_no_operation_interrupted_by_an_acl_error_orphans_a_job(
     own_real_server: ServerProcess, queue: str, step: str, without: str
 ) -> None:
     async with await emq.connect(own_real_server.url) as conn, await login(own_real_server, without) as poor:
@@ -204,7 +204,7 @@ async def test_no_step_that_is_refused_halfway_leaves_a_job_in_no_set(
     ("field", "value"),
     [("attempts", "9" * 400), ("attempts", "9" * 16), ("uncounted", "x"), ("uncounted", "9" * 400)],
 )
-async def test_a_number_that_is_none_costs_the_other_jobs_of_a_claim_nothing(
+async def test_corrupt_counter_does_not_affect_the_other_jobs_in_a_claim(
     conn: emq.Connector, jobs: emq.Jobs, keys: Keyspace, field: str, value: str
 ) -> None:
     five = ids(5)
@@ -217,7 +217,7 @@ async def test_a_number_that_is_none_costs_the_other_jobs_of_a_claim_nothing(
 
 
 @pytest.mark.parametrize("broken", ["gactive", "ring", "glimit", "paused"])
-async def test_books_that_cannot_be_kept_do_not_make_a_completion_read_refused(
+async def test_completion_succeeds_despite_corrupt_lane_bookkeeping(
     conn: emq.Connector, jobs: emq.Jobs, make: Maker, broken: str
 ) -> None:
     claim = await make.lane_active(GROUP)

@@ -21,7 +21,7 @@ async def one_by_one(lanes: emq.Lanes, count: int) -> list[emq.Claim]:
 
 
 @pytest.mark.parametrize("batch", [1, 2, 4, 10])
-async def test_two_lanes_are_served_by_turns_the_oldest_of_each_first(lanes: emq.Lanes, batch: int) -> None:
+async def test_lanes_are_served_round_robin_oldest_job_first(lanes: emq.Lanes, batch: int) -> None:
     of_a, of_b = await fill(lanes, A, 2), await fill(lanes, B, 2)
 
     claims = [claim for _ in range(4 // min(batch, 4)) for claim in await lanes.claim_batch(batch)]
@@ -33,7 +33,7 @@ async def test_two_lanes_are_served_by_turns_the_oldest_of_each_first(lanes: emq
     assert await lanes.claim() is None
 
 
-async def test_a_claim_is_a_job_in_flight_under_a_lease_and_counted_in_its_lane(
+async def test_lane_claim_takes_a_lease_and_counts_the_job_as_in_flight(
     lanes: emq.Lanes, make: Maker
 ) -> None:
     (id,) = await fill(lanes, A, 1)
@@ -70,7 +70,7 @@ async def test_a_batch_larger_than_a_slice_is_claimed_whole(lanes: emq.Lanes) ->
     assert [claim.id for claim in claims] == many
 
 
-async def test_ten_claimers_at_once_never_share_a_job(lanes: emq.Lanes, make: Maker) -> None:
+async def test_concurrent_lane_claims_never_return_the_same_job(lanes: emq.Lanes, make: Maker) -> None:
     groups = [emq.group("PLR", number) for number in range(7)]
     expected = sorted([id for group in groups for id in await fill(lanes, group, 50)])
 
@@ -82,9 +82,7 @@ async def test_ten_claimers_at_once_never_share_a_job(lanes: emq.Lanes, make: Ma
 
 @pytest.mark.parametrize("verb", ["claim_batch", "claim_any"])
 @pytest.mark.parametrize("size", [1, 2, 7, 100])
-async def test_weights_hold_whatever_the_size_of_a_claim(
-    lanes: emq.Lanes, make: Maker, verb: str, size: int
-) -> None:
+async def test_weights_apply_for_any_claim_size(lanes: emq.Lanes, make: Maker, verb: str, size: int) -> None:
     await fill(lanes, A, 200)
     await fill(lanes, B, 200)
     await lanes.weight(A, 3)
@@ -98,7 +96,7 @@ async def test_weights_hold_whatever_the_size_of_a_claim(
     assert await wrong(make.conn, lanes.name) == []
 
 
-async def test_a_turn_is_as_many_jobs_as_the_weight_all_of_one_lane(lanes: emq.Lanes) -> None:
+async def test_claim_turn_returns_up_to_weight_jobs_from_one_lane(lanes: emq.Lanes) -> None:
     of_a, of_b = await fill(lanes, A, 5), await fill(lanes, B, 2)
     await lanes.weight(A, 3)
 
@@ -107,9 +105,7 @@ async def test_a_turn_is_as_many_jobs_as_the_weight_all_of_one_lane(lanes: emq.L
     assert turns == [of_a[:3], of_b[:1], of_a[3:], of_b[1:], []]
 
 
-async def test_a_turn_that_was_cut_short_goes_on_unless_its_lane_was_parked(
-    lanes: emq.Lanes, make: Maker
-) -> None:
+async def test_partial_turn_continues_unless_its_lane_is_paused(lanes: emq.Lanes, make: Maker) -> None:
     await fill(lanes, A, 9)
     await fill(lanes, B, 9)
     await lanes.weight(A, 3)
@@ -124,7 +120,7 @@ async def test_a_turn_that_was_cut_short_goes_on_unless_its_lane_was_parked(
     assert [claim.group for claim in await lanes.claim_batch(5)] == [B, A, A, A, B]
 
 
-async def test_what_is_left_of_a_turn_is_forgotten_in_time(lanes: emq.Lanes, make: Maker) -> None:
+async def test_partial_turn_expires(lanes: emq.Lanes, make: Maker) -> None:
     await fill(lanes, A, 9)
     await lanes.weight(A, 3)
     await lanes.claim()
@@ -132,7 +128,7 @@ async def test_what_is_left_of_a_turn_is_forgotten_in_time(lanes: emq.Lanes, mak
     assert 0 < await make.conn.command("PTTL", make.keys.turn) <= 60_000
 
 
-async def test_half_of_a_mixed_claim_is_for_lanes_and_what_one_side_lacks_the_other_gives(
+async def test_claim_any_splits_evenly_between_lanes_and_pending_and_fills_any_shortfall(
     lanes: emq.Lanes, jobs: emq.Jobs, make: Maker
 ) -> None:
     flat = ids(10)
@@ -155,9 +151,7 @@ async def test_half_of_a_mixed_claim_is_for_lanes_and_what_one_side_lacks_the_ot
     assert await wrong(make.conn, lanes.name) == []
 
 
-async def test_a_paused_queue_hands_out_nothing_of_its_lanes(
-    lanes: emq.Lanes, make: Maker, queue: str
-) -> None:
+async def test_paused_queue_refuses_lane_claims(lanes: emq.Lanes, make: Maker, queue: str) -> None:
     await fill(lanes, A, 2)
     admin = make.conn.queue(queue).admin
     await admin.pause()
@@ -172,7 +166,7 @@ async def test_a_paused_queue_hands_out_nothing_of_its_lanes(
     assert len(await lanes.claim_batch(5)) == 2
 
 
-async def test_members_without_a_row_are_dropped_and_counted_and_never_served(
+async def test_lane_claim_drops_and_counts_ids_without_a_row(
     lanes: emq.Lanes, make: Maker, jobs: emq.Jobs
 ) -> None:
     ghosts = ids(30)
@@ -189,9 +183,7 @@ async def test_members_without_a_row_are_dropped_and_counted_and_never_served(
     assert await make.conn.command("EXISTS", make.keys.job(ghosts[0])) == 0
 
 
-async def test_a_rota_full_of_lanes_that_cannot_be_served_is_cleared_in_one_claim(
-    lanes: emq.Lanes, make: Maker
-) -> None:
+async def test_one_claim_clears_thousands_of_empty_lanes_from_the_ring(lanes: emq.Lanes, make: Maker) -> None:
     # More lanes than one script call examines.
     groups = [emq.group("PLR", number) for number in range(2_500)]
     await make.conn.command("RPUSH", make.keys.ring, *groups)
@@ -201,7 +193,7 @@ async def test_a_rota_full_of_lanes_that_cannot_be_served_is_cleared_in_one_clai
     assert await make.ring() == []
 
 
-async def test_a_parked_lane_that_a_foreign_hand_left_in_the_rota_is_not_served(
+async def test_paused_lane_left_in_the_ring_by_another_client_is_not_served(
     lanes: emq.Lanes, make: Maker
 ) -> None:
     await fill(lanes, A, 1)
@@ -211,7 +203,7 @@ async def test_a_parked_lane_that_a_foreign_hand_left_in_the_rota_is_not_served(
     assert await lanes.depth(A) == 1
 
 
-async def test_a_broken_lane_costs_the_others_nothing(lanes: emq.Lanes, make: Maker) -> None:
+async def test_corrupt_lane_does_not_affect_the_other_lanes(lanes: emq.Lanes, make: Maker) -> None:
     await make.conn.command("SET", make.keys.lane(A), "no lane")
     await make.conn.command("RPUSH", make.keys.ring, A, "no group at all")
     of_b = await fill(lanes, B, 2)
@@ -237,7 +229,7 @@ async def test_a_key_of_the_wrong_type_is_refused_before_a_job_is_taken(
 
 
 @pytest.mark.parametrize("text", ["0", "1e3", " 5", "05", "-1", "5.0", "", "0x10", "9999999999999999"])
-async def test_the_scripts_take_digits_only(lanes: emq.Lanes, make: Maker, text: str) -> None:
+async def test_lane_scripts_reject_malformed_arguments(lanes: emq.Lanes, make: Maker, text: str) -> None:
     (id,) = await fill(lanes, A, 1)
     k = make.keys
 
@@ -283,7 +275,7 @@ async def test_numbers_out_of_range_are_refused_before_anything_is_sent(
     assert await lanes.depth(A) == 1
 
 
-async def test_a_claim_that_leaves_work_passes_the_wake_on(lanes: emq.Lanes, make: Maker) -> None:
+async def test_lane_claim_leaves_a_wake_token_only_if_jobs_remain(lanes: emq.Lanes, make: Maker) -> None:
     await fill(lanes, A, 2)
     await make.unwake()
 

@@ -26,9 +26,7 @@ async def test_a_lane_job_is_written_with_exactly_its_four_fields(
     assert await make.ring() == [A]
 
 
-async def test_a_burst_over_many_lanes_gets_a_verdict_each_in_one_flush(
-    lanes: emq.Lanes, make: Maker
-) -> None:
+async def test_burst_across_lanes_returns_a_verdict_per_item(lanes: emq.Lanes, make: Maker) -> None:
     (known,) = await fill(lanes, B, 1)
     one, two, three = ids(3)
 
@@ -51,7 +49,7 @@ async def test_a_burst_over_many_lanes_gets_a_verdict_each_in_one_flush(
 @pytest.mark.parametrize(
     "group", ["", "PLR", "plr0KHTOWnGLuA", "PLRAzL8n0Y58m8", "PLR0KHTOWnGLuA\n", None, 7]
 )
-async def test_a_group_that_is_no_branded_id_is_refused_at_its_place_and_touches_nothing(
+async def test_invalid_group_refuses_only_its_item(
     lanes: emq.Lanes, conn: emq.Connector, make: Maker, group: str
 ) -> None:
     good = emq.mint("JOB")
@@ -69,7 +67,7 @@ async def test_a_group_that_is_no_branded_id_is_refused_at_its_place_and_touches
 
 
 @sends_nothing
-async def test_an_empty_burst_is_an_error_and_a_payload_that_cannot_travel_costs_its_own_item(
+async def test_lane_enqueue_many_rejects_an_empty_burst_and_an_unencodable_payload(
     lanes: emq.Lanes,
 ) -> None:
     with pytest.raises(emq.EmptyPipeline):
@@ -127,7 +125,7 @@ async def test_no_more_than_64_wake_tokens_are_kept(lanes: emq.Lanes, make: Make
     assert len(await make.ring()) == 80
 
 
-async def test_a_job_for_later_comes_into_its_lane_when_it_is_due(lanes: emq.Lanes, make: Maker) -> None:
+async def test_scheduled_job_enters_its_lane_when_due(lanes: emq.Lanes, make: Maker) -> None:
     soon, later = ids(2)
     assert await lanes.enqueue_in(A, soon, b"x", 0) is emq.ENQUEUED
     assert await lanes.enqueue_at(A, later, b"x", 1_999_999_999_999) is emq.ENQUEUED
@@ -145,7 +143,7 @@ async def test_a_job_for_later_comes_into_its_lane_when_it_is_due(lanes: emq.Lan
 
 
 @sends_nothing
-async def test_scheduling_refuses_other_kinds_and_impossible_times(lanes: emq.Lanes, make: Maker) -> None:
+async def test_lane_enqueue_in_rejects_non_job_ids_and_invalid_delays(lanes: emq.Lanes, make: Maker) -> None:
     with pytest.raises(emq.ServerRefused, match="kind"):
         await lanes.enqueue_in(A, "USR0KHTOWnGLuC", b"", 5)
     for ms in (-1, 1.5, True, 10**15):
@@ -155,7 +153,7 @@ async def test_scheduling_refuses_other_kinds_and_impossible_times(lanes: emq.La
     assert await make.members(make.keys.schedule) == []
 
 
-async def test_the_scripts_refuse_another_kind_themselves(make: Maker) -> None:
+async def test_lane_enqueue_and_schedule_scripts_reject_non_job_ids(make: Maker) -> None:
     id, k = "ORD0KHTOWnGLuA", make.keys
 
     (verdict,) = await make.conn.run(script("lane_enqueue"), (k.ring, k.base), (A, id, b""))
@@ -167,7 +165,7 @@ async def test_the_scripts_refuse_another_kind_themselves(make: Maker) -> None:
     assert await make.conn.command("EXISTS", k.job(id), k.lane(A)) == 0
 
 
-async def test_numbers_make_groups_that_never_meet_and_go_back() -> None:
+async def test_group_ids_from_numbers_are_distinct_and_reversible() -> None:
     numbers = [0, 1, -1, 2, -2, 5_000_000_000, -1_002_003_004_005, 2**62 - 1, -(2**62)]
 
     groups = [emq.group("CHT", number) for number in numbers]

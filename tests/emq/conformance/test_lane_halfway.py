@@ -18,7 +18,7 @@ WRITES = [
 
 
 @pytest.mark.parametrize("forgotten", WRITES)
-async def test_a_user_who_may_not_do_one_thing_loses_no_job_and_no_lane(
+async def test_missing_acl_permission_loses_no_job_and_no_lane(
     own_server_of_redis: ServerProcess, queue: str, forgotten: str
 ) -> None:
     own = own_server_of_redis
@@ -50,7 +50,7 @@ async def test_a_user_who_may_not_do_one_thing_loses_no_job_and_no_lane(
         assert left <= METRICS | {"gactive"}
 
 
-async def test_a_full_server_refuses_new_jobs_and_lets_everything_else_go_on(
+async def test_out_of_memory_server_refuses_only_new_lane_jobs(
     own_real_server: ServerProcess, queue: str
 ) -> None:
     async with await emq.connect(own_real_server.url) as conn:

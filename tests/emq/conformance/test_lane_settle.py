@@ -37,9 +37,7 @@ async def test_a_delayed_job_frees_its_lane_and_keeps_its_attempts(lanes: emq.La
     assert await wrong(make.conn, lanes.name) == []
 
 
-async def test_a_lane_at_its_limit_is_served_once_more_after_several_of_its_jobs_are_completed_at_once(
-    lanes: emq.Lanes, make: Maker
-) -> None:
+async def test_complete_many_reopens_a_lane_that_was_at_its_limit(lanes: emq.Lanes, make: Maker) -> None:
     await fill(lanes, A, 6)
     await lanes.limit(A, 3)
     held = [await lanes.claim() for _ in range(3)]
@@ -76,7 +74,7 @@ async def test_a_delayed_job_comes_back_as_the_same_attempt_under_the_next_token
 
 
 @pytest.mark.parametrize("place", ["scheduled", "waiting", "in flight again", "gone"])
-async def test_a_token_spent_on_a_delay_opens_nothing(lanes: emq.Lanes, make: Maker, place: str) -> None:
+async def test_token_is_invalid_after_a_delay(lanes: emq.Lanes, make: Maker, place: str) -> None:
     claim = await claimed(lanes, more=0)
     await lanes.delay(claim.id, 1, delay_ms=0)
     if place != "scheduled":
@@ -121,7 +119,7 @@ async def test_a_delay_out_of_range_is_refused_before_anything_is_sent(lanes: em
     await lanes.complete(claim.id, 1)
 
 
-async def test_a_flat_job_can_be_delayed_too(jobs: emq.Jobs, make: Maker) -> None:
+async def test_job_without_a_lane_can_be_delayed(jobs: emq.Jobs, make: Maker) -> None:
     claim = await make.active()
     await make.unwake()
 
@@ -132,7 +130,7 @@ async def test_a_flat_job_can_be_delayed_too(jobs: emq.Jobs, make: Maker) -> Non
     assert await jobs.claim() == emq.Claim(claim.id, b"x", 2, None, uncounted=1)
 
 
-async def test_a_lapsed_job_returns_to_its_lane_and_its_late_holder_may_still_settle_it(
+async def test_reaped_job_returns_to_its_lane_and_its_holder_can_still_complete_it(
     lanes: emq.Lanes, make: Maker
 ) -> None:
     claim = await claimed(lanes)
@@ -146,7 +144,7 @@ async def test_a_lapsed_job_returns_to_its_lane_and_its_late_holder_may_still_se
     assert await wrong(make.conn, lanes.name) == []
 
 
-async def test_a_completed_job_takes_its_log_with_it(lanes: emq.Lanes, make: Maker) -> None:
+async def test_completion_deletes_the_job_log(lanes: emq.Lanes, make: Maker) -> None:
     claim = await claimed(lanes, more=0)
     await make.conn.command("RPUSH", make.keys.job(claim.id) + ":logs", "a line")
 

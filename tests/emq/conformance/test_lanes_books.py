@@ -30,7 +30,7 @@ settles = pytest.mark.parametrize("settle", [complete, schedule, bury], ids=lamb
 
 
 @settles
-async def test_a_settled_job_leaves_flight_and_the_count_ends_with_the_last(
+async def test_settling_decrements_the_in_flight_count_and_deletes_it_at_zero(
     jobs: emq.Jobs, make: Maker, settle: Settle
 ) -> None:
     one, two = await make.lane_active(GROUP), await make.lane_active(GROUP)
@@ -43,7 +43,7 @@ async def test_a_settled_job_leaves_flight_and_the_count_ends_with_the_last(
 
 
 @settles
-async def test_a_lane_with_work_comes_back_into_the_rota_and_wakes_a_worker(
+async def test_settling_returns_a_lane_with_work_to_the_ring_and_wakes_a_worker(
     jobs: emq.Jobs, make: Maker, settle: Settle
 ) -> None:
     # The lane is out of the ring because it is at its limit.
@@ -59,7 +59,7 @@ async def test_a_lane_with_work_comes_back_into_the_rota_and_wakes_a_worker(
 
 @settles
 @pytest.mark.parametrize("why", ["paused", "empty", "full", "there already"])
-async def test_a_lane_that_cannot_be_served_stays_out_of_the_rota(
+async def test_settling_does_not_add_an_unservable_lane_to_the_ring(
     jobs: emq.Jobs, make: Maker, settle: Settle, why: str
 ) -> None:
     claim = await make.lane_active(GROUP)
@@ -79,7 +79,7 @@ async def test_a_lane_that_cannot_be_served_stays_out_of_the_rota(
 
 
 @settles
-async def test_a_settle_after_a_reap_takes_the_job_out_of_its_lane_and_an_empty_lane_out_of_the_rota(
+async def test_settling_a_reaped_job_removes_it_from_its_lane_and_the_empty_lane_from_the_ring(
     jobs: emq.Jobs, make: Maker, settle: Settle
 ) -> None:
     claim = await make.lane_active(GROUP)
@@ -97,7 +97,7 @@ async def test_a_settle_after_a_reap_takes_the_job_out_of_its_lane_and_an_empty_
 
 
 @settles
-async def test_a_settle_after_a_reap_leaves_a_lane_with_other_work_in_the_rota(
+async def test_settling_a_reaped_job_keeps_a_lane_with_other_work_in_the_ring(
     jobs: emq.Jobs, make: Maker, settle: Settle
 ) -> None:
     claim = await make.lane_active(GROUP)
@@ -112,9 +112,7 @@ async def test_a_settle_after_a_reap_leaves_a_lane_with_other_work_in_the_rota(
 
 
 @settles
-async def test_a_group_job_that_waits_in_flat_pending_can_be_settled_there(
-    jobs: emq.Jobs, make: Maker, settle: Settle
-) -> None:
+async def test_grouped_job_in_pending_can_be_settled(jobs: emq.Jobs, make: Maker, settle: Settle) -> None:
     claim = await make.lane_active(GROUP)
     await make.conn.command("ZREM", make.keys.active, claim.id)
     await make.conn.command("HDEL", make.keys.gactive, GROUP)
@@ -126,7 +124,7 @@ async def test_a_group_job_that_waits_in_flat_pending_can_be_settled_there(
     assert await make.in_flight(GROUP) is None
 
 
-async def test_a_reaped_job_returns_to_its_lane_and_the_lane_to_the_rota(jobs: emq.Jobs, make: Maker) -> None:
+async def test_reap_returns_the_job_to_its_lane_and_the_lane_to_the_ring(jobs: emq.Jobs, make: Maker) -> None:
     lapsed, held = await make.lane_active(GROUP), await make.lane_active(GROUP)
     await make.conn.command("HSET", make.keys.glimit, GROUP, "2")
     await make.lapse(lapsed.id)
@@ -155,9 +153,7 @@ async def test_a_promoted_job_waits_in_its_lane(jobs: emq.Jobs, make: Maker) -> 
     assert await make.field(claim.id, "state") == b"pending"
 
 
-async def test_a_job_promoted_into_a_full_lane_does_not_bring_it_into_the_rota(
-    jobs: emq.Jobs, make: Maker
-) -> None:
+async def test_promoting_into_a_full_lane_does_not_add_it_to_the_ring(jobs: emq.Jobs, make: Maker) -> None:
     claim, _held = await make.lane_active(GROUP), await make.lane_active(GROUP)
     await make.conn.command("HSET", make.keys.glimit, GROUP, "1")
     await schedule(jobs, claim)

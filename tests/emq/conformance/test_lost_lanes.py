@@ -22,7 +22,7 @@ async def lose(make: Maker, how: str) -> None:
 
 @pytest.mark.parametrize("how", ["deleted", "swept"])
 @pytest.mark.parametrize("verb", ["enqueue", "enqueue_many", "complete_many", "retry", "reap", "promote"])
-async def test_a_lost_lane_comes_back_with_the_next_job_that_comes_or_ends(
+async def test_lane_missing_from_the_ring_is_restored_by_the_next_operation(
     lanes: emq.Lanes, make: Maker, how: str, verb: str
 ) -> None:
     for group in (A, B):
@@ -55,7 +55,7 @@ async def test_a_lost_lane_comes_back_with_the_next_job_that_comes_or_ends(
     assert {claim.group for claim in await lanes.claim_batch(2)} == {A, B}
 
 
-async def test_operators_see_lanes_that_are_not_in_the_rota(
+async def test_admin_methods_include_lanes_missing_from_the_ring(
     lanes: emq.Lanes, jobs: emq.Jobs, make: Maker
 ) -> None:
     await fill(lanes, A, 3)
@@ -68,7 +68,7 @@ async def test_operators_see_lanes_that_are_not_in_the_rota(
     assert await jobs.admin.drain(lanes=True) == 5
 
 
-async def test_a_recount_puts_every_book_right(lanes: emq.Lanes, make: Maker) -> None:
+async def test_recount_repairs_the_ring_and_in_flight_counts(lanes: emq.Lanes, make: Maker) -> None:
     for group in (A, B, C):
         await fill(lanes, group, 3)
     await lanes.limit(A, 1)
@@ -89,7 +89,7 @@ async def test_a_recount_puts_every_book_right(lanes: emq.Lanes, make: Maker) ->
     assert await lanes.recount() == 0
 
 
-async def test_a_recount_goes_through_more_than_one_step(
+async def test_recount_handles_more_lanes_than_one_step(
     lanes: emq.Lanes, make: Maker, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("emq.queue.lanes._RECOUNT_STEP", 50)

@@ -10,7 +10,9 @@ import emq
 from tests.emq.core.makers import Maker, ids
 
 
-async def test_a_lapsed_lease_is_reaped_counted_and_wakes_a_worker(jobs: emq.Jobs, make: Maker) -> None:
+async def test_reap_requeues_an_expired_lease_counts_it_and_wakes_a_worker(
+    jobs: emq.Jobs, make: Maker
+) -> None:
     claim, held = await make.lapsed(), await make.active()
     await make.unwake()
 
@@ -26,7 +28,7 @@ async def test_a_lapsed_lease_is_reaped_counted_and_wakes_a_worker(jobs: emq.Job
     assert await jobs.reap() == 0
 
 
-async def test_every_lapse_is_counted(jobs: emq.Jobs, make: Maker) -> None:
+async def test_reap_counts_every_expired_lease(jobs: emq.Jobs, make: Maker) -> None:
     claim = await make.reaped()
     await jobs.claim()
     await make.lapse(claim.id)
@@ -35,7 +37,7 @@ async def test_every_lapse_is_counted(jobs: emq.Jobs, make: Maker) -> None:
     assert await make.field(claim.id, "lapses") == b"2"
 
 
-async def test_a_lease_lapses_by_the_servers_clock(jobs: emq.Jobs, make: Maker) -> None:
+async def test_lease_expires_by_the_server_clock(jobs: emq.Jobs, make: Maker) -> None:
     claim = await make.active(lease_ms=1)
 
     while await jobs.reap() == 0:
@@ -45,7 +47,7 @@ async def test_a_lease_lapses_by_the_servers_clock(jobs: emq.Jobs, make: Maker) 
 
 
 @pytest.mark.parametrize(("limit", "moved"), [(1, 1), (7, 7), (700, 700), (5_000, 1_100)])
-async def test_a_limit_bounds_what_is_moved(jobs: emq.Jobs, make: Maker, limit: int, moved: int) -> None:
+async def test_reap_respects_its_limit(jobs: emq.Jobs, make: Maker, limit: int, moved: int) -> None:
     many = ids(1_100)
     await jobs.enqueue_many([(id, b"") for id in many])
     await jobs.claim_batch(1_100)
@@ -83,7 +85,9 @@ async def test_thousands_are_promoted_in_slices(jobs: emq.Jobs, make: Maker) -> 
 
 
 @pytest.mark.parametrize("verb", ["reap", "promote"])
-async def test_members_without_a_row_are_dropped_and_counted(jobs: emq.Jobs, make: Maker, verb: str) -> None:
+async def test_reap_and_promote_drop_and_count_ids_without_a_row(
+    jobs: emq.Jobs, make: Maker, verb: str
+) -> None:
     source = make.keys.active if verb == "reap" else make.keys.schedule
     claim = await make.lapsed() if verb == "reap" else await make.scheduled()
     for member in (ids(1)[0], "garbage", "", claim.id):
@@ -98,7 +102,7 @@ async def test_members_without_a_row_are_dropped_and_counted(jobs: emq.Jobs, mak
 
 
 @pytest.mark.parametrize("state", ["scheduled", "dead", "reaped"])
-async def test_a_settled_job_that_a_foreign_client_put_back_into_active_stays_where_it_belongs(
+async def test_reap_ignores_a_settled_job_that_another_client_put_back_into_active(
     jobs: emq.Jobs, make: Maker, state: str
 ) -> None:
     # An EchoMQ worker can extend a job's lease after the job was settled or reaped.
@@ -142,7 +146,7 @@ async def test_two_reapers_at_once_move_each_job_once(jobs: emq.Jobs, make: Make
     assert {await make.field(id, "lapses") for id in many[::40]} == {b"1"}
 
 
-async def test_a_promotion_says_when_the_next_job_is_due(jobs: emq.Jobs, make: Maker) -> None:
+async def test_promote_reports_when_the_next_job_is_due(jobs: emq.Jobs, make: Maker) -> None:
     assert await jobs.promote_and_look() == (0, None)
 
     await jobs.enqueue_in(emq.mint("JOB"), b"", 3_600_000)
@@ -159,13 +163,13 @@ async def test_a_promotion_says_when_the_next_job_is_due(jobs: emq.Jobs, make: M
     assert (await jobs.promote_and_look(2))[0] == 1
 
 
-async def test_a_job_so_far_off_is_looked_for_in_a_day(jobs: emq.Jobs) -> None:
+async def test_promote_caps_the_reported_wait_at_one_day(jobs: emq.Jobs) -> None:
     await jobs.enqueue_at(emq.mint("JOB"), b"", 10**14)
 
     assert await jobs.promote_and_look() == (0, 86_400_000)
 
 
-async def test_a_job_that_is_due_first_wakes_a_worker_and_one_that_is_due_later_does_not(
+async def test_scheduling_wakes_a_worker_only_if_the_job_is_the_next_one_due(
     conn: emq.Connector, queue: str, jobs: emq.Jobs, make: Maker
 ) -> None:
     lanes, group = emq.Lanes(conn, queue), emq.group("PLR", 1)

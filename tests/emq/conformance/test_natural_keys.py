@@ -36,7 +36,7 @@ async def _end(make: Maker, how: str) -> None:
 @pytest.mark.parametrize(
     "how", ["completed", "buried", "removed", "drained", "completed by a client that knows no keys"]
 )
-async def test_a_key_has_one_job_until_that_has_ended(jobs: emq.Queue, make: Maker, how: str) -> None:
+async def test_natural_key_is_reserved_until_its_job_ends(jobs: emq.Queue, make: Maker, how: str) -> None:
     verdict, holder = await jobs.enqueue("first", key=KEY)
     assert verdict is emq.ENQUEUED
 
@@ -49,7 +49,7 @@ async def test_a_key_has_one_job_until_that_has_ended(jobs: emq.Queue, make: Mak
     assert (await jobs.enqueue("third", key=KEY)).verdict is emq.ENQUEUED
 
 
-async def test_many_completed_at_once_free_their_keys_as_well(jobs: emq.Queue) -> None:
+async def test_complete_many_frees_natural_keys(jobs: emq.Queue) -> None:
     keys = [f"invoice:{number}" for number in range(3)]
     for key in keys:
         await jobs.enqueue("x", key=key)
@@ -60,7 +60,7 @@ async def test_many_completed_at_once_free_their_keys_as_well(jobs: emq.Queue) -
     assert [await jobs.admin.dedup_owner(key) for key in keys] == [None] * 3
 
 
-async def test_each_job_of_a_burst_has_a_key_also_in_lanes(jobs: emq.Queue, make: Maker) -> None:
+async def test_enqueue_many_accepts_a_natural_key_per_job_also_in_lanes(jobs: emq.Queue, make: Maker) -> None:
     one, two, three = ids(3)
 
     burst = await jobs.enqueue_many(
@@ -89,9 +89,7 @@ async def test_each_job_of_a_burst_has_a_key_also_in_lanes(jobs: emq.Queue, make
     assert await jobs.lanes.depths() == {A: 1, B: 1}
 
 
-async def test_a_dead_job_that_is_requeued_has_its_key_again_if_that_is_free(
-    jobs: emq.Queue, make: Maker
-) -> None:
+async def test_requeued_dead_job_regains_its_key_if_the_key_is_free(jobs: emq.Queue, make: Maker) -> None:
     _, id = await jobs.enqueue("1", key=KEY)
     await _end(make, "buried")
     await jobs.dead_letters.requeue(id)
@@ -103,7 +101,7 @@ async def test_a_dead_job_that_is_requeued_has_its_key_again_if_that_is_free(
     assert await jobs.enqueue("4", key=KEY) == (emq.DUPLICATE, other)
 
 
-async def test_a_key_that_is_taken_for_a_time_outlives_its_job(jobs: emq.Queue, make: Maker) -> None:
+async def test_key_with_a_ttl_outlives_its_job(jobs: emq.Queue, make: Maker) -> None:
     _, first = await jobs.enqueue("x", key=KEY, ttl_ms=HOUR_MS)
     await _end(make, "completed")
 
@@ -112,7 +110,7 @@ async def test_a_key_that_is_taken_for_a_time_outlives_its_job(jobs: emq.Queue, 
     assert (await jobs.enqueue("y", key=KEY, ttl_ms=HOUR_MS)).verdict is emq.ENQUEUED
 
 
-async def test_the_last_wins_and_is_due_after_a_quiet_time(jobs: emq.Queue, make: Maker) -> None:
+async def test_debounce_keeps_the_last_payload_and_postpones_the_job(jobs: emq.Queue, make: Maker) -> None:
     one, two, three = ids(3)
     assert await jobs.enqueue(one, "1", key=KEY, debounce_ms=HOUR_MS) == (emq.ENQUEUED, one)
     await make.conn.command("ZADD", make.keys.schedule, 1, one)
@@ -128,7 +126,7 @@ async def test_the_last_wins_and_is_due_after_a_quiet_time(jobs: emq.Queue, make
     assert await make.field(one, "payload") == b"3"
 
 
-async def test_what_is_worked_on_goes_on_and_the_last_is_a_job_of_its_own(
+async def test_debounce_creates_a_new_job_if_the_previous_one_has_started(
     jobs: emq.Queue, make: Maker
 ) -> None:
     # The lease has expired, but its holder may still settle the job.
@@ -147,7 +145,7 @@ async def test_what_is_worked_on_goes_on_and_the_last_is_a_job_of_its_own(
     assert [claim.payload for claim in await jobs.claim_batch(2)] == [b"2"]
 
 
-async def test_the_next_attempt_of_a_failed_job_has_the_new_payload_and_no_old_checkpoint(
+async def test_debouncing_a_failed_job_replaces_its_payload_and_clears_its_checkpoint(
     jobs: emq.Queue,
 ) -> None:
     _, id = await jobs.enqueue("1", key=KEY)
@@ -163,7 +161,9 @@ async def test_the_next_attempt_of_a_failed_job_has_the_new_payload_and_no_old_c
     assert await jobs.restore(id) is None
 
 
-async def test_sent_again_it_converges_also_when_its_job_is_done(jobs: emq.Queue, make: Maker) -> None:
+async def test_resending_a_keyed_job_is_a_duplicate_even_after_completion(
+    jobs: emq.Queue, make: Maker
+) -> None:
     (id,) = ids(1)
     assert await jobs.enqueue(id, "x", key=KEY) == (emq.ENQUEUED, id)
     assert await jobs.enqueue(id, "x", key=KEY) == (emq.DUPLICATE, id)
@@ -172,7 +172,7 @@ async def test_sent_again_it_converges_also_when_its_job_is_done(jobs: emq.Queue
     assert await jobs.enqueue(id, "x", key=KEY) == (emq.DUPLICATE, id)
 
 
-async def test_what_cannot_be_is_refused_before_anything_is_sent(jobs: emq.Queue) -> None:
+async def test_invalid_keyed_enqueues_are_refused_before_anything_is_sent(jobs: emq.Queue) -> None:
     with pytest.raises(MalformedArgument, match=r"keys? must .* string"):
         await jobs.enqueue("x", key="")
     with pytest.raises(MalformedArgument, match="cannot be combined"):

@@ -27,7 +27,7 @@ async def blocked(lanes: emq.Lanes) -> list[str]:
     return ids
 
 
-async def test_jobs_end_in_order_through_retries_delays_releases_and_expired_leases(
+async def test_ordered_lane_keeps_its_order_through_retries_delays_releases_and_expired_leases(
     lanes: emq.Lanes, make: Maker
 ) -> None:
     dice, schedule = random.Random(8), Keyspace(make.jobs.name).schedule
@@ -71,7 +71,7 @@ async def test_a_blocked_lane_stays_blocked_and_delays_no_other(lanes: emq.Lanes
 
 
 @pytest.mark.parametrize("how", ["cancel", "remove", "drain", "reassign", "unlimit", "limit"])
-async def test_a_lane_continues_when_its_blocking_job_or_its_ordering_goes(
+async def test_ordered_lane_continues_once_the_blocking_job_or_the_ordering_is_removed(
     jobs: emq.Queue, blocked: list[str], how: str
 ) -> None:
     await {

@@ -23,7 +23,7 @@ async def let_pass(make: Maker, key: str) -> None:
     await make.conn.command("DEL", key)
 
 
-async def test_a_queue_hands_out_what_its_rate_lets_through_and_says_when_there_is_more(
+async def test_queue_rate_limit_caps_claims_and_reports_the_wait(
     make: Maker, lanes: emq.Lanes, admin: Admin
 ) -> None:
     await make.jobs.enqueue_many(pairs(6))
@@ -46,7 +46,7 @@ async def test_a_queue_hands_out_what_its_rate_lets_through_and_says_when_there_
     assert await lanes.claim_any_and_look(9) == ([], None)
 
 
-async def test_a_lane_with_a_rate_rests_while_others_are_served(make: Maker, lanes: emq.Lanes) -> None:
+async def test_rate_limited_lane_waits_while_other_lanes_are_served(make: Maker, lanes: emq.Lanes) -> None:
     await lanes.rate(A, 2, per_ms=HOUR_MS)
     await fill(lanes, A, 5)
     await fill(lanes, B, 3)
@@ -73,7 +73,7 @@ async def test_a_lane_with_a_rate_rests_while_others_are_served(make: Maker, lan
     assert len(await lanes.claim_batch(9)) == 2
 
 
-async def test_no_period_sees_more_than_the_rate(make: Maker, admin: Admin) -> None:
+async def test_claims_never_exceed_the_rate_in_any_window(make: Maker, admin: Admin) -> None:
     await make.jobs.enqueue_many(pairs(200))
     await admin.rate(10, per_ms=200)
     claimed: list[tuple[int, int]] = []  # the server's clock before each claim, and after it
@@ -91,7 +91,7 @@ async def test_no_period_sees_more_than_the_rate(make: Maker, admin: Admin) -> N
 
 
 @pytest.mark.parametrize("rated", ["queue", "lane"])
-async def test_a_worker_works_off_what_a_rate_holds_back_without_asking_in_vain(
+async def test_worker_processes_rate_limited_jobs_without_busy_polling(
     rated: str, make: Maker, admin: Admin, lanes: emq.Lanes, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     await fill(lanes, A, 12)
@@ -116,7 +116,7 @@ async def test_a_worker_works_off_what_a_rate_holds_back_without_asking_in_vain(
     assert asked < 30
 
 
-async def test_what_cannot_be_a_rate_is_refused(admin: Admin, lanes: emq.Lanes) -> None:
+async def test_invalid_rates_are_refused(admin: Admin, lanes: emq.Lanes) -> None:
     with pytest.raises(MalformedArgument):
         await admin.rate(-1)
     with pytest.raises(MalformedArgument):
@@ -125,7 +125,7 @@ async def test_what_cannot_be_a_rate_is_refused(admin: Admin, lanes: emq.Lanes) 
         await admin.rate(1, per_ms=100_000_000)
 
 
-async def test_a_rate_that_was_lifted_leaves_nothing(make: Maker, admin: Admin, lanes: emq.Lanes) -> None:
+async def test_removing_a_rate_limit_deletes_its_keys(make: Maker, admin: Admin, lanes: emq.Lanes) -> None:
     await lanes.rate(A, 1)
     await admin.rate(1)
     await make.jobs.enqueue(ids(1)[0], b"")

@@ -36,7 +36,7 @@ async def test_a_released_token_is_fenced_before_the_next_claim(make: Maker) -> 
     assert await make.field(claim.id, "uncounted") == b"1"
 
 
-async def test_release_answers_for_each_job(make: Maker) -> None:
+async def test_release_many_returns_an_outcome_per_job(make: Maker) -> None:
     held = [
         await make.gone(),
         await make.stale(),

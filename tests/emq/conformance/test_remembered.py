@@ -25,7 +25,7 @@ async def _served(jobs: emq.Jobs | emq.Lanes, count: int) -> list[str]:
 
 
 @pytest.mark.parametrize("chunk", [1, 200])
-async def test_a_burst_sent_again_after_it_was_worked_off_meets_duplicates(
+async def test_resending_a_completed_burst_returns_duplicates(
     conn: emq.Connector, queue: str, chunk: int
 ) -> None:
     jobs, burst = emq.Jobs(conn, queue, chunk=chunk), pairs(30)
@@ -37,7 +37,7 @@ async def test_a_burst_sent_again_after_it_was_worked_off_meets_duplicates(
     assert await jobs.claim() is None
 
 
-async def test_so_it_is_in_lanes_and_for_jobs_that_wait_for_their_time(
+async def test_completed_ids_are_duplicates_for_lane_and_scheduled_enqueues_too(
     conn: emq.Connector, queue: str
 ) -> None:
     lanes, jobs = emq.Lanes(conn, queue), emq.Jobs(conn, queue)
@@ -50,7 +50,7 @@ async def test_so_it_is_in_lanes_and_for_jobs_that_wait_for_their_time(
     assert await jobs.enqueue_in(first, b"", delay_ms=5) is emq.DUPLICATE
 
 
-async def test_what_is_remembered_is_one_word_and_goes_by_itself(conn: emq.Connector, queue: str) -> None:
+async def test_completed_row_holds_only_its_state_and_expires(conn: emq.Connector, queue: str) -> None:
     # Complete one job alone and two in a batch.
     jobs, keys = emq.Jobs(conn, queue, remember_ms=HOUR_MS), Keyspace(queue)
     ids = []
@@ -68,7 +68,7 @@ async def test_what_is_remembered_is_one_word_and_goes_by_itself(conn: emq.Conne
     assert await jobs.enqueue(ids[0], b"") is emq.ENQUEUED
 
 
-async def test_a_queue_that_remembers_nothing_admits_a_completed_id_at_once(
+async def test_completed_id_can_be_reused_at_once_if_remember_ms_is_zero(
     conn: emq.Connector, queue: str
 ) -> None:
     jobs, burst = emq.Jobs(conn, queue, remember_ms=0), pairs(2)
@@ -78,9 +78,7 @@ async def test_a_queue_that_remembers_nothing_admits_a_completed_id_at_once(
     assert said(await jobs.enqueue_many(burst)) == ["enqueued"] * 2
 
 
-async def test_to_whoever_holds_or_steers_jobs_a_completed_one_is_gone(
-    conn: emq.Connector, queue: str
-) -> None:
+async def test_lease_and_admin_methods_treat_a_completed_job_as_gone(conn: emq.Connector, queue: str) -> None:
     jobs, admin = emq.Jobs(conn, queue), conn.queue(queue).admin
     await jobs.enqueue_many(pairs(1))
     (id,) = await _served(jobs, 1)
@@ -104,9 +102,7 @@ async def test_to_whoever_holds_or_steers_jobs_a_completed_one_is_gone(
     assert await jobs.enqueue(id, b"") is emq.ENQUEUED
 
 
-async def test_what_others_left_of_a_row_is_no_job_and_no_part_of_a_new_one(
-    conn: emq.Connector, queue: str
-) -> None:
+async def test_enqueue_overwrites_leftover_fields_of_a_partial_row(conn: emq.Connector, queue: str) -> None:
     jobs, keys, burst = emq.Jobs(conn, queue), Keyspace(queue), pairs(2)
     for id, _ in burst:
         await conn.command("HSET", keys.job(id), "progress", "90", "group", A)

@@ -39,7 +39,7 @@ def repeats(conn: emq.Connector, queue: str, clock: Clock) -> Repeats:
     return Repeats(conn, queue, clock=clock)
 
 
-async def test_a_repeat_that_is_registered_again_keeps_its_times_and_has_the_new_payload(
+async def test_registering_a_repeat_again_keeps_its_schedule_and_updates_its_payload(
     repeats: Repeats, clock: Clock
 ) -> None:
     assert await repeats.every("sweep", 60_000, "old")
@@ -57,9 +57,7 @@ async def test_a_repeat_that_is_registered_again_keeps_its_times_and_has_the_new
     assert [repeat.cron for repeat in await repeats.browse()] == [""]
 
 
-async def test_of_many_that_fire_a_repeat_at_once_one_makes_the_job(
-    repeats: Repeats, clock: Clock, jobs: emq.Jobs
-) -> None:
+async def test_concurrent_fire_calls_create_one_job(repeats: Repeats, clock: Clock, jobs: emq.Jobs) -> None:
     await repeats.every("sweep", 100, "broom")
     assert await repeats.fire() == 0
     clock.ms += 130
@@ -74,9 +72,7 @@ async def test_of_many_that_fire_a_repeat_at_once_one_makes_the_job(
     assert [repeat.next_ms for repeat in await repeats.browse()] == [1_200]
 
 
-async def test_what_was_missed_is_made_up_for_by_one_job(
-    repeats: Repeats, clock: Clock, jobs: emq.Jobs
-) -> None:
+async def test_missed_occurrences_create_one_job(repeats: Repeats, clock: Clock, jobs: emq.Jobs) -> None:
     await repeats.every("sweep", 100, "")
     clock.ms += 12_345
 
@@ -132,7 +128,7 @@ async def test_a_cancelled_repeat_is_not_fired_any_more(
     ],
     ids=["zone", "interval", "time", "type"],
 )  # fmt: skip
-async def test_a_repeat_that_nobody_can_read_costs_the_others_nothing_and_is_told_once(
+async def test_corrupt_repeat_is_logged_once_and_does_not_affect_the_others(
     repeats: Repeats,
     clock: Clock,
     jobs: emq.Jobs,
@@ -158,7 +154,7 @@ async def test_a_repeat_that_nobody_can_read_costs_the_others_nothing_and_is_tol
     assert "sweep" in [repeat.name for repeat in await repeats.browse()]
 
 
-async def test_echomq_can_read_each_repeat_that_it_meets(jobs: emq.Jobs) -> None:
+async def test_stored_repeats_are_readable_by_echomq(jobs: emq.Jobs) -> None:
     await jobs.repeats.cron("sweep", "0 9 * * *", "broom")
     await jobs.repeats.cron("digest", "0 9 * * *", "news")
     await jobs.repeats.every("sweep", 60_000, "broom")
@@ -167,7 +163,7 @@ async def test_echomq_can_read_each_repeat_that_it_meets(jobs: emq.Jobs) -> None
     assert await ignored(jobs.conn, jobs.name) == {"cron", "wake:emq"}
 
 
-async def test_a_promotion_tells_when_the_next_repeat_is_due(jobs: emq.Jobs, make: Maker) -> None:
+async def test_promote_reports_when_the_next_repeat_is_due(jobs: emq.Jobs, make: Maker) -> None:
     assert await jobs.promote_and_look() == (0, None)
     await jobs.enqueue_in(emq.mint("JOB"), "", 80_000_000)
     await jobs.repeats.every("sweep", 60_000, "")
@@ -194,7 +190,7 @@ async def test_a_promotion_tells_when_the_next_repeat_is_due(jobs: emq.Jobs, mak
         ("* * * * *", "", "not a known time zone"),
     ],
 )
-async def test_what_is_no_schedule_is_refused_with_the_cure(
+async def test_invalid_schedule_is_refused_with_a_hint(
     repeats: Repeats, expression: str, tz: str, said: str
 ) -> None:
     with pytest.raises(MalformedArgument, match=said):

@@ -29,7 +29,7 @@ async def _answer(job: emq.HeldJob) -> object:
     return emq.Result(job.payload.upper()) if job.payload != b"silent" else None
 
 
-async def test_whoever_waits_is_told_when_the_job_has_ended(conn: emq.Connector, queue: str) -> None:
+async def test_result_returns_or_raises_when_the_job_ends(conn: emq.Connector, queue: str) -> None:
     jobs, (loud, silent, empty, laned) = conn.queue(queue), ids(4)
     await jobs.enqueue_many([(loud, "loud"), (silent, "silent"), (empty, "")])
     await jobs.lanes.enqueue(A, laned, "laned")
@@ -48,7 +48,7 @@ async def test_whoever_waits_is_told_when_the_job_has_ended(conn: emq.Connector,
         await jobs.result(empty)
 
 
-async def test_a_result_is_kept_beside_the_word_that_its_job_is_done(jobs: emq.Queue, make: Maker) -> None:
+async def test_result_is_stored_in_the_expiring_completed_row(jobs: emq.Queue, make: Maker) -> None:
     claims = [await make.active() for _ in range(3)]
     one, two, three = claims
     await jobs.complete(one.id, one.token, "1")
@@ -59,7 +59,7 @@ async def test_a_result_is_kept_beside_the_word_that_its_job_is_done(jobs: emq.Q
     assert await jobs.enqueue(one.id, "again") is emq.DUPLICATE
 
 
-async def test_a_result_whose_event_was_missed_is_found_in_the_row(
+async def test_result_falls_back_to_polling_if_no_event_arrives(
     jobs: emq.Queue, make: Maker, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(result_waiter, "LOOK_S", 0.05)
@@ -72,7 +72,7 @@ async def test_a_result_whose_event_was_missed_is_found_in_the_row(
     assert await waits == b"quietly"
 
 
-async def test_many_wait_with_one_subscription_and_leave_none(conn: emq.Connector, queue: str) -> None:
+async def test_result_waiters_share_one_subscription_and_close_it(conn: emq.Connector, queue: str) -> None:
     jobs, some = conn.queue(queue), ids(20)
     await jobs.enqueue_many([(id, "x") for id in some])
     waits = [asyncio.create_task(jobs.result(id)) for id in some]
@@ -88,14 +88,14 @@ async def test_many_wait_with_one_subscription_and_leave_none(conn: emq.Connecto
             await asyncio.sleep(0.01)
 
 
-async def test_there_is_an_end_to_waiting(jobs: emq.Queue, make: Maker) -> None:
+async def test_result_raises_on_timeout_and_for_an_unknown_job(jobs: emq.Queue, make: Maker) -> None:
     with pytest.raises(TimeoutError):
         await jobs.result(await make.waiting(), within_s=0.01)
     with pytest.raises(emq.Gone, match="never existed"):
         await jobs.result(emq.mint("JOB"))
 
 
-async def test_a_queue_that_remembers_nothing_keeps_no_result(conn: emq.Connector, queue: str) -> None:
+async def test_no_result_is_kept_if_remember_ms_is_zero(conn: emq.Connector, queue: str) -> None:
     jobs = conn.queue(queue, remember_ms=0)
     claim = await Maker(conn, queue).active()
     await jobs.complete(claim.id, claim.token, "lost")

@@ -24,7 +24,7 @@ async def test_a_completed_job_is_gone_from_everywhere_and_counted(jobs: emq.Job
     assert await jobs.counts() == Counts(0, 0, 0, 0, completed=1)
 
 
-async def test_a_second_completion_finds_it_gone(jobs: emq.Jobs, make: Maker) -> None:
+async def test_settling_a_completed_job_raises_gone(jobs: emq.Jobs, make: Maker) -> None:
     claim = await make.gone()
 
     with pytest.raises(emq.Gone, match=claim.id):
@@ -35,7 +35,7 @@ async def test_a_second_completion_finds_it_gone(jobs: emq.Jobs, make: Maker) ->
     assert (await jobs.counts()).completed == 1
 
 
-async def test_a_token_that_is_not_the_fence_settles_nothing(jobs: emq.Jobs, make: Maker) -> None:
+async def test_stale_token_cannot_settle_a_job(jobs: emq.Jobs, make: Maker) -> None:
     claim = await make.stale()
 
     for settling in (jobs.complete(claim.id, claim.token), jobs.retry(claim.id, claim.token)):
@@ -46,9 +46,7 @@ async def test_a_token_that_is_not_the_fence_settles_nothing(jobs: emq.Jobs, mak
     assert await make.field(claim.id, "last_error") is None
 
 
-async def test_a_holder_whose_lease_was_reaped_may_still_settle_while_the_job_waits(
-    jobs: emq.Jobs, make: Maker
-) -> None:
+async def test_holder_can_still_settle_a_reaped_job_that_is_pending(jobs: emq.Jobs, make: Maker) -> None:
     one = await make.reaped()
     await jobs.complete(one.id, one.token)
     assert await jobs.counts() == Counts(0, 0, 0, 0, completed=1)
@@ -59,9 +57,7 @@ async def test_a_holder_whose_lease_was_reaped_may_still_settle_while_the_job_wa
 
 
 @pytest.mark.parametrize("state", ["scheduled", "dead"])
-async def test_a_job_that_was_settled_otherwise_is_stale_and_leaves_no_ghost(
-    jobs: emq.Jobs, make: Maker, state: str
-) -> None:
+async def test_settling_a_scheduled_or_dead_job_raises_stale(jobs: emq.Jobs, make: Maker, state: str) -> None:
     claim: emq.Claim = await getattr(make, state)()
     counts = await jobs.counts()
 
@@ -100,9 +96,7 @@ async def test_a_retry_schedules_with_its_delay_its_error_and_the_next_token(
     assert await jobs.claim() == emq.Claim(claim.id, claim.payload, 2)
 
 
-async def test_a_retry_at_once_wakes_a_parked_worker_and_one_behind_others_does_not(
-    jobs: emq.Jobs, make: Maker
-) -> None:
+async def test_retry_wakes_a_worker_only_if_the_job_is_the_next_one_due(jobs: emq.Jobs, make: Maker) -> None:
     await jobs.enqueue_in(emq.mint("JOB"), b"", 30_000)
     claim = await make.active()
     await make.unwake()
@@ -131,7 +125,7 @@ async def test_a_job_is_dead_at_its_last_attempt_and_not_before(jobs: emq.Jobs, 
     assert await jobs.counts() == Counts(0, 0, 0, 1, failed=1)
 
 
-async def test_a_long_or_odd_error_text_is_kept_as_far_as_it_goes(jobs: emq.Jobs, make: Maker) -> None:
+async def test_retry_truncates_and_sanitizes_the_error_text(jobs: emq.Jobs, make: Maker) -> None:
     claim = await make.active()
 
     await jobs.retry(claim.id, claim.token, error="\ud800" + "x" * 5_000)
@@ -144,7 +138,7 @@ async def test_a_long_or_odd_error_text_is_kept_as_far_as_it_goes(jobs: emq.Jobs
 @pytest.mark.parametrize(
     ("delay_ms", "max_attempts"), [(-1, 5), (1.5, 5), (True, 5), (5, 0), (5, -1), (10**15, 5)]
 )
-async def test_numbers_out_of_range_settle_nothing(
+async def test_retry_rejects_out_of_range_numbers(
     jobs: emq.Jobs, make: Maker, delay_ms: int, max_attempts: int
 ) -> None:
     claim = await make.active()
@@ -156,7 +150,7 @@ async def test_numbers_out_of_range_settle_nothing(
 
 
 @pytest.mark.parametrize("text", ["1e3", " 5", "05", "-1", "", "0x10"])
-async def test_the_retry_script_takes_digits_only(make: Maker, text: str) -> None:
+async def test_retry_script_rejects_malformed_numbers(make: Maker, text: str) -> None:
     claim = await make.active()
     k = make.keys
     keys = (k.active, k.schedule, k.dead, k.job(claim.id), k.base)
@@ -171,7 +165,7 @@ async def test_the_retry_script_takes_digits_only(make: Maker, text: str) -> Non
 
 @sends_nothing
 @pytest.mark.parametrize("id", ["", "x", "JOB0KHTOWnGLu-", "JOB0KHTOWnGLuA\n"])
-async def test_an_id_that_is_none_is_refused_before_it_becomes_a_key(jobs: emq.Jobs, id: str) -> None:
+async def test_malformed_id_is_rejected_before_it_is_used_in_a_key(jobs: emq.Jobs, id: str) -> None:
     for settling in (
         jobs.complete(id, 1),
         jobs.retry(id, 1),
@@ -184,14 +178,14 @@ async def test_an_id_that_is_none_is_refused_before_it_becomes_a_key(jobs: emq.J
 
 @sends_nothing
 @pytest.mark.parametrize("token", ["1", 1.0, None, True])
-async def test_a_token_that_is_no_whole_number_is_refused(jobs: emq.Jobs, make: Maker, token: int) -> None:
+async def test_non_integer_token_is_rejected(jobs: emq.Jobs, make: Maker, token: int) -> None:
     claim = await make.active()
 
     with pytest.raises(MalformedArgument):
         await jobs.complete(claim.id, token)
 
 
-async def test_many_are_completed_in_one_flush_each_on_its_own(jobs: emq.Jobs, make: Maker) -> None:
+async def test_complete_many_returns_an_outcome_per_job_in_input_order(jobs: emq.Jobs, make: Maker) -> None:
     gone, dead, scheduled, stale = (
         await make.gone(), await make.dead(), await make.scheduled(), await make.stale(),
     )  # fmt: skip
@@ -216,7 +210,7 @@ async def test_many_are_completed_in_one_flush_each_on_its_own(jobs: emq.Jobs, m
     ]  # fmt: skip
 
 
-async def test_a_server_error_on_one_completion_costs_the_others_nothing(jobs: emq.Jobs, make: Maker) -> None:
+async def test_server_error_on_one_completion_does_not_affect_the_others(jobs: emq.Jobs, make: Maker) -> None:
     broken, fine = ids(1)[0], await make.active()
     await make.conn.command("SET", make.keys.job(broken), "not a row")
 
@@ -226,12 +220,12 @@ async def test_a_server_error_on_one_completion_costs_the_others_nothing(jobs: e
 
 
 @sends_nothing
-async def test_completing_nothing_is_an_error(jobs: emq.Jobs) -> None:
+async def test_complete_many_rejects_an_empty_batch(jobs: emq.Jobs) -> None:
     with pytest.raises(emq.EmptyPipeline):
         await jobs.complete_many([])
 
 
-async def test_a_claim_can_be_settled_and_kept_as_it_is(jobs: emq.Jobs, make: Maker) -> None:
+async def test_batch_methods_accept_claim_objects(jobs: emq.Jobs, make: Maker) -> None:
     claim = await make.active()
 
     assert await jobs.extend_locks([claim], 60_000) == []
@@ -240,7 +234,7 @@ async def test_a_claim_can_be_settled_and_kept_as_it_is(jobs: emq.Jobs, make: Ma
         await jobs.complete_many([7])  # type: ignore[list-item]
 
 
-async def test_what_is_wrong_with_a_job_names_it_once(jobs: emq.Jobs, make: Maker) -> None:
+async def test_stale_error_names_the_job_once(jobs: emq.Jobs, make: Maker) -> None:
     claim = await make.active()
 
     with pytest.raises(emq.Stale) as stale:

@@ -13,7 +13,7 @@ from tests.emq.runtime.working import running
 
 
 @pytest.mark.parametrize("verb", ["complete", "retry"])
-async def test_a_job_that_was_retried_and_promoted_is_stale_to_a_second_settle(
+async def test_settling_again_after_a_retry_and_promotion_raises_stale(
     conn: emq.Connector, jobs: emq.Jobs, make: Maker, verb: str
 ) -> None:
     claim = await make.active()
@@ -25,7 +25,7 @@ async def test_a_job_that_was_retried_and_promoted_is_stale_to_a_second_settle(
         await getattr(jobs, verb)(claim.id, claim.token)
 
 
-async def test_a_retry_without_delay_is_tried_again_at_once(conn: emq.Connector, queue: str) -> None:
+async def test_retry_without_delay_runs_again_at_once(conn: emq.Connector, queue: str) -> None:
     # A retry without delay leaves a wake token (docs/emq/internals/keys.md).
     jobs, again = emq.Jobs(conn, queue), asyncio.Event()
 

@@ -10,7 +10,7 @@ from tests.emq.core.makers import Maker
 from tests.emq.lanes.books import A, B, C, fill, wrong
 
 
-async def test_a_parked_lane_is_skipped_and_keeps_its_backlog(lanes: emq.Lanes, make: Maker) -> None:
+async def test_paused_lane_is_skipped_and_keeps_its_backlog(lanes: emq.Lanes, make: Maker) -> None:
     of_a, of_b = await fill(lanes, A, 2), await fill(lanes, B, 2)
 
     assert await lanes.pause(A) is True
@@ -28,9 +28,7 @@ async def test_a_parked_lane_is_skipped_and_keeps_its_backlog(lanes: emq.Lanes, 
     assert await wrong(make.conn, lanes.name) == []
 
 
-async def test_a_limit_lets_so_many_out_and_the_next_when_one_is_settled(
-    lanes: emq.Lanes, make: Maker
-) -> None:
+async def test_lane_limit_caps_jobs_in_flight_until_one_is_settled(lanes: emq.Lanes, make: Maker) -> None:
     ids = await fill(lanes, A, 8)
     await lanes.limit(A, 3)
 
@@ -61,7 +59,7 @@ async def test_a_limit_of_one_keeps_the_order_of_a_lane(lanes: emq.Lanes) -> Non
     assert seen == ids
 
 
-async def test_a_limit_set_below_what_is_in_flight_waits_for_it_to_fall(
+async def test_lane_limit_below_the_in_flight_count_blocks_claims_until_the_count_drops(
     lanes: emq.Lanes, make: Maker
 ) -> None:
     await fill(lanes, A, 6)
@@ -77,9 +75,7 @@ async def test_a_limit_set_below_what_is_in_flight_waits_for_it_to_fall(
 
 
 @pytest.mark.parametrize("how", ["raised", "lifted"])
-async def test_a_limit_that_is_raised_or_lifted_serves_the_lane_on(
-    lanes: emq.Lanes, make: Maker, how: str
-) -> None:
+async def test_raising_or_removing_a_limit_reopens_the_lane(lanes: emq.Lanes, make: Maker, how: str) -> None:
     await fill(lanes, A, 6)
     await lanes.limit(A, 1)
     assert len(await lanes.claim_batch(9)) == 1
@@ -97,7 +93,7 @@ async def test_a_limit_that_is_raised_or_lifted_serves_the_lane_on(
 
 
 @pytest.mark.parametrize("verb", ["pause", "limit", "unlimit", "weight"])
-async def test_a_lane_without_jobs_can_be_steered_and_is_in_no_rota(
+async def test_empty_lane_can_be_configured_without_entering_the_ring(
     lanes: emq.Lanes, make: Maker, verb: str
 ) -> None:
     await getattr(lanes, verb)(A, *([5] if verb in ("limit", "weight") else []))
@@ -110,7 +106,7 @@ async def test_a_lane_without_jobs_can_be_steered_and_is_in_no_rota(
     assert await wrong(make.conn, lanes.name) == []
 
 
-async def test_a_parked_lane_stays_out_whatever_its_limit_says(lanes: emq.Lanes, make: Maker) -> None:
+async def test_changing_the_limit_does_not_resume_a_paused_lane(lanes: emq.Lanes, make: Maker) -> None:
     await fill(lanes, A, 2)
     await lanes.pause(A)
 
@@ -121,7 +117,7 @@ async def test_a_parked_lane_stays_out_whatever_its_limit_says(lanes: emq.Lanes,
     assert await make.ring() == []
 
 
-async def test_a_weight_of_one_is_what_every_lane_has(lanes: emq.Lanes, make: Maker) -> None:
+async def test_default_weight_of_one_is_not_stored(lanes: emq.Lanes, make: Maker) -> None:
     await lanes.weight(A, 7)
     assert await make.conn.command("HGET", make.keys.gweight, A) == b"7"
 
@@ -149,7 +145,7 @@ async def test_a_waiting_job_moves_to_another_lane_and_is_counted_there(
     assert await wrong(make.conn, lanes.name) == []
 
 
-async def test_a_job_in_flight_or_without_a_row_does_not_move(lanes: emq.Lanes, make: Maker) -> None:
+async def test_reassign_refuses_an_active_or_unknown_job(lanes: emq.Lanes, make: Maker) -> None:
     await fill(lanes, A, 1)
     claim = await lanes.claim()
     assert claim is not None
@@ -164,7 +160,7 @@ async def test_a_job_in_flight_or_without_a_row_does_not_move(lanes: emq.Lanes, 
 
 
 @pytest.mark.parametrize("state", ["flat", "scheduled", "dead"])
-async def test_a_job_outside_of_lanes_moves_into_one(
+async def test_reassign_moves_pending_scheduled_and_dead_jobs(
     lanes: emq.Lanes, jobs: emq.Jobs, make: Maker, state: str
 ) -> None:
     id = await make.waiting()
@@ -183,9 +179,7 @@ async def test_a_job_outside_of_lanes_moves_into_one(
     assert await wrong(make.conn, lanes.name) == []
 
 
-async def test_a_drained_lane_is_gone_with_rows_and_logs_and_touches_nothing_else(
-    lanes: emq.Lanes, make: Maker
-) -> None:
+async def test_lane_drain_deletes_only_its_pending_rows_and_logs(lanes: emq.Lanes, make: Maker) -> None:
     # More pending jobs than one step removes.
     waiting = await fill(lanes, A, 250)
     flying, sibling = await lanes.claim(), await fill(lanes, B, 1)
@@ -204,7 +198,7 @@ async def test_a_drained_lane_is_gone_with_rows_and_logs_and_touches_nothing_els
     assert await wrong(make.conn, lanes.name) == []
 
 
-async def test_a_drain_leaves_jobs_of_flows(lanes: emq.Lanes, make: Maker) -> None:
+async def test_lane_drain_keeps_jobs_that_belong_to_a_flow(lanes: emq.Lanes, make: Maker) -> None:
     child, other = await fill(lanes, A, 2)
     await make.conn.command("HSET", make.keys.job(child), "parent", other)
 
@@ -214,9 +208,7 @@ async def test_a_drain_leaves_jobs_of_flows(lanes: emq.Lanes, make: Maker) -> No
     assert await make.ring() == [A]
 
 
-async def test_only_the_named_group_is_reaped_however_many_others_lapsed_before(
-    lanes: emq.Lanes, make: Maker
-) -> None:
+async def test_reap_group_reaps_only_the_named_group(lanes: emq.Lanes, make: Maker) -> None:
     # Another lane has more expired leases than one step examines, and they expired earlier.
     await fill(lanes, A, 600)
     others = await lanes.claim_batch(600, lease_ms=1)
@@ -235,7 +227,7 @@ async def test_only_the_named_group_is_reaped_however_many_others_lapsed_before(
     assert await wrong(make.conn, lanes.name) == []
 
 
-async def test_depths_tell_of_every_lane_that_has_work(lanes: emq.Lanes) -> None:
+async def test_depths_reports_every_lane_with_pending_jobs(lanes: emq.Lanes) -> None:
     for group, count in ((A, 3), (B, 2), (C, 4)):
         await fill(lanes, group, count)
     await lanes.pause(A)

@@ -22,7 +22,7 @@ from tests.emq.runtime.conftest import until
 from tests.emq.runtime.working import running
 
 
-async def test_one_worker_serves_lanes_and_what_is_outside_of_them(
+async def test_one_worker_serves_both_lanes_and_pending(
     conn: emq.Connector, lanes: emq.Lanes, jobs: emq.Jobs
 ) -> None:
     expected = dict.fromkeys(await fill(lanes, A, 5), A) | dict.fromkeys(await fill(lanes, B, 5), B)
@@ -43,7 +43,7 @@ async def test_one_worker_serves_lanes_and_what_is_outside_of_them(
 @pytest.mark.parametrize(
     "where", ["new lane", "flat", "promoted lane", "resumed lane", "freed lane", "EchoMQ's lane"]
 )
-async def test_a_parked_worker_wakes_on_new_work_wherever_it_is(
+async def test_idle_worker_wakes_for_new_work_from_any_source(
     conn: emq.Connector, lanes: emq.Lanes, jobs: emq.Jobs, make: Maker, where: str
 ) -> None:
     seen = asyncio.Event()
@@ -87,9 +87,7 @@ async def test_a_parked_worker_wakes_on_new_work_wherever_it_is(
     foreign.cancel()
 
 
-async def test_a_handler_that_says_later_frees_the_lane_and_spends_no_attempt(
-    conn: emq.Connector, lanes: emq.Lanes
-) -> None:
+async def test_later_frees_the_lane_and_uses_no_attempt(conn: emq.Connector, lanes: emq.Lanes) -> None:
     first, second = await fill(lanes, A, 2)
     await lanes.limit(A, 1)
     seen: list[tuple[str, int, int]] = []
@@ -115,7 +113,7 @@ async def test_a_handler_that_says_later_frees_the_lane_and_spends_no_attempt(
     assert await keys_of(conn, lanes.name) == ["glimit", "metrics:completed"]
 
 
-async def test_a_batch_handler_answers_later_for_some(conn: emq.Connector, lanes: emq.Lanes) -> None:
+async def test_batch_handler_can_return_later_for_some_jobs(conn: emq.Connector, lanes: emq.Lanes) -> None:
     waits, done = await fill(lanes, A, 1), await fill(lanes, B, 2)
 
     async def handle(jobs: Sequence[emq.HeldJob]) -> dict[str, emq.Outcome]:
@@ -135,7 +133,7 @@ def test_later_takes_whole_milliseconds(delay: int) -> None:
         emq.Later(delay)
 
 
-async def test_the_number_of_attempts_may_be_each_jobs_own(conn: emq.Connector, lanes: emq.Lanes) -> None:
+async def test_max_attempts_can_be_a_function_of_the_claim(conn: emq.Connector, lanes: emq.Lanes) -> None:
     one, two, three = [(await fill(lanes, group, 1))[0] for group in (A, B, C)]
 
     def most(claim: emq.Claim) -> int:
@@ -157,7 +155,7 @@ async def test_the_number_of_attempts_may_be_each_jobs_own(conn: emq.Connector, 
     assert attempts == {one: 1, two: 3, three: 5}
 
 
-async def test_lapsed_leases_count_towards_the_attempts(conn: emq.Connector, lanes: emq.Lanes) -> None:
+async def test_expired_leases_count_towards_the_attempts(conn: emq.Connector, lanes: emq.Lanes) -> None:
     # A job whose lease expired twice while it ran alone.
     (id,) = await fill(lanes, A, 1)
     for token in (1, 2):
@@ -178,7 +176,7 @@ async def test_lapsed_leases_count_towards_the_attempts(conn: emq.Connector, lan
     assert attempts == [3]
 
 
-async def test_one_slow_lane_holds_up_no_other(conn: emq.Connector, lanes: emq.Lanes) -> None:
+async def test_slow_lane_does_not_block_other_lanes(conn: emq.Connector, lanes: emq.Lanes) -> None:
     await fill(lanes, A, 50)
     await lanes.limit(A, 1)
     await fill(lanes, B, 50)
@@ -196,7 +194,7 @@ async def test_one_slow_lane_holds_up_no_other(conn: emq.Connector, lanes: emq.L
 
 
 @pytest.mark.usefixtures("starts_processes")
-async def test_no_lane_is_ever_past_its_limit_with_eight_workers_in_four_processes_one_of_them_killed(
+async def test_lane_limits_hold_across_processes_when_one_is_killed(
     valkey_url: str, queue: str, tmp_path: Path
 ) -> None:
     async with await emq.connect(valkey_url) as conn:

@@ -26,7 +26,7 @@ async def in_every_state(make: Maker, lanes: emq.Lanes) -> dict[str, str]:
     return made
 
 
-async def test_the_state_of_a_job_is_where_it_is(admin: Admin, make: Maker, lanes: emq.Lanes) -> None:
+async def test_state_reports_each_job_state(admin: Admin, make: Maker, lanes: emq.Lanes) -> None:
     made = await in_every_state(make, lanes)
 
     states = {name: await admin.state(id) for name, id in made.items()}
@@ -38,9 +38,7 @@ async def test_the_state_of_a_job_is_where_it_is(admin: Admin, make: Maker, lane
     assert await admin.state(emq.mint("JOB")) is State.ABSENT
 
 
-async def test_the_states_of_many_jobs_are_told_in_their_order(
-    admin: Admin, make: Maker, lanes: emq.Lanes
-) -> None:
+async def test_states_returns_results_in_input_order(admin: Admin, make: Maker, lanes: emq.Lanes) -> None:
     made = await in_every_state(make, lanes)
     asked = [made["lane"], emq.mint("JOB"), made["dead"], made["active"], made["lane"]]
 
@@ -53,7 +51,9 @@ async def test_the_states_of_many_jobs_are_told_in_their_order(
         await admin.states([made["dead"], "nobody"])
 
 
-async def test_a_row_in_no_set_is_unknown_and_a_parent_of_a_flow_waits(admin: Admin, make: Maker) -> None:
+async def test_state_reports_orphaned_rows_as_unknown_and_parents_as_awaiting_children(
+    admin: Admin, make: Maker
+) -> None:
     lost, parent = ids(2)
     await make.conn.command("HSET", make.keys.job(lost), "state", "pending", "attempts", "0")
     await make.conn.command("HSET", make.keys.job(parent), "state", "awaiting_children", "attempts", "0")
@@ -62,7 +62,7 @@ async def test_a_row_in_no_set_is_unknown_and_a_parent_of_a_flow_waits(admin: Ad
     assert await admin.state(parent) is State.AWAITING_CHILDREN
 
 
-async def test_counts_are_of_every_state_lanes_included_in_one_round_trip(
+async def test_counts_covers_every_state_and_lane_in_one_round_trip(
     admin: Admin, make: Maker, lanes: emq.Lanes, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     await in_every_state(make, lanes)
@@ -83,9 +83,7 @@ async def test_counts_are_of_every_state_lanes_included_in_one_round_trip(
     assert deliveries.call_count == 1
 
 
-async def test_more_lanes_than_one_look_takes_in_are_counted_all_the_same(
-    admin: Admin, lanes: emq.Lanes
-) -> None:
+async def test_counts_includes_more_lanes_than_one_step_examines(admin: Admin, lanes: emq.Lanes) -> None:
     await lanes.enqueue_many([(emq.group("PLR", at), id, b"") for at, id in enumerate(ids(1_203))])
 
     assert (await admin.counts()).in_lanes == 1_203
@@ -113,7 +111,7 @@ async def test_ages_are_those_of_the_oldest_ids(admin: Admin, make: Maker, lanes
     assert (ages.active, ages.lapsed, ages.dead) == (None, None, None)
 
 
-async def test_a_lease_that_lapsed_is_as_old_as_its_lapse(admin: Admin, make: Maker) -> None:
+async def test_expired_lease_age_is_measured_from_its_deadline(admin: Admin, make: Maker) -> None:
     await make.active()
     lapsed, now = (await make.active()).id, await make.server_ms()
     assert (await admin.ages()).lapsed is None
@@ -125,7 +123,7 @@ async def test_a_lease_that_lapsed_is_as_old_as_its_lapse(admin: Admin, make: Ma
     assert 60_000 <= found < 120_000
 
 
-async def test_throughput_is_told_by_two_looks_at_the_counters(admin: Admin, make: Maker) -> None:
+async def test_throughput_samples_the_counters_and_validates_its_interval(admin: Admin, make: Maker) -> None:
     found = await admin.throughput(0.05)
     assert (found.completed, found.failed) == (0, 0)
 
@@ -137,7 +135,7 @@ async def test_throughput_is_told_by_two_looks_at_the_counters(admin: Admin, mak
 @pytest.mark.parametrize(
     ("scheduled", "lanes_too", "gone"), [(False, False, 251), (True, False, 252), (True, True, 254)]
 )
-async def test_a_drain_removes_what_waits_and_nothing_else(
+async def test_drain_removes_only_the_requested_waiting_jobs(
     admin: Admin, make: Maker, lanes: emq.Lanes, scheduled: bool, lanes_too: bool, gone: int
 ) -> None:
     # More pending jobs than one step removes.
@@ -157,7 +155,7 @@ async def test_a_drain_removes_what_waits_and_nothing_else(
     assert await wrong(make.conn, lanes.name) == []
 
 
-async def test_a_drain_leaves_jobs_of_flows(admin: Admin, make: Maker) -> None:
+async def test_drain_keeps_jobs_that_belong_to_a_flow(admin: Admin, make: Maker) -> None:
     child, other = await make.waiting(), await make.waiting()
     await make.conn.command("HSET", make.keys.job(child), "parent", other)
 
@@ -166,7 +164,7 @@ async def test_a_drain_leaves_jobs_of_flows(admin: Admin, make: Maker) -> None:
     assert await make.members(make.keys.pending) == [child]
 
 
-async def test_only_a_paused_queue_without_jobs_in_flight_is_obliterated(
+async def test_obliterate_requires_a_paused_queue_without_active_jobs(
     admin: Admin, make: Maker, lanes: emq.Lanes
 ) -> None:
     await in_every_state(make, lanes)
@@ -183,7 +181,7 @@ async def test_only_a_paused_queue_without_jobs_in_flight_is_obliterated(
     assert await keys_of(make.conn, lanes.name) == []
 
 
-async def test_an_obliteration_leaves_nothing_whatever_there_was_and_touches_no_other_queue(
+async def test_obliterate_deletes_every_key_of_the_queue_and_no_others(
     admin: Admin, make: Maker, lanes: emq.Lanes
 ) -> None:
     # Create every kind of key, including EchoMQ's, and a second queue whose name has the same prefix.
@@ -223,7 +221,7 @@ async def test_an_obliteration_leaves_nothing_whatever_there_was_and_touches_no_
     assert await make.waiting()
 
 
-async def test_an_obliteration_goes_on_where_it_was_stopped(admin: Admin, lanes: emq.Lanes) -> None:
+async def test_obliterate_resumes_after_using_up_its_budget(admin: Admin, lanes: emq.Lanes) -> None:
     await lanes.enqueue_many([(A, id, b"") for id in ids(3_000)])
     await admin.pause()
 
@@ -238,7 +236,7 @@ async def test_an_obliteration_goes_on_where_it_was_stopped(admin: Admin, lanes:
 
 
 @pytest.mark.parametrize("text", ["1e3", " 5", "-1", "", "0x10", "1.0"])
-async def test_the_scripts_take_digits_only(make: Maker, text: str) -> None:
+async def test_admin_scripts_reject_malformed_numbers(make: Maker, text: str) -> None:
     id, k = await make.waiting(), make.keys
     await make.conn.command("HSET", k.meta, "paused", "1")
 

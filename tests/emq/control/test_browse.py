@@ -11,7 +11,7 @@ from tests.emq.core.makers import Maker, ids
 from tests.emq.lanes.books import A, B
 
 
-async def test_every_queue_with_a_job_or_a_count_is_named_once(make: Maker, queue: str) -> None:
+async def test_queues_lists_each_queue_with_jobs_or_counters_once(make: Maker, queue: str) -> None:
     flat, laned, counted, empty = (f"{queue}.{name}" for name in ("flat", "laned", "counted", "empty"))
     await make.conn.queue(flat).enqueue_many([(id, b"") for id in ids(20)])
     await make.conn.queue(laned).lanes.enqueue(A, emq.mint("JOB"), b"")
@@ -23,7 +23,7 @@ async def test_every_queue_with_a_job_or_a_count_is_named_once(make: Maker, queu
     assert empty not in named
 
 
-async def test_what_waits_is_browsed_newest_first_in_lanes_and_outside_of_them(
+async def test_browse_merges_pending_and_lanes_newest_first(
     admin: Admin, make: Maker, lanes: emq.Lanes
 ) -> None:
     minted = ids(12)
@@ -44,7 +44,7 @@ async def test_what_waits_is_browsed_newest_first_in_lanes_and_outside_of_them(
     assert [job.group for job in seen[:3]] == [B, A, None]
 
 
-async def test_the_dead_tell_why_the_scheduled_when_and_the_active_until_when(
+async def test_browse_pages_scheduled_active_and_dead_jobs_with_their_details(
     admin: Admin, make: Maker
 ) -> None:
     now = await make.server_ms()
@@ -65,7 +65,7 @@ async def test_the_dead_tell_why_the_scheduled_when_and_the_active_until_when(
     assert [job.id for job in await admin.browse("dead", before=dead[1])] == [dead[0]]
 
 
-async def test_parents_that_wait_are_counted_and_found(admin: Admin, make: Maker) -> None:
+async def test_waiting_parents_are_counted_and_browsable(admin: Admin, make: Maker) -> None:
     parents, children = ids(2), ids(2)
     for parent, child in zip(parents, children, strict=True):
         await make.jobs.flows.enqueue(emq.Flow((parent, b"p"), [(child, b"")]))
@@ -86,7 +86,7 @@ async def test_parents_that_wait_are_counted_and_found(admin: Admin, make: Maker
     assert (await admin.counts()).parents == 0
 
 
-async def test_a_page_that_cannot_be_is_refused(admin: Admin, make: Maker) -> None:
+async def test_browse_rejects_invalid_arguments(admin: Admin, make: Maker) -> None:
     with pytest.raises(MalformedArgument, match="at most"):
         await admin.browse(limit=1_001)
     with pytest.raises(MalformedArgument, match="'dead'"):

@@ -85,7 +85,7 @@ def lines(done: Done) -> list[dict[str, Any]]:
     return [json.loads(line) for line in done.stdout.splitlines()]
 
 
-async def test_stats_tell_of_every_state_and_of_a_pause(emq_: Run, made: Maker, queue: str) -> None:
+async def test_stats_reports_counts_ages_and_a_pause(emq_: Run, made: Maker, queue: str) -> None:
     lanes, admin = emq.Lanes(made.conn, queue), made.conn.queue(queue).admin
     await made.dead()
     await made.waiting()
@@ -103,7 +103,7 @@ async def test_stats_tell_of_every_state_and_of_a_pause(emq_: Run, made: Maker, 
     assert "in_lanes" in shown
 
 
-async def test_stats_say_what_needs_somebody(emq_: Run, made: Maker, queue: str) -> None:
+async def test_stats_notes_problems_that_need_attention(emq_: Run, made: Maker, queue: str) -> None:
     # No worker is running, so jobs become overdue and leases expire.
     assert lines(await emq_("stats", "--json"))[0]["notes"] == []
     await made.dead()
@@ -127,7 +127,7 @@ async def test_stats_say_what_needs_somebody(emq_: Run, made: Maker, queue: str)
     assert f"emq resume {queue}" in (await emq_("stats")).stdout
 
 
-async def test_what_takes_long_tells_a_person_how_far_it_is(
+async def test_drain_shows_progress_on_a_terminal_unless_json_is_requested(
     emq_: Run, made: Maker, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # A terminal, and a clock that advances on every reading.
@@ -141,7 +141,7 @@ async def test_what_takes_long_tells_a_person_how_far_it_is(
         assert ("\r200 jobs deleted\r400 jobs deleted\r450 jobs deleted\r" in told) is ("--json" not in verb)
 
 
-def test_what_ends_half_way_says_how_far_it_came() -> None:
+def test_error_during_a_long_operation_includes_the_progress_so_far() -> None:
     def end_after(jobs: int) -> None:
         with counting("jobs removed") as seen:
             seen(jobs)
@@ -164,9 +164,7 @@ async def test_peek_shows_what_comes_next_and_claims_nothing(emq_: Run, made: Ma
     assert await made.members(made.keys.pending) == [first, second]
 
 
-async def test_peek_takes_lanes_in_turn_and_leaves_those_out_that_are_not_served(
-    emq_: Run, made: Maker, queue: str
-) -> None:
+async def test_peek_lists_lanes_round_robin_and_omits_paused_ones(emq_: Run, made: Maker, queue: str) -> None:
     lanes = emq.Lanes(made.conn, queue)
     a, b = await fill(lanes, A, 3), await fill(lanes, B, 1)
     await fill(lanes, emq.group("PLR", 77), 1)
@@ -178,9 +176,7 @@ async def test_peek_takes_lanes_in_turn_and_leaves_those_out_that_are_not_served
     assert "PLR:1" in (await emq_("peek")).stdout
 
 
-async def test_job_shows_a_row_and_its_log_and_says_when_there_is_none(
-    emq_: Run, made: Maker, queue: str
-) -> None:
+async def test_job_shows_the_row_and_log_or_reports_a_missing_job(emq_: Run, made: Maker, queue: str) -> None:
     claim = await made.active()
     await made.conn.queue(queue).admin.add_log(claim.id, "half way")
 
@@ -198,9 +194,7 @@ async def test_job_shows_a_row_and_its_log_and_says_when_there_is_none(
     assert "no job" in missing.stderr
 
 
-async def test_a_job_that_was_completed_is_told_with_how_long_its_id_stays_taken(
-    emq_: Run, made: Maker
-) -> None:
+async def test_job_shows_how_long_a_completed_id_stays_reserved(emq_: Run, made: Maker) -> None:
     claim = await made.active()
     await made.jobs.complete(claim.id, claim.token)
 
@@ -213,7 +207,9 @@ async def test_a_job_that_was_completed_is_told_with_how_long_its_id_stays_taken
     assert "log are deleted" in shown
 
 
-async def test_a_dead_job_is_told_with_moments_and_its_payload(emq_: Run, made: Maker) -> None:
+async def test_job_shows_the_failure_times_of_a_dead_job_and_dead_shows_its_payload(
+    emq_: Run, made: Maker
+) -> None:
     id = (await made.dead()).id
     await made.conn.queue(made.jobs.name).admin.update_data(id, "to nobody")
     shown = (await emq_("job", id)).stdout
@@ -225,7 +221,7 @@ async def test_a_dead_job_is_told_with_moments_and_its_payload(emq_: Run, made: 
     assert "to nobody" in (await emq_("dead")).stdout
 
 
-async def test_a_lane_of_a_text_is_named_by_that_text(emq_: Run, made: Maker, queue: str) -> None:
+async def test_lane_option_accepts_a_text_group_key(emq_: Run, made: Maker, queue: str) -> None:
     lanes, group = emq.Lanes(made.conn, queue), emq.group("CUS", "a@b.example")
     await fill(lanes, group, 2)
     assert group in (await emq_("lanes")).stdout
@@ -233,7 +229,7 @@ async def test_a_lane_of_a_text_is_named_by_that_text(emq_: Run, made: Maker, qu
     assert await lanes.depths() == {}
 
 
-async def test_queues_and_their_newest_jobs_are_shown(emq_: Run, made: Maker, queue: str) -> None:
+async def test_queues_lists_queues_and_browse_pages_their_jobs(emq_: Run, made: Maker, queue: str) -> None:
     old, new = await made.waiting(b"one"), await made.waiting(b"two")
     dead = f"{queue}.dead"
     doomed = await Maker(made.conn, dead).dead()
@@ -261,7 +257,9 @@ async def test_queues_and_their_newest_jobs_are_shown(emq_: Run, made: Maker, qu
 HOSTILE = "\x1b]0;owned\x07\x1b[2J\x9b31m\r\u202eelif\x7f"
 
 
-async def test_what_others_wrote_does_not_steer_the_terminal(emq_: Run, made: Maker, queue: str) -> None:
+async def test_control_characters_in_job_data_are_escaped_in_terminal_output(
+    emq_: Run, made: Maker, queue: str
+) -> None:
     doomed = await made.active()
     await emq.Jobs(made.conn, queue).retry(doomed.id, doomed.token, delay_ms=0, max_attempts=1, error=HOSTILE)
     job = await made.waiting(HOSTILE.encode())
@@ -276,12 +274,12 @@ async def test_what_others_wrote_does_not_steer_the_terminal(emq_: Run, made: Ma
         assert any(HOSTILE in str(value) for value in values), "a program reads what was written"
 
 
-async def test_the_server_is_named_on_the_side(emq_: Run, valkey_url: str) -> None:
+async def test_server_address_is_printed_to_stderr(emq_: Run, valkey_url: str) -> None:
     done = await emq_("pause")
     assert done.stderr == f"emq: on {valkey_url.partition('?')[0]}\n"
 
 
-async def test_jobs_are_cancelled(emq_: Run, made: Maker, queue: str) -> None:
+async def test_cancel_reports_an_outcome_per_job(emq_: Run, made: Maker, queue: str) -> None:
     dead, waiting = (await made.dead()).id, await made.waiting()
 
     out = await emq_("cancel", waiting, dead, "--yes", "--json", code=1)
@@ -312,7 +310,7 @@ async def test_dead_letters_are_listed_requeued_and_removed(emq_: Run, made: Mak
     assert (await emq_("requeue", code=2)).stdout == ""
 
 
-async def test_a_job_that_is_gone_cannot_be_removed_and_the_others_are(emq_: Run, made: Maker) -> None:
+async def test_remove_reports_a_missing_job_and_removes_the_others(emq_: Run, made: Maker) -> None:
     there, gone = await made.waiting(), ids(1)[0]
 
     done = await emq_("remove", gone, there, "--yes", code=1)
@@ -321,7 +319,7 @@ async def test_a_job_that_is_gone_cannot_be_removed_and_the_others_are(emq_: Run
     assert f"\nemq: {gone} has no row" in done.stderr
 
 
-async def test_the_dead_are_purged_by_age(emq_: Run, made: Maker, queue: str) -> None:
+async def test_purge_deletes_dead_letters_by_age(emq_: Run, made: Maker, queue: str) -> None:
     old, new = (await made.dead()).id, (await made.dead()).id
     await made.conn.command("HSET", made.keys.job(old), "dead_at", 1_000)
 
@@ -344,9 +342,7 @@ async def test_a_queue_and_a_lane_are_paused_and_resumed(emq_: Run, made: Maker,
     assert await lanes.claim() is not None
 
 
-async def test_lanes_are_listed_the_deepest_first_with_what_holds_them(
-    emq_: Run, made: Maker, queue: str
-) -> None:
+async def test_lanes_lists_the_deepest_first_with_their_settings(emq_: Run, made: Maker, queue: str) -> None:
     lanes = emq.Lanes(made.conn, queue)
     await fill(lanes, A, 2)
     await fill(lanes, B, 5)
@@ -410,7 +406,7 @@ async def test_repeats_are_listed_with_their_schedule_and_next_time(
     }
 
 
-async def test_what_became_of_each_job_is_an_object_a_line(emq_: Run, made: Maker) -> None:
+async def test_requeue_and_remove_print_one_json_object_per_job(emq_: Run, made: Maker) -> None:
     one, two = (await made.dead()).id, (await made.dead()).id
     waiting, gone = await made.waiting(), ids(1)[0]
 
@@ -429,7 +425,7 @@ async def test_what_became_of_each_job_is_an_object_a_line(emq_: Run, made: Make
     ]
 
 
-async def test_what_became_of_a_queue_or_a_lane_is_an_object(emq_: Run, made: Maker, queue: str) -> None:
+async def test_queue_and_lane_commands_print_one_json_object(emq_: Run, made: Maker, queue: str) -> None:
     dead = (await made.dead()).id
     await made.conn.command("HSET", made.keys.job(dead), "dead_at", 1_000)
     await made.waiting()
@@ -458,7 +454,7 @@ async def test_what_became_of_a_queue_or_a_lane_is_an_object(emq_: Run, made: Ma
         assert lines(await emq_(*words, "--json")) == [object]
 
 
-async def test_every_verb_speaks_json() -> None:
+async def test_every_command_has_a_json_option() -> None:
     for verb in typer.main.get_command(app).commands.values():  # type: ignore[attr-defined]
         for one in getattr(verb, "commands", {verb.name: verb}).values():
             assert any("--json" in option.opts for option in one.params), one.name
@@ -471,7 +467,9 @@ class Terminal(io.StringIO):
         return True
 
 
-async def test_what_cannot_be_undone_asks_a_person_first(emq_: Run, made: Maker, queue: str) -> None:
+async def test_destructive_commands_ask_for_confirmation_on_a_terminal(
+    emq_: Run, made: Maker, queue: str
+) -> None:
     id = await made.waiting()
     for verb in (("drain",), ("remove", id), ("purge", "--older", "1s"), ("obliterate",)):
         await emq_(*verb, input=Terminal("n\n"), code=1)
@@ -485,7 +483,9 @@ async def test_what_cannot_be_undone_asks_a_person_first(emq_: Run, made: Maker,
     assert "Deleted 2 jobs" in (await emq_("drain", "--yes")).stdout
 
 
-async def test_an_obliteration_asks_everybody_and_wants_a_pause(emq_: Run, made: Maker, queue: str) -> None:
+async def test_obliterate_requires_confirmation_and_a_paused_queue(
+    emq_: Run, made: Maker, queue: str
+) -> None:
     await made.waiting()
     await emq_("obliterate", code=1)
     await emq_("obliterate", input="n\n", code=1)
@@ -518,7 +518,7 @@ async def test_watch_shows_depth_age_rates_and_lanes(emq_: Run, made: Maker, que
         (("job", "nobody"), "'nobody' is not a valid id"),
     ],
 )
-async def test_an_error_is_one_sentence_without_a_traceback(
+async def test_runtime_error_is_one_line_without_a_traceback(
     emq_: Run, arguments: tuple[str, ...], words: str
 ) -> None:
     done = await emq_(*arguments, code=1)
@@ -545,7 +545,7 @@ async def test_an_error_is_one_sentence_without_a_traceback(
         (("native", "nope"), "No such command 'nope'; see emq native --help"),
     ],
 )
-def test_what_was_typed_wrong_is_one_sentence_too(arguments: tuple[str, ...], words: str) -> None:
+def test_usage_error_is_one_line(arguments: tuple[str, ...], words: str) -> None:
     done = run_here(arguments, "", 2)
 
     assert done.stdout == ""
@@ -554,18 +554,18 @@ def test_what_was_typed_wrong_is_one_sentence_too(arguments: tuple[str, ...], wo
     assert done.stderr.count("\n") == 1
 
 
-def test_who_says_no_is_told_that_nothing_was_done() -> None:
+def test_declined_confirmation_says_that_nothing_was_changed() -> None:
     done = run_here(("obliterate", "q"), "n\n", 1)
 
     assert done.stderr.endswith("nothing was changed\n")
 
 
-def test_the_version_is_told() -> None:
+def test_version_prints_the_package_and_protocol_versions() -> None:
     assert run_here(("--version",), "", 0).stdout == f"emq {emq.__version__}, wire protocol echomq:3.0.0\n"
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_a_queue_that_cannot_be_is_refused(valkey_url: str) -> None:
+def test_invalid_queue_name_is_refused(valkey_url: str) -> None:
     done = subprocess.run(
         [sys.executable, "-c", "from emq.cli.main import main; main()", "stats", "no such queue", "--url", valkey_url],
         capture_output=True, text=True, timeout=200, check=False,
@@ -576,7 +576,7 @@ def test_a_queue_that_cannot_be_is_refused(valkey_url: str) -> None:
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_help_names_every_verb_and_completion_is_offered() -> None:
+def test_help_lists_the_commands_and_shell_completion() -> None:
     help = subprocess.run(
         [sys.executable, "-c", "from emq.cli.main import main; main()", "--help"],
         capture_output=True, text=True, timeout=200, check=True,

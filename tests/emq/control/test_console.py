@@ -29,14 +29,14 @@ PAYLOADS = {
 }
 
 
-def test_markup_escapes_whatever_is_none_yet() -> None:
+def test_tag_escapes_everything_except_markup() -> None:
     made = tag("p", HOSTILE, [1_000, None, tag("b", "<")], title=HOSTILE, hidden=True, class_="x")
     assert made == (
         f'<p title="{PAYLOADS[HOSTILE.encode()]}" hidden class="x">{PAYLOADS[HOSTILE.encode()]}1,000<b>&lt;</b></p>'
     )
 
 
-def test_a_chart_has_a_gap_where_nothing_was_known() -> None:
+def test_chart_leaves_a_gap_for_missing_values() -> None:
     drawn = chart("Waiting", "3", [[(0.0, 1.0), (60.0, None), (120.0, 3.0)]])
     assert 'd="M0.0 79.4L0.0 79.4M600.0 40.2L600.0 40.2" class="line0"' in drawn
     assert ">5<" in drawn
@@ -59,7 +59,7 @@ async def press(
     return re.findall(r'role="status">(.*?)</p>', shown)[0]
 
 
-async def test_every_page_shows_what_there_is_as_text(make: Maker, lanes: emq.Lanes, queue: str) -> None:
+async def test_every_page_escapes_job_data(make: Maker, lanes: emq.Lanes, queue: str) -> None:
     # Jobs in every state with awkward payloads, and a corrupt queue.
     site, jobs = console.Site(make.conn, [queue, f"{queue}.broken"]), make.conn.queue(queue)
     dead = await make.active()
@@ -89,7 +89,7 @@ async def test_every_page_shows_what_there_is_as_text(make: Maker, lanes: emq.La
     assert "No job JOB" in (await get(site, f"queue/{queue}/job", id=emq.mint("JOB"))).body
 
 
-async def test_buttons_steer_the_queue(make: Maker, lanes: emq.Lanes, queue: str) -> None:
+async def test_console_actions_change_the_queue(make: Maker, lanes: emq.Lanes, queue: str) -> None:
     site, admin, letters = (
         console.Site(make.conn),
         make.conn.queue(queue).admin,
@@ -130,7 +130,7 @@ def ask(address: str, method: str = "GET", path: str = "/", body: str = "", **he
     return line.getresponse()
 
 
-async def test_this_machine_is_let_in_and_pages_of_others_are_not(make: Maker, queue: str) -> None:
+async def test_loopback_console_rejects_foreign_hosts_and_cross_site_posts(make: Maker, queue: str) -> None:
     async def greet(request: Request) -> Page:
         return Page("Hello", tag("p", f"hello {'/'.join(request.path)}"))
 
@@ -159,7 +159,7 @@ async def test_this_machine_is_let_in_and_pages_of_others_are_not(make: Maker, q
                 pass
 
 
-async def test_others_have_to_know_the_token(make: Maker, queue: str) -> None:
+async def test_public_console_requires_the_token(make: Maker, queue: str) -> None:
     with pytest.raises(MalformedArgument, match="at least 16"):
         async with console.serving(console.Site(make.conn), token="short"):
             pass
@@ -183,7 +183,7 @@ async def test_others_have_to_know_the_token(make: Maker, queue: str) -> None:
         assert (page.status, queue in page.read().decode()) == (200, True)
 
 
-async def test_a_server_that_is_away_has_a_page_that_says_so() -> None:
+async def test_console_returns_503_when_the_server_is_unavailable() -> None:
     site = console.Site(None)
     for path in ("queue", "queue/mail"):
         page = await get(site, path)

@@ -47,7 +47,7 @@ async def test_a_dead_letter_keeps_its_reason_its_history_and_its_lane(
     assert await letters.peek(await make.waiting()) is None
 
 
-async def test_a_dead_letter_shows_where_its_last_failure_was_and_no_other(
+async def test_dead_letter_shows_only_the_traceback_of_its_last_attempt(
     lanes: emq.Lanes, letters: DeadLetters, make: Maker
 ) -> None:
     one = await make.active()
@@ -66,7 +66,7 @@ async def test_a_dead_letter_shows_where_its_last_failure_was_and_no_other(
     assert await make.field(one.id, "traceback") is None
 
 
-async def test_the_dead_are_browsed_by_pages_in_mint_order(lanes: emq.Lanes, letters: DeadLetters) -> None:
+async def test_dead_letters_are_paged_in_id_order(lanes: emq.Lanes, letters: DeadLetters) -> None:
     dead = [await buried(lanes, A) for _ in range(5)]
 
     first = await letters.browse(2)
@@ -80,7 +80,7 @@ async def test_the_dead_are_browsed_by_pages_in_mint_order(lanes: emq.Lanes, let
         await letters.browse(after="nobody")
 
 
-async def test_a_requeued_job_waits_in_its_lane_with_all_its_attempts_before_it(
+async def test_requeued_job_returns_to_its_lane_with_its_attempts_reset(
     lanes: emq.Lanes, letters: DeadLetters, make: Maker
 ) -> None:
     id = await buried(lanes, A, failures=3)
@@ -116,7 +116,7 @@ async def test_a_former_holder_of_a_requeued_job_cannot_settle_it(
             await settle
 
 
-async def test_a_requeued_job_does_not_slip_past_the_limit_or_the_pause_of_its_lane(
+async def test_requeued_job_respects_the_limit_and_pause_of_its_lane(
     lanes: emq.Lanes, letters: DeadLetters, make: Maker
 ) -> None:
     id = await buried(lanes, A)
@@ -136,7 +136,7 @@ async def test_a_requeued_job_does_not_slip_past_the_limit_or_the_pause_of_its_l
     assert await make.in_flight(A) == 1
 
 
-async def test_a_flat_job_is_requeued_where_it_came_from(
+async def test_requeued_job_without_a_lane_returns_to_pending(
     jobs: emq.Jobs, letters: DeadLetters, make: Maker
 ) -> None:
     claim = await make.dead()
@@ -149,7 +149,7 @@ async def test_a_flat_job_is_requeued_where_it_came_from(
     assert (await jobs.claim() or claim).token == 2
 
 
-async def test_many_are_requeued_in_one_flush_with_an_outcome_each(
+async def test_requeue_many_returns_an_outcome_per_job(
     lanes: emq.Lanes, letters: DeadLetters, make: Maker
 ) -> None:
     one, two = await buried(lanes, A), await buried(lanes, A)
@@ -164,9 +164,7 @@ async def test_many_are_requeued_in_one_flush_with_an_outcome_each(
 
 
 @pytest.mark.parametrize("verb", ["requeue", "remove"])
-async def test_only_the_dead_are_requeued_or_removed_here(
-    letters: DeadLetters, make: Maker, verb: str
-) -> None:
+async def test_requeue_and_remove_accept_only_dead_jobs(letters: DeadLetters, make: Maker, verb: str) -> None:
     live, gone = await make.active(), emq.mint("JOB")
 
     with pytest.raises(WrongState):
@@ -190,7 +188,7 @@ async def test_a_dead_job_is_removed_with_its_log(
     assert await make.conn.command("EXISTS", make.keys.job(id), make.keys.logs(id)) == 0
 
 
-async def test_what_died_before_a_moment_is_purged_and_nothing_else(
+async def test_purge_deletes_only_jobs_that_died_before_the_cutoff(
     lanes: emq.Lanes, letters: DeadLetters, make: Maker
 ) -> None:
     # The last two jobs were dead-lettered by another client, which stores no time of death.
@@ -216,7 +214,7 @@ async def test_what_died_before_a_moment_is_purged_and_nothing_else(
         await letters.purge(before=datetime(2030, 1, 1))
 
 
-async def test_a_death_after_echomq_let_the_job_live_again_is_not_that_of_before(
+async def test_old_time_of_death_is_ignored_after_echomq_requeues_and_fails_the_job(
     lanes: emq.Lanes, letters: DeadLetters, make: Maker
 ) -> None:
     # The job died long ago. EchoMQ then requeued it, claimed it and dead-lettered it as stalled.
@@ -233,7 +231,7 @@ async def test_a_death_after_echomq_let_the_job_live_again_is_not_that_of_before
     assert await letters.purge(before=datetime.now(UTC) - timedelta(days=1)) == 0
 
 
-async def test_a_purge_goes_through_more_than_one_step(letters: DeadLetters, make: Maker) -> None:
+async def test_purge_handles_more_jobs_than_one_step(letters: DeadLetters, make: Maker) -> None:
     many = ids(1_203)
     await make.conn.command("ZADD", make.keys.dead, *(word for id in many for word in ("0", id)))
 
@@ -241,7 +239,7 @@ async def test_a_purge_goes_through_more_than_one_step(letters: DeadLetters, mak
     assert await letters.count() == 0
 
 
-async def test_a_row_that_is_no_letter_is_shown_as_far_as_it_goes(letters: DeadLetters, make: Maker) -> None:
+async def test_corrupt_dead_row_is_shown_with_defaults(letters: DeadLetters, make: Maker) -> None:
     id = emq.mint("JOB")
     await make.conn.command("ZADD", make.keys.dead, 0, id)
     await make.conn.command("HSET", make.keys.job(id), "state", "dead", "history", b"\xff nonsense\n5 x y")

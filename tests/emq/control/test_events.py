@@ -88,18 +88,18 @@ def test_an_event_is_valid_json_whatever_its_fields_hold(text: str) -> None:
         (b'{"event":"completed","job":"JOB0KHTOWnGLuA","n":7}', ("completed", {"n": "7"})),
     ],
 )
-def test_events_of_foreign_publishers_are_read_as_far_as_they_go(
+def test_events_from_other_publishers_are_parsed_leniently(
     data: bytes, expected: tuple[str, dict[str, str]]
 ) -> None:
     assert unpacked(data) == Event(expected[0], "JOB0KHTOWnGLuA", expected[1])
 
 
 @pytest.mark.parametrize("data", [b"", b"nonsense", b"[1,2]", b'{"job":"x"}', b"\xff\xfe", b'{"event":5}'])
-def test_what_is_no_event_is_passed_over(data: bytes) -> None:
+def test_unpacked_returns_none_for_a_non_event(data: bytes) -> None:
     assert unpacked(data) is None
 
 
-async def test_a_worker_tells_what_its_jobs_came_to(
+async def test_worker_publishes_an_event_for_each_outcome(
     conn: emq.Connector, lanes: emq.Lanes, jobs: emq.Jobs, queue: str
 ) -> None:
     done, later, again, hopeless = await enqueued(jobs, 4)
@@ -124,7 +124,7 @@ async def test_a_worker_tells_what_its_jobs_came_to(
     }
 
 
-async def test_a_worker_that_stops_at_once_still_tells_of_its_last_job(
+async def test_stopping_worker_publishes_the_event_of_its_last_job(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     (id,) = await enqueued(jobs, 1)
@@ -139,7 +139,7 @@ async def test_a_worker_that_stops_at_once_still_tells_of_its_last_job(
         await until(lambda: [event.job for event in listener.heard] == [id])
 
 
-async def test_a_job_that_was_somebody_elses_is_not_told_of(
+async def test_no_event_is_published_for_a_job_removed_while_running(
     conn: emq.Connector, lanes: emq.Lanes, queue: str
 ) -> None:
     gone, stays = await fill(lanes, A, 2)
@@ -158,7 +158,7 @@ async def test_a_job_that_was_somebody_elses_is_not_told_of(
     assert [(event.name, event.job) for event in listener.heard] == [("completed", stays)]
 
 
-async def test_a_worker_tells_nothing_when_it_is_told_not_to_or_nobody_listens(
+async def test_worker_publishes_only_if_events_are_on_and_there_is_a_listener(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     published: list[object] = []
@@ -191,7 +191,7 @@ async def test_a_worker_tells_nothing_when_it_is_told_not_to_or_nobody_listens(
             await until(lambda: len(published) > 0)
 
 
-async def test_progress_is_told_and_a_missing_job_tells_nothing(
+async def test_update_progress_publishes_an_event_only_for_an_existing_job(
     conn: emq.Connector, admin: Admin, jobs: emq.Jobs, queue: str
 ) -> None:
     (id,) = await enqueued(jobs, 1)
@@ -204,12 +204,12 @@ async def test_progress_is_told_and_a_missing_job_tells_nothing(
     assert listener.heard == [Event("progress", id, {"progress": "50 %"})]
 
 
-async def test_an_event_about_no_job_is_refused(conn: emq.Connector, queue: str) -> None:
+async def test_publish_rejects_an_invalid_job_id(conn: emq.Connector, queue: str) -> None:
     with pytest.raises(MalformedId):
         await conn.queue(queue).events.publish("completed", "nobody")
 
 
-async def test_a_listener_outlives_cut_connections(valkey_url: str, queue: str) -> None:
+async def test_listener_reconnects_after_a_disconnect(valkey_url: str, queue: str) -> None:
     async with FaultProxy(valkey_url) as proxy, await emq.connect(valkey_url) as direct:  # noqa: SIM117
         async with await emq.connect(proxy.url) as conn, listening(conn, queue) as listener:
             events, one, two = direct.queue(queue).events, *ids(2)
@@ -227,9 +227,7 @@ async def test_a_listener_outlives_cut_connections(valkey_url: str, queue: str) 
     assert [event.job for event in listener.heard] == [one, two]
 
 
-async def test_a_listener_lives_through_a_server_that_is_killed(
-    own_real_server: ServerProcess, queue: str
-) -> None:
+async def test_listener_reconnects_after_a_server_restart(own_real_server: ServerProcess, queue: str) -> None:
     async with await emq.connect(own_real_server.url) as conn, listening(conn, queue) as listener:
         listener.ready.clear()
         own_real_server.restart()
@@ -240,7 +238,7 @@ async def test_a_listener_lives_through_a_server_that_is_killed(
         await until(lambda: len(listener.heard) == 1)
 
 
-async def test_a_listener_of_a_closed_connector_is_told(server_url: str, queue: str) -> None:
+async def test_listener_raises_closed_when_its_connector_is_closed(server_url: str, queue: str) -> None:
     conn = await emq.connect(server_url)
     listener = Listener(conn, queue)
     task = asyncio.create_task(listener.run())
@@ -252,7 +250,7 @@ async def test_a_listener_of_a_closed_connector_is_told(server_url: str, queue: 
         await asyncio.wait_for(task, 60)
 
 
-async def test_a_listener_on_another_event_loop_than_its_connector_is_told(
+async def test_listener_raises_closed_on_another_event_loop_than_its_connector(
     conn: emq.Connector, queue: str
 ) -> None:
     listener = Listener(conn, queue)
@@ -261,7 +259,7 @@ async def test_a_listener_on_another_event_loop_than_its_connector_is_told(
         await asyncio.to_thread(lambda: asyncio.run(asyncio.wait_for(listener.run(), 10)))
 
 
-async def test_a_line_that_is_dead_without_a_word_is_found_out(
+async def test_subscription_heartbeat_detects_a_frozen_server(
     own_real_server: ServerProcess, queue: str
 ) -> None:
     async with await emq.connect(own_real_server.url) as conn:
@@ -277,7 +275,9 @@ async def test_a_line_that_is_dead_without_a_word_is_found_out(
             await ear.aclose()
 
 
-async def test_signs_of_life_are_no_events(own_real_server: ServerProcess, queue: str) -> None:
+async def test_heartbeat_replies_are_not_delivered_as_events(
+    own_real_server: ServerProcess, queue: str
+) -> None:
     async with await emq.connect(own_real_server.url) as conn:
         server = await conn._topology.server(0)
         ear = Subscription(server, await server.take(), beat_s=2)
@@ -289,7 +289,9 @@ async def test_signs_of_life_are_no_events(own_real_server: ServerProcess, queue
         await ear.aclose()
 
 
-async def test_a_slow_listener_misses_the_oldest_and_no_memory_grows(valkey_url: str, queue: str) -> None:
+async def test_slow_listener_drops_the_oldest_events_from_a_bounded_buffer(
+    valkey_url: str, queue: str
+) -> None:
     async with await emq.connect(valkey_url) as conn:
         ear = await conn.listen(Keyspace(queue).events)
         events = conn.queue(queue).events
@@ -304,7 +306,7 @@ async def test_a_slow_listener_misses_the_oldest_and_no_memory_grows(valkey_url:
     assert first.job > many[0].job
 
 
-async def test_trouble_with_publishing_troubles_nobody(own_real_server: ServerProcess, queue: str) -> None:
+async def test_publish_ignores_an_unavailable_server(own_real_server: ServerProcess, queue: str) -> None:
     async with await emq.connect(own_real_server.url) as conn:
         events = conn.queue(queue).events
         own_real_server.kill()

@@ -12,7 +12,7 @@ from tests.emq.core.makers import Maker
 from tests.emq.lanes.books import A, fill, keys_of, wrong
 
 
-async def test_a_payload_is_replaced_and_progress_kept(admin: Admin, make: Maker) -> None:
+async def test_update_data_and_update_progress_change_the_row(admin: Admin, make: Maker) -> None:
     id = await make.waiting(b"old")
 
     await admin.update_data(id, b"new\x00")
@@ -37,9 +37,7 @@ async def test_a_log_keeps_its_last_lines_in_order(admin: Admin, make: Maker) ->
             await admin.add_log(id, "x", keep=keep)  # type: ignore[arg-type]
 
 
-async def test_every_verb_about_a_job_that_is_gone_says_so_and_makes_no_row(
-    admin: Admin, make: Maker
-) -> None:
+async def test_job_methods_raise_gone_for_a_finished_job_and_create_no_row(admin: Admin, make: Maker) -> None:
     id = (await make.gone()).id
 
     for call in (
@@ -53,7 +51,7 @@ async def test_every_verb_about_a_job_that_is_gone_says_so_and_makes_no_row(
 
 
 @pytest.mark.parametrize("place", ["pending", "lane", "lane active", "active", "scheduled", "dead", "reaped"])
-async def test_a_job_is_removed_from_wherever_it_is_and_the_books_stay_right(
+async def test_remove_deletes_a_job_in_any_state_and_keeps_the_queue_consistent(
     admin: Admin, make: Maker, lanes: emq.Lanes, place: str
 ) -> None:
     if place.startswith("lane"):
@@ -78,7 +76,7 @@ async def test_a_job_is_removed_from_wherever_it_is_and_the_books_stay_right(
         await admin.remove(id)
 
 
-async def test_removing_the_last_job_of_a_lane_leaves_no_ghost_to_be_claimed(
+async def test_removing_the_last_job_of_a_lane_takes_the_lane_out_of_the_ring(
     admin: Admin, lanes: emq.Lanes, make: Maker
 ) -> None:
     (id,) = await fill(lanes, A, 1)
@@ -91,9 +89,7 @@ async def test_removing_the_last_job_of_a_lane_leaves_no_ghost_to_be_claimed(
 
 
 @pytest.mark.parametrize("lock", ["key", "field"])
-async def test_a_job_that_a_foreign_worker_locked_is_not_removed(
-    admin: Admin, make: Maker, lock: str
-) -> None:
+async def test_remove_refuses_a_job_locked_by_another_client(admin: Admin, make: Maker, lock: str) -> None:
     id = await make.waiting()
     if lock == "key":
         await make.conn.command("SET", make.keys.job(id) + ":lock", "1")
@@ -106,7 +102,7 @@ async def test_a_job_that_a_foreign_worker_locked_is_not_removed(
     assert await make.members(make.keys.pending) == [id]
 
 
-async def test_a_deduplication_key_goes_with_its_job_and_with_no_other(admin: Admin, make: Maker) -> None:
+async def test_remove_frees_a_deduplication_key_only_if_the_job_holds_it(admin: Admin, make: Maker) -> None:
     mine, other = await make.waiting(), await make.waiting()
     await make.conn.command("SET", make.keys.dedup("mine"), mine)
     await make.conn.command("SET", make.keys.dedup("taken"), other)

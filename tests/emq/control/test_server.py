@@ -47,7 +47,7 @@ def serving(port: int, folder: Path) -> Iterator[int]:
         process.communicate()
 
 
-async def test_a_server_that_was_ended_has_its_jobs_when_it_is_started_again(port, short_folder):
+async def test_jobs_survive_a_restart_of_the_command(port, short_folder):
     id = emq.mint("JOB")
     with serving(port, short_folder):
         async with emq.connect(f"redis://127.0.0.1:{port}") as conn:
@@ -68,7 +68,7 @@ async def test_a_server_that_was_killed_is_started_again(port, short_folder):
             assert await conn.queue("mail").claim() is None
 
 
-def test_a_port_that_is_taken_is_said_in_a_sentence(short_folder):
+def test_port_in_use_is_a_one_line_error(short_folder):
     with socket.create_server(("127.0.0.1", 0)) as taken:
         process = start(taken.getsockname()[1], short_folder)
         _, said = process.communicate(timeout=30)

@@ -20,7 +20,7 @@ class Unheard:
         self.told += events
 
 
-async def test_what_does_not_fit_any_more_is_forgotten_the_oldest_first() -> None:
+async def test_full_buffer_drops_the_oldest_events() -> None:
     events: Any = Unheard()
     publisher = EventPublisher(events, on=True)
     jobs = [str(number) for number in range(MOST_WAITING + 400)]

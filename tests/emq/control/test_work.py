@@ -172,7 +172,7 @@ async def test_a_handler_that_blocks_the_loop_does_not_prevent_the_exit(work: Wo
     assert "exiting anyway" in log
 
 
-async def test_it_waits_for_an_unavailable_server(work: Work, valkey_url: str, jobs: emq.Jobs) -> None:
+async def test_work_waits_for_an_unavailable_server(work: Work, valkey_url: str, jobs: emq.Jobs) -> None:
     await jobs.enqueue(emq.mint("JOB"), "a letter")
     async with FaultProxy(valkey_url) as proxy:
         await proxy.stop()

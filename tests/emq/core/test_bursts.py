@@ -37,14 +37,14 @@ spoiled = st.one_of(
 
 
 @given(st.lists(jobs | spoiled, max_size=8))
-def test_what_is_sure_of_all_is_true_of_each(ids: list[object]) -> None:
+def test_surely_valid_implies_that_each_id_is_valid(ids: list[object]) -> None:
     if surely_valid(ids, "JOB"):  # type: ignore[arg-type]
         assert all(is_valid(id, "JOB") for id in ids)
     if surely_valid(ids):  # type: ignore[arg-type]
         assert all(is_valid(id) for id in ids)
 
 
-def test_minted_ids_are_sure_and_a_single_other_one_makes_it_unsure() -> None:
+def test_surely_valid_accepts_minted_ids_and_rejects_a_list_with_one_other_id() -> None:
     ids = [emq.mint("JOB") for _ in range(2_500)]
     assert surely_valid(ids, "JOB")
     assert surely_valid([*ids, GROUP])
@@ -55,12 +55,12 @@ def test_minted_ids_are_sure_and_a_single_other_one_makes_it_unsure() -> None:
 @pytest.mark.parametrize(
     "halves", [("JOB0KHTOWnGLu", "A\nJOB0KHTOWnGLuA"), ("JOB0KHTOWnGLuA\nJOB0KHTOWnGLuA",)]
 )
-def test_ids_that_only_fit_together_are_not_sure(halves: tuple[str, ...]) -> None:
+def test_surely_valid_rejects_ids_that_are_valid_only_when_joined(halves: tuple[str, ...]) -> None:
     assert not surely_valid(halves, "JOB")
 
 
 @pytest.mark.parametrize("count", [0, 1, 124, 125, 126, 5_000])
-def test_parts_are_all_frames_in_order_the_first_of_them_small(count: int) -> None:
+def test_in_parts_keeps_frame_order_and_starts_with_a_small_part(count: int) -> None:
     frames = OnDemand(count, lambda place: b"%d," % place)
 
     parts = list(in_parts(frames))
@@ -70,7 +70,7 @@ def test_parts_are_all_frames_in_order_the_first_of_them_small(count: int) -> No
     assert len(frames) == count
 
 
-def test_things_on_demand_have_ends() -> None:
+def test_on_demand_supports_indexing_slicing_and_bounds() -> None:
     made = OnDemand(3, lambda place: place)
 
     assert (list(made), made[-1], made[1:]) == ([0, 1, 2], 2, [1, 2])
@@ -78,7 +78,7 @@ def test_things_on_demand_have_ends() -> None:
         made[3]
 
 
-async def test_later_parts_are_packed_when_the_first_have_left(valkey_url: str) -> None:
+async def test_later_parts_are_packed_after_earlier_ones_are_written(valkey_url: str) -> None:
     # Each part records how many bytes had been sent when it was packed.
     async with await emq.connect(valkey_url) as conn:
         server = await conn._topology.server(0)
@@ -113,9 +113,7 @@ class Watched:
 
 
 @pytest.mark.parametrize("unanswered", [1, 2, 5, 50])
-async def test_no_more_commands_are_written_ahead_of_the_replies_than_was_said(
-    valkey_url: str, unanswered: int
-) -> None:
+async def test_exchange_respects_the_limit_on_unanswered_commands(valkey_url: str, unanswered: int) -> None:
     async with await emq.connect(valkey_url) as conn:
         server = await conn._topology.server(0)
         wire = await server.take()
@@ -131,7 +129,7 @@ async def test_no_more_commands_are_written_ahead_of_the_replies_than_was_said(
     assert max(watched.ahead) == min(unanswered, 20)
 
 
-async def test_long_script_calls_are_written_one_after_the_other(
+async def test_batch_methods_limit_their_unanswered_script_calls(
     valkey_url: str, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async with await emq.connect(valkey_url, wire=4) as conn:
@@ -159,7 +157,9 @@ async def test_long_script_calls_are_written_one_after_the_other(
     assert [expected for expected, limit in asked if limit == 1] == [-(-3_000 // EXTEND_SLICE)]
 
 
-async def test_a_large_part_and_many_small_ones_leave_whole(valkey_url: str, queue: str) -> None:
+async def test_burst_with_one_large_and_many_small_payloads_arrives_intact(
+    valkey_url: str, queue: str
+) -> None:
     async with await emq.connect(valkey_url) as conn:
         jobs = emq.Jobs(conn, queue)
         payloads = [b"z" * (3 << 20), *(b"%d" % n for n in range(3_000))]
@@ -170,7 +170,7 @@ async def test_a_large_part_and_many_small_ones_leave_whole(valkey_url: str, que
         assert [claim.payload for claim in await jobs.claim_batch(4_000)] == payloads
 
 
-async def test_a_wire_whose_parts_fail_is_closed_and_the_next_one_works(valkey_url: str) -> None:
+async def test_error_while_packing_closes_the_connection_and_the_next_one_works(valkey_url: str) -> None:
     async with await emq.connect(valkey_url) as conn:
         server = await conn._topology.server(0)
         wire = await server.take()
@@ -183,7 +183,7 @@ async def test_a_wire_whose_parts_fail_is_closed_and_the_next_one_works(valkey_u
         assert await conn.command("PING", "again") == b"again"
 
 
-async def test_bursts_side_by_side_keep_their_verdicts_apart(valkey_url: str, queue: str) -> None:
+async def test_concurrent_bursts_get_their_own_verdicts(valkey_url: str, queue: str) -> None:
     async with await emq.connect(valkey_url) as conn:
         lanes = emq.Lanes(conn, queue)
         known = [emq.mint("JOB") for _ in range(500)]

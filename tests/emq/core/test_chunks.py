@@ -112,7 +112,7 @@ async def arrange(conn: emq.Connector, queue: str, seed: int) -> Burst:
 
 @pytest.mark.parametrize("send", SENDS)
 @pytest.mark.parametrize("seed", SEEDS)
-async def test_items_of_a_chunk_fare_as_items_that_travel_alone(
+async def test_chunked_calls_match_single_item_calls(
     conn: emq.Connector, queue: str, send: Send, seed: int
 ) -> None:
     alone, together = queue + ".alone", queue + ".together"
@@ -126,7 +126,7 @@ async def test_items_of_a_chunk_fare_as_items_that_travel_alone(
     assert await whole(conn, together) == await whole(conn, alone)
 
 
-async def test_a_full_server_refuses_the_new_items_of_a_chunk_and_no_others(
+async def test_out_of_memory_server_refuses_only_the_new_items_of_a_chunk(
     own_real_server: ServerProcess, queue: str
 ) -> None:
     async with await emq.connect(own_real_server.url) as conn:
@@ -154,7 +154,7 @@ async def test_a_full_server_refuses_the_new_items_of_a_chunk_and_no_others(
 
 @pytest.mark.parametrize("send", SENDS)
 @pytest.mark.parametrize("without", ["-zadd", "-hset", "-del", "-zrem", "-exists", "-hmget", "-zmscore"])
-async def test_a_user_who_may_not_do_all_is_refused_in_a_chunk_what_is_refused_alone(
+async def test_acl_errors_in_a_chunk_match_those_of_single_item_calls(
     own_real_server: ServerProcess, queue: str, send: Send, without: str
 ) -> None:
     own_real_server.command("ACL", "SETUSER", "w", "reset", "on", ">p", "~*", "&*", "+@all", without)
@@ -173,7 +173,7 @@ async def test_a_user_who_may_not_do_all_is_refused_in_a_chunk_what_is_refused_a
         assert await whole(conn, together) == await whole(conn, alone)
 
 
-async def test_a_job_whose_log_a_user_may_not_delete_costs_those_settled_with_it_nothing(
+async def test_acl_error_on_one_job_log_does_not_affect_the_rest_of_the_chunk(
     own_real_server: ServerProcess, queue: str
 ) -> None:
     async with await emq.connect(own_real_server.url) as conn:
@@ -200,7 +200,9 @@ async def test_a_job_whose_log_a_user_may_not_delete_costs_those_settled_with_it
         assert told(settled[1]) == told(settled[0])
 
 
-async def test_a_read_only_replica_refuses_each_item_of_a_chunk_for_now(replica_url: str, queue: str) -> None:
+async def test_read_only_replica_refuses_each_item_of_a_chunk_as_transient(
+    replica_url: str, queue: str
+) -> None:
     async with await emq.connect(replica_url) as conn:
         verdicts = await enqueue(conn, queue, 2, pairs(5))
 
@@ -208,7 +210,7 @@ async def test_a_read_only_replica_refuses_each_item_of_a_chunk_for_now(replica_
     assert all(isinstance(verdict, emq.Refused) and verdict.transient for verdict in verdicts)
 
 
-async def test_a_cut_between_chunks_keeps_the_verdicts_that_were_read(server_url: str, queue: str) -> None:
+async def test_disconnect_between_chunks_keeps_the_verdicts_already_read(server_url: str, queue: str) -> None:
     # Four chunks, and one invalid item that is never sent.
     burst: Burst = pairs(20)
     burst.insert(2, ("nonsense", b""))
@@ -232,9 +234,7 @@ async def test_a_cut_between_chunks_keeps_the_verdicts_that_were_read(server_url
         assert (again.count("duplicate"), again.count("enqueued")) == (10, 10)
 
 
-async def test_a_script_that_was_forgotten_halfway_is_sent_again_for_its_chunks_only(
-    own_server: ServerProcess, queue: str
-) -> None:
+async def test_chunked_enqueue_reloads_a_flushed_script(own_server: ServerProcess, queue: str) -> None:
     async with await emq.connect(own_server.url) as conn:
         await enqueue(conn, queue, 200, pairs(2))
         own_server.command("SCRIPT", "FLUSH")
@@ -242,7 +242,9 @@ async def test_a_script_that_was_forgotten_halfway_is_sent_again_for_its_chunks_
         assert await enqueue(conn, queue, 50, pairs(500)) == [emq.ENQUEUED] * 500
 
 
-async def test_large_payloads_make_short_calls(own_real_server: ServerProcess, queue: str) -> None:
+async def test_large_payloads_are_split_into_smaller_chunks(
+    own_real_server: ServerProcess, queue: str
+) -> None:
     async with await emq.connect(own_real_server.url) as conn:
         await enqueue(conn, queue, CHUNK, pairs(2))
         assert len(await emq.Jobs(conn, queue).claim_batch(2)) == 2
@@ -258,7 +260,7 @@ async def test_large_payloads_make_short_calls(own_real_server: ServerProcess, q
 
 
 @pytest.mark.parametrize("chunk", [0, -1, 1_001, True, "9"])
-def test_a_chunk_is_a_number_of_items(conn: emq.Connector, chunk: Any) -> None:
+def test_invalid_chunk_size_is_rejected(conn: emq.Connector, chunk: Any) -> None:
     with pytest.raises(MalformedArgument):
         emq.Jobs(conn, "cm", chunk=chunk)
 

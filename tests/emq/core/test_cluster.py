@@ -42,7 +42,9 @@ def queues_by_node(cluster: TestCluster, prefix: str) -> list[str]:
     raise AssertionError
 
 
-async def test_every_flow_works_on_every_node_and_the_version_is_kept_once(cluster: TestCluster) -> None:
+async def test_job_methods_work_on_every_node_and_the_version_key_is_stored_once(
+    cluster: TestCluster,
+) -> None:
     for queue in queues_by_node(cluster, "life"):
         await live_through(cluster.url, queue)
         await live_through(f"{cluster.url}?protocol=2", queue + ".2")
@@ -68,7 +70,7 @@ async def test_the_queues_of_all_nodes_are_listed(cluster: TestCluster) -> None:
     assert sorted(found) == sorted(names)
 
 
-async def test_a_cluster_of_another_version_is_left_alone(cluster: TestCluster) -> None:
+async def test_connect_refuses_a_cluster_with_another_version(cluster: TestCluster) -> None:
     owner = cluster.owner(slot_of("{emq}:version"))
     owner.command("SET", "{emq}:version", "echomq:9.0.0")
     try:
@@ -78,7 +80,7 @@ async def test_a_cluster_of_another_version_is_left_alone(cluster: TestCluster) 
         owner.command("SET", "{emq}:version", "echomq:3.0.0")
 
 
-async def test_a_burst_meets_a_slot_that_is_moving_and_lands_where_it_went(cluster: TestCluster) -> None:
+async def test_burst_waits_for_a_slot_migration_and_reaches_the_new_node(cluster: TestCluster) -> None:
     queue = queues_by_node(cluster, "move")[0]
     slot = slot_of(Keyspace(queue).pending)
     source, target = cluster.primaries[0], cluster.primaries[1]
@@ -115,7 +117,7 @@ def _move_keys(source: ClusterNode, target: ClusterNode, slot: int) -> None:
     assert moved.startswith(b"+OK")
 
 
-async def test_a_moved_queue_is_followed_by_a_connector_that_knew_its_old_place(cluster: TestCluster) -> None:
+async def test_connector_follows_a_queue_to_its_new_node(cluster: TestCluster) -> None:
     queue = queues_by_node(cluster, "moved")[2]
     slot = slot_of(Keyspace(queue).pending)
     source, target = cluster.primaries[2], cluster.primaries[0]
@@ -134,7 +136,7 @@ async def test_a_moved_queue_is_followed_by_a_connector_that_knew_its_old_place(
         assert len(await jobs.claim_batch(5)) == 2
 
 
-async def test_a_slot_nobody_serves_refuses_each_item_for_now_and_serves_again_when_it_can(
+async def test_unassigned_slot_refuses_items_as_transient_until_it_is_reassigned(
     cluster: TestCluster,
 ) -> None:
     queue = queues_by_node(cluster, "none")[0]
@@ -162,12 +164,12 @@ async def test_a_slot_nobody_serves_refuses_each_item_for_now_and_serves_again_w
         assert await burst == [emq.ENQUEUED] * 2
 
 
-async def test_a_server_that_is_no_cluster_is_one_sentence(valkey_url: str, own_real_server: object) -> None:
+async def test_unreachable_cluster_raises_a_clear_error(valkey_url: str, own_real_server: object) -> None:
     with pytest.raises(Unreachable, match="cannot get the slot map"):
         await emq.connect("redis+cluster://127.0.0.1:1,127.0.0.1:2")
 
 
-async def test_a_promoted_replica_is_found(mortal: TestCluster) -> None:
+async def test_connector_follows_a_failover(mortal: TestCluster) -> None:
     cluster = mortal
     queue = queues_by_node(cluster, "failover")[1]
     primary, spare = cluster.primaries[1], cluster.spare

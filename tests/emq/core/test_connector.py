@@ -19,9 +19,7 @@ from emq.scripts import script
 from tests.emq.core.makers import live_through, pairs
 
 
-async def test_a_blocked_pop_gets_what_is_pushed_and_outlasts_the_socket_timeout(
-    server_url: str, queue: str
-) -> None:
+async def test_block_pop_outlasts_the_socket_timeout(server_url: str, queue: str) -> None:
     keys = Keyspace(queue)
     async with await emq.connect(server_url + "&socket_timeout=2") as conn:
         waiting = asyncio.create_task(conn.block_pop(keys.wake, 60.0, keys.own_wake))
@@ -33,14 +31,12 @@ async def test_a_blocked_pop_gets_what_is_pushed_and_outlasts_the_socket_timeout
         assert await asyncio.wait_for(waiting, 60) == b"1"
 
 
-async def test_a_blocked_pop_ends_with_none_when_nothing_comes(conn: emq.Connector, queue: str) -> None:
+async def test_block_pop_returns_none_on_timeout(conn: emq.Connector, queue: str) -> None:
     assert await conn.block_pop(Keyspace(queue).wake, 0.05) is None
     assert await conn.block_pop(Keyspace(queue).wake, 0) is None
 
 
-async def test_a_cancelled_pop_takes_nothing_from_those_who_still_wait(
-    real_server_url: str, queue: str
-) -> None:
+async def test_cancelled_block_pop_does_not_consume_a_token(real_server_url: str, queue: str) -> None:
     keys = Keyspace(queue)
     async with await emq.connect(real_server_url) as conn:
         first = asyncio.create_task(conn.block_pop(keys.wake, 60.0))
@@ -123,13 +119,13 @@ def _uvloop_run(work: Coroutine[Any, Any, None]) -> None:
 
 @pytest.mark.parametrize("run", [_asyncio_run, _uvloop_run], ids=["asyncio", "uvloop"])
 @pytest.mark.parametrize("protocol", [2, 3])
-def test_every_verb_works_on_either_loop_and_either_protocol(
+def test_job_methods_work_on_asyncio_and_uvloop_with_both_protocols(
     server_url: str, queue: str, run: Callable[[Coroutine[Any, Any, None]], None], protocol: int
 ) -> None:
     run(live_through(f"{server_url}&protocol={protocol}", queue))
 
 
-def test_connectors_on_threads_of_their_own_do_not_meet(valkey_url: str, queue: str) -> None:
+def test_connectors_in_separate_threads_are_independent(valkey_url: str, queue: str) -> None:
     outcomes: list[object] = []
 
     async def work(number: int) -> None:
@@ -151,7 +147,7 @@ def test_connectors_on_threads_of_their_own_do_not_meet(valkey_url: str, queue: 
     assert sorted(outcomes, key=str) == [0] * 12 + [200] * 6
 
 
-def test_a_connector_on_another_event_loop_says_what_to_do(valkey_url: str, queue: str) -> None:
+def test_using_a_connector_on_another_event_loop_raises_a_clear_error(valkey_url: str, queue: str) -> None:
     with asyncio.Runner() as runner:
         conn = runner.run(emq.connect(valkey_url))
 
@@ -162,7 +158,7 @@ def test_a_connector_on_another_event_loop_says_what_to_do(valkey_url: str, queu
         runner.run(conn.close())
 
 
-async def test_native_commands_are_refused_with_the_alternative(valkey_url: str) -> None:
+async def test_unavailable_or_unknown_wire_version_is_refused_with_an_alternative(valkey_url: str) -> None:
     with pytest.raises(emq.EmqError, match="wire=4"):
         await emq.connect(valkey_url, wire=6)
     with pytest.raises(emq.EmqError, match="'auto'"):
@@ -186,13 +182,13 @@ async def test_building_queue_objects_opens_no_socket(
     assert asyncio.all_tasks() == tasks  # nothing was started that could connect later
 
 
-async def test_a_connection_is_tried_for_as_long_as_was_said(valkey_url: str) -> None:
+async def test_connect_retries_until_within_s_but_not_on_a_wrong_password(valkey_url: str) -> None:
     with pytest.raises(Unreachable):
         await emq.connect("redis://127.0.0.1:1", within_s=0.05)
     with pytest.raises(ServerRefused, match="WRONGPASS"):  # retrying would not help
         await emq.connect(valkey_url.replace("://", "://nobody:wrong@"), within_s=None)
 
 
-async def test_a_connector_that_is_not_awaited_says_what_to_write(valkey_url: str) -> None:
+async def test_unawaited_connect_raises_an_error_with_a_hint(valkey_url: str) -> None:
     with pytest.raises(AttributeError, match=r"conn = await emq\.connect"):
         emq.connect(valkey_url).queue("mail")  # type: ignore[attr-defined]

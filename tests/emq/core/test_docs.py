@@ -23,7 +23,7 @@ FIRST_COLUMN = {
 }
 
 
-def test_every_key_the_host_can_name_is_on_the_page() -> None:
+def test_every_keyspace_key_is_documented() -> None:
     keys = Keyspace("q")
     suffixes = {getattr(keys, name).removeprefix(keys.base) for name in keys.__slots__ if name != "queue"}
 
@@ -32,7 +32,7 @@ def test_every_key_the_host_can_name_is_on_the_page() -> None:
 
 
 @pytest.mark.parametrize("verb", VERBS)
-def test_every_key_a_script_names_is_on_the_page(verb: str) -> None:
+def test_every_key_in_a_script_header_is_documented(verb: str) -> None:
     head = header(verb)
 
     named_otherwise = {
@@ -49,12 +49,12 @@ def test_every_key_a_script_names_is_on_the_page(verb: str) -> None:
     assert (head.built | set(head.keys.values())) - named_otherwise <= FIRST_COLUMN
 
 
-def test_every_field_of_a_fresh_row_is_on_the_page() -> None:
+def test_every_job_row_field_is_documented() -> None:
     assert {"state", "attempts", "payload", "group", "last_error", "stalled"} <= FIRST_COLUMN
 
 
 @pytest.mark.parametrize("verb", VERBS)
-def test_every_answer_of_a_script_is_in_the_table(verb: str) -> None:
+def test_every_script_reply_is_documented(verb: str) -> None:
     (row,) = (line for line in MACHINE.splitlines() if re.search(rf"\| `{verb}` \|", line))
     answers = row.split("|")[3]
 
@@ -62,7 +62,7 @@ def test_every_answer_of_a_script_is_in_the_table(verb: str) -> None:
     assert simple == set(re.findall(r"`(-?\w+)`", answers))
 
 
-def test_every_coroutine_is_in_the_table_beside_its_script() -> None:
+def test_every_method_is_documented_beside_its_script() -> None:
     for verb, name, _, _ in COROUTINES:
         (row,) = (line for line in MACHINE.splitlines() if re.search(rf"\| `{verb}` \|", line))
         owner, method = name.split(".")

@@ -20,7 +20,7 @@ snowflakes = st.integers(0, 2**63 - 1)
 
 
 @pytest.mark.parametrize("vector", VECTORS["valid"], ids=lambda vector: vector["id"])
-def test_a_known_id_reads_as_its_parts(vector: dict[str, object]) -> None:
+def test_parse_returns_the_parts_of_known_ids(vector: dict[str, object]) -> None:
     parts = emq.parse(str(vector["id"]))
 
     assert parts.namespace == vector["namespace"]
@@ -32,17 +32,17 @@ def test_a_known_id_reads_as_its_parts(vector: dict[str, object]) -> None:
 
 
 @pytest.mark.parametrize("text", [*VECTORS["invalid"], None, b"JOB0KHTOWnGLuA", 7])
-def test_anything_else_is_not_an_id(text: object) -> None:
+def test_is_valid_rejects_invalid_ids(text: object) -> None:
     assert not is_valid(text)
 
 
 @pytest.mark.parametrize("text", VECTORS["invalid"])
-def test_parsing_what_is_no_id_is_refused_with_a_sentence(text: str) -> None:
+def test_parse_raises_a_clear_error_for_an_invalid_id(text: str) -> None:
     with pytest.raises(MalformedId, match="not a valid id"):
         emq.parse(text)
 
 
-def test_an_id_of_another_namespace_is_valid_but_not_of_this_one() -> None:
+def test_is_valid_checks_the_namespace_if_one_is_given() -> None:
     assert is_valid("USR0KHTOWnGLuC")
     assert not is_valid("USR0KHTOWnGLuC", "JOB")
 
@@ -59,14 +59,14 @@ def test_encoding_and_parsing_round_trip(namespace: str, snowflake: int) -> None
 
 
 @given(namespaces, snowflakes, snowflakes)
-def test_byte_order_is_number_order(namespace: str, one: int, other: int) -> None:
+def test_ids_sort_in_numeric_order(namespace: str, one: int, other: int) -> None:
     ids = encode(namespace, one).encode(), encode(namespace, other).encode()
 
     assert (ids[0] < ids[1]) == (one < other)
 
 
 @given(st.text(max_size=20))
-def test_what_is_valid_can_be_parsed_and_nothing_else_can(text: str) -> None:
+def test_parse_accepts_exactly_the_valid_ids(text: str) -> None:
     if is_valid(text):
         assert str(emq.parse(text)) == text
     else:
@@ -82,7 +82,7 @@ def test_encoding_out_of_range_is_refused(namespace: str, snowflake: int) -> Non
         encode(namespace, snowflake)
 
 
-def test_a_text_has_a_group_that_stays_the_same_and_a_number_in_letters_is_that_number():
+def test_group_of_a_string_is_stable_and_a_numeric_string_equals_its_number():
     # This digest is already stored in users' queues, so it must not change.
     assert emq.group("CUS", "8f14e45f-ceea-467f-a0c1-9f1f1b0a7a11") == "CUS9jZfXbrwsg2"
     assert emq.group("CUS", "42") == emq.group("CUS", 42)
@@ -91,6 +91,6 @@ def test_a_text_has_a_group_that_stays_the_same_and_a_number_in_letters_is_that_
 
 
 @pytest.mark.parametrize("what", ["", None, 1.5, True, 2**62, b"x"])
-def test_what_makes_no_group_is_refused(what):
+def test_group_rejects_invalid_values(what):
     with pytest.raises(MalformedArgument, match="at most 62 bits"):
         emq.group("CUS", what)

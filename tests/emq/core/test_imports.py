@@ -20,13 +20,13 @@ def run(program: str) -> str:
 
 
 @pytest.mark.parametrize("name", sorted(emq.__all__))
-def test_every_public_name_is_there_and_is_told(name: str) -> None:
+def test_every_public_name_is_importable_and_listed_by_dir(name: str) -> None:
     assert getattr(emq, name) is not None
     assert name in dir(emq)
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_what_servers_and_operators_need_is_not_imported_before_it_is_asked_for() -> None:
+def test_server_and_admin_modules_are_imported_lazily() -> None:
     program = f"import sys, emq; print([name for name in {OF_OPERATORS} if 'emq.' + name in sys.modules])"
 
     assert run(program) == "[]"
@@ -34,7 +34,7 @@ def test_what_servers_and_operators_need_is_not_imported_before_it_is_asked_for(
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_nothing_is_loaded_for_a_connection_before_there_is_one() -> None:
+def test_importing_emq_does_not_import_redis() -> None:
     assert run("import sys, emq; print('redis' in sys.modules)") == "False"
 
 
@@ -73,7 +73,7 @@ for ask in (lambda: EmbeddedServer.start("nowhere").send(None), lambda: parse_ur
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_every_module_is_imported_on_systems_that_lack_what_linux_has() -> None:
+def test_every_module_imports_without_linux_only_apis() -> None:
     count, embedded, unix = run(ELSEWHERE).splitlines()
 
     assert int(count) > 40
@@ -82,7 +82,7 @@ def test_every_module_is_imported_on_systems_that_lack_what_linux_has() -> None:
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_help_begins_with_a_program_that_runs(valkey_url: str, queue: str) -> None:
+def test_example_in_the_package_docstring_runs(valkey_url: str, queue: str) -> None:
     (program,) = re.findall(r":\n\n((?:    .*\n|\n)+)", emq.__doc__ or "")
     program = re.sub("^    ", "", program, flags=re.MULTILINE)
     program = program.replace("redis://127.0.0.1:6379", valkey_url).replace('"mail"', repr(queue))
@@ -91,7 +91,7 @@ def test_help_begins_with_a_program_that_runs(valkey_url: str, queue: str) -> No
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_the_fixtures_say_what_they_lack() -> None:
+def test_testing_module_reports_missing_pytest_asyncio() -> None:
     program = """
 import sys
 sys.modules["pytest_asyncio"] = None

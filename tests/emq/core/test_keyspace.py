@@ -19,12 +19,12 @@ VECTORS = json.loads((Path(__file__).parent / "branded_ids.json").read_text())
 
 
 @pytest.mark.parametrize("name", ["cm", "cm.notify", "A-Z_0.9", "x" * 128])
-def test_a_queue_name_of_the_allowed_characters_is_taken(name: str) -> None:
+def test_valid_queue_name_is_accepted(name: str) -> None:
     assert Keyspace(name).pending == f"emq:{{{name}}}:pending"
 
 
 @pytest.mark.parametrize("name", ["", "emq", "a b", "a:b", "a{b}", "ä", "x" * 129, "cm\n", None, b"cm"])
-def test_any_other_queue_name_is_refused(name: str) -> None:
+def test_invalid_queue_name_is_refused(name: str) -> None:
     with pytest.raises(MalformedQueue, match="not a valid queue name"):
         Keyspace(name)
 
@@ -44,7 +44,7 @@ def test_only_a_branded_id_becomes_part_of_a_key(text: str) -> None:
 @pytest.mark.parametrize(
     ("key", "slot"), [*VECTORS["slots"].items(), ("emq:{a}b}:x", 15495), ("emq:{}:x", 1432)]
 )
-def test_the_slot_of_a_key_is_the_clusters(key: str, slot: int) -> None:
+def test_slot_of_matches_the_cluster_key_slot(key: str, slot: int) -> None:
     assert slot_of(key) == slot
     assert slot_of(key.encode()) == slot
 

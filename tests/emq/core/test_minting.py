@@ -28,7 +28,7 @@ class Clock:
 
 
 @given(st.lists(st.integers(-5, 2**41 - 2), min_size=1, max_size=60), st.integers(0, 1023))
-def test_ids_increase_strictly_whatever_the_clock_says(readings: list[int], node: int) -> None:
+def test_ids_increase_strictly_for_any_clock_readings(readings: list[int], node: int) -> None:
     minter = Minter(node, Clock(*readings))
 
     minted = [minter.mint("JOB") for _ in range(len(readings) + 10)]
@@ -42,7 +42,7 @@ def test_ids_increase_strictly_whatever_the_clock_says(readings: list[int], node
     st.lists(st.tuples(st.integers(-5, 2**41 - 9), st.integers(1, 9_000)), min_size=1, max_size=3),
     st.integers(0, 1023),
 )
-def test_ids_minted_at_once_are_those_that_a_clock_standing_still_gives_one_by_one(
+def test_mint_many_matches_repeated_mint_under_a_frozen_clock(
     steps: list[tuple[int, int]], node: int
 ) -> None:
     one_by_one = Minter(node, Clock(*(reading for reading, count in steps for _ in range(count))))
@@ -52,7 +52,7 @@ def test_ids_minted_at_once_are_those_that_a_clock_standing_still_gives_one_by_o
         assert at_once.mint_many("JOB", count) == [one_by_one.mint("JOB") for _ in range(count)]
 
 
-def test_no_ids_are_an_empty_list_and_use_nothing_up() -> None:
+def test_mint_many_of_zero_consumes_no_sequence_number() -> None:
     minter = Minter(3, Clock(1_000))
     first = emq.parse(minter.mint("JOB"))
 
@@ -66,7 +66,7 @@ def test_a_count_out_of_range_is_refused(count: object) -> None:
         emq.mint_many("JOB", count)  # type: ignore[arg-type]
 
 
-def test_many_ids_of_no_namespace_are_refused() -> None:
+def test_mint_many_rejects_an_invalid_namespace() -> None:
     with pytest.raises(MalformedId, match="three capital letters"):
         emq.mint_many("Job", 3)
 
@@ -92,7 +92,7 @@ def test_the_4097th_id_of_a_millisecond_borrows_from_the_next() -> None:
     ]
 
 
-def test_a_clock_that_steps_back_does_not_take_the_ids_with_it() -> None:
+def test_ids_keep_increasing_when_the_clock_steps_back() -> None:
     minter = Minter(3, Clock(5_000, 4_000, 4_000, 5_001))
 
     minted = [emq.parse(minter.mint("JOB")) for _ in range(4)]
@@ -123,7 +123,7 @@ def test_threads_never_mint_the_same_id() -> None:
     assert len({id for mine in minted for id in mine}) == 16_000
 
 
-def test_a_signal_handler_may_mint_while_its_thread_does() -> None:
+def test_mint_is_reentrant_for_signal_handlers() -> None:
     """A signal handler can interrupt mint() on the same thread, so a plain lock would deadlock."""
     minted: list[str] = []
 
@@ -142,7 +142,7 @@ def test_a_signal_handler_may_mint_while_its_thread_does() -> None:
     assert minted[0] < minted[1]
 
 
-def test_moving_to_another_node_never_goes_back() -> None:
+def test_ids_keep_increasing_after_a_node_change() -> None:
     minter = Minter(900, Clock(1_000))
     first = minter.mint("JOB")
 
@@ -153,7 +153,7 @@ def test_moving_to_another_node_never_goes_back() -> None:
     assert emq.parse(second).node == 3
 
 
-def test_who_has_a_node_alone_begins_each_millisecond_below_those_who_may_share_it() -> None:
+def test_leased_node_starts_its_sequence_below_that_of_an_unleased_node() -> None:
     clock = Clock(1_000, 1_001, 1_002, 1_003)
     minter = Minter(clock=clock)
     before = emq.parse(minter.mint("JOB"))
@@ -167,7 +167,7 @@ def test_who_has_a_node_alone_begins_each_millisecond_below_those_who_may_share_
     assert before.seq >= 2_048 <= lapsed.seq == after.seq
 
 
-def test_two_who_were_given_the_same_node_begin_each_millisecond_elsewhere() -> None:
+def test_minters_with_the_same_leased_node_start_at_different_sequence_numbers() -> None:
     """A server restarted without its data can lease the same node id twice."""
     minters = [Minter(clock=Clock(1_000)) for _ in range(20)]
 
@@ -177,7 +177,7 @@ def test_two_who_were_given_the_same_node_begin_each_millisecond_elsewhere() -> 
     assert len({minter.mint("JOB") for minter in minters}) > 10
 
 
-def test_a_lease_does_not_move_a_minter_whose_node_was_chosen() -> None:
+def test_lease_does_not_override_a_configured_node() -> None:
     minter = Minter(5, Clock(1_000))
 
     minter.lease(6, EPOCH_MS + 2_000)
@@ -221,7 +221,7 @@ def test_a_forked_child_never_repeats_its_parents_ids(node: str) -> None:
 
 @pytest.mark.usefixtures("starts_processes")
 @pytest.mark.parametrize(("text", "said"), [("17", "17"), ("1024", "EMQ_NODE"), ("x", "EMQ_NODE")])
-def test_the_environment_sets_the_node_or_is_refused_with_its_name(text: str, said: str) -> None:
+def test_emq_node_sets_the_node_id_or_raises_an_error_naming_it(text: str, said: str) -> None:
     program = "import emq\ntry: print(emq.parse(emq.mint('JOB')).node)\nexcept emq.EmqError as e: print(e)"
 
     ran = subprocess.run(

@@ -22,7 +22,7 @@ ID = "JOB0KHTOWnGLuA"
 async def handle(job: emq.HeldJob) -> None: ...
 
 
-async def test_what_has_a_connection_names_its_queue_and_its_server(valkey_url: str) -> None:
+async def test_reprs_name_the_queue_and_server_without_the_password(valkey_url: str) -> None:
     # A user without a password accepts any password.
     here = valkey_url.partition("?")[0]
 
@@ -41,7 +41,7 @@ async def test_what_has_a_connection_names_its_queue_and_its_server(valkey_url: 
     assert repr(conn) == f"<Connector to {here}, closed>"
 
 
-def test_a_producer_without_a_loop_names_them_as_well() -> None:
+def test_sync_producer_reprs_name_the_queue_and_server_without_the_password() -> None:
     producer = emq.sync.Producer("redis://ada:hunter2@127.0.0.1:1/0")
     mail = producer.queue("mail")
 
@@ -50,7 +50,7 @@ def test_a_producer_without_a_loop_names_them_as_well() -> None:
     assert repr(mail.lanes) == "<Lanes of mail on redis://127.0.0.1:1/0>"
 
 
-def test_values_tell_what_they_are_in_a_line() -> None:
+def test_value_reprs_are_short_and_informative() -> None:
     assert repr(emq.Claim(ID, b"a letter", 2)) == f"<Claim of {ID}, token 2: b'a letter'>"
     assert repr(emq.Claim(ID, b"x" * 1_000_060, 2)).endswith("xxx' and 1,000,000 more bytes>")
     assert repr(Minter(7)) == "<Minter on node 7>"
@@ -66,11 +66,11 @@ CLASSES["EmbeddedServer"] = EmbeddedServer
 
 
 @pytest.mark.parametrize("name", CLASSES)
-def test_every_public_class_has_a_repr_of_its_own(name: str) -> None:
+def test_every_public_class_defines_a_repr(name: str) -> None:
     assert CLASSES[name].__repr__ is not object.__repr__
 
 
-async def test_what_is_wrong_with_one_job_names_it(conn: emq.Connector, queue: str) -> None:
+async def test_job_errors_name_the_job(conn: emq.Connector, queue: str) -> None:
     jobs, id = conn.queue(queue), emq.mint("JOB")
     await jobs.enqueue(id, b"")
 
@@ -86,7 +86,7 @@ async def test_what_is_wrong_with_one_job_names_it(conn: emq.Connector, queue: s
         assert "stale: stale" not in str(told.value).lower()
 
 
-def test_an_uncertain_burst_counts_items_and_not_calls() -> None:
+def test_uncertain_message_counts_items_not_script_calls() -> None:
     cut = emq.Uncertain("the line broke", verdicts=[emq.ENQUEUED, None, None], replies=[[1, 1, 1]])
 
     assert str(cut).startswith("the line broke; 1 of 3 outcomes are known. ")

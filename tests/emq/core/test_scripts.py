@@ -91,7 +91,7 @@ def expand_metrics(names: set[str], code: str) -> set[str]:
 
 
 @pytest.mark.parametrize("verb", VERBS)
-def test_a_header_names_every_slot_in_order_and_the_body_takes_them_once(verb: str) -> None:
+def test_header_lists_keys_and_argv_in_order_and_the_body_binds_them_once(verb: str) -> None:
     head, code = header(verb), body(own_text(verb))
 
     assert head.title.startswith(f"{verb}: ")
@@ -146,7 +146,7 @@ def test_refusals_come_before_the_first_write(verb: str) -> None:
 
 
 @pytest.mark.parametrize("verb", VERBS)
-def test_a_script_reads_the_clock_once_and_uses_nothing_that_differs_between_servers(verb: str) -> None:
+def test_script_reads_the_clock_once_and_uses_only_portable_features(verb: str) -> None:
     text, code = script(verb).text, body(script(verb).text)
 
     assert not text.startswith("#!")
@@ -344,7 +344,7 @@ COROUTINES: list[tuple[str, str, Any, Call]] = [
 @pytest.mark.parametrize(
     ("verb", "name", "reply", "call"), COROUTINES, ids=[f"{row[1]} {row[0]}" for row in COROUTINES]
 )
-async def test_a_coroutine_sends_the_keys_and_arguments_of_its_file(
+async def test_method_sends_the_keys_and_arguments_in_the_script_header(
     verb: str, name: str, reply: Any, call: Call
 ) -> None:
     recorder: Any = Recorder(reply)
@@ -377,13 +377,13 @@ async def test_a_coroutine_sends_the_keys_and_arguments_of_its_file(
     assert f"Source: lua/{verb}.lua" in (getattr(OWNERS[owner], method).__doc__ or "")
 
 
-def test_every_file_has_a_coroutine() -> None:
+def test_every_script_has_a_calling_method() -> None:
     assert sorted({row[0] for row in COROUTINES}) == VERBS
 
 
 @pytest.mark.parametrize(
     "path", sorted((Path(emq.__file__).parent).rglob("*.py")), ids=lambda path: path.name
 )
-def test_every_source_a_docstring_names_exists(path: Path) -> None:
+def test_every_script_named_in_a_docstring_exists(path: Path) -> None:
     for verb in re.findall(r"Source: lua/(\w+)\.lua", path.read_text()):
         assert (folder() / f"{verb}.lua").is_file()

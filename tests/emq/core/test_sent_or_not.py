@@ -30,7 +30,7 @@ async def through(proxy: FaultProxy) -> AsyncIterator[emq.Connector]:
         yield conn
 
 
-async def test_a_cut_before_anything_was_applied_is_uncertain_with_nothing_known(
+async def test_disconnect_before_any_command_raises_uncertain_with_no_verdicts(
     proxy: FaultProxy, through: emq.Connector, queue: str
 ) -> None:
     jobs, burst = emq.Jobs(through, queue), pairs(20)
@@ -44,7 +44,7 @@ async def test_a_cut_before_anything_was_applied_is_uncertain_with_nothing_known
     assert await jobs.enqueue_many(burst) == [emq.ENQUEUED] * 20
 
 
-async def test_a_cut_after_k_of_n_keeps_the_verdicts_that_were_read_and_a_second_burst_converges(
+async def test_disconnect_mid_burst_keeps_the_verdicts_read_and_a_resend_completes_it(
     proxy: FaultProxy, through: emq.Connector, queue: str
 ) -> None:
     # One item is invalid, so it is never sent.
@@ -69,7 +69,7 @@ async def test_a_cut_after_k_of_n_keeps_the_verdicts_that_were_read_and_a_second
     assert await jobs.pending_size() == 20
 
 
-async def test_a_cut_after_all_was_applied_and_no_reply_read_converges_to_duplicates(
+async def test_resend_after_lost_replies_returns_duplicates(
     proxy: FaultProxy, through: emq.Connector, queue: str
 ) -> None:
     jobs, burst = emq.Jobs(through, queue), pairs(20)
@@ -83,7 +83,7 @@ async def test_a_cut_after_all_was_applied_and_no_reply_read_converges_to_duplic
     assert await jobs.enqueue_many(burst) == [emq.DUPLICATE] * 20
 
 
-async def test_lost_settlements_are_known_as_far_as_they_were_read(
+async def test_disconnect_during_complete_many_keeps_the_outcomes_read(
     proxy: FaultProxy, through: emq.Connector, queue: str
 ) -> None:
     jobs = emq.Jobs(through, queue, chunk=1)
@@ -100,7 +100,7 @@ async def test_lost_settlements_are_known_as_far_as_they_were_read(
     assert [str(one) for one in await jobs.complete_many(held)] == ["gone"] * 4 + ["completed"] * 6
 
 
-async def test_a_lost_claim_is_not_repeated_and_its_jobs_return_when_the_lease_lapses(
+async def test_claim_with_a_lost_reply_is_not_repeated_and_its_jobs_are_reaped(
     proxy: FaultProxy, through: emq.Connector, queue: str
 ) -> None:
     jobs = emq.Jobs(through, queue)
@@ -118,7 +118,7 @@ async def test_a_lost_claim_is_not_repeated_and_its_jobs_return_when_the_lease_l
     assert len(await jobs.claim_batch(5)) >= 1
 
 
-async def test_a_server_that_cannot_be_reached_is_not_sent(
+async def test_unreachable_server_raises_not_sent(
     proxy: FaultProxy, through: emq.Connector, queue: str
 ) -> None:
     jobs, burst = emq.Jobs(through, queue), pairs(5)
@@ -129,7 +129,7 @@ async def test_a_server_that_cannot_be_reached_is_not_sent(
             await jobs.enqueue_many(burst)
 
 
-async def test_a_connection_that_died_while_idle_is_replaced_without_a_word(
+async def test_connection_closed_while_idle_is_replaced_silently(
     own_server: ServerProcess, queue: str
 ) -> None:
     async with await emq.connect(own_server.url) as conn:
@@ -139,7 +139,7 @@ async def test_a_connection_that_died_while_idle_is_replaced_without_a_word(
             assert await jobs.enqueue(emq.mint("JOB"), b"") is emq.ENQUEUED
 
 
-async def test_a_silent_server_is_uncertain_after_the_timeout_and_the_connection_is_dropped(
+async def test_unresponsive_server_raises_uncertain_and_the_connection_is_dropped(
     own_real_server: ServerProcess, queue: str
 ) -> None:
     async with await emq.connect(own_real_server.url + "&socket_timeout=2") as conn:
@@ -155,9 +155,7 @@ async def test_a_silent_server_is_uncertain_after_the_timeout_and_the_connection
         assert await jobs.enqueue_many(burst) == [emq.DUPLICATE] * 5
 
 
-async def test_a_server_that_accepts_and_never_answers_is_not_sent(
-    own_real_server: ServerProcess, queue: str
-) -> None:
+async def test_unanswered_handshake_raises_not_sent(own_real_server: ServerProcess, queue: str) -> None:
     url = own_real_server.url + "&socket_timeout=0.2&socket_connect_timeout=0.2&protocol=2"
     own_real_server.pause()
     try:
@@ -184,9 +182,7 @@ async def test_a_cancelled_call_drops_its_connection_and_the_next_reads_its_own_
         assert await conn.command("ECHO", "mine") == b"mine"
 
 
-async def test_many_cancelled_calls_leave_no_connection_with_a_foreign_reply(
-    conn: emq.Connector, queue: str
-) -> None:
+async def test_cancelled_calls_leave_no_stale_reply_on_a_connection(conn: emq.Connector, queue: str) -> None:
     jobs = emq.Jobs(conn, queue)
     for turn in range(60):
         call = asyncio.create_task(jobs.enqueue_many(pairs(50)))
@@ -196,7 +192,7 @@ async def test_many_cancelled_calls_leave_no_connection_with_a_foreign_reply(
         assert await conn.command("ECHO", str(turn)) == str(turn).encode()
 
 
-async def test_a_server_that_speaks_something_else_is_told_apart(queue: str) -> None:
+async def test_server_that_does_not_speak_resp_is_reported_as_such(queue: str) -> None:
     async def speak(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         await reader.read(100)
         writer.write(b"HTTP/1.1 400 Bad Request\r\n\r\n")

@@ -53,7 +53,7 @@ async def test_the_master_is_found_and_found_again_after_a_failover(watched: Wat
         assert b":3" in watched.replica.command("ZCARD", Keyspace(queue + ".2").pending)
 
 
-async def test_a_service_the_sentinels_do_not_know_and_no_sentinel_at_all_are_not_sent(
+async def test_unknown_service_and_missing_sentinel_raise_unreachable(
     watched: Watched,
 ) -> None:
     with pytest.raises(Unreachable, match="other"):

@@ -38,21 +38,21 @@ def tls(starts_processes: None) -> Iterator[tuple[str, Path]]:
 
 @pytest.mark.parametrize("loop", ["asyncio", "uvloop"])
 @pytest.mark.parametrize("protocol", [2, 3])
-def test_every_flow_works_behind_tls(tls: tuple[str, Path], queue: str, loop: str, protocol: int) -> None:
+def test_job_methods_work_over_tls(tls: tuple[str, Path], queue: str, loop: str, protocol: int) -> None:
     url, certificate = tls
     run = asyncio.run if loop == "asyncio" else uvloop.run
 
     run(live_through(f"{url}?ssl_ca_certs={certificate}&protocol={protocol}", queue))
 
 
-async def test_a_large_burst_travels_whole(tls: tuple[str, Path], queue: str) -> None:
+async def test_large_burst_arrives_intact_over_tls(tls: tuple[str, Path], queue: str) -> None:
     url, certificate = tls
     async with await emq.connect(f"{url}?ssl_ca_certs={certificate}") as conn:
         burst = [(emq.mint("JOB"), b"x" * 1_000) for _ in range(3_000)]
         assert await emq.Jobs(conn, queue).enqueue_many(burst) == [emq.ENQUEUED] * 3_000
 
 
-async def test_a_certificate_nobody_vouches_for_is_refused_unless_told_otherwise(
+async def test_untrusted_certificate_is_refused_unless_verification_is_off(
     tls: tuple[str, Path],
 ) -> None:
     url, _ = tls
@@ -63,7 +63,7 @@ async def test_a_certificate_nobody_vouches_for_is_refused_unless_told_otherwise
         assert await conn.command("ECHO", "x") == b"x"
 
 
-async def test_plain_text_to_a_tls_port_is_not_sent(tls: tuple[str, Path]) -> None:
+async def test_plain_connection_to_a_tls_port_raises_not_sent(tls: tuple[str, Path]) -> None:
     url, _ = tls
     with pytest.raises(emq.NotSent):
         await emq.connect(url.replace("rediss", "redis") + "?socket_timeout=2")
@@ -71,7 +71,7 @@ async def test_plain_text_to_a_tls_port_is_not_sent(tls: tuple[str, Path]) -> No
 
 @pytest.mark.parametrize("scheme", ["rediss", "rediss+cluster"])
 @pytest.mark.parametrize("option", ["ssl_ca_certs", "ssl_certfile"])
-async def test_a_missing_file_is_named(
+async def test_missing_certificate_file_is_named_in_the_error(
     tls: tuple[str, Path], tmp_path: Path, scheme: str, option: str
 ) -> None:
     url, _ = tls

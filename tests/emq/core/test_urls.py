@@ -26,7 +26,9 @@ from emq.errors import MalformedUrl, Unreachable
          {"ssl_cert_reqs": "none", "ssl_check_hostname": False}),
     ],
 )  # fmt: skip
-def test_a_url_says_where_and_how(url: str, kind: Kind, hosts: object, options: dict[str, object]) -> None:
+def test_parse_url_returns_the_kind_hosts_and_options(
+    url: str, kind: Kind, hosts: object, options: dict[str, object]
+) -> None:
     endpoint = parse_url(url)
 
     assert (endpoint.kind, endpoint.hosts) == (kind, hosts)
@@ -41,7 +43,7 @@ def test_timeouts_are_always_set() -> None:
     assert endpoint.options["socket_connect_timeout"] == 3.0
 
 
-def test_the_sentinels_have_credentials_of_their_own() -> None:
+def test_sentinel_credentials_are_separate_from_server_credentials() -> None:
     endpoint = parse_url("redis+sentinel://:p@a/main?sentinel_password=q")
 
     assert endpoint.options["password"] == "p"
@@ -85,7 +87,7 @@ SECRET = "hunter2"
         (f"redis://:{SECRET}@[::1", "not a URL"),
     ],
 )
-async def test_a_wrong_url_is_refused_with_its_cure_and_without_the_password(url: str, cure: str) -> None:
+async def test_malformed_url_error_gives_a_fix_and_hides_the_password(url: str, cure: str) -> None:
     with pytest.raises(MalformedUrl) as refused:
         await emq.connect(url)
 
@@ -94,14 +96,14 @@ async def test_a_wrong_url_is_refused_with_its_cure_and_without_the_password(url
     assert SECRET not in repr(refused.value.__cause__)
 
 
-async def test_sentinels_that_do_not_answer_are_told_in_words() -> None:
+async def test_unreachable_sentinel_error_contains_no_object_reprs() -> None:
     with pytest.raises(Unreachable, match="knows a master") as away:
         await emq.connect("redis+sentinel://127.0.0.1:1/main")
     assert "<" not in str(away.value)
 
 
 @pytest.mark.parametrize("rest", ["://h:1/2", "s://h:1", "+cluster://a:1,b:2", "s+sentinel://a/main"])
-def test_valkeys_own_names_for_schemes_mean_the_same(rest: str) -> None:
+def test_valkey_schemes_are_aliases_of_redis_schemes(rest: str) -> None:
     redis, valkey = parse_url(f"redis{rest}"), parse_url(f"valkey{rest}")
 
     assert (valkey.kind, valkey.tls, valkey.hosts) == (redis.kind, redis.tls, redis.hosts)

@@ -47,9 +47,7 @@ async def test_a_flood_of_100_000_delays_late_lanes_by_one_turn(real: emq.Connec
         assert await lanes.depths() == {flooder: before - EACH}
 
 
-async def test_a_flood_outside_of_lanes_does_not_starve_a_lane_nor_the_other_way_round(
-    real: emq.Connector, queue: str
-) -> None:
+async def test_pending_and_lanes_do_not_starve_each_other(real: emq.Connector, queue: str) -> None:
     lanes, jobs = emq.Lanes(real, queue), emq.Jobs(real, queue)
     await jobs.enqueue_many([(emq.mint("JOB"), b"x") for _ in range(5_000)])
     (late,) = await fill(lanes, A, 1)
@@ -62,7 +60,9 @@ async def test_a_flood_outside_of_lanes_does_not_starve_a_lane_nor_the_other_way
 
 
 @pytest.mark.parametrize("size", [7, 64])
-async def test_weights_of_three_to_one_hold_over_10_000(real: emq.Connector, queue: str, size: int) -> None:
+async def test_three_to_one_weights_hold_over_10_000_claims(
+    real: emq.Connector, queue: str, size: int
+) -> None:
     lanes = emq.Lanes(real, queue)
     await fill(lanes, A, 8_000)
     await fill(lanes, B, 8_000)
@@ -76,7 +76,9 @@ async def test_weights_of_three_to_one_hold_over_10_000(real: emq.Connector, que
     assert abs(served[A] / served[B] - 3) <= 3 * 0.05
 
 
-async def test_light_lanes_appear_within_nine_turns_and_all_drain(real: emq.Connector, queue: str) -> None:
+async def test_light_lanes_are_served_within_ten_claims_of_a_heavy_one_and_all_drain(
+    real: emq.Connector, queue: str
+) -> None:
     lanes = emq.Lanes(real, queue)
     await fill(lanes, A, 80)
     await lanes.weight(A, 8)

@@ -28,7 +28,7 @@ OURS = {
 
 
 @pytest.mark.timeout(max(120, STEPS // 100))
-async def test_after_any_operations_the_books_are_right_and_an_echomq_node_can_read_them(
+async def test_random_operations_keep_the_queue_consistent_and_readable_by_echomq(
     real: emq.Connector, queue: str
 ) -> None:
     stroll = Stroll(real, queue, SEED)
@@ -50,7 +50,7 @@ async def test_after_any_operations_the_books_are_right_and_an_echomq_node_can_r
     assert (await real.queue(queue).admin.counts()).completed > STEPS // 20
 
 
-async def test_the_checkers_find_what_is_wrong(real: emq.Connector, queue: str) -> None:
+async def test_consistency_checkers_detect_injected_faults(real: emq.Connector, queue: str) -> None:
     keys, stroll = Keyspace(queue), Stroll(real, queue, 1)
     while stroll.steps < 200:
         await stroll.step()
@@ -81,7 +81,7 @@ async def test_the_checkers_find_what_is_wrong(real: emq.Connector, queue: str) 
     assert await wrong(real, queue) == await misread(real, queue) == []
 
 
-def test_the_page_on_echomq_names_everything_it_ignores() -> None:
+def test_echomq_doc_lists_every_key_and_field_that_echomq_ignores() -> None:
     page = (folder().parent / "docs/emq/internals/echomq.md").read_text()
     table = page.split("| Keys and row fields | Purpose |")[1].split("\n\n")[0]
 

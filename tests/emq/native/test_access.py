@@ -37,7 +37,7 @@ def denials(raw: Raw, user: str) -> list[tuple[bytes, bytes, bytes]]:
 
 
 @pytest.mark.parametrize("rights", [[], ["%R~{}job:*"]], ids=["no rights on rows", "may only read rows"])
-def test_a_caller_who_may_not_write_rows_is_refused_logged_and_changes_nothing(
+def test_missing_write_permission_on_rows_is_refused_and_logged(
     raw: Raw, shared: ServerProcess, k: Keyspace, user: str, rights: list[str]
 ) -> None:
     make(raw, k, ONE)
@@ -55,7 +55,9 @@ def test_a_caller_who_may_not_write_rows_is_refused_logged_and_changes_nothing(
     assert raw.ask("HGET", k.job(ONE), "lease_epoch") is None
 
 
-def test_one_row_out_of_reach_refuses_all(raw: Raw, shared: ServerProcess, k: Keyspace, user: str) -> None:
+def test_one_forbidden_row_refuses_the_whole_call(
+    raw: Raw, shared: ServerProcess, k: Keyspace, user: str
+) -> None:
     make(raw, k, ONE)
     make(raw, k, TWO)
     raw.ask("ACL", "SETUSER", user, f"~{k.job(ONE)}", f"%R~{k.job(TWO)}")
@@ -82,7 +84,7 @@ def test_a_row_the_caller_may_write_but_not_read_is_refused(
     assert raw.ask("ZSCORE", k.active, ONE) == b"5"
 
 
-def test_the_declared_keys_and_the_command_itself_are_the_servers_to_guard(
+def test_server_enforces_acls_on_the_declared_keys_and_the_command(
     raw: Raw, shared: ServerProcess, k: Keyspace, user: str
 ) -> None:
     make(raw, k, ONE)
@@ -98,7 +100,7 @@ def test_the_declared_keys_and_the_command_itself_are_the_servers_to_guard(
         assert caller.ask(*one(k, ONE)) == 1
 
 
-def test_a_thousand_calls_leave_the_user_as_it_was(
+def test_repeated_calls_do_not_change_the_acl_user(
     raw: Raw, shared: ServerProcess, k: Keyspace, user: str
 ) -> None:
     make(raw, k, ONE)

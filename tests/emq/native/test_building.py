@@ -28,7 +28,7 @@ def emq_native(*words: str, **env: str) -> subprocess.CompletedProcess[str]:
 
 @pytest.mark.usefixtures("starts_processes")
 @pytest.mark.usefixtures("module")
-def test_the_path_is_the_last_line_and_the_file_may_be_loaded(tmp_path: Path) -> None:
+def test_build_prints_the_path_last_and_makes_the_file_executable(tmp_path: Path) -> None:
     # Build under a restrictive umask.
     old = os.umask(0o077)
     try:
@@ -53,7 +53,7 @@ def test_the_path_is_the_last_line_and_the_file_may_be_loaded(tmp_path: Path) ->
 
 @pytest.mark.usefixtures("starts_processes")
 @pytest.mark.usefixtures("module")
-def test_asking_for_the_path_builds_what_is_not_there(tmp_path: Path) -> None:
+def test_path_builds_a_missing_module(tmp_path: Path) -> None:
     asked = emq_native("path", XDG_CACHE_HOME=str(tmp_path))
 
     assert Path(asked.stdout.splitlines()[-1]).is_file()
@@ -68,7 +68,7 @@ def test_asking_for_the_path_builds_what_is_not_there(tmp_path: Path) -> None:
         ({"CC": "false"}, "the compiler failed"),
     ],
 )
-def test_what_stops_a_build_is_one_sentence(tmp_path: Path, env: dict[str, str], sentence: str) -> None:
+def test_build_failure_is_a_clear_error(tmp_path: Path, env: dict[str, str], sentence: str) -> None:
     built = emq_native("build", XDG_CACHE_HOME=str(tmp_path), **env)
 
     assert built.returncode == 1
@@ -78,7 +78,7 @@ def test_what_stops_a_build_is_one_sentence(tmp_path: Path, env: dict[str, str],
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_a_cache_that_cannot_be_written_is_one_sentence(module: Path) -> None:
+def test_unwritable_cache_directory_is_a_clear_error(module: Path) -> None:
     built = emq_native("build", XDG_CACHE_HOME=str(module))
 
     assert built.returncode == 1
@@ -86,7 +86,7 @@ def test_a_cache_that_cannot_be_written_is_one_sentence(module: Path) -> None:
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_a_running_server_takes_the_module_if_its_configuration_says_so(
+def test_load_adds_the_module_to_a_running_server(
     kind: Kind, module: Path, short_folder: Path, tmp_path: Path
 ) -> None:
     if binary_of(kind) is None:
@@ -111,7 +111,7 @@ def test_a_running_server_takes_the_module_if_its_configuration_says_so(
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_a_server_that_may_not_load_modules_is_told_how_it_may(real_server_url: str, tmp_path: Path) -> None:
+def test_load_explains_how_to_enable_the_module_command(real_server_url: str, tmp_path: Path) -> None:
     try:
         native.find_compiler()
     except NoNative as reason:
@@ -123,7 +123,7 @@ def test_a_server_that_may_not_load_modules_is_told_how_it_may(real_server_url: 
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_a_server_that_is_not_there_is_one_sentence() -> None:
+def test_check_reports_an_unreachable_server_in_one_line() -> None:
     found = emq_native("check", "redis://127.0.0.1:1")
 
     assert found.returncode == 1
@@ -132,7 +132,7 @@ def test_a_server_that_is_not_there_is_one_sentence() -> None:
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_the_module_needs_no_library_and_offers_two_names(module: Path) -> None:
+def test_module_imports_no_symbols_and_exports_two(module: Path) -> None:
     nm = shutil.which("nm")
     if nm is None:
         pytest.skip("this machine has no nm")
@@ -169,7 +169,7 @@ class OldServer:
 
 
 @pytest.mark.parametrize("unknown", ["ACLCheckKeyPermissions", "GetModuleUserFromUserName", "ACLAddLogEntry"])
-def test_a_server_before_7_refuses_to_load_it_and_its_log_says_why(module: Path, unknown: str) -> None:
+def test_module_refuses_to_load_before_redis_7_and_logs_why(module: Path, unknown: str) -> None:
     # Redis 6.2 has none of these functions.
     server = OldServer(unknown)
 
@@ -181,7 +181,7 @@ def test_a_server_before_7_refuses_to_load_it_and_its_log_says_why(module: Path,
     assert unknown.encode() in told
 
 
-def test_a_server_that_cannot_even_log_refuses_to_load_it(module: Path) -> None:
+def test_module_refuses_to_load_without_a_log_function(module: Path) -> None:
     server = OldServer("Log", "SetModuleAttribs")
 
     assert ctypes.CDLL(str(module)).RedisModule_OnLoad(server.context, None, 0) == 1

@@ -28,7 +28,7 @@ async def conn(shared: ServerProcess, request: pytest.FixtureRequest) -> AsyncIt
 
 
 @pytest.mark.parametrize(("state", "error"), TABLE)
-async def test_every_wire_gives_the_same_answers(
+async def test_every_wire_version_gives_the_same_results(
     conn: emq.Connector, queue: str, state: str, error: type[emq.EmqError] | None
 ) -> None:
     jobs, make = emq.Jobs(conn, queue), Maker(conn, queue)
@@ -44,7 +44,9 @@ async def test_every_wire_gives_the_same_answers(
     assert conn.executor == ("scripts" if conn.wire == 4 else "native")
 
 
-async def test_keys_that_are_no_rows_fail_alone_between_the_others(conn: emq.Connector, queue: str) -> None:
+async def test_job_keys_of_the_wrong_type_fail_only_their_own_extensions(
+    conn: emq.Connector, queue: str
+) -> None:
     jobs, make = emq.Jobs(conn, queue), Maker(conn, queue)
     live = [await make.active() for _ in range(3)]
     gone, one, two = ids(3)
@@ -68,7 +70,7 @@ async def test_keys_that_are_no_rows_fail_alone_between_the_others(conn: emq.Con
         assert (await make.score(make.keys.active, claim.id) or 0) > await make.server_ms() + 500_000
 
 
-async def test_an_active_set_that_is_none_is_an_error(conn: emq.Connector, queue: str) -> None:
+async def test_active_key_of_the_wrong_type_is_an_error(conn: emq.Connector, queue: str) -> None:
     await conn.command("SET", Keyspace(queue).active, "x")
 
     with pytest.raises(emq.ServerRefused) as refused:
@@ -77,7 +79,7 @@ async def test_an_active_set_that_is_none_is_an_error(conn: emq.Connector, queue
 
 
 @pytest.mark.parametrize("protocol", [2, 3])
-async def test_a_server_with_the_module_runs_it_without_being_told(
+async def test_native_commands_are_used_by_default_when_available(
     own: ServerProcess, queue: str, protocol: int
 ) -> None:
     await live_through(f"{own.url}&protocol={protocol}", queue)
@@ -86,7 +88,7 @@ async def test_a_server_with_the_module_runs_it_without_being_told(
     assert (calls["emq.extend"], calls["emq.extends"]) == (1, 1)
 
 
-async def test_the_server_is_asked_once_however_much_is_extended(own: ServerProcess, queue: str) -> None:
+async def test_native_support_is_probed_only_once(own: ServerProcess, queue: str) -> None:
     async with await emq.connect(own.url) as conn:
         jobs = emq.Jobs(conn, queue)
         await jobs.enqueue_many([(id, b"") for id in ids(50)])
@@ -101,7 +103,7 @@ async def test_the_server_is_asked_once_however_much_is_extended(own: ServerProc
 
 
 @pytest.mark.parametrize(("size", "calls"), [(1_000, 1), (2_500, 3)])
-async def test_thousands_of_leases_take_few_calls_and_end_together(
+async def test_thousands_of_leases_take_few_calls_and_share_a_deadline(
     own: ServerProcess, queue: str, size: int, calls: int
 ) -> None:
     async with await emq.connect(own.url) as conn:
@@ -123,12 +125,12 @@ async def test_a_server_without_the_module_runs_scripts(real_server_url: str, qu
         assert conn.executor == "scripts"
 
 
-async def test_native_commands_that_are_not_there_are_one_sentence(server_url: str) -> None:
+async def test_requiring_native_commands_without_the_module_raises_no_native(server_url: str) -> None:
     with pytest.raises(NoNative, match="emq native load"):
         await emq.connect(server_url, wire=6)
 
 
-async def test_a_module_that_goes_away_is_made_up_for_and_not_asked_for_again(
+async def test_client_falls_back_to_scripts_when_the_module_is_unloaded(
     own: ServerProcess, module, queue: str
 ) -> None:
     async with await emq.connect(own.url) as conn:
@@ -153,7 +155,7 @@ async def test_a_module_that_goes_away_is_made_up_for_and_not_asked_for_again(
         assert conn.executor == "native"
 
 
-async def test_a_forced_native_connection_says_so_when_the_module_goes_away(
+async def test_forced_native_connection_raises_when_the_module_is_unloaded(
     own: ServerProcess, queue: str
 ) -> None:
     async with await emq.connect(own.url, wire=6) as conn:
@@ -164,7 +166,7 @@ async def test_a_forced_native_connection_says_so_when_the_module_goes_away(
             await emq.Jobs(conn, queue).extend_locks([(claim.id, 1)], 5_000)
 
 
-async def test_a_restarted_server_is_looked_at_again(own: ServerProcess, queue: str) -> None:
+async def test_native_support_is_probed_again_after_a_server_restart(own: ServerProcess, queue: str) -> None:
     with_module = own.options
     async with await emq.connect(own.url) as conn:
         jobs, claim = emq.Jobs(conn, queue), await Maker(conn, queue).active()
@@ -183,7 +185,7 @@ async def test_a_restarted_server_is_looked_at_again(own: ServerProcess, queue: 
         assert conn.executor == "native"
 
 
-async def test_a_user_without_the_right_to_the_commands_is_served_by_scripts(
+async def test_user_denied_the_native_commands_uses_scripts(
     shared: ServerProcess, raw: Raw, queue: str
 ) -> None:
     raw.ask("ACL", "SETUSER", queue, "on", ">secret", "+@all", "-emq.extend", "-emq.extends", "~*", "&*")
@@ -197,9 +199,7 @@ async def test_a_user_without_the_right_to_the_commands_is_served_by_scripts(
     raw.ask("ACL", "DELUSER", queue)
 
 
-async def test_a_user_who_may_not_ask_is_served_by_scripts(
-    shared: ServerProcess, raw: Raw, queue: str
-) -> None:
+async def test_user_denied_command_info_uses_scripts(shared: ServerProcess, raw: Raw, queue: str) -> None:
     raw.ask("ACL", "SETUSER", queue, "on", ">secret", "+@all", "-command", "~*", "&*")
     async with await emq.connect(f"{shared.url}&username={queue}&password=secret") as conn:
         jobs, claim = emq.Jobs(conn, queue), await Maker(conn, queue).active()
@@ -228,16 +228,16 @@ async def test_a_user_who_may_not_ask_is_served_by_scripts(
         ),  # from a module older than the client
     ],
 )
-def test_which_errors_mean_that_the_command_is_not_there(code: str, message: str, missing: bool) -> None:
+def test_is_missing_recognizes_unavailable_command_errors(code: str, message: str, missing: bool) -> None:
     assert is_missing("EMQ.EXTENDS", ServerError.read(f"{code} {message}")) is missing
 
 
-def test_a_native_error_keeps_its_class() -> None:
+def test_native_error_keeps_its_code() -> None:
     assert ServerError.read("ERR EMQ.EXTENDS wrong number of arguments").code == "ERR"
 
 
 @pytest.mark.parametrize(("wire", "executor"), [("auto", "native"), (6, "native"), (4, "scripts")])
-async def test_a_worker_keeps_its_leases_as_its_connector_does_and_says_how(
+async def test_worker_extends_leases_with_the_executor_of_its_connector_and_reports_it(
     shared: ServerProcess, queue: str, wire: emq.connection.native.Wire, executor: str
 ) -> None:
     async with await emq.connect(shared.url, wire=wire) as conn:

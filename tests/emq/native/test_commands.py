@@ -34,7 +34,7 @@ def many(k: Keyspace, *pairs: Word, lease: Word = "5000") -> tuple[Word, ...]:
     return ("EMQ.EXTENDS", "2", k.active, k.base, lease, *pairs)
 
 
-def test_one_lease_is_extended_or_answers_for_itself(raw: Raw, k: Keyspace) -> None:
+def test_extend_extends_an_active_lease_and_reports_other_states(raw: Raw, k: Keyspace) -> None:
     make(raw, k, ONE)
     make(raw, k, TWO, active=False)
     before = raw.now_ms()
@@ -46,9 +46,7 @@ def test_one_lease_is_extended_or_answers_for_itself(raw: Raw, k: Keyspace) -> N
     assert told(raw.ask(*one(k, TWO))) == "!EMQIDLE"
 
 
-def test_the_failed_come_back_in_input_order_with_their_repeats_and_the_live_end_together(
-    raw: Raw, k: Keyspace
-) -> None:
+def test_extends_uses_one_deadline_and_returns_failed_ids_in_input_order(raw: Raw, k: Keyspace) -> None:
     make(raw, k, ONE)
     make(raw, k, TWO)
     make(raw, k, THREE, active=False)
@@ -61,9 +59,7 @@ def test_the_failed_come_back_in_input_order_with_their_repeats_and_the_live_end
     assert raw.ask("EXISTS", k.row + "x") == 0
 
 
-def test_an_extended_row_carries_the_run_id_of_the_server_and_is_written_only_when_that_is_new(
-    raw: Raw, k: Keyspace
-) -> None:
+def test_extension_writes_the_server_run_id_to_the_row_only_when_it_changes(raw: Raw, k: Keyspace) -> None:
     make(raw, k, ONE)
     make(raw, k, TWO)
     raw.ask("HSET", k.job(TWO), "lease_epoch", "of another server")
@@ -91,7 +87,7 @@ def test_a_row_that_is_not_extended_is_not_touched(raw: Raw, k: Keyspace) -> Non
 
 
 @pytest.mark.parametrize("lease", ODD_LEASES)
-def test_a_lease_is_digits_and_nothing_else(raw: Raw, k: Keyspace, lease: Word) -> None:
+def test_malformed_lease_is_refused(raw: Raw, k: Keyspace, lease: Word) -> None:
     make(raw, k, ONE)
 
     assert told(raw.ask(*one(k, ONE, "1", lease))) == "!EMQARG"
@@ -107,7 +103,7 @@ def test_a_token_is_compared_as_text(raw: Raw, k: Keyspace, token: str) -> None:
     assert raw.ask(*many(k, ONE, token)) == [ONE.encode()]
 
 
-def test_a_wrong_number_of_arguments_is_refused_and_an_unpaired_id_is_one(raw: Raw, k: Keyspace) -> None:
+def test_wrong_argument_count_or_unpaired_id_is_refused(raw: Raw, k: Keyspace) -> None:
     make(raw, k, ONE)
 
     for words in (
@@ -120,7 +116,7 @@ def test_a_wrong_number_of_arguments_is_refused_and_an_unpaired_id_is_one(raw: R
     assert raw.ask(*many(k)) == []
 
 
-def test_a_shape_that_is_not_its_own_is_refused(raw: Raw, k: Keyspace) -> None:
+def test_mismatched_keys_are_refused(raw: Raw, k: Keyspace) -> None:
     make(raw, k, ONE)
     other = Keyspace(k.queue + ".other")
 
@@ -141,7 +137,7 @@ def test_a_shape_that_is_not_its_own_is_refused(raw: Raw, k: Keyspace) -> None:
     assert raw.ask("ZSCORE", k.active, ONE) == b"5"
 
 
-def test_one_key_that_is_no_row_refuses_all_and_nothing_is_written(raw: Raw, k: Keyspace) -> None:
+def test_one_job_key_of_the_wrong_type_refuses_the_whole_call(raw: Raw, k: Keyspace) -> None:
     make(raw, k, ONE)
     raw.ask("SET", k.job(TWO), "x")
 
@@ -152,7 +148,7 @@ def test_one_key_that_is_no_row_refuses_all_and_nothing_is_written(raw: Raw, k: 
     assert raw.ask("HGET", k.job(ONE), "lease_epoch") is None
 
 
-def test_an_active_set_that_is_none_refuses_all(raw: Raw, k: Keyspace) -> None:
+def test_active_key_of_the_wrong_type_refuses_the_whole_call(raw: Raw, k: Keyspace) -> None:
     make(raw, k, ONE, active=False)
     raw.ask("SET", k.active, "x")
 
@@ -161,7 +157,7 @@ def test_an_active_set_that_is_none_refuses_all(raw: Raw, k: Keyspace) -> None:
     assert raw.ask(*many(k)) == []
 
 
-def test_no_script_and_no_function_may_call_them(raw: Raw, k: Keyspace) -> None:
+def test_commands_cannot_be_called_from_a_script(raw: Raw, k: Keyspace) -> None:
     make(raw, k, ONE)
 
     for words in (many(k, ONE, "1"), one(k, ONE)):
@@ -171,7 +167,7 @@ def test_no_script_and_no_function_may_call_them(raw: Raw, k: Keyspace) -> None:
     assert raw.ask("ZSCORE", k.active, ONE) == b"5"
 
 
-def test_their_keys_are_the_second_and_third_word_whatever_comes_after(raw: Raw, k: Keyspace) -> None:
+def test_commands_declare_their_keys_and_flags(raw: Raw, k: Keyspace) -> None:
     for words in (many(k, ONE, "1", TWO, "1"), one(k, ONE)):
         assert raw.ask("COMMAND", "GETKEYS", *words) == [str(word).encode() for word in words[2:4]]
     for info in raw.ask("COMMAND", "INFO", "EMQ.EXTEND", "EMQ.EXTENDS"):
@@ -181,7 +177,7 @@ def test_their_keys_are_the_second_and_third_word_whatever_comes_after(raw: Raw,
         assert (b"fast" in {bytes(flag) for flag in flags}) == (name == b"emq.extend")
 
 
-def test_they_take_part_in_transactions_and_watches(raw: Raw, shared, k: Keyspace) -> None:
+def test_commands_work_with_multi_and_watch(raw: Raw, shared, k: Keyspace) -> None:
     make(raw, k, ONE)
 
     replies = raw.flush([("MULTI",), many(k, ONE, "1"), one(k, ONE), one(k, TWO), ("EXEC",)])
@@ -193,7 +189,7 @@ def test_they_take_part_in_transactions_and_watches(raw: Raw, shared, k: Keyspac
         assert raw.ask("EXEC") is None
 
 
-def test_keyspace_events_tell_of_the_rescoring_and_of_the_stamp(raw: Raw, shared, k: Keyspace) -> None:
+def test_extension_emits_zadd_and_hset_keyspace_events(raw: Raw, shared, k: Keyspace) -> None:
     make(raw, k, ONE)
     raw.ask("CONFIG", "SET", "notify-keyspace-events", "KA")
     with Raw(shared.socket_path) as listener:
@@ -212,7 +208,7 @@ def test_keyspace_events_tell_of_the_rescoring_and_of_the_stamp(raw: Raw, shared
     raw.ask("CONFIG", "SET", "notify-keyspace-events", "")
 
 
-def test_odd_bytes_in_ids_are_carried_through(raw: Raw, k: Keyspace) -> None:
+def test_ids_are_binary_safe(raw: Raw, k: Keyspace) -> None:
     odd = [b"", b"\x00", b"a\x00b", b"\xff" * 300, b"{x}", b"\r\n"]
     for id in odd[:3]:
         raw.ask("HSET", k.row.encode() + id, "attempts", "1")
@@ -222,7 +218,7 @@ def test_odd_bytes_in_ids_are_carried_through(raw: Raw, k: Keyspace) -> None:
     assert [int(score) > 5 for score in raw.ask("ZMSCORE", k.active, *odd[:3])] == [True] * 3
 
 
-def test_ten_thousand_leases_in_one_call(raw: Raw, k: Keyspace) -> None:
+def test_extends_handles_ten_thousand_leases_in_one_call(raw: Raw, k: Keyspace) -> None:
     ids = [f"JOB{at:011}" for at in range(10_000)]
     raw.flush([("HSET", k.job(id), "attempts", "1") for id in ids])
     raw.ask("ZADD", k.active, *(word for id in ids for word in (5, id)))
@@ -245,7 +241,7 @@ def test_the_deadline_is_counted_from_the_time_that_the_server_reports(raw: Raw,
     assert times[0] + 5000 <= int(score) <= times[1] + 5000
 
 
-def test_the_head_of_the_source_and_the_page_name_every_error_that_it_can_give() -> None:
+def test_source_header_and_docs_list_every_error_code() -> None:
     text = native.module_source().read_text()
     head, _, code = text.partition("*/")
     page = (native.module_source().parents[1] / "docs/emq/internals/native.md").read_text()

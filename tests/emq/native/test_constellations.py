@@ -66,7 +66,7 @@ async def test_every_primary_runs_its_own_queues_natively(cluster: TestCluster) 
     assert [now - then for now, then in zip(after, before, strict=True)] == [1, 1, 1]
 
 
-def test_the_server_routes_by_the_two_keys(cluster: TestCluster) -> None:
+def test_commands_are_routed_by_their_two_keys(cluster: TestCluster) -> None:
     queue = queues_by_node(cluster, "route")[1]
     k = Keyspace(queue)
     words = ("EMQ.EXTENDS", "2", k.active, k.base, "5000")
@@ -81,7 +81,7 @@ def test_the_server_routes_by_the_two_keys(cluster: TestCluster) -> None:
     )
 
 
-def test_a_base_whose_rows_would_be_anywhere_is_refused(cluster: TestCluster) -> None:
+def test_base_without_a_hash_tag_is_refused(cluster: TestCluster) -> None:
     # These bases have no valid hash tag, and share a slot with their active set only by chance.
     for start in ("emq:q", "emq:{q", "emq:{}q"):
         base = next(
@@ -120,7 +120,7 @@ async def test_one_primary_without_the_module_means_scripts_everywhere(
     assert [node.calls().get("emq.extends", 0) for node in cluster.primaries[:2]] == before
 
 
-async def test_a_primary_that_does_not_answer_costs_a_moment_and_the_leases_live(
+async def test_unresponsive_primary_delays_one_call_and_causes_a_fallback_to_scripts(
     cluster: TestCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(native, "_ASK_WITHIN_S", 4.0)
@@ -168,7 +168,7 @@ async def test_an_extension_waits_for_a_slot_that_is_moving(cluster: TestCluster
         assert conn.executor == "native"
 
 
-async def test_one_address_that_says_try_again_is_tried_again(cluster: TestCluster) -> None:
+async def test_single_node_connection_retries_on_tryagain(cluster: TestCluster) -> None:
     queue = queues_by_node(cluster, "back")[0]
     k = Keyspace(queue)
     slot = slot_of(k.active)
@@ -194,7 +194,7 @@ def _move(source: ClusterNode, target: ClusterNode, key: str) -> None:
     assert source.command("MIGRATE", "127.0.0.1", target.port, key, 0, 5_000)[:3] in (b"+OK", b"+NO")
 
 
-def test_a_server_that_moves_slots_in_one_piece_may_go_on_doing_so(cluster: TestCluster) -> None:
+def test_module_allows_atomic_slot_migration(cluster: TestCluster) -> None:
     # Valkey refuses atomic migration unless every loaded module declares support for it.
     if cluster.primaries[0].kind is not Kind.VALKEY:
         pytest.skip("this server moves slots key by key only")
@@ -213,7 +213,7 @@ def test_a_server_that_moves_slots_in_one_piece_may_go_on_doing_so(cluster: Test
     wait_for(lambda: target.command(*extend) == b"*0\r\n")
 
 
-async def test_a_promoted_replica_without_the_module_runs_scripts_and_one_with_it_natively(
+async def test_failover_to_a_replica_without_the_module_falls_back_to_scripts(
     mortal: TestCluster, module: Path
 ) -> None:
     cluster = mortal
@@ -262,7 +262,7 @@ def _offset(node: ClusterNode, name: str) -> int:
     return int(line.partition(":")[2])
 
 
-async def test_behind_a_sentinel_a_failover_is_looked_at_again(module: Path, queue: str) -> None:
+async def test_native_support_is_probed_again_after_a_sentinel_failover(module: Path, queue: str) -> None:
     if binary_of(Kind.REDIS7) is None:
         pytest.skip("this machine has no redis-server, which is also the sentinel")
     folder = Path(tempfile.mkdtemp(prefix="emq-"))

@@ -51,7 +51,7 @@ def caught_up(primary: Raw, replica: Raw) -> None:
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_a_replica_without_the_module_has_what_the_primary_has(pair: tuple[Raw, Raw]) -> None:
+def test_replica_without_the_module_matches_the_primary(pair: tuple[Raw, Raw]) -> None:
     primary, replica = pair
     k = Keyspace("q")
     make(primary, k, ONE)
@@ -80,7 +80,7 @@ def test_a_replica_is_equal_after_thousands_of_random_calls(pair: tuple[Raw, Raw
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_an_unchanged_stamp_costs_the_replica_nothing(pair: tuple[Raw, Raw]) -> None:
+def test_unchanged_lease_epoch_is_not_replicated_again(pair: tuple[Raw, Raw]) -> None:
     primary, _ = pair
     k = Keyspace("q")
     ids = [f"JOB{at:011}" for at in range(100)]
@@ -110,7 +110,7 @@ def _sent(primary: Raw, words: Any) -> int:
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_a_reloaded_append_only_file_makes_the_same_with_and_without_the_module(
+def test_aof_reload_gives_the_same_data_with_and_without_the_module(
     kind: Kind, module: Path, short_folder: Path
 ) -> None:
     server = server_with(kind, short_folder / "p", module).start()
@@ -134,7 +134,7 @@ def test_a_reloaded_append_only_file_makes_the_same_with_and_without_the_module(
     server.stop()
 
 
-def test_a_server_that_was_started_again_stamps_its_new_run_id(own: ServerProcess) -> None:
+def test_restarted_server_writes_its_new_run_id(own: ServerProcess) -> None:
     k = Keyspace("q")
     with Raw(own.socket_path) as raw:
         make(raw, k, ONE)

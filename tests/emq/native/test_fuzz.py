@@ -96,7 +96,7 @@ def reports(folder: Path) -> str:
 @pytest.mark.usefixtures("starts_processes")
 @pytest.mark.timeout(600)
 @pytest.mark.usefixtures("seen_by_sanitiser")
-def test_a_sanitised_build_has_nothing_to_report(runtimes: str, short_folder: Path) -> None:
+def test_fuzzing_a_sanitised_build_reports_no_errors(runtimes: str, short_folder: Path) -> None:
     native.compile_module(short_folder / "emq.so", SANITISED)
     server = start_sanitised(short_folder, runtimes, short_folder / "emq.so")
 
@@ -114,7 +114,7 @@ def test_a_sanitised_build_has_nothing_to_report(runtimes: str, short_folder: Pa
 
 @pytest.mark.usefixtures("starts_processes")
 @pytest.mark.usefixtures("seen_by_sanitiser")
-def test_the_sanitiser_would_report_a_byte_too_far(
+def test_sanitiser_detects_an_injected_buffer_overflow(
     runtimes: str, short_folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # Make the buffer for row names four bytes too short.
@@ -133,7 +133,7 @@ def test_the_sanitiser_would_report_a_byte_too_far(
     assert "heap-buffer-overflow" in reports(short_folder)
 
 
-def test_random_calls_leave_no_memory_behind(own: ServerProcess) -> None:
+def test_random_calls_leak_no_memory(own: ServerProcess) -> None:
     with Raw(own.socket_path) as raw:
         used = []
         for _ in range(3):

@@ -177,7 +177,7 @@ def both(maker: Raw, caller: Raw, cases: Iterator[Case], judge: Compare) -> Coun
 
 
 @pytest.mark.timeout(1200)
-def test_both_executors_answer_and_leave_the_same_on_random_states(
+def test_script_and_native_command_agree_on_random_states(
     shared: ServerProcess, raw: Raw, queue: str, kind: Kind
 ) -> None:
     seen = both(raw, raw, some_cases(f"twins {kind}", CASES, queue), compare)
@@ -195,7 +195,9 @@ def test_both_executors_answer_and_leave_the_same_on_random_states(
     } <= seen.keys()
 
 
-def test_a_server_out_of_memory_extends_leases_with_either(own: ServerProcess, queue: str) -> None:
+def test_both_executors_extend_leases_when_the_server_is_out_of_memory(
+    own: ServerProcess, queue: str
+) -> None:
     with Raw(own.socket_path) as raw, Raw(own.socket_path) as full:
         raw.load_scripts()
         flush = full.flush
@@ -216,7 +218,7 @@ def test_a_server_out_of_memory_extends_leases_with_either(own: ServerProcess, q
     assert "!OOM" not in seen
 
 
-def test_a_user_who_may_not_read_rows_is_refused_by_either(
+def test_both_executors_refuse_a_user_who_may_not_read_rows(
     shared: ServerProcess, raw: Raw, queue: str
 ) -> None:
     raw.ask("ACL", "SETUSER", queue, "on", ">secret", "+@all", "~emq:*:active", "~emq:*}:")
@@ -241,7 +243,7 @@ def _compare_stranger(case: Case, script: Outcome, twin: Outcome, run_id: bytes)
     return compare(case, script, twin, run_id)
 
 
-def test_a_user_who_may_only_read_rows_is_served_by_the_script_alone(
+def test_only_the_script_serves_a_user_with_read_only_access_to_rows(
     shared: ServerProcess, raw: Raw, queue: str
 ) -> None:
     raw.ask("ACL", "SETUSER", queue, "on", ">secret", "+@all", "%R~emq:*:job:*", "~emq:*:active", "~emq:*}:")
@@ -265,7 +267,7 @@ def _compare_reader(case: Case, script: Outcome, twin: Outcome, run_id: bytes) -
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_a_replica_refuses_to_extend_with_either(
+def test_both_executors_refuse_to_extend_on_a_replica(
     kind: Kind, module: Path, short_folder: Path, queue: str
 ) -> None:
     primary = server_with(kind, short_folder / "p", module, "--port", "0").start()

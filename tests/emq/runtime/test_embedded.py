@@ -64,7 +64,7 @@ async def say(url: str, *words: str) -> bytes:
     return reply
 
 
-async def test_it_listens_on_a_private_unix_socket_only(short_folder: Path, binary: str) -> None:
+async def test_server_listens_only_on_a_private_unix_socket(short_folder: Path, binary: str) -> None:
     folder = short_folder / "home"
 
     server = await EmbeddedServer.start(folder, binary=binary)
@@ -87,7 +87,7 @@ async def test_it_listens_on_a_private_unix_socket_only(short_folder: Path, bina
         await server.stop()
 
 
-async def test_it_keeps_its_data_over_a_stop_and_a_start(short_folder: Path, binary: str) -> None:
+async def test_data_survives_a_restart(short_folder: Path, binary: str) -> None:
     server = await EmbeddedServer.start(short_folder, binary=binary)
     await say(server.url, "SET", "k", "v")
     await server.stop()
@@ -102,7 +102,7 @@ async def test_it_keeps_its_data_over_a_stop_and_a_start(short_folder: Path, bin
     assert again.url == server.url
 
 
-async def test_without_persistence_it_forgets(short_folder: Path) -> None:
+async def test_data_is_lost_on_restart_without_persistence(short_folder: Path) -> None:
     server = await EmbeddedServer.start(short_folder, persist=False)
     await say(server.url, "SET", "k", "v")
     await server.stop()
@@ -114,7 +114,7 @@ async def test_without_persistence_it_forgets(short_folder: Path) -> None:
     assert reply == b"$-1\r\n"
 
 
-async def test_a_killed_owner_takes_its_server_along_and_the_next_finds_the_data(
+async def test_killing_the_owner_stops_the_server_and_keeps_the_data(
     short_folder: Path, binary: str, host: Host
 ) -> None:
     first = host.ask("ensure")
@@ -131,7 +131,7 @@ async def test_a_killed_owner_takes_its_server_along_and_the_next_finds_the_data
     assert reply == b"$1\r\nv\r\n"
 
 
-def test_the_end_of_the_thread_that_asked_does_not_end_the_server(host: Host) -> None:
+def test_server_outlives_the_thread_that_started_it(host: Host) -> None:
     server = host.ask("thread")
 
     # A server that had been signalled would have exited by then.
@@ -143,7 +143,7 @@ def test_the_end_of_the_thread_that_asked_does_not_end_the_server(host: Host) ->
     eventually(lambda: not alive(server["pid"]))
 
 
-def test_an_owner_that_just_ends_takes_its_server_along(short_folder: Path) -> None:
+def test_server_stops_when_its_owner_exits(short_folder: Path) -> None:
     program = (
         "import asyncio, sys, pathlib; from emq.embedded.server import EmbeddedServer\n"
         "server = asyncio.run(EmbeddedServer.start(pathlib.Path(sys.argv[1]), binary=sys.argv[2]))\n"
@@ -190,7 +190,7 @@ async def test_a_joined_process_takes_over_when_the_owner_is_killed(
     assert joined.url == first["url"]
 
 
-def test_many_processes_at_once_start_one_server(short_folder: Path) -> None:
+def test_concurrent_processes_start_only_one_server(short_folder: Path) -> None:
     hosts = [Host(short_folder) for _ in range(4)]
 
     try:
@@ -206,7 +206,7 @@ def test_many_processes_at_once_start_one_server(short_folder: Path) -> None:
     eventually(lambda: not alive(answers[0]["pid"]))
 
 
-async def test_a_server_killed_under_its_owner_is_started_again(short_folder: Path, binary: str) -> None:
+async def test_ensure_restarts_a_killed_server(short_folder: Path, binary: str) -> None:
     server = await EmbeddedServer.start(short_folder, binary=binary)
     await say(server.url, "SET", "k", "v")
     os.kill(server.pid, 9)
@@ -219,7 +219,7 @@ async def test_a_server_killed_under_its_owner_is_started_again(short_folder: Pa
     assert reply == b"$1\r\nv\r\n"
 
 
-async def test_a_new_start_waits_for_a_server_that_takes_its_time_to_end(
+async def test_start_waits_for_the_previous_server_to_exit(
     short_folder: Path, binary: str, host: Host
 ) -> None:
     # SIGSTOP keeps the server from reacting to its owner's death.
@@ -238,7 +238,7 @@ async def test_a_new_start_waits_for_a_server_that_takes_its_time_to_end(
     await server.stop()
 
 
-async def test_a_path_with_spaces_and_signs_works(short_folder: Path, binary: str) -> None:
+async def test_path_with_spaces_and_special_characters_works(short_folder: Path, binary: str) -> None:
     folder = short_folder / "a b'c\"d #?% é"
 
     server = await EmbeddedServer.start(folder, binary=binary)
@@ -263,7 +263,7 @@ async def test_a_path_of_200_characters_gets_a_short_socket(short_folder: Path, 
     assert not where.exists()
 
 
-async def test_a_stale_socket_file_is_no_obstacle(short_folder: Path, binary: str) -> None:
+async def test_start_replaces_a_stale_socket_file(short_folder: Path, binary: str) -> None:
     with socket.socket(socket.AF_UNIX) as stale:
         stale.bind(str(short_folder / "emq.sock"))
 
@@ -273,7 +273,7 @@ async def test_a_stale_socket_file_is_no_obstacle(short_folder: Path, binary: st
     await server.stop()
 
 
-async def test_a_truncated_log_of_commands_costs_only_its_tail(short_folder: Path, binary: str) -> None:
+async def test_truncated_aof_loses_only_its_last_command(short_folder: Path, binary: str) -> None:
     server = await EmbeddedServer.start(short_folder, binary=binary)
     await say(server.url, "SET", "k", "v")
     await say(server.url, "SET", "tail", "x" * 100)
@@ -298,9 +298,7 @@ async def stopped_with_data(folder: Path, binary: str) -> Path:
 
 
 @pytest.mark.parametrize("tail", [b"", b"*3\r\n$3\r\nSET\r\n$4\r\nta"], ids=["whole", "half a command"])
-async def test_a_power_cut_that_leaves_zeros_costs_nothing_that_was_written(
-    short_folder: Path, binary: str, tail: bytes
-) -> None:
+async def test_zeros_at_the_end_of_the_aof_lose_no_data(short_folder: Path, binary: str, tail: bytes) -> None:
     aof = await stopped_with_data(short_folder, binary)
     with aof.open("ab") as file:
         file.write(tail + bytes(100_000))
@@ -320,7 +318,7 @@ def damage(aof: Path, harm: str) -> None:
 
 
 @pytest.mark.parametrize("harm", ["nonsense", "an empty manifest"])
-async def test_data_that_no_server_can_read_is_set_aside_where_it_may_be(
+async def test_corrupt_data_is_moved_aside_if_may_start_empty_is_set(
     short_folder: Path, binary: str, harm: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     aof = await stopped_with_data(short_folder, binary)
@@ -337,7 +335,7 @@ async def test_data_that_no_server_can_read_is_set_aside_where_it_may_be(
     assert f"kept in {aside}" in caplog.text
 
 
-async def test_data_stays_where_it_is_when_it_is_not_what_keeps_a_server_from_starting(
+async def test_data_is_not_moved_aside_when_startup_fails_for_another_reason(
     short_folder: Path, binary: str
 ) -> None:
     await stopped_with_data(short_folder, binary)
@@ -351,7 +349,7 @@ async def test_data_stays_where_it_is_when_it_is_not_what_keeps_a_server_from_st
     assert reply == b"$1\r\nv\r\n"
 
 
-async def test_a_queue_that_may_be_the_only_copy_is_never_set_aside_and_the_cure_saves_it(
+async def test_corrupt_data_is_kept_by_default_and_the_suggested_command_repairs_it(
     short_folder: Path, binary: str
 ) -> None:
     folder = short_folder / "a folder"
@@ -370,9 +368,7 @@ async def test_a_queue_that_may_be_the_only_copy_is_never_set_aside_and_the_cure
 
 
 @pytest.mark.parametrize("name", ["home", "x" * 200], ids=["short", "with its socket elsewhere"])
-async def test_a_folder_that_is_removed_while_its_server_runs_is_made_again(
-    short_folder: Path, name: str
-) -> None:
+async def test_ensure_recreates_a_deleted_folder(short_folder: Path, name: str) -> None:
     folder = short_folder / name
     server = await EmbeddedServer.start(folder)
     first = server.pid
@@ -395,7 +391,7 @@ async def test_a_folder_that_is_removed_while_its_server_runs_is_made_again(
         ("text", "is not executable"),
     ],
 )
-async def test_a_wrong_emq_server_is_one_sentence_with_a_cure(
+async def test_invalid_emq_server_path_raises_an_error_with_a_fix(
     monkeypatch: pytest.MonkeyPatch, short_folder: Path, named: str, said: str
 ) -> None:
     (short_folder / "folder").mkdir()
@@ -410,7 +406,7 @@ async def test_a_wrong_emq_server_is_one_sentence_with_a_cure(
 
 
 @pytest.mark.parametrize("named", ["true", "false"])
-async def test_a_program_that_is_no_server_is_one_sentence(
+async def test_start_reports_a_clear_error_if_the_binary_is_not_a_server(
     monkeypatch: pytest.MonkeyPatch, short_folder: Path, named: str
 ) -> None:
     monkeypatch.setenv("EMQ_SERVER", named)
@@ -425,7 +421,7 @@ async def test_a_program_that_is_no_server_is_one_sentence(
     await server.stop()
 
 
-async def test_a_program_that_never_answers_is_one_sentence_and_is_ended(
+async def test_unresponsive_binary_is_reported_and_killed(
     monkeypatch: pytest.MonkeyPatch, short_folder: Path
 ) -> None:
     monkeypatch.setattr("emq.embedded.server.START_WITHIN_S", 0.2)
@@ -440,7 +436,7 @@ async def test_a_program_that_never_answers_is_one_sentence_and_is_ended(
     assert not alive(pid)
 
 
-async def test_a_file_in_the_way_of_the_log_is_one_sentence(short_folder: Path) -> None:
+async def test_start_reports_a_clear_error_if_the_log_cannot_be_opened(short_folder: Path) -> None:
     (short_folder / "server.log").mkdir()
 
     with pytest.raises(NoServer, match="cannot start the queue server in") as refusal:
@@ -449,7 +445,7 @@ async def test_a_file_in_the_way_of_the_log_is_one_sentence(short_folder: Path) 
     assert "\n" not in str(refusal.value)
 
 
-async def test_a_program_that_cannot_run_here_gives_way_to_the_next(
+async def test_start_falls_back_to_the_next_binary_if_one_cannot_run(
     monkeypatch: pytest.MonkeyPatch, short_folder: Path, binary: str
 ) -> None:
     broken = short_folder / "bin" / "valkey-server"
@@ -466,7 +462,7 @@ async def test_a_program_that_cannot_run_here_gives_way_to_the_next(
     await server.stop()
 
 
-async def test_where_there_is_no_server_fakeredis_serves_and_says_so(
+async def test_start_falls_back_to_fakeredis_with_a_warning(
     monkeypatch: pytest.MonkeyPatch, short_folder: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
     pytest.importorskip("fakeredis")
@@ -485,7 +481,7 @@ async def test_where_there_is_no_server_fakeredis_serves_and_says_so(
     assert not alive(server.pid)
 
 
-def test_fakeredis_waits_for_who_does_not_read_yet(fakeredis_url: str) -> None:
+def test_fakeredis_waits_for_a_slow_reader(fakeredis_url: str) -> None:
     # More replies than a Unix socket can buffer.
     many, ping, pong = 2_000, packed("PING"), b"+PONG\r\n"
     with socket.socket(socket.AF_UNIX) as line:
@@ -501,7 +497,7 @@ def test_fakeredis_waits_for_who_does_not_read_yet(fakeredis_url: str) -> None:
     assert said == pong * many
 
 
-async def test_a_server_that_is_too_old_is_one_sentence(
+async def test_start_refuses_a_server_that_is_too_old_and_stops_it(
     monkeypatch: pytest.MonkeyPatch, short_folder: Path
 ) -> None:
     monkeypatch.setattr("emq.embedded.server.OLDEST", (99, 0))
@@ -514,7 +510,7 @@ async def test_a_server_that_is_too_old_is_one_sentence(
 
 
 @pytest.mark.parametrize("obstacle", ["a file", "no permission", "a folder for a socket"])
-async def test_a_folder_that_cannot_be_used_is_one_sentence(short_folder: Path, obstacle: str) -> None:
+async def test_start_reports_a_clear_error_for_an_unusable_folder(short_folder: Path, obstacle: str) -> None:
     folder = short_folder / "home"
     if obstacle == "a file":
         folder.write_text("")
@@ -561,11 +557,11 @@ def test_the_launcher_does_not_start_for_a_parent_that_is_gone(mode: str) -> Non
 
 
 @pytest.mark.parametrize("mode", ["kernel", "watch"])
-def test_the_launcher_says_when_a_program_cannot_run(mode: str) -> None:
+def test_launcher_exits_with_cannot_run_for_a_non_executable(mode: str) -> None:
     assert launch(mode, os.getpid(), "/etc/hostname").wait(60) == CANNOT_RUN
 
 
-def test_the_launcher_can_keep_watch_itself() -> None:
+def test_launcher_in_watch_mode_stops_the_server_when_the_parent_dies() -> None:
     program = (
         "import os, subprocess, sys, time\n"
         "how = [sys.executable, '-I', '-S', sys.argv[1], 'watch', str(os.getpid()), sys.argv[2], '600']\n"
@@ -588,14 +584,14 @@ def test_the_launcher_can_keep_watch_itself() -> None:
 
 
 @needs_redis7
-def test_a_program_named_by_emq_server_wins(short_folder: Path) -> None:
+def test_emq_server_variable_selects_the_binary(short_folder: Path) -> None:
     with Host(short_folder, environment={"EMQ_SERVER": "redis-server"}) as host:
         server = host.ask("ensure")
 
         assert os.readlink(f"/proc/{server['pid']}/exe") == os.path.realpath(REDIS7 or "")
 
 
-def test_starting_waits_for_nothing_but_the_server(short_folder: Path) -> None:
+def test_start_returns_promptly(short_folder: Path) -> None:
     with Host(short_folder) as host:
         begun = time.monotonic()
 

@@ -40,7 +40,7 @@ asyncio.run(main())
 
 @pytest.mark.skipif(sys.platform != "linux", reason="elsewhere multiprocessing does not fork")
 @pytest.mark.parametrize("later_s", [0.0, 1.0], ids=["at once", "a second later"])
-async def test_a_child_that_the_owner_forked_does_not_hold_the_queue_when_the_owner_is_killed(
+async def test_forked_child_of_a_killed_owner_does_not_block_the_next_start(
     short_folder: Path, later_s: float
 ) -> None:
     owner = subprocess.Popen(
@@ -63,7 +63,7 @@ async def test_a_child_that_the_owner_forked_does_not_hold_the_queue_when_the_ow
         os.kill(child, signal.SIGKILL)
 
 
-async def test_a_socket_that_was_cleaned_away_is_made_again(short_folder: Path) -> None:
+async def test_ensure_recreates_a_deleted_socket(short_folder: Path) -> None:
     server = await EmbeddedServer.start(short_folder)
     try:
         (short_folder / "emq.sock").unlink()

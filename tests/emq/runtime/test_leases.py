@@ -43,7 +43,7 @@ async def claimed(jobs: emq.Jobs, count: int, lease_ms: int = LEASE_MS) -> tuple
     return await jobs.claim_batch(count, lease_ms=lease_ms), leased_at
 
 
-async def test_a_job_five_leases_long_is_kept_alive_among_200_others(
+async def test_keeper_holds_201_leases_for_five_lease_periods(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     claims, leased_at = await claimed(jobs, 201)
@@ -89,7 +89,9 @@ async def test_an_extension_counts_from_its_request_and_not_from_its_reply(
     assert lease.until <= requested_at[0] + lease_s
 
 
-async def test_a_blocked_event_loop_costs_no_lease(conn: emq.Connector, jobs: emq.Jobs, queue: str) -> None:
+async def test_blocked_event_loop_does_not_lose_a_lease(
+    conn: emq.Connector, jobs: emq.Jobs, queue: str
+) -> None:
     (claim,), leased_at = await claimed(jobs, 1)
     with keeping(conn.url, queue) as keeper:
         lease = keeper.track(claim.id, claim.token, leased_at)
@@ -102,7 +104,7 @@ async def test_a_blocked_event_loop_costs_no_lease(conn: emq.Connector, jobs: em
     await jobs.complete(claim.id, claim.token)
 
 
-async def test_all_leases_travel_in_one_script_call_each_third_of_a_lease(
+async def test_all_leases_are_extended_in_one_call_every_third_of_a_lease(
     proxy: FaultProxy, behind: emq.Jobs, queue: str
 ) -> None:
     claims, leased_at = await claimed(behind, 50)
@@ -119,7 +121,9 @@ async def test_all_leases_travel_in_one_script_call_each_third_of_a_lease(
         assert time.monotonic() - leased_at >= answered * LEASE_MS / 3000
 
 
-async def test_nothing_tracked_means_no_traffic(proxy: FaultProxy, behind: emq.Jobs, queue: str) -> None:
+async def test_keeper_sends_nothing_while_it_tracks_no_lease(
+    proxy: FaultProxy, behind: emq.Jobs, queue: str
+) -> None:
     with keeping(proxy.url, queue) as keeper:
         await asyncio.sleep(0.5)
         assert proxy.counts.connections == 0
@@ -136,7 +140,7 @@ async def test_nothing_tracked_means_no_traffic(proxy: FaultProxy, behind: emq.J
         assert not lease.held
 
 
-async def test_an_id_in_the_failed_list_is_lost_once_and_the_others_go_on(
+async def test_failed_extension_reports_the_lease_lost_once_and_keeps_the_others(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     claims, leased_at = await claimed(jobs, 5, lease_ms=30_000)
@@ -188,7 +192,7 @@ async def test_without_a_loop_the_callback_runs_on_the_keepers_thread(
     assert told == ["emq-leases"]
 
 
-async def test_whatever_a_callback_raises_on_the_keepers_thread_it_goes_on_beating(
+async def test_keeper_survives_system_exit_in_a_callback(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     (gone, kept), leased_at = await claimed(jobs, 2)
@@ -231,9 +235,7 @@ async def test_a_callback_that_fails_does_not_stop_the_others(
     assert "the callback broke" in caplog.text
 
 
-async def test_of_one_job_under_two_tokens_the_older_is_lost(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
-) -> None:
+async def test_only_the_older_token_of_a_job_is_lost(conn: emq.Connector, jobs: emq.Jobs, queue: str) -> None:
     (claim,), leased_at = await claimed(jobs, 1)
     again = await steal(conn, queue, claim.id)
     with keeping(conn.url, queue) as keeper:
@@ -245,7 +247,7 @@ async def test_of_one_job_under_two_tokens_the_older_is_lost(
         assert not older.held
 
 
-async def test_a_failed_beat_is_repeated_well_before_the_lease_ends(
+async def test_failed_renewal_is_retried_before_the_lease_expires(
     proxy: FaultProxy, behind: emq.Jobs, queue: str
 ) -> None:
     (claim,), leased_at = await claimed(behind, 1, lease_ms=3_000)
@@ -266,7 +268,7 @@ async def test_a_failed_beat_is_repeated_well_before_the_lease_ends(
 
 
 @pytest.mark.parametrize("trouble", ["refused", "silent", "cut"])
-async def test_when_nothing_gets_through_for_a_lease_everything_is_lost_in_time(
+async def test_all_leases_are_reported_lost_when_the_server_is_unreachable_for_a_lease(
     proxy: FaultProxy, behind: emq.Jobs, queue: str, trouble: str
 ) -> None:
     # With such long timeouts, the test would hang if the keeper waited for the server instead of the lease.
@@ -291,7 +293,7 @@ async def test_when_nothing_gets_through_for_a_lease_everything_is_lost_in_time(
         proxy.heal()
 
 
-async def test_a_reply_that_comes_after_the_lease_lapsed_does_not_bring_it_back(
+async def test_late_renewal_reply_does_not_revive_an_expired_lease(
     proxy: FaultProxy, behind: emq.Jobs, queue: str
 ) -> None:
     claims, leased_at = await claimed(behind, 2, lease_ms=30_000)
@@ -310,7 +312,7 @@ async def test_a_reply_that_comes_after_the_lease_lapsed_does_not_bring_it_back(
         assert keeper.lost == 1
 
 
-async def test_a_lease_whose_job_was_settled_during_a_beat_is_not_reported_lost(
+async def test_job_settled_during_a_renewal_is_not_reported_lost(
     proxy: FaultProxy, behind: emq.Jobs, queue: str
 ) -> None:
     (claim,), _ = await claimed(behind, 1, lease_ms=30_000)
@@ -369,7 +371,7 @@ async def test_stopping_ends_the_thread_and_closes_the_connection(
     await asyncio.wait_for(lease.lost(), 60)
 
 
-def test_a_keeper_stopped_before_it_began_ends(valkey_url: str, queue: str) -> None:
+def test_stop_right_after_start_ends_the_thread(valkey_url: str, queue: str) -> None:
     keeper = LeaseKeeper(valkey_url, queue)
     keeper.start()
     keeper.stop()
@@ -377,7 +379,7 @@ def test_a_keeper_stopped_before_it_began_ends(valkey_url: str, queue: str) -> N
     assert not [thread for thread in threading.enumerate() if thread.name == "emq-leases"]
 
 
-def test_a_lease_length_of_nothing_is_refused() -> None:
+def test_zero_lease_length_is_refused() -> None:
     with pytest.raises(ValueError, match="at least 1"):
         LeaseKeeper("redis://127.0.0.1", "q", 0)
 
@@ -414,9 +416,7 @@ keeper.stop()
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_a_process_frozen_for_longer_than_a_lease_knows_at_once_that_it_is_lost(
-    valkey_url: str, queue: str
-) -> None:
+def test_process_frozen_for_longer_than_a_lease_sees_it_lost_on_resuming(valkey_url: str, queue: str) -> None:
     process = subprocess.Popen(
         [sys.executable, "-c", FROZEN, valkey_url, queue], stdout=subprocess.PIPE, text=True
     )

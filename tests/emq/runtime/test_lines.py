@@ -103,9 +103,7 @@ async def relay(valkey_url: str) -> AsyncIterator[Relay]:
         yield relay
 
 
-async def test_a_silence_is_waited_for_once_and_not_once_for_every_idle_connection(
-    relay: Relay, queue: str
-) -> None:
+async def test_one_timeout_discards_all_idle_connections(relay: Relay, queue: str) -> None:
     async with await emq.connect(relay.url + "?socket_timeout=2") as conn:
         jobs = emq.Jobs(conn, queue)
         await asyncio.gather(*(jobs.enqueue_many(pairs(1)) for _ in range(10)))
@@ -122,7 +120,7 @@ async def test_a_silence_is_waited_for_once_and_not_once_for_every_idle_connecti
     assert failures <= 2
 
 
-async def test_a_payload_that_is_still_being_sent_is_not_a_silence(valkey_url: str, queue: str) -> None:
+async def test_slow_upload_does_not_trigger_the_socket_timeout(valkey_url: str, queue: str) -> None:
     # The upload takes 4 s, longer than the timeout. The sender makes progress throughout, except while the buffers
     # drain at the end, which takes half a second or more.
     async with (
@@ -160,7 +158,7 @@ async def test_a_large_burst_is_handed_to_the_transport_in_slices(
         assert [(claim.id, claim.payload) for claim in claims] == burst
 
 
-async def test_the_log_of_a_worker_tells_what_happened_without_the_advice_for_a_caller(
+async def test_worker_outage_log_omits_the_advice_meant_for_callers(
     relay: Relay, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     async with await emq.connect(relay.url + "?socket_timeout=2") as conn:
@@ -175,7 +173,7 @@ async def test_the_log_of_a_worker_tells_what_happened_without_the_advice_for_a_
     assert line.endswith("no reply within 2 s")
 
 
-async def test_a_call_that_waited_for_its_turn_does_not_run_after_the_close(
+async def test_call_waiting_for_a_connection_raises_not_sent_after_close(
     valkey_url: str, conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     closing = await emq.connect(valkey_url + "&max_connections=1")
@@ -194,7 +192,7 @@ async def test_a_call_that_waited_for_its_turn_does_not_run_after_the_close(
 
 
 @pytest.mark.parametrize(("lease_ms", "cut"), [(2_000, False), (3_000, True)], ids=["whole", "cut once"])
-async def test_leases_are_kept_over_a_slow_line(
+async def test_leases_are_kept_over_a_slow_connection(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, lease_ms: int, cut: bool
 ) -> None:
     # The lease is 10 or 15 round trips long. Load the scripts first, so that earlier tests make no difference.
@@ -227,7 +225,7 @@ async def test_leases_are_kept_over_a_slow_line(
     ],
     ids=lambda error: type(error).__name__,
 )
-def test_an_error_travels_between_processes(error: Exception) -> None:
+def test_errors_survive_pickling(error: Exception) -> None:
     again = pickle.loads(pickle.dumps(error))  # noqa: S301
 
     assert (type(again), str(again), vars(again)) == (type(error), str(error), vars(error))

@@ -19,7 +19,7 @@ def value(found: Sequence[Metric], name: str, *labels: str) -> float:
     return metric.samples[labels]
 
 
-async def test_a_queue_tells_its_depth_its_ages_and_what_it_has_done(
+async def test_queue_metrics_report_depths_ages_and_totals(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     await enqueued(jobs, 3)
@@ -43,9 +43,7 @@ async def test_a_queue_tells_its_depth_its_ages_and_what_it_has_done(
     assert value(found, "emq_paused", queue) == 0
 
 
-async def test_a_state_without_a_job_has_no_age_and_a_paused_queue_says_so(
-    conn: emq.Connector, queue: str
-) -> None:
+async def test_empty_paused_queue_reports_paused_and_no_ages(conn: emq.Connector, queue: str) -> None:
     await conn.queue(queue).admin.pause()
     found = await metrics.of_queue(conn.queue(queue))
 
@@ -54,7 +52,7 @@ async def test_a_state_without_a_job_has_no_age_and_a_paused_queue_says_so(
     assert {metric.name: metric.samples for metric in found}["emq_oldest_job_seconds"] == {}
 
 
-async def test_a_worker_tells_what_it_holds_and_which_executor_keeps_its_leases(
+async def test_worker_metrics_report_held_jobs_and_lease_extensions_by_executor(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     leave = asyncio.Event()
@@ -83,7 +81,7 @@ async def test_a_worker_tells_what_it_holds_and_which_executor_keeps_its_leases(
     assert value(after, "emq_leases_lost", queue) == 0
 
 
-async def test_a_lost_lease_and_the_job_taken_back_are_counted(
+async def test_worker_metrics_count_lost_leases_and_reaped_jobs(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     (id,) = await enqueued(jobs, 1)
@@ -106,9 +104,7 @@ async def test_a_lost_lease_and_the_job_taken_back_are_counted(
     assert value(found, "emq_leases_lost", queue) == 1
 
 
-async def test_every_metric_is_named_as_prometheus_wants_it_and_says_what_it_means(
-    conn: emq.Connector, queue: str
-) -> None:
+async def test_metrics_follow_prometheus_naming_and_have_help_text(conn: emq.Connector, queue: str) -> None:
     found = [*await metrics.of_queue(conn.queue(queue)), *metrics.of_worker(queue, WorkerStats())]
 
     assert len({metric.name for metric in found}) == len(found)

@@ -31,7 +31,7 @@ def noting(told: list[str], name: str) -> Middleware:
 
 
 @pytest.mark.parametrize("kind", ["handler", "batch"])
-async def test_the_first_is_outermost_around_either_kind_of_handler(
+async def test_first_middleware_is_outermost_for_single_and_batch_handlers(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, kind: str
 ) -> None:
     await jobs.enqueue(emq.mint("JOB"), "a letter")
@@ -48,7 +48,7 @@ async def test_the_first_is_outermost_around_either_kind_of_handler(
     assert told == ["one begins", "two begins", "a letter", "two ends", "one ends"]
 
 
-async def test_it_may_change_the_job_and_what_becomes_of_it(
+async def test_middleware_can_change_the_job_and_its_outcome(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     await jobs.enqueue_many([(emq.mint("JOB"), text) for text in ("GOOD", "BAD", "SKIPPED")])
@@ -76,7 +76,9 @@ async def test_it_may_change_the_job_and_what_becomes_of_it(
     assert worker.stats.dead == 1
 
 
-async def test_what_it_raises_is_a_failed_attempt(conn: emq.Connector, jobs: emq.Jobs, queue: str) -> None:
+async def test_exception_in_middleware_fails_the_attempt(
+    conn: emq.Connector, jobs: emq.Jobs, queue: str
+) -> None:
     await jobs.enqueue(emq.mint("JOB"), "")
     attempts: list[int] = []
 
@@ -95,7 +97,7 @@ async def test_what_it_raises_is_a_failed_attempt(conn: emq.Connector, jobs: emq
     assert attempts == [1, 2]
 
 
-def test_a_plain_function_is_refused_when_the_worker_is_made(conn: emq.Connector, queue: str) -> None:
+def test_worker_rejects_non_async_middleware(conn: emq.Connector, queue: str) -> None:
     def plain(job: HeldJob, call_next: Next) -> None: ...
 
     async def handle(job: HeldJob) -> None: ...

@@ -65,7 +65,7 @@ def is_alone(id: str) -> bool:
     return emq.parse(id).seq < 2048
 
 
-async def test_the_connectors_of_a_process_share_a_number_and_the_last_gives_it_back(
+async def test_connectors_share_a_node_id_and_the_last_to_close_releases_it(
     own: emq.Connector, own_url: str
 ) -> None:
     async with await emq.connect(own_url), await emq.connect(own_url):
@@ -85,7 +85,7 @@ async def test_the_connectors_of_a_process_share_a_number_and_the_last_gives_it_
     assert (await leased(own)).get(number, 0) <= nodes.REST_MS
 
 
-async def test_who_mints_before_and_after_keeps_away_from_who_has_the_number_for_itself(own_url: str) -> None:
+async def test_ids_minted_without_a_lease_use_a_separate_sequence_range(own_url: str) -> None:
     before = emq.mint("JOB")
     async with await emq.connect(own_url):
         await asyncio.sleep(0.002)  # move to the next millisecond
@@ -98,7 +98,7 @@ async def test_who_mints_before_and_after_keeps_away_from_who_has_the_number_for
 
 
 @pytest.mark.parametrize("how", ["node=", "EMQ_NODE", "set_node"])
-async def test_a_number_that_was_chosen_is_kept_and_none_is_leased(
+async def test_configured_node_id_is_used_without_a_lease(
     own: emq.Connector, own_url: str, monkeypatch: pytest.MonkeyPatch, how: str
 ) -> None:
     if how == "EMQ_NODE":
@@ -111,7 +111,7 @@ async def test_a_number_that_was_chosen_is_kept_and_none_is_leased(
         assert await leased(own) == {}
 
 
-async def test_who_mints_nothing_leases_nothing(own: emq.Connector, own_url: str, queue: str) -> None:
+async def test_lease_keeper_does_not_lease_a_node_id(own: emq.Connector, own_url: str, queue: str) -> None:
     # The keeper's own connector never mints, like those of the CLI commands.
     keeper = LeaseKeeper(own_url, queue)
     keeper.start()
@@ -146,7 +146,7 @@ sys.exit(sum(os.waitpid(child, 0)[1] != 0 for child in children))
 
 @pytest.mark.usefixtures("starts_processes")
 @pytest.mark.skipif(not hasattr(os, "fork"), reason="this system has no fork")
-async def test_no_job_of_many_producers_is_taken_for_that_of_another(
+async def test_forked_producers_never_mint_colliding_ids(
     own: emq.Connector, own_url: str, queue: str
 ) -> None:
     ran = await asyncio.to_thread(
@@ -157,9 +157,7 @@ async def test_no_job_of_many_producers_is_taken_for_that_of_another(
     assert await emq.Jobs(own, queue).pending_size() == 3_200
 
 
-async def test_the_number_of_all_unnamed_echomq_nodes_is_never_taken(
-    own: emq.Connector, own_url: str
-) -> None:
+async def test_default_echomq_node_id_is_never_leased(own: emq.Connector, own_url: str) -> None:
     await take(own, *(number for number in NODES if number != 9))
     async with await emq.connect(own_url):
         assert minted_on() == 9
@@ -171,7 +169,7 @@ async def test_the_number_of_all_unnamed_echomq_nodes_is_never_taken(
 
 
 @pytest.mark.parametrize("why", ["NOPERM", "READONLY", "leased by other processes"])
-async def test_a_server_that_gives_out_no_number_costs_one_line_and_nothing_else(
+async def test_failure_to_lease_a_node_id_logs_one_warning_and_minting_continues(
     own_real_server: ServerProcess, caplog: pytest.LogCaptureFixture, why: str
 ) -> None:
     url = own_real_server.url
@@ -193,7 +191,7 @@ async def test_a_server_that_gives_out_no_number_costs_one_line_and_nothing_else
     assert "EMQ_NODE" in line
 
 
-async def test_a_full_server_gives_out_numbers(own_real_server: ServerProcess) -> None:
+async def test_out_of_memory_server_still_leases_node_ids(own_real_server: ServerProcess) -> None:
     own_real_server.command("SET", "{emq}:version", "echomq:3.0.0")
     own_real_server.command("CONFIG", "SET", "maxmemory", "1")
 
@@ -201,7 +199,7 @@ async def test_a_full_server_gives_out_numbers(own_real_server: ServerProcess) -
         assert process_minter().is_alone
 
 
-async def test_a_lost_number_is_leased_again_or_another(
+async def test_lost_node_lease_is_renewed_or_replaced(
     own: emq.Connector, own_url: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(nodes, "RENEW_EVERY_S", 0.01)
@@ -220,7 +218,7 @@ async def test_a_lost_number_is_leased_again_or_another(
         assert minted_on() in await leased(own)
 
 
-async def test_a_process_has_one_number_on_all_its_servers(
+async def test_process_uses_one_node_id_on_all_its_servers(
     own: emq.Connector, own_url: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(nodes, "RENEW_EVERY_S", 0.01)
@@ -237,7 +235,7 @@ async def test_a_process_has_one_number_on_all_its_servers(
         await other.command("FLUSHDB")
 
 
-async def test_who_connects_while_the_last_connector_closes_keeps_the_number(
+async def test_connecting_while_the_last_connector_closes_keeps_the_node_lease(
     own: emq.Connector, own_url: str
 ) -> None:
     closing = await emq.connect(own_url)
@@ -248,7 +246,7 @@ async def test_who_connects_while_the_last_connector_closes_keeps_the_number(
         assert (await leased(own))[minted_on()] > nodes.REST_MS
 
 
-async def test_who_is_out_of_reach_for_too_long_mints_on_as_one_who_may_share_the_number(
+async def test_minting_continues_in_the_shared_range_after_the_node_lease_expires(
     proxy: FaultProxy, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(nodes, "TTL_MS", 200)
@@ -260,7 +258,7 @@ async def test_who_is_out_of_reach_for_too_long_mints_on_as_one_who_may_share_th
 
 
 @pytest.mark.parametrize("trouble", ["gone", "silent"])
-async def test_a_connector_closes_in_time_whatever_the_server_does(proxy: FaultProxy, trouble: str) -> None:
+async def test_close_is_prompt_when_the_server_is_unavailable(proxy: FaultProxy, trouble: str) -> None:
     conn = await emq.connect(proxy.url)
     if trouble == "gone":
         await proxy.stop()
@@ -271,7 +269,7 @@ async def test_a_connector_closes_in_time_whatever_the_server_does(proxy: FaultP
 
 
 @pytest.mark.skipif(not hasattr(os, "fork"), reason="this system has no fork")
-async def test_a_forked_child_neither_uses_nor_gives_back_its_parents_number(
+async def test_forked_child_neither_uses_nor_releases_the_node_id_of_its_parent(
     own: emq.Connector, own_url: str
 ) -> None:
     async with await emq.connect(own_url) as conn:

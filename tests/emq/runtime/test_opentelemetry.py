@@ -44,7 +44,7 @@ def processed() -> list[ReadableSpan]:
     return [span for span in SPANS.get_finished_spans() if span.name.startswith("process ")]
 
 
-async def test_a_job_is_in_the_trace_of_its_producer_from_its_enqueue_on(
+async def test_job_span_joins_the_producer_trace_and_starts_at_enqueue(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     id, given = emq.mint("JOB"), list[bytes]()
@@ -77,7 +77,7 @@ async def test_a_job_is_in_the_trace_of_its_producer_from_its_enqueue_on(
     ]
 
 
-async def test_a_batch_is_one_span_with_links_to_where_its_jobs_came_from(
+async def test_batch_has_one_span_linked_to_the_traces_of_its_jobs(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     letters, sent = [], []
@@ -104,7 +104,7 @@ async def test_a_batch_is_one_span_with_links_to_where_its_jobs_came_from(
     assert (span.status.status_code.name, span.status.description) == ("ERROR", "no address")
 
 
-async def test_to_wait_is_no_error() -> None:
+async def test_later_does_not_mark_the_span_as_an_error() -> None:
     async def wait(job: HeldJob) -> None:
         raise emq.Later(5)
 
@@ -115,7 +115,7 @@ async def test_to_wait_is_no_error() -> None:
     assert [event.name for event in span.events] == ["claimed"]
 
 
-async def test_a_handler_that_took_too_long_is_an_error(
+async def test_handler_timeout_marks_the_span_as_an_error(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     await jobs.enqueue(emq.mint("JOB"), "")
@@ -131,12 +131,12 @@ async def test_a_handler_that_took_too_long_is_an_error(
     assert span.status.status_code is trace.StatusCode.ERROR
 
 
-def test_where_there_is_no_trace_a_payload_stays_as_it_is() -> None:
+def test_enveloped_leaves_the_payload_unchanged_outside_a_trace() -> None:
     assert enveloped("ä letter") == "ä letter".encode()
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_nothing_else_of_emq_imports_opentelemetry() -> None:
+def test_importing_emq_does_not_import_opentelemetry() -> None:
     # redis-py imports it if it is installed, but not until the first connection.
     program = "import sys, emq, emq.cli.main; print('opentelemetry' in sys.modules)"
 

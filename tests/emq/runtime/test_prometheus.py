@@ -26,7 +26,7 @@ def scraped(port: int) -> dict[str, dict[frozenset[str], float]]:
         }
 
 
-async def test_what_queues_and_workers_tell_is_there_as_it_is_now(
+async def test_endpoint_serves_current_queue_and_worker_metrics(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     other = f"{queue}.other"
@@ -47,7 +47,7 @@ async def test_what_queues_and_workers_tell_is_there_as_it_is_now(
     assert after["process_resident_memory_bytes"][frozenset()] > 0
 
 
-async def test_a_port_that_is_taken_is_told() -> None:
+async def test_port_in_use_raises_a_clear_error() -> None:
     async def figures() -> Iterable[Metric]:
         return []
 

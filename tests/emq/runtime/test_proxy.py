@@ -64,7 +64,9 @@ async def test_the_server_applies_exactly_k_of_five_requests_before_a_cut(
     assert proxy.counts.cuts == 1
 
 
-async def test_swallowed_replies_mean_all_applied_and_none_read(proxy: FaultProxy, queue: str) -> None:
+async def test_swallow_replies_applies_all_requests_and_delivers_no_reply(
+    proxy: FaultProxy, queue: str
+) -> None:
     stream = await dial(proxy)
     proxy.swallow_replies()
 
@@ -86,7 +88,7 @@ async def test_a_cut_after_bytes_leaves_half_a_request(proxy: FaultProxy, queue:
     assert await counter(proxy, queue) == b"$1\r\n1\r\n"
 
 
-async def test_half_open_is_silence_until_healed(proxy: FaultProxy, queue: str) -> None:
+async def test_half_open_drops_traffic_until_healed(proxy: FaultProxy, queue: str) -> None:
     stream = await dial(proxy)
     proxy.half_open()
 
@@ -99,7 +101,7 @@ async def test_half_open_is_silence_until_healed(proxy: FaultProxy, queue: str) 
     assert await counter(proxy, queue) == b"$-1\r\n"
 
 
-async def test_frozen_connections_stay_silent_and_new_ones_are_well(proxy: FaultProxy, queue: str) -> None:
+async def test_frozen_connections_stay_silent_and_new_ones_work(proxy: FaultProxy, queue: str) -> None:
     stream = await dial(proxy)
     assert await asked(stream, "INCR", queue) == b":1\r\n"
 
@@ -113,7 +115,7 @@ async def test_frozen_connections_stay_silent_and_new_ones_are_well(proxy: Fault
     stream[1].close()
 
 
-async def test_a_connection_that_lost_a_reply_is_cut_by_healing(proxy: FaultProxy, queue: str) -> None:
+async def test_heal_closes_a_connection_that_lost_a_reply(proxy: FaultProxy, queue: str) -> None:
     """Otherwise its client would wait for that reply forever."""
     # The cut is armed for two requests, but only one is sent.
     stream = await dial(proxy)
@@ -127,7 +129,7 @@ async def test_a_connection_that_lost_a_reply_is_cut_by_healing(proxy: FaultProx
     assert await asyncio.wait_for(everything(stream), 60) == b""
 
 
-async def test_a_cut_that_comes_late_disarms_nothing_that_was_armed_meanwhile(proxy: FaultProxy) -> None:
+async def test_late_cut_does_not_disarm_a_newer_fault(proxy: FaultProxy) -> None:
     proxy.cut_after_bytes(1)
     late = proxy.faults
 
@@ -164,7 +166,7 @@ async def test_replies_are_held_back_for_the_delay(proxy: FaultProxy, queue: str
     assert loop.time() - begun >= 0.2
 
 
-async def test_a_fault_can_wait_for_the_requests_that_contain_a_word(proxy: FaultProxy, queue: str) -> None:
+async def test_fault_applies_only_to_matching_requests(proxy: FaultProxy, queue: str) -> None:
     first, second = await dial(proxy), await dial(proxy)
     proxy.cut_after_commands(1, match="INCR")
 

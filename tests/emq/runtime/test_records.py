@@ -18,7 +18,7 @@ from tests.emq.runtime.conftest import enqueued, steal, until
 from tests.emq.runtime.working import running
 
 
-async def test_the_next_attempt_goes_on_where_the_last_one_was(
+async def test_next_attempt_resumes_from_the_checkpoint(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     (id,) = await enqueued(jobs, 1)
@@ -45,7 +45,7 @@ async def test_the_next_attempt_goes_on_where_the_last_one_was(
 
 
 @pytest.mark.parametrize("verb", ["progress", "log", "checkpoint"])
-async def test_who_has_lost_a_job_hears_so_and_keeps_nothing(
+async def test_writing_records_for_a_lost_job_raises_lease_lost(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, verb: str
 ) -> None:
     (id,) = await enqueued(jobs, 1)
@@ -73,7 +73,7 @@ async def test_who_has_lost_a_job_hears_so_and_keeps_nothing(
     assert await jobs.restore(id) is None
 
 
-async def test_a_checkpoint_moves_the_lease_here_as_on_the_server(
+async def test_checkpoint_extends_the_local_lease_deadline(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     await enqueued(jobs, 1)
@@ -91,7 +91,7 @@ async def test_a_checkpoint_moves_the_lease_here_as_on_the_server(
     assert moved == [True]
 
 
-async def test_without_a_server_a_test_sees_what_its_handler_keeps() -> None:
+async def test_held_job_keeps_records_in_memory() -> None:
     job = held_job(checkpoint=b"page 3")
 
     assert await job.restore() == b"page 3"

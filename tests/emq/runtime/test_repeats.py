@@ -63,7 +63,7 @@ class Mortal:
         return reply
 
 
-async def test_in_a_year_of_three_zones_each_time_comes_once_whoever_dies(
+async def test_cron_fires_each_occurrence_once_over_a_year_in_three_zones_despite_crashes(
     conn: emq.Connector, queue: str
 ) -> None:
     now, dice = utc_ms(2026, 12, 31, 12), random.Random(7)
@@ -90,7 +90,7 @@ async def test_in_a_year_of_three_zones_each_time_comes_once_whoever_dies(
     assert made == times
 
 
-async def test_each_time_is_one_job_and_done_once_though_all_who_fire_it_are_killed(
+async def test_each_occurrence_creates_one_job_even_if_the_firing_workers_are_killed(
     starts_processes: None, conn: emq.Connector, valkey_url: str, queue: str, tmp_path: Path
 ) -> None:
     # More repeats than one step handles. The queue is paused so that their jobs can be counted.
@@ -130,7 +130,7 @@ async def test_each_time_is_one_job_and_done_once_though_all_who_fire_it_are_kil
     assert (counts.completed, counts.waiting, counts.active) == (len(made), 0, 0)
 
 
-async def test_times_that_clocks_skip_or_show_twice_come_once() -> None:
+async def test_times_skipped_or_repeated_by_daylight_saving_fire_once() -> None:
     def times(cron: str, *after: int) -> list[str]:
         first = Repeat("", b"", utc_ms(*after), cron=cron)
         return [f"{time:%d %H:%M}" for time in first.times(4)[1:]]
@@ -144,9 +144,7 @@ async def test_times_that_clocks_skip_or_show_twice_come_once() -> None:
     assert times("*/30 * * * * Europe/Berlin", 2027, 10, 31, 0, 30) == ["31 01:00", "31 01:30", "31 02:00"]
 
 
-async def test_a_worker_fires_repeats_when_they_are_due_and_needs_no_beat(
-    conn: emq.Connector, queue: str
-) -> None:
+async def test_worker_fires_due_repeats_without_waiting_for_its_tick(conn: emq.Connector, queue: str) -> None:
     # This repeat is registered as EchoMQ would write it.
     mail, keys, given = conn.queue(queue), Keyspace(queue), list[bytes]()
 
@@ -166,7 +164,7 @@ async def test_a_worker_fires_repeats_when_they_are_due_and_needs_no_beat(
     assert given.count(b"theirs") == 1
 
 
-async def test_an_expression_without_its_library_says_what_to_install(
+async def test_cron_without_cronsim_says_what_to_install(
     monkeypatch: pytest.MonkeyPatch, conn: emq.Connector, queue: str
 ) -> None:
     monkeypatch.setitem(sys.modules, "cronsim", None)

@@ -31,7 +31,7 @@ class Answers:
         return answer
 
 
-async def test_what_is_open_goes_again_in_its_order_and_verdicts_keep_their_places() -> None:
+async def test_only_unresolved_items_are_resent_and_verdicts_keep_their_order() -> None:
     queue = Answers(
         emq.Uncertain("cut", verdicts=[emq.ENQUEUED, None, FOREIGN, None, None]),
         emq.NotSent("away"),
@@ -45,7 +45,7 @@ async def test_what_is_open_goes_again_in_its_order_and_verdicts_keep_their_plac
     assert said(verdicts) == ["enqueued", "duplicate", "refused:WRONGTYPE", "enqueued", "enqueued"]
 
 
-async def test_a_burst_whose_answers_are_lost_lands_once(
+async def test_burst_with_lost_replies_is_enqueued_once(
     proxy: FaultProxy, behind: emq.Jobs, queue: str
 ) -> None:
     burst = pairs(300)
@@ -58,7 +58,7 @@ async def test_a_burst_whose_answers_are_lost_lands_once(
     assert await behind.pending_size() == 300
 
 
-async def test_lanes_take_triples(lanes: emq.Lanes) -> None:
+async def test_send_until_landed_works_with_lanes(lanes: emq.Lanes) -> None:
     group = emq.group("USR", 7)
     verdicts = await emq.send_until_landed(lanes, [(group, id, payload) for id, payload in pairs(3)])
 
@@ -66,14 +66,14 @@ async def test_lanes_take_triples(lanes: emq.Lanes) -> None:
     assert await lanes.depth(group) == 3
 
 
-async def test_after_the_time_it_is_not_sent_where_no_byte_left() -> None:
+async def test_timeout_raises_not_sent_if_nothing_was_sent() -> None:
     queue = Answers(*[emq.NotSent("nobody there")] * 9)
 
     with pytest.raises(emq.NotSent, match=r"after 0.1 s no byte .* nobody there; send the same"):
         await emq.send_until_landed(queue, "ab", within_s=0.1)
 
 
-async def test_after_the_time_it_is_uncertain_with_what_is_known() -> None:
+async def test_timeout_raises_uncertain_with_the_known_verdicts() -> None:
     queue = Answers([emq.ENQUEUED, FULL], *[emq.NotSent("nobody there")] * 9)
 
     with pytest.raises(emq.Uncertain, match=r"after 0.3 s 1 of 2 items have not surely landed") as raised:
@@ -83,7 +83,7 @@ async def test_after_the_time_it_is_uncertain_with_what_is_known() -> None:
     assert queue.sent[:2] == ["ab", "b"]
 
 
-async def test_a_server_that_says_nothing_is_given_up_in_time(
+async def test_timeout_applies_to_an_unresponsive_server(
     proxy: FaultProxy, behind: emq.Jobs, queue: str
 ) -> None:
     async with await emq.connect(proxy.url) as conn:
@@ -95,7 +95,9 @@ async def test_a_server_that_says_nothing_is_given_up_in_time(
     assert raised.value.verdicts == [None, None]
 
 
-async def test_it_can_be_cancelled_and_begun_again(proxy: FaultProxy, behind: emq.Jobs, queue: str) -> None:
+async def test_send_until_landed_can_be_cancelled_and_restarted(
+    proxy: FaultProxy, behind: emq.Jobs, queue: str
+) -> None:
     burst = pairs(2)
     async with await emq.connect(proxy.url) as conn:
         jobs = emq.Jobs(conn, queue)
@@ -111,20 +113,20 @@ async def test_it_can_be_cancelled_and_begun_again(proxy: FaultProxy, behind: em
         assert await emq.send_until_landed(jobs, burst) == [emq.ENQUEUED] * 2
 
 
-async def test_a_closed_connector_is_no_reason_to_try_again(conn: emq.Connector, queue: str) -> None:
+async def test_closed_connector_is_not_retried(conn: emq.Connector, queue: str) -> None:
     await conn.close()
     with pytest.raises(Closed):
         await emq.send_until_landed(emq.Jobs(conn, queue), pairs(1))
 
 
-async def test_a_burst_of_nothing_or_of_nonsense_is_told_at_once(jobs: emq.Jobs) -> None:
+async def test_empty_or_malformed_burst_raises_at_once(jobs: emq.Jobs) -> None:
     with pytest.raises(emq.EmptyPipeline):
         await emq.send_until_landed(jobs, [])
     with pytest.raises(MalformedArgument):
         await emq.send_until_landed(jobs, ["abc"])  # type: ignore[list-item]
 
 
-async def test_an_outage_is_told_once_and_so_is_its_end(caplog: pytest.LogCaptureFixture) -> None:
+async def test_outage_and_recovery_are_each_logged_once(caplog: pytest.LogCaptureFixture) -> None:
     caplog.set_level("INFO", "emq.sending")
     queue = Answers(*[emq.NotSent("nobody there")] * 3, [emq.ENQUEUED])
 

@@ -26,7 +26,7 @@ def producer(valkey_url: str) -> Iterator[sync.Producer]:
         yield producer
 
 
-async def test_every_verb_enqueues_as_the_one_with_a_loop(
+async def test_sync_enqueue_methods_match_the_async_ones(
     producer: sync.Producer, conn: emq.Connector, queue: str
 ) -> None:
     mail, group = producer.queue(queue), emq.group("USR", 7)
@@ -59,14 +59,14 @@ async def test_threads_share_one_producer(producer: sync.Producer, jobs: emq.Job
     assert sum(thread.name == "emq-producer" for thread in threading.enumerate()) == 1
 
 
-def test_what_a_verb_raises_is_raised_here(producer: sync.Producer, queue: str) -> None:
+def test_errors_propagate_to_the_caller(producer: sync.Producer, queue: str) -> None:
     with pytest.raises(emq.ServerRefused, match="kind"):
         producer.queue(queue).enqueue("nonsense", "")
     with pytest.raises(emq.EmptyPipeline):
         producer.queue(queue).send_until_landed([])
 
 
-def test_a_closed_producer_says_so(producer: sync.Producer, queue: str) -> None:
+def test_closed_producer_raises_closed(producer: sync.Producer, queue: str) -> None:
     producer.queue(queue).enqueue(*pairs(1)[0])
     producer.close()
     producer.close()
@@ -74,7 +74,7 @@ def test_a_closed_producer_says_so(producer: sync.Producer, queue: str) -> None:
         producer.queue(queue).enqueue(*pairs(1)[0])
 
 
-def test_whoever_is_about_to_ask_while_another_thread_closes_it_is_told_so(producer: sync.Producer) -> None:
+def test_call_racing_with_close_raises_closed(producer: sync.Producer) -> None:
     line = producer.line()
 
     producer.close()
@@ -83,7 +83,7 @@ def test_whoever_is_about_to_ask_while_another_thread_closes_it_is_told_so(produ
         line.run(asyncio.sleep(0))
 
 
-async def test_a_producer_that_is_forgotten_leaves_no_thread(valkey_url: str, queue: str) -> None:
+async def test_garbage_collected_producer_stops_its_thread(valkey_url: str, queue: str) -> None:
     def threads() -> int:
         return sum(thread.name == "emq-producer" for thread in threading.enumerate())
 
@@ -104,7 +104,7 @@ atexit.register(lambda: print(mail.enqueue(emq.mint("JOB"), "")))
 
 
 @pytest.mark.usefixtures("starts_processes")
-async def test_what_a_program_enqueues_last_of_all_arrives(proxy: FaultProxy, queue: str) -> None:
+async def test_enqueue_works_in_an_atexit_handler(proxy: FaultProxy, queue: str) -> None:
     """It has to resolve a host name when thread pools no longer accept work."""
     url = proxy.url.replace("127.0.0.1", "localhost")
     command = [sys.executable, "-W", "error", "-c", AT_EXIT, url, queue]
@@ -114,7 +114,7 @@ async def test_what_a_program_enqueues_last_of_all_arrives(proxy: FaultProxy, qu
     assert (run.stdout, run.stderr) == ("enqueued\n", "")
 
 
-async def test_a_server_that_comes_later_gets_the_burst(
+async def test_send_until_landed_waits_for_a_server_that_starts_late(
     proxy: FaultProxy, behind: emq.Jobs, queue: str
 ) -> None:
     await proxy.stop()
@@ -131,7 +131,7 @@ async def test_a_server_that_comes_later_gets_the_burst(
         await asyncio.to_thread(producer.close)
 
 
-async def test_a_verb_may_wait_for_a_server_that_comes_later(
+async def test_producer_without_a_time_limit_waits_for_a_server_that_starts_late(
     proxy: FaultProxy, behind: emq.Jobs, queue: str
 ) -> None:
     await proxy.stop()
@@ -145,7 +145,7 @@ async def test_a_verb_may_wait_for_a_server_that_comes_later(
         await asyncio.to_thread(producer.close)
 
 
-async def test_who_waits_for_an_answer_while_it_is_closed_is_told(proxy: FaultProxy, queue: str) -> None:
+async def test_close_makes_a_call_in_flight_raise_uncertain(proxy: FaultProxy, queue: str) -> None:
     producer = sync.Producer(proxy.url)
     await asyncio.to_thread(producer.queue(queue).enqueue, *pairs(1)[0])
     proxy.delay(60)
@@ -177,7 +177,7 @@ print(mail.enqueue(emq.mint("JOB"), "of the parent again"))
 
 
 @pytest.mark.usefixtures("starts_processes")
-async def test_a_producer_of_before_a_fork_works_in_parent_and_children_and_lets_them_end(
+async def test_producer_works_in_parent_and_children_after_a_fork(
     valkey_url: str, jobs: emq.Jobs, queue: str
 ) -> None:
     run = subprocess.run(

@@ -19,7 +19,7 @@ async def test_each_test_finds_the_server_empty(emq_conn: emq.Connector, turn: i
     await mail.enqueue(emq.mint("JOB"), "a letter")
 
 
-async def test_a_handler_can_be_called_with_a_job_that_no_server_knows() -> None:
+async def test_held_job_allows_calling_a_handler_without_a_server() -> None:
     async def send(job: emq.HeldJob) -> str:
         job.lease.check()
         return f"{job.payload.decode()}, attempt {job.attempt} of {job.max_attempts}"

@@ -14,7 +14,7 @@ from tests.emq.runtime.conftest import enqueued
 from tests.proxy import FaultProxy
 
 
-async def test_what_fails_is_tried_again_and_what_is_for_later_stays(
+async def test_until_empty_retries_failures_and_leaves_future_jobs_scheduled(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     await enqueued(jobs, 40)
@@ -34,7 +34,7 @@ async def test_what_fails_is_tried_again_and_what_is_for_later_stays(
     assert (counts.pending, counts.active, counts.scheduled, counts.dead) == (0, 0, 2, 1)
 
 
-async def test_what_comes_while_it_works_is_done_and_a_full_lane_is_waited_for(
+async def test_until_empty_processes_new_jobs_and_waits_for_a_full_lane(
     conn: emq.Connector, jobs: emq.Jobs, lanes: emq.Lanes, queue: str
 ) -> None:
     group = emq.group("USR", 7)
@@ -51,7 +51,7 @@ async def test_what_comes_while_it_works_is_done_and_a_full_lane_is_waited_for(
     assert stats.completed == 6
 
 
-async def test_parents_that_it_may_not_tell_keep_it_from_nothing(
+async def test_until_empty_returns_even_if_outbox_delivery_is_refused(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The parents are in a queue that the worker's user may not write to."""
@@ -69,9 +69,7 @@ async def test_parents_that_it_may_not_tell_keep_it_from_nothing(
     assert stats.completed == 1
 
 
-async def test_what_nobody_may_claim_keeps_it_from_nothing(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
-) -> None:
+async def test_until_empty_returns_on_a_paused_queue(conn: emq.Connector, jobs: emq.Jobs, queue: str) -> None:
     await enqueued(jobs, 1)
     await conn.queue(queue).admin.pause()
 
@@ -80,7 +78,9 @@ async def test_what_nobody_may_claim_keeps_it_from_nothing(
     assert (await run_until_empty(conn.queue(queue), batch=handle)).claimed == 0
 
 
-async def test_a_server_that_is_away_is_not_empty(proxy: FaultProxy, behind: emq.Jobs, queue: str) -> None:
+async def test_until_empty_waits_for_an_unavailable_server(
+    proxy: FaultProxy, behind: emq.Jobs, queue: str
+) -> None:
     await enqueued(behind, 3)
 
     async def handle(job: emq.HeldJob) -> None: ...

@@ -31,7 +31,7 @@ async def row(conn: emq.Connector, queue: str, id: str) -> dict[str, str]:
     return {flat[at].decode(): flat[at + 1].decode() for at in range(0, len(flat), 2)}
 
 
-async def test_each_job_is_handed_out_with_what_is_known_about_it_and_completed(
+async def test_handler_receives_each_job_with_its_metadata_and_the_job_completes(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     ids = await enqueued(jobs, 30)
@@ -65,7 +65,9 @@ async def test_a_batch_handler_gets_up_to_a_batch_in_mint_order(
     assert batches == [ids[:10], ids[10:20], ids[20:]]
 
 
-async def test_a_batch_handler_decides_job_by_job(conn: emq.Connector, jobs: emq.Jobs, queue: str) -> None:
+async def test_batch_handler_returns_an_outcome_per_job(
+    conn: emq.Connector, jobs: emq.Jobs, queue: str
+) -> None:
     done, unnamed, again, dead = await enqueued(jobs, 4)
 
     async def handle(batch: Sequence[HeldJob]) -> Mapping[str, Outcome]:
@@ -81,7 +83,7 @@ async def test_a_batch_handler_decides_job_by_job(conn: emq.Connector, jobs: emq
     assert worker.stats.retried == 1
 
 
-async def test_a_job_that_fails_comes_back_until_it_works(
+async def test_failed_job_is_retried_until_it_succeeds(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     (id,) = await enqueued(jobs, 1)
@@ -120,7 +122,7 @@ async def test_a_job_that_always_fails_is_dead_after_its_last_attempt(
     assert (buried["state"], buried["last_error"]) == ("dead", "ValueError: never works not even once")
 
 
-async def test_an_each_handler_raises_its_verdict(conn: emq.Connector, jobs: emq.Jobs, queue: str) -> None:
+async def test_handler_can_raise_again_or_dead(conn: emq.Connector, jobs: emq.Jobs, queue: str) -> None:
     again, dead = await enqueued(jobs, 2)
 
     async def handle(job: HeldJob) -> None:
@@ -137,7 +139,7 @@ async def test_an_each_handler_raises_its_verdict(conn: emq.Connector, jobs: emq
     assert began + 44 < due_ms / 1000 < time.time() + 46
 
 
-async def test_failures_wait_longer_each_time_up_to_a_cap() -> None:
+async def test_exponential_backoff_doubles_up_to_its_cap() -> None:
     least, most = exponential(1_000, 60_000, dice=lambda: 0.0), exponential(1_000, 60_000, dice=lambda: 1.0)
 
     assert [most(attempt) for attempt in (1, 2, 3, 7, 100_000)] == [1_000, 2_000, 4_000, 60_000, 60_000]
@@ -146,7 +148,7 @@ async def test_failures_wait_longer_each_time_up_to_a_cap() -> None:
         exponential(10, 5)
 
 
-async def test_a_job_whose_leases_lapsed_too_often_is_dead_without_being_handed_out(
+async def test_job_that_used_its_attempts_on_expired_leases_dies_without_running(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     # The job ran alone three times, and its worker died each time.
@@ -170,9 +172,7 @@ async def test_a_job_whose_leases_lapsed_too_often_is_dead_without_being_handed_
     assert buried["last_error"].startswith("no attempts left (3 of 3 used)")
 
 
-async def test_a_parked_worker_is_woken_by_a_plain_enqueue(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
-) -> None:
+async def test_idle_worker_is_woken_by_an_enqueue(conn: emq.Connector, jobs: emq.Jobs, queue: str) -> None:
     # The tick is ten minutes, so only a wake token can start the job.
     async def handle(job: HeldJob) -> None: ...
 
@@ -185,7 +185,7 @@ async def test_a_parked_worker_is_woken_by_a_plain_enqueue(
             await until(lambda round=round: worker.stats.completed == round)  # type: ignore[misc]
 
 
-async def test_one_burst_wakes_every_parked_worker_that_is_needed(
+async def test_one_burst_wakes_as_many_idle_workers_as_needed(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     release = asyncio.Event()
@@ -207,7 +207,7 @@ async def test_one_burst_wakes_every_parked_worker_that_is_needed(
         release.set()
 
 
-async def test_idle_workers_do_a_beats_worth_of_commands_and_no_more(
+async def test_idle_worker_sends_a_bounded_number_of_commands_per_tick(
     own_real_server: ServerProcess, queue: str
 ) -> None:
     async def handle(job: HeldJob) -> None: ...
@@ -251,7 +251,7 @@ async def test_an_idle_worker_reaps_and_promotes(conn: emq.Connector, jobs: emq.
     assert (worker.stats.reaped, worker.stats.promoted) == (1, 1)
 
 
-async def test_a_busy_worker_still_reaps_for_the_others(
+async def test_busy_worker_still_reaps_expired_leases(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     _, lapsed = await enqueued(jobs, 2)
@@ -274,7 +274,7 @@ async def test_a_busy_worker_still_reaps_for_the_others(
 
 
 @pytest.mark.parametrize("mode", ["handler", "batch"])
-async def test_no_more_is_claimed_than_can_be_worked_on(
+async def test_worker_claims_no_more_than_its_concurrency_allows(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, mode: str
 ) -> None:
     await enqueued(jobs, 30)
@@ -301,7 +301,7 @@ async def test_no_more_is_claimed_than_can_be_worked_on(
     assert most == 3
 
 
-async def test_a_paused_queue_hands_out_nothing_until_it_is_resumed(
+async def test_worker_claims_nothing_until_a_paused_queue_is_resumed(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     admin = conn.queue(queue).admin
@@ -319,7 +319,7 @@ async def test_a_paused_queue_hands_out_nothing_until_it_is_resumed(
         await until(lambda: worker.stats.completed == 3)
 
 
-async def test_stopping_lets_jobs_in_hand_finish_and_takes_no_more(
+async def test_stop_finishes_running_jobs_and_claims_no_more(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     await enqueued(jobs, 10)
@@ -345,7 +345,7 @@ async def test_stopping_lets_jobs_in_hand_finish_and_takes_no_more(
     assert (counts.pending, counts.active) == (8, 0)
 
 
-async def test_stopping_a_parked_worker_is_prompt(conn: emq.Connector, queue: str) -> None:
+async def test_idle_worker_stops_promptly(conn: emq.Connector, queue: str) -> None:
     # The tick and the grace period are ten minutes, so neither can end the worker in time.
     async def handle(job: HeldJob) -> None: ...
 
@@ -359,7 +359,7 @@ async def test_stopping_a_parked_worker_is_prompt(conn: emq.Connector, queue: st
     await asyncio.wait_for(run, 60)
 
 
-async def test_a_job_that_does_not_finish_in_its_grace_is_released(
+async def test_job_still_running_after_the_grace_period_is_released(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     (id,) = await enqueued(jobs, 1)
@@ -422,7 +422,7 @@ async def test_many_workers_share_the_work_without_doing_it_twice(
     assert sorted(given) == ids
 
 
-async def test_a_worker_can_be_made_wrong_in_a_few_ways_and_says_so(conn: emq.Connector, queue: str) -> None:
+async def test_worker_rejects_invalid_arguments(conn: emq.Connector, queue: str) -> None:
     async def handle(job: Any) -> None: ...
 
     with pytest.raises(emq.EmqError, match="one handler"):
@@ -444,7 +444,7 @@ async def test_a_worker_can_be_made_wrong_in_a_few_ways_and_says_so(conn: emq.Co
             WorkerOptions(**wrong)
 
 
-async def test_a_worker_runs_once(conn: emq.Connector, queue: str) -> None:
+async def test_worker_can_be_run_only_once(conn: emq.Connector, queue: str) -> None:
     async def handle(job: HeldJob) -> None: ...
 
     worker = Worker(conn.queue(queue), handle)
@@ -455,7 +455,7 @@ async def test_a_worker_runs_once(conn: emq.Connector, queue: str) -> None:
         await worker.run()
 
 
-async def test_a_worker_on_another_event_loop_than_its_connector_ends_with_that(jobs: emq.Queue) -> None:
+async def test_worker_raises_closed_on_another_event_loop_than_its_connector(jobs: emq.Queue) -> None:
     """Otherwise it would retry forever."""
 
     async def handle(job: HeldJob) -> None: ...
@@ -466,7 +466,7 @@ async def test_a_worker_on_another_event_loop_than_its_connector_ends_with_that(
         await asyncio.to_thread(lambda: asyncio.run(asyncio.wait_for(worker.run(until_empty=True), 10)))
 
 
-async def test_a_connector_closed_underneath_ends_the_worker_with_that(valkey_url: str, queue: str) -> None:
+async def test_worker_raises_closed_when_its_connector_is_closed(valkey_url: str, queue: str) -> None:
     async def handle(job: HeldJob) -> None: ...
 
     conn = await emq.connect(valkey_url)

@@ -26,9 +26,7 @@ class Stops:
             await self.go.wait()
 
 
-async def test_nothing_is_taken_ahead_of_handlers_that_take_their_time(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
-) -> None:
+async def test_slow_handlers_get_no_prefetched_jobs(conn: emq.Connector, jobs: emq.Jobs, queue: str) -> None:
     await enqueued(jobs, 20)
     most = ended = 0
 
@@ -45,7 +43,7 @@ async def test_nothing_is_taken_ahead_of_handlers_that_take_their_time(
     assert most == 2
 
 
-async def test_a_worker_with_quick_handlers_has_jobs_in_hand_and_not_many(
+async def test_fast_handlers_get_a_bounded_number_of_prefetched_jobs(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     await enqueued(jobs, 2_000)
@@ -61,7 +59,7 @@ async def test_a_worker_with_quick_handlers_has_jobs_in_hand_and_not_many(
     assert len(set(handler.given)) == len(handler.given) == 2_000
 
 
-async def test_a_job_that_was_lost_before_its_turn_is_not_handed_out(
+async def test_prefetched_job_whose_lease_is_lost_does_not_start(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # Keep the prefetched jobs long enough for their leases to be extended.

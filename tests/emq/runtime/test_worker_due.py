@@ -33,7 +33,7 @@ def worker(conn: emq.Connector, queue: str, given: list[str]) -> emq.Worker:
     return emq.Worker(conn.queue(queue), each, options=NO_BEAT)
 
 
-async def test_a_job_that_is_scheduled_while_a_worker_is_parked_begins_when_it_is_due(
+async def test_job_scheduled_while_the_worker_is_idle_starts_when_due(
     jobs: emq.Jobs, worker: emq.Worker, given: list[str]
 ) -> None:
     first, second = emq.mint_many("JOB", 2)
@@ -48,7 +48,7 @@ async def test_a_job_that_is_scheduled_while_a_worker_is_parked_begins_when_it_i
     assert time.monotonic() - began >= 0.9
 
 
-async def test_a_job_that_was_scheduled_before_a_worker_began_begins_when_it_is_due(
+async def test_job_scheduled_before_the_worker_started_runs_when_due(
     jobs: emq.Jobs, worker: emq.Worker, given: list[str]
 ) -> None:
     id = emq.mint("JOB")
@@ -73,7 +73,7 @@ async def test_a_second_attempt_begins_when_it_is_due(
     assert given == [id, id]
 
 
-async def test_a_worker_that_waits_for_a_time_far_off_asks_for_nothing(
+async def test_worker_does_not_poll_for_a_distant_job(
     jobs: emq.Jobs, worker: emq.Worker, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     asked: list[int] = []

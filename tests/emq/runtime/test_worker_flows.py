@@ -15,9 +15,7 @@ from tests.emq.runtime.conftest import lapse, until
 from tests.emq.runtime.working import running
 
 
-async def test_a_parent_reads_what_handlers_returned_alone_and_in_batches(
-    conn: emq.Connector, queue: str
-) -> None:
+async def test_parent_reads_the_results_of_single_and_batch_handlers(conn: emq.Connector, queue: str) -> None:
     here, heard = conn.queue(queue), []
     parent, one, two = job("p"), job("1"), job("2")
     await here.flows.enqueue(emq.Flow(parent, [one, two]))
@@ -43,9 +41,7 @@ async def test_a_parent_reads_what_handlers_returned_alone_and_in_batches(
     assert heard == [Children({one[0]: b"11", two[0]: b"22"}, {}), Children({three: b"33", four: b"44"}, {})]
 
 
-async def test_parked_workers_are_woken_for_a_parent_in_another_queue(
-    conn: emq.Connector, queue: str
-) -> None:
+async def test_idle_worker_is_woken_for_a_parent_in_another_queue(conn: emq.Connector, queue: str) -> None:
     # The tick is ten minutes, so only a wake token can start the jobs.
     here, there = conn.queue(queue), conn.queue(queue + ".b")
     options = WorkerOptions(beat_ms=600_000)
@@ -64,7 +60,9 @@ async def test_parked_workers_are_woken_for_a_parent_in_another_queue(
             await until(lambda round=round: above.stats.completed == round)  # type: ignore[misc]
 
 
-async def test_a_child_that_kills_its_workers_is_told_to_its_parent(conn: emq.Connector, queue: str) -> None:
+async def test_child_that_crashes_its_worker_is_reported_to_the_parent_as_failed(
+    conn: emq.Connector, queue: str
+) -> None:
     # The worker died during the child's only attempt.
     here = conn.queue(queue)
     parent, child = job(), job()

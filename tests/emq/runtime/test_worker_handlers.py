@@ -29,7 +29,7 @@ LEASE = WorkerOptions(beat_ms=600_000, lease_ms=600)
 @pytest.mark.parametrize(
     "error", [SystemExit(3), asyncio.CancelledError(), Exception(), BaseExceptionGroup("g", [SystemExit()])]
 )
-async def test_whatever_a_handler_raises_its_job_is_tried_again(
+async def test_any_handler_exception_retries_the_job(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, error: BaseException, caplog: pytest.LogCaptureFixture
 ) -> None:
     (id,) = await enqueued(jobs, 1)
@@ -46,7 +46,7 @@ async def test_whatever_a_handler_raises_its_job_is_tried_again(
     assert type(error).__name__ in caplog.text
 
 
-async def test_what_a_handler_leaves_in_its_context_is_not_there_for_the_next_job(
+async def test_context_variables_do_not_leak_between_jobs(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     await enqueued(jobs, 40)
@@ -63,7 +63,7 @@ async def test_what_a_handler_leaves_in_its_context_is_not_there_for_the_next_jo
     assert found == ["nothing"] * 40
 
 
-async def test_an_inner_timeout_is_the_handlers_own_affair(
+async def test_timeout_inside_a_handler_is_an_ordinary_failure(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     await enqueued(jobs, 1)
@@ -80,7 +80,7 @@ async def test_an_inner_timeout_is_the_handlers_own_affair(
 
 @pytest.mark.parametrize("garbage", [42, "done", ["a"], True])
 @pytest.mark.parametrize("mode", ["handler", "batch"])
-async def test_a_value_of_a_handlers_own_means_done_and_is_told_once(
+async def test_non_outcome_return_value_completes_the_job_and_is_logged_once(
     conn: emq.Connector,
     jobs: emq.Jobs,
     queue: str,
@@ -105,7 +105,7 @@ async def test_a_value_of_a_handlers_own_means_done_and_is_told_once(
     assert worker.stats.retried == 0
 
 
-async def test_a_value_of_its_own_beside_outcomes_means_done_as_well(
+async def test_non_outcome_value_in_a_batch_result_completes_its_job(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     first, second, third = await enqueued(jobs, 3)
@@ -121,7 +121,7 @@ async def test_a_value_of_its_own_beside_outcomes_means_done_as_well(
     assert third
 
 
-async def test_an_id_that_was_not_given_is_refused_and_silence_about_a_job_means_nothing_then(
+async def test_unknown_id_in_a_batch_result_retries_the_unmentioned_jobs(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     first, second, third = await enqueued(jobs, 3)
@@ -141,9 +141,7 @@ async def test_an_id_that_was_not_given_is_refused_and_silence_about_a_job_means
 
 
 @pytest.mark.parametrize("name", ["handler", "batch"])
-async def test_a_handler_that_is_a_plain_function_is_refused_when_the_worker_is_made(
-    conn: emq.Connector, queue: str, name: str
-) -> None:
+async def test_worker_rejects_a_non_async_handler(conn: emq.Connector, queue: str, name: str) -> None:
     def handle(given: object) -> None: ...
 
     for plain in (handle, print, functools.partial(handle), object()):
@@ -172,7 +170,7 @@ class Handler:
     [lambda it: it, lambda it: it.method, lambda it: functools.partial(it.with_more, "x")],
     ids=["object", "method", "partial"],
 )
-async def test_a_handler_may_be_an_object_a_method_or_a_part_of_a_function(
+async def test_handler_can_be_an_object_a_method_or_a_partial(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, form: Callable[[Handler], EachHandler]
 ) -> None:
     (id,) = await enqueued(jobs, 1)
@@ -188,14 +186,14 @@ async def test_a_handler_may_be_an_object_a_method_or_a_part_of_a_function(
 @pytest.mark.parametrize(
     "wrong", [{"lease_ms": 0}, {"batch": "7"}, {"grace_ms": 1.5}, {"max_attempts": -1}, {"backoff": 5}]
 )
-def test_an_option_that_cannot_be_is_refused_and_named(wrong: dict[str, Any]) -> None:
+def test_invalid_worker_option_is_rejected_by_name(wrong: dict[str, Any]) -> None:
     with pytest.raises(MalformedArgument, match=f"^{next(iter(wrong))} must be ") as refused:
         WorkerOptions(**wrong)
 
     assert isinstance(refused.value, ValueError)
 
 
-async def test_a_batch_handler_that_raises_speaks_for_all(
+async def test_outcome_raised_by_a_batch_handler_applies_to_all_its_jobs(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     await enqueued(jobs, 3)
@@ -209,7 +207,7 @@ async def test_a_batch_handler_that_raises_speaks_for_all(
     assert (await jobs.counts()).dead == 3
 
 
-async def test_a_verdict_is_checked_where_it_is_made(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_outcomes_validate_their_arguments_on_creation(monkeypatch: pytest.MonkeyPatch) -> None:
     """An outcome that the server rejects would leave its job, or its whole batch, unsettled."""
     for outcome in (Again, emq.Later):
         for odd in (-1, 1.5, True, 10**15):
@@ -221,7 +219,7 @@ async def test_a_verdict_is_checked_where_it_is_made(monkeypatch: pytest.MonkeyP
         emq.Result("four")
 
 
-async def test_an_error_text_of_any_length_and_kind_can_be_kept(
+async def test_long_or_unencodable_error_text_is_stored_truncated(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     (id,) = await enqueued(jobs, 1)
@@ -237,7 +235,7 @@ async def test_an_error_text_of_any_length_and_kind_can_be_kept(
     assert len(kept) < 1_100
 
 
-async def test_a_job_whose_lease_is_lost_is_stopped_and_nothing_is_settled_for_it(
+async def test_lost_lease_cancels_the_handler_and_settles_nothing(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     stolen, kept = await enqueued(jobs, 2)
@@ -268,7 +266,7 @@ async def test_a_job_whose_lease_is_lost_is_stopped_and_nothing_is_settled_for_i
     assert kept in started
 
 
-async def test_a_handler_that_ignores_its_cancellation_settles_nothing_either(
+async def test_handler_that_ignores_cancellation_does_not_settle_a_lost_job(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     (id,) = await enqueued(jobs, 1)
@@ -292,7 +290,7 @@ async def test_a_handler_that_ignores_its_cancellation_settles_nothing_either(
     await jobs.complete(thief.id, thief.token)
 
 
-async def test_in_a_batch_only_the_lost_job_is_left_alone(
+async def test_batch_settles_every_job_except_the_lost_one(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     ids = await enqueued(jobs, 5)
@@ -316,7 +314,7 @@ async def test_in_a_batch_only_the_lost_job_is_left_alone(
     await jobs.complete(thief.id, thief.token)
 
 
-async def test_a_batch_with_nothing_left_to_work_on_is_cancelled(
+async def test_batch_is_cancelled_when_all_its_leases_are_lost(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     ids = await enqueued(jobs, 3)
@@ -339,7 +337,7 @@ async def test_a_batch_with_nothing_left_to_work_on_is_cancelled(
         await until(lambda: worker.stats.lost == 3)
 
 
-async def test_a_handler_that_blocks_the_event_loop_for_leases_keeps_its_job(
+async def test_handler_that_blocks_the_loop_for_over_a_lease_keeps_its_jobs(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     await enqueued(jobs, 3)
@@ -354,7 +352,7 @@ async def test_a_handler_that_blocks_the_event_loop_for_leases_keeps_its_job(
     assert (worker.stats.lost, worker.stats.retried) == (0, 0)
 
 
-async def test_a_job_that_takes_five_leases_lives_on_beside_200_others(valkey_url: str, queue: str) -> None:
+async def test_worker_holds_201_jobs_for_five_lease_periods(valkey_url: str, queue: str) -> None:
     options = WorkerOptions(lease_ms=600, concurrency=201, batch=201)
     async with await emq.connect(valkey_url) as conn:
         jobs = emq.Jobs(conn, queue)
@@ -370,14 +368,14 @@ async def test_a_job_that_takes_five_leases_lives_on_beside_200_others(valkey_ur
         assert (stats.claimed, stats.reaped, stats.lost, stats.retried) == (201, 0, 0, 0)
 
 
-async def test_options_that_are_none_are_answered_with_how_to_write_them(jobs: emq.Jobs) -> None:
+async def test_options_given_as_a_dict_raise_an_error_with_a_hint(jobs: emq.Jobs) -> None:
     async def send(job: emq.HeldJob) -> None: ...
 
     with pytest.raises(MalformedArgument, match=r"as emq.WorkerOptions\(max_attempts=3\), not {'max"):
         emq.Worker(jobs, send, options={"max_attempts": 3})  # type: ignore[arg-type]
 
 
-async def test_a_failure_is_logged_with_its_attempt_and_the_next(
+async def test_failure_log_gives_the_attempt_and_the_next_step(
     jobs: emq.Jobs, caplog: pytest.LogCaptureFixture
 ) -> None:
     await jobs.enqueue(emq.mint("JOB"), "x")

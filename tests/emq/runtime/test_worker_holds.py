@@ -15,7 +15,7 @@ from tests.emq.runtime.working import running
 from tests.servers import ServerProcess
 
 
-async def test_stopping_does_not_wait_for_threads_that_handlers_keep_busy(
+async def test_stop_does_not_wait_for_busy_handler_threads(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     # Enough handlers to occupy every thread of the default executor.
@@ -39,7 +39,7 @@ async def test_stopping_does_not_wait_for_threads_that_handlers_keep_busy(
     assert not late
 
 
-async def test_a_backoff_that_fails_neither_stops_the_worker_nor_holds_its_jobs_for_ever(
+async def test_failing_backoff_function_neither_stops_the_worker_nor_strands_jobs(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     ids = await enqueued(jobs, 5)
@@ -61,9 +61,7 @@ async def test_a_backoff_that_fails_neither_stops_the_worker_nor_holds_its_jobs_
         await until(lambda: all(given.count(id) >= 2 for id in ids))
 
 
-async def test_a_backoff_that_answers_a_fraction_is_a_delay(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
-) -> None:
+async def test_backoff_may_return_a_float(conn: emq.Connector, jobs: emq.Jobs, queue: str) -> None:
     await enqueued(jobs, 1)
 
     async def each(job: emq.HeldJob) -> None:
@@ -153,7 +151,7 @@ async def test_a_worker_cancelled_twice_leaves_nothing_running(
     await until(lambda: not left())
 
 
-async def test_stopping_while_the_server_hangs_takes_no_longer_than_its_grace(
+async def test_stop_is_bounded_by_the_grace_period_when_the_server_hangs(
     own_real_server: ServerProcess, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # One job is running, and a claim with a long timeout is in flight to a frozen server.
@@ -198,7 +196,7 @@ class Unspeakable(Exception):
 
 
 @pytest.mark.parametrize("trouble", [Unspeakable(), GeneratorExit()], ids=["no words", "GeneratorExit"])
-async def test_whatever_a_handler_raises_its_job_is_tried_again(
+async def test_unprintable_exception_or_generator_exit_retries_the_job(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, trouble: BaseException
 ) -> None:
     await enqueued(jobs, 1)

@@ -75,7 +75,7 @@ async def test_a_server_that_restarts_does_not_end_the_worker(
             assert (await jobs.counts()).active == 0
 
 
-async def test_an_outage_is_told_once_and_its_end_once(
+async def test_outage_and_recovery_are_each_logged_once(
     proxy: FaultProxy, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     caplog.set_level(logging.INFO, "emq.worker")
@@ -99,7 +99,7 @@ async def test_an_outage_is_told_once_and_its_end_once(
     assert not [record for record in caplog.records if record.exc_info]
 
 
-async def test_a_worker_that_starts_without_its_server_begins_when_it_comes(
+async def test_worker_started_during_an_outage_begins_when_the_server_returns(
     proxy: FaultProxy, behind: emq.Jobs, queue: str
 ) -> None:
     async def handle(job: HeldJob) -> None: ...
@@ -116,7 +116,7 @@ async def test_a_worker_that_starts_without_its_server_begins_when_it_comes(
 
 
 @pytest.mark.parametrize("fault", ["nothing applied", "some applied", "all applied", "not sent"])
-async def test_a_settlement_whose_answer_was_lost_is_sent_again_until_it_is_known(
+async def test_completion_with_a_lost_reply_is_resent_until_confirmed(
     proxy: FaultProxy, behind: emq.Jobs, queue: str, fault: str
 ) -> None:
     # The fault strikes while the batch is being settled, which takes three script calls.
@@ -145,7 +145,7 @@ async def test_a_settlement_whose_answer_was_lost_is_sent_again_until_it_is_know
     assert proxy.counts.cuts == (0 if fault == "not sent" else 1)
 
 
-async def test_a_retry_whose_answer_was_lost_is_not_done_twice(
+async def test_retry_with_a_lost_reply_is_applied_once(
     proxy: FaultProxy, behind: emq.Jobs, queue: str
 ) -> None:
     await enqueued(behind, 3)
@@ -162,7 +162,7 @@ async def test_a_retry_whose_answer_was_lost_is_not_done_twice(
     assert await behind.counts() == Counts(0, 0, 3, 0)
 
 
-async def test_a_claim_whose_reply_was_lost_is_not_repeated_blindly(
+async def test_claim_after_a_lost_reply_asks_for_only_one_job(
     proxy: FaultProxy, behind: emq.Jobs, queue: str
 ) -> None:
     ids = await enqueued(behind, 12)
@@ -185,7 +185,9 @@ async def test_a_claim_whose_reply_was_lost_is_not_repeated_blindly(
     assert worker.stats.reaped == 6
 
 
-async def test_a_line_that_goes_silent_is_given_up(proxy: FaultProxy, behind: emq.Jobs, queue: str) -> None:
+async def test_worker_replaces_an_unresponsive_connection(
+    proxy: FaultProxy, behind: emq.Jobs, queue: str
+) -> None:
     async def handle(job: HeldJob) -> None: ...
 
     conn = await emq.connect(proxy.url + "&socket_timeout=1")
@@ -201,9 +203,7 @@ async def test_a_line_that_goes_silent_is_given_up(proxy: FaultProxy, behind: em
 
 
 @pytest.mark.usefixtures("starts_processes")
-async def test_a_server_that_stands_still_for_longer_than_a_lease_loses_no_job(
-    short_folder: Path, queue: str
-) -> None:
+async def test_server_frozen_for_longer_than_a_lease_loses_no_job(short_folder: Path, queue: str) -> None:
     server = ServerProcess(Kind.VALKEY, short_folder).start()
     given: list[HeldJob] = []
 
@@ -253,7 +253,7 @@ async def test_a_killed_workers_batch_is_finished_by_another(
 
 
 @pytest.mark.usefixtures("starts_processes")
-async def test_a_worker_frozen_past_its_lease_settles_nothing_of_what_another_took(
+async def test_worker_frozen_past_its_lease_does_not_settle_reclaimed_jobs(
     valkey_url: str, queue: str, tmp_path: Path
 ) -> None:
     async with await emq.connect(valkey_url) as conn:

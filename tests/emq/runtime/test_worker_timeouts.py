@@ -27,7 +27,7 @@ async def hang() -> None:
     await asyncio.Event().wait()
 
 
-async def test_a_handler_that_hangs_is_cancelled_and_its_job_tried_again(
+async def test_hung_handler_is_cancelled_and_its_job_retried(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     (id,) = await enqueued(jobs, 1)
@@ -45,7 +45,7 @@ async def test_a_handler_that_hangs_is_cancelled_and_its_job_tried_again(
     assert "await asyncio.Event().wait()" in caplog.text
 
 
-async def test_a_job_that_always_hangs_dies_and_its_letter_shows_where(
+async def test_job_that_always_hangs_is_dead_lettered_with_a_traceback(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     (id,) = await enqueued(jobs, 1)
@@ -64,7 +64,7 @@ async def test_a_job_that_always_hangs_dies_and_its_letter_shows_where(
     assert "in hang\n    await asyncio.Event().wait()" in letter.traceback
 
 
-async def test_a_handler_that_ignores_its_cancellation_keeps_neither_its_job_nor_its_place(
+async def test_handler_that_ignores_cancellation_loses_its_job_and_its_slot(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     first, second = await enqueued(jobs, 2)
@@ -95,7 +95,7 @@ async def test_a_handler_that_ignores_its_cancellation_keeps_neither_its_job_nor
     assert (worker.stats.completed, worker.stats.retried, worker.stats.held) == (2, 1, 0)
 
 
-async def test_a_deaf_handler_whose_lease_is_lost_gives_its_place_free(
+async def test_handler_that_ignores_cancellation_frees_its_slot_when_its_lease_is_lost(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     lost, next = await enqueued(jobs, 2)
@@ -124,7 +124,7 @@ async def test_a_deaf_handler_whose_lease_is_lost_gives_its_place_free(
         ended.set()
 
 
-async def test_what_a_handler_answers_when_its_time_is_up_is_not_believed(
+async def test_result_returned_after_a_timeout_is_ignored(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     await enqueued(jobs, 1)
@@ -143,7 +143,7 @@ async def test_what_a_handler_answers_when_its_time_is_up_is_not_believed(
     assert worker.stats.retried == 1
 
 
-async def test_a_function_says_how_long_each_job_may_take(
+async def test_timeout_can_be_a_function_of_the_claim(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     # The payload is the timeout: two valid ones, none, and an invalid one.
@@ -168,7 +168,7 @@ async def test_a_function_says_how_long_each_job_may_take(
     assert f"timeout_ms failed for {ids[3]}" in caplog.text
 
 
-async def test_a_batch_may_take_as_long_as_any_of_its_jobs(
+async def test_batch_timeout_is_the_longest_of_its_jobs(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     await jobs.enqueue_many([(emq.mint("JOB"), "20"), (emq.mint("JOB"), "60")])
@@ -186,7 +186,7 @@ async def test_a_batch_may_take_as_long_as_any_of_its_jobs(
 
 @pytest.mark.usefixtures("starts_processes")
 @pytest.mark.parametrize("trouble", ["hangs", "blocks"])
-async def test_another_process_has_the_job_of_a_handler_that_hangs_or_blocks_its_loop(
+async def test_another_process_takes_over_the_job_of_a_hung_or_blocked_handler(
     valkey_url: str, conn: emq.Connector, jobs: emq.Jobs, queue: str, tmp_path: Path, trouble: str
 ) -> None:
     (id,) = await enqueued(jobs, 1)
@@ -217,7 +217,7 @@ async def test_another_process_has_the_job_of_a_handler_that_hangs_or_blocks_its
 
 
 @pytest.mark.usefixtures("starts_processes")
-async def test_without_a_timeout_a_blocked_loop_has_its_jobs_for_three_leases(
+async def test_blocked_loop_without_a_timeout_fails_its_jobs_after_three_leases(
     valkey_url: str, conn: emq.Connector, jobs: emq.Jobs, queue: str, tmp_path: Path
 ) -> None:
     (id,) = await enqueued(jobs, 1)
@@ -235,7 +235,7 @@ async def test_without_a_timeout_a_blocked_loop_has_its_jobs_for_three_leases(
     assert "time.sleep(seconds)" in letter.traceback
 
 
-async def test_a_loop_that_is_blocked_for_a_lease_is_told_and_keeps_its_jobs(
+async def test_loop_blocked_for_one_lease_is_logged_and_keeps_its_jobs(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     await enqueued(jobs, 1)

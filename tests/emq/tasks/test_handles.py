@@ -121,7 +121,7 @@ def test_invalid_options_are_refused(options: dict[str, Any], message: str) -> N
         add.using(**options)
 
 
-def test_a_forgotten_queue_is_named() -> None:
+def test_enqueue_without_a_queue_raises_a_clear_error() -> None:
     with pytest.raises(MalformedArgument, match="first argument must be a queue"):
         add.enqueue(1, 2)
 

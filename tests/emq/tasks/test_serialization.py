@@ -240,7 +240,7 @@ def test_a_value_that_contains_itself_is_refused() -> None:
         echo(list).payload(endless)
 
 
-def test_a_payload_of_release_2272a5b_still_decodes() -> None:
+def test_payload_of_version_0_1_0_still_decodes() -> None:
     """The expected text was written by version 0.1.0."""
     kind = tuple[Page, bytes, timedelta, Decimal, frozenset[int]]
     value = (

@@ -215,7 +215,7 @@ def test_a_missing_result_is_not_mistaken_for_a_value() -> None:
         '{"task":"a","arguments":{}}x',
     ],
 )
-async def test_a_payload_that_is_no_task_call_is_a_dead_letter(payload: str | bytes) -> None:
+async def test_payload_that_is_not_a_task_call_is_dead_lettered(payload: str | bytes) -> None:
     with pytest.raises(emq.Dead, match="must be a task call"):
         await emq.tasks(send_letter)(held_job(payload))
 
