@@ -221,6 +221,6 @@ class NoServer(EmqError):
     """No server program could be found or started for the embedded queue."""
 
 
-# Names from release 80f80da.
+# Names from early 0.1.0.
 Kind = WrongKind
 Portable = Picklable

@@ -6,7 +6,7 @@ import logging
 import re
 
 RECORD_CHARS = 100_000
-"""The message of a log record, and its traceback."""
+"""The maximum length of a log record's message, and of its traceback."""
 
 # Control characters except tab and newline, text direction controls, and surrogates, which cannot be encoded.
 _UNSAFE = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ud800-\udfff]")

@@ -301,7 +301,7 @@ class Minter:
             self.chosen = True
             self._move(node)
             self._expires_at = until
-            self._own(_NEVER if until == math.inf else -_NEVER)  # the latter has `_turn` check every id
+            self._own(_NEVER if until == math.inf else -_NEVER)  # with an expiry, check it for every id
 
     def lease(self, node: int, until_ms: int) -> None:
         """Use the node id ``node``, which is leased until ``until_ms`` (Unix milliseconds)."""
@@ -377,11 +377,11 @@ class Minter:
         return turn if turn > self._last else self._last + 1
 
     def _own(self, until: int, first: int = 0) -> None:
-        """Begin each millisecond at ``first``, far below its upper half."""
+        """Assume sole use of the node id until ``until``, and start each millisecond at sequence number ``first``."""
         self._start, self._alone_until = _EPOCH - first, until
 
     def _share(self) -> None:
-        """Begin each millisecond somewhere in its upper half from now on."""
+        """Assume a shared node id, and start each millisecond at a random sequence number in the upper half."""
         first = _UPPER_HALF + secrets.randbelow(_UPPER_HALF)
         self._start, self._alone_until = _EPOCH - first, _NEVER
 

@@ -17,7 +17,7 @@ from .limits import QUEUE_CHARS
 from .scripts import Script as Script  # an import path of earlier releases
 
 SHARED_BASE = "{emq}:"
-"""What the keys begin with that belong to no queue; all are in one slot."""
+"""The prefix of the keys that belong to no queue. All of them are in one slot."""
 
 NODE_KEYS = (SHARED_BASE + "node:", SHARED_BASE)
 """The KEYS of lua/lease_node.lua."""
@@ -31,7 +31,7 @@ _queue_name = re.compile(_QUEUE_NAME).fullmatch
 _queue_key = re.compile(rb"emq:\{(%b)\}:" % _QUEUE_NAME.encode()).match
 
 OF_QUEUES = "emq:{*}:[^j]*"
-"""Matches keys of all queues but those of single jobs, of which there are too many to look at."""
+"""Matches the keys of all queues, except the per-job keys, which are too numerous to return."""
 
 
 class Keyspace:
@@ -58,8 +58,8 @@ class Keyspace:
         self.queue: str = queue
         base = f"emq:{{{queue}}}:"
         self.base: str = base
-        self.row: str = base + "job:"  # of an id that passed the gate
-        self.lanes: str = base + "g:"  # of a group that passed it, and LANE_END
+        self.row: str = base + "job:"  # a prefix; append an id that `gate` has validated
+        self.lanes: str = base + "g:"  # a prefix; append a validated group and LANE_END
         self.pending: str = base + "pending"
         self.active: str = base + "active"
         self.schedule: str = base + "schedule"

@@ -73,7 +73,7 @@ _process = _Process()
 
 def _this_process() -> _Process:
     global _process
-    if _process.pid != os.getpid():  # it was forked since
+    if _process.pid != os.getpid():  # this is a forked child
         _process = _Process()
     return _process
 

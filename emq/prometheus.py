@@ -90,7 +90,7 @@ def registry(ask: Callable[[], Iterable[Metric]]) -> CollectorRegistry:
 
 
 class _Asking(Collector):
-    """Calls a function for the metrics at each scrape."""
+    """A collector that calls a function for the metrics at each scrape."""
 
     def __init__(self, ask: Callable[[], Iterable[Metric]]) -> None:
         self._ask = ask

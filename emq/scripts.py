@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 TWINS = {"extend_lock": "EMQ.EXTEND", "extend_locks": "EMQ.EXTENDS"}
-"""Scripts that native/emq.c also offers as commands: the same keys, the same arguments, the same replies."""
+"""Maps scripts to their equivalents in native/emq.c, which have the same keys, arguments and replies."""
 
 _include = re.compile(r"^ *-- include: ([a-z_]+)$", re.MULTILINE)
 

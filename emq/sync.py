@@ -100,7 +100,7 @@ class Producer:
 
 
 class _Blocking(Generic[Target]):
-    """The blocking form of an async object, which ``side`` finds on a connector."""
+    """The blocking form of an async object, which ``resolve`` gets from a connector."""
 
     def __init__(self, producer: Producer, name: str, side: Callable[[Connector], Target]) -> None:
         self._producer = producer
@@ -121,7 +121,7 @@ class _Blocking(Generic[Target]):
 
 
 class _Verbs(_Blocking[Side], Generic[Side, Item]):
-    """What a queue, its lanes and its flows have in common."""
+    """The methods that a queue, its lanes and its flows share."""
 
     def send_until_landed(self, items: Iterable[Item], *, within_s: float | None = None) -> list[Verdict]:
         """Enqueue a batch with `emq.send_until_landed`. The initial connection is also retried."""

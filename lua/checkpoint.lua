@@ -7,8 +7,8 @@ KEYS   1 active   zset    job id -> lease deadline, server ms
 ARGV   1 id       string
        2 token    int     the fencing token of the claim
        3 lease    int     ms from now
-       4 data     bytes   kept as checkpoint, in place of the last one
-REPLY  1                  kept, and the lease now ends at now + lease
+       4 data     bytes   replaces the previous checkpoint
+REPLY  1                  stored, and the lease now ends at now + lease
        0                  no row
        EMQSTALE           a later claim holds it
        EMQIDLE            the job is not in flight: reaped, scheduled or dead

@@ -14,17 +14,17 @@ ARGV   1 lease      int     ms from now
        3 source     string  'pending', 'lanes', 'turn', 'lanes+pending' or 'pending+lanes'
        4 review     int     1 if the caller runs suspects alone, so that expired leases can be excused; else 0
 BUILT  job:<id>     hash    state; attempts, which is the token; the rate limit permits; the review's fields
-       meta         hash    `paused` stops claims; `rate`, and `lane_rates` where a lane has one
+       meta         hash    `paused` stops claims; `rate`, and `lane_rates` if any lane has a rate limit
        g:<group>:pending zset waiting jobs of a lane
        paused       set     paused groups
        groups       set     groups whose lane has jobs
-       glimit       hash    limit of the group
-       gactive      hash    in-flight count of the group
-       gweight      hash    jobs a turn
-       grate        hash    rate of the group
+       glimit       hash    group -> concurrency limit
+       gactive      hash    group -> jobs in flight
+       gweight      hash    group -> jobs per turn
+       grate        hash    group -> rate limit
        taken        string  recent claims, if the queue has a rate limit
-       taken:<group> string the same of a lane
-       resting      zset    lanes that their rates hold back, and until when
+       taken:<group> string the same for a lane
+       resting      zset    rate-limited group -> when it may be served again
        turn         string  the remaining jobs and the group of an interrupted turn
        metrics:dropped hash the count of members without a row
        schedule     zset    delayed jobs
@@ -34,8 +34,8 @@ BUILT  job:<id>     hash    state; attempts, which is the token; the rate limit 
        gordered     hash    ordered group -> the scheduled job that blocks its lane
 REPLY  {{id, payload, attempts, group, uncounted, strikes, excused} ...}  served, lanes first; 3 or 5 fields if the rest are empty
        {}                   paused
-       {ms}                 none served: rates hold jobs back, and let the next through in ms
-       n                    none served after n looks in vain (0: nothing waits; 1000 or more: ask again)
+       {ms}                 none served: a rate limit allows the next job in ms
+       n                    none served after n misses (0: no job is waiting; 1000 or more: call again)
        EMQARG               lease, size or source is malformed
 ]]
 local pending, ring, active, base = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
@@ -63,13 +63,13 @@ end
 if settings.paused then
   return {}
 end
-redis.call('ZCARD', active) -- not a zset: refused before anything is written
--- A server out of memory refuses a first write that could take some; this one cannot, and lets the next through.
+redis.call('ZCARD', active) -- fail on a wrong type before any write
+-- A server that is out of memory rejects a script's first write only if that write can allocate.
 redis.call('PERSIST', active)
 
 -- include: clock
 
-local gate, rates = nil, nil -- of the queue, of its lanes
+local gate, rates = nil, nil -- the rate limits of the queue and of its lanes
 if settings.rate or settings.lane_rates then
   -- include: rate
 
@@ -89,7 +89,7 @@ local served, vain, deadline = {}, 0, digits(now + lease)
 if source == 'pending' or (mixed and redis.call('LLEN', ring) == 0) then
   vain = claim_pending(base, pending, active, deadline, size, served)
 else
-  -- Here and not above: a server makes the functions of a script anew for each call, which a claim of one job notices.
+  -- Included here because a server defines a script's functions on every call, which slows a claim of one job.
   -- include: claim_lanes
 
   local for_lanes = mixed and math.min(size, 100) or size
@@ -109,10 +109,11 @@ else
   end
 end
 
--- Word to the next worker when work is left; when none is left anywhere, tokens say nothing any more, and those of EchoMQ
--- speak of lanes alone. Errors are nobody's business here: what was handed out must be told.
+-- Wake the next worker if jobs remain. Otherwise delete the wake tokens: EchoMQ's always, because they refer only to
+-- lanes, and emq's unless scheduled jobs or signals remain. Errors are ignored, because the claimed jobs must be
+-- reported.
 local flat, lanes = redis.pcall('ZCARD', pending), redis.pcall('LLEN', ring)
-if flat ~= 0 or lanes ~= 0 or (rates and rates.rested) then -- who is parked learns until when
+if flat ~= 0 or lanes ~= 0 or (rates and rates.rested) then -- an idle worker learns when the lane is due
   wake(base)
 elseif redis.pcall('EXISTS', base .. 'schedule', base .. 'flow:outbox') == 0 then
   redis.pcall('DEL', base .. 'wake', base .. 'wake:emq')

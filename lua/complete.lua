@@ -19,8 +19,8 @@ BUILT  job:<id>     hash    the job, or its parent
        parents      zset    parents that wait for their children
        pending      zset    waiting jobs without a lane
        g:<group>:pending zset waiting jobs of a lane
-       gactive      hash    in-flight count of the group
-       glimit       hash    limit of the group
+       gactive      hash    group -> jobs in flight
+       glimit       hash    group -> concurrency limit
        paused       set     paused groups
        ring         list    groups that can be served
        groups       set     groups whose lane has jobs
@@ -31,7 +31,7 @@ BUILT  job:<id>     hash    the job, or its parent
        metrics:completed hash the count of completed jobs
        metrics:failed hash the count of dead-lettered jobs
        schedule     zset    delayed jobs
-REPLY  {settlement ...}     one for each pair, in input order; a server's own error on one is its settlement
+REPLY  {settlement ...}     one for each pair, in input order; a server error on a pair is its settlement
        1                    completed
        0                    no job: no row, or it was completed
        EMQARG               remember is malformed; nothing was written
@@ -50,15 +50,15 @@ if not whole(remember) then
   return redis.error_reply('EMQARG remember must be a whole number of ms')
 end
 
--- Asked for all at once: a job that an earlier pair has settled has no row any more, and that is asked first.
+-- Read all leases with one command. If an id is repeated its entry may be stale, but `check` finds the row gone first.
 local ids = {}
 for at = 2, #ARGV, 2 do
   ids[#ids + 1] = ARGV[at]
 end
-local leases = redis.pcall('ZMSCORE', active, unpack(ids)) -- an error has no places
+local leases = redis.pcall('ZMSCORE', active, unpack(ids)) -- an error reply has no indexed entries
 
--- The reply for a pair whose job is not completed; false where it is, where the job is, its group, whether it has a parent,
--- whether it may be one or have a natural key (such jobs have `spent` from the beginning), and what came of the work.
+-- Return the reply for a job that cannot be completed. Otherwise return false, followed by its place, its group, its
+-- parent, its `spent` field and its result. Parents and jobs with a natural key have `spent` from the start.
 local function check(at)
   local id, token, result = ids[at], ARGV[at * 2 + 1], nil
   local job = redis.call('HMGET', base .. 'job:' .. id, 'attempts', 'group', 'parent', 'spent')
@@ -79,8 +79,8 @@ local function check(at)
   return false, place, group, job[3], job[4], result
 end
 
--- What the queue remembers of completed jobs, whose rows are gone. The first row is written and the others are copied from
--- it, time to live and all: that takes a third of the time.
+-- Write the `completed` markers for deleted rows. Copying the first, with its time to live, takes a third of the time
+-- of writing each.
 local function note_completed(rows)
   if note_end(rows[1], 'completed', remember) then
     for at = 2, #rows do
@@ -103,8 +103,8 @@ local function tell_parent_of(id, result)
   signal_parent(base, id, 'done', result or id)
 end
 
--- A job that its holder is done with leaves the queue. The row first: a step that is refused half-way leaves a member
--- without a row, which is dropped where it is met.
+-- Remove a completed job from the queue. The row goes first: if a missing permission stops the script, that leaves a
+-- member without a row, which is dropped when it is found.
 local function finish(id, group, place, may_have_more, result)
   local row, dedup = base .. 'job:' .. id, nil
   if may_have_more then
@@ -130,7 +130,8 @@ local function finish(id, group, place, may_have_more, result)
   end
 end
 
--- The books of groups that had so many jobs in flight: read together and written together.
+-- Update the in-flight counts and the ring for several groups at once. `completed_by_group` has each group's number of
+-- completed jobs.
 local function keep_all_books(flown)
   local groups, lanes, ended, left = {}, {}, {}, {}
   for group in pairs(flown) do
@@ -157,7 +158,7 @@ local function keep_all_books(flown)
     redis.pcall('HDEL', base .. 'gactive', unpack(ended))
   end
   if redis.pcall('EXISTS', unpack(lanes)) == 0 then
-    return -- nothing waits that could be served now, as with most bursts
+    return -- the usual case: all of these lanes are empty
   end
   local limits = redis.pcall('HMGET', base .. 'glimit', unpack(groups))
   for at = 1, #groups do
@@ -182,8 +183,8 @@ local function write_all(jobs, groups)
   keep_all_books(flown)
 end
 
--- Finish jobs that are in flight, with the groups that they have, or false: all rows, then all leases, then the books of
--- each group once. Where that is refused, each is finished on its own; returns the errors of those that are not.
+-- Finish several active jobs together: all rows, then all leases, then each group's counters. `groups` has false for a
+-- job without one. If that fails, finish each job separately. Return the errors by index.
 local function finish_all(jobs, groups)
   local failed, whole = {}, pcall(write_all, jobs, groups)
   for at = 1, whole and 0 or #jobs do
@@ -194,7 +195,7 @@ local function finish_all(jobs, groups)
 end
 
 local completed, failed = 0, {}
-local places, flying, groups, planned = {}, {}, {}, {} -- of the pairs that are to be written together
+local places, flying, groups, planned = {}, {}, {}, {} -- the jobs to finish together
 
 local function write()
   if #flying > 0 then

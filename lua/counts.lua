@@ -3,7 +3,7 @@ counts: return a snapshot of the number of jobs in each state.
 
 KEYS   1 pending    zset    waiting jobs without a lane
        2 active     zset    jobs in flight
-       3 schedule   zset    jobs that wait for their time
+       3 schedule   zset    scheduled jobs
        4 dead       zset    dead jobs
        5 base       string  emq:{q}:
 ARGV   1 limit      int     count the jobs of at most this many lanes, 1 to 1000
@@ -17,7 +17,7 @@ BUILT  ring         list    groups whose lane can be served
        metrics:failed hash the count
        metrics:dropped hash the count
        parents      zset    parents that wait for their children
-REPLY  {pending, active, scheduled, dead, completed, failed, dropped, in_lanes, parents}  in_lanes is -1 with more lanes
+REPLY  {pending, active, scheduled, dead, completed, failed, dropped, in_lanes, parents}  in_lanes is -1 beyond limit
        EMQARG               limit is malformed
 ]]
 local pending, active, schedule, dead, base = KEYS[1], KEYS[2], KEYS[3], KEYS[4], KEYS[5]
@@ -29,7 +29,7 @@ limit = positive(limit)
 if not limit or limit > 1000 then
   return redis.error_reply('EMQARG a limit must be a whole number from 1 to 1000')
 end
--- Whose lane may have jobs: all that are listed anywhere, since one of the lists may have lost some.
+-- Count every group that any of these keys lists, because a group may be missing from one of them.
 local lists = {
   { 'LLEN', 'LRANGE', base .. 'ring', 0, -1 },
   { 'SCARD', 'SMEMBERS', base .. 'groups' },

@@ -6,10 +6,10 @@ dead_purge: delete the dead letters that died before a given time. Each follows 
 KEYS   1 dead       zset    dead jobs, all at score 0
        2 base       string  emq:{q}:
 ARGV   1 before     int     unix ms
-       2 first      string  the eleven base62 digits of the first id minted then
-       3 after      string  go on after this id; '' at the beginning
+       2 first      string  the eleven base62 digits of the lowest id of that time
+       3 after      string  continue after this id; '' at the beginning
        4 limit      int     how many to examine, 1 to 1000
-BUILT  job:<id>     hash    dead_at, which is its last holder's where `spent` is `attempts`; and the parent
+BUILT  job:<id>     hash    the job, whose dead_at is valid if `spent` equals `attempts`; and its parent
        job:<id>:logs list its log
        job:<id>:dependencies string how many children a parent still waits for
        job:<id>:processed hash completed child -> its result
@@ -21,8 +21,8 @@ BUILT  job:<id>     hash    dead_at, which is its last holder's where `spent` is
        pending      zset    waiting jobs without a lane
        metrics:failed hash the count of dead-lettered jobs
        g:<group>:pending zset waiting jobs of a lane
-       gactive      hash    in-flight count of the group
-       glimit       hash    limit of the group
+       gactive      hash    group -> jobs in flight
+       glimit       hash    group -> concurrency limit
        paused       set     paused groups
        ring         list    groups that can be served
        groups       set     groups whose lane has jobs

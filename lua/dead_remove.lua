@@ -17,14 +17,14 @@ BUILT  job:<id>     hash    its parent
        pending      zset    waiting jobs without a lane
        metrics:failed hash the count of dead-lettered jobs
        g:<group>:pending zset waiting jobs of a lane
-       gactive      hash    in-flight count of the group
-       glimit       hash    limit of the group
+       gactive      hash    group -> jobs in flight
+       glimit       hash    group -> concurrency limit
        paused       set     paused groups
        ring         list    groups that can be served
        groups       set     groups whose lane has jobs
        wake:emq     list    one token if a worker has something to do
        wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
-REPLY  1                    gone
+REPLY  1                    deleted
        0                    no row
        EMQSTATE             it is not dead
 ]]

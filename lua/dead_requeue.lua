@@ -8,19 +8,19 @@ KEYS   1 dead       zset    dead jobs, all at score 0
        3 base       string  emq:{q}:
 ARGV   1 id         string
 BUILT  job:<id>:dependencies string how many children it still waits for
-       job:<id>:failed hash child -> why it died: forgotten, so that it may die once more
+       job:<id>:failed hash child -> its reason; deleted, so that the child can fail the job again
        parents      zset    parents that wait for their children
-       pending      zset    where it waits without a group
-       g:<group>:pending zset where it waits with one
-       gactive      hash    in-flight count of the group
-       glimit       hash    limit of the group
+       pending      zset    its destination if it has no group
+       g:<group>:pending zset its destination if it has one
+       gactive      hash    group -> jobs in flight
+       glimit       hash    group -> concurrency limit
        paused       set     paused groups
        ring         list    groups that can be served
        groups       set     groups whose lane has jobs
-       wake:emq     list    one token when something became ready
+       wake:emq     list    one token if a job became ready
        wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
-       de:<dedup>   string  its natural key, which it has again if that is free
-REPLY  1                    it waits
+       de:<dedup>   string  its natural key, which it takes again if that is free
+REPLY  1                    requeued
        0                    no row
        EMQSTATE             it is not dead
        EMQFLOW              it lost a required child, or its flow was cancelled
@@ -45,10 +45,10 @@ if job[4] then
 end
 group = group and branded(group) and group
 local waits_in = group and base .. 'g:' .. group .. ':pending' or base .. 'pending'
-local was_empty = redis.call('ZCARD', waits_in) == 0 -- not a zset: refused before anything is written
+local was_empty = redis.call('ZCARD', waits_in) == 0 -- fail on a wrong type before any write
 local in_flight = group and in_flight_of(base, group)
 
--- A server out of memory refuses a first write that could take some; this one cannot, and lets the next through.
+-- A server that is out of memory rejects a script's first write only if that write can allocate.
 redis.call('PERSIST', dead)
 if (children_left(base, id) or 0) > 0 then
   redis.call('ZADD', base .. 'parents', 0, id)
@@ -58,7 +58,8 @@ if (children_left(base, id) or 0) > 0 then
   redis.call('ZREM', dead, id)
   return 1
 end
--- The rota first, the set it leaves last: refused half-way, by a missing permission, no job is in no set.
+-- Update the ring first and leave the old set last. If a missing permission stops the script, every job is then still
+-- in a set, and no lane with jobs is missing from the ring.
 if group then
   ring_back(base, group, in_flight, was_empty)
 else

@@ -10,15 +10,15 @@ ARGV   1 id         string
        3 delay      int     ms from now, 0 or more
 BUILT  pending      zset    waiting jobs without a lane
        g:<group>:pending zset waiting jobs of a lane
-       gactive      hash    in-flight count of the group
-       glimit       hash    limit of the group
+       gactive      hash    group -> jobs in flight
+       glimit       hash    group -> concurrency limit
        paused       set     paused groups
        ring         list    groups that can be served
        groups       set     groups whose lane has jobs
        wake:emq     list    one token if a worker has something to do
        wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
        gordered     hash    ordered group -> the scheduled job that blocks its lane
-REPLY  1                    the job waits for its time
+REPLY  1                    the job is scheduled
        0                    no row
        EMQSTALE             a later claim holds it, or it is neither in flight nor waiting
        EMQARG               delay is malformed
@@ -48,11 +48,11 @@ local place = place_of(base, id, group)
 if not place then
   return redis.error_reply('EMQSTALE the job is neither in flight nor waiting')
 end
-redis.call('ZCARD', schedule) -- not a zset: refused before anything is written
+redis.call('ZCARD', schedule) -- fail on a wrong type before any write
 
 -- include: clock
 
--- A server out of memory refuses a first write that could take some; this one cannot, and lets the next through.
+-- A server that is out of memory rejects a script's first write only if that write can allocate.
 redis.call('PERSIST', row)
 block_lane(base, group, id)
 local passed = digits((whole(uncounted) or 0) + 1)

@@ -4,7 +4,7 @@ drain: delete the jobs that wait in one set, with their logs. Children of flows 
 KEYS   1 source     zset    pending, schedule or a lane
        2 base       string  emq:{q}:
 ARGV   1 group      string  the group of the lane, or ''
-       2 skip       int     members to leave aside, 0 or more
+       2 skip       int     members to skip, 0 or more
        3 limit      int     at most this many, 1 to 1000
 BUILT  job:<id>     hash    the job
        job:<id>:logs list its log
@@ -19,8 +19,8 @@ BUILT  job:<id>     hash    the job
        schedule     zset    delayed jobs
        wake:emq     list    one token if a worker has something to do
        g:<group>:pending zset waiting jobs of a lane
-       gactive      hash    in-flight count of the group
-       glimit       hash    limit of the group
+       gactive      hash    group -> jobs in flight
+       glimit       hash    group -> concurrency limit
        gordered     hash    ordered group -> the scheduled job that blocks its lane
        paused       set     paused groups
        wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
@@ -41,7 +41,7 @@ if not skip or not limit or limit > 1000 then
   return redis.error_reply('EMQARG skip must be a whole number, and limit one from 1 to 1000')
 end
 if group ~= '' then
-  redis.call('LLEN', base .. 'ring') -- not a list: refused before anything is written
+  redis.call('LLEN', base .. 'ring') -- fail on a wrong type before any write
 end
 
 local members = redis.call('ZRANGE', source, digits(skip), digits(skip + limit - 1))

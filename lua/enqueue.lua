@@ -7,10 +7,10 @@ KEYS   1 pending  zset    waiting jobs, all at score 0
        2 base     string  emq:{q}:
 ARGV   1.. id, payload    pairs: a JOB id, and bytes
 BUILT  job:<id>   hash    the job
-       wake:emq   list    one token when nothing waited before
-REPLY  {verdict ...}      one for each pair, in input order; a server's own error on one is its verdict
-       1                  the job waits
-       0                  the row exists, in whatever state; nothing was written
+       wake:emq   list    one token if no job was waiting
+REPLY  {verdict ...}      one for each pair, in input order; a server error on an item is its verdict
+       1                  enqueued
+       0                  the job already exists, in any state; nothing was written
        EMQKIND            the id is not JOB-namespaced
 ]]
 local pending, base = KEYS[1], KEYS[2]
@@ -26,8 +26,7 @@ for at = 1, count do
   local id = words[2 * at - 1]
   rows[at] = base .. 'job:' .. id
 end
--- Where none of them has a row, one gets a row in this call alone: when it is in it twice, and that shows when it is
--- admitted.
+-- If no job exists yet, the only possible duplicate is an id that is repeated in this call, which `admit` detects.
 local unknown = none_known(rows)
 
 local function enqueue(at)

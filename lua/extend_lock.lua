@@ -12,7 +12,7 @@ REPLY  1                  the lease now ends at now + lease
        -1                 no row
        EMQSTALE           a later claim holds it
        EMQIDLE            the job is not in flight: reaped, scheduled or dead
-       EMQARG             lease is malformed, or row is not the id's row beside active
+       EMQARG             lease is malformed, or row is not this id's row in the queue of active
 ]]
 local active, row = KEYS[1], KEYS[2]
 local id, token, lease = ARGV[1], ARGV[2], ARGV[3]
@@ -43,7 +43,7 @@ end
 
 -- include: clock
 
--- A server out of memory refuses a first write that could take some; this one cannot, and lets the next through.
+-- A server that is out of memory rejects a script's first write only if that write can allocate.
 refused = trouble(redis.pcall('PERSIST', active))
   or trouble(redis.pcall('ZADD', active, digits(now + lease), id))
 if refused then

@@ -59,7 +59,7 @@ for from = 2, #ARGV, 2 * SLICE do
     end
   end
 end
--- A server out of memory refuses a first write that could take some; this one cannot, and lets the next through.
+-- A server that is out of memory rejects a script's first write only if that write can allocate.
 local refused = size > 0 and trouble(ask('PERSIST', active))
 for from = 1, size, 2 * SLICE do
   refused = refused or trouble(ask('ZADD', active, unpack(live, from, math.min(from + 2 * SLICE - 1, size))))

@@ -19,8 +19,8 @@ BUILT  job:<id>     hash    the child, or one of its descendants
        active       zset    jobs in flight
        schedule     zset    delayed jobs
        dead         zset    dead letters
-       gactive      hash    in-flight count of the group
-       glimit       hash    limit of the group
+       gactive      hash    group -> jobs in flight
+       glimit       hash    group -> concurrency limit
        paused       set     paused groups
        ring         list    groups that can be served
        groups       set     groups whose lane has jobs

@@ -3,7 +3,7 @@ flow_deliver: apply signals from children in other queues to their parents. A re
 
 KEYS   1 pending    zset    where a parent waits once its children have finished
        2 base       string  emq:{q}:
-ARGV   1.. parent, child, policy, words    '' and the result of a child that is done; 'fp' or 'id' and why it died
+ARGV   1.. parent, child, policy, text    '' and the result of a completed child, or 'fp' or 'id' and why it failed
 BUILT  job:<id>     hash    the parent
        job:<id>:dependencies string how many children a parent still waits for
        job:<id>:processed hash completed child -> its result
@@ -15,14 +15,14 @@ BUILT  job:<id>     hash    the parent
        dead         zset    dead letters
        metrics:failed hash the count of dead-lettered jobs
        g:<group>:pending zset waiting jobs of a lane
-       gactive      hash    in-flight count of the group
-       glimit       hash    limit of the group
+       gactive      hash    group -> jobs in flight
+       glimit       hash    group -> concurrency limit
        paused       set     paused groups
        ring         list    groups that can be served
        groups       set     groups whose lane has jobs
        wake:emq     list    one token if a worker has something to do
        wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
-REPLY  {verdict ...}        one for each, in input order; a server's own error on one is its verdict
+REPLY  {verdict ...}        one for each signal, in input order; a server error on an item is its verdict
        1                    applied, or no longer needed
 ]]
 local pending, base = KEYS[1], KEYS[2]

@@ -18,8 +18,8 @@ BUILT  job:<id>     hash    the job
        dead         zset    dead letters
        metrics:failed hash the count of dead-lettered jobs
        g:<group>:pending zset waiting jobs of a lane
-       gactive      hash    in-flight count of the group
-       glimit       hash    limit of the group
+       gactive      hash    group -> jobs in flight
+       glimit       hash    group -> concurrency limit
        paused       set     paused groups
        ring         list    groups that can be served
        groups       set     groups whose lane has jobs
@@ -47,7 +47,7 @@ for at = 1, #ARGV, 7 do
   end
 end
 
--- See whether a job is there, or has ended and is remembered. False when it is no such part of this flow.
+-- Record whether a job exists, or has ended and left a marker. Return false if the id belongs to a different job.
 local function look(job, row)
   local id = job.id
   local found = redis.call('HMGET', row, 'payload', 'state', 'parent', 'result')
@@ -69,7 +69,7 @@ end
 
 -- include: clock
 
--- What others left of a row is no part of a new job.
+-- Write the row of a new job, after deleting any partial row that another client left.
 local function write_row(job, state)
   local id = job.id
   local row = base .. 'job:' .. id
@@ -95,7 +95,7 @@ local function write_row(job, state)
   end
 end
 
--- A parent is held. `spent` lets whoever completes it look for what it has beside its row.
+-- Add a parent that waits for its children. `spent` tells complete.lua to delete its other keys too.
 local function hold(job)
   local id = job.id
   redis.call('SET', base .. 'job:' .. id .. ':dependencies', job.children)
@@ -122,7 +122,7 @@ local function tell_end(job)
   tell_parent(base, job.parent, 'died', tell(base, queue, job.parent, job.id, policy, words, now), now)
 end
 
-local over, new, some_wait = {}, {}, false -- by id: jobs that have ended, and their children; jobs added now
+local over, new, some_wait = {}, {}, false -- by id: ended jobs and their descendants; jobs added now
 for at = 1, #jobs do
   local job = jobs[at]
   local id, parent = job.id, job.parent

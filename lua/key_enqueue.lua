@@ -11,22 +11,22 @@ KEYS   1 row       hash    the job
 ARGV   1 id        string  JOB id
        2 payload   bytes
        3 dedup     string  the key
-       4 ttl       int     ms that the job has the key, whatever becomes of it; 0: until it has ended
+       4 ttl       int     ms that the job holds the key, even after it ends; 0: until it ends
        5 quiet     int     debounce: the last job wins, and is due after this many ms without another; '': the first wins
        6 remember  int     ms that a debounced id stays taken after passing on its payload; 0: it is free at once
-       7 group     string  the lane that it waits in, '' without one
+       7 group     string  its lane, or ''
 BUILT  de:<dedup>  string  the job that has the key
        job:<id>    hash    that job
        g:<group>:pending zset the lane
-       gactive    hash    in-flight count of the group
-       glimit     hash    limit of the group
+       gactive    hash    group -> jobs in flight
+       glimit     hash    group -> concurrency limit
        paused     set     paused groups
        ring       list    groups that can be served
        groups     set     groups whose lane has jobs
-       wake:emq   list    one token when nothing waited before, or the job is due before all others
+       wake:emq   list    one token if no job was waiting, or this one is due first
        wake       list    the same for EchoMQ's consumers, for each lane that enters the ring
 REPLY  {1, id}             the job is new, and has the key
-       {0, id}             nothing is new; that job has the key, and the new payload if the last wins
+       {0, id}             no job was added; that job has the key, and the new payload if debounced
        EMQKIND             the id is not JOB-namespaced
        EMQARG              a number is malformed
 ]]
@@ -52,8 +52,9 @@ end
 
 -- include: clock
 
--- Where the job that has the key is: 'waits'; 'works', also if its lease has lapsed and its holder may still settle it;
--- nil when it has ended. Whoever ended it may know nothing of keys.
+-- Return 'waiting' or 'running' for the job that holds the key, or nil if it has ended; another client may have ended
+-- it without releasing the key. A job whose lease has expired counts as running, because its worker may still settle
+-- it.
 local function place_of_holder(id)
   local job = branded(id) and redis.call('HMGET', base .. 'job:' .. id, 'payload', 'state', 'attempts', 'spent') or {}
   if not job[1] or job[2] == 'dead' then
@@ -69,7 +70,7 @@ local function note_due(row)
   end
 end
 
--- What an earlier attempt has kept belongs to the old payload.
+-- Replace a waiting job's payload and due time. Its checkpoint belongs to the old payload, so it is deleted.
 local function replace(id)
   redis.call('HSET', base .. 'job:' .. id, 'payload', payload)
   redis.call('HDEL', base .. 'job:' .. id, 'checkpoint', 'due')
@@ -93,7 +94,7 @@ if not last_wins and holder and (place or redis.call('PTTL', base .. 'de:' .. de
   return { 0, holder }
 end
 
--- The key first: one that names a job without a row is free.
+-- Set the key first. If the script stops after that, the key names a job without a row, and so counts as free.
 redis.call('SET', base .. 'de:' .. dedup, id)
 if ttl ~= '0' then
   redis.call('PEXPIRE', base .. 'de:' .. dedup, ttl)
@@ -116,6 +117,6 @@ end
 if group ~= '' then
   redis.call('HSET', row, 'group', group)
 end
--- `spent` lets whoever completes the job look for its key.
+-- `spent` tells complete.lua to release the key.
 redis.call('HSET', row, 'dedup', dedup, 'spent', '0')
 return { 1, id }

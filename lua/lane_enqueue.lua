@@ -8,15 +8,15 @@ KEYS   1 ring     list    groups that can be served
 ARGV   1.. group, id, payload  triples: a branded id, a JOB id, and bytes
 BUILT  job:<id>   hash    the job
        g:<group>:pending zset the lane
-       gactive    hash    in-flight count of the group
-       glimit     hash    limit of the group
+       gactive    hash    group -> jobs in flight
+       glimit     hash    group -> concurrency limit
        groups     set     groups whose lane has jobs
        paused     set     paused groups
        wake:emq   list    one token when a lane enters the ring
        wake       list    the same for EchoMQ's consumers, for each lane that enters the ring
-REPLY  {verdict ...}      one for each triple, in input order; a server's own error on one is its verdict
-       1                  the job waits
-       0                  the row exists, in whatever state; nothing was written
+REPLY  {verdict ...}      one for each triple, in input order; a server error on an item is its verdict
+       1                  enqueued
+       0                  the job already exists, in any state; nothing was written
        EMQKIND            the id is not JOB-namespaced
 ]]
 local ring, base = KEYS[1], KEYS[2]
@@ -31,7 +31,7 @@ for at = 2, #ARGV, 3 do
   local id = ARGV[at]
   rows[#rows + 1] = base .. 'job:' .. id
 end
--- Where none of them has a row, one gets a row in this call alone: when it is in it twice.
+-- If no job exists yet, the only possible duplicate is an id that is repeated in this call.
 local unknown, met = none_known(rows), {}
 
 local function enqueue(at)
@@ -44,7 +44,7 @@ local function enqueue(at)
   end
   met[row] = true
 
-  -- The row last: a step that is refused half-way, by a missing permission, leaves no row to be a duplicate of.
+  -- Write the row last. If a missing permission stops the script, a resent job is then not taken for a duplicate.
   join_lane(base, group, id)
   redis.call('HSET', row, 'state', 'pending', 'attempts', '0', 'payload', payload, 'group', group)
   return 1

@@ -1,14 +1,14 @@
 --[[
 lane_limit: set how many jobs of a group may be in flight, and whether its lane is ordered.
 
-KEYS   1 glimit   hash    limit of the group
+KEYS   1 glimit   hash    group -> concurrency limit
        2 ring     list    groups that can be served
        3 base     string  emq:{q}:
 ARGV   1 group    string  branded id
        2 limit    int     1 or more
        3 ordered  int     1 to make later jobs wait for an earlier one that is scheduled, or 0
 BUILT  g:<group>:pending zset waiting jobs of a lane
-       gactive      hash    in-flight count of the group
+       gactive      hash    group -> jobs in flight
        paused       set     paused groups
        groups       set     groups whose lane has jobs
        wake:emq     list    one token if a worker has something to do
@@ -29,8 +29,8 @@ if not limit then
   return redis.error_reply('EMQARG limit must be a whole number above 0')
 end
 local in_flight = in_flight_of(base, group)
-redis.call('LLEN', ring) -- not a list: refused before anything is written
--- A server out of memory refuses a first write that could take some; this one cannot, and lets the next through.
+redis.call('LLEN', ring) -- fail on a wrong type before any write
+-- A server that is out of memory rejects a script's first write only if that write can allocate.
 redis.call('PERSIST', glimit)
 redis.call('HSET', glimit, group, digits(limit))
 if ordered == '1' then

@@ -11,8 +11,8 @@ REPLY  1                  paused
 local paused, ring, base = KEYS[1], KEYS[2], KEYS[3]
 local group = ARGV[1]
 
-redis.call('LLEN', ring) -- not a list: refused before anything is written
--- A server out of memory refuses a first write that could take some; this one cannot, and lets the next through.
+redis.call('LLEN', ring) -- fail on a wrong type before any write
+-- A server that is out of memory rejects a script's first write only if that write can allocate.
 redis.call('PERSIST', paused)
 local added = redis.call('SADD', paused, group)
 redis.call('LREM', ring, 0, group)

@@ -9,8 +9,8 @@ ARGV   1 group      string  branded id
        3 limit      int     how many to examine, 1 to 1000
 BUILT  job:<id>     hash    its state, and its count of expired leases
        g:<group>:pending zset the lane, by its name
-       gactive      hash    in-flight count of the group
-       glimit       hash    limit of the group
+       gactive      hash    group -> jobs in flight
+       glimit       hash    group -> concurrency limit
        paused       set     paused groups
        ring         list    groups that can be served
        groups       set     groups whose lane has jobs
@@ -32,14 +32,14 @@ if not skip or not limit or limit > 1000 then
 end
 -- include: clock
 
-redis.call('ZCARD', lane) -- not a zset: refused before anything is written
+redis.call('ZCARD', lane) -- fail on a wrong type before any write
 local lapsed = redis.call('ZRANGEBYSCORE', active, '-inf', digits(now), 'LIMIT', digits(skip), digits(limit))
--- A server out of memory refuses a first write that could take some; this one cannot, and lets the next through.
+-- A server that is out of memory rejects a script's first write only if that write can allocate.
 if #lapsed > 0 then
   redis.call('PERSIST', active)
 end
--- The rota first, the set it leaves last: when the step is refused half-way, by a missing permission, no job is in no
--- set, and none in a lane that is not served.
+-- Update the ring first and leave the old set last. If a missing permission stops the script, every job is then still
+-- in a set, and no lane with jobs is missing from the ring.
 local moved = 0
 for at = 1, #lapsed do
   local id = lapsed[at]

@@ -2,24 +2,24 @@
 lane_reassign: move a job that is not in flight to another lane.
 
 KEYS   1 row      hash    the job
-       2 lane     zset    the waiting jobs of the group it goes to
+       2 lane     zset    the waiting jobs of the new group
        3 base     string  emq:{q}:
 ARGV   1 id       string
-       2 group    string  the group it goes to
+       2 group    string  the new group
 BUILT  active       zset    jobs in flight
        pending      zset    waiting jobs without a lane
        g:<source>:pending zset the lane it leaves
        g:<group>:pending zset waiting jobs of a lane
-       gactive      hash    in-flight count of the group
-       glimit       hash    limit of the group
+       gactive      hash    group -> jobs in flight
+       glimit       hash    group -> concurrency limit
        paused       set     paused groups
        ring         list    groups that can be served
        groups       set     groups whose lane has jobs
        wake:emq     list    one token if a worker has something to do
        wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
        gordered     hash    ordered group -> the scheduled job that blocks its lane
-REPLY  1                  it belongs to the group now
-       0                  it did already
+REPLY  1                  moved
+       0                  it was already in that group
        -1                 no row
        EMQSTATE           it is in flight
 ]]
@@ -41,15 +41,15 @@ end
 if redis.call('ZSCORE', base .. 'active', id) then
   return redis.error_reply('EMQSTATE the job is in flight')
 end
-local was_empty = redis.call('ZCARD', lane) == 0 -- not a zset: refused before anything is written
+local was_empty = redis.call('ZCARD', lane) == 0 -- fail on a wrong type before any write
 local in_flight = in_flight_of(base, group)
 
 local waits = redis.call('ZSCORE', base .. 'pending', id)
   or (source and redis.call('ZSCORE', base .. 'g:' .. source .. ':pending', id))
--- A server out of memory refuses a first write that could take some; this one cannot, and lets the next through.
+-- A server that is out of memory rejects a script's first write only if that write can allocate.
 redis.call('PERSIST', row)
--- The rota first, the set it leaves last: when the step is refused half-way, by a missing permission, no job is in no
--- set, and none in a lane that is not served.
+-- Update the ring first and leave the old set last. If a missing permission stops the script, every job is then still
+-- in a set, and no lane with jobs is missing from the ring.
 if waits then
   ring_back(base, group, in_flight, was_empty)
 end

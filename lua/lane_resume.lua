@@ -5,8 +5,8 @@ KEYS   1 paused   set     paused groups
        2 lane     zset    the group's waiting jobs, all at score 0
        3 base     string  emq:{q}:
 ARGV   1 group    string  branded id
-BUILT  gactive    hash    in-flight count of the group
-       glimit     hash    limit of the group
+BUILT  gactive    hash    group -> jobs in flight
+       glimit     hash    group -> concurrency limit
        ring       list    groups that can be served
        groups     set     groups whose lane has jobs
        wake:emq   list    one token when the lane enters the ring
@@ -22,9 +22,9 @@ local group = ARGV[1]
 local opens = redis.call('ZCARD', lane) > 0
   and in_flight_of(base, group) < limit_of(base, group)
   and not redis.call('LPOS', base .. 'ring', group)
--- A server out of memory refuses a first write that could take some; this one cannot, and lets the next through.
+-- A server that is out of memory rejects a script's first write only if that write can allocate.
 redis.call('PERSIST', paused)
--- The rota first: a step that is refused half-way, by a missing permission, leaves no lane that is not served.
+-- Update the ring first, so that a missing permission cannot leave a lane that is never served.
 if opens then
   ring_in(base, group)
 end

@@ -1,7 +1,7 @@
 --[[
 lane_weight: set the number of jobs in a lane's turn. The default is 1.
 
-KEYS   1 gweight  hash    jobs a turn
+KEYS   1 gweight  hash    group -> jobs per turn
        2 base     string  emq:{q}:
 ARGV   1 group    string  branded id
        2 weight   int     1 to 1000

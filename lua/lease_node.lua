@@ -7,8 +7,8 @@ ARGV   1 owner    string
        2 ttl      int     ms from now
        3.. number         0 to 1023
 BUILT  node:<number> string the owner's name
-REPLY  n                  the nth of the numbers is the owner's until now + ttl
-       0                  others have them all
+REPLY  n                  the owner holds the nth number until now + ttl
+       0                  other owners hold all of them
        EMQARG             ttl is malformed
 ]]
 local nodes, base = KEYS[1], KEYS[2]
@@ -25,7 +25,7 @@ for at = 3, #ARGV do
   local node = base .. 'node:' .. number
   local holder = redis.call('GET', node)
   if not holder or holder == owner then
-    -- A server out of memory refuses a first write that could take some; this one cannot, and lets the next through.
+    -- A server that is out of memory rejects a script's first write only if that write can allocate.
     redis.call('PERSIST', node)
     redis.call('SET', node, owner, 'PX', digits(ttl))
     return at - 2

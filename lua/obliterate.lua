@@ -1,7 +1,7 @@
 --[[
 obliterate: one step of deleting everything a paused queue has.
 
-The sets go first, so that no job moves any more, then every key that the scan finds, and the pause last. The outboxes stay
+The sets go first, so that no job can move, then every key that the scan finds, and the pause last. The outboxes stay
 for the host to deliver, with a signal for each deleted child whose parent is in another queue.
 
 KEYS   1 meta       hash    `paused`
@@ -9,7 +9,7 @@ KEYS   1 meta       hash    `paused`
        3 base       string  emq:{q}:
 ARGV   1 cursor     string  '0' at first, then the previous step's cursor
        2 count      int     about how many of the server's keys to examine, 1 to 10000
-       3 force      string  'force': jobs in flight go too
+       3 force      string  'force': also delete jobs in flight
 BUILT  pending      zset    waiting jobs without a lane
        schedule     zset    delayed jobs
        dead         zset    dead letters

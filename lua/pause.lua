@@ -7,7 +7,7 @@ REPLY  1                  paused
 ]]
 local meta, base = KEYS[1], KEYS[2]
 
--- A server out of memory refuses a first write that could take some; this one cannot, and lets the next through.
+-- A server that is out of memory rejects a script's first write only if that write can allocate.
 redis.call('PERSIST', meta)
 redis.call('HSET', meta, 'paused', '1')
 return 1

@@ -10,8 +10,8 @@ KEYS   1 schedule   zset    job id -> due time, server ms
 ARGV   1 limit      int     at most this many, 1 to 1000
 BUILT  job:<id>     hash    state; the predecessor of a debounced job
        g:<group>:pending zset waiting jobs of a lane
-       gactive      hash    in-flight count of the group
-       glimit       hash    limit of the group
+       gactive      hash    group -> jobs in flight
+       glimit       hash    group -> concurrency limit
        paused       set     paused groups
        ring         list    groups that can be served
        groups       set     groups whose lane has jobs
@@ -19,7 +19,7 @@ BUILT  job:<id>     hash    state; the predecessor of a debounced job
        wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
        metrics:dropped hash the count of members without a row
        repeat       zset    name -> next time of repeats with an interval
-       cron         zset    the same of those with a cron expression
+       cron         zset    the same for repeats with a cron expression
        gordered     hash    ordered group -> the scheduled job that blocks its lane
 REPLY  {moved, dropped, ms} jobs moved, and ids without a row; ms until the next job or repeat, a day at most, -1: none
        EMQARG               limit is malformed
@@ -44,12 +44,12 @@ end
 -- include: clock
 
 local due = redis.call('ZRANGEBYSCORE', schedule, '-inf', digits(now), 'LIMIT', 0, digits(limit))
--- A server out of memory refuses a first write that could take some; this one cannot, and lets the next through.
+-- A server that is out of memory rejects a script's first write only if that write can allocate.
 if #due > 0 then
   redis.call('PERSIST', schedule)
 end
--- The rota first, the set it leaves last: when the step is refused half-way, by a missing permission, no job is in no
--- set, and none in a lane that is not served.
+-- Update the ring first and leave the old set last. If a missing permission stops the script, every job is then still
+-- in a set, and no lane with jobs is missing from the ring.
 local moved, dropped, flat, broken = 0, 0, false, nil
 for at = 1, #due do
   local id = due[at]
@@ -59,7 +59,7 @@ for at = 1, #due do
   local waits_in = group and base .. 'g:' .. group .. ':pending' or pending
   local waiting = redis.pcall('ZCARD', waits_in)
   if type(waiting) == 'table' then
-    broken = broken or waiting -- not a zset: this job stays where it is, the others move
+    broken = broken or waiting -- wrong type: skip this job and move the others
   elseif row and is_unfinished(base, after) then
     redis.call('HSET', base .. 'job:' .. id, 'due', digits(now))
     redis.call('ZADD', schedule, digits(now + RECHECK_MS), id)

@@ -1,18 +1,18 @@
 --[[
 rate: limit the claims from a queue or a lane in any period. Earlier claims do not count.
 
-KEYS   1 meta     hash    `rate` of the queue, and `lane_rates` where a lane has one
-       2 grate    hash    rate of the group
+KEYS   1 meta     hash    the queue's `rate`, and `lane_rates` if any lane has a rate limit
+       2 grate    hash    group -> rate limit
        3 base     string  emq:{q}:
 ARGV   1 group    string  branded id; '' is the whole queue
-       2 jobs     int     0 lifts the rate
+       2 jobs     int     0 removes the limit
        3 period   int     ms, a day at most
 BUILT  taken      string  recent claims
-       taken:<group> string the same of a lane
-       resting    zset    lanes that their rates hold back
+       taken:<group> string the same for a lane
+       resting    zset    lanes that are waiting for their rate limit
        g:<group>:pending zset the lane
-       glimit     hash    limit of the group
-       gactive    hash    in-flight count of the group
+       glimit     hash    group -> concurrency limit
+       gactive    hash    group -> jobs in flight
        paused     set     paused groups
        ring       list    groups that can be served
        groups     set     groups whose lane has jobs
@@ -32,7 +32,7 @@ jobs, period = whole(jobs), positive(period)
 if not jobs or not period or period > 86400000 then
   return redis.error_reply('EMQARG jobs must be a whole number, and the period from 1 ms to one day')
 end
--- A server out of memory refuses a first write that could take some; this one cannot, and lets the next through.
+-- A server that is out of memory rejects a script's first write only if that write can allocate.
 redis.call('PERSIST', meta)
 local rate = jobs > 0 and digits(jobs) .. ' ' .. digits(period)
 if group == '' then

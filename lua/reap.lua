@@ -8,15 +8,15 @@ KEYS   1 active     zset    job id -> lease deadline, server ms
        3 base       string  emq:{q}:
 ARGV   1 limit      int     at most this many, 1 to 1000
 BUILT  job:<id>     hash    its state, and its count of expired leases
-       schedule     zset    asked about members that are not in flight
-       dead         zset    asked about members that are not in flight
+       schedule     zset    checked for members of active that were already settled
+       dead         zset    checked for members of active that were already settled
        g:<group>:pending zset where a job with a group waits
-       gactive      hash    in-flight count of the group
-       glimit       hash    limit of the group
+       gactive      hash    group -> jobs in flight
+       glimit       hash    group -> concurrency limit
        paused       set     paused groups
        ring         list    groups that can be served
        groups       set     groups whose lane has jobs
-       wake:emq     list    one token when something became ready
+       wake:emq     list    one token if a job became ready
        wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
        metrics:dropped hash members that had no row
 REPLY  {moved, dropped}     jobs requeued, and members that were not active jobs
@@ -31,7 +31,7 @@ local limit = ARGV[1]
 -- include: lane
 -- include: lane_books
 
--- A foreign client may have put a settled job back into active; it stays where it belongs.
+-- Return whether a job is also in the set for its state. Another client may have put a settled job back into `active`.
 local function elsewhere(id, group)
   local state = redis.call('HGET', base .. 'job:' .. id, 'state')
   if state == 'scheduled' then
@@ -54,12 +54,12 @@ end
 -- include: clock
 
 local lapsed = redis.call('ZRANGEBYSCORE', active, '-inf', digits(now), 'LIMIT', 0, digits(limit))
--- A server out of memory refuses a first write that could take some; this one cannot, and lets the next through.
+-- A server that is out of memory rejects a script's first write only if that write can allocate.
 if #lapsed > 0 then
   redis.call('PERSIST', active)
 end
--- The rota first, the set it leaves last: when the step is refused half-way, by a missing permission, no job is in no
--- set, and none in a lane that is not served.
+-- Update the ring first and leave the old set last. If a missing permission stops the script, every job is then still
+-- in a set, and no lane with jobs is missing from the ring.
 local moved, dropped, missing, flat, broken = 0, 0, 0, false, nil
 for at = 1, #lapsed do
   local id = lapsed[at]
@@ -68,7 +68,7 @@ for at = 1, #lapsed do
   local waits_in = group and base .. 'g:' .. group .. ':pending' or pending
   local waiting = redis.pcall('ZCARD', waits_in)
   if type(waiting) == 'table' then
-    broken = broken or waiting -- not a zset: this job stays where it is, the others move
+    broken = broken or waiting -- wrong type: skip this job and move the others
   elseif row and not elsewhere(id, group) then
     if group then
       local in_flight = in_flight_of(base, group) - 1

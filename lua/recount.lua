@@ -8,8 +8,8 @@ ARGV   1 cursor     string  '0' at first, then the previous step's cursor
        2 count      int     about how many of the server's keys to examine, 1 to 10000
        3 mode       string  'dry' only counts the problems; anything else corrects them
 BUILT  job:<id>     hash    its group
-       gactive      hash    in-flight count of the group
-       glimit       hash    limit of the group
+       gactive      hash    group -> jobs in flight
+       glimit       hash    group -> concurrency limit
        paused       set     paused groups
        resting      zset    lanes that are out of the ring until their rate limit allows a job
        groups       set     groups whose lane has jobs
@@ -17,7 +17,7 @@ BUILT  job:<id>     hash    its group
        wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
        schedule     zset    delayed jobs
        gordered     hash    ordered group -> the scheduled job that blocks its lane
-REPLY  {cursor, righted}    '0' when nothing is left; how many counts were wrong, and lanes missing
+REPLY  {cursor, problems}   '0' after the last step; the number of wrong counts and missing lanes
        EMQARG               cursor or count is malformed
        EMQSTATE             more than 10,000 jobs are in flight
 ]]
@@ -39,7 +39,7 @@ end
 
 local apply = mode ~= 'dry'
 
--- The number of active jobs in each group.
+-- Return the number of active jobs in each group.
 local function count_active()
   local counted = {}
   for _, id in ipairs(redis.call('ZRANGE', active, 0, -1)) do
@@ -51,7 +51,7 @@ local function count_active()
   return counted
 end
 
--- Correct the stored in-flight counts; returns how many were wrong.
+-- Correct the stored in-flight counts, and return how many were wrong.
 local function correct_counts()
   local counted, righted = count_active(), 0
   local known = redis.call('HGETALL', base .. 'gactive')

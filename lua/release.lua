@@ -12,8 +12,8 @@ ARGV   1 started    int     1 if work on the jobs began; 0 if not, which also re
        2.. id, token        pairs: the job, and the fencing token of its claim
 BUILT  job:<id>     hash    state, uncounted, spent, and the permits that the claim took
        g:<group>:pending zset where a job with a group waits
-       gactive      hash    in-flight count of the group
-       glimit       hash    limit of the group
+       gactive      hash    group -> jobs in flight
+       glimit       hash    group -> concurrency limit
        paused       set     paused groups
        ring         list    groups that can be served
        groups       set     groups whose lane has jobs
@@ -78,7 +78,7 @@ local function refund_permits(job, token)
     wake(base)
   end
   if group and job.lane_permit and refund(base .. 'taken:' .. group, job.lane_permit, token) then
-    redis.call('ZADD', base .. 'resting', 'XX', 0, group) -- the next claim ends the rest
+    redis.call('ZADD', base .. 'resting', 'XX', 0, group) -- the next claim returns it to the ring
     wake(base)
   end
 end
@@ -94,7 +94,7 @@ local function release(at)
   end
   local row, group = base .. 'job:' .. id, job.group
   local waits_in = group and base .. 'g:' .. group .. ':pending' or pending
-  local waiting = redis.call('ZCARD', waits_in) -- not a zset: refused before anything is written
+  local waiting = redis.call('ZCARD', waits_in) -- fail on a wrong type before any write
   -- A server that is out of memory rejects a script's first write only if that write can allocate.
   redis.call('PERSIST', row)
   if place == 'active' then

@@ -24,8 +24,8 @@ BUILT  job:<id>     hash    its ancestors and descendants
        g:<group>:pending zset waiting jobs of a lane
        schedule     zset    delayed jobs
        dead         zset    dead letters
-       gactive      hash    in-flight count of the group
-       glimit       hash    limit of the group
+       gactive      hash    group -> jobs in flight
+       glimit       hash    group -> concurrency limit
        paused       set     paused groups
        ring         list    groups that can be served
        groups       set     groups whose lane has jobs

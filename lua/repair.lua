@@ -15,8 +15,8 @@ BUILT  job:<id>     hash    the job
        dead         zset    dead letters
        parents      zset    parents that wait for their children
        g:<group>:pending zset where a job with a group waits
-       gactive      hash    in-flight count of the group
-       glimit       hash    limit of the group
+       gactive      hash    group -> jobs in flight
+       glimit       hash    group -> concurrency limit
        paused       set     paused groups
        ring         list    groups that can be served
        groups       set     groups whose lane has jobs
@@ -40,7 +40,7 @@ end
 
 -- include: clock
 
--- The state that an orphan returns to; nil for a healthy job.
+-- Return the state to which an orphan is restored, or nil for a healthy job.
 local function destination(id, state, group)
   if redis.call('ZSCORE', pending, id)
     or (group and redis.call('ZSCORE', base .. 'g:' .. group .. ':pending', id))

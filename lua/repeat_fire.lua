@@ -3,22 +3,22 @@ repeat_fire: enqueue one occurrence of a repeat and set its next time, in one st
 
 KEYS   1 pending  zset    waiting jobs, all at score 0
        2 base     string  emq:{q}:
-ARGV   1 name     string  of the repeat
-       2 due      int     the time that has come, server ms
-       3 following int    its time after that
+ARGV   1 name     string  the repeat's name
+       2 due      int     the due time of this occurrence, server ms
+       3 following int    the next due time
        4 new      string  JOB id of its job
-BUILT  repeat     zset    name -> next time of those with an interval
-       cron       zset    the same of those with a cron expression
+BUILT  repeat     zset    name -> next time of repeats with an interval
+       cron       zset    the same for repeats with a cron expression
        repeat:<name> hash the repeat
        job:<new>  hash    the job
        job:<id>   hash    the previous job of a repeat that must not overlap
        g:<group>:pending zset its lane, if the repeat has one
-       gactive    hash    in-flight count of the group
-       glimit     hash    limit of the group
+       gactive    hash    group -> jobs in flight
+       glimit     hash    group -> concurrency limit
        paused     set     paused groups
        ring       list    groups that can be served
        groups     set     groups whose lane has jobs
-       wake:emq   list    one token when nothing waited before
+       wake:emq   list    one token if no job was waiting
        wake       list    the same for EchoMQ's consumers, for each lane that enters the ring
 REPLY  1                  enqueued
        2                  skipped, because the previous job is unfinished

@@ -3,12 +3,12 @@ repeat_register: add or update a repeat. Registering the same schedule again kee
 
 KEYS   1 cron     zset    name -> next time of repeats with a cron expression
        2 base     string  emq:{q}:
-ARGV   1 name     string  of the repeat
-       2 field    string  'every_ms' or 'cron', which has the schedule
+ARGV   1 name     string  the repeat's name
+       2 field    string  the field that stores the schedule: 'every_ms' or 'cron'
        3 schedule string
-       4 first    int     when it is due first, server ms
+       4 first    int     its first due time, server ms
        5 payload  bytes
-       6 group    string  the lane that its jobs wait in, '' without one
+       6 group    string  the lane of its jobs, or ''
        7 overlap  int     0 to skip an occurrence while the previous job is unfinished, or 1
 BUILT  repeat     zset    name -> next time of repeats with an interval; a name is here or in cron
        repeat:<name> hash the repeat

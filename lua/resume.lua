@@ -5,7 +5,7 @@ KEYS   1 meta     hash    `paused`
        2 pending  zset    waiting jobs
        3 base     string  emq:{q}:
 BUILT  ring       list    groups that can be served
-       wake:emq   list    one token when something waits
+       wake:emq   list    one token if jobs are waiting
 REPLY  1                  resumed
 ]]
 local meta, pending, base = KEYS[1], KEYS[2], KEYS[3]

@@ -9,9 +9,9 @@ KEYS   1 active     zset    job id -> lease deadline, server ms
 ARGV   1 id         string
        2 token      int     the fencing token of the claim
        3 delay      int     ms from now, 0 or more
-       4 max        int     attempts that count after which the job is dead, 1 or more
-       5 reason     string  kept as last_error, its beginning as a line of history
-       6 trace      string  kept as traceback in place of the last one; '' when there is none
+       4 max        int     the job is dead-lettered after this many counted attempts, 1 or more
+       5 reason     string  stored as last_error; its beginning is added to the history
+       6 trace      string  replaces the stored traceback; '' if there is none
 BUILT  job:<id>     hash    its ancestors, and a debounced successor
        job:<id>:dependencies string how many children a parent still waits for
        job:<id>:processed hash completed child -> its result
@@ -22,8 +22,8 @@ BUILT  job:<id>     hash    its ancestors, and a debounced successor
        parents      zset    parents that wait for their children
        pending      zset    waiting jobs without a lane
        g:<group>:pending zset waiting jobs of a lane
-       gactive      hash    in-flight count of the group
-       glimit       hash    limit of the group
+       gactive      hash    group -> jobs in flight
+       glimit       hash    group -> concurrency limit
        paused       set     paused groups
        ring         list    groups that can be served
        groups       set     groups whose lane has jobs
@@ -32,7 +32,7 @@ BUILT  job:<id>     hash    its ancestors, and a debounced successor
        de:<dedup>   string  the job that holds a natural key
        metrics:failed hash the count of dead-lettered jobs
        gordered     hash    ordered group -> the scheduled job that blocks its lane
-REPLY  scheduled            the job waits for its time
+REPLY  scheduled            the job is scheduled
        dead                 the job is a dead letter
        0                    no row
        EMQSTALE             a later claim holds it, or it is neither in flight nor waiting
@@ -48,7 +48,7 @@ local id, token, delay, max, reason, trace = ARGV[1], ARGV[2], ARGV[3], ARGV[4],
 -- include: block
 -- include: dedup
 
--- The last ten failures, oldest first: a line each of server ms, attempt and reason.
+-- Append a line to the history and keep the last ten. Each line is the server time in ms, the attempt and the reason.
 local function chronicle(history, line)
   local lines = {}
   for old in string.gmatch(history or '', '[^\n]+') do
@@ -75,15 +75,15 @@ local place = place_of(base, id, group)
 if not place then
   return redis.error_reply('EMQSTALE the job is neither in flight nor waiting')
 end
-redis.call('ZCARD', spent and dead or schedule) -- not a zset: refused before anything is written
+redis.call('ZCARD', spent and dead or schedule) -- fail on a wrong type before any write
 
 -- include: clock
 
--- A server out of memory refuses a first write that could take some; this one cannot, and lets the next through.
+-- A server that is out of memory rejects a script's first write only if that write can allocate.
 redis.call('PERSIST', row)
 if spent and parent then
   -- include: flow
-  tell_parent(base, id, 'died', reason, now) -- first: refused half-way, the job dies once more
+  tell_parent(base, id, 'died', reason, now) -- first, so that an interrupted call can be repeated
 end
 local line = digits(now) .. ' ' .. attempts .. ' ' .. string.gsub(string.sub(reason, 1, 200), '%c', ' ')
 redis.call('HSET', row, 'last_error', reason, 'history', chronicle(job[5], line), 'spent', token, 'traceback', trace)

@@ -6,12 +6,12 @@ KEYS   1 row       hash    the job
        3 base      string  emq:{q}:
 ARGV   1 id        string  JOB id
        2 payload   bytes
-       3 group     string  branded id, '' without one
+       3 group     string  branded id, or ''
        4 mode      string  'at' or 'in'
        5 ms        int     'at': unix ms (past times are due at once); 'in': ms from now
 BUILT  wake:emq  list    one token when the job is due before all others
 REPLY  1                   the job is scheduled
-       0                   the row exists, in whatever state; nothing was written
+       0                   the job already exists, in any state; nothing was written
        EMQKIND             the id is not JOB-namespaced
        EMQARG              mode or ms is malformed
 ]]
@@ -33,11 +33,11 @@ end
 if is_known(row) then
   return 0
 end
-redis.call('ZCARD', schedule) -- not a zset: refused before anything is written
+redis.call('ZCARD', schedule) -- fail on a wrong type before any write
 
 -- include: clock
 
--- The row last: a step that is refused half-way, by a missing permission, leaves no row to be a duplicate of.
+-- Write the row last. If a missing permission stops the script, a resent job is then not taken for a duplicate.
 redis.call('ZADD', schedule, digits(mode == 'in' and now + ms or ms), id)
 local fields = { 'state', 'scheduled', 'attempts', '0', 'payload', payload }
 if group ~= '' then

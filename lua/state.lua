@@ -4,15 +4,15 @@ state: return the state of a job, according to the set that holds it.
 KEYS   1 row        hash    the job
        2 base       string  emq:{q}:
 ARGV   1 id         string
-BUILT  pending      zset    waits
-       active       zset    in flight
-       schedule     zset    waits for its time
-       dead         zset    dead
-       g:<group>:pending zset waits in its lane
-REPLY  pending              waits outside of lanes
-       lane                 waits in its lane
+BUILT  pending      zset    waiting jobs without a lane
+       active       zset    jobs in flight
+       schedule     zset    scheduled jobs
+       dead         zset    dead letters
+       g:<group>:pending zset waiting jobs of a lane
+REPLY  pending              is waiting, without a lane
+       lane                 is waiting in its lane
        active               is in flight
-       scheduled            waits for its time
+       scheduled            is scheduled
        dead                 is dead
        awaiting_children    is the parent of a flow
        completed            was completed, and is remembered

@@ -19,9 +19,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* ---- What it uses of the module API ------------------------------------------------------------------------ */
+/* ---- The module API ---------------------------------------------------------------------------------------- */
 
-/* A context begins with the function that finds the others. */
+/* A context's first field is the function that looks up the other API functions. */
 typedef struct {
     int (*get_api)(const char *name, void *target);
 } Ctx;
@@ -41,10 +41,10 @@ enum { NOTIFY_HASH = 1 << 6 };
 enum { TYPE_EMPTY = 0, TYPE_HASH = 3, TYPE_ZSET = 5 };
 enum { REPLY_INTEGER = 2 };
 enum { IN_CLUSTER = 1 << 5 };
-enum { MAY_READ = 1 << 4, MAY_UPDATE = 1 << 5 }; /* as key specs name them: ACCESS, UPDATE */
+enum { MAY_READ = 1 << 4, MAY_UPDATE = 1 << 5 }; /* ACCESS and UPDATE in key specs */
 enum { DENIED_KEY = 2 };
-/* There is nothing here for a server to take care of: no data type, no state, no memory of keys. So a replica
- * may load a data set beside the old one, and Valkey 9 may move slots in one piece. */
+/* The module has no data type and keeps no state about keys. A replica may therefore load a new data set beside the old
+ * one, and Valkey 9 may migrate slots atomically. */
 enum { BEARS_ASYNC_LOADING = 1 << 2, BEARS_SLOT_MIGRATION = 1 << 5 };
 
 #define SERVER_API(F)                                                                   \
@@ -87,7 +87,7 @@ enum { BEARS_ASYNC_LOADING = 1 << 2, BEARS_SLOT_MIGRATION = 1 << 5 };
     F(int, ReplyWithArray, (Ctx *, long length))                                        \
     F(int, ReplyWithString, (Ctx *, String *))
 
-/* Only newer servers have these; each is 0 elsewhere. */
+/* Only newer servers have these. On others, the pointers are null. */
 #define NEWER_API(F)                                                                    \
     F(long long, CachedMicroseconds, (void))                                            \
     F(Command *, GetCommand, (Ctx *, const char *name))                                 \
@@ -97,7 +97,7 @@ enum { BEARS_ASYNC_LOADING = 1 << 2, BEARS_SLOT_MIGRATION = 1 << 5 };
 SERVER_API(DECLARE)
 NEWER_API(DECLARE)
 
-/* The name of the first needed function that this server does not have, 0 when it has all. */
+/* Look up the API. Return the name of the first required function that the server lacks, or null. */
 static const char *find_api(Ctx *ctx) {
     const char *missing = 0;
 #define TRY(result, name, arguments) \
@@ -135,7 +135,7 @@ static int same(Text one, Text other) {
     return 1;
 }
 
-/* Whether `whole` is `head` followed by `tail`. */
+/* Return whether `whole` is `head` followed by `tail`. */
 static int joined(Text whole, Text head, Text tail) {
     if (whole.length != head.length + tail.length) return 0;
     Text front = {whole.at, head.length}, back = {whole.at + head.length, tail.length};
@@ -147,7 +147,7 @@ static char *put(char *to, Text words) {
     return to + words.length;
 }
 
-/* A lease as the scripts read it: 1 to 15 digits, the first of them not 0. 0 when it is anything else. */
+/* Parse a number as the scripts do: 1 to 15 digits, without a leading zero. Return 0 for any other text. */
 static long long positive(Text digits) {
     long long number = 0;
     if (digits.length == 0 || digits.length > 15 || digits.at[0] == '0') return 0;
@@ -158,13 +158,13 @@ static long long positive(Text digits) {
     return number;
 }
 
-/* The command time: what TIME reports, where the server lets modules ask for it; 7.0's TIME is the clock itself. */
+/* Return the time that TIME reports: the cached command time, or the real clock on Redis 7.0. */
 static long long now_ms(void) {
     return CachedMicroseconds ? CachedMicroseconds() / 1000 : Milliseconds();
 }
 
-/* When leases end that last so many ms from now or, as "ms@clock", from an earlier reading of the clock. 0 when it is
- * neither. */
+/* Return the deadline for "ms", counted from now, or "ms@clock", counted from an earlier reading of the clock. Return 0
+ * if the text is malformed. */
 static long long deadline_of(Text lease) {
     size_t at = 0;
     while (at < lease.length && lease.at[at] != '@') at++;
@@ -177,7 +177,7 @@ static long long deadline_of(Text lease) {
     return positive(ms) && clock ? clock + positive(ms) : 0;
 }
 
-/* Whether all keys that begin with `base` share a slot: it has a hash tag, closed and not empty. */
+/* Return whether `base` has a complete, non-empty hash tag, so that all keys that begin with it share a slot. */
 static int has_closed_tag(Text base) {
     size_t open = 0;
     while (open < base.length && base.at[open] != '{') open++;
@@ -188,7 +188,7 @@ static int has_closed_tag(Text base) {
 
 /* ---- One extension ------------------------------------------------------------------------------------------ */
 
-/* Made when the module is loaded, and the same from then on. */
+/* Created when the module is loaded, and never changed. */
 static String *epoch; /* this server's run_id */
 static String *epoch_field;
 static String *attempts_field;
@@ -196,8 +196,8 @@ static String *attempts_field;
 typedef enum { GONE, STALE, IDLE, LIVE } Verdict;
 
 typedef struct {
-    String *id, *token; /* the command's own */
-    String *row;        /* ours; 0 until it was named */
+    String *id, *token; /* borrowed from the command's arguments */
+    String *row;        /* owned; null until check_jobs builds the key name */
     Verdict verdict;
     int stamped;   /* the row carries this epoch already */
     int read_only; /* the caller may not write the row */
@@ -207,20 +207,19 @@ typedef struct {
     Ctx *ctx;
     Text base;
     String *active;
-    long long deadline; /* of all leases, server ms; 0 when what was asked for is none */
+    long long deadline; /* of all leases, in server ms; 0 if the lease argument is malformed */
     Job *jobs;
     long count;
 } Batch;
 
-/* Reply with an error. Answers 0: "no" to those who ask whether to go on, and OK to the server. */
+/* Reply with an error and return 0, which means failure to callers in this file and OK to the server. */
 static int refuse(Ctx *ctx, const char *sentence) {
     ReplyWithError(ctx, sentence);
     return 0;
 }
 
-/* Each row is opened as the user who called, found by the client's id: the API that names the current user reads
- * through a user that may not be there on servers before Valkey 8.1. 0 when nobody is found, and then nobody
- * may do anything. */
+/* Return the calling user, whose permissions apply to each row, or null, in which case the command is refused. The
+ * lookup is by client id, because before Valkey 8.1 the API for the current user's name may dereference a null user. */
 static User *find_caller(Ctx *ctx) {
     unsigned long long client = GetClientId(ctx);
     String *name = client ? GetClientUserNameById(ctx, client) : 0;
@@ -239,7 +238,7 @@ static int deny(Ctx *ctx, User *caller, String *row, const char *sentence) {
     return refuse(ctx, sentence);
 }
 
-/* The three checks of one job, in the order of the scripts. 0 when its key is no row. */
+/* Set a job's verdict, with the scripts' three checks in the same order. Return 0 if its key has the wrong type. */
 static int judge_row(Ctx *ctx, Job *job, Key *leases) {
     Key *row = OpenKey(ctx, job->row, OPEN_READ);
     int type = KeyType(row);
@@ -266,7 +265,7 @@ static int judge_row(Ctx *ctx, Job *job, Key *leases) {
     return type == TYPE_HASH || type == TYPE_EMPTY;
 }
 
-/* Every verdict, before any write. 0 when the whole batch was refused. */
+/* Set every job's verdict, without writing. Return 0 after replying with an error. */
 static int judge(const Batch *batch, User *caller) {
     static const char not_a_row[] = "WRONGTYPE Operation against a key holding the wrong kind of value";
     Ctx *ctx = batch->ctx;
@@ -294,7 +293,7 @@ static int judge(const Batch *batch, User *caller) {
     return fine;
 }
 
-/* Whether the caller may write every row that will be stamped. */
+/* Return whether the caller may write every row that will be stamped. */
 static int permit(const Batch *batch, User *caller) {
     for (long at = 0; at < batch->count; at++) {
         Job *job = &batch->jobs[at];
@@ -304,7 +303,8 @@ static int permit(const Batch *batch, User *caller) {
     return 1;
 }
 
-/* Let a write that the server did itself count. It happens before all others, so 0 means: nothing was written. */
+/* Return whether the ZADD succeeded, or else reply with its error. It is the first write, so 0 means that nothing
+ * changed. */
 static int written(Ctx *ctx, Reply *reply) {
     if (!reply) return refuse(ctx, "ERR the server did not take the write");
     int fine = CallReplyType(reply) == REPLY_INTEGER;
@@ -313,7 +313,8 @@ static int written(Ctx *ctx, Reply *reply) {
     return fine;
 }
 
-/* The effect of an HSET of the epoch, without the cost of running a command. The key was a hash a moment ago. */
+/* Store the epoch in a row, as HSET would but without the cost of a command. The caller has checked that it is a
+ * hash. */
 static void stamp_row(Ctx *ctx, String *name) {
     Key *row = OpenKey(ctx, name, OPEN_WRITE);
     HashSet(row, 0, epoch_field, epoch, (void *)0);
@@ -344,7 +345,8 @@ static int extend_live(const Batch *batch, String *deadline) {
     return fine;
 }
 
-/* Judge, then write. 1 when every job has its verdict; 0 when an error was replied and nothing was written. */
+/* Check the jobs, then extend their leases. Return 1 if every job has a verdict, or 0 after an error reply with no
+ * writes. */
 static int extend(const Batch *batch) {
     User *caller = find_caller(batch->ctx);
     if (!caller) return refuse(batch->ctx, "NOPERM the user of this connection is not known");
@@ -359,7 +361,7 @@ static int extend(const Batch *batch) {
 
 /* ---- The commands ------------------------------------------------------------------------------------------- */
 
-/* In a cluster the rows must live where the base does. */
+/* In a cluster, the rows must be in the same slot as the base. */
 static int shares_slot(const Batch *batch) {
     if (!(GetContextFlags(batch->ctx) & IN_CLUSTER) || has_closed_tag(batch->base)) return 1;
     return refuse(batch->ctx, "EMQARG in a cluster the base must have a closed hash tag, like emq:{q}:");
@@ -413,8 +415,9 @@ static int extend_many(Ctx *ctx, String **argv, int argc) {
 
 /* ---- Loading ------------------------------------------------------------------------------------------------ */
 
-/* "deny-script": a script has a twin of its own. Not "deny-oom": a full server keeps its leases, as with the
- * scripts. Keys 2 to 3, always, so that clients route without asking. */
+/* The flags include "deny-script", because scripts have Lua equivalents. They omit "deny-oom", so that a full server
+ * still extends leases, as the scripts do. The keys are always arguments 2 and 3, so clients can route the command
+ * directly. */
 static int add_command(Ctx *ctx, const char *name, Handler *handler, const char *flags) {
     if (CreateCommand(ctx, name, handler, flags, 2, 3, 1) != OK) return ERR;
     if (GetCommand && SetCommandACLCategories) return SetCommandACLCategories(GetCommand(ctx, name), "write");

@@ -78,9 +78,9 @@ def in_parts(frames: Frames) -> Iterator[bytes]:
 
 
 _ASKING = pack(("ASKING",))
-_TURNS = 60  # of NOSCRIPT replies and redirections in a row; ends a redirection loop
-_QUICK_TURNS = 4  # of those, without a pause: nodes that disagree for longer need time
-_PATIENCE_S = 2.0  # for a slot that no node serves
+_TURNS = 60  # consecutive NOSCRIPT replies and redirections; ends a redirection loop
+_QUICK_TURNS = 4  # later ones pause first, because nodes that still disagree need time
+_PATIENCE_S = 2.0  # how long to wait for a slot that no node serves
 _PAUSE_S = 0.02
 _LONGEST_PAUSE_S = 0.2
 _UNAVAILABLE = ("TRYAGAIN", "CLUSTERDOWN")
@@ -193,7 +193,7 @@ class Delivery:
         except Unreachable:
             if not self._topology.clustered:
                 raise
-        # A cluster may have promoted another node; nothing was sent yet, so looking again costs nothing.
+        # A cluster may have promoted another node; nothing was sent yet, so it is safe to try again.
         await self._topology.refresh()
         server = await self._topology.server(self._slot)
         return server, await server.take()
@@ -257,7 +257,7 @@ class Delivery:
         self, attempt: _Attempt, asked: Server, error: ServerError, places: list[int]
     ) -> _Attempt:
         if error.code == "TRYAGAIN":
-            # Start over at the owner: the migration may finish, or be called off.
+            # Start over at the owner: the migration may finish, or be cancelled.
             return _Attempt(places[:1], cause=error.code, held=attempt.held or places[1:])
         server = asked
         if error.code in ("MOVED", "ASK"):

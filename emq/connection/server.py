@@ -131,7 +131,7 @@ class Server:
 
 
 def _causes(error: BaseException) -> Iterator[BaseException]:
-    # redis-py wraps what goes wrong in a unix socket's handshake in a ConnectionError of its own.
+    # redis-py wraps the errors of a Unix socket's handshake in its own ConnectionError.
     seen: BaseException | None = error
     while seen is not None:
         yield seen

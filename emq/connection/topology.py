@@ -113,7 +113,7 @@ class Cluster:
         return owner
 
     def at(self, address: str, asked: Server) -> Server:
-        """The server at ``host:port``; an empty host means the host of the node that answered."""
+        """Return the server at ``host:port``. An empty host means the host of the node that answered."""
         host, _, port = address.rpartition(":")
         return self._server_at(host or self._addresses[asked][0], int(port))
 

@@ -19,12 +19,12 @@ if TYPE_CHECKING:
     from redis.asyncio.connection import AbstractConnection
 
 
-_SLICE = 1 << 20  # bytes that the transport is handed at a time: it copies what the kernel does not take
+_SLICE = 1 << 20  # bytes per write; the transport copies whatever the kernel does not accept at once
 _HUNG_UP = getattr(select, "POLLRDHUP", 0) | getattr(select, "POLLHUP", 0) | getattr(select, "POLLERR", 0)
 
 
 class Broken(Exception):
-    """The line failed inside an exchange; ``replies`` came back before it did."""
+    """The connection failed during an exchange. ``replies`` has those that arrived before the failure."""
 
     def __init__(self, reason: str, replies: list[Reply]) -> None:
         super().__init__(reason)
@@ -32,10 +32,10 @@ class Broken(Exception):
 
 
 class Wire(asyncio.Protocol):
-    """The sending and reading side of one open connection of redis-py.
+    """Sends commands and reads replies on a connection that redis-py has opened.
 
-    A wire that was cancelled, timed out or answered nonsense is closed for good: otherwise the next command
-    would read the reply of the last one.
+    A cancellation, a timeout or an invalid reply closes the wire permanently. Otherwise the next command would read
+    the reply to the previous one.
     """
 
     def __init__(self, connection: AbstractConnection) -> None:
@@ -63,7 +63,7 @@ class Wire(asyncio.Protocol):
 
     @property
     def dead(self) -> bool:
-        """Whether this wire can no longer carry a command; asks the kernel, not only the event loop."""
+        """Whether the connection is unusable. This also asks the kernel, which knows before the event loop does."""
         if self._lost or self._transport.is_closing():
             return True
         return self._hung_up is not None and bool(self._hung_up.poll(0))
@@ -71,22 +71,22 @@ class Wire(asyncio.Protocol):
     async def exchange(
         self, parts: Iterable[bytes], expected: int, timeout: float, unanswered: int | None = None
     ) -> list[Reply]:
-        """Write ``parts``, then read ``expected`` replies; at most ``timeout`` seconds without a byte, either way.
+        """Write ``parts`` and read ``expected`` replies. Fail if no data moves for ``timeout`` seconds.
 
-        A part is asked for when the one before it has been written: those of many commands are packed while the
-        server works on the first.
+        Each part is fetched after the previous one is written, so later commands are encoded while the server runs
+        the first.
 
         Args:
-            unanswered: write no more parts than so many ahead of the replies; then a part is one command.
+            unanswered: the maximum number of parts awaiting a reply. If it is set, each part must be one command.
 
         Raises:
-            Broken: the line failed or fell silent; the wire is closed.
+            Broken: the connection failed or timed out; the wire is closed.
         """
         self._replies, self._expected, self._heard = [], expected, self._loop.time()
         self._done = done = self._loop.create_future()
         self._parts, self._unanswered, self._begun = iter(parts), unanswered, 0
         try:
-            # Nothing waits for it to leave: replies must be read while it does.
+            # Do not wait for the write to finish, because replies must be read in the meantime.
             self._write()
             self._gone = self._taken()
             self._timer = self._loop.call_later(timeout / 4, self._look, timeout)
@@ -103,17 +103,17 @@ class Wire(asyncio.Protocol):
                 self._timer.cancel()
 
     def abort(self) -> None:
-        """Close at once, without waiting for anything."""
+        """Close the connection immediately, discarding unsent data."""
         self._lost = True
         self._rest, self._parts = memoryview(b""), iter(())
         self._transport.abort()
 
     def pause_writing(self) -> None:
-        """Called by the transport when it holds enough."""
+        """Called by the transport when its write buffer is full."""
         self._full = True
 
     def resume_writing(self) -> None:
-        """Called by the transport when it has got rid of most of it."""
+        """Called by the transport when its write buffer has drained."""
         self._full = False
         self._write()
 
@@ -133,7 +133,7 @@ class Wire(asyncio.Protocol):
             self._write()
         if self._done is None:
             if self._replies:
-                self.abort()  # nobody asked for this; the next reader must not get it
+                self.abort()  # an unsolicited reply must not reach the next exchange
         elif len(self._replies) == self._expected:
             if not self._done.done():
                 self._done.set_result(self._replies)
@@ -145,7 +145,7 @@ class Wire(asyncio.Protocol):
         self._fail("the server closed the connection")
 
     def connection_lost(self, exc: Exception | None) -> None:
-        """Called by the transport when the line is gone; redis-py's own streams wait for this on closing."""
+        """Called by the transport when the connection is lost. redis-py's streams wait for this when they close."""
         self._lost = True
         self._streams.connection_lost(exc)
         self._fail(f"the connection was lost ({exc or 'closed'})")
@@ -159,18 +159,18 @@ class Wire(asyncio.Protocol):
                 self._rest = memoryview(part)
                 self._begun += 1
             if self._unanswered is not None and self._begun > len(self._replies) + self._unanswered:
-                return  # made already, and held back until a reply makes room for it
+                return  # keep this part until another reply arrives
             some, self._rest = self._rest[:_SLICE], self._rest[_SLICE:]
             self._given += len(some)
             self._transport.write(some)
 
     def _taken(self) -> int:
-        """Bytes that the kernel took of this wire so far."""
+        """Return the number of bytes that the kernel has accepted so far."""
         return self._given - int(self._transport.get_write_buffer_size())
 
     def _look(self, timeout: float) -> None:
         taken = self._taken()
-        if taken > self._gone:  # bytes still leave: that is no silence
+        if taken > self._gone:  # progress in sending also resets the timeout
             self._heard = self._loop.time()
         self._gone = taken
         silent = self._loop.time() - self._heard
@@ -187,7 +187,7 @@ class Wire(asyncio.Protocol):
 
 
 def _hang_up_watch(transport: Any) -> select.poll | None:
-    """A poll for "the peer has closed", which the kernel knows before the event loop has looked."""
+    """Return a poll object that detects a closed peer, which the kernel knows of before the event loop does."""
     sock = transport.get_extra_info("socket")
     if sock is None or not hasattr(select, "poll"):
         return None

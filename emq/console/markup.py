@@ -179,7 +179,7 @@ def _thinned(line: Points) -> Points:
 
 
 def _paths(line: Points, first: float, span: float, top: float) -> dict[str, str]:
-    """The area below a line, and the line, each in pieces where a value is missing."""
+    """Return the SVG paths of a line and the area below it, with gaps for missing values."""
     pieces: list[list[str]] = [[]]
     for at, value in _thinned(line):
         if value is None:
@@ -198,7 +198,7 @@ def _paths(line: Points, first: float, span: float, top: float) -> dict[str, str
 
 
 def _round_up(value: float) -> float:
-    """The next of … 0.5, 1, 2, 5, 10, 20 … that is not below ``value``."""
+    """Round ``value`` up to the next number in the series … 0.5, 1, 2, 5, 10, 20 …"""
     if value <= 0:
         return 1.0
     size = 10.0 ** math.floor(math.log10(value))

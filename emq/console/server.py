@@ -25,7 +25,7 @@ from .markup import Html, tag
 from .site import Request, Site, frame
 
 BODY_BYTES = 250_000
-"""A form. The longest name of a repeat takes 200,000 bytes once it is encoded."""
+"""The maximum size of a form. The longest name of a repeat takes 200,000 bytes once it is encoded."""
 
 MAX_CONNECTIONS = 100
 

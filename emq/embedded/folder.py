@@ -137,7 +137,7 @@ class ServerFolder:
         return os.open(self.log_path, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o600)
 
     def last_words(self, since: int = 0) -> str:
-        """The last line that the server logged after byte ``since``."""
+        """Return the last line that the server logged after byte ``since``."""
         with self.log_path.open("rb") as log:
             log.seek(since)
             lines = log.read()[-8192:].decode(errors="replace").splitlines()

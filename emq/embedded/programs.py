@@ -63,7 +63,7 @@ def look_up(binary: str | None) -> list[Program]:
 
 
 def fake_argv(socket: Path) -> list[str]:
-    """The command line that serves fakeredis on ``socket``."""
+    """Return the command line that serves fakeredis on ``socket``."""
     return [sys.executable, "-P", str(_FALLBACK), str(socket)]
 
 
@@ -201,7 +201,7 @@ class ServerStatus(Enum):
 
 
 async def ping(url: str, within_s: float = 1.0) -> ServerStatus:
-    """Whether the server at ``url`` answers PING in time; ``unix://path`` or ``redis://host:port``."""
+    """Ping the server at ``url``, which is ``unix://path`` or ``redis://host:port``, and return its status."""
     reply = await _first_line(url, b"PING", within_s)
     if reply.startswith(b"+PONG"):
         return ServerStatus.THERE
@@ -234,7 +234,7 @@ async def _first_line(url: str, command: bytes, within_s: float, whole: bytes = 
                 writer.close()
                 with contextlib.suppress(OSError):
                     await writer.wait_closed()
-    except OSError:  # refused, reset, no such socket; a TimeoutError is one too
+    except OSError:  # includes a refused connection, a missing socket and TimeoutError
         return got
     return got
 

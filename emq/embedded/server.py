@@ -114,7 +114,7 @@ async def end(child: Child) -> None:
 
 
 class _Attempt:
-    """One program, tried once."""
+    """One attempt to start a server program."""
 
     def __init__(self, folder: ServerFolder, program: Program) -> None:
         self._folder = folder

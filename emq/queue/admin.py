@@ -25,15 +25,15 @@ from .verbs import about
 from .views import FIELDS, Ages, JobRow, LaneRow, Rate, State, Throughput, job_row, rate_of
 
 LOG_KEEP = 1_000
-"""Lines of a job's log that are kept if nothing else is said."""
+"""The default number of lines kept in a job's log."""
 
 LONGEST_PAGE = 1_000
 
 SAMPLE = 1_000
-"""Lanes, or jobs of an unordered set, that are asked about at once."""
+"""The maximum number of lanes, or of active or scheduled jobs, that one call examines."""
 
-_FARTHEST = 2**53  # ms, the last that a score tells from the next
-_STEP = 1_000  # keys of the server that one step of an obliteration looks at
+_FARTHEST = 2**53  # the largest integer that a score represents exactly
+_STEP = 1_000  # keys scanned in each step of obliterate
 
 
 class Admin:
@@ -410,17 +410,17 @@ class Admin:
         return None if owner is None else bytes(owner).decode(errors="replace")
 
     async def _newest_pending(self, limit: int, start: str) -> list[bytes]:
-        """The newest ids that wait, lanes included."""
+        """Return the ids of the newest pending jobs, including those in lanes."""
         k = self._keys
         places = [k.pending, *(k.lane(group) for group in await self._lanes.groups())]
-        # Where the newest job is older than those of `limit` other places, none is on the page.
+        # A set cannot contribute to the page if `limit` other sets have a newer first job.
         heads = zip(await self._newest(places, 1, start), places, strict=True)
         first = sorted(((ids[0], place) for ids, place in heads if ids), reverse=True)[:limit]
         found = await self._newest([place for _, place in first], limit, start)
         return sorted((id for ids in found for id in ids), reverse=True)[:limit]
 
     async def _newest(self, places: list[str], limit: int, start: str) -> list[list[bytes]]:
-        """The newest ids of each of some sets, down from ``start``."""
+        """Return the newest ids in each sorted set, in descending order from ``start``."""
         found: list[list[bytes]] = []
         for at in range(0, len(places), LANES_SLICE):
             some = places[at : at + LANES_SLICE]
@@ -430,7 +430,7 @@ class Admin:
         return found
 
     async def _last(self, source: str, limit: int, before: str) -> dict[bytes, int]:
-        """Ids of a set and their times, the last first, down from ``before``."""
+        """Return the ids and scores that follow ``before`` in a sorted set, highest score first."""
         first = 0
         if before:
             rank = await self._conn.command("ZREVRANK", source, before)
@@ -465,7 +465,7 @@ def _oldest(ids: list[bytes], now: int) -> int | None:
 
 
 def _since(moments: Iterable[int], now: int) -> int | None:
-    """How long ago the first of these moments was; ``None`` when it is still to come."""
+    """Return the milliseconds since the earliest of ``moments``, or ``None`` if it is not in the past."""
     past = now - min(moments, default=now)
     return past if past > 0 else None
 
@@ -474,5 +474,5 @@ def with_scores(reply: list[Any]) -> dict[bytes, int]:
     """Return (member, score) pairs from a RESP2 or RESP3 reply."""
     flat = not reply or not isinstance(reply[0], list)
     scored = zip(reply[::2], reply[1::2], strict=True) if flat else reply
-    # Somebody may have written an infinite one.
+    # Another client may have stored an infinite score.
     return {id: int(max(-_FARTHEST, min(float(score), _FARTHEST))) for id, score in scored}

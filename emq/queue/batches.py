@@ -189,10 +189,10 @@ def read_settlement(reply: Reply) -> Settlement | Refused:
 
 
 Source: TypeAlias = Literal["pending", "lanes", "turn", "lanes+pending", "pending+lanes"]
-"""Where claimed jobs come from, as lua/claim.lua has it."""
+"""The source argument of lua/claim.lua."""
 
 MOST_OF_LANES = 100
-"""Jobs of lanes in one claiming call, but for a single turn: they cost the server twice as much as others."""
+"""Jobs from lanes in one claim call, unless it claims one turn. They cost the server twice as much as other jobs."""
 
 CLAIM_SLICE: Mapping[Source, int] = {
     "pending": 200,
@@ -201,9 +201,9 @@ CLAIM_SLICE: Mapping[Source, int] = {
     "lanes+pending": 200,
     "pending+lanes": 200,
 }
-"""Jobs in one claiming call, so that no other client waits more than a few milliseconds."""
+"""Jobs in one claim call, so that no other client waits more than a few milliseconds."""
 
-_LOOKED_ENOUGH = 1_000  # looks in vain, after which a claim stops looking and is to be asked again
+_LOOKED_ENOUGH = 1_000  # a claim stops after this many invalid entries, and must be repeated
 
 _claim = tuple.__new__  # a named tuple's own constructor takes twice as long, and there is one for each job
 
@@ -267,7 +267,7 @@ def _read_claim(served: Sequence[bytes]) -> Claim:
 
 
 EXTEND_SLICE = 350
-"""Pairs in one call of the script, so that no other client waits more than some milliseconds: one travels at a time."""
+"""Leases in one script call. Calls are sent one at a time, so other clients wait a few milliseconds at most."""
 
 NATIVE_SLICE = 1_000
 """The same for the native command."""
@@ -329,7 +329,7 @@ async def _around_broken(
             at for at, row in enumerate(rows) if isinstance(row, ServerError) and row.code == "WRONGTYPE"
         ]
         if not broken:
-            checked(refusal)  # every row is one, so the trouble is elsewhere
+            checked(refusal)  # no row has the wrong type, so another key does
         ends = [*broken, len(ids)]
         begins = [0, *(at + 1 for at in broken)]
         sound = [_part(pairs, *run) for run in zip(begins, ends, strict=True)]

@@ -20,7 +20,7 @@ from .views import DeadLetter, State, dead_letter
 PAGE = 100
 """The default page size."""
 
-_STEP = 500  # jobs that one step of a purge looks at
+_STEP = 500  # jobs examined in each step of a purge
 
 
 class DeadLetters:

@@ -306,7 +306,7 @@ def _laid_out(flow: Flow, queue: str) -> _Job | Refused:
         raise MalformedArgument(
             f"the topmost job of a flow must be in the queue it is enqueued on, {queue}, not in {flow.queue}"
         )
-    for part, parent in parts:  # which grows meanwhile
+    for part, parent in parts:  # the loop appends to this list
         item, children = (part.job, part.children) if isinstance(part, Flow) else (part, ())
         try:
             id, payload = item
@@ -378,7 +378,7 @@ def _calls(flow: int, siblings: Sequence[_Job]) -> list[_Call]:
 def _family(job: _Job) -> list[_Job]:
     """Return a job and its descendants, parents first; or the job alone if they span queues or are too many."""
     family = [job]
-    for one in family:  # which grows meanwhile
+    for one in family:  # the loop appends to this list
         family += one.children
         if len(family) > FAMILY or any(child.queue != job.queue for child in one.children):
             return [job]

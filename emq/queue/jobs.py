@@ -61,21 +61,21 @@ class Queue(QueueVerbs):
     @cached_property
     def flows(self) -> Flows:
         """Jobs that run after other jobs have ended."""
-        from .flows import Flows  # as `dead_letters`
+        from .flows import Flows  # deferred: most programs do not need it
 
         return Flows(self._conn, self.name)
 
     @cached_property
     def repeats(self) -> Repeats:
         """Periodic jobs."""
-        from .repeats import Repeats  # as `admin`, nothing that a producer needs
+        from .repeats import Repeats  # deferred: most producers do not need it
 
         return Repeats(self._conn, self.name)
 
     @cached_property
     def dead_letters(self) -> DeadLetters:
         """Jobs that failed permanently, with their reasons."""
-        from .dead_letters import DeadLetters  # as `admin`, nothing that a producer or a worker needs
+        from .dead_letters import DeadLetters  # deferred: producers and workers do not need it
 
         return DeadLetters(self._conn, self.name)
 
@@ -414,7 +414,7 @@ class _Burst(Generic[Item]):
         places = self._open()
         known = [self.verdicts[place] for place in places]
         left, self._left = self._left, True
-        self._note(places, [None] * len(places))  # whoever cuts this off does not know what the server did
+        self._note(places, [None] * len(places))  # if the call is cancelled, the outcomes are unknown
         try:
             answers: Sequence[Verdict | None] = await self._queue.enqueue_many(
                 [self.items[place] for place in places]

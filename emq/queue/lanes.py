@@ -24,11 +24,11 @@ DRAIN_SLICE = 200
 """Jobs removed in one script call."""
 
 LANES_SLICE = 500
-"""Lanes asked about in one flush."""
+"""Lanes read in one round trip."""
 
 HEAVIEST = 1_000
 
-_RECOUNT_STEP = 5_000  # keys of the server that one step of a recount looks at
+_RECOUNT_STEP = 5_000  # keys scanned in each step of a recount
 
 Item = tuple[str, str, str | bytes]
 
@@ -473,7 +473,7 @@ class Lanes(QueueVerbs):
     async def groups(self) -> list[str]:
         """Return every group that may have a waiting job. Groups in the round-robin ring come first, in ring order."""
         k = self._keys
-        # More than one list, since a lane may be missing in any of them.
+        # Read several keys, because a lane may be missing from any one of them.
         asked = (
             ("LRANGE", k.ring, 0, -1), ("SMEMBERS", k.groups), ("SMEMBERS", k.paused), ("HKEYS", k.gactive),
             ("HKEYS", k.glimit),

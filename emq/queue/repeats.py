@@ -208,7 +208,7 @@ class Repeats:
         for name, due_ms, reply in found:
             try:
                 record = checked(reply)
-                # Without a record it was cancelled: the script takes its name out.
+                # A repeat without a record was cancelled, and the script removes its name.
                 following = read_repeat(name, due_ms, record).after(now) if any(record) else due_ms + 1
             except EmqError as error:
                 self._complain(name, error)
@@ -275,7 +275,7 @@ class Repeats:
 
 
 _Entry: TypeAlias = tuple[bytes, int, Reply]
-"""A name, its next time, and the fields of its record: none when it was cancelled, an error where it is no record."""
+"""A repeat's name, next time and fields. The fields are ``None`` if it was cancelled; a wrong type is an error."""
 
 
 def read_repeat(name: bytes, next_ms: int, record: Sequence[bytes | None]) -> Repeat:
@@ -320,7 +320,7 @@ def _after(cron: str, now_ms: int) -> int:
             f"{tz!r:.60} is not a known time zone: use a name such as Europe/Berlin"
         ) from error
     try:
-        # In the hour that clocks go through twice, times of the first pass are named in the second as well.
+        # During the hour that repeats when clocks go back, cronsim also yields times that are already past.
         found = (int(time.timestamp() * 1_000) for time in CronSim(" ".join(fields), now))
         return next(ms for ms in found if ms > now_ms)
     except (CronSimError, ValueError) as error:  # cronsim passes a field of any length to int()

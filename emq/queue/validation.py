@@ -125,7 +125,7 @@ def misshapen(item: object, shape: str) -> MalformedArgument:
 
 
 def half_an_item(given: object) -> MalformedArgument:
-    """Return the error for a call that gave only the id or the payload, or both in one tuple."""
+    """Return the error for a call that passed only the id or the payload, or both in one tuple."""
     if isinstance(given, tuple):
         return MalformedArgument(
             f"{given!r:.60} holds both the id and the payload: write enqueue(*task.job(...)), with a star"

@@ -275,8 +275,7 @@ class QueueVerbs:
 
         Returns:
             The ids of jobs that are gone, stale or no longer active, in input order and including duplicates. A job
-                whose key
-            has the wrong type counts as gone.
+                whose key has the wrong type counts as gone.
 
         Raises:
             MalformedId, MalformedArgument: an argument is invalid; nothing was sent.

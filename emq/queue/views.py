@@ -202,7 +202,7 @@ def dead_letter(id: str, row: Mapping[str, bytes]) -> DeadLetter:
         group=group or None,
         reason=_text(row.get("last_error", b"")),
         claims=read_number(row.get("attempts")) or 0,
-        # EchoMQ's sweep counts in a field of its own, as emq did before.
+        # EchoMQ, and earlier versions of emq, count expired leases in `stalled`.
         stalled=(read_number(row.get("lapses")) or 0) + (read_number(row.get("stalled")) or 0),
         minted_ms=parse(id).unix_ms if is_valid(id) else 0,
         # If EchoMQ has requeued the job since, this is the time of an earlier death.

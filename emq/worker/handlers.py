@@ -29,11 +29,11 @@ EachHandler: TypeAlias = Callable[[HeldJob], Awaitable[object]]
 BatchHandler: TypeAlias = Callable[[Sequence[HeldJob]], Awaitable[object]]
 Outcomes: TypeAlias = dict[str, Outcome]
 Middleware: TypeAlias = Callable[[Any, Callable[[Any], Awaitable[object]]], Awaitable[object]]
-"""``async (job, call_next) -> answer``, around a handler; a batch handler's is given its jobs."""
+"""An ``async (job, call_next)`` function that wraps a handler. With a batch handler, it receives the list of jobs."""
 
 
 class _Answers:
-    """Interprets a handler's return value. Any other value than an outcome means done."""
+    """Interprets a handler's return value. Any value other than an outcome means that the job is done."""
 
     def __init__(self) -> None:
         self._told = False

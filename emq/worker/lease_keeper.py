@@ -81,7 +81,7 @@ class LeaseTable:
         return held
 
     def apply_reply(self, asked: Sequence[Lease], failed: Sequence[str], sent_at: float) -> None:
-        """Renew those of ``asked`` that the server extended from ``sent_at`` on; lose those in ``failed``."""
+        """Renew the leases in ``asked``, counting from ``sent_at``, and lose those whose ids are in ``failed``."""
         refused = Counter(failed)
         gone = []
         # One job may be tracked under two tokens: then the older one is the stale one.
@@ -199,7 +199,7 @@ class LeaseKeeper:
         """Wait up to ``within_s`` seconds for the thread to end. Waiting does not use an executor thread."""
         beater, self._beater = self._beater, None
         deadline = time.monotonic() + within_s
-        while beater is not None and beater.thread.is_alive() and time.monotonic() < deadline:  # noqa: ASYNC110 a thread ends
+        while beater is not None and beater.thread.is_alive() and time.monotonic() < deadline:  # noqa: ASYNC110
             await asyncio.sleep(_LOOK_EVERY_S)
 
     def track(self, id: str, token: int, leased_at: float, on_lost: OnLost | None = None) -> Lease:
@@ -298,8 +298,8 @@ class _Beater:
             self._loop.call_soon_threadsafe(self._woken.set)
 
     def _cancel(self) -> None:
-        # Both at once and on the loop's own thread: a task that saw the flag first would be cancelled while it
-        # closes its connection.
+        # Set the flag and cancel in one step on the loop's thread. A task that saw the flag first would be cancelled
+        # while it closes its connection.
         self._stopping = True
         if self._task is not None:
             self._task.cancel()

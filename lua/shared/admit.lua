@@ -1,13 +1,13 @@
-local occupied = false -- nobody takes jobs out while a script runs: what was seen waiting still waits
+local occupied = false -- whether `pending` is known to have jobs; no client can remove them during the script
 local call = redis.call -- looked up once: there may be hundreds of jobs
 
 -- Add a job to `pending`, and wake a worker if that was empty. Return false, without writing, if the job already has a
 -- row and is waiting.
 local function admit(base, row, pending, id, payload)
-  -- Also asks whether pending is what it should be, before anything is written.
+  -- ZCARD also fails on a wrong type before any write.
   local first = not occupied and call('ZCARD', pending) == 0
 
-  -- The row last: a step that is refused half-way, by a missing permission, leaves no row to be a duplicate of.
+  -- Write the row last. If a missing permission stops the script, a resent job is then not taken for a duplicate.
   if call('ZADD', pending, '0', id) == 0 and is_known(row) then
     return false
   end

@@ -14,7 +14,7 @@ local function oldest(lane, share)
   return members, more
 end
 
--- The books of the groups whose jobs were handed out; `known` is what was in flight of those in the round.
+-- Add the claimed jobs to the in-flight counts. `known` has the counts that were already read for this round's lanes.
 local function count_flying(base, flying, known)
   local counts = {}
   for group, count in pairs(flying) do
@@ -26,7 +26,7 @@ local function count_flying(base, flying, known)
     end
   end
   if #counts > 0 then
-    -- A server looks through a small hash field by field, for each of these; a long name makes it a large one.
+    -- The server searches a small hash linearly for each field. A long temporary field converts it to a hash table.
     local long = #counts > 100 and string.rep('-', 65) or nil
     counts[#counts + 1], counts[#counts + 2] = long, long
     redis.pcall('HSET', base .. 'gactive', unpack(counts))
@@ -36,7 +36,8 @@ local function count_flying(base, flying, known)
   end
 end
 
--- What is known of the lanes at the head of the rota: jobs a turn, and how many more may be in flight.
+-- Return the state of the lanes at the head of the ring. `weight` is the jobs per turn, and `room` is how many more may
+-- be in flight.
 local function at_the_head(base, groups)
   local parked = redis.call('SMISMEMBER', base .. 'paused', unpack(groups))
   local limits = redis.call('HMGET', base .. 'glimit', unpack(groups))
@@ -68,7 +69,7 @@ local function at_the_head(base, groups)
   return lanes
 end
 
--- How many turns each of these lanes may have in one go: more than one only when they are the whole rota.
+-- Return how many turns each lane gets in one round. This is more than one only if the lanes are the whole ring.
 local function turns_each(lanes, want, whole_rota)
   local round = 0
   for at = 1, #lanes do
@@ -80,7 +81,7 @@ local function turns_each(lanes, want, whole_rota)
   return math.max(1, math.floor(want / round))
 end
 
--- Put what lanes gave in the order of their turns.
+-- Append the lanes' claimed jobs to `served`, in the order of their turns.
 local function weave(lanes, turns, served)
   for turn = 1, turns do
     for at = 1, #lanes do
@@ -92,8 +93,8 @@ local function weave(lanes, turns, served)
   end
 end
 
--- Serve lanes of the head of the rota, `want` jobs together at most. Returns how many looks were in vain, how many
--- members had no row, and the turn that was cut short because no more were wanted.
+-- Claim at most `want` jobs in total from the lanes at the head of the ring. Return the number of misses, the number of
+-- members without a row, and the remainder of a turn that `want` cut short.
 local function claim_round(base, ring, active, deadline, lanes, turns, want)
   local visited, back, vain, dropped, cut = 0, {}, 0, 0, nil
   local leases, flying, known, out, spent, emptied = {}, {}, {}, {}, {}, {}
@@ -141,14 +142,14 @@ local function claim_round(base, ring, active, deadline, lanes, turns, want)
   for at = 1, #out do
     redis.call('ZREM', out[at][1], unpack(out[at][2]))
   end
-  if #spent > 0 then -- gave all that they had
+  if #spent > 0 then -- these lanes are now empty
     redis.call('DEL', unpack(spent))
   end
   if #emptied > 0 then
     redis.pcall('SREM', base .. 'groups', unpack(emptied))
   end
   count_flying(base, flying, known)
-  -- Back before out: a step that is refused half-way, by a missing permission, leaves no lane that is not served.
+  -- Push before popping, so that a missing permission cannot leave a lane that is never served.
   if #back > 0 then
     redis.call('RPUSH', ring, unpack(back))
   end
@@ -158,9 +159,9 @@ local function claim_round(base, ring, active, deadline, lanes, turns, want)
   return vain, dropped, cut
 end
 
--- Serve lanes in the order of the rota until there are `size` jobs (or, for one turn alone, any). A turn is `weight`
--- jobs. One that was cut short is noted in `turn`: the next claim begins with the rest of it. Returns how many looks
--- were in vain: members without a row, and lanes that could not be served.
+-- Claim up to `size` jobs from the lanes in ring order, or stop after the first turn that yields any if `single_turn`
+-- is set. A turn is `weight` jobs. An interrupted turn is stored in the `turn` key, and the next claim finishes it.
+-- Return the number of misses: members without a row, and lanes that could not be served.
 local function claim_lanes(base, ring, active, deadline, size, served, alone)
   local wanted, vain, dropped, cut = #served + size, 0, 0, nil
   local noted = redis.call('GET', base .. 'turn')

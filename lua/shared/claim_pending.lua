@@ -7,8 +7,8 @@ local function close_full(base, group)
   end
 end
 
--- Hand out up to `size` jobs that wait in `pending`. Members without a row are dropped and counted; returns how many,
--- and stops looking after about 1,000.
+-- Claim up to `size` jobs from `pending`. Drop members without a row and return their number, giving up after about
+-- 1,000.
 local function claim_pending(base, pending, active, deadline, size, served)
   local wanted, dropped = #served + size, 0
   while #served < wanted and dropped < 1000 do
@@ -19,7 +19,7 @@ local function claim_pending(base, pending, active, deadline, size, served)
     local leases, flying = {}, {}
     dropped = dropped + put_in_flight(base, deadline, members, served, leases, flying)
     write_leases(active, leases)
-    redis.call('ZREMRANGEBYRANK', pending, 0, #members - 1) -- these, and quicker than by their names
+    redis.call('ZREMRANGEBYRANK', pending, 0, #members - 1) -- faster than removing them by id
     for group, count in pairs(flying) do
       redis.pcall('HINCRBY', base .. 'gactive', group, count)
       close_full(base, group)

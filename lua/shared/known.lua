@@ -12,7 +12,8 @@ local function is_known(row)
   return false
 end
 
--- Whether there are none of these rows, asked for all at once. An error is a no: then each is asked for on its own.
+-- Return whether none of these rows exists, with one command. An error returns false, so that the caller checks each
+-- row.
 local function none_known(rows)
   return redis.pcall('EXISTS', unpack(rows)) == 0
 end

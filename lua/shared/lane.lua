@@ -4,12 +4,12 @@
 
 -- include: wake
 
--- A limit that is no number is none.
+-- Return a lane's concurrency limit. A missing or non-numeric value means no limit.
 local function limit_of(base, group)
   return tonumber(redis.call('HGET', base .. 'glimit', group) or '') or math.huge
 end
 
--- Whether a lane with so many jobs in flight may be served, if it has work.
+-- Return whether a lane with `in_flight` active jobs may be served.
 local function is_open(base, group, in_flight)
   if redis.call('SISMEMBER', base .. 'paused', group) == 1 then
     return false
@@ -21,8 +21,8 @@ local function in_flight_of(base, group)
   return tonumber(redis.call('HGET', base .. 'gactive', group) or '') or 0
 end
 
--- A lane that could not be served until now takes its place at the end of the rota; a worker is woken, and one of EchoMQ's
--- for each lane. What may be of a wrong type is read before anything is written.
+-- Append a lane to the ring. Wake one emq worker, and one EchoMQ consumer for each lane. The LLEN comes first so that a
+-- wrong type fails before any write.
 local function ring_in(base, group)
   local tokens = redis.call('LLEN', base .. 'wake')
   redis.call('RPUSH', base .. 'ring', group)
@@ -32,7 +32,7 @@ local function ring_in(base, group)
   wake(base)
 end
 
-local looks = 4 -- for lanes in the rota, until one is where it should be
+local looks = 4 -- ring searches that this call may still make; 0 once a lane has been found in the ring
 
 -- Restores a lane that has work but is missing from the ring, for example after another client removed it.
 -- LPOS is linear, so a call checks only a few lanes, and none in a ring of more than 200. Once one is missing, it checks all.
@@ -48,7 +48,8 @@ local function look_for(base, group, in_flight)
   end
 end
 
--- A job comes into a lane; `was_out` when that surely was not in the rota, being empty or at its limit.
+-- Put a lane in the ring, if it may be served, because it is receiving a job. `was_out` means that the lane is known to
+-- be absent from the ring, because it was empty or at its limit.
 local function ring_back(base, group, in_flight, was_out)
   if not was_out then
     look_for(base, group, in_flight)

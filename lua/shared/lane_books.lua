@@ -4,7 +4,7 @@ local function ring_out(base, group)
   redis.pcall('SREM', base .. 'groups', group)
 end
 
--- So many jobs of the group (one if nothing is said) are in flight no longer; returns how many still are.
+-- Subtract `jobs` (1 by default) from a group's in-flight count, and return the new count.
 local function leave_flight(base, group, jobs)
   local in_flight = redis.call('HINCRBY', base .. 'gactive', group, -(jobs or 1))
   if in_flight <= 0 then
@@ -14,7 +14,7 @@ local function leave_flight(base, group, jobs)
   return in_flight
 end
 
--- A lane of which nobody knows whether it is in the rota comes into it, if it can be served.
+-- Add a lane to the ring if it has jobs, may be served and is not already there.
 local function ring_again(base, group, in_flight)
   if redis.call('ZCARD', base .. 'g:' .. group .. ':pending') > 0
     and is_open(base, group, in_flight)

@@ -25,8 +25,8 @@ local function put_in_flight(base, deadline, members, served, leases, flying)
   return #members - (taken - before)
 end
 
--- Their leases, before they leave the set that they wait in: when a step is refused half-way, by a missing permission,
--- no job is in no set.
+-- Write the leases. Call this before the jobs leave their waiting set, so that a missing permission cannot leave a job
+-- in no set.
 local function write_leases(active, leases)
   if #leases > 0 then
     redis.call('ZADD', active, unpack(leases))

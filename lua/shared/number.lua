@@ -1,4 +1,5 @@
--- Lua's tonumber takes '1e3', ' 5 ' and '0x10'; on the wire a number is digits and nothing else.
+-- Parse a non-negative integer, or return nil. Only digits are valid; tonumber alone would accept '1e3', ' 5 ' and
+-- '0x10'.
 local function whole(text)
   if text and #text <= 15 and (text == '0' or string.find(text, '^[1-9]%d*$')) then
     return tonumber(text)
@@ -13,7 +14,7 @@ local function positive(text)
   return whole(text)
 end
 
--- Milliseconds and counts travel back as digits, whatever size they have.
+-- Format an integer as plain digits. Lua would write a large one in exponent notation.
 local function digits(number)
   return string.format('%.0f', number)
 end

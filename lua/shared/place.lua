@@ -13,8 +13,8 @@ local function place_of(base, id, group)
   return nil
 end
 
--- The last write of a settle to what decides where the job is: when a step is refused half-way, by a missing
--- permission, no job is in no set.
+-- Remove a settled job from its old set. Call this after writing its new state, so that a missing permission cannot
+-- leave the job in no set.
 local function take_out(base, id, group, place)
   local from = base .. 'active'
   if place == 'lane' then
@@ -25,8 +25,8 @@ local function take_out(base, id, group, place)
   redis.call('ZREM', from, id)
 end
 
--- What a settle does to the books of lanes. A server makes the functions of a script anew for each call, so these are made
--- when a job has a group.
+-- Return the function behind `ring_update`. A server defines a script's functions on every call, so the lane functions
+-- are defined only for a job that has a group.
 local function make_books()
   -- include: lane
   -- include: lane_books
@@ -36,7 +36,7 @@ local function make_books()
     if place == 'active' then
       in_flight = in_flight or leave_flight(base, group, jobs)
       if looks > 0 and redis.call('ZCARD', lane) == 0 then
-        return -- as most lanes are; their limit is not asked for
+        return -- the usual case: the lane is empty, so its limit does not matter
       end
       limit = limit or limit_of(base, group)
       if in_flight < limit and limit <= in_flight + jobs then
@@ -54,9 +54,9 @@ end
 
 local write_books
 
--- The last writes of a settle: a lane that was at its limit until now, or is missing in the rota, is served on, and an empty
--- one leaves it. The job (or so many of the group) is settled by then, so broken books must not make it read refused.
--- Whoever has written and read them for many groups says what is left in flight, and the limit.
+-- Update a group's in-flight count and the ring after `jobs` of its jobs (1 by default) were settled. A lane that drops
+-- below its limit, or is missing from the ring, is added to it; an empty lane is removed. Errors are ignored, because
+-- the jobs are already settled. A caller that has updated the count itself passes `in_flight` and `limit`.
 local function keep_books(base, group, place, jobs, in_flight, limit)
   if group then
     write_books = write_books or make_books()

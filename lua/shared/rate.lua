@@ -1,9 +1,10 @@
--- Return how many claims a rate limit, 'jobs ms', allows now. Claims are counted in buckets of a fiftieth of the period.
--- A bucket expires with its last claim, so the limit holds for every period, wherever it starts.
+-- Return the limiter for a rate, 'jobs ms'. Its `room` is how many claims it allows now. Claims are counted in buckets
+-- of a fiftieth of the period. A bucket expires with its last claim, so the limit holds for every period, wherever it
+-- starts.
 local function gate_of(key, rate)
   local jobs, period = string.match(rate, '^(%d+) (%d+)$')
   if not jobs then
-    return nil -- somebody else's
+    return nil -- another client's format
   end
   local gate, tills, counts = { room = tonumber(jobs) }, {}, {}
   for till, count in string.gmatch(redis.call('GET', key) or '', '(%d+) (%d+)') do
@@ -36,10 +37,10 @@ local function gate_of(key, rate)
   return gate
 end
 
--- Lanes that have used up their rates are in no rota but in `resting`, until there is more.
+-- A lane that has reached its rate limit moves from the ring to `resting`, until the limit allows another claim.
 local lane_rates = { rested = false }
 
--- Those whose time has come have their turns again. One that is parked, full or empty comes back when that ends.
+-- Return lanes to the ring whose wait is over. A lane that is paused, full or empty returns when that changes.
 function lane_rates.end_rests()
   local groups = redis.call('ZRANGEBYSCORE', base .. 'resting', '-inf', digits(now), 'LIMIT', 0, 100)
   for at = 1, #groups do
@@ -56,7 +57,7 @@ function lane_rates.end_rests()
   end
 end
 
--- Lanes at the head of the rota have no more room than their rates let through.
+-- Reduce each lane's `room` to what its rate limit allows.
 function lane_rates.narrow(lanes, groups)
   local rates = redis.call('HMGET', base .. 'grate', unpack(groups))
   for at = 1, #lanes do
@@ -66,7 +67,8 @@ function lane_rates.narrow(lanes, groups)
   end
 end
 
--- What a lane gave is counted; when that is all for now, and it has more, it rests.
+-- Count a lane's claims against its rate limit. If that exhausts the limit and the lane has more jobs, add it to
+-- `resting`.
 function lane_rates.keep(lane, has_more)
   if #lane.jobs > 0 then
     lane.gate.pass(lane.jobs, 'lane_permit')

@@ -7,7 +7,7 @@ local function job_row(base, id)
   local row = redis.pcall('HMGET', base .. 'job:' .. id, 'attempts', 'group', 'payload', 'uncounted')
   if row.err then
     if redis.call('TYPE', base .. 'job:' .. id).ok == 'hash' then
-      redis.call('HMGET', base .. 'job:' .. id, 'state') -- not allowed: the whole step is refused
+      redis.call('HMGET', base .. 'job:' .. id, 'state') -- permission denied: raise that error
     end
     return nil
   end

@@ -1,4 +1,4 @@
-local told = false -- whoever was told in this call cannot look before it is over
+local told = false -- one token per call is enough, because no worker can claim until the script ends
 
 -- Wake one idle worker, which wakes the next if work remains. The token has its own list, because EchoMQ's consumers
 -- would take it from `wake` and usually have no use for it. Errors are ignored: the transition has already happened,

@@ -4,7 +4,7 @@
 -- include: ended
 -- include: unblock
 
--- Read what `withdraw` and its callers need of a job.
+-- Return the fields of a job that `withdraw` and its callers need.
 local function read_job(base, id)
   local job = redis.call('HMGET', base .. 'job:' .. id, 'state', 'attempts', 'group', 'dedup', 'after', 'parent', 'lock')
   return {

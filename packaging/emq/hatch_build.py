@@ -1,4 +1,4 @@
-"""Says where the parts of emq are: two folders up in the repository, beside this file in a source distribution."""
+"""Adds emq's files to a build. They are two folders up in the repository, and beside this file in an sdist."""
 
 from __future__ import annotations
 
@@ -7,14 +7,13 @@ from typing import Any
 
 from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 
-# The transitions and their native twins stand at the top of the tree, where a reader looks for them; in a wheel they
-# travel inside the package.
+# The Lua scripts and the native module are at the top of the repository, but inside the package in a wheel.
 WHEEL = {"emq": "emq", "lua": "emq/lua", "native/emq.c": "emq/emq.c"}
 SOURCES = ("emq", "lua", "native", "CHANGELOG.md")
 
 
 class Parts(BuildHookInterface[Any]):
-    """Adds them to what is built; an editable installation finds them where they are."""
+    """Adds the package, the Lua scripts and the native module. An editable installation reads them in place."""
 
     def initialize(self, version: str, build_data: dict[str, Any]) -> None:
         """Called by hatchling before it builds ``version`` of a wheel or a source distribution."""

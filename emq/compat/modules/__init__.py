@@ -1,1 +1,1 @@
-"""Import paths of release 80f80da. This folder is on ``emq.__path__``, so ``jobs.py`` is also ``emq.jobs``."""
+"""Import paths of early 0.1.0. This folder is on ``emq.__path__``, so ``jobs.py`` is also ``emq.jobs``."""

@@ -16,7 +16,7 @@ R = TypeVar("R", covariant=True)
 
 
 class _Handle(Generic[R]):
-    """What both kinds of handle have in common.
+    """The base class of the async and blocking handles.
 
     Attributes:
         id: the job id. ``task.handle(queue, id)`` creates another handle from it, in any process.
@@ -91,5 +91,5 @@ class SyncTaskHandle(_Handle[R]):
 
 
 def _seconds(timeout: Duration | None) -> float | None:
-    """The limit includes the round trip, so zero could never succeed."""
+    """Convert a timeout to seconds. Zero is refused, because the limit includes the round trip."""
     return None if timeout is None else to_ms(timeout, "timeout", allow_zero=False) / 1_000
