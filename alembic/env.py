@@ -1,6 +1,6 @@
-"""Runs the migrations on the connection that codemojex/store/revision.py has opened, in its transaction.
+"""Run the migrations inside the transaction that codemojex/store/revision.py has opened.
 
-It configures no logging and opens nothing by itself.
+This module configures no logging and opens no connection.
 """
 
 from __future__ import annotations

@@ -174,12 +174,12 @@ def _notices() -> None:
 
 
 def upgrade() -> None:
-    """Make every table of the first release."""
+    """Create the tables of the first release."""
     for make in (_players, _rooms, _games, _guesses, _updates, _notices):
         make()
 
 
 def downgrade() -> None:
-    """Drop them all, with what is in them."""
+    """Drop all tables and their data."""
     for name in ("notices", "poison", "updates", "guesses", "games", "rooms", "players"):
         op.drop_table(name)

@@ -49,7 +49,7 @@ def _chats() -> None:
 
 
 def _rooms() -> None:
-    # SQLite cannot change a column, so the table is copied there; games point to it meanwhile.
+    # SQLite cannot alter a column, so Alembic copies the table there, while `games` still references it.
     with op.batch_alter_table("rooms") as rooms:
         rooms.alter_column("chat_id", existing_type=big, nullable=True)
         rooms.add_column(sa.Column("code", sa.String(12)))
@@ -70,7 +70,7 @@ def _rooms() -> None:
 
 
 def _of_a_player_in_a_game(table: str, *columns: sa.Column[object], key: tuple[str, ...] = ()) -> None:
-    """A table of what players do in games."""
+    """Create a table whose rows belong to one player in one game."""
     op.create_table(
         table,
         sa.Column("game_id", row_id, nullable=False),
@@ -187,9 +187,9 @@ WHERE nth = 1
 
 
 def _remember_games_before() -> None:
-    """What players did before this version counts in their statistics and on the boards of everybody.
+    """Backfill player statistics and the global leaderboards from existing games.
 
-    Only private games existed, so there is no group's board to fill. Days are those of UTC.
+    Only private games existed, so there are no group leaderboards to fill. Days are in UTC.
     """
     connection = op.get_bind()
     connection.execute(sa.text(_FINISHED))
@@ -242,5 +242,5 @@ def upgrade() -> None:
 
 
 def downgrade() -> None:
-    """Not possible without losing what has no place in the older tables."""
+    """Refuse to downgrade, because the older tables cannot hold the new data."""
     raise NotImplementedError("groups, rooms and dailies would be lost: restore a copy of the database")

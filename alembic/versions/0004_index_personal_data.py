@@ -31,14 +31,14 @@ _OF_SOME = (("games", "winner_id"), ("notices", "card_id"))
 _UNTOLD = sa.text("scored_at IS NOT NULL AND told_at IS NULL")
 _TO_BE_TOLD = sa.text("scored_at IS NOT NULL AND told_at IS NULL AND dropped_at IS NULL")
 
-# Guesses whose notice was dropped before such guesses were marked.
+# Backfill `dropped_at` for guesses whose notice has already been dropped.
 _MARK = """
     UPDATE guesses SET dropped_at = (SELECT failed_at FROM notices WHERE notices.guess_id = guesses.id)
     WHERE scored_at IS NOT NULL AND told_at IS NULL
     AND EXISTS (SELECT 1 FROM notices WHERE notices.guess_id = guesses.id
                 AND sent_at IS NULL AND failure IS NOT NULL AND failed_at IS NOT NULL)
 """
-# Replies that were given, or never will be: they may name anybody, and nothing finds them by whom they name.
+# Erase the text of sent and dropped replies. It may name any player, and a deletion request could not find it.
 _SILENCE = """
     UPDATE notices SET data = '{}'
     WHERE player_id IS NULL AND game_id IS NULL AND (sent_at IS NOT NULL OR failure IS NOT NULL)

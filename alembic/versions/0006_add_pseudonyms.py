@@ -11,7 +11,7 @@ down_revision = "0005"
 branch_labels = None
 depends_on = None
 
-# Of those who were forgotten before, nobody knows who they were: a mark that nobody has.
+# Players who were already forgotten cannot be identified, so they get an empty mark, which matches no player.
 _UNKNOWN = """
     INSERT INTO pseudonyms (game_id, player_id, mark)
     SELECT DISTINCT guesses.game_id, guesses.player_id, '' FROM guesses

@@ -14,7 +14,7 @@ down_revision = "0010"
 branch_labels = None
 depends_on = None
 
-# What the keyboards of 8, 12 and 18 symbols were called, with codes of six, and are now.
+# Old and new names of the levels with six-symbol codes and keyboards of 8, 12 and 18 symbols.
 _RENAMED = {"easy": "normal", "normal": "hard", "hard": "expert"}
 
 
@@ -24,9 +24,9 @@ def upgrade() -> None:
 
 
 def downgrade() -> None:
-    """Games with shorter codes stay as they are, under the names of their keyboards.
+    """Restore the old level names. Games with shorter codes get the name that matches their keyboard size.
 
-    What cracked them is no crack to an earlier version, which ends nobody's game by it.
+    Earlier versions do not recognize a correct guess of a shorter code, so such a guess will not end its game.
     """
     _rename({"first": "easy"} | {new: old for old, new in _RENAMED.items()})
     _index("points = 600")

@@ -88,7 +88,7 @@ def _remember_days() -> None:
     tallies: dict[tuple[str, int], int] = {}
     for row in finished:
         tallies[row.day, row.guesses] = tallies.get((row.day, row.guesses), 0) + 1
-    # Somebody who was forgotten has an id below 0: only the tallies still know of them.
+    # Forgotten players have negative ids. They count only in the tallies.
     rows = list(_counted(row for row in finished if row.player_id > 0))
     for start in range(0, len(rows), _AT_ONCE):
         connection.execute(sa.insert(_DAYS), rows[start : start + _AT_ONCE])
@@ -100,7 +100,7 @@ def _remember_days() -> None:
 
 
 def _counted(finished: Iterable[Any]) -> Iterator[dict[str, Any]]:
-    """Rows of `days`, by player and day, with their streaks; a freeze covers one missed day in seven."""
+    """Yield rows for `days`, ordered by player and day, with streaks. A freeze covers one missed day in seven."""
     player, last, streak, freeze = None, date.min, 0, None
     for row in finished:
         day = date.fromisoformat(row.day)
@@ -109,7 +109,7 @@ def _counted(finished: Iterable[Any]) -> Iterator[dict[str, Any]]:
         if gap == 1:
             streak += 1
         elif gap == 2:
-            # A second missed day within seven costs what came before the first.
+            # After a second missed day within seven, the streak restarts from the first missed day.
             thawed = freeze is None or (missed - freeze).days >= 7
             streak, freeze = (streak if thawed else (last - freeze).days) + 1, missed
         else:

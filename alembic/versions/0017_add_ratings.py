@@ -26,7 +26,7 @@ _CRACKED = """
 UPDATE finishes SET cracked = true WHERE (game_id, player_id) IN
 (SELECT game_id, player_id FROM guesses WHERE exact = length(symbols) AND NOT late)
 """
-# In a group everybody sees all guesses, so its games move no rating.
+# Group games are unrated, because every player sees all guesses.
 _PLAYED = """
 SELECT finishes.player_id, finishes.game_id, finishes.guesses, finishes.hints, finishes.cracked,
        finishes.closed_at, games.mode, games.guess_limit, length(games.secret) AS places,
@@ -48,7 +48,7 @@ def upgrade() -> None:
     op.execute(_CRACKED)
     # Migration 0025 moves this copy into `points`. Both run in one transaction.
     op.execute("CREATE TABLE seasons_before_ratings AS SELECT * FROM seasons")
-    # Of groups, months and all time stay: they say who was first.
+    # Keep the monthly and all-time rows of groups, which count wins.
     op.execute("DELETE FROM seasons WHERE scope = 0 OR length(period) NOT IN (3, 7)")
     op.drop_index("ix_seasons_board", "seasons")
     op.drop_column("seasons", "points")
@@ -79,7 +79,7 @@ def _rate() -> None:
 
 
 def _players(connection: sa.Connection) -> Iterator[tuple[int, int]]:
-    """Everybody who was not forgotten, some at a time: the first id and the last of each part."""
+    """Yield the first and last id of each batch of players, skipping forgotten ones."""
     query = sa.text("SELECT id FROM players WHERE id > :last ORDER BY id LIMIT :most")
     last = 0
     while ids := list(connection.execute(query, {"last": last, "most": _AT_ONCE}).scalars()):
@@ -88,7 +88,7 @@ def _players(connection: sa.Connection) -> Iterator[tuple[int, int]]:
 
 
 def _history(games: Iterator[Any]) -> tuple[list[dict[str, Any]], list[dict[str, Any]]]:
-    """One person's games, in order: what each did to their rating, and what they had after each month and ever."""
+    """Replay one player's games in order. Return each game's rating change, and the monthly and all-time rows."""
     rating, moves = START, []
     months: dict[str, dict[str, Any]] = {}
     for game in games:

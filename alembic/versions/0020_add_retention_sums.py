@@ -28,7 +28,7 @@ def upgrade() -> None:
         sa.Column("wins", sa.Integer, nullable=False),
         sa.Column("moved", sa.Integer, nullable=False),
         sa.PrimaryKeyConstraint("scope", "player_id", "level", "guesses", name="pk_sums"),
-        # A version before this one forgets people, and does not know of the table.
+        # Earlier versions delete players without knowing about this table.
         sa.ForeignKeyConstraint(
             ["player_id"], ["players.id"], name="fk_sums_player_id_players", ondelete="CASCADE"
         ),

@@ -15,7 +15,7 @@ branch_labels = None
 depends_on = None
 
 
-# What `codemojex db upgrade` removes once the version before has ended, see store/revision.py.
+# `codemojex db upgrade` drops these once older processes have stopped; see store/indexes.py.
 _OUTLIVED = {
     "ix_guesses_unqueued": ("id", "enqueued_at IS NULL"),
     "ix_guesses_unscored": ("id", "scored_at IS NULL"),
@@ -32,7 +32,7 @@ def _index(name: str, column: str, condition: str) -> None:
 def upgrade() -> None:
     _index("ix_guesses_waiting", "id", "told_at IS NULL AND dropped_at IS NULL")
     if op.get_bind().dialect.name == "postgresql":
-        # Room in each page for the next version of a row: only there it needs no new entries in the indexes.
+        # Leave free space in each page for heap-only updates, which need no new index entries.
         op.execute("ALTER TABLE guesses SET (fillfactor = 70)")
 
 

@@ -1,9 +1,9 @@
 """Add points leaderboards, player totals, and the rating changes of deleted games.
 
-A database that comes from before 0017 keeps its leaderboards row for row. Release 2272a5b dropped them, so for a
+A database that comes from before 0017 keeps its leaderboards row for row. Version 0.1.0 dropped them, so for a
 database it migrated they are rebuilt from `finishes` and, for games it deleted, estimated from `sums`.
 
-Running 2272a5b processes keep working: the new column has a default, and the new rows are deleted with their player.
+Running 0.1.0 processes keep working: the new column has a default, and the new rows are deleted with their player.
 """
 
 from __future__ import annotations
@@ -137,5 +137,5 @@ def downgrade() -> None:
         op.drop_table(table)
     op.drop_index("ix_finishes_uncounted", "finishes")
     op.drop_column("finishes", "counted")
-    # Release 2272a5b would refuse every plain /new of these players.
+    # Version 0.1.0 would refuse every plain /new of these players.
     op.execute("UPDATE players SET mode = NULL WHERE mode = 'blind'")

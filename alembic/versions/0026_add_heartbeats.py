@@ -1,6 +1,6 @@
 """Add the table of process heartbeats.
 
-No existing table changes, so running processes of release 2272a5b keep working.
+No existing table changes, so running processes of version 0.1.0 keep working.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Add a time zone to reminders.
 
-The column is nullable, and existing reminders keep their offsets. Running processes of release 2272a5b ignore it.
+The column is nullable, and existing reminders keep their offsets. Running processes of version 0.1.0 ignore it.
 """
 
 from __future__ import annotations

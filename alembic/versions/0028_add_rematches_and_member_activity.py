@@ -1,6 +1,6 @@
 """Add rematches, and the time when a member of a room was last active there.
 
-Both columns are nullable. Running processes of release 2272a5b ignore them.
+Both columns are nullable. Running processes of version 0.1.0 ignore them.
 """
 
 from __future__ import annotations

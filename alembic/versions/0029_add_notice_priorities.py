@@ -1,6 +1,6 @@
 """Add priorities to notices, and count the messages of a broadcast that failed.
 
-Existing notices keep the highest priority. Running processes of release 2272a5b ignore the new columns.
+Existing notices keep the highest priority. Running processes of version 0.1.0 ignore the new columns.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ def upgrade() -> None:
 
 
 def downgrade() -> None:
-    # Release 2272a5b cannot read newer pictures, and a pending one would block its chat. Send the caption instead.
+    # Version 0.1.0 cannot read newer pictures, and a pending one would block its chat. Send the caption instead.
     op.execute(
         "UPDATE notices SET kind = 'text' WHERE kind = 'picture' AND sent_at IS NULL AND failure IS NULL"
     )

@@ -1,7 +1,7 @@
 """Add what the Mini App stores: a flag on its guesses, the coach's reviews, and players' notes.
 
 No table is rewritten, because the new columns are nullable or have a constant default. Running processes of
-release 2272a5b ignore them.
+version 0.1.0 ignore them.
 """
 
 from __future__ import annotations

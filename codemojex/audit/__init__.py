@@ -58,13 +58,13 @@ SAMPLE = 5
 
 @dataclass(frozen=True, slots=True)
 class Violation:
-    """A promise that does not hold.
+    """An invariant that does not hold.
 
     Attributes:
-        name: stable, like ``won_by_a_later_crack``.
-        promise: the sentence that is broken.
-        count: rows that break it.
-        samples: ids of at most five of them; which table's, the promise says.
+        name: the stable name of the check, like ``won_by_a_later_crack``.
+        promise: the invariant, as a sentence.
+        count: the number of rows that violate it.
+        samples: the ids of at most five of those rows. The check determines which table they belong to.
     """
 
     name: str
@@ -75,12 +75,12 @@ class Violation:
 
 @dataclass(frozen=True, slots=True)
 class AuditReport:
-    """What was looked at, and which promises it breaks.
+    """The result of an audit: row counts and violations.
 
     Attributes:
-        since: only what can have changed since then was looked at, and counted; None: everything.
-        unasked: why the queue was not asked; None when it was.
-        took_s: how long all of it took, seconds; None where nobody has measured it.
+        since: only rows that may have changed since this time were checked and counted; None for a full audit.
+        unasked: why the queue was not checked; None if it was.
+        took_s: the duration of the audit in seconds; None if it was not measured.
     """
 
     at: datetime
@@ -92,11 +92,11 @@ class AuditReport:
 
     @property
     def holds(self) -> bool:
-        """True when every promise holds."""
+        """Whether there are no violations."""
         return not self.violations
 
     def as_dict(self) -> dict[str, Any]:
-        """Plain values for `json.dumps`."""
+        """Return the report as JSON-serializable values."""
         times = {"at": self.at.isoformat(), "since": self.since and self.since.isoformat()}
         return {**asdict(self), **times, "holds": self.holds}
 
@@ -104,12 +104,12 @@ class AuditReport:
 def audit(
     tx: Connection, now: datetime, paused: Collection[int] = (), since: datetime | None = None
 ) -> AuditReport:
-    """Count and check everything; give it a snapshot (`Store.read`), or a busy system contradicts itself.
+    """Count rows and run every check. Use a snapshot (`Store.read`), or concurrent writes cause false violations.
 
     Args:
-        paused: players whose guesses wait because an operator wants it so.
-        since: what is older held when somebody looked, and is passed over where it cannot have changed; None: nobody
-            has.
+        paused: players whose scoring an operator has paused.
+        since: the checkpoint of an earlier clean audit. Older rows are skipped unless they may have changed. None
+            checks everything.
     """
     _take_time(tx)
     violations = []
@@ -128,26 +128,29 @@ def audit(
 
 
 def broken(tx: Connection, name: str, now: datetime, paused: Collection[int] = ()) -> list[Any]:
-    """Ids of everything that breaks the promise ``name`` as of ``now``, in order."""
+    """Return the ids that violate the check ``name`` as of ``now``."""
     [check] = [check for check in checks() if check.name == name]
     return list(tx.execute(check.query, parameters(now, paused)).scalars())
 
 
 def violation(name: str, promise: str, ids: Sequence[str]) -> Violation:
-    """A promise that all of ``ids`` break."""
+    """Build a violation from the ids of all offending rows."""
     return Violation(name, promise, len(ids), list(ids[:SAMPLE]))
 
 
 @cache
 def checks() -> Sequence[Check]:
-    """Every promise that one query can see."""
+    """Return all checks that consist of a single query."""
     parts = (admission, scoring, settlement, telling, company, aids, gathering, points_checks, finishing)
     return [check for part in parts for check in part()]
 
 
 @cache
 def _counted_checks(*, whole: bool) -> Sequence[tuple[Check, AnySelect, AnySelect]]:
-    """Each with its query, and the one that counts. Built once: that takes longer than asking a small database."""
+    """Return each check with its id query and its count query.
+
+    The result is cached, because building the queries takes longer than running them on a small database.
+    """
     asked = [
         (check, check.query if whole else of_changed(check.query, _selected(check))) for check in checks()
     ]
@@ -155,9 +158,10 @@ def _counted_checks(*, whole: bool) -> Sequence[tuple[Check, AnySelect, AnySelec
 
 
 def _take_time(tx: Connection) -> None:
-    """Let this transaction think between its statements; PostgreSQL ends one that seems to have been left.
+    """On PostgreSQL, turn off the idle timeout and JIT compilation for this transaction.
 
-    It would also compile each large query, which takes longer than most of them.
+    The audit computes for long periods between statements, and compiling most of its queries takes longer than running
+    them.
     """
     if tx.dialect.name == "postgresql":
         tx.execute(text("SET LOCAL jit = off"))
@@ -165,7 +169,7 @@ def _take_time(tx: Connection) -> None:
 
 
 def _waiting(tx: Connection, players_: Collection[int]) -> int:
-    """How many guesses of these players have no score."""
+    """Return the number of unscored guesses of these players."""
     query = select(func.count()).where(guesses.c.scored_at.is_(None), guesses.c.player_id.in_(players_))
     return tx.execute(query).scalar_one()
 
@@ -182,7 +186,7 @@ def _counts(tx: Connection, news: Mapping[str, Any] | None) -> dict[str, int]:
 
 @cache
 def _totals(*, whole: bool) -> Sequence[AnySelect]:
-    """One pass over each table."""
+    """Return the queries that count rows, with one pass over each table."""
 
     def among(table: Table, *columns: Any) -> AnySelect:
         query = select(*columns).select_from(table)

@@ -25,7 +25,7 @@ from codemojex.store.schema import (
 
 NOT_QUEUED = "not_queued_in_time"
 
-# Marks of updates are kept for longer than this, whatever the sweep forgets.
+# The sweep always keeps the records of updates for longer than this.
 _MARKED = ago(timedelta(hours=24))
 
 

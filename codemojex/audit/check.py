@@ -46,18 +46,18 @@ from codemojex.store.schema import (
 )
 from codemojex.store.statements import listed
 
-# Far longer than a sweep and its backoff take.
+# How long work may stay pending before it is a violation: far longer than a sweep and its backoff take.
 PATIENCE = timedelta(minutes=10)
 
-# Longer than any zone's day plus the grace: the audit does not know DAILY_TZ.
+# Longer than a day in any time zone plus the grace period, because the audit does not know DAILY_TZ.
 _A_LONG_DAY = timedelta(hours=50)
 
 
 @dataclass(frozen=True, slots=True)
 class Check:
-    """One promise; ``query`` selects the ids that break it, in no order, and is executed with `parameters`.
+    """One invariant. ``query`` selects the ids that violate it, and is executed with `parameters`.
 
-    Asked for one, SQLite would rather walk a whole table by id than the few rows of an index.
+    The query must have no ORDER BY, or SQLite would scan the whole table by id instead of using a small index.
     """
 
     name: str
@@ -67,7 +67,7 @@ class Check:
 
 SINCE_DAY: BindParameter[str] = bindparam("since_day")
 SINCE_GUESS: BindParameter[str] = bindparam("since_guess")
-"""The first day whose puzzle is looked at, and the guess before all that are new."""
+"""The first day whose puzzle is checked, and the id of the last guess before the checkpoint."""
 
 _EVERYTHING = {"since_day": "", "since_guess": ""}
 
@@ -75,7 +75,10 @@ _SPANS: dict[str, timedelta] = {}
 
 
 def ago(span: timedelta) -> BindParameter[datetime]:
-    """The time so long before the audit; for a constant of a module, or `parameters` does not know of it yet."""
+    """Return a bind parameter for the audit's time minus ``span``.
+
+    Call this at import time, so that the parameter is registered before `parameters` runs.
+    """
     name = f"time_{len(_SPANS)}"
     _SPANS[name] = span
     return bindparam(name)
@@ -85,18 +88,18 @@ _LONG_AGO = ago(PATIENCE)
 
 
 def parameters(now: datetime, paused: Collection[int] = ()) -> dict[str, Any]:
-    """What the queries are executed with: times as of ``now``, and players whose guesses wait on purpose."""
+    """Return the bind parameters of the checks: times relative to ``now``, and the paused players."""
     times = {name: now - span for name, span in _SPANS.items()}
     return {**_EVERYTHING, **times, "long_over": (now - _A_LONG_DAY).date().isoformat(), "paused": paused}
 
 
 def old(time: ColumnElement[datetime | None]) -> ColumnElement[bool]:
-    """So long ago that the sweep must have dealt with it."""
+    """Return SQL that is true if ``time`` is so old that the sweep should have handled the row."""
     return time < _LONG_AGO
 
 
 def another(*same: ColumnElement[object]) -> ColumnElement[bool]:
-    """Another guess has the same values in these columns."""
+    """Return SQL that is true if another guess has the same values in these columns."""
     other = guesses.alias("other")
     return exists().where(
         other.c.id != guesses.c.id, *(other.c[str(column.key)] == column for column in same)
@@ -104,7 +107,7 @@ def another(*same: ColumnElement[object]) -> ColumnElement[bool]:
 
 
 def another_open_game() -> ColumnElement[bool]:
-    """Another game is open in the same room."""
+    """Return SQL that is true if another game is open in the same room."""
     other = games.alias("other")
     return exists().where(
         other.c.room_id == games.c.room_id, other.c.state == IS_OPEN, other.c.id != games.c.id
@@ -112,44 +115,45 @@ def another_open_game() -> ColumnElement[bool]:
 
 
 def of_a_day() -> ColumnElement[bool]:
-    """The game is the puzzle of a day."""
+    """Return SQL that is true if the game is a daily puzzle."""
     return exists().where(rooms.c.id == games.c.room_id, rooms.c.kind == RoomKind.DAILY)
 
 
 def guesses_where(*conditions: ColumnElement[bool]) -> AnySelect:
-    """Ids of guesses."""
+    """Select the ids of the matching guesses."""
     return select(guesses.c.id).where(*conditions)
 
 
 def guesses_of_games_where(*conditions: ColumnElement[bool]) -> AnySelect:
-    """Ids of guesses, by conditions on them and on their game."""
+    """Select the ids of guesses by conditions on them and on their games."""
     return guesses_where(*conditions).join(games, games.c.id == guesses.c.game_id)
 
 
 def games_where(*conditions: ColumnElement[bool]) -> AnySelect:
-    """Ids of games."""
+    """Select the ids of the matching games."""
     return select(games.c.id).where(*conditions)
 
 
 def notices_where(*conditions: ColumnElement[bool]) -> AnySelect:
-    """Ids of notices."""
+    """Select the ids of the matching notices."""
     return select(notices.c.id).where(*conditions)
 
 
 def is_kept_day(day: ColumnElement[Any]) -> ColumnElement[bool]:
-    """The games of this day are all there, see upkeep/queries/retention.py."""
+    """Return SQL that is true if retention has deleted no games of this day; see upkeep/queries/retention.py."""
     return ~exists().where(deployment.c.days_since > day)
 
 
 def is_kept_told() -> ColumnElement[bool]:
-    """What was told of a guess is there still."""
+    """Return SQL that is true if retention cannot have deleted the guess's notice yet."""
     return ~exists().where(deployment.c.notices_since > guesses.c.scored_at)
 
 
 _SINCE: BindParameter[datetime] = bindparam("since")
 _played = select(guesses.c.player_id).where(listed(guesses.c.game_id, "games"))
-# By the column that a check selects. What is not here is looked at whole: it is little, or only what waits. Folding
-# leaves no trace of when it was, so whoever has folded games is looked at each time.
+# The filters of an incremental audit, keyed by the column that a check selects. Other checks run unfiltered, because
+# they cover small tables or only pending rows. Retention does not record when it summarized a game, so players with a
+# row in `sums` are checked every time.
 _AMONG: dict[ColumnElement[Any], ColumnElement[bool]] = {
     guesses.c.id: listed(guesses.c.game_id, "games"),
     games.c.id: listed(games.c.id, "games"),
@@ -163,20 +167,22 @@ _AMONG: dict[ColumnElement[Any], ColumnElement[bool]] = {
 
 
 def of_changed(query: AnySelect, column: ColumnElement[Any]) -> AnySelect:
-    """The same, of what can have changed since an audit that found nothing; executed with `changed` as well.
+    """Restrict a query to rows that may have changed since the last clean audit.
+
+    The result also needs the parameters from `changed`.
 
     Args:
-        column: the one that it selects or counts.
+        column: the column that the query selects or counts.
     """
     among = _AMONG.get(column)
     return query if among is None else query.where(among)
 
 
 def changed(tx: Connection, since: datetime) -> dict[str, Any]:
-    """What can have changed since all that is older held, as parameters; ``games`` and ``notices`` are ids.
+    """Return the bind parameters of an incremental audit. ``games`` and ``notices`` are the ids to check.
 
-    A game that is over changes no more once everything was told. It counts as changed when somebody guesses in it all
-    the same, when something about it is told again, and when one of its players is forgotten.
+    A closed game normally stops changing once all its notices are delivered. It is checked again if it gets a new guess
+    or notice, or if one of its players is forgotten.
     """
     given: dict[str, Any] = {"since": since}
     given["since_guess"] = tx.execute(_LAST_GUESS, given).scalar() or ""
@@ -190,7 +196,7 @@ def changed(tx: Connection, since: datetime) -> dict[str, Any]:
 
 
 _since_notice: BindParameter[str] = bindparam("since_notice")
-# Ids are in the order of time, so these go back no further than they must.
+# Ids sort by creation time, so these backward scans stop at the checkpoint.
 _LAST_GUESS = (
     select(guesses.c.id).where(guesses.c.admitted_at < _SINCE).order_by(guesses.c.id.desc()).limit(1)
 )
@@ -205,12 +211,12 @@ _GAMES = union(
     ),
     select(guesses.c.game_id).where(guesses.c.id > SINCE_GUESS),
     select(guesses.c.game_id).where(is_waiting()),
-    # Who takes the place of somebody forgotten is new among the players.
+    # Forgetting a player creates a new pseudonym row in `players`.
     select(guesses.c.game_id)
     .join(players, players.c.id == guesses.c.player_id)
     .where(players.c.id < LOWEST_CHAT, players.c.created_at >= _SINCE),
 )
-# Behind every day where there is none.
+# If no daily has changed, "9" sorts after every date.
 _FIRST_DAY = (
     select(func.coalesce(func.min(rooms.c.day), "9"))
     .join(games, games.c.room_id == rooms.c.id)

@@ -25,9 +25,9 @@ from codemojex.store.schema import (
 )
 
 _cracked = func.count().filter(is_crack()) > 0
-# Said first, or SQLite begins with every guess there is.
+# Select the puzzles in a subquery, or SQLite would start by scanning all guesses.
 _puzzles = select(games.c.id).join(rooms, rooms.c.id == games.c.room_id).where(rooms.c.day >= SINCE_DAY)
-# Who is through with which day, as the guesses say it.
+# The players who finished each daily, derived from their guesses.
 _finished = (
     select(guesses.c.player_id, rooms.c.day, func.min(guesses.c.admitted_at).label("began_at"))
     .add_columns(case((_cracked, func.count()), else_=0).label("guesses"))
@@ -42,10 +42,10 @@ _finished = (
 
 
 def finishing() -> Iterator[Check]:
-    """A day is finished with the score that finishes it: nothing here takes time.
+    """Yield the checks. They need no grace period, because a finish is recorded along with its last score.
 
-    A forgotten player has no finished days, even after their guesses are restored. While a player is being
-    forgotten, their guesses are removed first.
+    A forgotten player has no finished days, even after their guesses are restored. While a player is being forgotten,
+    their guesses are removed first.
     """
     same = (days.c.player_id == _finished.c.player_id) & (days.c.day == _finished.c.day)
     yield Check(
@@ -80,10 +80,10 @@ def finishing() -> Iterator[Check]:
 
 
 def _tallied(what: ColumnElement[int]) -> ColumnElement[int]:
-    """The sum over the tallies of a room's day."""
+    """Return SQL that sums an expression over the tallies of a room's day."""
     return select(func.coalesce(func.sum(what), 0)).where(tallies.c.day == rooms.c.day).scalar_subquery()
 
 
 def _of_day(what: ColumnElement[int]) -> ColumnElement[int]:
-    """What those make who have finished a room's day."""
+    """Return SQL for an aggregate over the players who finished a room's daily."""
     return select(what).select_from(_finished).where(_finished.c.day == rooms.c.day).scalar_subquery()

@@ -22,7 +22,7 @@ from codemojex.play.people.pseudonyms import LOWEST_CHAT
 from codemojex.store.predicates import IS_OPEN, is_crack, is_waiting
 from codemojex.store.schema import AnySelect, games, guesses, notices
 
-# A notice may wait for its chat's flood wait.
+# Long enough for a notice to outlast its chat's flood wait.
 NOTICE_PATIENCE = timedelta(hours=1)
 _OVERDUE_SINCE, _FUTURE = ago(NOTICE_PATIENCE), ago(-PATIENCE)
 
@@ -99,9 +99,9 @@ def telling() -> Iterator[Check]:
 
 
 def _early() -> AnySelect:
-    """Notices of open games that are an ending, carry the nonce, or tell a crack before it is settled.
+    """Select notices of open games that announce the ending, contain the nonce, or report a correct guess.
 
-    A crack of a day's puzzle is told at once: only its player hears of it.
+    A correct guess in a daily is exempt: it is reported at once, and only to its player.
     """
     crack = exists().where(guesses.c.id == notices.c.guess_id, is_crack())
     return (

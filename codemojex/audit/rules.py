@@ -37,10 +37,10 @@ Finding = tuple[str, str, list[str]]
 
 
 def by_the_rules(tx: Connection, since: Mapping[str, Any] | None = None) -> list[Finding]:
-    """(name, promise, ids) of each of these promises that does not hold.
+    """Run the checks in `RULES` and return (name, promise, ids) for each one that fails.
 
     Args:
-        since: what can have changed, as `changed` has it; None: everything.
+        since: the result of `changed`, or None to check everything.
     """
     found = [_broken(tx, since), *_guesses(tx, since), _streaks(tx, since)]
     return [(name, promise, ids) for (name, promise), ids in zip(RULES.items(), found, strict=True) if ids]
@@ -67,7 +67,7 @@ def _intact(row: AnyRow) -> bool:
 
 
 def _guesses(tx: Connection, since: Mapping[str, Any] | None) -> tuple[list[str], list[str]]:
-    """Ids of malformed guesses, and of well-formed ones with a wrong score, in order."""
+    """Return the sorted ids of malformed guesses, and those of valid guesses with a wrong score."""
     malformed: list[str] = []
     wrong: list[str] = []
     for row in _every_guess(tx) if since is None else _guesses_of(tx, since["games"]):
@@ -91,7 +91,7 @@ def _guesses_of(tx: Connection, game_ids: Sequence[int]) -> Iterator[AnyRow]:
 
 
 def _streaks(tx: Connection, since: Mapping[str, Any] | None) -> list[str]:
-    """Players with a day whose streak does not follow from the one before."""
+    """Return the ids of players who have a day whose streak does not follow from the previous one."""
     wrong: dict[int, None] = {}
     before: AnyRow | None = None
     after = (0, "")
@@ -128,7 +128,7 @@ def _fits(symbols: str, game: AnyRow) -> bool:
     return len(symbols) == Level(game.level).places == len(distinct) and distinct <= _keys(game.keyboard)
 
 
-# The games of a deployment share few keyboards.
+# Worth caching, because a deployment has few distinct keyboards.
 _keys: Callable[[str], frozenset[str]] = lru_cache(maxsize=1_024)(frozenset)
 
 

@@ -28,7 +28,7 @@ from codemojex.store.statements import listed
 
 NOT_SCORED = "not_scored_in_time"
 
-# A turn is taken in moments; a lease that died with its worker, and the sweep, in less than a minute.
+# A lane's turn comes within moments. Recovery from a dead worker, by lease expiry or the sweep, takes under a minute.
 _A_WHILE_AGO = ago(timedelta(minutes=3))
 _LATELY = ago(timedelta(minutes=1))
 

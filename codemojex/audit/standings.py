@@ -41,7 +41,7 @@ _counted = (
 
 
 def gathering() -> Iterator[Check]:
-    """A finish is written with the game's end, and added to the boards with it: nothing here takes time."""
+    """Yield the checks. They need no grace period, because settlement updates results and leaderboards atomically."""
     yield Check(
         "finish_missing",
         "Every player who guessed in a closed game has a result.",
@@ -81,7 +81,7 @@ def _without_a_finish() -> AnySelect:
 
 def _differs() -> ColumnElement[bool]:
     number = select(func.count()).select_from(guesses).where(_counted).scalar_subquery()
-    # What ended by older rules keeps what it brought: a game given up, and one of pegs, where hidden points counted.
+    # Accept results scored under older rules: 0 for a game given up, and the hidden points of a pegs game.
     given_up = (games.c.closed_reason == EndReason.GAVE_UP) & (finishes.c.points == 0)
     hidden = finishes.c.points == _brings(guesses.c.points)
     asked = hints.c.game_id == finishes.c.game_id, hints.c.player_id == finishes.c.player_id
@@ -98,25 +98,25 @@ def _differs() -> ColumnElement[bool]:
 
 
 def _brings(worth: ColumnElement[int]) -> ColumnElement[int]:
-    """The best of what a player's guesses are worth, hints paid."""
+    """Return SQL for the value of a player's best guess minus the cost of their hints, but at least 0."""
     best = select(func.coalesce(func.max(worth), 0)).where(_counted).scalar_subquery()
     paid = best - HINT_COST * finishes.c.hints
     return case((paid > 0, paid), else_=0)
 
 
 def _seasons(broken: ColumnElement[bool]) -> AnySelect:
-    """Ids of players with a broken row on a board of all time."""
+    """Select the ids of players whose all-time leaderboard row matches a condition."""
     query = select(seasons.c.player_id).where(seasons.c.period == EVER, broken)
     return query.where(~is_leaving(seasons.c.player_id)).distinct()
 
 
 def is_leaving(player_id: ColumnElement[int]) -> ColumnElement[bool]:
-    """They are being forgotten, game by game."""
+    """Return SQL that is true while a player's data is being deleted, which proceeds game by game."""
     return exists().where(requests.c.player_id == player_id, requests.c.kind == RequestKind.FORGET)
 
 
 def _gathered(name: str) -> Any:
-    """What the finishes that count on a row of `seasons` come to."""
+    """Return SQL that recomputes a column of `seasons` from `finishes`."""
     among_all = seasons.c.scope == EVERYBODY
     first = case((among_all, finishes.c.cracked), else_=finishes.c.won)
     value: ColumnElement[Any] = {
@@ -136,23 +136,23 @@ def _gathered(name: str) -> Any:
     )
 
 
-# What a row of `seasons` has, and the same in `sums`.
+# Maps each summed column of `seasons` to its counterpart in `sums`.
 _SUMMED = {"rating": "moved", "games": "games", "wins": "wins"}
 
 
 def _folded(name: str) -> Any:
-    """What the games that are gone have come to on a row of `seasons`."""
+    """Return SQL for the share of deleted games in a column of `seasons`."""
     theirs = sums.c.scope == seasons.c.scope, sums.c.player_id == seasons.c.player_id
     return select(func.coalesce(func.sum(sums.c[_SUMMED[name]]), 0)).where(*theirs).scalar_subquery()
 
 
 def _group() -> ColumnElement[Any]:
-    """The group whose board a game counts on; null where there is none."""
+    """Return SQL for the chat id of the group whose leaderboard counts a game, or null if there is none."""
     return case((rooms.c.kind.in_(SHARED), rooms.c.chat_id))
 
 
 def _without_a_season() -> AnySelect:
-    """Ids of players with a finish that no board has."""
+    """Select the ids of players who have a result but no row on its leaderboard."""
 
     def on_board(scope: Any) -> ColumnElement[bool]:
         return exists().where(
@@ -177,9 +177,9 @@ def _without_a_season() -> AnySelect:
 
 
 def _apart() -> AnySelect:
-    """Ids of players whose games of all time are not those of their months on some board.
+    """Select the ids of players whose monthly game counts do not add up to their all-time count.
 
-    One pass over the boards: asked of each row by itself, a planner may walk the board for every player on it.
+    This is one grouped pass. With a correlated subquery, the planner might scan the leaderboard once per player.
     """
     parts = case((seasons.c.period == EVER, -seasons.c.games), else_=seasons.c.games)
     query = select(seasons.c.player_id).group_by(seasons.c.scope, seasons.c.player_id)

@@ -70,7 +70,7 @@ def _lower(value: object) -> str:
 
 
 def _refuse_windows_path(path: str) -> None:
-    """A Windows path would be created in the current folder. One that exists may hold data, so it stays valid."""
+    """Reject a Windows path, which would be created in the current folder, unless it exists and so may hold data."""
     if _WINDOWS_PATH.match(path) and not os.path.exists(path):
         raise ValueError("must not be a Windows path; use one like /var/lib/codemojex")
 
@@ -288,7 +288,7 @@ class Settings(BaseSettings):
 
     @model_validator(mode="after")
     def _two_queues(self) -> Settings:
-        """With one shared queue, each kind of worker would dead-letter the other's jobs."""
+        """Require distinct queue names, or each kind of worker would dead-letter the other's jobs."""
         if self.guess_queue == self.notify_queue:
             raise ValueError("GUESS_QUEUE and NOTIFY_QUEUE are the same; give each its own name")
         added = re.compile(rf"{re.escape(self.guess_queue)}\.\d+")
@@ -332,7 +332,7 @@ class Settings(BaseSettings):
 
     @property
     def overlooked_home(self) -> Path | None:
-        """The default folder, if it has a database and XDG_DATA_HOME, which 80f80da ignored, leads to none."""
+        """The default folder, if it has a database and XDG_DATA_HOME, which early 0.1.0 ignored, has none."""
         default = self.codemojex_home.expanduser()
         there, here = (os.path.exists(folder / "codemojex.sqlite3") for folder in (default, self.home))
         return default if self.database_url is None and there and not here else None

@@ -1,4 +1,4 @@
-"""Serves /live, /ready and /metrics over HTTP."""
+"""Serve /live, /ready and /metrics over HTTP."""
 
 from __future__ import annotations
 

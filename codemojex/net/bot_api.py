@@ -37,19 +37,19 @@ _LONGEST = 200
 
 
 class NotTelegram(NetworkError):
-    """Somebody else answered in Telegram's place, like a proxy; nobody knows what Telegram did."""
+    """Another server, such as a proxy, responded instead of Telegram. The request's outcome is unknown."""
 
 
 class GatewayError(NotTelegram):
     """A 5xx response from a gateway, which may have passed the request on to Telegram."""
 
 
-_KEPT_S = 5.0  # idle connections; see `outbound.notifier`
+_KEPT_S = 5.0  # how long an idle connection stays open; see `outbound.notifier`
 _JSON = {"Content-Type": "application/json"}
 
 
 class _Answer(bytes):
-    """The body of an answer, with what it says."""
+    """A response body that carries its parsed JSON, so that it is parsed only once."""
 
     said: dict[str, Any]
 
@@ -69,7 +69,7 @@ class Calls(BaseRequest):
     """Sends requests on a pool of connections.
 
     Args:
-        connect_s, read_s: seconds to a connection and to each part of an answer, where a call names none.
+        connect_s, read_s: the default timeouts in seconds, for connecting and for each read.
         proxy: None to connect directly.
         connections: the size of the pool; 0 for no limit. A request that waits too long for one fails as not sent.
     """
@@ -85,11 +85,11 @@ class Calls(BaseRequest):
 
     @property
     def read_timeout(self) -> float:
-        """Seconds to each part of an answer, where a call names none."""
+        """The default timeout for each read, in seconds."""
         return self._read_s
 
     async def initialize(self) -> None:
-        """Be ready; nothing is connected yet."""
+        """Create the session. Connections are opened on demand."""
         if self._session is None:
             self._session = aiohttp.ClientSession(
                 connector=_connector(self._proxy, limit=self._connections, keepalive_timeout=_KEPT_S),
@@ -114,15 +114,15 @@ class Calls(BaseRequest):
         connect_timeout: ODVInput[float] = BaseRequest.DEFAULT_NONE,
         pool_timeout: ODVInput[float] = BaseRequest.DEFAULT_NONE,
     ) -> tuple[int, bytes]:
-        """One request, made once; its status and its answer.
+        """Send a request once, and return the response's status and body.
 
         Args:
-            write_timeout, pool_timeout: ignored. A request fits the system's buffers, and the wait for the pool
-                counts as connecting.
+            write_timeout, pool_timeout: ignored. A request fits in the socket buffer, and waiting for the pool counts
+                as connecting.
 
         Raises:
-            NotTelegram: the answer has not the shape of Telegram's, so its status says nothing about chat or token.
-            TimedOut, NetworkError: there was none.
+            NotTelegram: the response is not in Telegram's format, so its status says nothing about the chat or token.
+            TimedOut, NetworkError: there was no response.
         """
         if self._session is None:
             raise RuntimeError("the client is not open: call initialize() before making requests")
@@ -167,19 +167,19 @@ class Calls(BaseRequest):
 
     @staticmethod
     def parse_json_payload(payload: bytes) -> dict[str, Any]:
-        """What an answer says; it was read already."""
+        """Return a response's JSON, reusing the result that `do_request` has parsed."""
         return payload.said if isinstance(payload, _Answer) else BaseRequest.parse_json_payload(payload)
 
 
 def _read(payload: bytes) -> Any:
     try:
         return orjson.loads(payload)
-    except ValueError:  # a letter may be cut in its middle
+    except ValueError:  # a UTF-8 sequence may be truncated
         return json.loads(payload.decode(errors="replace"))
 
 
 def _is_of_telegram(status: int, said: object) -> bool:
-    """Whether an answer has the shape that every answer of the Bot API has."""
+    """Return whether a response has the Bot API's format."""
     if not isinstance(said, dict):
         return False
     if 200 <= status <= 299:
@@ -188,11 +188,11 @@ def _is_of_telegram(status: int, said: object) -> bool:
 
 
 def trouble(error: Exception) -> str:
-    """What went wrong with a request, for a log line: the kind of error, the cause and the host, never the address."""
+    """Describe a failed request for the log: the error type, cause and host, but never the URL."""
     kind = type(error).__name__
     if isinstance(error, RetryAfter):
         return f"Telegram asks to wait {wait_s(error):.0f} s"
-    # A refused token is quoted by the library's own text.
+    # The library's message for an invalid token quotes the token.
     said = "" if isinstance(error, InvalidToken) or not isinstance(error, TelegramError) else error.message
     return said[:_LONGEST] if said.startswith(kind) else f"{kind}: {said[:_LONGEST]}" if said else kind
 
@@ -252,9 +252,9 @@ def _seconds(given: Any, default: float) -> float | None:
 
 
 def _body(data: RequestData | None) -> tuple[bytes | aiohttp.FormData | None, dict[str, str]]:
-    """The parameters as JSON, and with files as a form in parts.
+    """Return a request's body and headers: JSON, or a multipart form if there are files.
 
-    A form would do for both; but there each byte of an emoji takes three, and both ends look at every one of them.
+    A URL-encoded form would triple the size of emojis, and take longer to encode and decode.
     """
     if data is None:
         return None, {}
@@ -268,21 +268,21 @@ def _body(data: RequestData | None) -> tuple[bytes | aiohttp.FormData | None, di
     return form, {}
 
 
-# The library is moving from seconds to timedeltas and warns on every use of the old form. This asks for the new one.
+# Opt in to timedeltas. The library is moving to them, and warns whenever a duration is read as seconds.
 os.environ.setdefault("PTB_TIMEDELTA", "true")
 
 
 def wait_s(error: RetryAfter) -> float:
-    """Seconds until the next request may be made."""
+    """Return how many seconds Telegram has asked the bot to wait."""
     wait = error.retry_after
     return wait.total_seconds() if isinstance(wait, timedelta) else float(wait)
 
 
-# A flood wait of a day may be lifted long before.
+# Telegram may lift a long flood wait early, so try again after this long at the latest.
 _LONGEST_WAIT_S = 300.0
 
 
 def pause_s(error: TelegramError, retry: Retry) -> float:
-    """Seconds until Telegram is asked the same again: what it asks for, within five minutes, or what ``retry`` says."""
+    """Return the seconds to wait before a retry: Telegram's flood wait up to five minutes, otherwise the backoff."""
     own = retry.next_s()
     return min(wait_s(error), _LONGEST_WAIT_S) if isinstance(error, RetryAfter) else own

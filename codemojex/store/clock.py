@@ -22,7 +22,7 @@ from codemojex.store.steady_time import MAX_STEP, SteadyTime
 log = structlog.get_logger(__name__)
 
 _SYNC_S, _SYNC_IN_DOUBT_S = 10.0, 1.0
-_MAX_SKEW = timedelta(seconds=2)  # far more than NTP leaves
+_MAX_SKEW = timedelta(seconds=2)  # far more than the error under NTP
 _MAX_DOWNTIME = timedelta(days=1)  # a longer one looks the same as a jump
 # macOS has no CLOCK_BOOTTIME; its CLOCK_MONOTONIC keeps running while the machine sleeps.
 _UPTIME: int | None = getattr(time, "CLOCK_BOOTTIME", getattr(time, "CLOCK_MONOTONIC", None))
@@ -122,7 +122,7 @@ class SharedClock:
             await rest(self._stop, _SYNC_IN_DOUBT_S if self._in_doubt else _SYNC_S)
 
     def stop(self) -> None:
-        """Let `run` return."""
+        """Make `run` return."""
         self._stop.set()
 
     @property
@@ -165,21 +165,21 @@ def _skew(tx: Connection) -> timedelta:
 
 
 class Clock:
-    """The machine's own time, unless told another for what is written down."""
+    """Monotonic time and waiting, with a replaceable source for the timestamps that are stored."""
 
     def __init__(self, now: Callable[[], datetime] = machine_time) -> None:
         self._now = now
 
     def monotonic(self) -> float:
-        """Seconds that only grow, for waits within this process."""
+        """Return monotonic seconds, for timing within this process."""
         return time.monotonic()
 
     def now(self) -> datetime:
-        """Aware UTC, for what is written down and compared by other processes."""
+        """Return the current UTC time, for timestamps that are stored and compared across processes."""
         return self._now()
 
     async def wait(self, event: asyncio.Event, timeout_s: float | None) -> None:
-        """Return when ``event`` is set or, given a timeout, when so many seconds have passed."""
+        """Wait until ``event`` is set or the timeout, if any, expires."""
         try:
             async with asyncio.timeout(timeout_s):
                 await event.wait()

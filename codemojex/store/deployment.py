@@ -13,10 +13,9 @@ _ONLY = 1
 
 
 def owner(tx: Connection, bot_id: int) -> int:
-    """The bot that the database belongs to: the first that ever asked.
+    """Claim the database for ``bot_id`` if it has no owner yet, and return the owner's id.
 
-    Telegram numbers messages and updates for each bot anew, so those of a second one would be taken for the first one's
-    and passed over.
+    Telegram numbers messages and updates separately for each bot, so a second bot's would be skipped as duplicates.
     """
     insert = upsert(tx.dialect.name, deployment).values(id=_ONLY, bot_id=bot_id)
     claimed = {"bot_id": func.coalesce(deployment.c.bot_id, insert.excluded.bot_id)}
@@ -25,17 +24,17 @@ def owner(tx: Connection, bot_id: int) -> int:
 
 
 def known_owner(tx: Connection) -> int | None:
-    """The bot that the database belongs to; None before one has started."""
+    """Return the id of the bot that owns the database, or None if no bot has started yet."""
     return tx.execute(select(deployment.c.bot_id)).scalar_one_or_none()
 
 
 def prove_writable(tx: Connection, now: datetime) -> None:
-    """Write one row, the same one each time: a full disk, or a server that only reads, refuses it like any other."""
+    """Update the deployment row, which fails like any other write if the disk is full or the server is read-only."""
     _put(tx, "written_at", now)
 
 
 def free_connections(tx: Connection) -> int | None:
-    """How many more connections the server takes; None of a SQLite file, which anybody opens."""
+    """Return how many more connections the server accepts, or None for SQLite, which has no limit."""
     return None if tx.dialect.name == "sqlite" else int(tx.execute(_FREE).scalar_one())
 
 
@@ -53,12 +52,12 @@ def note_gone(
     games: int = 0,
     guesses: int = 0,
 ) -> None:
-    """Note what this transaction has let go of, for whoever holds the rest against it.
+    """Record what retention has deleted in this transaction, so that the audit can allow for it.
 
     Args:
-        notices_since: what was told before may be gone.
-        days_since: games of earlier days may be.
-        games, guesses: how many were folded.
+        notices_since: notices from before this time may have been deleted.
+        days_since: games from before this day may have been deleted.
+        games, guesses: how many were summarized and deleted.
     """
     told = {"notices_since": notices_since, "days_since": days_since}
     insert = upsert(tx.dialect.name, deployment).values(
@@ -82,22 +81,22 @@ def has_deleted_games(tx: Connection) -> bool:
 
 
 def maintenance_at(tx: Connection) -> datetime | None:
-    """When the maintenance that goes on began; None: there is none."""
+    """Return when maintenance mode was turned on, or None if it is off."""
     return tx.execute(select(deployment.c.maintenance_at)).scalar_one_or_none()
 
 
 def set_maintenance(tx: Connection, since: datetime | None) -> None:
-    """Begin maintenance, or end it with None."""
+    """Turn maintenance mode on, or off if ``since`` is None."""
     _put(tx, "maintenance_at", since)
 
 
 def verified_at(tx: Connection) -> datetime | None:
-    """What is older held when an audit last looked; None: the next one has to look at everything."""
+    """Return the audit checkpoint, before which all rows were consistent. None means that a full audit is due."""
     return tx.execute(select(deployment.c.verified_at)).scalar_one_or_none()
 
 
 def set_verified(tx: Connection, at: datetime | None) -> None:
-    """Note how far an audit has found nothing, or with None that something old does not hold."""
+    """Store the audit checkpoint. Pass None to make the next audit a full one."""
     _put(tx, "verified_at", at)
 
 
@@ -107,7 +106,7 @@ def _put(tx: Connection, column: str, value: datetime | None) -> None:
 
 
 def size(tx: Connection) -> int:
-    """How many bytes the database has on the disk."""
+    """Return the size of the database on disk, in bytes."""
     return int(tx.execute(_SIZE[tx.dialect.name]).scalar_one())
 
 

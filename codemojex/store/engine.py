@@ -56,32 +56,31 @@ Use = Callable[[Connection], T]
 
 _FIRST_WAIT_S = 0.01
 _LONGEST_WAIT_S = 0.5
-# Together they are longer than a process that stands still keeps its locks, see `postgres`.
+# Together, these waits outlast the idle timeout that releases a stalled process's locks; see `postgres`.
 _LOCK_WAITS = 3
 
 
 CONNECTIONS = 8
-"""As many as a process has at once, unless told otherwise."""
+"""The default size of a process's connection pool."""
 
 
 def open_store(url: str, *, connections: int = CONNECTIONS) -> Store:
-    """A store on ``url``. Nothing is connected yet, no file is created.
+    """Return a store for ``url``, without connecting or creating a file.
 
     Args:
         url: DATABASE_URL.
-        connections: at most this many at once.
+        connections: the size of the connection pool.
 
     Raises:
-        MalformedDatabaseUrl: the URL cannot work.
+        MalformedDatabaseUrl: the URL is invalid.
     """
     return Store(database_url(url), connections)
 
 
 def is_outage(error: BaseException) -> bool:
-    """True when the database, another transaction or a lack of file descriptors is to blame, not the statement.
+    """Return whether the database, another transaction or a lack of file descriptors caused an error.
 
-    Inside a transaction such an error must be let through: `Store.transact` starts over, or reports
-    `StoreDown`.
+    Code inside a transaction must let such an error propagate, so that `Store.transact` can retry or raise `StoreDown`.
     """
     if isinstance(error, StoreDown | TryAgain | PoolTimeout) or is_out_of_files(error):
         return True
@@ -89,11 +88,10 @@ def is_outage(error: BaseException) -> bool:
 
 
 def is_locked(error: BaseException) -> bool:
-    """True when somebody else kept a lock for longer than `postgres.LOCK_S`; such an error is an outage, too.
+    """Return whether a wait for a lock exceeded `postgres.LOCK_S`. Such an error is also an outage.
 
-    Nothing is wrong with whatever does not need that lock. Inside a transaction the savepoint in which it was asked
-    for has to be rolled back, and then the transaction can go on without it. Never on SQLite: its one lock is
-    everybody's.
+    Work that does not need the lock can continue, even in the same transaction after it rolls back to a savepoint. This
+    is never true on SQLite, which has a single lock for all writers.
     """
     if isinstance(error, StoreLocked):
         return True
@@ -101,15 +99,15 @@ def is_locked(error: BaseException) -> bool:
 
 
 def concerns_all(error: BaseException) -> bool:
-    """True for an outage in which nothing can go on, False where one lock is kept: what needs others can."""
+    """Return whether an error is an outage that blocks all work, rather than a timeout on one lock."""
     return is_outage(error) and not is_locked(error)
 
 
 def is_cut_off(error: BaseException) -> bool:
-    """True when the connection ended in the middle of a transaction.
+    """Return whether the connection was lost during a transaction.
 
-    The database may have gone away, or have ended it because the transaction took too long: where it answers again at
-    once, what was done in that transaction is under suspicion.
+    The database may be down, or may have ended a transaction that took too long. If it responds again immediately,
+    suspect the transaction's work.
     """
     cause = error.__cause__ if isinstance(error, StoreDown) else error
     return isinstance(cause, DBAPIError) and cause.connection_invalidated
@@ -117,13 +115,13 @@ def is_cut_off(error: BaseException) -> bool:
 
 @dataclass(slots=True)
 class StoreCounts:
-    """What a store has done since it was opened; every number only grows.
+    """Cumulative counters since the store was opened.
 
     Attributes:
-        begun: transactions and reads that got their turn; waited_s: the seconds they waited for it in all, for a
-            connection and, to write on SQLite, for the writers before them.
-        repeated: that met another transaction and started over.
-        down: that were given up because the database did not answer.
+        begun: transactions begun, including reads.
+        waited_s: total seconds that they waited for a connection and, on SQLite, for other writers.
+        repeated: attempts that ended in a conflict with another transaction.
+        down: transactions abandoned because the database was unavailable.
     """
 
     begun: int = 0
@@ -142,7 +140,7 @@ class _Mode(NamedTuple):
 
 
 class Store:
-    """The database, as transactions.
+    """Runs functions in database transactions.
 
     Attributes:
         listeners: called after each transaction that has noted `changes`.
@@ -153,8 +151,8 @@ class Store:
         self.counts = StoreCounts()
         self.listeners: list[changes.Listener] = []
         self._sqlite = url.get_backend_name() == "sqlite"
-        # In one process the writers of a SQLite file queue here, in order; the file's own lock is
-        # for other processes, and there who comes first is left to chance.
+        # This process's SQLite writers queue here in order. The file lock, which arbitrates between processes, is not
+        # fair.
         self._turn: asyncio.Lock | None = asyncio.Lock() if self._sqlite else None
         self._engine = _engine(url, connections)
         self._files = OpenFiles(url.database or "") if self._sqlite else None
@@ -164,30 +162,30 @@ class Store:
 
     @property
     def file(self) -> Path | None:
-        """The SQLite file; None where a server has the database."""
+        """The path of the SQLite file, or None for PostgreSQL."""
         return Path(self.url.database or "").absolute() if self._sqlite else None
 
     @property
     def name(self) -> str:
-        """The database for a sentence, without its password."""
+        """The database URL for messages, without its password."""
         return shown(self.url)
 
     @property
     def kind(self) -> str:
-        """SQLite or PostgreSQL."""
+        """The name of the database product: "SQLite" or "PostgreSQL"."""
         return "SQLite" if self._sqlite else "PostgreSQL"
 
     async def transact(self, fn: Use[T], *, attempts: int = 8, long: bool = False, durable: bool = True) -> T:
-        """Run ``fn(tx)`` in one transaction and commit it; an exception rolls everything back.
+        """Run ``fn(tx)`` in one transaction and commit it. An exception rolls everything back.
 
         Args:
-            fn: run again from its start when the transaction met another one (deadlock, serialization,
-                a locked file, `TryAgain`), so it must leave nothing behind outside the database.
-            attempts: how often at most.
-            long: it looks at many rows, and is waited for much longer; on SQLite it has a thread of its own, so that
-                nothing else waits.
-            durable: Return only when this commit and all earlier ones are on disk. Pass False if what it writes
-                can be recomputed: a power failure may then undo it.
+            fn: must have no effects outside the database, because it is run again after a conflict (a deadlock, a
+                serialization failure, a locked file or `TryAgain`).
+            attempts: the maximum number of attempts.
+            long: the transaction reads many rows. On PostgreSQL it gets a much longer timeout; on SQLite it runs in a
+                thread, so that it does not block the event loop.
+            durable: return only when this commit and all earlier ones are on disk. Pass False if what it writes can be
+                recomputed: a power failure may then undo it.
 
         Raises:
             StoreDown: the database is unavailable, or every attempt had a conflict. The transaction may have been
@@ -216,8 +214,8 @@ class Store:
                 shortly before that; PostgreSQL does not.
 
         Raises:
-            StoreDown: the database does not answer, or met others in every attempt.
-            StoreLocked: a lock that it needs was somebody else's in every attempt.
+            StoreDown: the database is unavailable, or every attempt had a conflict.
+            StoreLocked: another transaction holds a required lock.
         """
         result = await self._until_alone(fn, attempts, _Mode(writes=False, long=long))
         if durable and self._log:
@@ -254,14 +252,14 @@ class Store:
         raise AssertionError("unreachable")
 
     def _once(self, fn: Use[T], mode: _Mode, asked: float) -> T:
-        pool = self._engine.pool  # before the connection is there, which may take a while
+        pool = self._engine.pool  # read first, because the store may be closed while this connects
         try:
             with self._engine.connect() as tx:
                 try:
                     return self._commit(fn, tx, mode, asked)
                 finally:
                     if self._engine.pool is not pool:
-                        tx.invalidate()  # the store was closed meanwhile: nobody else would close it
+                        tx.invalidate()  # the store was closed, so the old pool would leak this connection
         except DBAPIError as error:
             known = outage(error, self.url)
             if known is None:
@@ -283,7 +281,7 @@ class Store:
         return self._send_begin(tx, mode)
 
     def _send_begin(self, tx: Connection, mode: _Mode) -> Transaction:
-        # Not a listener for SQLAlchemy's "begin": with one registered, every statement looks for listeners.
+        # This avoids SQLAlchemy's "begin" event: once it has a listener, every statement pays for event dispatch.
         transaction = tx.begin()
         if self._sqlite:
             begin(tx, writes=mode.writes)
@@ -336,7 +334,7 @@ async def _finish_commit(log: WriteAheadLog, *, durable: bool) -> None:
 
 
 def outage(error: DBAPIError, url: URL) -> StoreError | TryAgain | None:
-    """What a driver's error means for whoever uses the database; None when the statement is to blame."""
+    """Translate a driver error into the store's exception, or return None if the statement is at fault."""
     fault = fault_of(error)
     if fault in (Fault.MEETING, Fault.LOCKED):
         return TryAgain(reason_of(error))
@@ -348,7 +346,7 @@ def outage(error: DBAPIError, url: URL) -> StoreError | TryAgain | None:
 
 
 def _engine(url: URL, connections: int) -> Engine:
-    # An error's text ends in logs, and a settlement's parameters hold the secret.
+    # Hide parameters, because error messages are logged and a settlement's parameters contain the secret.
     options: dict[str, Any] = {"pool_size": connections, "max_overflow": 0, "hide_parameters": True}
     options["pool_use_lifo"] = True  # the last connection used has the statements, plans and pages cached
     if url.get_backend_name() == "sqlite":

@@ -64,7 +64,7 @@ def repair_indexes(connection: Connection) -> list[str]:
         try:
             connection.execute(
                 DropIndex(Index(name), if_exists=True)
-            )  # what is left of one that is of no use
+            )  # a failed build leaves an invalid index
             if isinstance(part, Index):
                 part.create(connection)
             else:
@@ -93,7 +93,7 @@ def _described(dialect: str) -> Iterator[tuple[str, Index | Constraint]]:
     for each in metadata.sorted_tables:
         for index in each.indexes:
             yield str(index.name), index
-        # On SQLite they are part of the table, and cannot be removed.
+        # On SQLite, constraints are part of the table and cannot be dropped.
         for constraint in each.constraints if dialect == "postgresql" else ():
             if isinstance(constraint, UniqueConstraint | PrimaryKeyConstraint):
                 yield _name(constraint), constraint

@@ -27,12 +27,12 @@ from codemojex.store.statements import listed
 
 
 def lock_game(tx: Connection, game_id: int, now: datetime) -> GameFacts:
-    """Lock a game's row until the transaction ends; what it is like at ``now``."""
+    """Lock a game's row until the transaction ends, and return its state at ``now``."""
     return lock_games(tx, [game_id], now)[game_id]
 
 
 def lock_games(tx: Connection, game_ids: Collection[int], now: datetime) -> dict[int, GameFacts]:
-    """Lock the rows of games in the order of their ids; what each is like at ``now``."""
+    """Lock the rows of several games in id order, and return the state of each at ``now``."""
     found = tx.execute(_GAMES, {"games": game_ids}).all()
     return {
         id: GameFacts(open_ and (closes_at is None or now < closes_at), day, Mode(mode), guess_limit)
@@ -41,21 +41,21 @@ def lock_games(tx: Connection, game_ids: Collection[int], now: datetime) -> dict
 
 
 def lock_guess_ids(tx: Connection, ids: Collection[str]) -> None:
-    """Lock guesses that are about to be written, if there are several: an UPDATE alone would lock them in any order.
+    """Lock several guesses in id order before they are updated. An UPDATE would lock them in arbitrary order.
 
-    A SQLite transaction holds the whole file anyway.
+    This does nothing on SQLite, where a writer locks the whole file.
     """
     if len(ids) > 1 and tx.dialect.name == "postgresql":
         tx.execute(_GUESSES, {"ids": ids})
 
 
 def lock_player(tx: Connection, player_id: int) -> None:
-    """Lock a player's row: what they do twice at once, in two processes, happens one after the other."""
+    """Lock a player's row, which serializes their concurrent actions across processes."""
     tx.execute(_PLAYER, {"player": player_id})
 
 
 def locked_players(tx: Connection, ids: Collection[int]) -> set[int]:
-    """Whose rows, of these players, somebody else keeps locked. Never on SQLite, where a writer has the whole file."""
+    """Return the players among ``ids`` whose rows another transaction has locked. Always empty on SQLite."""
     if tx.dialect.name != "postgresql":
         return set()
     query = select(players.c.id).where(listed(players.c.id, "players"))
@@ -65,16 +65,16 @@ def locked_players(tx: Connection, ids: Collection[int]) -> set[int]:
 
 
 def lock_finishers(tx: Connection, player_ids: Collection[int]) -> None:
-    """Have scores of these players that are written at the same time seen one after the other.
+    """Serialize the scoring of each of these players' guesses.
 
-    Two workers that each score one of a player's last two guesses would else both find the other one missing.
-    This is no lock on a row: only scoring takes it, so it waits for nobody who talks to the bot.
+    Otherwise two workers that score a player's last two guesses would each see the other guess as unscored. This is an
+    advisory lock that only scoring takes, so it never waits for a player's own actions.
     """
     if tx.dialect.name == "postgresql":
         tx.execute(_FINISHERS, {"players": sorted(player_ids)})
 
 
-# The statements of the busiest path are built once: on SQLite building one takes longer than running it.
+# These hot statements are built once, because on SQLite building one takes longer than running it.
 _GAMES = (
     select(games.c.id, (games.c.state == IS_OPEN).label("open"), games.c.closes_at)
     .add_columns(rooms.c.day, games.c.mode, games.c.guess_limit)
@@ -93,6 +93,6 @@ _GUESSES = (
 
 _PLAYER = select(players.c.id).where(players.c.id == bindparam("player")).with_for_update(key_share=True)
 
-# A set-returning function gives its rows in the order of the array, so everybody locks in one order.
+# unnest returns rows in array order, so all transactions take the locks in the same order.
 _IDS = func.unnest(cast(bindparam("players"), ARRAY(TelegramId))).column_valued("id")
 _FINISHERS = select(cast(func.pg_advisory_xact_lock(_IDS), Text))

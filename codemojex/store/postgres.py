@@ -10,18 +10,18 @@ from typing import Any
 
 from sqlalchemy import Connection
 
-# No transaction here waits for anything but the database; the shortest lease worth its name is longer.
+# How long a transaction may be idle. Ours wait only for the database, and any sensible job lease is longer.
 _ASLEEP_MS = 5_000
 
-# A lock is waited for this long by each statement, and the transaction starts over a few times. Longer than
-# PostgreSQL takes to find a deadlock, and so short that a forgotten psql holds up only who needs what it locked.
+# How long a statement waits for a lock before its transaction is retried. This is longer than PostgreSQL's deadlock
+# detection, but short enough that a forgotten psql session delays only the work that needs its locks.
 LOCK_S = 2.0
 
 ANSWER_S = 30.0
-# Where a statement looks at many rows.
+# For transactions that read many rows.
 LONG_ANSWER_S = 900.0
 
-# A connection that never comes about, or whose other end is gone, is noticed within seconds.
+# These options detect a failed connection attempt or a dead peer within seconds.
 OPTIONS: dict[str, Any] = {
     "connect_timeout": 5,
     "keepalives_idle": 10,
@@ -35,13 +35,13 @@ _patience: ContextVar[float | None] = ContextVar("patience", default=None)
 
 
 def answer_s() -> float:
-    """How long an answer is waited for now, seconds."""
+    """Return the response timeout for the current context, in seconds."""
     return _patience.get() or ANSWER_S
 
 
 @contextlib.contextmanager
 def answers_within(*, long: bool) -> Iterator[None]:
-    """How long the answers to statements inside are waited for."""
+    """Select the normal or the long response timeout for the statements inside the block."""
     before = _patience.set(LONG_ANSWER_S if long else None)
     try:
         yield

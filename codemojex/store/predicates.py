@@ -19,17 +19,17 @@ IS_CLOSED: ColumnElement[str] = literal_column("'closed'")
 
 
 def is_crack(guess: FromClause = guesses) -> ColumnElement[bool]:
-    """Whether a guess has every symbol in its place."""
+    """Return SQL that is true if a guess has every symbol in the right place."""
     return guess.c.exact == func.length(guess.c.symbols)
 
 
 def is_waiting(guess: FromClause = guesses) -> ColumnElement[bool]:
-    """Whether a guess is to be queued, scored or told; spelled as in ix_guesses_waiting, which finds them."""
+    """Return SQL that is true until a guess's result is delivered or dropped. It must match ix_guesses_waiting."""
     return guess.c.told_at.is_(None) & guess.c.dropped_at.is_(None)
 
 
 def is_published() -> ColumnElement[bool]:
-    """Whether players may see a guess's score.
+    """Return SQL that is true if players may see a guess's score.
 
     A crack, and every guess after it, gets its notice only when the game is settled. Retention deletes the notices
     of closed games.
@@ -41,7 +41,7 @@ def is_published() -> ColumnElement[bool]:
 
 
 def any_row(column: ColumnElement[Any], *conditions: ColumnElement[bool]) -> ColumnElement[bool]:
-    """Whether the table of a non-null ``column`` has a matching row, looked up separately for each outer row.
+    """Return an EXISTS test on the table of a non-null ``column``, looked up separately for each outer row.
 
     Under OR or in a select list, PostgreSQL may answer EXISTS by hashing the whole table instead.
     """

@@ -388,7 +388,7 @@ def _alone(connection: Connection) -> None:
 
 def _engine(url: URL) -> Engine:
     if url.get_backend_name() != "sqlite":
-        # Behind a pooler another client may have prepared something under the same name.
+        # Behind a pooler, another client may have prepared a statement with the same name.
         return create_engine(url, connect_args={"prepare_threshold": None})
     engine = create_engine(url)
     if engine.dialect.name == "sqlite":

@@ -1,7 +1,7 @@
-"""The tables. Operators query them, so names and meanings change only with a migration and a note.
+"""The database tables. Operators query them, so a name or meaning changes only with a migration and a release note.
 
-Telegram ids are 64-bit, times aware UTC, symbols their emojis written one after another (each is one code
-point). The column types mean the same on SQLite and on PostgreSQL.
+Telegram ids are 64-bit integers, and times are timezone-aware UTC. A sequence of symbols is stored as a string with one
+code point per emoji. The column types behave the same on SQLite and PostgreSQL.
 """
 
 from __future__ import annotations
@@ -32,13 +32,13 @@ from sqlalchemy.types import TypeDecorator
 
 
 class UtcDateTime(TypeDecorator[datetime]):
-    """An aware UTC time. A naive one is refused on its way in; SQLite keeps text that sorts by time."""
+    """A timezone-aware UTC datetime. Naive values are rejected. SQLite stores it as text that sorts by time."""
 
     impl = DateTime(timezone=True)
     cache_ok = True
 
     def process_bind_param(self, value: datetime | None, dialect: Dialect) -> datetime | None:
-        """To what the driver stores.
+        """Convert a datetime to the form that the driver stores.
 
         Raises:
             ValueError: the time is naive.
@@ -51,7 +51,7 @@ class UtcDateTime(TypeDecorator[datetime]):
         return utc.replace(tzinfo=None) if dialect.name == "sqlite" else utc
 
     def process_result_value(self, value: Any | None, dialect: Dialect) -> datetime | None:
-        """To an aware UTC time, whatever the session's time zone."""
+        """Convert a stored value to an aware UTC datetime, whatever the session's time zone."""
         if value is None:
             return None
         if not isinstance(value, datetime):
@@ -61,17 +61,17 @@ class UtcDateTime(TypeDecorator[datetime]):
         return value.astimezone(UTC)
 
 
-# A row and a query whose columns the type checker does not follow.
+# A row and a query whose column types are not checked statically.
 AnyRow: TypeAlias = Row[*tuple[Any, ...]]
 AnySelect: TypeAlias = Select[*tuple[Any, ...]]
 
 # Telegram's ids have up to 52 bits.
 TelegramId = BigInteger
 
-# SQLite numbers rows by itself only in a column of type INTEGER, which has 64 bits there.
+# SQLite auto-increments only a column of type INTEGER, which has 64 bits there.
 RowId = BigInteger().with_variant(Integer, "sqlite")
 
-# Byte order is mint order; a locale of the database must not change it.
+# Ids sort by creation time only in byte order, so the database's locale must not apply.
 JobId = String(14).with_variant(String(14, collation="C"), "postgresql")
 
 
@@ -99,17 +99,16 @@ players = Table(
     Column("pace_tokens", Float),  # the token bucket of game/admission.py
     Column("pace_at", UtcDateTime),
     Column("pace_told", Boolean, nullable=False, default=False, server_default=text("false")),
-    Column("locale", String(8)),  # chosen in /settings; null: the language Telegram tells
+    Column("locale", String(8)),  # chosen in /settings; null: the language that Telegram reports
     Column("mode", String(16)),  # default mode chosen in /settings; null: pegs
-    Column("daily", String(10)),  # the day whose puzzle plain guesses go to now; null: none
-    Column(
-        "named", Boolean, nullable=False, default=False, server_default=text("false")
-    ),  # on everybody's board
-    Column("settings", Text),  # JSON: what else was chosen in /settings, see play/rooms/preferences.py
-    Column("banned_at", UtcDateTime),  # they may not play
+    Column("daily", String(10)),  # the day of the daily that receives their guesses; null: none
+    # They agreed to be named on the global leaderboard.
+    Column("named", Boolean, nullable=False, default=False, server_default=text("false")),
+    Column("settings", Text),  # JSON: other choices from /settings; see play/rooms/preferences.py
+    Column("banned_at", UtcDateTime),  # null: not banned
 )
 
-# Whom an operator has banned, whatever is known of them: the mark is as in `pseudonyms`; see play/admission/gate.py.
+# Bans, which outlive a player's data. `mark` is a keyed hash, as in `pseudonyms`; see play/admission/gate.py.
 bans = Table(
     "bans",
     metadata,
@@ -117,20 +116,20 @@ bans = Table(
     Column("banned_at", UtcDateTime, nullable=False),
 )
 
-# Groups, with the id of the chat; private chats have their settings in `players`.
+# Groups, keyed by chat id. The settings of private chats are in `players`.
 chats = Table(
     "chats",
     metadata,
     Column("id", TelegramId, primary_key=True, autoincrement=False),
-    Column("kind", String(16), nullable=False),  # Telegram's word: group, supergroup
+    Column("kind", String(16), nullable=False),  # Telegram's chat type: group, supergroup
     Column("title", Text, nullable=False),
     Column("locale", String(8)),
     Column("mode", String(16)),
     Column("created_at", UtcDateTime, nullable=False),
-    Column("unreachable_at", UtcDateTime),  # the bot was removed; cleared when it is back
+    Column("unreachable_at", UtcDateTime),  # the bot was removed; cleared when it is added again
     Column("moved_to", TelegramId),  # the supergroup this group has become
-    Column("sees_all", Boolean),  # the bot is shown every message there; null: nobody has said
-    Column("settings", Text),  # JSON, as in `players`; those of topics under their numbers in `topics`
+    Column("sees_all", Boolean),  # the bot receives every message in the group; null: unknown
+    Column("settings", Text),  # JSON, as in `players`; the `topics` key holds settings by topic id
 )
 
 rooms = Table(
@@ -138,19 +137,17 @@ rooms = Table(
     metadata,
     Column("id", RowId, primary_key=True),
     Column("kind", String(16), nullable=False),  # private, group, topic, link, daily
-    Column("chat_id", TelegramId),  # null for link and daily: their players sit in their own chats
+    Column("chat_id", TelegramId),  # null for link and daily rooms, which are played in private chats
     Column("thread_id", TelegramId, nullable=False, default=0, server_default=text("0")),
     Column("title", Text, nullable=False),
     Column("created_at", UtcDateTime, nullable=False),
-    Column("code", String(12), unique=True),  # of a link room: what its friends type after /join
-    Column("day", String(10), unique=True),  # of a daily: the local date, YYYY-MM-DD
-    Column(
-        "awaits", Integer
-    ),  # of a link room: a game begins when so many are there; null: when somebody says so
+    Column("code", String(12), unique=True),  # link rooms only: the code for /join
+    Column("day", String(10), unique=True),  # dailies only: the local date, YYYY-MM-DD
+    Column("awaits", Integer),  # link rooms: members needed to auto-start; null: manual start
     UniqueConstraint("chat_id", "thread_id"),
 )
 
-# What a room is due for by itself, see play/lifecycle/schedules.py.
+# Games that are scheduled to start automatically; see play/lifecycle/schedules.py.
 schedules = Table(
     "schedules",
     metadata,
@@ -160,7 +157,7 @@ schedules = Table(
     Index(None, "due_at"),
 )
 
-# Who is in which link room; a person is in one at a time.
+# The members of link rooms. A player is in at most one at a time.
 members = Table(
     "members",
     metadata,
@@ -191,23 +188,23 @@ games = Table(
     Column("secret", Text, nullable=False),
     Column("nonce", String(32), nullable=False),
     Column("commitment", String(64), nullable=False),
-    Column("guess_limit", Integer, nullable=False),  # guesses each
+    Column("guess_limit", Integer, nullable=False),  # per player
     Column("state", String(16), nullable=False),  # open, closed
     Column("opened_by", TelegramId, ForeignKey("players.id"), nullable=False),
     Column("opened_at", UtcDateTime, nullable=False),
-    Column("closes_at", UtcDateTime),  # null: no clock
+    Column("closes_at", UtcDateTime),  # null: no time limit
     Column("closed_at", UtcDateTime),
     Column("closed_reason", String(16)),  # cracked, gave_up, clock, out_of_guesses
     Column("winner_id", TelegramId, ForeignKey("players.id")),
-    # No foreign key: games and guesses would each need the other first. The audit checks it.
+    # No foreign key, because games and guesses would reference each other. The audit checks it instead.
     Column("winning_guess_id", JobId),
-    # The challenge that led to it; null: its code was drawn for it. No foreign key, as above.
+    # The challenge that started this game; null if its code is new. No foreign key, as above.
     Column("challenge_id", RowId),
-    # Of a group: the game that follows it, in the words of `/new`; null: nobody has asked for one.
+    # Groups only: the options for the next game, as `/new` arguments; null if none was requested.
     Column("next", String(64)),
     # The challenge game that this one answers; see play/rooms/rivalries.py. Retention keeps that game.
     Column("rematch_of", RowId),
-    # One open game per room, whoever opens it and from however many processes.
+    # Enforces at most one open game per room, across all processes.
     Index(
         "uq_games_open_room",
         "room_id",
@@ -219,14 +216,14 @@ games = Table(
     Index(None, "opened_by"),
 )
 
-# The code of a game that somebody has finished alone, passed on to friends; see play/rooms/challenges.py.
+# Finished solo games that were shared with friends; see play/rooms/challenges.py.
 challenges = Table(
     "challenges",
     metadata,
     Column("id", RowId, primary_key=True),
-    Column("code", String(12), nullable=False, unique=True),  # what the link carries
+    Column("code", String(12), nullable=False, unique=True),  # the token in the invitation link
     Column("game_id", RowId, ForeignKey("games.id"), nullable=False, unique=True),
-    Column("root_id", RowId, ForeignKey("games.id"), nullable=False),  # the first game with this code
+    Column("root_id", RowId, ForeignKey("games.id"), nullable=False),  # the first game with this secret
     Column("player_id", TelegramId, ForeignKey("players.id"), nullable=False),
     Column("created_at", UtcDateTime, nullable=False),
     Index(None, "root_id"),
@@ -244,8 +241,8 @@ guesses = Table(
     Column("message_id", TelegramId, nullable=False),
     Column("thread_id", TelegramId, nullable=False, default=0, server_default=text("0")),
     Column("update_id", TelegramId),
-    Column("ordinal", Integer, nullable=False),  # nth of the game, in the order of admission
-    Column("number", Integer, nullable=False),  # nth of this player in this game
+    Column("ordinal", Integer, nullable=False),  # position in the game's admission order
+    Column("number", Integer, nullable=False),  # position among this player's guesses in the game
     Column("symbols", Text, nullable=False),
     Column("points", Integer),
     Column("exact", Integer),
@@ -255,7 +252,7 @@ guesses = Table(
     Column("enqueued_at", UtcDateTime),
     Column("scored_at", UtcDateTime),
     Column("told_at", UtcDateTime),
-    Column("dropped_at", UtcDateTime),  # its notice was dropped: it waits to be told no more
+    Column("dropped_at", UtcDateTime),  # its notice was dropped, so it is no longer pending
     # Made in the Mini App. Its result is not sent, and its chat is the player's own even in a group's game.
     Column("in_app", Boolean, nullable=False, default=False, server_default=text("false")),
     UniqueConstraint("chat_id", "message_id"),
@@ -289,18 +286,18 @@ hints = Table(
     Index(None, "player_id"),
 )
 
-# Who has asked the coach in which game; see play/aids/coaching.py.
+# Coach requests, one row per player and game; see play/aids/coaching.py.
 coachings = Table(
     "coachings",
     metadata,
     Column("game_id", RowId, ForeignKey("games.id"), primary_key=True),
     Column("player_id", TelegramId, ForeignKey("players.id"), primary_key=True),
-    Column("job_id", JobId, nullable=False, unique=True),  # what they asked last
-    Column("helped", Boolean, nullable=False),  # during the game, which then cannot raise their rating
-    Column("thread_id", TelegramId, nullable=False),  # the topic of their own chat to answer in
-    Column("edits", TelegramId),  # the message there that the answer takes the place of
+    Column("job_id", JobId, nullable=False, unique=True),  # the job of the latest request
+    Column("helped", Boolean, nullable=False),  # asked during the game, so it cannot raise the rating
+    Column("thread_id", TelegramId, nullable=False),  # the topic of the private chat to reply in
+    Column("edits", TelegramId),  # the id of the message that the reply replaces
     Column("asked_at", UtcDateTime, nullable=False),
-    Column("answered_at", UtcDateTime),  # null: they wait
+    Column("answered_at", UtcDateTime),  # null: pending
     Column("in_app", Boolean, nullable=False, default=False, server_default=text("false")),  # send no message
     Column("review", Text),  # JSON: the latest review of the finished game, for the Mini App to read
     Index(None, "player_id"),
@@ -317,7 +314,7 @@ notes = Table(
     Index(None, "player_id"),
 )
 
-# Who of a group wants to give up.
+# Votes to give up a multiplayer game.
 votes = Table(
     "votes",
     metadata,
@@ -327,7 +324,7 @@ votes = Table(
     Index(None, "player_id"),
 )
 
-# A guess on its way to being complete, put together with buttons.
+# Guesses that are being composed with buttons.
 drafts = Table(
     "drafts",
     metadata,
@@ -341,37 +338,37 @@ drafts = Table(
     Index(None, "player_id"),
 )
 
-# Who stands for somebody who was forgotten, in a game that is still open; see play/people/pseudonyms.py.
+# Placeholders for forgotten players in games that are still open; see play/people/pseudonyms.py.
 pseudonyms = Table(
     "pseudonyms",
     metadata,
     Column("game_id", RowId, ForeignKey("games.id"), primary_key=True),
     Column("player_id", TelegramId, ForeignKey("players.id"), primary_key=True),
-    Column("mark", String(64), nullable=False),  # keyed: tells nothing without the bot's token
+    Column("mark", String(64), nullable=False),  # a hash of the real id, keyed with the bot token
     Index(None, "mark"),
     Index(None, "player_id"),
 )
 
-# A message that is kept up to date by editing it.
+# Messages that are kept up to date by editing.
 cards = Table(
     "cards",
     metadata,
     Column("id", RowId, primary_key=True),
-    # board: everybody's in a group; composer: of one player; post: the puzzle of a day in a group
+    # board: shared by a group; composer: one player's; post: a group's post about a daily
     Column("kind", String(16), nullable=False),
     Column("chat_id", TelegramId, nullable=False),
     Column("thread_id", TelegramId, nullable=False, default=0, server_default=text("0")),
     Column("game_id", RowId, ForeignKey("games.id"), nullable=False),
-    Column("player_id", TelegramId, ForeignKey("players.id")),  # of a composer
-    Column("message_id", TelegramId),  # null: to be sent anew
-    Column("topic", TelegramId, nullable=False, default=0, server_default=text("0")),  # that message's
+    Column("player_id", TelegramId, ForeignKey("players.id")),  # composers only
+    Column("message_id", TelegramId),  # null: the card must be sent as a new message
+    Column("topic", TelegramId, nullable=False, default=0, server_default=text("0")),  # of that message
     Column("shown_at", UtcDateTime),  # when it was last sent or edited
     UniqueConstraint("kind", "chat_id", "thread_id", "game_id"),
     Index(None, "game_id"),
     Index(None, "player_id"),
 )
 
-# Who plays the puzzle of a day from a group's post, and so stands on it; see play/daily/posts.py.
+# Players who joined a daily from a group's post and are listed on it; see play/daily/posts.py.
 entrants = Table(
     "entrants",
     metadata,
@@ -381,38 +378,39 @@ entrants = Table(
     Index(None, "player_id"),
 )
 
-# How a player ended a game that is over; written by its settlement.
+# Each player's result in a closed game, written at settlement.
 finishes = Table(
     "finishes",
     metadata,
     Column("game_id", RowId, ForeignKey("games.id"), primary_key=True),
     Column("player_id", TelegramId, ForeignKey("players.id"), primary_key=True),
-    Column("points", Integer, nullable=False),  # the best total less hints, at least 0
+    Column("points", Integer, nullable=False),  # the best score minus the cost of hints, at least 0
     Column("rank", Integer),  # null without points
     Column("guesses", Integer, nullable=False),
     Column("hints", Integer, nullable=False),
     Column("won", Boolean, nullable=False),
-    Column("cracked", Boolean, nullable=False, default=False, server_default=text("false")),  # first or not
-    Column("moved", Integer),  # their rating, by so much; null: the game does not count for it
+    # They found the code, even if another player won.
+    Column("cracked", Boolean, nullable=False, default=False, server_default=text("false")),
+    Column("moved", Integer),  # the rating change; null: unrated
     Column("closed_at", UtcDateTime, nullable=False),
-    # Added to `points` and `totals`. Release 2272a5b leaves it false; see play/results/points.py.
+    # Added to `points` and `totals`. Version 0.1.0 leaves it false; see play/results/points.py.
     Column("counted", Boolean, nullable=False, default=False, server_default=text("false")),
     Index(None, "player_id", "closed_at"),
 )
 
-# A puzzle of a day that somebody has finished, and their streak as of that day; see game/streaks.py.
+# The dailies that each player has finished, with their streak on that day; see game/streaks.py.
 days = Table(
     "days",
     metadata,
     Column("player_id", TelegramId, ForeignKey("players.id"), primary_key=True),
     Column("day", String(10), primary_key=True),  # YYYY-MM-DD
-    Column("guesses", Integer, nullable=False),  # that it took; 0: every one was used in vain
+    Column("guesses", Integer, nullable=False),  # guesses needed; 0: not cracked
     Column("streak", Integer, nullable=False),  # finished days in a row up to this one
-    Column("freeze", String(10)),  # the last missed day that did not break it
-    Column("finished_at", UtcDateTime, nullable=False),  # when the last guess got its score
+    Column("freeze", String(10)),  # the last missed day that a streak freeze covered
+    Column("finished_at", UtcDateTime, nullable=False),  # when the last guess was scored
 )
 
-# How many have finished the puzzle of a day with so many guesses: the same few rows however many play.
+# The distribution of each daily's results: the number of players for each guess count.
 tallies = Table(
     "tallies",
     metadata,
@@ -426,44 +424,42 @@ reminders = Table(
     "reminders",
     metadata,
     Column("player_id", TelegramId, ForeignKey("players.id"), primary_key=True, autoincrement=False),
-    Column("minute", Integer),  # of the day of DAILY_TZ; null: half an hour after they usually play
-    Column("ahead", Integer),  # minutes that their clock is ahead of DAILY_TZ; null: nobody knows
-    Column("due_at", UtcDateTime),  # when to look next; null: never
-    Column("reminded", String(10)),  # the last day that they were reminded of
+    Column("minute", Integer),  # minute of the day in DAILY_TZ; null: 30 minutes after they usually play
+    Column("ahead", Integer),  # minutes that their clock is ahead of DAILY_TZ; null: unknown
+    Column("due_at", UtcDateTime),  # when to check next; null: never
+    Column("reminded", String(10)),  # the day of the last reminder
     Column("unanswered", Integer, nullable=False, default=0, server_default=text("0")),
     # Europe/Berlin or UTC+05:30. If set, the reminder is due when its clocks show `minute` + `ahead`.
     Column("zone", String(64)),
 )
 
-# What `finishes` come to, kept so that a board is read by its index alone.
+# The rating leaderboards: aggregates of `finishes`, stored so that reading one is an index range scan.
 seasons = Table(
     "seasons",
     metadata,
-    Column("scope", TelegramId, primary_key=True, autoincrement=False),  # a group's chat id, 0: everybody
+    Column("scope", TelegramId, primary_key=True, autoincrement=False),  # a group's chat id; 0: global
     Column("period", String(12), primary_key=True),  # 2026-11, all
     Column("player_id", TelegramId, ForeignKey("players.id"), primary_key=True),
-    Column("rating", Integer),  # after the last game of the period; null in groups, whose games move none
-    Column("ranked", Boolean, nullable=False, default=False, server_default=text("false")),  # enough games
-    Column(
-        "games", Integer, nullable=False
-    ),  # those that count for a rating; of a group, all that were played there
-    Column("wins", Integer, nullable=False),  # codes cracked in them; of a group, before all others
+    Column("rating", Integer),  # after the period's last game; null in groups, whose games are unrated
+    # They have played enough games to be ranked.
+    Column("ranked", Boolean, nullable=False, default=False, server_default=text("false")),
+    Column("games", Integer, nullable=False),  # rated games; in a group, all games played there
+    Column("wins", Integer, nullable=False),  # codes cracked; in a group, codes cracked first
     Index(None, "player_id"),
 )
 
-# What the finishes of folded games came to, see upkeep/queries/retention.py; with `finishes` they make the seasons.
+# Aggregates of the results that retention has deleted; see upkeep/queries/retention.py. Together with `finishes`, they
+# add up to `seasons`.
 sums = Table(
     "sums",
     metadata,
     Column("scope", TelegramId, primary_key=True, autoincrement=False),  # as in `seasons`
     Column("player_id", TelegramId, ForeignKey("players.id", ondelete="CASCADE"), primary_key=True),
     Column("level", String(16), primary_key=True),
-    Column(
-        "guesses", Integer, primary_key=True, autoincrement=False
-    ),  # that a code took; 0: it was not found
+    Column("guesses", Integer, primary_key=True, autoincrement=False),  # guesses needed; 0: not cracked
     Column("games", Integer, nullable=False),
     Column("wins", Integer, nullable=False),  # as in `seasons`
-    Column("moved", Integer, nullable=False),  # their rating, by so much in all; 0 in groups
+    Column("moved", Integer, nullable=False),  # the total rating change; 0 in groups
     Index(None, "player_id"),
 )
 
@@ -503,7 +499,7 @@ rating_changes = Table(
     Column("moved", Integer, nullable=False),
 )
 
-# What is said to somebody only once, like that edited messages do not count.
+# Records the messages that a chat gets only once, such as the tip that edited messages do not count.
 told_once = Table(
     "told_once",
     metadata,
@@ -513,30 +509,31 @@ told_once = Table(
     Index(None, "subject"),
 )
 
-# What somebody has asked for that is done beside the game, a page at a time; see play/privacy/requests.py.
+# Export and deletion requests, processed in the background in pages; see play/privacy/requests.py.
 requests = Table(
     "requests",
     metadata,
     Column("player_id", TelegramId, ForeignKey("players.id"), primary_key=True),
     Column("kind", String(16), primary_key=True),  # export, forget
-    Column("answer", Text, nullable=False),  # said at its end
+    Column("answer", Text, nullable=False),  # the reply to send on completion
     Column("files", Integer, nullable=False, default=0, server_default=text("0")),
     Column("rows", Integer, nullable=False, default=0, server_default=text("0")),
-    Column("after", Text),  # where the next page begins
+    Column("after", Text),  # the cursor of the next page
     Column("asked_at", UtcDateTime, nullable=False),
 )
 
-# What an operator has everybody told, see upkeep/queries/broadcasts.py.
+# Operator announcements to all players; see upkeep/queries/broadcasts.py.
 broadcasts = Table(
     "broadcasts",
     metadata,
     Column("id", RowId, primary_key=True),
-    Column("words", Text, nullable=False),  # JSON: by language
+    Column("words", Text, nullable=False),  # JSON: the text in each language
     Column("asked_at", UtcDateTime, nullable=False),
-    Column("after", TelegramId, nullable=False, default=0, server_default=text("0")),  # the last who was told
+    # The id of the last player processed.
+    Column("after", TelegramId, nullable=False, default=0, server_default=text("0")),
     Column("told", Integer, nullable=False, default=0, server_default=text("0")),
-    Column("ended_at", UtcDateTime),  # null: it goes on
-    Column("failed", Integer),  # messages dropped; null if release 2272a5b started the broadcast
+    Column("ended_at", UtcDateTime),  # null: in progress
+    Column("failed", Integer),  # messages dropped; null if version 0.1.0 started the broadcast
 )
 
 updates = Table(
@@ -545,10 +542,10 @@ updates = Table(
     Column("update_id", TelegramId, primary_key=True, autoincrement=False),
     Column("kind", String(64), nullable=False),
     Column("chat_id", TelegramId),
-    Column("message_id", TelegramId),  # of messages alone: an edit has the id of what it edits
+    Column("message_id", TelegramId),  # new messages only, because an edit reuses the original's id
     Column("thread_id", TelegramId, nullable=False, default=0, server_default=text("0")),
     Column("outcome", String(16), nullable=False),
-    Column("reason", String(32)),  # of what was refused
+    Column("reason", String(32)),  # why it was refused or ignored
     Column("seen_at", UtcDateTime, nullable=False),
     UniqueConstraint("chat_id", "message_id"),
     Index(None, "seen_at"),
@@ -562,7 +559,7 @@ poison = Table(
     Column("error", Text, nullable=False),
     Column("raw", Text, nullable=False),
     Column("at", UtcDateTime, nullable=False),
-    Column("player_id", TelegramId),  # who sent it, where that could be read; nobody has to be known
+    Column("player_id", TelegramId),  # the sender, if readable; not necessarily in `players`
     Index(None, "update_id"),
     Index(None, "player_id"),
 )
@@ -572,13 +569,13 @@ deployment = Table(
     "deployment",
     metadata,
     Column("id", Integer, primary_key=True, autoincrement=False),
-    Column("bot_id", TelegramId),  # whose messages these are; null: no bot has started yet
+    Column("bot_id", TelegramId),  # the bot that owns the database; null: no bot has started yet
     Column("written_at", UtcDateTime),  # the game's time at a process's last check; see `SharedClock`
-    Column("maintenance_at", UtcDateTime),  # since when updates wait; null: they do not
-    Column("notices_since", UtcDateTime),  # what was told before may be gone; null: everything is there
-    # What is older held when the audit last looked, see audit/; null: it looks at everything.
+    Column("maintenance_at", UtcDateTime),  # when maintenance mode began; null: it is off
+    Column("notices_since", UtcDateTime),  # older notices may have been deleted; null: none were
+    # The audit checkpoint, before which all rows were consistent; null: a full audit is due. See audit/.
     Column("verified_at", UtcDateTime),
-    Column("days_since", String(10)),  # games of earlier days may be folded
+    Column("days_since", String(10)),  # games of earlier days may have been summarized and deleted
     Column("games_folded", BigInteger, nullable=False, default=0, server_default=text("0")),
     Column("guesses_folded", BigInteger, nullable=False, default=0, server_default=text("0")),
 )
@@ -604,10 +601,11 @@ notices = Table(
     Column("id", JobId, primary_key=True),
     Column("chat_id", TelegramId, nullable=False),
     Column("thread_id", TelegramId, nullable=False, default=0, server_default=text("0")),
-    Column("kind", String(16), nullable=False),  # names the sentence; `card` shows a card as it is by then
+    # Selects the text; `card` renders a card's state at send time.
+    Column("kind", String(16), nullable=False),
     Column("player_id", TelegramId, ForeignKey("players.id")),
     Column("game_id", RowId, ForeignKey("games.id")),
-    Column("guess_id", JobId, ForeignKey("guesses.id"), unique=True),  # a guess is told by one notice
+    Column("guess_id", JobId, ForeignKey("guesses.id"), unique=True),  # at most one notice per guess
     Column("reply_to", TelegramId),
     Column("data", Text, nullable=False),  # JSON
     Column("created_at", UtcDateTime, nullable=False),
@@ -615,7 +613,7 @@ notices = Table(
     Column("sending_at", UtcDateTime),
     Column("sent_at", UtcDateTime),
     Column("message_id", TelegramId),
-    Column("failure", Text),  # why it was dropped; with sent_at: what went wrong all the same
+    Column("failure", Text),  # why it was dropped; if sent_at is set, an error despite the send
     Column("failed_at", UtcDateTime),
     Column("card_id", RowId, ForeignKey("cards.id")),
     Column("priority", Integer, nullable=False, default=0, server_default=text("0")),  # see `Priority`
@@ -624,7 +622,7 @@ notices = Table(
     Column("unreadable_by", Integer, nullable=False, server_default=text("0")),
     Index(None, "game_id"),
     Index(None, "player_id"),
-    # One refresh of a card waits at a time; it shows whatever holds when it is sent.
+    # A card has at most one pending refresh, which shows the card's state at send time.
     Index(
         "uq_notices_card_waiting",
         "card_id",
@@ -636,12 +634,12 @@ notices = Table(
 
 
 def _partial(name: str, column: Column[object], condition: str) -> None:
-    """A small index of the rows that still wait for something."""
+    """Define a partial index on one column."""
     where = text(condition)
     Index(name, column, sqlite_where=where, postgresql_where=where)
 
 
-# In the order of a board, so that its first and whoever is ahead of somebody are the rows of a range.
+# Matches the leaderboard's order, so that the top players and a player's rank are range scans.
 Index(
     "ix_seasons_board",
     seasons.c.scope,
@@ -658,12 +656,12 @@ _partial("ix_games_winner_id", games.c.winner_id, "winner_id IS NOT NULL")
 _partial("ix_games_challenge_id", games.c.challenge_id, "challenge_id IS NOT NULL")
 _partial("ix_games_rematch_of", games.c.rematch_of, "rematch_of IS NOT NULL")
 _partial("ix_games_clock", games.c.closes_at, "state = 'open' AND closes_at IS NOT NULL")
-# Neither the queue's mark nor the score is in any index: PostgreSQL would write the row into all of them anew.
+# `enqueued_at` and the score are in no index, so that PostgreSQL can update them without touching the indexes.
 _partial("ix_guesses_waiting", guesses.c.id, "told_at IS NULL AND dropped_at IS NULL")
 _partial("ix_coachings_waiting", coachings.c.job_id, "answered_at IS NULL")
 _partial("ix_reminders_due_at", reminders.c.due_at, "due_at IS NOT NULL")
 _partial("ix_notices_card_id", notices.c.card_id, "card_id IS NOT NULL")
-# What the bot has said beside its cards: it pushes them up.
+# Sent messages other than results and cards. They push a card up in its chat.
 BESIDE = text("message_id IS NOT NULL AND guess_id IS NULL AND card_id IS NULL")
 Index(
     "ix_notices_beside",
@@ -688,6 +686,6 @@ Index(
     sqlite_where=UNREADABLE_NOTICES,
     postgresql_where=UNREADABLE_NOTICES,
 )
-# What a chat was told that is not its own player's: all there can be of somebody who is not known.
+# Notices in a private chat that are not linked to that chat's player. An unregistered user has no others.
 OF_OTHERS = text("chat_id > 0 AND (player_id IS NULL OR player_id <> chat_id)")
 Index("ix_notices_of_others", notices.c.chat_id, sqlite_where=OF_OTHERS, postgresql_where=OF_OTHERS)

@@ -51,7 +51,7 @@ def retry_while_busy(statement: Callable[[], T], wait_ms: int) -> T:
         try:
             return statement()
         except sqlite3.OperationalError as error:
-            # SQLITE_BUSY_SNAPSHOT would be busy for ever.
+            # Retrying would never clear SQLITE_BUSY_SNAPSHOT.
             if error.sqlite_errorcode not in _BUSY or time.monotonic() >= until:
                 raise
         if in_greenlet():
@@ -61,7 +61,7 @@ def retry_while_busy(statement: Callable[[], T], wait_ms: int) -> T:
 
 
 def in_thread(fn: Callable[[Connection], T], tx: Connection) -> T:
-    """Run ``fn(tx)``, which looks at many rows, while the event loop goes on; who is cancelled has it broken off."""
+    """Run a long ``fn(tx)`` in a thread, so that the event loop keeps running. Cancellation interrupts it."""
     driver: Any = tx.connection.driver_connection
 
     async def wait() -> T:
@@ -69,14 +69,14 @@ def in_thread(fn: Callable[[Connection], T], tx: Connection) -> T:
         try:
             return await asyncio.shield(running)
         except asyncio.CancelledError:
-            while not running.done():  # between two statements there is nothing to interrupt
+            while not running.done():  # repeat, because an interrupt between statements has no effect
                 driver.interrupt()
                 with contextlib.suppress(asyncio.CancelledError):
                     await asyncio.wait({running}, timeout=_LOOK_S)
             running.exception()
             raise
 
-    driver.execute("PRAGMA temp_store = FILE")  # what it sorts may be more than memory holds
+    driver.execute("PRAGMA temp_store = FILE")  # a sort may not fit in memory
     try:
         return await_(wait())
     finally:
@@ -89,24 +89,24 @@ _PRAGMAS = (
     "PRAGMA foreign_keys = ON",
     "PRAGMA wal_autocheckpoint = 0",  # see `wal`
     f"PRAGMA journal_size_limit = {WAL_BYTES}",
-    "PRAGMA temp_store = MEMORY",  # else each page that changes behind a savepoint is first copied to a file
+    "PRAGMA temp_store = MEMORY",  # otherwise pages changed after a savepoint are copied to a file
 )
 
 
 def prepare(connection: Any, _record: object, *, busy_ms: int = 0) -> None:
-    """Set a new connection up; a listener for SQLAlchemy's "connect".
+    """Set up a new connection; a listener for SQLAlchemy's "connect".
 
     Args:
-        busy_ms: how long SQLite itself waits for a lock; 0 where `begin` does.
+        busy_ms: SQLite's own busy timeout. Use 0 if `begin` does the waiting.
     """
     connection.isolation_level = None
     cursor = connection.cursor()
     try:
         for pragma in (f"PRAGMA busy_timeout = {busy_ms}", *_PRAGMAS):
-            # SQLite does not wait by itself to leave the rollback journal while somebody else is about to write.
+            # SQLite ignores the busy timeout when switching to WAL mode while another connection is about to write.
             retry_while_busy(partial(cursor.execute, pragma), busy_ms or BUSY_MS)
     except BaseException:
-        # Nobody else closes a connection that could not be set up.
+        # The pool does not close a connection that could not be set up.
         connection.close()
         raise
     cursor.close()
@@ -118,17 +118,17 @@ def copy(source: str, target: str) -> None:
         contextlib.closing(sqlite3.connect(source)) as there,
         contextlib.closing(sqlite3.connect(target)) as made,
     ):
-        there.backup(made)  # in one step: one that pauses begins anew whenever somebody writes
+        there.backup(made)  # in one step, because an incremental backup restarts after every write
         made.execute("PRAGMA journal_mode = DELETE")
 
 
 class OpenFiles:
-    """Tells whether a database's files are still those that its connections have open.
+    """Detects that a database's files were deleted or replaced while connections have them open.
 
-    One that was deleted, or that another was moved over, goes on taking commits which nobody finds again.
+    SQLite keeps accepting commits to such a file, and they are lost.
 
     Args:
-        path: of the database.
+        path: the database file.
     """
 
     def __init__(self, path: str) -> None:
@@ -138,16 +138,18 @@ class OpenFiles:
         self._gone = False
 
     def opened(self, _connection: Any, record: Any) -> None:
-        """Note what a new connection has open; a listener for SQLAlchemy's "connect"."""
+        """Record the inodes that a new connection has open; a listener for SQLAlchemy's "connect"."""
         self._file = self._file or _inode(self._path)
         record.info[_FILE], record.info[_LOG] = self._file, _inode(self._log)
 
     def are_there(self, info: dict[Any, Any]) -> bool:
-        """Ask after a commit, and answer Telegram only then. Once they are not, nothing is kept until `closed`.
+        """Return whether the files are unchanged. After one mismatch, return False until `closed` is called.
+
+        Call this after a commit and before acknowledging the update to Telegram.
 
         Args:
-            info: of the connection, which may have outlived `closed`. As long as it is open nobody takes the
-                write-ahead log away who may.
+            info: the connection's info dictionary. The connection may have outlived `closed`; while it is open, SQLite
+                never deletes the write-ahead log.
         """
         log = _inode(self._log)
         info[_LOG] = info.get(_LOG) or log  # there is none before the first write
@@ -155,7 +157,7 @@ class OpenFiles:
         return not self._gone
 
     def closed(self) -> None:
-        """No connection is open any more."""
+        """Reset the state after all connections have been closed."""
         self._file, self._gone = 0, False
 
 
@@ -163,7 +165,7 @@ _FILE, _LOG = "codemojex_file", "codemojex_log"
 
 
 def _inode(path: str) -> int:
-    """The number of the file at ``path``; 0 where there is none."""
+    """Return the inode number of ``path``, or 0 if the file does not exist."""
     try:
         return os.stat(path).st_ino
     except OSError:
@@ -175,7 +177,7 @@ def begin(connection: Connection, *, writes: bool = True) -> None:
     driver: Any = connection.connection.driver_connection
     try:
         retry_while_busy(partial(driver.execute, "BEGIN IMMEDIATE" if writes else "BEGIN"), BUSY_MS)
-        if not writes:  # it has not looked at the file yet, and nobody waits once the first statement runs
+        if not writes:  # take the read lock now, because later statements are not retried
             retry_while_busy(partial(driver.execute, "PRAGMA schema_version"), BUSY_MS)
     except sqlite3.Error as error:
         driver.rollback()

@@ -33,12 +33,12 @@ from sqlalchemy.types import TypeDecorator, TypeEngine
 
 
 def listed(column: ColumnElement[Any], name: str) -> ColumnElement[bool]:
-    """Whether ``column`` is in the list given under ``name`` when the statement is executed."""
+    """Return SQL that is true if ``column`` is in the list bound to the parameter ``name``."""
     return _Among(column, bindparam(name, type_=_Members(column.type)))
 
 
 def pair_listed(first: ColumnElement[int], second: ColumnElement[int], name: str) -> ColumnElement[bool]:
-    """Whether two columns of whole numbers are a pair in the list given under ``name``."""
+    """Return SQL that is true if two integer columns match a pair in the list bound to the parameter ``name``."""
     return _PairAmong(first, second, bindparam(name, type_=_Pairs()))
 
 
@@ -53,7 +53,7 @@ def pair_looked_up(first: Column[int], second: Column[int], name: str) -> Column
 
 
 class _Members(TypeDecorator[Collection[Any]]):
-    """Values of one type."""
+    """The bind type for a list of values of one type."""
 
     impl = Text
     cache_ok = True
@@ -71,7 +71,7 @@ class _Members(TypeDecorator[Collection[Any]]):
 
 
 class _Pairs(TypeDecorator[Collection[tuple[int, int]]]):
-    """Pairs of whole numbers."""
+    """The bind type for a list of integer pairs."""
 
     impl = Text
     cache_ok = True
@@ -85,7 +85,7 @@ class _Pairs(TypeDecorator[Collection[tuple[int, int]]]):
 
 
 class _Membership(FunctionElement[bool]):
-    """A condition. SQLAlchemy would write ``= 1`` behind it for SQLite, which then uses no index."""
+    """A membership test. By default, SQLAlchemy would append ``= 1`` on SQLite, which prevents index use."""
 
     type = Boolean()
     inherit_cache = True
@@ -149,7 +149,7 @@ T = TypeVar("T")
 
 
 def chunks(items: Sequence[T], size: int = 1_000) -> Iterator[Sequence[T]]:
-    """``items`` in order, at most ``size`` at a time."""
+    """Yield consecutive slices of at most ``size`` items."""
     for start in range(0, len(items), size):
         yield items[start : start + size]
 
@@ -158,10 +158,10 @@ Row = Mapping[str, Any]
 
 
 def given(dialect: str, name: str, **types: TypeEngine[Any]) -> dict[str, ColumnElement[Any]]:
-    """The columns of the rows that are given under ``name`` when the statement is executed, each a mapping.
+    """Return the columns of a derived table whose rows are the mappings bound to the parameter ``name``.
 
     Args:
-        types: of the columns; whole numbers, texts, truths and aware times.
+        types: the type of each column. Integers, text, booleans and aware datetimes are supported.
     """
     names = tuple(types)
     if dialect == "sqlite":
@@ -175,14 +175,14 @@ def given(dialect: str, name: str, **types: TypeEngine[Any]) -> dict[str, Column
 
 
 class _Rows(TypeDecorator[Collection[Row]]):
-    """Rows as JSON: lists in the order of ``names`` for SQLite, objects for PostgreSQL."""
+    """The bind type for rows, as JSON: arrays in the order of ``names`` for SQLite, objects for PostgreSQL."""
 
     impl = Text
     cache_ok = True
 
     def __init__(self, names: tuple[str, ...]) -> None:
         super().__init__()
-        self.names = tuple(map(str, names))  # plain ones: columns have names of a class of their own
+        self.names = tuple(map(str, names))  # orjson rejects the str subclass of column names
 
     def process_bind_param(self, value: Collection[Row] | None, dialect: Dialect) -> str:
         if dialect.name == "sqlite":
@@ -191,10 +191,10 @@ class _Rows(TypeDecorator[Collection[Row]]):
 
 
 def _utc(value: object) -> datetime:
-    """What JSON does not know can only be a time.
+    """Convert a datetime to UTC. No other non-JSON type is supported.
 
     Raises:
-        TypeError, ValueError: it is none, or a naive one.
+        TypeError, ValueError: the value is not a datetime, or is naive.
     """
     if not isinstance(value, datetime):
         raise TypeError(f"{type(value).__name__} cannot be given")
@@ -204,7 +204,7 @@ def _utc(value: object) -> datetime:
 
 
 def _of_sqlite(rows: Any) -> str:
-    """Times as `UtcDateTime` has them."""
+    """Serialize rows, with datetimes in the format that `UtcDateTime` stores."""
     return _dumped(rows, lambda v: _utc(v).replace(tzinfo=None).isoformat(" ", "microseconds"))
 
 
@@ -217,11 +217,11 @@ def _dumped(rows: Any, default: Callable[[Any], str]) -> str:
 
 
 def upsert(dialect: str, table: Table) -> Any:
-    """An insert into ``table`` that has ``on_conflict_do_nothing`` and ``on_conflict_do_update``.
+    """Return an INSERT for ``table`` that supports ``on_conflict_do_nothing`` and ``on_conflict_do_update``.
 
-    Building a statement costs more than running it on SQLite, so callers keep theirs, one a dialect, and
-    give the values with the execution.
+    On SQLite, building a statement takes longer than running it, so callers should cache one per dialect and bind the
+    values at execution.
 
-    Typed ``Any``: the two dialects' classes share these methods, but no base that declares them.
+    The return type is ``Any`` because the two dialects' classes have no common base that declares these methods.
     """
     return sqlite.insert(table) if dialect == "sqlite" else postgresql.insert(table)

@@ -27,7 +27,7 @@ class _Jump(NamedTuple):
 
 
 class SteadyTime:
-    """The time that a process believes. `now` may be called from any thread.
+    """A clock that ignores unconfirmed jumps. `now` may be called from any thread.
 
     Args:
         start: the current time, aware.

@@ -12,7 +12,7 @@ from codemojex.store import deployment, schema
 
 @dataclass(frozen=True, slots=True)
 class Usage:
-    """The bot that has claimed a database, and its number of players. Release 80f80da recorded no bot."""
+    """The bot that has claimed a database, and its number of players. Early 0.1.0 recorded no bot."""
 
     bot_id: int | None = None
     players: int = 0

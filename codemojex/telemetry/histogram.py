@@ -5,15 +5,15 @@ from __future__ import annotations
 from bisect import bisect_left
 
 BOUNDS_S = (0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0, 30.0, 60.0, 300.0, 3_600.0)
-"""From a batch of the database to a night without a bot; the same for all, so that stages compare."""
+"""Upper bounds, from one database batch to a long outage. All histograms share them, so that stages are comparable."""
 
 
 class Histogram:
-    """Durations, each counted in the bucket of its length; every number only grows.
+    """Counts durations in buckets. The counts only increase.
 
     Attributes:
-        counts: how many there were up to each of `BOUNDS_S`, and above the one before; the last of any length.
-        total_s: all of them together.
+        counts: the count for each bucket of `BOUNDS_S`, not cumulative. The extra last bucket has no upper bound.
+        total_s: the sum of all durations.
     """
 
     __slots__ = ("counts", "total_s")
@@ -23,7 +23,7 @@ class Histogram:
         self.total_s = 0.0
 
     def add(self, seconds: float, times: int = 1) -> None:
-        """Count a duration; one below 0, between the clocks of two machines, as none."""
+        """Record a duration. A negative one, caused by clock skew between machines, counts as 0."""
         seconds = max(0.0, seconds)
         self.counts[bisect_left(BOUNDS_S, seconds)] += times
         self.total_s += seconds * times

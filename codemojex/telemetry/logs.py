@@ -17,7 +17,7 @@ from codemojex.config.settings import BadSettings, LogFormat, Settings
 from codemojex.telemetry.redaction import Redactor, secrets_of
 from emq.display import printable
 
-# These print request URLs, and a Bot API URL carries the token; alembic announces itself at INFO.
+# These print request URLs, and a Bot API URL carries the token; alembic logs routine messages at INFO.
 _TALKATIVE = ("alembic", "httpx", "httpcore", "telegram", "aiohttp.access", "asyncio")
 
 

@@ -11,7 +11,7 @@ from urllib.parse import quote, quote_plus, unquote
 
 from codemojex.config.settings import Settings
 
-# Between a user's name and the last @, also where what stands there should have been quoted; or an option.
+# A password is the text between the user name and the last @, even if not percent-encoded, or a query parameter.
 _PASSWORDS = (
     re.compile(r"://[^:/?#]*:([^/?#@]+)@"),
     re.compile(r"://[^:/?#]*:(.+)@"),
@@ -20,7 +20,7 @@ _PASSWORDS = (
 
 
 class Redactor(logging.Formatter):
-    """A formatter that blots known secrets out of what another formatter made, tracebacks included."""
+    """Wraps a formatter and redacts known secrets from its output, including tracebacks."""
 
     def __init__(self, inner: logging.Formatter, secrets: Iterable[str]) -> None:
         super().__init__()
@@ -32,7 +32,7 @@ class Redactor(logging.Formatter):
 
 
 def redacted(text: str, secrets: Iterable[str]) -> str:
-    """``text`` with known secrets blotted out, also as a URL, JSON or a traceback spells them."""
+    """Return ``text`` with the secrets redacted, including their URL-encoded, JSON-escaped and repr forms."""
     for spelling in _spellings(tuple(secrets)):
         text = text.replace(spelling, "[secret]")
     return text
@@ -40,10 +40,10 @@ def redacted(text: str, secrets: Iterable[str]) -> str:
 
 @cache
 def _spellings(secrets: tuple[str, ...]) -> list[str]:
-    """Every way these are written; the longest first, so that none leaves the end of another."""
+    """Return every encoded form of the secrets, longest first, so that no replacement leaves part of a longer one."""
     plain = {form for secret in secrets for form in (secret, unquote(secret)) if form}
     found = {way(form) for form in plain for way in (str, quote, quote_plus, partial(quote, safe=""))}
-    for _ in range(2):  # a value that is quoted in a text, which is a string of JSON
+    for _ in range(2):  # twice, because a repr may be nested inside a JSON string
         found |= {way(form) for form in found for way in _ESCAPES}
     return sorted(found, key=len, reverse=True)
 
@@ -52,14 +52,14 @@ _ESCAPES: tuple[Callable[[str], str], ...] = (
     lambda form: json.dumps(form)[1:-1],
     lambda form: json.dumps(form, ensure_ascii=False)[1:-1],
     lambda form: repr(form)[1:-1],
-    lambda form: repr(f"{form}'\"")[1:-4],  # beside both kinds of quotes
+    lambda form: repr(f"{form}'\"")[1:-4],  # as escaped in a string that has both kinds of quotes
 )
 
 
 def secrets_of(settings: Settings) -> list[str]:
-    """What must never be printed: tokens, the webhook's secret, Sentry's key, and the passwords inside URLs.
+    """Return the values that must never be logged: tokens, the webhook secret, Sentry's DSN and passwords in URLs.
 
-    A password is found in a URL that cannot work as well: that one ends in somebody's complaint.
+    Passwords are extracted from invalid URLs too, because those end up in error messages.
     """
     given = (
         settings.telegram_token,

@@ -1,4 +1,4 @@
-"""The audit: silent where every promise holds, and naming each one that is broken by hand."""
+"""The audit reports nothing for a consistent database, and finds each violation that a test plants."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ async def own_store(own_database_url):
 
 
 async def _audit(store, now=NOW):
-    """What an audit of everything says, and one of what has changed since before all this."""
+    """Run a full audit, check that an incremental audit since T0 agrees, and return the report."""
     whole = await store.read(lambda tx: audit(tx, now))
     since = await store.read(lambda tx: audit(tx, now, since=T0))
     assert (since.violations, since.counts) == (whole.violations, whole.counts)
@@ -61,7 +61,7 @@ async def _names(store, now=NOW):
 
 
 async def _finished(store):
-    """A group's game: Ada 240, Bo cracks, Cy cracks too late; everything queued, scored and told."""
+    """Play a group game to the end: Ada scores 240, Bo wins, and Cy cracks too late. All results are delivered."""
     table = await group(store)
     receipts = [
         await table.guess(code, person, update_id=n)
@@ -115,7 +115,7 @@ def _notice_of(receipt, **values):
     return update(notices).where(notices.c.guess_id == receipt.id).values(**values)
 
 
-# Each plants one broken promise in `_finished`: its name, and statements made from the table and its receipts.
+# For each check, the statements that violate it in the game from `_finished`.
 PLANTED = {
     "over_the_limit": lambda table, r: [_guess(r[0], number=99)],
     "admitted_after_the_end": lambda table, r: [_guess(r[2], admitted_at=table.at(9))],
@@ -157,7 +157,7 @@ PLANTED = {
 }
 
 
-# What players have gathered is made of guesses and winners, so it is wrong together with them.
+# Results are derived from guesses and winners, so corrupting those also fails these checks.
 FOLLOW = {"finish_wrong", "finish_missing"}
 
 
@@ -183,14 +183,14 @@ async def test_a_guess_that_nobody_queues_or_scores_is_named_once_it_takes_too_l
 
 
 async def test_who_is_passed_over_is_named_and_who_only_has_much_to_wait_for_is_not(store):
-    # given: Ada and Bo have guessed, and long after them Cy
+    # Ada and Bo guess early, and Cy much later.
     table = await group(store)
     await table.guess(NEAR, ADA, seconds=1)
     await table.guess(FAR, BO, seconds=1)
     late = await table.guess(NEAR, CY, seconds=220)
     assert await _names(store, table.at(230)) == set()
 
-    # when Cy is served, and Bo has been meanwhile
+    # Guesses of Cy and Bo are scored, so only Ada is starved.
     await table.score(late, seconds=221)
     await table.score((await table.guesses())[1].id, seconds=200)
     await table.guess(NEAR, BO, seconds=2)
@@ -260,7 +260,7 @@ async def test_a_crack_that_is_told_before_its_game_is_settled_is_named(store):
 
 
 async def test_what_was_in_order_and_is_over_is_passed_over_until_everything_is_looked_at(store):
-    # given: two promises are broken long after the game was found in order
+    # The violations are in a game that closed before the checkpoint.
     table, receipts = await _finished(store)
     await _do(store, *PLANTED["scored_wrongly"](table, receipts), _notice_of(receipts[0], sends=3))
 
@@ -272,7 +272,7 @@ async def test_what_was_in_order_and_is_over_is_passed_over_until_everything_is_
 
 
 async def _guess_on(table, receipts):
-    """As if the game were open still."""
+    """Add a guess to the closed game."""
     copied = dict((await table.guesses())[0]._mapping)
     more = {"id": mint("JOB"), "message_id": 99, "ordinal": 9, "number": 9, "admitted_at": table.at(100)}
     return [insert(guesses).values(**copied | more)]
@@ -309,7 +309,7 @@ async def test_an_audit_goes_on_from_where_the_one_before_found_everything_in_or
     first = await examine(store, settings, MUCH_LATER)
     assert (first.holds, first.since, first.counts["admitted"]) == (True, None, 3)
 
-    # when something is broken that is over
+    # An incremental audit misses corruption in an old, closed game.
     await _do(store, *PLANTED["scored_wrongly"](table, receipts))
     then = MUCH_LATER + timedelta(days=1)
     second = await examine(store, settings, then)
@@ -319,7 +319,7 @@ async def test_an_audit_goes_on_from_where_the_one_before_found_everything_in_or
     everything = await examine(store, settings, then, everything=True)
     assert (everything.holds, everything.since) == (False, None)
 
-    # and from then on it is found each time, until it is mended
+    # Once a full audit has found it, every audit reports it until it is repaired.
     assert not (await examine(store, settings, then)).holds
     await _do(store, _guess(receipts[0], points=240))
     assert (await examine(store, settings, then)).holds
@@ -327,7 +327,7 @@ async def test_an_audit_goes_on_from_where_the_one_before_found_everything_in_or
 
 
 async def _loosen(store, table, rule):
-    """Take a unique rule away, as a database restored without it would be."""
+    """Remove a unique constraint, as an incomplete restore might."""
     if store.kind == "PostgreSQL":
         await _do(store, f"ALTER TABLE {table} DROP CONSTRAINT {rule}")
         return
@@ -389,7 +389,6 @@ async def test_every_check_is_planted_by_a_test():
 
 
 async def test_the_report_is_plain_json_without_any_secret(store):
-    # given: everything that can be wrong with a game is
     table, receipts = await _finished(store)
     for plant in PLANTED.values():
         await _do(store, *plant(table, receipts))
@@ -421,11 +420,10 @@ async def test_the_audit_of_a_give_up_and_of_the_clock_finds_nothing(store):
 
 
 async def test_an_audit_may_think_longer_than_a_transaction_may_lie_idle(store, monkeypatch):
-    # given: longer than a statement has to wait for its turn
     await group(store)
 
     def think(*_):
-        time.sleep(2.5)  # computes
+        time.sleep(2.5)  # simulates computation that outlasts the idle timeout
         return []
 
     def impatient(tx):

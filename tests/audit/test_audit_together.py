@@ -1,4 +1,4 @@
-"""The audit of playing together: rooms, days, pins, hints, and what players have gathered."""
+"""Audit checks for rooms, dailies, pins, hints, results and leaderboards."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ async def _violations(store, now=NOW):
     report = await store.read(lambda tx: audit(tx, now))
     since = await store.read(lambda tx: audit(tx, now, since=T0))
     assert since.violations == report.violations
-    # Nobody queues or sends anything here, which is not what these tests are about.
+    # These tests run no queue or notifier, so ignore the checks for overdue work.
     return [
         found for found in report.violations if not found.name.endswith("_in_time") or "day" in found.name
     ]
@@ -59,7 +59,7 @@ async def _do(store, *statements):
 
 
 async def _lived(store):
-    """A group's game with pins and hints that Ada won, a link room with both, and a puzzle Ada has solved."""
+    """Create a group game with pins and hints that Ada wins, a link room with Ada and Bo, and a daily Ada solves."""
     table = await group(store, (ADA, BO))
     bo = table.people[BO.id]
 
@@ -116,7 +116,7 @@ def _first(table, **values):
     return update(table).where(table.c.game_id == 1).values(**values)
 
 
-# Each breaks one promise of `_lived`: its name, and statements made from the group's game and the puzzle.
+# For each check, the statements that violate it in the data from `_lived`.
 PLANTED = {
     "room_misshapen": lambda game, puzzle: [
         update(schema.rooms).where(schema.rooms.c.day == DAY).values(code="X")
@@ -198,7 +198,7 @@ PLANTED = {
     ],
 }
 
-# Without the game's end no sum is right either; who guesses on has not finished.
+# Other checks that a planted violation unavoidably fails too.
 _FOLLOW = {
     "coached_gain": {"season_missing"},
     "finish_missing": {"season_not_the_sum", "totals_wrong", "points_wrong"},
@@ -256,7 +256,7 @@ async def test_a_puzzle_that_stays_open_long_after_its_day_is_named(store):
 
 
 async def test_a_person_in_two_rooms_is_named_where_the_rule_is_gone(own_database_url):
-    # given: a database that was restored without its index
+    # Simulate a database that was restored without its index.
     store = open_store(own_database_url)
     await _lived(store)
     other = await store.transact(_second_room)
@@ -293,7 +293,7 @@ async def test_a_symbol_hinted_or_pinned_twice_is_named_where_the_rule_is_gone(o
 
 
 async def test_nothing_that_is_found_tells_a_secret_or_a_name(store):
-    # given: everything that can be wrong is, in open games too
+    # Plant every violation, including those in open games.
     table, puzzle = await _lived(store)
     [row] = await rows(store, schema.games, id=puzzle.id)
     for plant in PLANTED.values():
@@ -302,9 +302,7 @@ async def test_nothing_that_is_found_tells_a_secret_or_a_name(store):
     report = await store.read(lambda tx: audit(tx, NOW))
 
     told = json.dumps(report.as_dict(), ensure_ascii=False)
-    assert (
-        len(report.violations) >= len(PLANTED) - 1
-    )  # who guesses on has finished no day that could be missing
+    assert len(report.violations) >= len(PLANTED) - 1  # the unscored extra guess hides finished_day_missing
     for word in (*SECRET, *row.secret, NONCE, "Ada", "Lovelace"):
         assert word not in told
 

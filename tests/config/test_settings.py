@@ -1,4 +1,4 @@
-"""Settings: what `.env.example` says is what the programs read."""
+"""Reading and validating settings, and their agreement with `.env.example`."""
 
 import re
 from pathlib import Path

@@ -1,7 +1,7 @@
-"""Expressions of Prometheus over two scrapes: as much of the language as alarms and the dashboard speak.
+"""Evaluate PromQL over two scrapes. Only what the alerts and the dashboard use is supported.
 
-The grammar is a library's, what an expression comes to is worked out here. A range of time begins at the first scrape
-and ends at the second. So a counter that was not there at the first one has not increased, as in Prometheus.
+A library parses the expressions. Every range starts at the first scrape and ends at the second, so, as in Prometheus, a
+counter that is absent from the first scrape has not increased.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ import promql_parser as ast
 Labels = frozenset[tuple[str, str]]
 Vector = dict[Labels, float]
 Samples = Mapping[str, Vector]
-"""The name of a figure -> its value for each set of labels."""
+"""Maps each metric name to its value for each label set."""
 
 _COMPARE = {
     "==": operator.eq,
@@ -39,12 +39,12 @@ _AGGREGATE: dict[str, Callable[[list[float]], float]] = {"sum": sum, "max": max,
 
 
 def evaluate(expression: str, before: Samples, now: Samples) -> Vector | float:
-    """What ``expression`` comes to; an alarm rings for each set of labels that is left."""
+    """Evaluate ``expression``. An alert fires for each label set in the result."""
     return _Evaluation(before, now).of(ast.parse(expression))
 
 
 def selectors(expression: str) -> list[Any]:
-    """Every figure that is asked for, with its ``name`` and its ``matchers.matchers``."""
+    """Return the expression's distinct vector selectors, which have ``name`` and ``matchers.matchers``."""
     found: list[Any] = []
 
     def visit(node: Any) -> None:
@@ -58,7 +58,7 @@ def selectors(expression: str) -> list[Any]:
 
 
 def fits(labels: Labels, selector: Any) -> bool:
-    """Whether a sample with these labels is selected."""
+    """Return whether the selector matches a sample with these labels."""
     has = dict(labels)
     for each in selector.matchers.matchers:
         value = has.get(each.name, "")
@@ -75,7 +75,7 @@ class _Evaluation:
     def of(self, node: Any) -> Any:
         return getattr(self, f"_{type(node).__name__}")(node)
 
-    def _NumberLiteral(self, node: Any) -> float:  # noqa: N802  named as the library names its nodes
+    def _NumberLiteral(self, node: Any) -> float:  # noqa: N802  named after the parser's node classes
         return float(node.val)
 
     def _ParenExpr(self, node: Any) -> Any:  # noqa: N802
@@ -126,7 +126,7 @@ def _select(samples: Samples, selector: Any) -> Vector:
 
 
 def _paired(left: Vector | float, right: Vector | float) -> dict[Labels, tuple[float, float]]:
-    """Both sides of an operator, for each set of labels that both have; a number stands beside each."""
+    """Pair the operands for each label set that both have. A scalar is paired with every sample."""
     if isinstance(left, float):
         return {labels: (left, value) for labels, value in right.items()}  # type: ignore[union-attr]
     if isinstance(right, float):
@@ -135,7 +135,7 @@ def _paired(left: Vector | float, right: Vector | float) -> dict[Labels, tuple[f
 
 
 def _quantiles(share: float, buckets: Vector) -> Vector:
-    """The quantile of each histogram, evenly spread within its bucket."""
+    """Return the quantile of each histogram, interpolating linearly within a bucket."""
     histograms: dict[Labels, list[tuple[float, float]]] = defaultdict(list)
     for labels, upto in buckets.items():
         histograms[frozenset(pair for pair in labels if pair[0] != "le")].append(

@@ -1,4 +1,4 @@
-"""What waits in the database, counted and dated, and found through small indexes on either database."""
+"""The backlog's counts and ages, and the indexes that its queries use."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ async def test_an_empty_database_has_no_backlog(store):
 
 
 async def test_what_waits_is_counted_and_the_oldest_of_it_dated(store):
-    # given: three guesses, the first of them queued, the second scored as well and to be told
+    # Of three guesses, the first is enqueued, the second is also scored, and the third is only admitted.
     table = await seat(store)
     first, second, third = await table.admit(*((wrong, ADA) for wrong in WRONG[:3]))
     await store.transact(lambda tx: enqueued.mark_enqueued(tx, [first.id, second.id], table.at(5)))
@@ -33,7 +33,7 @@ async def test_what_waits_is_counted_and_the_oldest_of_it_dated(store):
 
 
 async def test_no_query_of_it_walks_the_history(own_postgres_url):
-    """A planner that knows of many told guesses and few that wait takes the index of those that wait."""
+    """With many delivered guesses and few pending ones, the planner must choose the partial indexes."""
     store = open_store(own_postgres_url)
     table = await seat(store)
     [receipt] = await table.admit((NEAR, ADA))
@@ -58,7 +58,7 @@ async def test_no_query_of_it_walks_the_history(own_postgres_url):
 
 
 def _with_history(tx):
-    """Five thousand notices that were told, and as many guesses."""
+    """Insert 5,000 delivered notices and as many guesses, and update the planner's statistics."""
     tx.exec_driver_sql(
         "INSERT INTO notices (id, chat_id, thread_id, kind, data, created_at, sends, sent_at) "
         "SELECT 'JOB' || lpad(n::text, 11, '0'), n, 0, 'text', '{}', now(), 1, now() "

@@ -1,4 +1,4 @@
-"""The console's pages about the game: who waits, one guess from update to message, and no secret anywhere."""
+"""The game's console pages: pending work, guess traces and operator actions, without revealing secrets."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ from tests.play.makers import ADA, NEAR, SECRET, T0, seat
 async def test_an_operator_sees_who_waits_follows_a_guess_and_puts_single_things_right(
     sqlite_url: str, valkey_url: str, queue: str
 ) -> None:
-    # given: a guess that has its score, one that is not in the queue yet, and an update that could not be handled
+    # One guess is scored, one is not enqueued yet, and one update is quarantined.
     store = open_store(sqlite_url)
     table = await seat(store)
     scored, waiting = await table.guess(update_id=77), await table.guess("🍍🍒🍓🍇🍌🍎")

@@ -1,4 +1,4 @@
-"""One guess, followed from its update to its answer: through the log, and by the time that each stage took."""
+"""Tracing a guess from update to reply, through the log and the latency histograms."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ async def test_a_guess_leaves_a_line_and_its_time_at_every_stage(game: Game) -> 
 
     await until(queued, "the bot reads the verdict")  # a worker may score the guess before that
 
-    # then: its id finds its way
+    # The guess's id appears in the log at each stage.
     [guess] = await game.guesses_of(ada.chat.played)
     lines = [line for line in game.log.lines if f"guess={guess.id}" in line]
     way = ("update.committed", "burst.enqueued", "scoring.scored", "send.delivered")
@@ -36,7 +36,7 @@ async def test_a_guess_leaves_a_line_and_its_time_at_every_stage(game: Game) -> 
     assert notice in told_line
     assert not any(secret in line for line in lines for secret in ("Ada", *NEAR))
 
-    # and: how long it took
+    # Each stage has recorded its latency.
     told = CollectorRegistry()
     told.register(Durations(game.app.watched))
     for stage in ("admission", "queue_wait", "scoring", "answer"):
@@ -47,7 +47,7 @@ async def test_a_guess_leaves_a_line_and_its_time_at_every_stage(game: Game) -> 
         told.get_sample_value(f"codemojex_{stage}_seconds_sum") for stage in ("answer", "scoring")
     )
     assert answer > scoring > 0  # type: ignore[operator]
-    assert told.get_sample_value("codemojex_message_age_seconds_count") == 2  # the command as well
+    assert told.get_sample_value("codemojex_message_age_seconds_count") == 2  # includes the /new command
     assert told.get_sample_value("codemojex_send_seconds_count") == 2
 
 
@@ -66,7 +66,7 @@ def test_a_duration_is_counted_in_the_bucket_that_it_just_fits_into():
     histogram.add(BOUNDS_S[0])
     histogram.add(BOUNDS_S[0] * 1.01, times=2)
     histogram.add(BOUNDS_S[-1] * 2)
-    histogram.add(-3)  # two machines' clocks
+    histogram.add(-3)  # clock skew between machines
 
     assert histogram.counts[:2] == [2, 2]
     assert (histogram.counts[-1], sum(histogram.counts)) == (1, 5)

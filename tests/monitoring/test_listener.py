@@ -1,4 +1,4 @@
-"""The operator's side door: bounded, and without secrets."""
+"""The health and metrics endpoints limit concurrent requests and redact secrets."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from codemojex.monitoring.readiness import PartState
 
 
 class Slow:
-    """A look-out that answers when told to."""
+    """A fake prober that blocks until `free` is set."""
 
     def __init__(self, *states: PartState) -> None:
         self.free = asyncio.Event()
@@ -36,7 +36,6 @@ async def client(listener):
 
 
 async def test_whoever_asks_faster_than_is_answered_is_turned_away(listener, client):
-    # given: a server hangs, and many ask
     slow = listener._prober = Slow(PartState("database", True, "answers"))
     asking = [asyncio.create_task(client.get("/ready")) for _ in range(100)]
     await asyncio.wait(asking, return_when=asyncio.FIRST_COMPLETED)

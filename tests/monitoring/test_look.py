@@ -1,4 +1,4 @@
-"""A question to a server is asked once at a time, and nobody waits long for it."""
+"""`Probe` runs one check at a time, caches its result, and limits how long callers wait."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from codemojex.monitoring.prober import Probe
 
 
 class Server:
-    """Answers with how often it was asked; hangs or fails when told to."""
+    """A fake server that returns its request count, and hangs or fails on demand."""
 
     def __init__(self) -> None:
         self.asked = 0
@@ -36,7 +36,7 @@ def _hurry(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 async def test_many_askers_are_one_question(monkeypatch):
-    # given: an answer that is fresh for as long as this takes
+    # Keep the result fresh for the whole test.
     monkeypatch.setattr(looking, "FRESH_S", 600)
     server = Server()
     look = Probe(server.ask, str)
@@ -70,14 +70,14 @@ async def test_a_server_that_hangs_is_asked_once_however_many_want_to_know():
     for _ in range(50):
         await look.refresh()
 
-    # then: all have been told within one patience, not each after its own
+    # All callers share one timeout instead of each waiting for its own.
     assert time.monotonic() - began < 10
     assert server.asked == 2
     assert look.found is None
     assert re.fullmatch(r"no response for \d+ s", look.trouble)
     assert look.good_at is not None
 
-    # and when it answers after all
+    # A late response still updates the result.
     server.free.set()
     await asyncio.sleep(0.01)
 

@@ -1,4 +1,4 @@
-"""A part is ready when it can do its work, not when it can be looked at."""
+"""The database is ready only if it accepts writes and has its unique indexes."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ async def database(store: Any) -> Any:
 
 @pytest.mark.parametrize("writes", [True, False])
 async def test_a_database_that_can_only_be_read_is_not_ready(postgres_url, writes):  # noqa: F811
-    # given: as after a failover to a replica
+    # A read-only session behaves like a replica after a failover.
     url = make_url(postgres_url)
     if not writes:
         url = url.update_query_dict({"options": "-c default_transaction_read_only=on"})

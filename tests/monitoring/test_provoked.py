@@ -1,4 +1,4 @@
-"""Each state of /ready and each finding of the doctor has a test that provokes it, or this one names its line."""
+"""Tests cover every state of /ready and every finding of `doctor`. A failure names the uncovered lines."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ from tests.system import test_doctor
 
 
 def _sites(module: ModuleType, made: type) -> set[int]:
-    """The lines of a module that make something of this type."""
+    """Return the lines of a module that construct this type."""
     calls = (node for node in ast.walk(ast.parse(inspect.getsource(module))) if isinstance(node, ast.Call))
     return {
         call.lineno for call in calls if isinstance(call.func, ast.Name) and call.func.id == made.__name__
@@ -38,7 +38,7 @@ def _sites(module: ModuleType, made: type) -> set[int]:
 
 @pytest.fixture
 def unprovoked(monkeypatch: pytest.MonkeyPatch) -> Callable[[ModuleType, type], set[int]]:
-    """Gives the lines of a module that make something of a type; one that has made it is taken out."""
+    """A function that returns the lines of a module that construct a type. Each line is removed once it has run."""
 
     def watch(module: ModuleType, made: type) -> set[int]:
         left, make = _sites(module, made), made.__init__
@@ -56,7 +56,7 @@ def unprovoked(monkeypatch: pytest.MonkeyPatch) -> Callable[[ModuleType, type], 
 
 
 def _run_all(module: ModuleType) -> list[str]:
-    """Run the tests of a module that need no fixture, with everything they are given; the names of the others."""
+    """Run every case of a module's tests that need no fixture, and return the names of the other tests."""
     left = []
     for name, test in list(vars(module).items()):
         if not name.startswith("test_"):
@@ -86,7 +86,7 @@ def test_every_state_of_a_part_is_provoked(unprovoked):
 
 
 async def _look(**settings: Any) -> dict[str, list[doctor.Finding]]:
-    """What the doctor finds, by what it looked at."""
+    """Run `doctor` and return its findings by subject."""
     found: dict[str, list[doctor.Finding]] = {}
     for finding in await doctor.examine(read_settings(_env_file=None, **settings)):
         found.setdefault(finding.what, []).append(finding)
@@ -94,7 +94,7 @@ async def _look(**settings: Any) -> dict[str, list[doctor.Finding]]:
 
 
 async def _break(store: Store) -> None:
-    """Another bot's database under maintenance, without an index, and with a room that cannot be."""
+    """Give the database another owner, turn on maintenance mode, drop an index and add an invalid room."""
 
     def write(tx: Connection) -> None:
         deployment.owner(tx, 7)
@@ -120,14 +120,14 @@ async def test_every_finding_of_the_doctor_is_provoked(
         doctor.connections_finding(free)
     monkeypatch.chdir(tmp_path)
 
-    # a slip of the pen in a file that everybody reads, no database, a queue that was never started, no token
+    # A typo in a world-readable file, no database, a queue that was never started, and no token.
     env = tmp_path / ".env"
     env.write_text("GUES_QUEUE=x\n")
     env.chmod(0o644)
     fresh = await _look(codemojex_home=tmp_path)
     assert [len(fresh[what]) for what in (".env", "database", "queue", "telegram")] == [2, 1, 1, 1]
 
-    # no server to be started, and a Telegram that does not answer
+    # No queue server is installed, and Telegram does not respond.
     def no_program(_: object) -> None:
         raise emq.EmqError("no server is installed")
 
@@ -144,7 +144,7 @@ async def test_every_finding_of_the_doctor_is_provoked(
     assert bare["queue"][0].seen == "no server is installed"
     assert bare["telegram"][0].seen.startswith("no response")
 
-    # everything that can be wrong with a database and a queue that answer
+    # The database and the queue respond, but have every problem that `doctor` can find.
     store = open_store(sqlite_url)
     await _break(store)
     await store.aclose()
@@ -171,12 +171,12 @@ async def test_every_finding_of_the_doctor_is_provoked(
         assert found["telegram"][0].seen == "Telegram rejects the token"
         assert found["queue memory"][0].level is doctor.Level.NOTE
 
-    # a queue of another bot
+    # The queue belongs to another bot.
     async with await emq.connect(valkey_url) as conn:
         await QueueOwners(conn, read_settings(_env_file=None, **servers)).claim(99)
     assert (await _look(**servers))["queue owner"][0].level is doctor.Level.FAILED
 
-    # a queue that is away
+    # The queue server is unavailable.
     found = await _look(**{**servers, "redis_url": "redis://127.0.0.1:1"})
     assert found["queue"][0].level is doctor.Level.FAILED
     assert left == set(), "lines of codemojex/cli/doctor/checks.py"

@@ -1,4 +1,4 @@
-"""Whether a part does its work, and the words an operator reads when it does not."""
+"""The readiness of each part, and the reason that an operator sees when it is not ready."""
 
 from __future__ import annotations
 

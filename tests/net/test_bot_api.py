@@ -1,4 +1,4 @@
-"""Requests to Telegram over aiohttp: each made once, its failures told apart, its token told to nobody."""
+"""The Bot API transport sends each request once, classifies failures, and never reveals the token."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ async def test_what_telegram_says_is_raised_as_the_library_does(telegram):
 
 
 async def test_a_connection_that_is_cut_is_no_reason_to_send_again(telegram):
-    # given: the message is taken, and the connection is closed without an answer
+    # Telegram accepts the second message, then closes the connection without responding.
     ada = telegram.person("Ada", known=True)
     async with bot_at(telegram.url) as bot:
         await bot.send_message(ada.id, "first")
@@ -94,7 +94,7 @@ async def test_a_name_lookup_that_hangs_proves_that_nothing_was_sent(monkeypatch
 
 
 async def test_a_server_that_cannot_be_reached_proves_that_nothing_was_sent_and_the_token_stays_secret():
-    # given: a port where nobody listens
+    # Find a port on which nothing listens.
     server = await asyncio.start_server(lambda *_: None, "127.0.0.1", 0)
     port = server.sockets[0].getsockname()[1]
     server.close()
@@ -135,7 +135,7 @@ async def test_a_host_nobody_knows_and_a_line_that_is_not_secured_are_told_apart
 
 
 async def test_a_server_that_stays_away_at_the_start_is_told_of_ever_more_rarely(monkeypatch):
-    # given: a bot that is let in at the twentieth try
+    # The twentieth attempt succeeds.
     tries = []
 
     class Away:

@@ -1,4 +1,4 @@
-"""One time for everybody who shares a database, whatever their machines believe."""
+"""Processes that share a database use the server's time, whatever their own clocks say."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ async def postgres(postgres_url: str) -> AsyncIterator[Store]:
 
 @pytest.fixture
 def ahead(monkeypatch: pytest.MonkeyPatch) -> None:
-    """This machine believes that it is two hours later."""
+    """Set this machine's clock two hours ahead."""
     monkeypatch.setattr(clock, "machine_time", lambda: datetime.now(UTC) + timedelta(hours=2))
 
 
@@ -33,7 +33,7 @@ async def test_a_machine_whose_clock_is_wrong_goes_by_the_server(postgres: Store
     with structlog.testing.capture_logs() as logs:
         shared = await SharedClock.of(postgres)
 
-        # however often it looks, it says so once
+        # A second reading must not warn again.
         await shared.look()
 
     assert believed - datetime.now(UTC) > timedelta(hours=1)

@@ -1,4 +1,4 @@
-"""The database as a whole: one bot's, proved to be writable, and with its indexes."""
+"""Database ownership, the write check, and the detection and repair of missing indexes."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ async def test_a_database_belongs_to_the_first_bot_and_another_is_refused_in_a_s
     await store.transact(lambda tx: deployment.prove_writable(tx, T0))
     await check_owner(store, bot(7))
 
-    # then: it may come again, and another one may not
+    # The same bot may start again, but another may not.
     await check_owner(store, bot(7))
     with pytest.raises(BadSettings, match=r"belongs to bot 7, .* to bot 8 \(@the_8_bot\).*DATABASE_URL"):
         await check_owner(store, bot(8))
@@ -55,14 +55,13 @@ async def test_indexes_that_are_gone_are_named_and_an_upgrade_makes_them(own_dat
         await store.transact(lambda tx: tx.execute(drop))
         lost["uq_guesses_chat_id_message_id"] = True
 
-    # then: what counts on them waits, and no update is set aside for it
+    # A statement that needs a missing index is an outage, so its update is not quarantined.
     with pytest.raises(StoreDown, match=r"lacks .*index.*codemojex db upgrade"):
         await store.transact(lambda tx: tx.execute(text(COUNTS_ON_IT)))
     assert await store.read(indexes.missing_indexes) == lost
     with pytest.raises(SchemaError, match=r"lacks indexes: .*uq_games_open_room.*codemojex db upgrade"):
         await revision.check_indexes(store)
 
-    # and when
     said = await asyncio.to_thread(revision.upgrade, own_database_url)
 
     assert all(name in said for name in lost)
@@ -71,7 +70,7 @@ async def test_indexes_that_are_gone_are_named_and_an_upgrade_makes_them(own_dat
 
 
 async def test_an_index_that_cannot_be_made_again_says_why(own_database_url):
-    # given: what the index was to prevent has happened
+    # Insert the duplicates that the index would have prevented.
     store = open_store(own_database_url)
     await store.transact(lambda tx: tx.execute(text("DROP INDEX uq_members_present")))
     for line in (

@@ -30,7 +30,7 @@ async def store(own_database_url):
 
 
 async def test_downgrade_then_upgrade_restores_every_row(store, own_database_url):
-    # given: a history that crosses New Year in ISO week 53
+    # This history crosses New Year in ISO week 53.
     await store.transact(lambda tx: play_history(tx, 2, 30))
     before = {table.name: await rows(store, table) for table in schema.metadata.sorted_tables}
 
@@ -44,7 +44,7 @@ async def test_downgrade_then_upgrade_restores_every_row(store, own_database_url
 
 
 async def test_downgrade_turns_pending_pictures_into_text(store, own_database_url):
-    """Release 2272a5b fails on a picture with newer fields, and then sends nothing more to that chat."""
+    """Version 0.1.0 fails on a picture with newer fields, and then sends nothing more to that chat."""
     now = datetime(2026, 3, 1, tzinfo=UTC)
     data = {
         "text": "Cracked",

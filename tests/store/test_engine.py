@@ -1,4 +1,4 @@
-"""Transactions: whole or not at all, in turn, started over when they meet, and honest about outages."""
+"""Transactions: atomicity, isolation, retries after conflicts, and outage reporting."""
 
 from __future__ import annotations
 
@@ -41,8 +41,8 @@ async def test_what_a_transaction_returns_is_returned(store):
 
 
 async def test_a_commit_waits_for_the_disk_unless_it_need_not(own_postgres_url):
-    """Telegram forgets a guess once it is committed; a crash of the server must not take it back."""
-    # given: whoever set up the database would rather have it quick
+    """Telegram discards an update once it is acknowledged, so a server crash must not undo its commit."""
+    # The database's own default is asynchronous commit.
     url = make_url(own_postgres_url).set(query={})
     with psycopg.connect(conninfo(url), autocommit=True) as connection:
         connection.execute(f"ALTER DATABASE {url.database} SET synchronous_commit = off")
@@ -51,7 +51,7 @@ async def test_a_commit_waits_for_the_disk_unless_it_need_not(own_postgres_url):
     def said(tx):
         return tx.execute(text("SHOW synchronous_commit")).scalar_one()
 
-    # when: hasty ones before and after one that is not
+    # Alternate the modes, to show that the setting does not leak into the next transaction.
     found = [await store.transact(said, durable=durable) for durable in (False, True, False, True)]
     await store.aclose()
 
@@ -77,7 +77,7 @@ async def test_an_exception_takes_everything_back_and_is_passed_on(store):
 
 
 async def test_a_savepoint_takes_back_its_own_part_only(store):
-    """A poison update between two good ones."""
+    """This is how a batch survives a poison update between two valid ones."""
 
     def three(tx):
         for n in (1, 2, 3):
@@ -202,7 +202,7 @@ async def test_a_transaction_that_always_meets_another_gives_up_with_a_sentence(
 
 
 async def test_two_that_lock_each_others_rows_both_finish(postgres_url):
-    """A real deadlock: PostgreSQL ends one of them, and it starts over."""
+    """PostgreSQL resolves the deadlock by aborting one transaction, which is then retried."""
     store = open_store(postgres_url)
     await store.transact(lambda tx: _see(tx, _person(1), _person(2)))
     met = asyncio.Barrier(2)
@@ -219,7 +219,7 @@ async def test_two_that_lock_each_others_rows_both_finish(postgres_url):
     await asyncio.gather(
         store.transact(lambda tx: cross(tx, 1, 2)), store.transact(lambda tx: cross(tx, 2, 1))
     )
-    # The one that starts over may have a row before the other is awake, and then they meet once more.
+    # The retry may lock a row before the other transaction wakes up, which causes another deadlock.
     assert len(tries) >= 3
     assert {name.removeprefix("by ") for name in await _names(store)} <= {"1", "2"}
     await store.aclose()

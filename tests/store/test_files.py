@@ -1,4 +1,4 @@
-"""A SQLite file that is taken away under a running program is noticed before anything more is confirmed."""
+"""If a SQLite file is deleted or replaced while it is open, no further commit is reported as successful."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ async def test_nothing_is_confirmed_once_a_file_is_not_the_one_that_is_open(sqli
 
     harm(path)
 
-    # then: also what is tried again, and on other connections
+    # Retries fail too, even on other connections.
     for _ in range(3):
         with pytest.raises(StoreDown, match="not the file that was opened"):
             await _meet(store, BO)

@@ -1,4 +1,4 @@
-"""SQLite: a transaction runs where its caller does, and whoever has to wait leaves the event loop to others."""
+"""On SQLite, only long transactions run in a thread, and waiting for the lock does not block the event loop."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ async def file(sqlite_url):
 
 
 def _where(tx):
-    """Whether a transaction is in the event loop's thread."""
+    """Return whether the transaction runs on the event loop's thread."""
     assert tx.execute(text("SELECT 7")).scalar_one() == 7
     return threading.current_thread() is threading.main_thread()
 
@@ -46,7 +46,6 @@ async def test_only_what_looks_at_many_rows_has_a_file_to_sort_them_in(file):
 
 
 async def test_whoever_is_cancelled_has_a_long_look_broken_off(file):
-    # given: a statement without an end
     endless = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) SELECT count(*) FROM n"
     looking = threading.Event()
 
@@ -61,12 +60,12 @@ async def test_whoever_is_cancelled_has_a_long_look_broken_off(file):
     with pytest.raises(asyncio.CancelledError):
         await asked
 
-    # then: its lock is gone as well
+    # The write lock has been released too.
     assert await file.transact(_where)
 
 
 async def test_whoever_waits_for_a_locked_file_has_it_moments_after_it_is_free(file, sqlite_url, monkeypatch):
-    # given: another process writes; SQLite by itself would sleep for a tenth of a second between two looks by now
+    # Another connection holds the write lock. SQLite's own busy handler would back off to 100 ms between attempts.
     await file.transact(_where)
     other = sqlite3.connect(sqlite_url.partition(":///")[2], isolation_level=None)
     other.execute("BEGIN IMMEDIATE")
@@ -85,6 +84,5 @@ async def test_whoever_waits_for_a_locked_file_has_it_moments_after_it_is_free(f
     other.execute("COMMIT")
     other.close()
 
-    # then: it waited in the loop, and never for long
     assert await waiting
     assert max(pauses) < 0.01

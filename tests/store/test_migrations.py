@@ -1,4 +1,4 @@
-"""Migrations of a database that is in use: what players have stays, and still belongs together."""
+"""Migrations preserve existing data and keep it consistent."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ OF_0001 = (
     "INSERT INTO notices (id, chat_id, kind, game_id, guess_id, data, created_at)"
     " VALUES ('JOB00000000002', 1, 'result', 3, 'JOB00000000001', '{{}}', '{t}')",
 )
-# Two games that were over: one won with the second guess, one given up.
+# Two closed games: one was won with the second guess, and one was given up.
 OVER = (
     "INSERT INTO games (id, room_id, mode, level, theme, keyboard, secret, nonce, commitment, guess_limit, state,"
     " opened_by, opened_at, closed_at, closed_reason, winner_id, winning_guess_id) VALUES"
@@ -57,13 +57,13 @@ COUNTED = (
 
 @pytest.fixture
 def version():
-    """At which revision the database of a test begins."""
+    """The revision at which the test's database starts."""
     return "0001"
 
 
 @pytest.fixture
 async def of_0001(empty_database_url, monkeypatch, version):
-    """A database of the first version, or another one, on which statements can be run."""
+    """A store at the revision `version`, and a function that runs SQL statements on it."""
     to_head = command.upgrade
     monkeypatch.setattr(command, "upgrade", lambda config, _: to_head(config, version))
     monkeypatch.setattr(revision, "_make_tables", revision._run_migrations)
@@ -73,7 +73,7 @@ async def of_0001(empty_database_url, monkeypatch, version):
 
     async def run(lines):
         for line in lines:
-            # SQLite keeps times as the program writes them, without a zone.
+            # SQLite stores times as text without a zone, so use the application's format.
             statement = text(line.format(t="2026-11-30 00:00:00.000000"))
             await store.transact(lambda tx, statement=statement: tx.execute(statement))
 
@@ -98,7 +98,6 @@ async def test_games_of_the_first_version_count_in_statistics_and_on_the_boards(
 
     await asyncio.to_thread(revision.upgrade, empty_database_url)
 
-    # then: the crack was worth more than was lost by giving up
     board = {row.period: row for row in await rows(store, schema.seasons)}
     moved = [row.moved for row in await rows(store, schema.finishes)]
     assert set(board) == {"2026-11", "all"}
@@ -113,7 +112,7 @@ async def test_games_of_the_first_version_count_in_statistics_and_on_the_boards(
 async def test_games_that_were_open_keep_their_rules_under_the_new_name_of_their_level(
     of_0001, empty_database_url
 ):
-    # given: a game of each level there was, with codes of six
+    # One open game at each old level, all with six-symbol codes.
     store, run = of_0001
     await run(OF_0001[:1])
     old = {"easy": 8, "normal": 12, "hard": 18}
@@ -140,7 +139,7 @@ async def test_games_that_were_open_keep_their_rules_under_the_new_name_of_their
 
     await asyncio.to_thread(revision.upgrade, empty_database_url)
 
-    # then: each is cracked by the six that cracked it before
+    # The same six symbols still crack each game.
     def crack(tx, id):
         view, player = games.game(tx, id), players.known_player(tx, 1)
         admission = Guesses(tx, MONDAY, mint, Limits(per_second=0))
@@ -157,7 +156,7 @@ async def test_games_that_were_open_keep_their_rules_under_the_new_name_of_their
 async def test_notices_that_ended_before_are_what_the_program_would_have_made_of_them(
     of_0001, empty_database_url
 ):
-    # given: a result that was dropped, a reply that was told, and one that waits
+    # A dropped result, a delivered reply and a pending reply.
     store, run = of_0001
     await run(OF_0001)
     await run(
@@ -200,7 +199,7 @@ async def test_a_migration_that_orphans_rows_is_undone(tmp_path, monkeypatch):
     await store.aclose()
 
 
-# Ada's puzzle of a day of November; then one guess that cracks it, or both in vain.
+# Ada's daily on day DD of November, followed by either one correct guess or two wrong ones.
 OF_A_DAY = (
     "INSERT INTO rooms (id, kind, title, day, created_at) VALUES (DD, 'daily', '', '2026-11-DD', '{t}')",
     "INSERT INTO games (id, room_id, mode, level, theme, keyboard, secret, nonce, commitment, guess_limit, state,"
@@ -220,7 +219,7 @@ CRACK, IN_VAIN = (
 
 @pytest.mark.parametrize("version", ["0014"])
 async def test_streaks_are_counted_anew_with_a_missed_day_forgiven(of_0001, empty_database_url):
-    # given: the 22nd was missed
+    # Ada misses the 22nd.
     store, run = of_0001
     await run(OF_0001[:1])
     for day, guesses in (("20", CRACK), ("21", IN_VAIN), ("23", CRACK)):
@@ -237,7 +236,7 @@ async def test_streaks_are_counted_anew_with_a_missed_day_forgiven(of_0001, empt
 
 @pytest.mark.parametrize("version", ["0005"])
 async def test_points_and_the_blind_preference_are_kept(of_0001, empty_database_url):
-    # given: rows without games, so that they cannot have been rebuilt
+    # These rows have no games, so the migration cannot pass by rebuilding them.
     store, run = of_0001
     boards = {
         (scope, period, 1, 1_160, 1, 2)

@@ -1,4 +1,4 @@
-"""Each trouble of a database is named for what it is, with the cure that helps against it."""
+"""Each kind of database outage is reported with its cause and its fix."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ async def _trouble(url: str, statement: str = "SELECT 1", **options: int) -> str
 
 @pytest.fixture
 def held(postgres_url: str, monkeypatch: pytest.MonkeyPatch) -> Iterator[str]:
-    """A database in which somebody keeps the row of player 1."""
+    """The URL of a database in which another session holds a lock on player 1."""
     monkeypatch.setattr(postgres, "LOCK_S", 0.2)
     with psycopg.connect(_plain(postgres_url)) as other:
         people = "INSERT INTO players (id, first_name, created_at, seen_at) VALUES (%s, 'P', now(), now())"
@@ -61,7 +61,7 @@ async def test_a_transaction_goes_on_without_the_row_that_somebody_keeps(held):
     store = open_store(held)
 
     def both(tx):
-        with pytest.raises(Exception) as kept, tx.begin_nested():  # noqa: PT011  which one is what is tested
+        with pytest.raises(Exception) as kept, tx.begin_nested():  # noqa: PT011  classified below
             tx.execute(_rename(1))
         assert is_locked(kept.value)
         assert is_outage(kept.value)
@@ -87,7 +87,7 @@ async def test_a_lock_that_is_never_had_is_said_to_be_one_and_how_its_holder_is_
 
 @pytest.fixture
 def stranger(own_postgres_url: str) -> Iterator[str]:
-    """A database for a user who may only log in."""
+    """A database URL for a role that has no privileges except login."""
     url, name = make_url(own_postgres_url), f"t{uuid.uuid4().hex[:16]}"
     with psycopg.connect(_plain(own_postgres_url), autocommit=True) as owner:
         owner.execute(f"CREATE ROLE {name} LOGIN PASSWORD 's3cret'")
@@ -149,7 +149,7 @@ async def test_a_full_disk_under_a_sqlite_file_is_named(sqlite_url):
     store = open_store(sqlite_url)
 
     def fill(tx):
-        tx.execute(text("PRAGMA max_page_count = 1"))  # as small as the file is now
+        tx.execute(text("PRAGMA max_page_count = 1"))  # limits the file to its current size
         for n in range(100):
             tx.execute(text("CREATE TABLE t" + str(n) + " (a)"))
 

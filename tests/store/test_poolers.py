@@ -1,4 +1,4 @@
-"""Behind a pooler that lends a connection for one transaction nothing is left on it, and nothing is expected there."""
+"""Behind a transaction-mode pooler, the store neither leaves session state nor relies on it."""
 
 from __future__ import annotations
 
@@ -12,18 +12,18 @@ from codemojex.store.engine import open_store
 
 @pytest.fixture
 def pooler(monkeypatch: pytest.MonkeyPatch) -> None:
-    """What a client sees of one: the server process it was told of is not the one that serves it."""
+    """Simulate a pooler, which reports a process id that is not the server's."""
     monkeypatch.setattr(psycopg.ConnectionInfo, "backend_pid", property(lambda _: 1))
 
 
 def _look(tx):
-    """How long a lock is waited for here, and how many statements the connection keeps."""
+    """Return the lock timeout and the number of prepared statements."""
     prepared = "(SELECT count(*) FROM pg_prepared_statements)"
     return tuple(tx.execute(text(f"SELECT current_setting('lock_timeout'), {prepared}")).one())
 
 
 async def _left(store) -> str:
-    """What the setting is between transactions."""
+    """Return the session's lock timeout between transactions."""
 
     def ask() -> str:
         with store._engine.connect() as connection:

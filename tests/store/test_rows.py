@@ -1,4 +1,4 @@
-"""Rows that are given to a statement as one value are what they would be one by one."""
+"""Rows that are bound as a single value are stored exactly as if they were bound one by one."""
 
 from __future__ import annotations
 
@@ -70,7 +70,7 @@ async def test_rows_are_stored_as_if_each_were_inserted_alone(store: Store) -> N
 
     await store.transact(lambda tx: _insert(tx, _ROWS))
 
-    # then: the same values, in the same form
+    # Compare both the values and their stored text.
     together = await store.read(lambda tx: _all(tx)), (await store.read(lambda tx: tx.execute(text))).all()
     assert together == alone
 

@@ -1,4 +1,4 @@
-"""The tables: one migration makes exactly what the program describes, on both databases."""
+"""The migrations create exactly the schema that the code declares, on both databases."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ async def empty(empty_database_url):
 
 @pytest.fixture
 async def migrated(empty, monkeypatch):
-    """A database that went through every migration; a new SQLite file takes a shorter way."""
+    """A database built by running every migration, which a new SQLite file normally skips."""
     monkeypatch.setattr(revision, "_make_tables", revision._run_migrations)
     await asyncio.to_thread(revision.upgrade, _url(empty))
     return empty
@@ -57,7 +57,7 @@ async def test_the_migrations_make_what_the_program_describes(migrated):
 
 
 async def test_what_was_changed_by_hand_is_named(own_database_url):
-    # given: what another program keeps there is its own
+    # Another program's table is not a difference.
     store = open_store(own_database_url)
     await store.transact(lambda tx: tx.execute(text("CREATE TABLE theirs (id integer)")))
     await revision.check_tables(store)
@@ -74,7 +74,7 @@ async def test_what_was_changed_by_hand_is_named(own_database_url):
 
 
 async def test_partial_indexes_have_the_conditions_the_program_describes(migrated):
-    """The comparison above does not look at them."""
+    """Alembic's schema comparison ignores these conditions."""
 
     def conditions(connection):
         dialect = connection.dialect.name
@@ -102,9 +102,9 @@ async def test_partial_indexes_have_the_conditions_the_program_describes(migrate
 
 
 def _first_columns(table):
-    """Columns by which rows are found: the first of the primary key, of a unique constraint, of an index.
+    """Return the leading column of the primary key and of each unique constraint and index.
 
-    An index of a part of the rows will do where that part is told by the column itself.
+    A partial index counts only if it excludes nothing but null values of that column.
     """
     keys = [table.primary_key, *(each for each in table.constraints if isinstance(each, UniqueConstraint))]
     found = {key.columns[0].name for key in keys}
@@ -116,7 +116,7 @@ def _first_columns(table):
 
 
 def test_what_belongs_to_a_person_or_shows_on_a_card_is_found_by_an_index():
-    """A database looks for such rows by itself whenever a person or a card is deleted."""
+    """The database searches for referencing rows whenever a player or card is deleted."""
     of_them = {
         (table, column.name)
         for table in schema.metadata.tables.values()
@@ -205,7 +205,7 @@ async def test_upgrades_at_once_wait_for_each_other(empty):
 
 
 async def test_an_upgrade_waits_for_whoever_writes_to_a_new_file(tmp_path):
-    # given: a file that is not in write-ahead mode yet, and a transaction that writes to it
+    # Another connection is writing to a file that is not in WAL mode yet.
     path = tmp_path / "new.sqlite3"
     other = sqlite3.connect(path, isolation_level=None, check_same_thread=False)
     other.execute("BEGIN IMMEDIATE")
@@ -219,7 +219,7 @@ async def test_an_upgrade_waits_for_whoever_writes_to_a_new_file(tmp_path):
 
 
 async def test_nobody_waits_for_long_behind_an_upgrade_that_waits_itself(own_postgres_url):
-    # given: an index to be made, and a transaction that writes to its table and does not end
+    # The upgrade must create an index on a table that an open transaction has locked.
     server = conninfo(make_url(own_postgres_url))
     write = "LOCK TABLE guesses IN ROW EXCLUSIVE MODE"
     with psycopg.connect(server) as other, psycopg.connect(server, autocommit=True) as player:
@@ -231,7 +231,7 @@ async def test_nobody_waits_for_long_behind_an_upgrade_that_waits_itself(own_pos
         while player.execute(waits).fetchone() == (0,):
             await asyncio.sleep(0.01)
 
-        # then: who writes as well has a turn, and so has the upgrade in the end
+        # Another writer gets its lock meanwhile, and the upgrade finishes once the table is free.
         player.execute("SET lock_timeout = '20s'")
         with player.transaction():
             await asyncio.to_thread(player.execute, write)
@@ -241,7 +241,7 @@ async def test_nobody_waits_for_long_behind_an_upgrade_that_waits_itself(own_pos
 
 
 async def test_an_upgrade_that_fails_leaves_nothing_behind(empty, monkeypatch):
-    # given: the migration stumbles over a table of somebody else's
+    # Another program's table has a name that the migration needs.
     await empty.transact(lambda tx: tx.execute(text("CREATE TABLE notices (id INTEGER)")))
 
     with pytest.raises(Exception, match="notices"):

@@ -1,4 +1,4 @@
-"""A PostgreSQL that takes every byte and never answers: each wait ends, nothing is kept, and the next one is served."""
+"""When PostgreSQL accepts data but never responds, requests time out, roll back, and leave the store usable."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ async def line(postgres_url: str) -> AsyncIterator[FaultProxy]:
 
 @pytest.fixture
 async def far(line: FaultProxy) -> AsyncIterator[Store]:
-    """A store behind the line."""
+    """A store that connects through the proxy."""
     store = open_store(line.url)
     yield store
     await store.aclose()
@@ -46,7 +46,7 @@ def one(tx):
 
 
 async def test_a_line_that_dies_in_a_pause_costs_nobody_a_transaction(far, line):
-    # given: connections in the pool
+    # Fill the pool first.
     await asyncio.gather(*(far.transact(one) for _ in range(3)))
 
     line.freeze()
@@ -84,7 +84,7 @@ async def test_a_refusal_behind_a_dead_line_is_still_that_refusal_and_holds_no_c
         line.freeze()
         raise KeyError("mine")
 
-    # when: what fails is the rollback
+    # The rollback is what times out here.
     with pytest.raises((KeyError, StoreDown)):
         await store.transact(refuse)
 

@@ -1,4 +1,4 @@
-"""DATABASE_URL: what is understood, and what is answered with a cure and without the password."""
+"""DATABASE_URL: the accepted forms, and errors that give the fix without the password."""
 
 from __future__ import annotations
 

@@ -29,12 +29,12 @@ class Backlog:
     """A snapshot of the pending work.
 
     Attributes:
-        games_open: games that are being played.
-        unqueued: guesses that are not known to be in the queue.
-        unscored: guesses without a score, those of paused players among them.
-        unscored_since: when the oldest of them was admitted; None where there is none.
-        untold: notices that wait to be sent.
-        untold_since: when the oldest of them was written; None where there is none.
+        games_open: the number of games in progress.
+        unqueued: the number of guesses not yet confirmed as enqueued.
+        unscored: the number of unscored guesses, including those of paused players.
+        unscored_since: when the oldest unscored guess was admitted, or None.
+        untold: the number of pending notices.
+        untold_since: when the oldest pending notice was written, or None.
     """
 
     games_open: int
@@ -47,7 +47,7 @@ class Backlog:
 
 def backlog(tx: Connection) -> Backlog:
     """Return the current backlog."""
-    # The oldest by its time and not by its id: for the least id a planner may walk the whole history instead.
+    # Find the oldest by timestamp. For min(id), the planner might scan the whole history.
     unscored = select(func.count(), func.min(guesses.c.admitted_at)).where(
         is_waiting(), guesses.c.scored_at.is_(None)
     )
@@ -61,14 +61,15 @@ def backlog(tx: Connection) -> Backlog:
 
 
 def unfinished(tx: Connection) -> bool:
-    """True while a guess has no answer, a notice waits, or something that a person has asked for is worked on.
+    """Return whether any guess, notice, privacy request or coach request is still pending.
 
-    A guess that can never be told (its player blocked the bot) is marked as dropped.
+    A guess whose result cannot be delivered, because its player blocked the bot, is marked as dropped and does not
+    count.
     """
     return bool(tx.execute(_UNFINISHED).scalar_one())
 
 
-# Each in a question of its own, which has an index of its own.
+# Separate subqueries, so that each can use its own index.
 _UNFINISHED = select(
     or_(
         exists().where(is_waiting()),

@@ -17,7 +17,7 @@ from codemojex.store.schema import deployment, games, guesses, notices, players,
 
 @dataclass(frozen=True, slots=True)
 class OpenGame:
-    """A game that is being played; ``room`` is its kind, and ``chat_id`` None where it has no chat of its own."""
+    """A game in progress. ``room`` is the kind of its room, and ``chat_id`` is None if the room has no chat."""
 
     id: int
     room: str
@@ -31,7 +31,7 @@ class OpenGame:
 
 @dataclass(frozen=True, slots=True)
 class WaitingChat:
-    """A chat that is still to be told something; ``tried``: how often the oldest of it was handed to Telegram."""
+    """A chat with pending notices. ``tried`` is the highest number of send attempts among them."""
 
     chat_id: int
     notices: int
@@ -41,7 +41,7 @@ class WaitingChat:
 
 @dataclass(frozen=True, slots=True)
 class DroppedNotice:
-    """A notice that its chat was never told, and why."""
+    """A notice that was dropped without being delivered, and the reason."""
 
     id: str
     chat_id: int
@@ -52,7 +52,7 @@ class DroppedNotice:
 
 @dataclass(frozen=True, slots=True)
 class PoisonedUpdate:
-    """An update that could not be handled, and why."""
+    """An update that could not be processed, and the error."""
 
     update_id: int
     player_id: int | None
@@ -93,7 +93,7 @@ class GuessProgress:
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """Something that has happened to a guess, or has not yet: then ``at`` is None."""
+    """One stage in the processing of a guess. ``at`` is None if it has not been reached yet."""
 
     what: str
     at: datetime | None
@@ -106,7 +106,7 @@ class Step:
 
 
 def totals(tx: Connection, now: datetime) -> dict[str, int]:
-    """How much there is and how fast it grows; folded games and guesses are counted with the others."""
+    """Return usage totals and recent activity. Games and guesses that retention has deleted are included."""
     hour, day, month = (now - timedelta(days=days) for days in (1 / 24, 1, 30))
     known = players.c.id > 0
     people = select(
@@ -147,7 +147,7 @@ def totals(tx: Connection, now: datetime) -> dict[str, int]:
 
 
 def open_games(tx: Connection, limit: int, game_id: int | None = None) -> list[OpenGame]:
-    """The games that are on, the newest first; or the one with this id, if it is."""
+    """Return the open games, newest first. With ``game_id``, return only that game, if it is open."""
     count = select(func.count()).where(guesses.c.game_id == games.c.id).scalar_subquery()
     of_game = games.c.level, games.c.mode, count, games.c.opened_at, games.c.closes_at
     query = (
@@ -161,14 +161,14 @@ def open_games(tx: Connection, limit: int, game_id: int | None = None) -> list[O
 
 
 def waiting_chats(tx: Connection, limit: int) -> list[WaitingChat]:
-    """Chats that wait for a message, the longest first."""
+    """Return the chats with pending notices, longest wait first."""
     since = func.min(notices.c.created_at)
     query = select(notices.c.chat_id, func.count(), since, func.max(notices.c.sends)).where(WAITS)
     return [WaitingChat(*row) for row in tx.execute(query.group_by("chat_id").order_by(since).limit(limit))]
 
 
 def dropped_notices(tx: Connection, limit: int) -> list[DroppedNotice]:
-    """Notices that nobody tells any more, the newest first; those of people who were forgotten are left out."""
+    """Return the dropped notices, newest first, except those of forgotten players."""
     query = select(*(notices.c[name] for name in ("id", "chat_id", "kind", "failed_at", "failure")))
     there = DROPPED & (notices.c.chat_id >= LOWEST_CHAT)
     return [
@@ -178,14 +178,14 @@ def dropped_notices(tx: Connection, limit: int) -> list[DroppedNotice]:
 
 
 def poisoned_updates(tx: Connection, limit: int) -> list[PoisonedUpdate]:
-    """Updates that were set aside, the newest first."""
+    """Return the quarantined updates, newest first."""
     query = select(poison.c.update_id, poison.c.player_id, poison.c.at, poison.c.error)
     these = query.where(poison.c.error != PUT_OFF).order_by(poison.c.id.desc()).limit(limit)
     return [PoisonedUpdate(*row) for row in tx.execute(these)]
 
 
 def latest_guesses(tx: Connection, limit: int, game_id: int | None = None) -> list[GuessTimes]:
-    """The guesses of all games or of one, the newest first."""
+    """Return the guesses of all games or of one game, newest first."""
     stages = guesses.c.admitted_at, guesses.c.enqueued_at, guesses.c.scored_at, guesses.c.told_at
     query = select(guesses.c.id, guesses.c.game_id, guesses.c.player_id, *stages, guesses.c.in_app)
     if game_id is not None:
@@ -215,13 +215,13 @@ def player_guesses(tx: Connection, player_id: int, limit: int) -> list[GuessProg
 
 
 def last_seen(tx: Connection) -> datetime | None:
-    """When the newest update was handled; None where there was none."""
+    """Return when the latest update was processed, or None if there has been none."""
     found: datetime | None = tx.scalar(select(func.max(updates.c.seen_at)))
     return found
 
 
 def steps_of(tx: Connection, guess_id: str) -> list[Step]:
-    """The way of a guess from its update to its message; empty where nobody knows it."""
+    """Return the steps of a guess from update to reply, or an empty list if the guess is unknown."""
     guess = tx.execute(select(guesses).where(guesses.c.id == guess_id)).one_or_none()
     if guess is None:
         return []

@@ -50,7 +50,7 @@ def add_history(url: str) -> None:
 
 
 def released_backup(url: str) -> bytes:
-    """Return a backup that release 2272a5b made of this kind of database."""
+    """Return a backup that version 0.1.0 made of this kind of database."""
     kind = "sqlite" if url.startswith("sqlite") else "postgresql"
     file = Path(__file__).parents[2] / "compat/releases/2272a5b/data" / kind / "backup.gz"
     return gzip.decompress(file.read_bytes())
