@@ -10,56 +10,56 @@ from __future__ import annotations
 
 SCENARIOS: dict[str, tuple[str, ...]] = {
     # -- one job ---------------------------------------------------------------------------------
-    "The version on the server is the connector's.": (
+    "The server's wire version matches the connector's.": (
         "conformance/fence: first connection sets the version and later ones verify it",
     ),
     "A fresh row has its state, its attempts and its payload, and nothing else.": (
         "conformance/enqueue: a job is written with exactly its three fields",
     ),
-    "A second enqueue says duplicate and changes nothing.": (
+    "A second enqueue returns duplicate and changes nothing.": (
         "conformance/enqueue: enqueue returns duplicate for a known id in any state",
     ),
-    "An id of another kind is refused and leaves no row.": (
+    "An id outside the JOB namespace is refused and leaves no row.": (
         "conformance/enqueue: enqueue many refuses only the items with an invalid id",
         "conformance/enqueue: enqueue and schedule scripts reject non job ids",
     ),
-    "What waits is in the order of minting.": ("conformance/enqueue: a burst of thousands keeps its order",),
-    "A claim hands out token 1, the payload and the state active.": (
+    "Pending jobs are ordered by id.": ("conformance/enqueue: a burst of thousands keeps its order",),
+    "A claim returns token 1 and the payload, and makes the job active.": (
         "conformance/claim: claim returns the oldest job with token 1 and a lease",
     ),
     "A wrong token is refused and the right one completes, also after the scripts were flushed.": (
         "conformance/settle: stale token cannot settle a job",
         "conformance/burst_trouble: enqueue many reloads a flushed script",
     ),
-    "A completed job has no row and is in flight no more.": (
+    "A completed job has no row and is no longer active.": (
         "conformance/settle: a completed job is gone from everywhere and counted",
     ),
     "A retried job is scheduled with its error, comes back and has the next token.": (
         "conformance/settle: a retry schedules with its delay its error and the next token",
     ),
-    "A job is dead at the cap and can be browsed in the order of minting.": (
+    "A job is dead-lettered after its last attempt, and dead letters are browsed in id order.": (
         "conformance/settle: a job is dead at its last attempt and not before",
         "control/dead_letters: dead letters are paged in id order",
     ),
-    "A lapsed lease is reaped and the job is claimed under token 2.": (
+    "An expired lease is reaped, and the job is claimed again with token 2.": (
         "conformance/moving: reap requeues an expired lease counts it and wakes a worker",
         "conformance/claim: each claim of a job has the next token",
     ),
-    "A job for later is hidden from claims until it is promoted.": (
+    "A scheduled job cannot be claimed until it is promoted.": (
         "conformance/enqueue: enqueue in and enqueue at schedule the job and reserve its id",
         "conformance/moving: scheduled jobs are promoted when due and not before",
     ),
-    "A poisoned job dies at its last attempt with the last error, waiting longer each time.": (
+    "A job that always fails is retried with growing delays, then dies with its last error.": (
         "runtime/worker: a job that always fails is dead after its last attempt",
         "runtime/worker: exponential backoff doubles up to its cap",
     ),
-    "An extended lease outlives its first deadline; stale and gone ones say so.": (
+    "An extended lease outlives its first deadline; extending a stale or missing job is an error.": (
         "conformance/extend: extend lock extends an active lease and raises for other states",
     ),
-    "A batch of extensions returns exactly the stale and the gone.": (
+    "A batch extension returns exactly the stale and missing jobs.": (
         "conformance/extend: extend locks returns the ids it could not extend",
     ),
-    "Lapses count: the first brings a job back, the last one lets it die.": (
+    "Expired leases count as attempts: the first requeues the job, the last dead-letters it.": (
         "runtime/worker: job that used its attempts on expired leases dies without running",
         "conformance/worker: expired leases count towards the attempts",
     ),
@@ -74,21 +74,21 @@ SCENARIOS: dict[str, tuple[str, ...]] = {
         "conformance/steering: lane limit caps jobs in flight until one is settled",
         "conformance/steering: a limit of one keeps the order of a lane",
     ),
-    "Lanes tell their depth.": ("conformance/steering: depths reports every lane with pending jobs",),
-    "A lapsed job returns to its lane.": (
+    "Lanes report their depth.": ("conformance/steering: depths reports every lane with pending jobs",),
+    "A job whose lease expired returns to its lane.": (
         "conformance/lane_settle: reaped job returns to its lane and its holder can still complete it",
         "conformance/lanes_books: reap returns the job to its lane and the lane to the ring",
     ),
     "A job that is reassigned waits in its new lane, once, and is counted there when claimed.": (
         "conformance/steering: a waiting job moves to another lane and is counted there",
     ),
-    "A drained lane is gone with rows, logs and its place in the rota; its neighbours stay.": (
+    "Draining a lane deletes its rows, logs and ring entry, and leaves other lanes alone.": (
         "conformance/steering: lane drain deletes only its pending rows and logs",
     ),
     "Reaping one group recovers that group alone.": (
         "conformance/steering: reap group reaps only the named group",
     ),
-    "Weights of 3:1 give that, and the light lane is served.": (
+    "Weights of 3:1 produce that ratio, and the light lane is still served.": (
         "lanes/fairness: three to one weights hold over 10 000 claims",
         "conformance/lane_claim: weights apply for any claim size",
     ),
@@ -99,18 +99,18 @@ SCENARIOS: dict[str, tuple[str, ...]] = {
     "A batch claim takes exactly n, the oldest, under token 1 and one deadline.": (
         "conformance/claim: claim batch returns the oldest jobs in order with one deadline",
     ),
-    "A short, an empty and a paused queue are no errors.": (
+    "Claiming from a short, empty or paused queue is not an error.": (
         "conformance/claim: claim returns nothing from an empty queue",
         "conformance/claim: paused queue accepts jobs but refuses claims",
     ),
-    "Of a batch one is retried and the others complete; it alone comes back, under token 2.": (
+    "If one job of a batch is retried and the others complete, only that job returns, with token 2.": (
         "runtime/worker: batch handler returns an outcome per job",
     ),
     "A batch whose handler forgets one of its jobs settles the others.": (
         "runtime/worker_handlers: non outcome value in a batch result completes its job",
         "runtime/worker_handlers: unknown id in a batch result retries the unmentioned jobs",
     ),
-    "A batch can be of one lane, under one deadline.": (
+    "A batch can come from one lane, with one deadline.": (
         "conformance/lane_claim: claim turn returns up to weight jobs from one lane",
     ),
     "A batch from lanes respects limits: three of eight, none, then one after a completion.": (
@@ -119,19 +119,19 @@ SCENARIOS: dict[str, tuple[str, ...]] = {
     "A batch from lanes serves the light ones early.": (
         "conformance/lane_claim: a batch serves many lanes under one deadline",
     ),
-    "A job given back for later keeps its attempts, is hidden until promoted, and has the next token.": (
+    "A delayed job keeps its attempts, is hidden until promoted, and gets the next token.": (
         "conformance/lane_settle: a delayed job comes back as the same attempt under the next token",
         "conformance/lane_settle: a delayed job frees its lane and keeps its attempts",
     ),
-    "The token of a job that was given back opens nothing.": (
+    "The old token of a delayed job is invalid.": (
         "conformance/lane_settle: token is invalid after a delay",
     ),
     # -- flows -----------------------------------------------------------------------------------
-    "A parent is held until its last child has ended, and then waits; a second completion counts for nothing.": (
+    "A parent becomes pending when its last child ends; a duplicate completion is ignored.": (
         "conformance/flows: parent waits for all children and reads their results",
         "conformance/flows: a late completion counts once",
     ),
-    "What children came to is read by their ids.": (
+    "Child results are read by id.": (
         "conformance/flows: parent waits for all children and reads their results",
         "runtime/worker_flows: parent reads the results of single and batch handlers",
     ),
@@ -141,44 +141,44 @@ SCENARIOS: dict[str, tuple[str, ...]] = {
     "A parent dies with its child, or goes on without it and reads why.": (
         "conformance/flows: child on death policy decides the outcome of the parent",
     ),
-    "Many flows land together; one that cannot be is told, and the others land.": (
+    "In a batch of flows, an invalid one is refused and the others are enqueued.": (
         "conformance/flows: flows enqueue many returns a verdict per flow",
     ),
-    "A death goes up three levels, also between queues.": (
+    "A failure propagates up three levels, also between queues.": (
         "conformance/flows: child death propagates to all ancestors across queues",
     ),
     # -- control ---------------------------------------------------------------------------------
     "Counts are the exact sizes.": ("control/admin: counts covers every state and lane in one round trip",),
-    "A job's state is read wherever it is; a row in no set is unknown.": (
+    "A job's state is reported in every set; a row in no set is unknown.": (
         "control/admin: state reports each job state",
         "control/admin: state reports orphaned rows as unknown and parents as awaiting children",
     ),
-    "Completions are counted from nought.": (
+    "Completions are counted from zero.": (
         "control/admin: throughput samples the counters and validates its interval",
     ),
-    "A paused queue hands out nothing and keeps what waits.": (
+    "A paused queue refuses claims and keeps its pending jobs.": (
         "conformance/claim: paused queue accepts jobs but refuses claims",
     ),
-    "A drain removes what waits with its rows, and leaves what is in flight.": (
+    "A drain removes pending jobs with their rows, and leaves active jobs.": (
         "control/admin: drain removes only the requested waiting jobs",
     ),
     "An obliteration is refused before a pause and leaves no key at all, lanes included.": (
         "control/admin: obliterate requires a paused queue without active jobs",
         "control/admin: obliterate deletes every key of the queue and no others",
     ),
-    "A payload can be replaced; a missing job says gone.": (
+    "A payload can be replaced; a missing job raises Gone.": (
         "control/one_job: update data and update progress change the row",
         "control/one_job: job methods raise gone for a finished job and create no row",
     ),
-    "Progress is kept and told.": (
+    "Progress is stored and published.": (
         "control/events: update progress publishes an event only for an existing job",
     ),
     "A log keeps its last lines in order.": ("control/one_job: a log keeps its last lines in order",),
-    "A free job is removed with its deduplication key; one that is locked is not.": (
+    "An unlocked job is removed with its deduplication key; a locked one is not.": (
         "control/one_job: remove frees a deduplication key only if the job holds it",
         "control/one_job: remove refuses a job locked by another client",
     ),
-    "A dead job waits again, its error cleared; a live one cannot be requeued.": (
+    "A requeued dead job is pending with its error cleared; a live job cannot be requeued.": (
         "control/dead_letters: requeued job returns to its lane with its attempts reset",
         "control/dead_letters: requeue and remove accept only dead jobs",
     ),
@@ -194,7 +194,7 @@ STRICTER: dict[str, tuple[str, ...]] = {
         "conformance/burst_trouble: read only replica refuses each item as transient",
         "conformance/lane_enqueue: a key of the wrong type refuses its item and leaves no half written job",
     ),
-    "Sent with an unknown outcome and never sent are different errors.": (
+    "An unknown outcome and a call that was never sent raise different errors.": (
         "core/sent_or_not: disconnect mid burst keeps the verdicts read and a resend completes it",
         "core/sent_or_not: unreachable server raises not sent",
     ),
@@ -202,10 +202,10 @@ STRICTER: dict[str, tuple[str, ...]] = {
         "runtime/worker_handlers: lost lease cancels the handler and settles nothing",
         "runtime/leases: failed extension reports the lease lost once and keeps the others",
     ),
-    "An extension brings nothing back into flight.": (
+    "An extension never reactivates a job.": (
         "conformance/extend: extend locks does not revive a reaped lease",
     ),
-    "A settle needs its job in flight, or waiting after a reap.": (
+    "Settling requires the job to be active, or pending after a reap.": (
         "conformance/settle: settling a scheduled or dead job raises stale",
         "conformance/settle: holder can still settle a reaped job that is pending",
     ),
@@ -217,26 +217,26 @@ STRICTER: dict[str, tuple[str, ...]] = {
         "conformance/claim: paused queue accepts jobs but refuses claims",
         "conformance/lane_claim: paused queue refuses lane claims",
     ),
-    "One worker serves lanes and what is outside of them, reaps and promotes.": (
+    "One worker serves both lanes and pending, reaps and promotes.": (
         "conformance/worker: one worker serves both lanes and pending",
         "runtime/worker: busy worker still reaps expired leases",
         "runtime/worker: an idle worker reaps and promotes",
     ),
-    "Completing and retrying a missing row both say gone.": (
+    "Completing and retrying a missing job both raise Gone.": (
         "conformance/settle: settling a completed job raises gone",
         "control/one_job: job methods raise gone for a finished job and create no row",
     ),
-    "Delay, removal and requeueing of lane jobs are counted and placed right.": (
+    "Delaying, removing and requeueing lane jobs keeps the lanes consistent.": (
         "conformance/lane_settle: a delayed job frees its lane and keeps its attempts",
         "control/one_job: remove deletes a job in any state and keeps the queue consistent",
         "control/dead_letters: requeued job respects the limit and pause of its lane",
         "lanes/no_leak: random operations keep the queue consistent and readable by echomq",
     ),
-    "Lapsed leases are counted, and the cap is the number of attempts.": (
+    "Expired leases are counted, up to the number of attempts.": (
         "conformance/moving: reap counts every expired lease",
         "conformance/worker: expired leases count towards the attempts",
     ),
-    "A plain enqueue wakes a parked worker.": (
+    "A plain enqueue wakes an idle worker.": (
         "runtime/worker: idle worker is woken by an enqueue",
         "conformance/worker: idle worker wakes for new work from any source",
     ),
@@ -244,10 +244,10 @@ STRICTER: dict[str, tuple[str, ...]] = {
         "conformance/flows: resending a flow restarts no child",
         "conformance/flows: resending a partly written flow adds the missing children",
     ),
-    "A parent without children, or with one twice, is refused.": (
+    "A parent with no children, or with a duplicate child, is refused.": (
         "conformance/flows: flows enqueue many returns a verdict per flow",
     ),
-    "What cannot be delivered holds up nobody.": (
+    "An undeliverable signal does not block the outbox.": (
         "conformance/flows: undeliverable signals are quarantined and do not block the outbox",
     ),
     "A queue's name is checked.": ("core/keyspace: invalid queue name is refused",),

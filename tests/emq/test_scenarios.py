@@ -8,7 +8,7 @@ from pathlib import Path
 from tests.emq.scenarios import SCENARIOS, STRICTER
 
 
-def found() -> set[str]:
+def existing_tests() -> set[str]:
     """Return every test in the subfolders, in the notation of the tables."""
     here = Path(__file__).parent
     return {
@@ -21,8 +21,10 @@ def found() -> set[str]:
 
 def test_every_test_the_tables_name_exists():
     named = {test for table in (SCENARIOS, STRICTER) for tests in table.values() for test in tests}
-    assert sorted(named - found()) == []
+    assert sorted(named - existing_tests()) == []
 
 
 def test_every_scenario_has_a_test():
-    assert [said for table in (SCENARIOS, STRICTER) for said, tests in table.items() if not tests] == []
+    assert [
+        scenario for table in (SCENARIOS, STRICTER) for scenario, tests in table.items() if not tests
+    ] == []

@@ -21,7 +21,7 @@ from emq.results import KeyVerdict
 
 async def send_all(mail: emq.Queue, letters: Sequence[tuple[str, str]]) -> Counter[str]:
     """Resend a burst until every letter has a final verdict, and count the verdicts."""
-    said: Counter[str] = Counter()
+    counts: Counter[str] = Counter()
     while letters:
         try:
             verdicts: Sequence[emq.Verdict | None] = await mail.enqueue_many(letters)
@@ -33,13 +33,13 @@ async def send_all(mail: emq.Queue, letters: Sequence[tuple[str, str]]) -> Count
             ]
             letters = [letter for letter in letters if letter[0] in unknown]
             continue
-        said.update(str(verdict) for verdict in verdicts)
+        counts.update(str(verdict) for verdict in verdicts)
         letters = [
             letter
             for letter, verdict in zip(letters, verdicts, strict=True)
             if isinstance(verdict, emq.Refused) and verdict.transient
         ]
-    return said
+    return counts
 
 
 class Mailer:

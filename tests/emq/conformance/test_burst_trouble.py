@@ -65,7 +65,7 @@ async def test_out_of_memory_server_refuses_new_jobs_but_processes_existing_ones
         assert len(await jobs.claim_batch(5)) == 2
         assert await jobs.promote() == 1
 
-        # and with memory again, the same ids land
+        # Enqueueing works again once there is memory.
         own_real_server.command("CONFIG", "SET", "maxmemory", "0")
         assert await make.waiting()
 

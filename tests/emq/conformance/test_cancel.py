@@ -10,7 +10,7 @@ import emq
 from emq.errors import Cancelled, LeaseLost, WrongState
 from emq.queue.views import State
 from tests.emq.core.makers import Maker
-from tests.emq.lanes.books import A, fill, keys_of, wrong
+from tests.emq.lanes.books import A, fill, find_inconsistencies, keys_of
 from tests.emq.runtime.working import running
 
 WITHIN_S = 20
@@ -31,7 +31,7 @@ async def test_cancel_removes_an_unfinished_job_and_keeps_its_id_reserved(
     await jobs.cancel(id)  # resent, as after a lost reply
 
     assert await jobs.admin.state(id) is State.CANCELLED
-    assert await wrong(make.conn, jobs.name) == []
+    assert await find_inconsistencies(make.conn, jobs.name) == []
     assert set(await keys_of(make.conn, jobs.name)) <= {"wake:emq", "wake"}
     assert await jobs.lanes.claim_any(1) == []
     assert await jobs.enqueue(id, "again") is emq.DUPLICATE
@@ -53,26 +53,26 @@ async def test_cancel_refuses_a_finished_or_unknown_job(jobs: emq.Queue, make: M
 
 
 async def test_cancel_interrupts_the_running_handler(jobs: emq.Queue) -> None:
-    begun, heard = asyncio.Event(), asyncio.Event()
+    started, interrupted = asyncio.Event(), asyncio.Event()
 
     async def work(job: emq.HeldJob) -> None:
-        begun.set()
+        started.set()
         try:
             await asyncio.Event().wait()
         finally:
             if job.lease.cancelled:
-                heard.set()
+                interrupted.set()
 
     id = emq.mint("JOB")
     await jobs.enqueue(id, "x")
     result = asyncio.create_task(jobs.result(id))
     async with running(emq.Worker(jobs, work, options=emq.WorkerOptions(lease_ms=600))) as worker:
         async with asyncio.timeout(WITHIN_S):
-            await begun.wait()
+            await started.wait()
 
             await jobs.cancel(id)
 
-            await heard.wait()
+            await interrupted.wait()
             with pytest.raises(Cancelled):
                 await result
 
@@ -81,21 +81,21 @@ async def test_cancel_interrupts_the_running_handler(jobs: emq.Queue) -> None:
 
 
 async def test_checkpoint_raises_lease_lost_after_a_cancellation(jobs: emq.Queue) -> None:
-    told: list[tuple[str, bool]] = []
+    errors: list[tuple[str, bool]] = []
 
     async def work(job: emq.HeldJob) -> None:
         await jobs.cancel(job.id)
         try:
             await job.checkpoint("half")
         except LeaseLost as error:
-            told.append((str(error), job.lease.cancelled))
+            errors.append((str(error), job.lease.cancelled))
             raise
 
     await jobs.enqueue(emq.mint("JOB"), "x")
     worker = emq.Worker(jobs, work, options=emq.WorkerOptions(lease_ms=600_000))
     await worker.run(until_empty=True)
 
-    ((sentence, cancelled),) = told
+    ((message, cancelled),) = errors
     assert cancelled
-    assert "was cancelled; stop, and write nothing" in sentence
+    assert "was cancelled; stop, and write nothing" in message
     assert worker.stats.cancelled == 1

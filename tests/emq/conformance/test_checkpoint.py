@@ -15,7 +15,7 @@ async def test_checkpoint_requires_the_current_lease(
     jobs: emq.Jobs, make: Maker, state: str, error: type[emq.EmqError] | None
 ) -> None:
     claim: emq.Claim = await getattr(make, state)()
-    was, before = await make.score(make.keys.active, claim.id), await make.server_ms()
+    old_deadline, before = await make.score(make.keys.active, claim.id), await make.server_ms()
 
     if error is None:
         await jobs.checkpoint(claim.id, claim.token, b"\x00 half", 600_000)
@@ -25,7 +25,7 @@ async def test_checkpoint_requires_the_current_lease(
         with pytest.raises(error, match=claim.id):
             await jobs.checkpoint(claim.id, claim.token, "half", 600_000)
         assert await jobs.restore(claim.id) is None
-        assert await make.score(make.keys.active, claim.id) == was
+        assert await make.score(make.keys.active, claim.id) == old_deadline
 
 
 async def test_checkpoint_survives_death_and_requeue_and_is_deleted_on_completion(

@@ -125,7 +125,7 @@ async def test_paused_queue_accepts_jobs_but_refuses_claims(jobs: emq.Jobs, make
     assert await jobs.claim_batch(5) == []
     assert await make.members(make.keys.pending) == [id]
 
-    await make.unwake()
+    await make.clear_wake_tokens()
     await admin.resume()
     assert not await admin.paused()
     assert await make.wakes() == 1
@@ -158,7 +158,7 @@ async def test_claim_takes_no_job_if_the_active_key_has_the_wrong_type(jobs: emq
 
 async def test_claim_leaves_a_wake_token_only_if_jobs_remain(jobs: emq.Jobs, make: Maker) -> None:
     await jobs.enqueue_many([(id, b"") for id in ids(3)])
-    await make.unwake()
+    await make.clear_wake_tokens()
 
     await jobs.claim()
     assert await make.wakes() == 1
@@ -167,7 +167,7 @@ async def test_claim_leaves_a_wake_token_only_if_jobs_remain(jobs: emq.Jobs, mak
     await jobs.claim_batch(1)
     assert await make.wakes() == 1
 
-    await make.unwake()
+    await make.clear_wake_tokens()
     await jobs.claim_batch(1)
     assert await make.wakes() == 0
 

@@ -7,7 +7,7 @@ import pytest
 import emq
 from emq.keys import Keyspace
 from tests.emq.core.makers import Maker
-from tests.emq.lanes.books import A, wrong
+from tests.emq.lanes.books import A, find_inconsistencies
 
 KEY = "index:42"
 
@@ -36,7 +36,7 @@ async def test_the_new_job_starts_as_soon_as_the_old_one_ends(
         else:
             await jobs.enqueue(payload, key=KEY, debounce_ms=0)
         assert await ready(jobs) == []
-    await make.unwake()
+    await make.clear_wake_tokens()
 
     await {
         "complete": lambda: jobs.complete(old.id, old.token),
@@ -47,7 +47,7 @@ async def test_the_new_job_starts_as_soon_as_the_old_one_ends(
 
     assert await make.wakes() == 1
     assert [claim.payload for claim in await jobs.lanes.claim_any(9)] == [b"newest"]
-    assert await wrong(jobs.conn, jobs.name) == []
+    assert await find_inconsistencies(jobs.conn, jobs.name) == []
 
 
 async def test_the_new_job_needs_no_promotion_however_the_old_one_ends(jobs: emq.Queue, make: Maker) -> None:
@@ -73,7 +73,7 @@ async def test_the_new_job_needs_no_promotion_however_the_old_one_ends(jobs: emq
             assert (await make.ring(), await make.members(make.keys.schedule)) == ([A], [])
             assert await lanes.claim() == emq.Claim(id, b"new", 1, A)
             await jobs.complete(id, 1)
-    assert await wrong(jobs.conn, jobs.name) == []
+    assert await find_inconsistencies(jobs.conn, jobs.name) == []
 
 
 async def test_draining_both_jobs_leaves_neither(jobs: emq.Queue, make: Maker, old: emq.Claim) -> None:

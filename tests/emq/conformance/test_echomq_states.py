@@ -12,14 +12,14 @@ import emq
 from emq.keys import Keyspace
 from tests.emq.flows import EchoMQ
 from tests.emq.lanes.books import A
-from tests.emq.lanes.echomq import seen
+from tests.emq.lanes.echomq import visible_state
 
 PARENT, ONE, TWO = (f"JOB0000000000{letter}" for letter in "P12")
 ROW = {"state": "pending", "attempts": "0", "payload": "x"}
 GONE = None
 
 
-class Steps:
+class ChangeTracker:
     """Tracks the changes to a queue's keys."""
 
     def __init__(self, queue: emq.Queue) -> None:
@@ -28,13 +28,13 @@ class Steps:
 
     async def changes(self) -> dict[str, Any]:
         """Return the keys that changed since the last call, with their values (``GONE`` if deleted)."""
-        before, self._before = self._before, await seen(self._queue.conn, self._queue.name)
+        before, self._before = self._before, await visible_state(self._queue.conn, self._queue.name)
         keys = before.keys() | self._before.keys()
         return {key: self._before.get(key, GONE) for key in keys if before.get(key) != self._before.get(key)}
 
 
 async def test_flow_in_one_queue_matches_echomq_state(jobs: emq.Queue) -> None:
-    here = Steps(jobs)
+    here = ChangeTracker(jobs)
     child = {**ROW, "parent": PARENT, "parent_policy": "fp"}
 
     await jobs.flows.enqueue(emq.Flow((PARENT, "x"), [(ONE, "x"), emq.Child((TWO, "x"), on_death="ignore")]))
@@ -91,7 +91,7 @@ async def test_flow_in_one_queue_matches_echomq_state(jobs: emq.Queue) -> None:
 
 async def test_flow_across_queues_matches_echomq_state(jobs: emq.Queue) -> None:
     other = jobs.conn.queue(jobs.name + ".b")
-    here, there = Steps(jobs), Steps(other)
+    here, there = ChangeTracker(jobs), ChangeTracker(other)
     link = {"parent": PARENT, "parent_queue": jobs.name, "parent_policy": "fp"}
 
     await jobs.flows.enqueue(
@@ -139,7 +139,7 @@ async def test_flow_across_queues_matches_echomq_state(jobs: emq.Queue) -> None:
 
 
 async def test_repeat_matches_echomq_state(jobs: emq.Queue, keys: Keyspace) -> None:
-    here = Steps(jobs)
+    here = ChangeTracker(jobs)
 
     await jobs.repeats.every("sweep", 60_000, "x")
     assert await here.changes() == {
@@ -158,7 +158,7 @@ async def test_repeat_matches_echomq_state(jobs: emq.Queue, keys: Keyspace) -> N
 
 
 async def test_natural_key_cancel_and_requeue_match_echomq_state(jobs: emq.Queue) -> None:
-    here = Steps(jobs)
+    here = ChangeTracker(jobs)
 
     await jobs.enqueue_many([(ONE, "x"), (TWO, "x")], keys=["1", "2"])
     assert await here.changes() == {
@@ -186,7 +186,7 @@ async def test_natural_key_cancel_and_requeue_match_echomq_state(jobs: emq.Queue
 
 
 async def test_emq_only_features_are_invisible_to_echomq(jobs: emq.Queue) -> None:
-    here = Steps(jobs)
+    here = ChangeTracker(jobs)
     await jobs.lanes.enqueue(A, ONE, "x")
     await jobs.lanes.claim()
     await here.changes()

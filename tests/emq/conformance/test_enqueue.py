@@ -262,7 +262,7 @@ async def test_the_first_waiting_job_leaves_one_wake_token_and_later_ones_none(
     await make.waiting()
     assert await make.wakes() == 1
 
-    await make.unwake()
+    await make.clear_wake_tokens()
     await make.waiting()
     assert await make.wakes() == 0
 

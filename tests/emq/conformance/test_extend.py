@@ -26,7 +26,7 @@ async def test_extend_lock_extends_an_active_lease_and_raises_for_other_states(
     jobs: emq.Jobs, make: Maker, state: str, error: type[emq.EmqError] | None
 ) -> None:
     claim: emq.Claim = await getattr(make, state)()
-    was = await make.score(make.keys.active, claim.id)
+    old_deadline = await make.score(make.keys.active, claim.id)
     before = await make.server_ms()
 
     if error is None:
@@ -35,7 +35,7 @@ async def test_extend_lock_extends_an_active_lease_and_raises_for_other_states(
     else:
         with pytest.raises(error):
             await jobs.extend_lock(claim.id, claim.token, 600_000)
-        assert await make.score(make.keys.active, claim.id) == was
+        assert await make.score(make.keys.active, claim.id) == old_deadline
 
 
 @pytest.mark.parametrize(("state", "error"), TABLE)
@@ -43,13 +43,13 @@ async def test_extend_locks_returns_the_ids_it_could_not_extend(
     jobs: emq.Jobs, make: Maker, state: str, error: type[emq.EmqError] | None
 ) -> None:
     claim: emq.Claim = await getattr(make, state)()
-    was = await make.score(make.keys.active, claim.id)
+    old_deadline = await make.score(make.keys.active, claim.id)
 
     failed = await jobs.extend_locks([(claim.id, claim.token)], 600_000)
 
     assert failed == ([] if error is None else [claim.id])
     if error is not None:
-        assert await make.score(make.keys.active, claim.id) == was
+        assert await make.score(make.keys.active, claim.id) == old_deadline
 
 
 async def test_extend_locks_uses_one_deadline_and_returns_failed_ids_in_input_order(
@@ -136,12 +136,12 @@ async def test_job_key_of_the_wrong_type_fails_only_its_own_extension(jobs: emq.
 @sends_nothing
 async def test_extend_locks_sends_nothing_if_one_id_is_malformed(jobs: emq.Jobs, make: Maker) -> None:
     claim = await make.active()
-    was = await make.score(make.keys.active, claim.id)
+    old_deadline = await make.score(make.keys.active, claim.id)
 
     with pytest.raises(MalformedId):
         await jobs.extend_locks([(claim.id, 1), ("nonsense", 1)], 600_000)
 
-    assert await make.score(make.keys.active, claim.id) == was
+    assert await make.score(make.keys.active, claim.id) == old_deadline
 
 
 @sends_nothing
@@ -161,7 +161,7 @@ async def test_a_lease_out_of_range_is_refused_before_anything_is_sent(
 async def test_extend_scripts_reject_a_malformed_lease(make: Maker, lease: str) -> None:
     claim = await make.active()
     k = make.keys
-    was = await make.score(k.active, claim.id)
+    old_deadline = await make.score(k.active, claim.id)
 
     for verb, keys, args in (
         ("extend_lock", (k.active, k.job(claim.id)), (claim.id, "1", lease)),
@@ -171,13 +171,13 @@ async def test_extend_scripts_reject_a_malformed_lease(make: Maker, lease: str) 
             await make.conn.run(script(verb), keys, args)
         assert refused.value.code == "EMQARG"
 
-    assert await make.score(k.active, claim.id) == was
+    assert await make.score(k.active, claim.id) == old_deadline
 
 
 async def test_extend_locks_script_rejects_malformed_keys_and_arguments(make: Maker) -> None:
     claim = await make.active()
     k = make.keys
-    was = await make.score(k.active, claim.id)
+    old_deadline = await make.score(k.active, claim.id)
 
     for keys, args in (
         ((k.active, k.base), ("600000", claim.id)),
@@ -189,7 +189,7 @@ async def test_extend_locks_script_rejects_malformed_keys_and_arguments(make: Ma
             await make.conn.run(script("extend_locks"), keys, args)
         assert refused.value.code == "EMQARG"
 
-    assert await make.score(k.active, claim.id) == was
+    assert await make.score(k.active, claim.id) == old_deadline
 
 
 async def test_a_token_is_compared_as_text(make: Maker) -> None:

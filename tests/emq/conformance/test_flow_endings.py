@@ -17,7 +17,7 @@ from emq.queue.views import State
 from emq.scripts import script
 from tests.emq.conformance.test_flows import claimed, die
 from tests.emq.flows import job, work_off
-from tests.emq.lanes.books import METRICS, A, keys_of, wrong
+from tests.emq.lanes.books import METRICS, A, find_inconsistencies, keys_of
 from tests.emq.runtime.working import running
 
 WITHIN_S = 30
@@ -173,7 +173,7 @@ async def test_cancelling_a_parent_cancels_its_descendants_in_every_state(
     assert await work_off(here, where) == {}
     await delete_dead(here, dead[0], "remove")
     for queue in (here, where):
-        assert await wrong(queue.conn, queue.name) == []
+        assert await find_inconsistencies(queue.conn, queue.name) == []
         assert set(await keys_of(queue.conn, queue.name)) <= {*METRICS, "wake", "wake:emq"}
 
 

@@ -18,7 +18,7 @@ from tests.emq.conformance import sends_nothing
 from tests.emq.conformance.test_halfway import login
 from tests.emq.core.makers import Maker, said
 from tests.emq.flows import EchoMQ, job, work_off
-from tests.emq.lanes.books import METRICS, A, B, keys_of, wrong
+from tests.emq.lanes.books import METRICS, A, B, find_inconsistencies, keys_of
 from tests.servers import ServerProcess
 
 
@@ -71,7 +71,7 @@ async def test_a_flow_waits_in_the_lane_of_its_group(here: emq.Queue, there: emq
     assert await there.flows.deliver() == 1
 
     # The parent must respect the lane's limit.
-    assert await wrong(here.conn, here.name) == []
+    assert await find_inconsistencies(here.conn, here.name) == []
     assert await here.lanes.claim_any(9) == []
     await here.complete(first.id, first.token)
     assert [claim.id for claim in await here.lanes.claim_any(9)] == [flow.job[0]]
@@ -366,10 +366,10 @@ async def test_child_completion_interrupted_by_an_acl_error_counts_once(
             claims = await where.lanes.claim_any(2)
 
             # A restricted user tries first, and an unrestricted one finishes.
-            async with await login(own_real_server, without) as poor:
-                await poor.queue(where.name).complete_many(claims)
+            async with await login(own_real_server, without) as restricted:
+                await restricted.queue(where.name).complete_many(claims)
                 with contextlib.suppress(emq.EmqError):
-                    await poor.queue(where.name).flows.deliver()
+                    await restricted.queue(where.name).flows.deliver()
             await where.complete_many(claims)
 
             assert await work_off(where, here) == {parent[0]: 1}, (without, across, group)

@@ -27,9 +27,9 @@ async def test_enqueue_interrupted_by_an_acl_error_succeeds_on_resend(
     own_real_server: ServerProcess, queue: str
 ) -> None:
     (id,) = ids(1)
-    async with await login(own_real_server, "-zadd") as poor:
+    async with await login(own_real_server, "-zadd") as restricted:
         with pytest.raises(emq.ServerRefused, match="NOPERM"):
-            await emq.Jobs(poor, queue).enqueue(id, b"x")
+            await emq.Jobs(restricted, queue).enqueue(id, b"x")
 
     async with await emq.connect(own_real_server.url) as conn:
         jobs = emq.Jobs(conn, queue)
@@ -48,9 +48,9 @@ async def test_repeat_refused_by_an_acl_creates_no_job_and_stays_due(
         await conn.command("ZADD", keys.repeat, 1, "sweep")
 
         for without in ("-zadd", "-hset", "-hmget"):
-            async with await login(own_real_server, without) as poor:
+            async with await login(own_real_server, without) as restricted:
                 for _ in range(2):
-                    assert await poor.queue(queue).repeats.fire() == 0
+                    assert await restricted.queue(queue).repeats.fire() == 0
 
         assert await jobs.repeats.fire() == 1
 
@@ -61,12 +61,15 @@ async def test_repeat_refused_by_an_acl_creates_no_job_and_stays_due(
 async def test_claim_refused_by_an_acl_loses_no_job(
     own_real_server: ServerProcess, queue: str, without: str
 ) -> None:
-    async with await emq.connect(own_real_server.url) as conn, await login(own_real_server, without) as poor:
+    async with (
+        await emq.connect(own_real_server.url) as conn,
+        await login(own_real_server, without) as restricted,
+    ):
         jobs = emq.Jobs(conn, queue)
         await jobs.enqueue_many([(id, b"x") for id in ids(5)])
 
         with pytest.raises(emq.ServerRefused):
-            await emq.Jobs(poor, queue).claim_batch(3)
+            await emq.Jobs(restricted, queue).claim_batch(3)
 
         counts = await jobs.counts()
         assert counts.pending + counts.active == 5
@@ -158,7 +161,7 @@ STEPS: dict[str, Step] = {
 }
 
 
-async def arranged(conn: emq.Connector, make: Maker, step: str) -> emq.Claim:
+async def arrange_job(conn: emq.Connector, make: Maker, step: str) -> emq.Claim:
     """Return the claim of a lane job in the state that ``step`` acts on."""
     claim = await make.lane_active(GROUP)
     if step in ("reap", "reap_group", "reassign"):
@@ -175,12 +178,15 @@ async def arranged(conn: emq.Connector, make: Maker, step: str) -> emq.Claim:
 async def test_no_operation_interrupted_by_an_acl_error_orphans_a_job(
     own_real_server: ServerProcess, queue: str, step: str, without: str
 ) -> None:
-    async with await emq.connect(own_real_server.url) as conn, await login(own_real_server, without) as poor:
+    async with (
+        await emq.connect(own_real_server.url) as conn,
+        await login(own_real_server, without) as restricted,
+    ):
         make = Maker(conn, queue)
-        claim = await arranged(conn, make, step)
+        claim = await arrange_job(conn, make, step)
 
         with contextlib.suppress(emq.EmqError):
-            await STEPS[step](emq.Jobs(poor, queue), claim)
+            await STEPS[step](emq.Jobs(restricted, queue), claim)
 
         # A job that has a row must be in some set.
         k = make.keys

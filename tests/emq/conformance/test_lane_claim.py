@@ -12,7 +12,7 @@ from emq.errors import MalformedArgument
 from emq.scripts import script
 from tests.emq.conformance import sends_nothing
 from tests.emq.core.makers import Maker, ids
-from tests.emq.lanes.books import A, B, C, fill, wrong
+from tests.emq.lanes.books import A, B, C, fill, find_inconsistencies
 
 
 async def one_by_one(lanes: emq.Lanes, count: int) -> list[emq.Claim]:
@@ -59,7 +59,7 @@ async def test_a_batch_serves_many_lanes_under_one_deadline(lanes: emq.Lanes, ma
     assert Counter(claim.group for claim in claims) == {A: 16, B: 3, C: 1}
     assert [claim.group for claim in claims[:3]] == [A, B, C]
     assert len({await make.score(make.keys.active, claim.id) for claim in claims}) == 1
-    assert await wrong(make.conn, lanes.name) == []
+    assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
 async def test_a_batch_larger_than_a_slice_is_claimed_whole(lanes: emq.Lanes) -> None:
@@ -77,7 +77,7 @@ async def test_concurrent_lane_claims_never_return_the_same_job(lanes: emq.Lanes
     batches = await asyncio.gather(*(lanes.claim_batch(40) for _ in range(10)))
 
     assert sorted(claim.id for batch in batches for claim in batch) == expected
-    assert await wrong(make.conn, lanes.name) == []
+    assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
 @pytest.mark.parametrize("verb", ["claim_batch", "claim_any"])
@@ -93,7 +93,7 @@ async def test_weights_apply_for_any_claim_size(lanes: emq.Lanes, make: Maker, v
 
     assert Counter(served) == {A: 150, B: 50}
     assert abs(served[:100].count(A) - 75) <= 3
-    assert await wrong(make.conn, lanes.name) == []
+    assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
 async def test_claim_turn_returns_up_to_weight_jobs_from_one_lane(lanes: emq.Lanes) -> None:
@@ -148,7 +148,7 @@ async def test_claim_any_splits_evenly_between_lanes_and_pending_and_fills_any_s
     of_b = await fill(lanes, B, 5)
     assert [claim.id for claim in await lanes.claim_any(7)] == [*of_b[:4], *flat[8:], of_b[4]]
     assert await lanes.claim_any(3) == []
-    assert await wrong(make.conn, lanes.name) == []
+    assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
 async def test_paused_queue_refuses_lane_claims(lanes: emq.Lanes, make: Maker, queue: str) -> None:
@@ -277,11 +277,11 @@ async def test_numbers_out_of_range_are_refused_before_anything_is_sent(
 
 async def test_lane_claim_leaves_a_wake_token_only_if_jobs_remain(lanes: emq.Lanes, make: Maker) -> None:
     await fill(lanes, A, 2)
-    await make.unwake()
+    await make.clear_wake_tokens()
 
     await lanes.claim()
     assert await make.wakes() == 1
-    await make.unwake()
+    await make.clear_wake_tokens()
 
     await lanes.claim()
     assert await make.wakes() == 0

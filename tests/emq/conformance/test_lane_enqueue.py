@@ -10,7 +10,7 @@ from emq.ids import group_number, is_valid
 from emq.scripts import script
 from tests.emq.conformance import sends_nothing
 from tests.emq.core.makers import Maker, said
-from tests.emq.lanes.books import A, B, fill, ids, wrong
+from tests.emq.lanes.books import A, B, fill, find_inconsistencies, ids
 
 
 async def test_a_lane_job_is_written_with_exactly_its_four_fields(
@@ -42,7 +42,7 @@ async def test_burst_across_lanes_returns_a_verdict_per_item(lanes: emq.Lanes, m
 
     # Resending is idempotent.
     assert said(await lanes.enqueue_many(burst)) == ["duplicate"] * 3 + ["refused:kind"] * 2 + ["duplicate"]
-    assert await wrong(make.conn, lanes.name) == []
+    assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
 @sends_nothing
@@ -109,7 +109,7 @@ async def test_the_first_job_of_a_lane_wakes_a_worker_and_the_next_does_not(
 ) -> None:
     await fill(lanes, A, 1)
     assert await make.wakes() == 1
-    await make.unwake()
+    await make.clear_wake_tokens()
 
     await fill(lanes, A, 3)
     assert await make.wakes() == 0
@@ -131,7 +131,7 @@ async def test_scheduled_job_enters_its_lane_when_due(lanes: emq.Lanes, make: Ma
     assert await lanes.enqueue_at(A, later, b"x", 1_999_999_999_999) is emq.ENQUEUED
     assert await lanes.claim() is None
     assert await lanes.enqueue(B, soon, b"y") is emq.DUPLICATE
-    await make.unwake()
+    await make.clear_wake_tokens()
 
     assert await lanes.promote() == 1
 
@@ -139,7 +139,7 @@ async def test_scheduled_job_enters_its_lane_when_due(lanes: emq.Lanes, make: Ma
     assert await make.wakes() == 1
     assert await lanes.claim() == emq.Claim(soon, b"x", 1, A)
     assert await make.score(make.keys.schedule, later) == 1_999_999_999_999
-    assert await wrong(make.conn, lanes.name) == []
+    assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
 @sends_nothing

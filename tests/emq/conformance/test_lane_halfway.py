@@ -8,8 +8,8 @@ import pytest
 
 import emq
 from emq.keys import Keyspace
-from tests.emq.lanes.books import METRICS, Books, groups, keys_of
-from tests.emq.lanes.strolling import Stroll
+from tests.emq.lanes.books import METRICS, QueueSnapshot, groups, keys_of
+from tests.emq.lanes.strolling import RandomWalk
 from tests.servers import ServerProcess
 
 WRITES = [
@@ -24,19 +24,22 @@ async def test_missing_acl_permission_loses_no_job_and_no_lane(
     own = own_server_of_redis
     own.command("ACL", "SETUSER", "w", "reset", "on", ">p", "~*", "&*", "+@all", f"-{forgotten}")
     async with await emq.connect(own.url) as conn:
-        async with await emq.connect(own.url + "&username=w&password=p") as poor:
+        async with await emq.connect(own.url + "&username=w&password=p") as restricted:
             # Both users run random operations on one queue. Flows are excluded, because an interrupted flow must be
             # resent.
-            able, stroll = Stroll(conn, queue, 3, flows=False), Stroll(poor, queue, 4, flows=False)
+            unrestricted, restricted_walk = (
+                RandomWalk(conn, queue, 3, flows=False),
+                RandomWalk(restricted, queue, 4, flows=False),
+            )
             for step in range(600):
                 if step % 3 == 0:
-                    await able.step()
+                    await unrestricted.step()
                 else:
                     with contextlib.suppress(emq.ServerRefused):
-                        await stroll.step()
+                        await restricted_walk.step()
 
         # Every job with a row is in some set, and every servable lane is in the ring.
-        books = await Books.read(conn, queue)
+        books = await QueueSnapshot.read(conn, queue)
         placed = {id for members in books.places.values() for id in members}
         assert set(books.rows) <= placed
         assert books.servable() - books.resting <= set(books.ring)
@@ -44,7 +47,7 @@ async def test_missing_acl_permission_loses_no_job_and_no_lane(
         # The unrestricted user can process all remaining jobs.
         for group in groups(6):
             await conn.command("HDEL", Keyspace(queue).gactive, group)
-        await able.wind_down()
+        await unrestricted.wind_down()
         # The natural key of a half-written job points to no job, so it counts as free.
         left = {key for key in await keys_of(conn, queue) if not key.startswith("de:")}
         assert left <= METRICS | {"gactive"}
@@ -66,7 +69,7 @@ async def test_out_of_memory_server_refuses_only_new_lane_jobs(
         assert isinstance(verdict, emq.Refused)
         assert verdict.transient
 
-        # and whoever works, or steers, goes on
+        # Worker and admin operations still succeed.
         await lanes.limit(a, 4)
         one, two, three, four = await lanes.claim_turn()
         assert await lanes.pause(b)

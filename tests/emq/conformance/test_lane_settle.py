@@ -8,10 +8,10 @@ import emq
 from emq.errors import MalformedArgument
 from tests.emq.conformance import sends_nothing
 from tests.emq.core.makers import Maker
-from tests.emq.lanes.books import A, fill, wrong
+from tests.emq.lanes.books import A, fill, find_inconsistencies
 
 
-async def claimed(lanes: emq.Lanes, more: int = 1) -> emq.Claim:
+async def claim_from_limited_lane(lanes: emq.Lanes, more: int = 1) -> emq.Claim:
     """Claim a job from a lane with a limit of one, leaving ``more`` jobs pending behind it."""
     await fill(lanes, A, 1 + more)
     await lanes.limit(A, 1)
@@ -21,8 +21,8 @@ async def claimed(lanes: emq.Lanes, more: int = 1) -> emq.Claim:
 
 
 async def test_a_delayed_job_frees_its_lane_and_keeps_its_attempts(lanes: emq.Lanes, make: Maker) -> None:
-    claim = await claimed(lanes)
-    await make.unwake()
+    claim = await claim_from_limited_lane(lanes)
+    await make.clear_wake_tokens()
 
     before = await make.server_ms()
     await lanes.delay(claim.id, claim.token, delay_ms=60_000)
@@ -34,7 +34,7 @@ async def test_a_delayed_job_frees_its_lane_and_keeps_its_attempts(lanes: emq.La
     following = await lanes.claim()
     assert following is not None
     assert following.id != claim.id
-    assert await wrong(make.conn, lanes.name) == []
+    assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
 async def test_complete_many_reopens_a_lane_that_was_at_its_limit(lanes: emq.Lanes, make: Maker) -> None:
@@ -50,13 +50,13 @@ async def test_complete_many_reopens_a_lane_that_was_at_its_limit(lanes: emq.Lan
     # The lane is in the ring exactly once.
     assert await make.conn.command("LRANGE", make.keys.ring, "0", "-1") == [A.encode()]
     assert len(await lanes.claim_batch(5)) == 2
-    assert await wrong(make.conn, lanes.name) == []
+    assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
 async def test_a_delayed_job_comes_back_as_the_same_attempt_under_the_next_token(
     lanes: emq.Lanes, make: Maker
 ) -> None:
-    claim = await claimed(lanes, more=0)
+    claim = await claim_from_limited_lane(lanes, more=0)
     await lanes.delay(claim.id, claim.token, delay_ms=0)
     assert await lanes.claim() is None
     assert await lanes.promote() == 1
@@ -75,7 +75,7 @@ async def test_a_delayed_job_comes_back_as_the_same_attempt_under_the_next_token
 
 @pytest.mark.parametrize("place", ["scheduled", "waiting", "in flight again", "gone"])
 async def test_token_is_invalid_after_a_delay(lanes: emq.Lanes, make: Maker, place: str) -> None:
-    claim = await claimed(lanes, more=0)
+    claim = await claim_from_limited_lane(lanes, more=0)
     await lanes.delay(claim.id, 1, delay_ms=0)
     if place != "scheduled":
         await lanes.promote()
@@ -93,11 +93,11 @@ async def test_token_is_invalid_after_a_delay(lanes: emq.Lanes, make: Maker, pla
         with pytest.raises(expected):
             await settle
 
-    assert await wrong(make.conn, lanes.name) == []
+    assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
 async def test_a_delay_after_a_reap_takes_the_job_out_of_its_lane(lanes: emq.Lanes, make: Maker) -> None:
-    claim = await claimed(lanes, more=0)
+    claim = await claim_from_limited_lane(lanes, more=0)
     await make.lapse(claim.id)
     assert await lanes.reap() == 1
 
@@ -105,13 +105,13 @@ async def test_a_delay_after_a_reap_takes_the_job_out_of_its_lane(lanes: emq.Lan
 
     assert await lanes.depth(A) == 0
     assert await make.ring() == []
-    assert await wrong(make.conn, lanes.name) == []
+    assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
 @sends_nothing
 @pytest.mark.parametrize("ms", [-1, 1.5, True, 10**15])
 async def test_a_delay_out_of_range_is_refused_before_anything_is_sent(lanes: emq.Lanes, ms: int) -> None:
-    claim = await claimed(lanes)
+    claim = await claim_from_limited_lane(lanes)
 
     with pytest.raises(MalformedArgument):
         await lanes.delay(claim.id, 1, delay_ms=ms)
@@ -121,7 +121,7 @@ async def test_a_delay_out_of_range_is_refused_before_anything_is_sent(lanes: em
 
 async def test_job_without_a_lane_can_be_delayed(jobs: emq.Jobs, make: Maker) -> None:
     claim = await make.active()
-    await make.unwake()
+    await make.clear_wake_tokens()
 
     await jobs.delay(claim.id, 1, delay_ms=0)
     assert await make.wakes() == 1
@@ -133,7 +133,7 @@ async def test_job_without_a_lane_can_be_delayed(jobs: emq.Jobs, make: Maker) ->
 async def test_reaped_job_returns_to_its_lane_and_its_holder_can_still_complete_it(
     lanes: emq.Lanes, make: Maker
 ) -> None:
-    claim = await claimed(lanes)
+    claim = await claim_from_limited_lane(lanes)
     await make.lapse(claim.id)
     assert await lanes.reap() == 1
     assert await lanes.depth(A) == 2
@@ -141,11 +141,11 @@ async def test_reaped_job_returns_to_its_lane_and_its_holder_can_still_complete_
     await lanes.complete(claim.id, 1)
 
     assert await lanes.depth(A) == 1
-    assert await wrong(make.conn, lanes.name) == []
+    assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
 async def test_completion_deletes_the_job_log(lanes: emq.Lanes, make: Maker) -> None:
-    claim = await claimed(lanes, more=0)
+    claim = await claim_from_limited_lane(lanes, more=0)
     await make.conn.command("RPUSH", make.keys.job(claim.id) + ":logs", "a line")
 
     await lanes.complete(claim.id, 1)
@@ -158,8 +158,8 @@ async def test_the_history_of_a_job_keeps_its_last_ten_failures(lanes: emq.Lanes
     for attempt in range(1, 14):
         claim = await lanes.claim()
         assert claim is not None
-        said = f"failure {attempt}\n" + "x" * 500
-        await lanes.retry(claim.id, claim.token, delay_ms=0, error=said)
+        message = f"failure {attempt}\n" + "x" * 500
+        await lanes.retry(claim.id, claim.token, delay_ms=0, error=message)
         await lanes.promote()
 
     history = (await make.field(claim.id, "history") or b"").decode().split("\n")
@@ -168,4 +168,4 @@ async def test_the_history_of_a_job_keeps_its_last_ten_failures(lanes: emq.Lanes
         [str(attempt), "failure", str(attempt)] for attempt in range(4, 14)
     ]
     assert max(map(len, history)) < 250
-    assert await make.field(claim.id, "last_error") == said.encode()
+    assert await make.field(claim.id, "last_error") == message.encode()

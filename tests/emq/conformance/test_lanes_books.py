@@ -143,7 +143,7 @@ async def test_a_promoted_job_waits_in_its_lane(jobs: emq.Jobs, make: Maker) -> 
     claim = await make.lane_active(GROUP)
     await schedule(jobs, claim)
     await make.conn.command("ZADD", make.keys.schedule, 1, claim.id)
-    await make.unwake()  # discard the token that the retry left
+    await make.clear_wake_tokens()  # discard the token that the retry left
 
     assert await jobs.promote() == 1
 
@@ -158,7 +158,7 @@ async def test_promoting_into_a_full_lane_does_not_add_it_to_the_ring(jobs: emq.
     await make.conn.command("HSET", make.keys.glimit, GROUP, "1")
     await schedule(jobs, claim)
     await make.conn.command("ZADD", make.keys.schedule, 1, claim.id)
-    await make.unwake()  # discard the token that the retry left
+    await make.clear_wake_tokens()  # discard the token that the retry left
 
     assert await jobs.promote() == 1
 

@@ -6,10 +6,10 @@ import pytest
 
 import emq
 from tests.emq.core.makers import Maker, ids
-from tests.emq.lanes.books import A, B, C, fill, wrong
+from tests.emq.lanes.books import A, B, C, fill, find_inconsistencies
 
 
-async def lose(make: Maker, how: str) -> None:
+async def remove_from_ring(make: Maker, how: str) -> None:
     """Remove lanes A and B from the ring, as deleting the list or EchoMQ's sweep of expired leases does."""
     if how == "deleted":
         await make.conn.command("DEL", make.keys.ring)
@@ -31,7 +31,7 @@ async def test_lane_missing_from_the_ring_is_restored_by_the_next_operation(
     if verb == "promote":
         await lanes.enqueue_in(A, emq.mint("JOB"), b"", 0)
         await lanes.enqueue_in(B, emq.mint("JOB"), b"", 0)
-    await lose(make, how)
+    await remove_from_ring(make, how)
     assert await make.ring() == []
 
     if verb == "enqueue":
@@ -60,7 +60,7 @@ async def test_admin_methods_include_lanes_missing_from_the_ring(
 ) -> None:
     await fill(lanes, A, 3)
     await fill(lanes, B, 2)
-    await lose(make, "deleted")
+    await remove_from_ring(make, "deleted")
 
     assert (await jobs.counts()).in_lanes == 5
     assert sorted(await lanes.groups()) == sorted([A, B])
@@ -75,7 +75,7 @@ async def test_recount_repairs_the_ring_and_in_flight_counts(lanes: emq.Lanes, m
     await lanes.pause(B)
     held = await lanes.claim_batch(2)
     assert await lanes.recount() == 0
-    assert await wrong(make.conn, lanes.name) == []
+    assert await find_inconsistencies(make.conn, lanes.name) == []
 
     # Delete the ring and the group index, inflate one count and add a count for an unknown lane.
     k = make.keys
@@ -84,7 +84,7 @@ async def test_recount_repairs_the_ring_and_in_flight_counts(lanes: emq.Lanes, m
 
     # Three repairs: two counts and the one servable lane.
     assert await lanes.recount() == 3
-    assert await wrong(make.conn, lanes.name) == []
+    assert await find_inconsistencies(make.conn, lanes.name) == []
     assert {claim.group for claim in held} == {A, C}
     assert await lanes.recount() == 0
 

@@ -14,7 +14,7 @@ async def test_reap_requeues_an_expired_lease_counts_it_and_wakes_a_worker(
     jobs: emq.Jobs, make: Maker
 ) -> None:
     claim, held = await make.lapsed(), await make.active()
-    await make.unwake()
+    await make.clear_wake_tokens()
 
     assert await jobs.reap() == 1
 
@@ -181,11 +181,11 @@ async def test_scheduling_wakes_a_worker_only_if_the_job_is_the_next_one_due(
         lambda ms: jobs.delay(two.id, two.token, delay_ms=ms),
     ]
     for ahead, schedule in enumerate(steps):
-        await make.unwake()
+        await make.clear_wake_tokens()
 
         if ahead < 2:
             await jobs.enqueue_in(emq.mint("JOB"), b"", 900_000 - 10_000 * ahead)
-            await make.unwake()
+            await make.clear_wake_tokens()
             await schedule(950_000)
             assert await make.wakes() == 0
 

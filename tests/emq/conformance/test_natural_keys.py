@@ -10,7 +10,7 @@ import emq
 from emq.errors import MalformedArgument
 from emq.results import KeyVerdict
 from tests.emq.core.makers import Maker, ids
-from tests.emq.lanes.books import A, B, wrong
+from tests.emq.lanes.books import A, B, find_inconsistencies
 
 KEY = "invoice:42"
 HOUR_MS = 3_600_000
@@ -42,7 +42,7 @@ async def test_natural_key_is_reserved_until_its_job_ends(jobs: emq.Queue, make:
 
     assert await jobs.enqueue("second", key=KEY) == (emq.DUPLICATE, holder)
 
-    # and when that job has ended the key is free
+    # The key is free once its job has ended.
     await _end(make, how)
     if "knows no keys" not in how:
         assert await jobs.admin.dedup_owner(KEY) is None
@@ -80,7 +80,7 @@ async def test_enqueue_many_accepts_a_natural_key_per_job_also_in_lanes(jobs: em
         ("refused:kind", ""),
     ]
     assert await jobs.lanes.depths() == {B: 1}
-    assert await wrong(jobs.conn, jobs.name) == []
+    assert await find_inconsistencies(jobs.conn, jobs.name) == []
 
     # A debounced job enters its lane when it is due.
     assert (await jobs.lanes.enqueue(A, two, "2", key="z", debounce_ms=HOUR_MS)).verdict is emq.ENQUEUED

@@ -9,7 +9,7 @@ import pytest
 import emq
 from emq.keys import Keyspace
 from tests.emq.core.makers import Maker
-from tests.emq.lanes.books import A, B, fill, wrong
+from tests.emq.lanes.books import A, B, fill, find_inconsistencies
 
 
 async def claim_ids(lanes: emq.Lanes) -> list[str]:
@@ -30,7 +30,7 @@ async def blocked(lanes: emq.Lanes) -> list[str]:
 async def test_ordered_lane_keeps_its_order_through_retries_delays_releases_and_expired_leases(
     lanes: emq.Lanes, make: Maker
 ) -> None:
-    dice, schedule = random.Random(8), Keyspace(make.jobs.name).schedule
+    rng, schedule = random.Random(8), Keyspace(make.jobs.name).schedule
     await lanes.limit(A, 1, ordered=True)
     await lanes.weight(A, 3)
     expected = await fill(lanes, A, 8)
@@ -38,7 +38,7 @@ async def test_ordered_lane_keeps_its_order_through_retries_delays_releases_and_
     while expected:
         (claim,) = await lanes.claim_any(9)
         assert claim.id == expected[0]
-        outcome = dice.choice(["complete", "die", "retry", "delay", "late retry", "release", "expire"])
+        outcome = rng.choice(["complete", "die", "retry", "delay", "late retry", "release", "expire"])
         if outcome in ("late retry", "expire"):
             await make.lapse(claim.id)
             await lanes.reap()
@@ -56,7 +56,7 @@ async def test_ordered_lane_keeps_its_order_through_retries_delays_releases_and_
             assert await claim_ids(lanes) == []
             await make.conn.command("ZADD", schedule, 1, claim.id)
             await lanes.promote()
-        assert await wrong(make.conn, make.jobs.name) == []
+        assert await find_inconsistencies(make.conn, make.jobs.name) == []
 
 
 async def test_a_blocked_lane_stays_blocked_and_delays_no_other(lanes: emq.Lanes, blocked: list[str]) -> None:
@@ -83,7 +83,7 @@ async def test_ordered_lane_continues_once_the_blocking_job_or_the_ordering_is_r
         "limit": lambda: jobs.lanes.limit(A, 1),
     }[how]()
 
-    assert await wrong(jobs.conn, jobs.name) == []
+    assert await find_inconsistencies(jobs.conn, jobs.name) == []
     assert (await claim_ids(jobs.lanes))[0] == blocked[1]
 
 

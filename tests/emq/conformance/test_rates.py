@@ -18,7 +18,7 @@ def admin(conn: emq.Connector, queue: str) -> Admin:
     return conn.queue(queue).admin
 
 
-async def let_pass(make: Maker, key: str) -> None:
+async def reset_rate_usage(make: Maker, key: str) -> None:
     """Reset a rate limit's usage, as if its period had passed."""
     await make.conn.command("DEL", key)
 
@@ -30,15 +30,15 @@ async def test_queue_rate_limit_caps_claims_and_reports_the_wait(
     await fill(lanes, A, 6)
     await admin.rate(5, per_ms=HOUR_MS)
 
-    first, told = await lanes.claim_any_and_look(3)
+    first, first_wait_ms = await lanes.claim_any_and_look(3)
     rest = await make.jobs.claim_batch(9)
     none, wait_ms = await lanes.claim_any_and_look(9)
 
-    assert (len(first), told, len(rest), none) == (3, None, 2, [])
+    assert (len(first), first_wait_ms, len(rest), none) == (3, None, 2, [])
     assert wait_ms is not None
     assert HOUR_MS - 60_000 < wait_ms <= HOUR_MS * 51 / 50
     assert await lanes.claim_batch(9) == []
-    await let_pass(make, make.keys.base + "taken")
+    await reset_rate_usage(make, make.keys.base + "taken")
     assert len(await lanes.claim_any(9)) == 5
 
     await admin.rate(0)
@@ -66,7 +66,7 @@ async def test_rate_limited_lane_waits_while_other_lanes_are_served(make: Maker,
     assert (await lanes.claim_any_and_look(9))[0] == []
 
     # Simulate the end of the period.
-    await let_pass(make, make.keys.base + "taken:" + A)
+    await reset_rate_usage(make, make.keys.base + "taken:" + A)
     await make.conn.command("ZADD", make.keys.base + "resting", 1, A)
     assert [claim.group for claim in await lanes.claim_batch(9)] == [A, A]
     await lanes.rate(A, 0)
@@ -97,13 +97,13 @@ async def test_worker_processes_rate_limited_jobs_without_busy_polling(
     await fill(lanes, A, 12)
     await (admin.rate(4, per_ms=100) if rated == "queue" else lanes.rate(A, 4, per_ms=100))
     done: list[str] = []
-    asked = 0
-    look = emq.Lanes.claim_any_and_look
+    claim_calls = 0
+    claim_any = emq.Lanes.claim_any_and_look
 
     async def counted(lanes: emq.Lanes, *args: int, **options: object) -> object:
-        nonlocal asked
-        asked += 1
-        return await look(lanes, *args, **options)  # type: ignore[arg-type]
+        nonlocal claim_calls
+        claim_calls += 1
+        return await claim_any(lanes, *args, **options)  # type: ignore[arg-type]
 
     monkeypatch.setattr(emq.Lanes, "claim_any_and_look", counted)
 
@@ -113,7 +113,7 @@ async def test_worker_processes_rate_limited_jobs_without_busy_polling(
     await emq.Worker(make.jobs, work).run(until_empty=True)
 
     assert len(set(done)) == len(done) == 12
-    assert asked < 30
+    assert claim_calls < 30
 
 
 async def test_invalid_rates_are_refused(admin: Admin, lanes: emq.Lanes) -> None:

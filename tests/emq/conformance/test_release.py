@@ -17,7 +17,7 @@ async def test_released_jobs_keep_their_place_and_attempt_and_get_a_larger_token
     jobs = make.jobs
     await jobs.enqueue_many(pairs(4))
     claims = await jobs.claim_batch(2)
-    await make.unwake()
+    await make.clear_wake_tokens()
 
     assert said(await jobs.release_many(claims[::-1])) == ["released"] * 2
 

@@ -16,7 +16,7 @@ from tests.emq.lanes.books import pairs as fields_of
 HOUR_MS = 3_600_000
 
 
-async def _served(jobs: emq.Jobs | emq.Lanes, count: int) -> list[str]:
+async def _complete_pending(jobs: emq.Jobs | emq.Lanes, count: int) -> list[str]:
     """Claim and complete up to ``count`` jobs, and return their ids."""
     claims = await jobs.claim_batch(count, lease_ms=60_000)
     done = await jobs.complete_many([(claim.id, claim.token) for claim in claims])
@@ -30,7 +30,7 @@ async def test_resending_a_completed_burst_returns_duplicates(
 ) -> None:
     jobs, burst = emq.Jobs(conn, queue, chunk=chunk), pairs(30)
     assert said(await jobs.enqueue_many(burst)) == ["enqueued"] * 30
-    assert await _served(jobs, 30) == [id for id, _ in burst]
+    assert await _complete_pending(jobs, 30) == [id for id, _ in burst]
 
     assert said(await jobs.enqueue_many(burst)) == ["duplicate"] * 30
 
@@ -43,7 +43,7 @@ async def test_completed_ids_are_duplicates_for_lane_and_scheduled_enqueues_too(
     lanes, jobs = emq.Lanes(conn, queue), emq.Jobs(conn, queue)
     burst = [(A, id, payload) for id, payload in pairs(3)]
     await lanes.enqueue_many(burst)
-    first, *_ = await _served(lanes, 3)
+    first, *_ = await _complete_pending(lanes, 3)
 
     assert said(await lanes.enqueue_many(burst)) == ["duplicate"] * 3
     assert await jobs.enqueue(first, b"") is emq.DUPLICATE
@@ -56,13 +56,13 @@ async def test_completed_row_holds_only_its_state_and_expires(conn: emq.Connecto
     ids = []
     for count in (1, 2):
         await jobs.enqueue_many(pairs(count))
-        ids += await _served(jobs, count)
+        ids += await _complete_pending(jobs, count)
 
     for id in ids:
         assert fields_of(await conn.command("HGETALL", keys.job(id))) == {"state": b"completed"}
         assert HOUR_MS - 60_000 < await conn.command("PTTL", keys.job(id)) <= HOUR_MS
 
-    # and when its time is over
+    # The id is free once its record has expired.
     await conn.command("PEXPIRE", keys.job(ids[0]), 1)
     await asyncio.sleep(0.01)
     assert await jobs.enqueue(ids[0], b"") is emq.ENQUEUED
@@ -73,7 +73,7 @@ async def test_completed_id_can_be_reused_at_once_if_remember_ms_is_zero(
 ) -> None:
     jobs, burst = emq.Jobs(conn, queue, remember_ms=0), pairs(2)
     await jobs.enqueue_many(burst)
-    await _served(jobs, 2)
+    await _complete_pending(jobs, 2)
 
     assert said(await jobs.enqueue_many(burst)) == ["enqueued"] * 2
 
@@ -81,7 +81,7 @@ async def test_completed_id_can_be_reused_at_once_if_remember_ms_is_zero(
 async def test_lease_and_admin_methods_treat_a_completed_job_as_gone(conn: emq.Connector, queue: str) -> None:
     jobs, admin = emq.Jobs(conn, queue), conn.queue(queue).admin
     await jobs.enqueue_many(pairs(1))
-    (id,) = await _served(jobs, 1)
+    (id,) = await _complete_pending(jobs, 1)
 
     for held in (
         jobs.complete(id, 1),

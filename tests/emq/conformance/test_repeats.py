@@ -13,8 +13,8 @@ from emq.errors import MalformedArgument
 from emq.keys import Keyspace
 from emq.queue.repeats import Repeat, Repeats
 from tests.emq.core.makers import Maker
-from tests.emq.lanes.books import A, wrong
-from tests.emq.lanes.echomq import ignored, misread
+from tests.emq.lanes.books import A, find_inconsistencies
+from tests.emq.lanes.echomq import find_incompatibilities, ignored_keys
 
 NOT_LATER = "EMQARG the next time must be later than the due time, in whole ms"
 
@@ -87,7 +87,7 @@ async def test_the_jobs_of_a_repeat_wait_in_its_lane(repeats: Repeats, clock: Cl
     clock.ms += 100
     await repeats.fire()
     assert await jobs.lanes.depths() == {A: 1}
-    assert await wrong(jobs.conn, jobs.name) == []
+    assert await find_inconsistencies(jobs.conn, jobs.name) == []
 
     # Registering it again without a group takes it out of the lane.
     assert not await repeats.every("sweep", 100, "broom")
@@ -159,8 +159,8 @@ async def test_stored_repeats_are_readable_by_echomq(jobs: emq.Jobs) -> None:
     await jobs.repeats.cron("digest", "0 9 * * *", "news")
     await jobs.repeats.every("sweep", 60_000, "broom")
 
-    assert await misread(jobs.conn, jobs.name) == []
-    assert await ignored(jobs.conn, jobs.name) == {"cron", "wake:emq"}
+    assert await find_incompatibilities(jobs.conn, jobs.name) == []
+    assert await ignored_keys(jobs.conn, jobs.name) == {"cron", "wake:emq"}
 
 
 async def test_promote_reports_when_the_next_repeat_is_due(jobs: emq.Jobs, make: Maker) -> None:
@@ -179,7 +179,7 @@ async def test_promote_reports_when_the_next_repeat_is_due(jobs: emq.Jobs, make:
 
 
 @pytest.mark.parametrize(
-    ("expression", "tz", "said"),
+    ("expression", "tz", "message"),
     [
         ("* * *", "UTC", "five fields"),
         ("61 * * * *", "UTC", "five fields"),
@@ -191,9 +191,9 @@ async def test_promote_reports_when_the_next_repeat_is_due(jobs: emq.Jobs, make:
     ],
 )
 async def test_invalid_schedule_is_refused_with_a_hint(
-    repeats: Repeats, expression: str, tz: str, said: str
+    repeats: Repeats, expression: str, tz: str, message: str
 ) -> None:
-    with pytest.raises(MalformedArgument, match=said):
+    with pytest.raises(MalformedArgument, match=message):
         await repeats.cron("digest", expression, "", tz=tz)
     with pytest.raises(MalformedArgument, match="every_ms"):
         await repeats.every("digest", 0, "")

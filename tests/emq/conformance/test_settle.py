@@ -99,12 +99,12 @@ async def test_a_retry_schedules_with_its_delay_its_error_and_the_next_token(
 async def test_retry_wakes_a_worker_only_if_the_job_is_the_next_one_due(jobs: emq.Jobs, make: Maker) -> None:
     await jobs.enqueue_in(emq.mint("JOB"), b"", 30_000)
     claim = await make.active()
-    await make.unwake()
+    await make.clear_wake_tokens()
     await jobs.retry(claim.id, claim.token, delay_ms=60_000)
     assert await make.wakes() == 0
 
     claim = await make.active()
-    await make.unwake()
+    await make.clear_wake_tokens()
     await jobs.retry(claim.id, claim.token, delay_ms=0)
     assert await make.wakes() == 1
     assert await jobs.promote() == 1
@@ -155,9 +155,9 @@ async def test_retry_script_rejects_malformed_numbers(make: Maker, text: str) ->
     k = make.keys
     keys = (k.active, k.schedule, k.dead, k.job(claim.id), k.base)
 
-    for delay, most in ((text, "5"), ("5", text), ("5", "0")):
+    for delay, max_attempts_text in ((text, "5"), ("5", text), ("5", "0")):
         with pytest.raises(emq.ServerRefused) as refused:
-            await make.conn.run(script("retry"), keys, (claim.id, "1", delay, most, "", ""))
+            await make.conn.run(script("retry"), keys, (claim.id, "1", delay, max_attempts_text, "", ""))
         assert refused.value.code == "EMQARG"
 
     assert await make.score(k.active, claim.id) is not None

@@ -7,7 +7,7 @@ import pytest
 import emq
 from emq.errors import MalformedArgument, WrongState
 from tests.emq.core.makers import Maker
-from tests.emq.lanes.books import A, B, C, fill, wrong
+from tests.emq.lanes.books import A, B, C, fill, find_inconsistencies
 
 
 async def test_paused_lane_is_skipped_and_keeps_its_backlog(lanes: emq.Lanes, make: Maker) -> None:
@@ -20,12 +20,12 @@ async def test_paused_lane_is_skipped_and_keeps_its_backlog(lanes: emq.Lanes, ma
     assert await lanes.claim() is None
     assert await lanes.depth(A) == 3
 
-    await make.unwake()
+    await make.clear_wake_tokens()
     assert await lanes.resume(A) is True
     assert await make.wakes() == 1
     assert await lanes.resume(A) is False
     assert [claim.id for claim in await lanes.claim_batch(10)] == [*of_a, *new]
-    assert await wrong(make.conn, lanes.name) == []
+    assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
 async def test_lane_limit_caps_jobs_in_flight_until_one_is_settled(lanes: emq.Lanes, make: Maker) -> None:
@@ -38,11 +38,11 @@ async def test_lane_limit_caps_jobs_in_flight_until_one_is_settled(lanes: emq.La
     assert await lanes.claim_any(8) == []
     assert await lanes.claim_turn() == []
 
-    await make.unwake()
+    await make.clear_wake_tokens()
     await lanes.complete(claims[1].id, claims[1].token)
     assert await make.wakes() == 1
     assert [claim.id for claim in await lanes.claim_batch(8)] == ids[3:4]
-    assert await wrong(make.conn, lanes.name) == []
+    assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
 async def test_a_limit_of_one_keeps_the_order_of_a_lane(lanes: emq.Lanes) -> None:
@@ -67,11 +67,11 @@ async def test_lane_limit_below_the_in_flight_count_blocks_claims_until_the_coun
     await lanes.limit(A, 2)
     assert await make.ring() == []
 
-    for claim, in_rota in zip(claims[:3], ([], [], [A]), strict=True):
+    for claim, expected_ring in zip(claims[:3], ([], [], [A]), strict=True):
         await lanes.complete(claim.id, claim.token)
-        assert await make.ring() == in_rota
+        assert await make.ring() == expected_ring
     assert len(await lanes.claim_batch(5)) == 1
-    assert await wrong(make.conn, lanes.name) == []
+    assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
 @pytest.mark.parametrize("how", ["raised", "lifted"])
@@ -79,7 +79,7 @@ async def test_raising_or_removing_a_limit_reopens_the_lane(lanes: emq.Lanes, ma
     await fill(lanes, A, 6)
     await lanes.limit(A, 1)
     assert len(await lanes.claim_batch(9)) == 1
-    await make.unwake()
+    await make.clear_wake_tokens()
 
     if how == "raised":
         await lanes.limit(A, 3)
@@ -89,7 +89,7 @@ async def test_raising_or_removing_a_limit_reopens_the_lane(lanes: emq.Lanes, ma
 
     assert await make.wakes() == 1
     assert len(await lanes.claim_batch(9)) == (2 if how == "raised" else 5)
-    assert await wrong(make.conn, lanes.name) == []
+    assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
 @pytest.mark.parametrize("verb", ["pause", "limit", "unlimit", "weight"])
@@ -103,7 +103,7 @@ async def test_empty_lane_can_be_configured_without_entering_the_ring(
     claim = await lanes.claim()
 
     assert (claim.id if claim else None) == (None if verb == "pause" else id)
-    assert await wrong(make.conn, lanes.name) == []
+    assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
 async def test_changing_the_limit_does_not_resume_a_paused_lane(lanes: emq.Lanes, make: Maker) -> None:
@@ -131,7 +131,7 @@ async def test_a_waiting_job_moves_to_another_lane_and_is_counted_there(
     lanes: emq.Lanes, make: Maker
 ) -> None:
     (id,), (other,) = await fill(lanes, A, 1), await fill(lanes, B, 1)
-    await make.unwake()
+    await make.clear_wake_tokens()
 
     assert await lanes.reassign(id, C) is True
     assert await lanes.reassign(id, C) is False
@@ -142,7 +142,7 @@ async def test_a_waiting_job_moves_to_another_lane_and_is_counted_there(
     assert await make.wakes() == 1
     assert [claim.id for claim in await lanes.claim_batch(5)] == [other, id]
     assert (await make.in_flight(A), await make.in_flight(C)) == (None, 1)
-    assert await wrong(make.conn, lanes.name) == []
+    assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
 async def test_reassign_refuses_an_active_or_unknown_job(lanes: emq.Lanes, make: Maker) -> None:
@@ -156,7 +156,7 @@ async def test_reassign_refuses_an_active_or_unknown_job(lanes: emq.Lanes, make:
         await lanes.reassign(emq.mint("JOB"), B)
 
     assert await make.field(claim.id, "group") == A.encode()
-    assert await wrong(make.conn, lanes.name) == []
+    assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
 @pytest.mark.parametrize("state", ["flat", "scheduled", "dead"])
@@ -176,14 +176,14 @@ async def test_reassign_moves_pending_scheduled_and_dead_jobs(
         await lanes.promote()
     assert await lanes.depth(B) == (0 if state == "dead" else 1)
     assert await jobs.pending_size() == 0
-    assert await wrong(make.conn, lanes.name) == []
+    assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
 async def test_lane_drain_deletes_only_its_pending_rows_and_logs(lanes: emq.Lanes, make: Maker) -> None:
     # More pending jobs than one step removes.
     waiting = await fill(lanes, A, 250)
-    flying, sibling = await lanes.claim(), await fill(lanes, B, 1)
-    assert flying is not None
+    active_claim, sibling = await lanes.claim(), await fill(lanes, B, 1)
+    assert active_claim is not None
     await make.conn.command("RPUSH", make.keys.job(waiting[5]) + ":logs", "a line")
 
     assert await lanes.drain(A) == 249
@@ -193,9 +193,9 @@ async def test_lane_drain_deletes_only_its_pending_rows_and_logs(lanes: emq.Lane
     assert await make.in_flight(A) == 1
     assert await lanes.depths() == {B: 1}
     assert await make.conn.command("EXISTS", make.keys.job(waiting[5]) + ":logs") == 0
-    assert await make.conn.command("EXISTS", make.keys.job(flying.id), make.keys.job(sibling[0])) == 2
-    await lanes.complete(flying.id, flying.token)
-    assert await wrong(make.conn, lanes.name) == []
+    assert await make.conn.command("EXISTS", make.keys.job(active_claim.id), make.keys.job(sibling[0])) == 2
+    await lanes.complete(active_claim.id, active_claim.token)
+    assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
 async def test_lane_drain_keeps_jobs_that_belong_to_a_flow(lanes: emq.Lanes, make: Maker) -> None:
@@ -224,7 +224,7 @@ async def test_reap_group_reaps_only_the_named_group(lanes: emq.Lanes, make: Mak
     assert await make.members(make.keys.lane(B)) == mine[:2]
     assert (await make.in_flight(A), await make.in_flight(B)) == (len(others), 1)
     assert await make.field(mine[0], "lapses") == b"1"
-    assert await wrong(make.conn, lanes.name) == []
+    assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
 async def test_depths_reports_every_lane_with_pending_jobs(lanes: emq.Lanes) -> None:

@@ -16,7 +16,7 @@ import emq
 from emq.backoff import fixed
 from emq.keys import Keyspace
 from tests.emq.core.makers import Maker, ids
-from tests.emq.lanes.books import METRICS, A, B, C, fill, groups, keys_of, wrong
+from tests.emq.lanes.books import METRICS, A, B, C, fill, find_inconsistencies, groups, keys_of
 from tests.emq.lanes.working import start
 from tests.emq.runtime.conftest import until
 from tests.emq.runtime.working import running
@@ -28,15 +28,15 @@ async def test_one_worker_serves_both_lanes_and_pending(
     expected = dict.fromkeys(await fill(lanes, A, 5), A) | dict.fromkeys(await fill(lanes, B, 5), B)
     flat = ids(5)
     await jobs.enqueue_many([(id, b"x") for id in flat])
-    given: dict[str, str | None] = {}
+    groups_seen: dict[str, str | None] = {}
 
     async def handle(job: emq.HeldJob) -> None:
-        given[job.id] = job.group
+        groups_seen[job.id] = job.group
 
     async with running(emq.Worker(conn.queue(lanes.name), handle)) as worker:
         await until(lambda: worker.stats.completed == 15)
 
-    assert given == expected | dict.fromkeys(flat)
+    assert groups_seen == expected | dict.fromkeys(flat)
     assert await keys_of(conn, lanes.name) == ["metrics:completed"]
 
 
@@ -57,7 +57,7 @@ async def test_idle_worker_wakes_for_new_work_from_any_source(
     await lanes.limit(B, 1)
     held = await lanes.claim()
     assert held is not None
-    await make.unwake()
+    await make.clear_wake_tokens()
     # An EchoMQ consumer has been waiting longer, so it takes the first token from the shared list.
     foreign = asyncio.create_task(
         conn.block_pop(make.keys.wake, 60) if where != "EchoMQ's lane" else seen.wait()
@@ -136,7 +136,7 @@ def test_later_takes_whole_milliseconds(delay: int) -> None:
 async def test_max_attempts_can_be_a_function_of_the_claim(conn: emq.Connector, lanes: emq.Lanes) -> None:
     one, two, three = [(await fill(lanes, group, 1))[0] for group in (A, B, C)]
 
-    def most(claim: emq.Claim) -> int:
+    def max_attempts_for(claim: emq.Claim) -> int:
         if claim.group == C:
             raise RuntimeError("no idea")
         return {A: 1, B: 3}[claim.group or ""]
@@ -148,7 +148,7 @@ async def test_max_attempts_can_be_a_function_of_the_claim(conn: emq.Connector, 
         assert job.max_attempts == {one: 1, two: 3, three: 20}[job.id]
         raise emq.Dead("enough") if attempts[job.id] == 5 else RuntimeError("always")
 
-    options = emq.WorkerOptions(beat_ms=20, max_attempts=most, backoff=fixed(0))
+    options = emq.WorkerOptions(beat_ms=20, max_attempts=max_attempts_for, backoff=fixed(0))
     async with running(emq.Worker(conn.queue(lanes.name), handle, options=options)) as worker:
         await until(lambda: worker.stats.dead == 3)
 
@@ -212,11 +212,11 @@ async def test_lane_limits_hold_across_processes_when_one_is_killed(
             admin, killed, over = conn.queue(queue).admin, False, []
             deadline = time.monotonic() + 120
             while (await admin.counts()).completed < len(many) and time.monotonic() < deadline:
-                flying = await conn.command("HGETALL", Keyspace(queue).gactive)
+                in_flight = await conn.command("HGETALL", Keyspace(queue).gactive)
                 now = (
-                    dict(flying)
-                    if isinstance(flying, dict)
-                    else dict(zip(flying[::2], flying[1::2], strict=True))
+                    dict(in_flight)
+                    if isinstance(in_flight, dict)
+                    else dict(zip(in_flight[::2], in_flight[1::2], strict=True))
                 )
                 over += [group for group, n in now.items() if int(n) > limits[group.decode()]]
                 if not killed and (await admin.counts()).completed > len(many) // 3:
@@ -232,25 +232,25 @@ async def test_lane_limits_hold_across_processes_when_one_is_killed(
         # No lane exceeded its limit, according to either the server's counters or the workers' logs.
         assert killed
         assert over == []
-        assert _most_at_once(notes[1:]) <= max(limits.values())
+        assert _peak_concurrency(notes[1:]) <= max(limits.values())
         for group, limit in limits.items():
-            assert _most_at_once(notes[1:], group) <= limit
+            assert _peak_concurrency(notes[1:], group) <= limit
         assert (await admin.counts()).completed == len(many)
         assert set(await keys_of(conn, queue)) - METRICS <= {"glimit"}
-        assert await wrong(conn, queue) == []
+        assert await find_inconsistencies(conn, queue) == []
 
 
-def _most_at_once(notes: Sequence[Path], group: str | None = None) -> int:
+def _peak_concurrency(notes: Sequence[Path], group: str | None = None) -> int:
     """Return the peak number of concurrent jobs in one lane, from the workers' logs."""
     changes = []
     for path in notes:
         for line in path.read_text().splitlines():
             at, change, lane, _id = line.split()
             changes.append((float(at), int(change), lane))
-    flying: Counter[str] = Counter()
-    most = 0
+    in_flight: Counter[str] = Counter()
+    peak = 0
     for _at, change, lane in sorted(changes):
-        flying[lane] += change
+        in_flight[lane] += change
         if group is None or lane == group:
-            most = max(most, flying[lane])
-    return most
+            peak = max(peak, in_flight[lane])
+    return peak

@@ -14,7 +14,7 @@ from emq.queue.views import State
 from emq.results import Counts
 from emq.scripts import script
 from tests.emq.core.makers import Maker, ids
-from tests.emq.lanes.books import A, B, C, fill, keys_of, wrong
+from tests.emq.lanes.books import A, B, C, fill, find_inconsistencies, keys_of
 
 
 async def in_every_state(make: Maker, lanes: emq.Lanes) -> dict[str, str]:
@@ -152,7 +152,7 @@ async def test_drain_removes_only_the_requested_waiting_jobs(
     assert await admin.job(made["pending"]) is None
     assert await make.conn.command("EXISTS", make.keys.logs(made["pending"])) == 0
     assert (await admin.counts()).in_lanes == (0 if lanes_too else 2)
-    assert await wrong(make.conn, lanes.name) == []
+    assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
 async def test_drain_keeps_jobs_that_belong_to_a_flow(admin: Admin, make: Maker) -> None:

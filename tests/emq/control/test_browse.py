@@ -78,7 +78,7 @@ async def test_waiting_parents_are_counted_and_browsable(admin: Admin, make: Mak
     await make.jobs.dead_letters.requeue(parents[0])
     assert (await admin.counts()).parents == 2
 
-    # and nobody is once they are removed or released
+    # A parent is no longer counted once it is removed or its children finish.
     await admin.remove(parents[0])
     claim = await make.jobs.claim()
     assert claim is not None

@@ -26,7 +26,7 @@ from emq.keys import Keyspace
 from tests.emq.core.makers import Maker, ids
 from tests.emq.lanes.books import A, B, fill, keys_of
 
-Run = Callable[..., Awaitable["Done"]]
+Run = Callable[..., Awaitable["CliResult"]]
 
 
 @pytest.fixture
@@ -41,20 +41,20 @@ def made(real_conn: emq.Connector, queue: str) -> Maker:
 
 
 @dataclass
-class Done:
+class CliResult:
     """What a run of the command printed."""
 
     stdout: str
     stderr: str
 
 
-class Written(io.StringIO):
+class CapturedStderr(io.StringIO):
     """A stderr buffer with its own class, so that a test can patch ``isatty``."""
 
 
-def run_here(arguments: tuple[str, ...], input: str | io.StringIO, code: int) -> Done:
+def run_here(arguments: tuple[str, ...], input: str | io.StringIO, code: int) -> CliResult:
     """Run the command's entry point in this process, check its exit code and return its output."""
-    out, err, ended = io.StringIO(), Written(), 0
+    out, err, ended = io.StringIO(), CapturedStderr(), 0
     before = sys.argv, sys.stdin
     sys.argv, sys.stdin = ["emq", *arguments], io.StringIO(input) if isinstance(input, str) else input
     try:
@@ -65,7 +65,7 @@ def run_here(arguments: tuple[str, ...], input: str | io.StringIO, code: int) ->
     finally:
         sys.argv, sys.stdin = before
     assert ended == code, err.getvalue()
-    return Done(out.getvalue(), err.getvalue())
+    return CliResult(out.getvalue(), err.getvalue())
 
 
 @pytest.fixture
@@ -74,13 +74,13 @@ def emq_(valkey_url: str, queue: str, monkeypatch: pytest.MonkeyPatch) -> Run:
     for name, value in {"REDIS_URL": valkey_url, "COLUMNS": "160", "TERM": "dumb"}.items():
         monkeypatch.setenv(name, value)
 
-    async def run(verb: str, *more: str, input: str | io.StringIO = "", code: int = 0) -> Done:
+    async def run(verb: str, *more: str, input: str | io.StringIO = "", code: int = 0) -> CliResult:
         return await asyncio.to_thread(run_here, (verb, queue, *more), input, code)
 
     return run
 
 
-def lines(done: Done) -> list[dict[str, Any]]:
+def lines(done: CliResult) -> list[dict[str, Any]]:
     """Parse stdout as one JSON object per line."""
     return [json.loads(line) for line in done.stdout.splitlines()]
 
@@ -132,13 +132,15 @@ async def test_drain_shows_progress_on_a_terminal_unless_json_is_requested(
 ) -> None:
     # A terminal, and a clock that advances on every reading.
     monkeypatch.setattr("emq.cli.shell.time", Mock(monotonic=Mock(side_effect=itertools.count())))
-    monkeypatch.setattr(Written, "isatty", lambda _: True)
+    monkeypatch.setattr(CapturedStderr, "isatty", lambda _: True)
     for verb in (("drain", "--yes"), ("drain", "--yes", "--json")):
         await made.jobs.enqueue_many([(id, b"") for id in ids(450)])
 
-        told = (await emq_(*verb)).stderr
+        progress = (await emq_(*verb)).stderr
 
-        assert ("\r200 jobs deleted\r400 jobs deleted\r450 jobs deleted\r" in told) is ("--json" not in verb)
+        assert ("\r200 jobs deleted\r400 jobs deleted\r450 jobs deleted\r" in progress) is (
+            "--json" not in verb
+        )
 
 
 def test_error_during_a_long_operation_includes_the_progress_so_far() -> None:
@@ -265,12 +267,12 @@ async def test_control_characters_in_job_data_are_escaped_in_terminal_output(
     job = await made.waiting(HOSTILE.encode())
 
     for words in (["peek"], ["job", job], ["job", doomed.id], ["dead"]):
-        shown, told = await emq_(*words), await emq_(*words, "--json")
+        shown, as_json = await emq_(*words), await emq_(*words, "--json")
 
-        for said in (shown.stdout, told.stdout):
-            assert "owned" in said
-            assert not set(said) & (set(HOSTILE) - set("]0;owned[2J31melif"))
-        values = [value for line in lines(told) for value in line.values()]
+        for output in (shown.stdout, as_json.stdout):
+            assert "owned" in output
+            assert not set(output) & (set(HOSTILE) - set("]0;owned[2J31melif"))
+        values = [value for line in lines(as_json) for value in line.values()]
         assert any(HOSTILE in str(value) for value in values), "a program reads what was written"
 
 
@@ -431,7 +433,7 @@ async def test_queue_and_lane_commands_print_one_json_object(emq_: Run, made: Ma
     await made.waiting()
     await fill(emq.Lanes(made.conn, queue), A, 3)
     the_queue, the_lane = {"queue": queue, "lane": None}, {"queue": queue, "lane": A}
-    said = [
+    cases = [
         (("pause",), {**the_queue, "outcome": "paused"}),
         (("resume",), {**the_queue, "outcome": "served"}),
         (("pause", "--lane", A), {**the_lane, "outcome": "paused"}),
@@ -450,7 +452,7 @@ async def test_queue_and_lane_commands_print_one_json_object(emq_: Run, made: Ma
         (("obliterate", "--yes"), {**the_queue, "outcome": "gone"}),
     ]
 
-    for words, object in said:
+    for words, object in cases:
         assert lines(await emq_(*words, "--json")) == [object]
 
 

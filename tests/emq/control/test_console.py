@@ -75,13 +75,13 @@ async def test_every_page_escapes_job_data(make: Maker, lanes: emq.Lanes, queue:
     await make.conn.command("SET", f"emq:{{{queue}.broken}}:pending", "no zset")
 
     pages = [await get(site, "queue"), *[await get(site, f"queue/{queue}/{tab}".rstrip("/")) for tab in TABS]]
-    told = [await get(site, f"queue/{queue}/job", id=id) for id in (dead.id, child, *minted)]
+    job_pages = [await get(site, f"queue/{queue}/job", id=id) for id in (dead.id, child, *minted)]
 
-    whole = "".join(page.body for page in [*pages, *told])
-    assert {page.status for page in [*pages, *told]} == {200}
+    all_html = "".join(page.body for page in [*pages, *job_pages])
+    assert {page.status for page in [*pages, *job_pages]} == {200}
     assert "Cannot count its jobs: WRONGTYPE" in pages[0].body
-    assert not re.search("<script|\x1b|\u202e", whole)
-    assert all(words in whole for words in PAYLOADS.values())
+    assert not re.search("<script|\x1b|\u202e", all_html)
+    assert all(words in all_html for words in PAYLOADS.values())
     assert [
         (await get(site, path)).status for path in ("nowhere", "queue/a b", f"queue/{queue}/nowhere")
     ] == [404] * 3
@@ -104,13 +104,13 @@ async def test_console_actions_change_the_queue(make: Maker, lanes: emq.Lanes, q
         await press(site, f"{at}/dead", "requeue", id=[one, waiting])
         == "Requeued 1 job. Skipped 1: not dead."
     )
-    said = await press(site, f"{at}/dead", "remove", id=[two, one])
-    assert said.startswith("Removed 1 job. Skipped 1 job")
+    message = await press(site, f"{at}/dead", "remove", id=[two, one])
+    assert message.startswith("Removed 1 job. Skipped 1 job")
     assert await press(site, f"{at}/dead", "requeue-all") == "Requeued 2 jobs."
     assert await letters.count() == 0
     assert await make.members(make.keys.pending) == sorted([one, three, four, waiting])
 
-    # the queue, a lane and one job
+    # Actions on the queue, a lane and a single job.
     assert "Paused" in await press(site, at, "pause")
     assert await admin.paused()
     assert "Resumed" in await press(site, at, "resume")

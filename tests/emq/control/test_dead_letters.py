@@ -12,10 +12,10 @@ from emq.ids import encode
 from emq.queue.admin import Admin
 from emq.queue.dead_letters import DeadLetters
 from tests.emq.core.makers import Maker, ids, said
-from tests.emq.lanes.books import A, fill, wrong
+from tests.emq.lanes.books import A, fill, find_inconsistencies
 
 
-async def buried(lanes: emq.Lanes, group: str, reason: str = "no hope", failures: int = 1) -> str:
+async def make_dead_letter(lanes: emq.Lanes, group: str, reason: str = "no hope", failures: int = 1) -> str:
     """Enqueue a lane job, fail it ``failures`` times so that it dies, and return its id."""
     await fill(lanes, group, 1)
     for attempt in range(1, failures + 1):
@@ -32,7 +32,7 @@ async def test_a_dead_letter_keeps_its_reason_its_history_and_its_lane(
     lanes: emq.Lanes, letters: DeadLetters, make: Maker
 ) -> None:
     before = await make.server_ms()
-    id = await buried(lanes, A, failures=3)
+    id = await make_dead_letter(lanes, A, failures=3)
 
     letter = await letters.peek(id)
 
@@ -67,7 +67,7 @@ async def test_dead_letter_shows_only_the_traceback_of_its_last_attempt(
 
 
 async def test_dead_letters_are_paged_in_id_order(lanes: emq.Lanes, letters: DeadLetters) -> None:
-    dead = [await buried(lanes, A) for _ in range(5)]
+    dead = [await make_dead_letter(lanes, A) for _ in range(5)]
 
     first = await letters.browse(2)
     second = await letters.browse(2, after=first[-1].id)
@@ -83,8 +83,8 @@ async def test_dead_letters_are_paged_in_id_order(lanes: emq.Lanes, letters: Dea
 async def test_requeued_job_returns_to_its_lane_with_its_attempts_reset(
     lanes: emq.Lanes, letters: DeadLetters, make: Maker
 ) -> None:
-    id = await buried(lanes, A, failures=3)
-    await make.unwake()
+    id = await make_dead_letter(lanes, A, failures=3)
+    await make.clear_wake_tokens()
 
     await letters.requeue(id)
 
@@ -93,7 +93,7 @@ async def test_requeued_job_returns_to_its_lane_with_its_attempts_reset(
     assert await make.field(id, "last_error") is None
     assert await make.field(id, "dead_at") is None
     assert (await make.field(id, "history") or b"").count(b"\n") == 2
-    assert await wrong(make.conn, lanes.name) == []
+    assert await find_inconsistencies(make.conn, lanes.name) == []
 
     # It has three attempts again, and its tokens keep increasing.
     for attempt in (1, 2, 3):
@@ -108,7 +108,7 @@ async def test_requeued_job_returns_to_its_lane_with_its_attempts_reset(
 async def test_a_former_holder_of_a_requeued_job_cannot_settle_it(
     lanes: emq.Lanes, letters: DeadLetters
 ) -> None:
-    id = await buried(lanes, A)
+    id = await make_dead_letter(lanes, A)
     await letters.requeue(id)
 
     for settle in (lanes.complete(id, 1), lanes.retry(id, 1), lanes.delay(id, 1, delay_ms=0)):
@@ -119,7 +119,7 @@ async def test_a_former_holder_of_a_requeued_job_cannot_settle_it(
 async def test_requeued_job_respects_the_limit_and_pause_of_its_lane(
     lanes: emq.Lanes, letters: DeadLetters, make: Maker
 ) -> None:
-    id = await buried(lanes, A)
+    id = await make_dead_letter(lanes, A)
     await fill(lanes, A, 1)
     await lanes.limit(A, 1)
     held = await lanes.claim()
@@ -140,7 +140,7 @@ async def test_requeued_job_without_a_lane_returns_to_pending(
     jobs: emq.Jobs, letters: DeadLetters, make: Maker
 ) -> None:
     claim = await make.dead()
-    await make.unwake()
+    await make.clear_wake_tokens()
 
     await letters.requeue(claim.id)
 
@@ -152,7 +152,7 @@ async def test_requeued_job_without_a_lane_returns_to_pending(
 async def test_requeue_many_returns_an_outcome_per_job(
     lanes: emq.Lanes, letters: DeadLetters, make: Maker
 ) -> None:
-    one, two = await buried(lanes, A), await buried(lanes, A)
+    one, two = await make_dead_letter(lanes, A), await make_dead_letter(lanes, A)
     waiting, (unknown,) = await make.waiting(), ids(1)
 
     outcomes = await letters.requeue_many([one, waiting, unknown, two, one])
@@ -179,7 +179,7 @@ async def test_requeue_and_remove_accept_only_dead_jobs(letters: DeadLetters, ma
 async def test_a_dead_job_is_removed_with_its_log(
     lanes: emq.Lanes, letters: DeadLetters, admin: Admin, make: Maker
 ) -> None:
-    id = await buried(lanes, A)
+    id = await make_dead_letter(lanes, A)
     await admin.add_log(id, "a line")
 
     await letters.remove(id)
@@ -192,7 +192,7 @@ async def test_purge_deletes_only_jobs_that_died_before_the_cutoff(
     lanes: emq.Lanes, letters: DeadLetters, make: Maker
 ) -> None:
     # The last two jobs were dead-lettered by another client, which stores no time of death.
-    old, older, new = [await buried(lanes, A) for _ in range(3)]
+    old, older, new = [await make_dead_letter(lanes, A) for _ in range(3)]
     day_ms = 86_400_000
     now = await make.server_ms()
     for id, age_ms in ((old, day_ms), (older, 9 * day_ms)):
@@ -218,7 +218,7 @@ async def test_old_time_of_death_is_ignored_after_echomq_requeues_and_fails_the_
     lanes: emq.Lanes, letters: DeadLetters, make: Maker
 ) -> None:
     # The job died long ago. EchoMQ then requeued it, claimed it and dead-lettered it as stalled.
-    id = await buried(lanes, A)
+    id = await make_dead_letter(lanes, A)
     row = make.keys.job(id)
     await make.conn.command("HSET", row, "dead_at", 1_000)
     assert [letter.died_ms for letter in await letters.browse()] == [1_000]

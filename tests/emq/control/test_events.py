@@ -29,11 +29,11 @@ class Listener:
     def __init__(self, conn: emq.Connector, queue: str) -> None:
         self._events = conn.queue(queue).events
         self.ready = asyncio.Event()
-        self.heard: list[Event] = []
+        self.received: list[Event] = []
 
     async def run(self) -> None:
         async for event in self._events.listen(ready=self.ready):
-            self.heard.append(event)
+            self.received.append(event)
 
 
 @contextlib.asynccontextmanager
@@ -63,21 +63,21 @@ async def test_a_published_event_arrives_with_all_its_fields(
     ):
         await conn.queue(queue).events.publish("completed", id, {"by": 'me "\\\n\x00 🍎'})
 
-        await until(lambda: len(listener.heard) == 1)
+        await until(lambda: len(listener.received) == 1)
 
-    assert listener.heard == [Event("completed", id, {"by": 'me "\\\n\x00 🍎'})]
+    assert listener.received == [Event("completed", id, {"by": 'me "\\\n\x00 🍎'})]
 
 
 @pytest.mark.parametrize("text", ["plain", 'a "quoted" \\ line\nand another', "\x00\x1f", "🍎", "\ud800", ""])
 def test_an_event_is_valid_json_whatever_its_fields_hold(text: str) -> None:
     event = Event("failed", "JOB0KHTOWnGLuA", {"error": text})
 
-    travelling = packed(event)
+    encoded = packed(event)
 
-    assert list(json.loads(travelling)) == ["event", "job", "error"]
-    assert travelling.startswith('{"event":"failed","job":"JOB0KHTOWnGLuA"')
-    assert "\n" not in travelling
-    assert unpacked(travelling.encode()) == event
+    assert list(json.loads(encoded)) == ["event", "job", "error"]
+    assert encoded.startswith('{"event":"failed","job":"JOB0KHTOWnGLuA"')
+    assert "\n" not in encoded
+    assert unpacked(encoded.encode()) == event
 
 
 @pytest.mark.parametrize(
@@ -113,10 +113,10 @@ async def test_worker_publishes_an_event_for_each_outcome(
             raise emq.Dead("never")
 
     async with listening(conn, queue) as listener, running(emq.Worker(conn.queue(queue), handle)):
-        await until(lambda: len(listener.heard) == 4)
+        await until(lambda: len(listener.received) == 4)
 
-    told = {event.job: (event.name, dict(event.fields)) for event in listener.heard}
-    assert told == {
+    events_by_job = {event.job: (event.name, dict(event.fields)) for event in listener.received}
+    assert events_by_job == {
         done: ("completed", {}),
         later: ("delayed", {"delay_ms": "60000"}),
         again: ("failed", {"outcome": "scheduled", "error": 'not "now"'}),
@@ -136,7 +136,7 @@ async def test_stopping_worker_publishes_the_event_of_its_last_job(
         worker = emq.Worker(conn.queue(queue), handle)
         await worker.run()
 
-        await until(lambda: [event.job for event in listener.heard] == [id])
+        await until(lambda: [event.job for event in listener.received] == [id])
 
 
 async def test_no_event_is_published_for_a_job_removed_while_running(
@@ -153,9 +153,9 @@ async def test_no_event_is_published_for_a_job_removed_while_running(
         options = emq.WorkerOptions(concurrency=1)
         async with running(emq.Worker(conn.queue(queue), handle, options=options)) as worker:
             await until(lambda: worker.stats.gone == 1 and worker.stats.completed == 1)
-            await until(lambda: len(listener.heard) == 1)
+            await until(lambda: len(listener.received) == 1)
 
-    assert [(event.name, event.job) for event in listener.heard] == [("completed", stays)]
+    assert [(event.name, event.job) for event in listener.received] == [("completed", stays)]
 
 
 async def test_worker_publishes_only_if_events_are_on_and_there_is_a_listener(
@@ -199,9 +199,9 @@ async def test_update_progress_publishes_an_event_only_for_an_existing_job(
         with pytest.raises(emq.Gone):
             await admin.update_progress(ids(1)[0], "50 %")
         await admin.update_progress(id, "50 %")
-        await until(lambda: len(listener.heard) == 1)
+        await until(lambda: len(listener.received) == 1)
 
-    assert listener.heard == [Event("progress", id, {"progress": "50 %"})]
+    assert listener.received == [Event("progress", id, {"progress": "50 %"})]
 
 
 async def test_publish_rejects_an_invalid_job_id(conn: emq.Connector, queue: str) -> None:
@@ -214,7 +214,7 @@ async def test_listener_reconnects_after_a_disconnect(valkey_url: str, queue: st
         async with await emq.connect(proxy.url) as conn, listening(conn, queue) as listener:
             events, one, two = direct.queue(queue).events, *ids(2)
             await events.publish("completed", one)
-            await until(lambda: len(listener.heard) == 1)
+            await until(lambda: len(listener.received) == 1)
 
             listener.ready.clear()
             proxy.cut()
@@ -222,9 +222,9 @@ async def test_listener_reconnects_after_a_disconnect(valkey_url: str, queue: st
                 await listener.ready.wait()
 
             await events.publish("completed", two)
-            await until(lambda: len(listener.heard) == 2)
+            await until(lambda: len(listener.received) == 2)
 
-    assert [event.job for event in listener.heard] == [one, two]
+    assert [event.job for event in listener.received] == [one, two]
 
 
 async def test_listener_reconnects_after_a_server_restart(own_real_server: ServerProcess, queue: str) -> None:
@@ -235,7 +235,7 @@ async def test_listener_reconnects_after_a_server_restart(own_real_server: Serve
             await listener.ready.wait()
 
         await conn.queue(queue).events.publish("completed", emq.mint("JOB"))
-        await until(lambda: len(listener.heard) == 1)
+        await until(lambda: len(listener.received) == 1)
 
 
 async def test_listener_raises_closed_when_its_connector_is_closed(server_url: str, queue: str) -> None:
@@ -264,15 +264,15 @@ async def test_subscription_heartbeat_detects_a_frozen_server(
 ) -> None:
     async with await emq.connect(own_real_server.url) as conn:
         server = await conn._topology.server(0)
-        ear = Subscription(server, await server.take(), beat_s=0.05)
-        await ear.subscribe(Keyspace(queue).events, 60)
+        subscription = Subscription(server, await server.take(), beat_s=0.05)
+        await subscription.subscribe(Keyspace(queue).events, 60)
 
         own_real_server.pause()
         try:
-            assert await asyncio.wait_for(ear.next(), 60) is None
+            assert await asyncio.wait_for(subscription.next(), 60) is None
         finally:
             own_real_server.resume()
-            await ear.aclose()
+            await subscription.aclose()
 
 
 async def test_heartbeat_replies_are_not_delivered_as_events(
@@ -280,27 +280,27 @@ async def test_heartbeat_replies_are_not_delivered_as_events(
 ) -> None:
     async with await emq.connect(own_real_server.url) as conn:
         server = await conn._topology.server(0)
-        ear = Subscription(server, await server.take(), beat_s=2)
-        await ear.subscribe(Keyspace(queue).events, 60)
+        subscription = Subscription(server, await server.take(), beat_s=2)
+        await subscription.subscribe(Keyspace(queue).events, 60)
         await asyncio.sleep(4.8)  # two heartbeats
         await conn.queue(queue).events.publish("completed", emq.mint("JOB"))
 
-        assert b"completed" in (await asyncio.wait_for(ear.next(), 60) or b"")
-        await ear.aclose()
+        assert b"completed" in (await asyncio.wait_for(subscription.next(), 60) or b"")
+        await subscription.aclose()
 
 
 async def test_slow_listener_drops_the_oldest_events_from_a_bounded_buffer(
     valkey_url: str, queue: str
 ) -> None:
     async with await emq.connect(valkey_url) as conn:
-        ear = await conn.listen(Keyspace(queue).events)
+        subscription = await conn.listen(Keyspace(queue).events)
         events = conn.queue(queue).events
         many = [Event("completed", id) for id in ids(10_500)]
         await events.publish_many(many)
-        await until(lambda: len(ear._messages) == 10_000)
+        await until(lambda: len(subscription._messages) == 10_000)
 
-        first = unpacked(await ear.next() or b"")
-        await ear.aclose()
+        first = unpacked(await subscription.next() or b"")
+        await subscription.aclose()
 
     assert first is not None
     assert first.job > many[0].job

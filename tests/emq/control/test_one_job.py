@@ -9,7 +9,7 @@ from emq.errors import Locked, MalformedArgument
 from emq.queue.admin import Admin
 from emq.queue.views import State
 from tests.emq.core.makers import Maker
-from tests.emq.lanes.books import A, fill, keys_of, wrong
+from tests.emq.lanes.books import A, fill, find_inconsistencies, keys_of
 
 
 async def test_update_data_and_update_progress_change_the_row(admin: Admin, make: Maker) -> None:
@@ -69,7 +69,7 @@ async def test_remove_deletes_a_job_in_any_state_and_keeps_the_queue_consistent(
 
     assert await admin.state(id) is State.ABSENT
     assert await make.conn.command("EXISTS", make.keys.logs(id)) == 0
-    assert await wrong(make.conn, lanes.name) == []
+    assert await find_inconsistencies(make.conn, lanes.name) == []
     if place == "lane active":
         assert (await lanes.claim() or make).id == other  # type: ignore[union-attr]
     with pytest.raises(emq.Gone):

@@ -71,7 +71,7 @@ async def test_a_server_that_was_killed_is_started_again(port, short_folder):
 def test_port_in_use_is_a_one_line_error(short_folder):
     with socket.create_server(("127.0.0.1", 0)) as taken:
         process = start(taken.getsockname()[1], short_folder)
-        _, said = process.communicate(timeout=30)
+        _, stderr = process.communicate(timeout=30)
     assert process.returncode == 1
-    assert "choose another port" in said
-    assert said.count("\n") == 1
+    assert "choose another port" in stderr
+    assert stderr.count("\n") == 1

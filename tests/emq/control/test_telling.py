@@ -7,21 +7,21 @@ from typing import Any
 from emq.queue.events import MOST_WAITING, Event, EventPublisher
 
 
-class Unheard:
+class RecordingEvents:
     """A fake `Events` that records what is published."""
 
     def __init__(self) -> None:
-        self.told: list[Event] = []
+        self.published: list[Event] = []
 
     async def heard(self) -> bool:
         return True
 
     async def publish_many(self, events: list[Event]) -> None:
-        self.told += events
+        self.published += events
 
 
 async def test_full_buffer_drops_the_oldest_events() -> None:
-    events: Any = Unheard()
+    events: Any = RecordingEvents()
     publisher = EventPublisher(events, on=True)
     jobs = [str(number) for number in range(MOST_WAITING + 400)]
     for at in range(0, len(jobs), 200):
@@ -30,9 +30,9 @@ async def test_full_buffer_drops_the_oldest_events() -> None:
 
     await publisher.flush()
 
-    told = [event.job for event in events.told]
-    assert MOST_WAITING - 200 <= len(told) <= MOST_WAITING
-    assert told == [*jobs, "last"][-len(told) :]
-    assert events.told[-1] == Event("failed", "last", {"error": "no"})
+    published = [event.job for event in events.published]
+    assert MOST_WAITING - 200 <= len(published) <= MOST_WAITING
+    assert published == [*jobs, "last"][-len(published) :]
+    assert events.published[-1] == Event("failed", "last", {"error": "no"})
     await publisher.flush()
-    assert len(events.told) == len(told)
+    assert len(events.published) == len(published)

@@ -42,7 +42,7 @@ def wait_for(condition: Callable[[], bool], within_s: float = 90.0) -> None:
     """Poll until the condition holds. Cluster and sentinel changes offer no signal to wait for."""
     deadline = time.monotonic() + within_s
     while not condition():
-        assert time.monotonic() < deadline, "the constellation did not form"
+        assert time.monotonic() < deadline, "timed out waiting for the servers"
         time.sleep(0.02)
 
 
@@ -99,7 +99,7 @@ class TestCluster:
         wait_for(lambda: all(self._settled(node) for node in self.nodes))
 
     def stop(self) -> None:
-        put_away(*self.nodes)
+        kill_servers(*self.nodes)
 
     def owner(self, slot: int) -> ClusterNode:
         return self.primaries[min(slot // 5461, 2) if slot < 10923 else 2]
@@ -111,8 +111,8 @@ class TestCluster:
 
     def catch_up(self, replica: ClusterNode, primary: ClusterNode) -> None:
         """Wait until ``replica`` has received all of ``primary``'s writes so far."""
-        wanted = _figure(primary, "master_repl_offset")
-        wait_for(lambda: _figure(replica, "slave_repl_offset") >= wanted)
+        wanted = _replication_info(primary, "master_repl_offset")
+        wait_for(lambda: _replication_info(replica, "slave_repl_offset") >= wanted)
 
     def promote(self, replica: ClusterNode) -> None:
         """Force ``replica`` to take over, and wait until the other primaries know."""
@@ -128,7 +128,7 @@ class TestCluster:
         )
 
 
-def _figure(node: ClusterNode, name: str) -> int:
+def _replication_info(node: ClusterNode, name: str) -> int:
     found = re.search(rf"^{name}:(\d+)", node.text("INFO", "replication"), re.MULTILINE)
     return int(found[1]) if found else 0
 
@@ -152,7 +152,7 @@ def _primaries_of(node: ClusterNode) -> str:
     return "\n".join(line for line in node.text("CLUSTER", "NODES").splitlines() if "master" in line)
 
 
-def put_away(*servers: ServerProcess) -> None:
+def kill_servers(*servers: ServerProcess) -> None:
     """Kill the servers. A replica that is rewriting its append-only file refuses a graceful shutdown."""
     for server in servers:
         if server.process is not None:
@@ -191,13 +191,13 @@ class Watched:
         binary = binary_of(Kind.REDIS7)
         assert binary is not None
         self._sentinel = start_guarded([binary, str(settings), "--sentinel"], self.folder)
-        wait_for(lambda: self._says("SENTINEL", "REPLICAS", "main").count(b"127.0.0.1") > 0)
+        wait_for(lambda: self._sentinel_command("SENTINEL", "REPLICAS", "main").count(b"127.0.0.1") > 0)
 
     def fail_over(self) -> None:
         """Promote the replica and wait until the sentinel reports it as the master."""
-        wait_for(lambda: self._says("SENTINEL", "FAILOVER", "main").startswith(b"+OK"))
+        wait_for(lambda: self._sentinel_command("SENTINEL", "FAILOVER", "main").startswith(b"+OK"))
         named = str(self.ports[self.replica]).encode()
-        wait_for(lambda: named in self._says("SENTINEL", "MASTER", "main"))
+        wait_for(lambda: named in self._sentinel_command("SENTINEL", "MASTER", "main"))
         # The sentinel would do this too, but ten seconds later.
         self.master.command("REPLICAOF", "127.0.0.1", self.ports[self.replica])
         wait_for(self._demoted)
@@ -206,7 +206,7 @@ class Watched:
         if self._sentinel is not None:
             self._sentinel.terminate()
             self._sentinel.wait(60)
-        put_away(self.master, self.replica)
+        kill_servers(self.master, self.replica)
 
     def _demoted(self) -> bool:
         try:
@@ -214,7 +214,7 @@ class Watched:
         except OSError:  # a server that becomes a replica disconnects its clients
             return False
 
-    def _says(self, *words: str) -> bytes:
+    def _sentinel_command(self, *words: str) -> bytes:
         try:
             with socket.create_connection(("127.0.0.1", self.sentinel_port), timeout=5) as wire:
                 parts = [f"*{len(words)}\r\n", *(f"${len(word)}\r\n{word}\r\n" for word in words)]

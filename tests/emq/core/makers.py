@@ -124,7 +124,7 @@ class Maker:
         """Return the number of wake tokens for emq's idle workers."""
         return int(await self.conn.command("LLEN", self.keys.own_wake))
 
-    async def unwake(self) -> None:
+    async def clear_wake_tokens(self) -> None:
         await self.conn.command("DEL", self.keys.own_wake, self.keys.wake)
 
     async def in_flight(self, group: str) -> int | None:
@@ -140,7 +140,7 @@ class Maker:
         return int(seconds) * 1000 + int(micros) // 1000
 
 
-async def live_through(url: str, queue: str) -> None:
+async def exercise_job_methods(url: str, queue: str) -> None:
     """Call every basic job method once, on a new connector."""
     async with await emq.connect(url) as conn:
         jobs, admin = emq.Jobs(conn, queue), conn.queue(queue).admin
@@ -168,7 +168,7 @@ async def live_through(url: str, queue: str) -> None:
         assert await conn.block_pop(Keyspace(queue).own_wake, 0.01) in (b"1", None)
 
 
-async def steer_through(url: str, queue: str) -> None:
+async def exercise_admin_methods(url: str, queue: str) -> None:
     """Call every lane, dead-letter and admin method once, on a new connector, then obliterate the queue."""
     a, b = emq.group("PLR", 1), emq.group("PLR", -1)
     async with await emq.connect(url) as conn:
@@ -179,7 +179,7 @@ async def steer_through(url: str, queue: str) -> None:
         )
         one, two, three, four, later = ids(5)
         ready = asyncio.Event()
-        heard = asyncio.create_task(_first_event(conn, queue, ready))
+        first_event = asyncio.create_task(_first_event(conn, queue, ready))
         burst = [(a, one, b""), (a, two, b""), (b, three, b""), ("nobody", four, b"")]
         assert said(await lanes.enqueue_many(burst)) == ["enqueued"] * 3 + ["refused:kind"]
         assert await emq.Jobs(conn, queue).enqueue(four, b"") is emq.ENQUEUED
@@ -208,7 +208,7 @@ async def steer_through(url: str, queue: str) -> None:
         async with asyncio.timeout(20):
             await ready.wait()
             await admin.update_progress(two, "half")
-            assert await heard == Event("progress", two, {"progress": "half"})
+            assert await first_event == Event("progress", two, {"progress": "half"})
         assert await admin.add_log(two, "a line") == 1
         await admin.remove(two)
         assert await lanes.drain(b) == 2

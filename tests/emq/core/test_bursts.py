@@ -25,7 +25,7 @@ GROUP = emq.group("PLR", 5_000_000_101)
 LATE = "JOBAzL8n0Y58m7"  # valid, with the largest possible timestamp
 
 jobs = st.integers(0, 2**63 - 1).map(lambda number: encode("JOB", number))
-spoiled = st.one_of(
+corrupt_ids = st.one_of(
     st.text(max_size=30),
     st.tuples(jobs, st.integers(0, 13), st.text(max_size=2)).map(
         lambda t: t[0][: t[1]] + t[2] + t[0][t[1] + 1 :]
@@ -36,7 +36,7 @@ spoiled = st.one_of(
 )
 
 
-@given(st.lists(jobs | spoiled, max_size=8))
+@given(st.lists(jobs | corrupt_ids, max_size=8))
 def test_surely_valid_implies_that_each_id_is_valid(ids: list[object]) -> None:
     if surely_valid(ids, "JOB"):  # type: ignore[arg-type]
         assert all(is_valid(id, "JOB") for id in ids)
@@ -61,17 +61,17 @@ def test_surely_valid_rejects_ids_that_are_valid_only_when_joined(halves: tuple[
 
 @pytest.mark.parametrize("count", [0, 1, 124, 125, 126, 5_000])
 def test_in_parts_keeps_frame_order_and_starts_with_a_small_part(count: int) -> None:
-    frames = OnDemand(count, lambda place: b"%d," % place)
+    frames = OnDemand(count, lambda index: b"%d," % index)
 
     parts = list(in_parts(frames))
 
-    assert b"".join(parts) == b"".join(b"%d," % place for place in range(count))
+    assert b"".join(parts) == b"".join(b"%d," % index for index in range(count))
     assert not parts or parts[0].count(b",") <= 125
     assert len(frames) == count
 
 
 def test_on_demand_supports_indexing_slicing_and_bounds() -> None:
-    made = OnDemand(3, lambda place: place)
+    made = OnDemand(3, lambda index: index)
 
     assert (list(made), made[-1], made[1:]) == ([0, 1, 2], 2, [1, 2])
     with pytest.raises(IndexError):
@@ -97,7 +97,7 @@ async def test_later_parts_are_packed_after_earlier_ones_are_written(valkey_url:
     assert [later - left[0] for later in left] == [0, 6_000, 12_000]
 
 
-class Watched:
+class RecordingTransport:
     """A transport that records the number of unanswered commands at each write."""
 
     def __init__(self, wire: Wire) -> None:
@@ -117,14 +117,14 @@ async def test_exchange_respects_the_limit_on_unanswered_commands(valkey_url: st
     async with await emq.connect(valkey_url) as conn:
         server = await conn._topology.server(0)
         wire = await server.take()
-        wire._transport = watched = Watched(wire)
-        frames = OnDemand(20, lambda place: pack(("ECHO", place)), unanswered)
+        wire._transport = watched = RecordingTransport(wire)
+        frames = OnDemand(20, lambda index: pack(("ECHO", index)), unanswered)
 
         replies = await wire.exchange(in_parts(frames), 20, 5.0, unanswered)
         wire._transport = watched.under
         await server.give_back(wire)
 
-    assert replies == [b"%d" % place for place in range(20)]
+    assert replies == [b"%d" % index for index in range(20)]
     assert len(watched.ahead) == 20
     assert max(watched.ahead) == min(unanswered, 20)
 
@@ -137,14 +137,16 @@ async def test_batch_methods_limit_their_unanswered_script_calls(
         burst = [(id, b"x") for id in emq.mint_many("JOB", 3_000)]
         for name in ("enqueue", "lane_enqueue", "extend_locks", "complete", "claim"):
             await conn.command("SCRIPT", "LOAD", script(name).text)
-        asked: list[tuple[int, int | None]] = []
+        exchanges: list[tuple[int, int | None]] = []
         exchange = Wire.exchange
 
-        async def noted(wire: Wire, parts: Iterable[bytes], expected: int, *more: Any) -> list[Any]:
-            asked.append((expected, more[1]))
+        async def recording_exchange(
+            wire: Wire, parts: Iterable[bytes], expected: int, *more: Any
+        ) -> list[Any]:
+            exchanges.append((expected, more[1]))
             return await exchange(wire, parts, expected, *more)
 
-        monkeypatch.setattr(Wire, "exchange", noted)
+        monkeypatch.setattr(Wire, "exchange", recording_exchange)
 
         await jobs.enqueue_many(burst)
         held = [(claim.id, claim.token) for claim in await jobs.claim_batch(3_000)]
@@ -153,8 +155,8 @@ async def test_batch_methods_limit_their_unanswered_script_calls(
         await lanes.enqueue_many([(GROUP, id, body) for id, body in burst])
 
     # At most two calls are unanswered at a time, or one if the calls are slow.
-    assert [limit for expected, limit in asked if expected > 2] == [2, 1, 2, 2]
-    assert [expected for expected, limit in asked if limit == 1] == [-(-3_000 // EXTEND_SLICE)]
+    assert [limit for expected, limit in exchanges if expected > 2] == [2, 1, 2, 2]
+    assert [expected for expected, limit in exchanges if limit == 1] == [-(-3_000 // EXTEND_SLICE)]
 
 
 async def test_burst_with_one_large_and_many_small_payloads_arrives_intact(

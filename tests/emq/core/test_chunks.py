@@ -44,7 +44,7 @@ async def complete(conn: emq.Connector, queue: str, chunk: int, burst: Burst) ->
 SENDS: list[Send] = [enqueue, lane_enqueue, complete]
 
 
-def told(outcomes: Sequence[Any]) -> list[tuple[str, str]]:
+def describe(outcomes: Sequence[Any]) -> list[tuple[str, str]]:
     """Return each outcome with its message, without the script name that servers append to errors."""
     words = [getattr(outcome, "message", "") for outcome in outcomes]
     return [
@@ -62,7 +62,7 @@ READS = {
 }
 
 
-async def whole(conn: emq.Connector, queue: str) -> dict[bytes, Any]:
+async def dump_queue(conn: emq.Connector, queue: str) -> dict[bytes, Any]:
     """Return the contents of a queue, indexed by key suffix."""
     base = Keyspace(queue).base
     named = await conn.on_each_primary("KEYS", base + "*")
@@ -85,28 +85,28 @@ async def arrange(conn: emq.Connector, queue: str, seed: int) -> Burst:
 
     The same seed produces the same contents under any queue name.
     """
-    dice, keys = random.Random(seed), Keyspace(queue)
+    rng, keys = random.Random(seed), Keyspace(queue)
     known = [encode("JOB", (seed << 30) + at) for at in range(24)]
     commands: list[tuple[Any, ...]] = []
     for at, id in enumerate(known[:14]):
-        row = {"state": "active", "attempts": dice.choice("0112"), "payload": f"old {at}"}
-        if dice.random() < 0.4:
-            row["group"] = dice.choice(GROUPS)
-        row |= dice.choice([{}, {}, {}, {"parent": id}, {"spent": "1"}])
+        row = {"state": "active", "attempts": rng.choice("0112"), "payload": f"old {at}"}
+        if rng.random() < 0.4:
+            row["group"] = rng.choice(GROUPS)
+        row |= rng.choice([{}, {}, {}, {"parent": id}, {"spent": "1"}])
         commands.append(("HSET", keys.job(id), *(word for pair in row.items() for word in pair)))
-        place = dice.choice([keys.active] * 4 + [keys.pending, keys.dead, keys.lane(GROUPS[0])])
+        place = rng.choice([keys.active] * 4 + [keys.pending, keys.dead, keys.lane(GROUPS[0])])
         commands.append(("ZADD", place, FAR if place == keys.active else 0, id))
-    commands += [("HSET", keys.gactive, group, dice.randint(1, 4)) for group in GROUPS]
+    commands += [("HSET", keys.gactive, group, rng.randint(1, 4)) for group in GROUPS]
     commands += [("HSET", keys.glimit, GROUPS[0], 2), ("RPUSH", keys.ring, GROUPS[1])]
     commands += [("SET", keys.job(id), "no row") for id in known[14:16]]
     lists = (keys.wake, keys.own_wake, keys.ring, keys.logs(known[0]))
     for key in (keys.pending, keys.active, keys.lane(GROUPS[1]), *lists):
-        if dice.random() < 0.12:
+        if rng.random() < 0.12:
             commands += [("DEL", key), ("SET", key, "something else")]
-    if dice.random() < 0.2:
+    if rng.random() < 0.2:
         commands.append(("SADD", keys.paused, GROUPS[2]))
     await conn.pipeline(commands)
-    burst = [(id, b"x" * dice.randint(0, 5)) for id in dice.choices(known, k=30)]
+    burst = [(id, b"x" * rng.randint(0, 5)) for id in rng.choices(known, k=30)]
     return [*burst, ("USR0KHTOWnGLuA", b"1"), ("no id", b""), *burst[:2]]
 
 
@@ -122,8 +122,8 @@ async def test_chunked_calls_match_single_item_calls(
     reference = await send(conn, alone, 1, burst)
     verdicts = await send(conn, together, random.Random(seed).choice([2, 7, 200]), burst)
 
-    assert told(verdicts) == told(reference)
-    assert await whole(conn, together) == await whole(conn, alone)
+    assert describe(verdicts) == describe(reference)
+    assert await dump_queue(conn, together) == await dump_queue(conn, alone)
 
 
 async def test_out_of_memory_server_refuses_only_the_new_items_of_a_chunk(
@@ -147,7 +147,7 @@ async def test_out_of_memory_server_refuses_only_the_new_items_of_a_chunk(
         ]
 
         assert said(verdicts) == ["duplicate", "refused:OOM"] * 8
-        assert told(verdicts) == told(reference)
+        assert describe(verdicts) == describe(reference)
         assert said(settled[1]) == ["completed", "gone"] * 4 + ["stale", "gone"] * 4
         assert settled[0] == settled[1]
 
@@ -160,17 +160,17 @@ async def test_acl_errors_in_a_chunk_match_those_of_single_item_calls(
     own_real_server.command("ACL", "SETUSER", "w", "reset", "on", ">p", "~*", "&*", "+@all", without)
     async with (
         await emq.connect(own_real_server.url) as conn,
-        await emq.connect(own_real_server.url + "&username=w&password=p") as poor,
+        await emq.connect(own_real_server.url + "&username=w&password=p") as restricted,
     ):
         alone, together = queue + ".alone", queue + ".together"
         burst = await arrange(conn, alone, 0)
         await arrange(conn, together, 0)
 
-        reference = await send(poor, alone, 1, burst)
-        verdicts = await send(poor, together, 200, burst)
+        reference = await send(restricted, alone, 1, burst)
+        verdicts = await send(restricted, together, 200, burst)
 
-        assert told(verdicts) == told(reference)
-        assert await whole(conn, together) == await whole(conn, alone)
+        assert describe(verdicts) == describe(reference)
+        assert await dump_queue(conn, together) == await dump_queue(conn, alone)
 
 
 async def test_acl_error_on_one_job_log_does_not_affect_the_rest_of_the_chunk(
@@ -191,13 +191,13 @@ async def test_acl_error_on_one_job_log_does_not_affect_the_rest_of_the_chunk(
             )
 
             url = own_real_server.url + "&username=w&password=p"
-            async with await emq.connect(url) as poor:
+            async with await emq.connect(url) as restricted:
                 burst = [(id, 1) for id in (*held, held[0])]
-                settled.append(await emq.Jobs(poor, jobs.name, chunk=chunk).complete_many(burst))
+                settled.append(await emq.Jobs(restricted, jobs.name, chunk=chunk).complete_many(burst))
             assert await jobs.counts() == Counts(pending=0, active=1, scheduled=0, dead=0, completed=4)
 
         assert said(settled[1]) == ["completed"] * 2 + ["refused:NOPERM"] + ["completed"] * 2 + ["gone"]
-        assert told(settled[1]) == told(settled[0])
+        assert describe(settled[1]) == describe(settled[0])
 
 
 async def test_read_only_replica_refuses_each_item_of_a_chunk_as_transient(
@@ -229,7 +229,7 @@ async def test_disconnect_between_chunks_keeps_the_verdicts_already_read(server_
         assert known.count("refused:kind") == 1
         assert await emq.Jobs(conn, queue).pending_size() == landed_before + 10
 
-        # and the same burst again lands the others
+        # Resending the burst enqueues the rest.
         again = said(await enqueue(conn, queue, 5, burst))
         assert (again.count("duplicate"), again.count("enqueued")) == (10, 10)
 
@@ -279,6 +279,8 @@ async def test_a_batch_of_unknown_ids_has_the_effect_of_single_enqueues(
         elif case == "jobs are pending":
             await enqueue(conn, keys.queue, 1, [(earlier, b"")])
             await conn.command("DEL", keys.own_wake)
-        results.append((told(await enqueue(conn, keys.queue, chunk, burst)), await whole(conn, keys.queue)))
+        results.append(
+            (describe(await enqueue(conn, keys.queue, chunk, burst)), await dump_queue(conn, keys.queue))
+        )
 
     assert results[0] == results[1]

@@ -13,7 +13,7 @@ from emq.errors import Unreachable, VersionMismatch
 from emq.keys import Keyspace
 from emq.keys import slot as slot_of
 from tests.emq.core.constellations import ClusterNode, TestCluster, clustered, wait_for
-from tests.emq.core.makers import Maker, ids, live_through, steer_through
+from tests.emq.core.makers import Maker, exercise_admin_methods, exercise_job_methods, ids
 from tests.servers import Kind
 
 
@@ -25,7 +25,7 @@ def cluster(starts_processes: None, request: pytest.FixtureRequest) -> Iterator[
 
 
 @pytest.fixture(params=[Kind.REDIS7, Kind.VALKEY], ids=str)
-def mortal(starts_processes: None, request: pytest.FixtureRequest) -> Iterator[TestCluster]:
+def disposable_cluster(starts_processes: None, request: pytest.FixtureRequest) -> Iterator[TestCluster]:
     """A cluster for one test only, which may fail over or kill its nodes."""
     with clustered(Kind(request.param)) as cluster:
         yield cluster
@@ -46,8 +46,8 @@ async def test_job_methods_work_on_every_node_and_the_version_key_is_stored_once
     cluster: TestCluster,
 ) -> None:
     for queue in queues_by_node(cluster, "life"):
-        await live_through(cluster.url, queue)
-        await live_through(f"{cluster.url}?protocol=2", queue + ".2")
+        await exercise_job_methods(cluster.url, queue)
+        await exercise_job_methods(f"{cluster.url}?protocol=2", queue + ".2")
 
     holders = [node for node in cluster.primaries if "echomq" in node.text("GET", "{emq}:version")]
     assert len(holders) == 1
@@ -55,8 +55,8 @@ async def test_job_methods_work_on_every_node_and_the_version_key_is_stored_once
 
 async def test_lanes_and_the_control_plane_work_on_every_node(cluster: TestCluster) -> None:
     for queue in queues_by_node(cluster, "lanes"):
-        await steer_through(cluster.url, queue)
-        await steer_through(f"{cluster.url}?protocol=2", queue + ".2")
+        await exercise_admin_methods(cluster.url, queue)
+        await exercise_admin_methods(f"{cluster.url}?protocol=2", queue + ".2")
 
 
 async def test_the_queues_of_all_nodes_are_listed(cluster: TestCluster) -> None:
@@ -169,8 +169,8 @@ async def test_unreachable_cluster_raises_a_clear_error(valkey_url: str, own_rea
         await emq.connect("redis+cluster://127.0.0.1:1,127.0.0.1:2")
 
 
-async def test_connector_follows_a_failover(mortal: TestCluster) -> None:
-    cluster = mortal
+async def test_connector_follows_a_failover(disposable_cluster: TestCluster) -> None:
+    cluster = disposable_cluster
     queue = queues_by_node(cluster, "failover")[1]
     primary, spare = cluster.primaries[1], cluster.spare
     cluster.follow(spare, primary)

@@ -16,7 +16,7 @@ from emq.connection.wire import Wire
 from emq.errors import Closed, ServerRefused, Unreachable
 from emq.keys import Keyspace
 from emq.scripts import script
-from tests.emq.core.makers import live_through, pairs
+from tests.emq.core.makers import exercise_job_methods, pairs
 
 
 async def test_block_pop_outlasts_the_socket_timeout(server_url: str, queue: str) -> None:
@@ -122,7 +122,7 @@ def _uvloop_run(work: Coroutine[Any, Any, None]) -> None:
 def test_job_methods_work_on_asyncio_and_uvloop_with_both_protocols(
     server_url: str, queue: str, run: Callable[[Coroutine[Any, Any, None]], None], protocol: int
 ) -> None:
-    run(live_through(f"{server_url}&protocol={protocol}", queue))
+    run(exercise_job_methods(f"{server_url}&protocol={protocol}", queue))
 
 
 def test_connectors_in_separate_threads_are_independent(valkey_url: str, queue: str) -> None:

@@ -10,7 +10,7 @@ import pytest
 
 import emq
 
-OF_OPERATORS = ["embedded.server", "queue.admin", "queue.dead_letters", "queue.metrics", "queue.views"]
+LAZY_MODULES = ["embedded.server", "queue.admin", "queue.dead_letters", "queue.metrics", "queue.views"]
 
 
 def run(program: str) -> str:
@@ -27,7 +27,7 @@ def test_every_public_name_is_importable_and_listed_by_dir(name: str) -> None:
 
 @pytest.mark.usefixtures("starts_processes")
 def test_server_and_admin_modules_are_imported_lazily() -> None:
-    program = f"import sys, emq; print([name for name in {OF_OPERATORS} if 'emq.' + name in sys.modules])"
+    program = f"import sys, emq; print([name for name in {LAZY_MODULES} if 'emq.' + name in sys.modules])"
 
     assert run(program) == "[]"
     assert run("from emq import *; print(metrics.__name__)") == "emq.metrics"
@@ -39,8 +39,8 @@ def test_importing_emq_does_not_import_redis() -> None:
 
 
 # Modules missing on Windows, and attributes missing on Windows or macOS.
-NO_MODULES = "fcntl grp pty pwd readline resource syslog termios tty"
-NO_NAMES = """
+MISSING_MODULES = "fcntl grp pty pwd readline resource syslog termios tty"
+MISSING_NAMES = """
 asyncio.open_unix_connection asyncio.start_unix_server asyncio.ThreadedChildWatcher
 os.fork os.getpgid os.geteuid os.getuid os.killpg os.register_at_fork os.sched_getaffinity os.setsid os.WNOHANG
 select.epoll select.poll select.POLLERR select.POLLHUP select.POLLRDHUP
@@ -49,17 +49,17 @@ signal.SIGUSR1 signal.SIGUSR2 signal.SIGWINCH
 socket.AF_UNIX
 time.clock_gettime time.CLOCK_BOOTTIME time.CLOCK_MONOTONIC
 """
-ELSEWHERE = f"""
+NON_LINUX_PROGRAM = f"""
 import asyncio, importlib, os, pkgutil, select, signal, socket, sys, time
-import redis.asyncio, rich.live, rich.table, typer  # they know what they do on other systems
-for name in {NO_MODULES!r}.split():
+import redis.asyncio, rich.live, rich.table, typer  # these have their own platform checks
+for name in {MISSING_MODULES!r}.split():
     sys.modules[name] = None
-for module, name in (name.split(".") for name in {NO_NAMES!r}.split()):
+for module, name in (name.split(".") for name in {MISSING_NAMES!r}.split()):
     vars(sys.modules[module]).pop(name, None)  # newer Pythons have removed some
 import emq
 from emq.connection.urls import parse_url
 from emq.embedded.server import EmbeddedServer
-# A program of its own, which is started where there are unix sockets.
+# fakeredis_server is a separate program, started only on systems with Unix sockets.
 names = {{found.name for found in pkgutil.walk_packages(emq.__path__, "emq.")}} - {{"emq.embedded.fakeredis_server"}}
 for name in names:
     importlib.import_module(name)
@@ -74,7 +74,7 @@ for ask in (lambda: EmbeddedServer.start("nowhere").send(None), lambda: parse_ur
 
 @pytest.mark.usefixtures("starts_processes")
 def test_every_module_imports_without_linux_only_apis() -> None:
-    count, embedded, unix = run(ELSEWHERE).splitlines()
+    count, embedded, unix = run(NON_LINUX_PROGRAM).splitlines()
 
     assert int(count) > 40
     assert embedded.startswith("an embedded queue server needs Linux or macOS: ")

@@ -220,12 +220,12 @@ def test_a_forked_child_never_repeats_its_parents_ids(node: str) -> None:
 
 
 @pytest.mark.usefixtures("starts_processes")
-@pytest.mark.parametrize(("text", "said"), [("17", "17"), ("1024", "EMQ_NODE"), ("x", "EMQ_NODE")])
-def test_emq_node_sets_the_node_id_or_raises_an_error_naming_it(text: str, said: str) -> None:
+@pytest.mark.parametrize(("text", "expected"), [("17", "17"), ("1024", "EMQ_NODE"), ("x", "EMQ_NODE")])
+def test_emq_node_sets_the_node_id_or_raises_an_error_naming_it(text: str, expected: str) -> None:
     program = "import emq\ntry: print(emq.parse(emq.mint('JOB')).node)\nexcept emq.EmqError as e: print(e)"
 
     ran = subprocess.run(
         [sys.executable, "-c", program], env={**os.environ, "EMQ_NODE": text}, capture_output=True, text=True
     )
 
-    assert ran.stdout.startswith(said), ran.stderr
+    assert ran.stdout.startswith(expected), ran.stderr

@@ -74,16 +74,16 @@ async def test_job_errors_name_the_job(conn: emq.Connector, queue: str) -> None:
     jobs, id = conn.queue(queue), emq.mint("JOB")
     await jobs.enqueue(id, b"")
 
-    for kind, wrong in (
+    for kind, failing_call in (
         (emq.ServerRefused, jobs.enqueue("JOB-what", b"")),
         (emq.Stale, jobs.complete(id, 7)),
         (emq.Gone, jobs.complete(emq.mint("JOB"), 1)),
         (WrongState, jobs.dead_letters.requeue(id)),
         (emq.Gone, jobs.admin.remove(emq.mint("JOB"))),
     ):
-        with pytest.raises(kind, match=r"JOB[\w-]+.* ") as told:
-            await wrong
-        assert "stale: stale" not in str(told.value).lower()
+        with pytest.raises(kind, match=r"JOB[\w-]+.* ") as raised:
+            await failing_call
+        assert "stale: stale" not in str(raised.value).lower()
 
 
 def test_uncertain_message_counts_items_not_script_calls() -> None:

@@ -23,7 +23,7 @@ async def proxy(server_url: str) -> AsyncIterator[FaultProxy]:
 
 
 @pytest.fixture
-async def through(proxy: FaultProxy) -> AsyncIterator[emq.Connector]:
+async def proxied_conn(proxy: FaultProxy) -> AsyncIterator[emq.Connector]:
     """A connector through the proxy, with one warm connection and loaded scripts."""
     async with await emq.connect(proxy.url) as conn:
         await emq.Jobs(conn, "warm").enqueue(emq.mint("JOB"), b"")
@@ -31,9 +31,9 @@ async def through(proxy: FaultProxy) -> AsyncIterator[emq.Connector]:
 
 
 async def test_disconnect_before_any_command_raises_uncertain_with_no_verdicts(
-    proxy: FaultProxy, through: emq.Connector, queue: str
+    proxy: FaultProxy, proxied_conn: emq.Connector, queue: str
 ) -> None:
-    jobs, burst = emq.Jobs(through, queue), pairs(20)
+    jobs, burst = emq.Jobs(proxied_conn, queue), pairs(20)
 
     proxy.cut_before_first_byte()
     with pytest.raises(emq.Uncertain, match="retry with the same ids") as uncertain:
@@ -45,10 +45,10 @@ async def test_disconnect_before_any_command_raises_uncertain_with_no_verdicts(
 
 
 async def test_disconnect_mid_burst_keeps_the_verdicts_read_and_a_resend_completes_it(
-    proxy: FaultProxy, through: emq.Connector, queue: str
+    proxy: FaultProxy, proxied_conn: emq.Connector, queue: str
 ) -> None:
     # One item is invalid, so it is never sent.
-    jobs, burst = emq.Jobs(through, queue, chunk=1), pairs(20)
+    jobs, burst = emq.Jobs(proxied_conn, queue, chunk=1), pairs(20)
     burst.insert(2, ("nonsense", b""))
 
     proxy.cut_after_commands(7, deliver=True)
@@ -62,7 +62,7 @@ async def test_disconnect_mid_burst_keeps_the_verdicts_read_and_a_resend_complet
     landed = await jobs.pending_size()
     assert len(known) - 1 <= landed == 7
 
-    # and the same burst again lands the others
+    # Resending the burst enqueues the rest.
     again = [str(verdict) for verdict in await jobs.enqueue_many(burst)]
     assert again.count("duplicate") == landed
     assert again.count("enqueued") == 20 - landed
@@ -70,9 +70,9 @@ async def test_disconnect_mid_burst_keeps_the_verdicts_read_and_a_resend_complet
 
 
 async def test_resend_after_lost_replies_returns_duplicates(
-    proxy: FaultProxy, through: emq.Connector, queue: str
+    proxy: FaultProxy, proxied_conn: emq.Connector, queue: str
 ) -> None:
-    jobs, burst = emq.Jobs(through, queue), pairs(20)
+    jobs, burst = emq.Jobs(proxied_conn, queue), pairs(20)
 
     proxy.swallow_replies()
     with pytest.raises(emq.Uncertain) as uncertain:
@@ -84,9 +84,9 @@ async def test_resend_after_lost_replies_returns_duplicates(
 
 
 async def test_disconnect_during_complete_many_keeps_the_outcomes_read(
-    proxy: FaultProxy, through: emq.Connector, queue: str
+    proxy: FaultProxy, proxied_conn: emq.Connector, queue: str
 ) -> None:
-    jobs = emq.Jobs(through, queue, chunk=1)
+    jobs = emq.Jobs(proxied_conn, queue, chunk=1)
     await jobs.enqueue_many(pairs(10))
     held = [(claim.id, claim.token) for claim in await jobs.claim_batch(10)]
     await jobs.complete_many(held[:1])
@@ -101,9 +101,9 @@ async def test_disconnect_during_complete_many_keeps_the_outcomes_read(
 
 
 async def test_claim_with_a_lost_reply_is_not_repeated_and_its_jobs_are_reaped(
-    proxy: FaultProxy, through: emq.Connector, queue: str
+    proxy: FaultProxy, proxied_conn: emq.Connector, queue: str
 ) -> None:
-    jobs = emq.Jobs(through, queue)
+    jobs = emq.Jobs(proxied_conn, queue)
     await jobs.enqueue_many(pairs(3))
     assert len(await jobs.claim_batch(1)) == 1
 
@@ -119,9 +119,9 @@ async def test_claim_with_a_lost_reply_is_not_repeated_and_its_jobs_are_reaped(
 
 
 async def test_unreachable_server_raises_not_sent(
-    proxy: FaultProxy, through: emq.Connector, queue: str
+    proxy: FaultProxy, proxied_conn: emq.Connector, queue: str
 ) -> None:
-    jobs, burst = emq.Jobs(through, queue), pairs(5)
+    jobs, burst = emq.Jobs(proxied_conn, queue), pairs(5)
     await proxy.stop()
 
     for _ in range(3):

@@ -13,7 +13,7 @@ import emq
 from emq.errors import Unreachable
 from emq.keys import Keyspace
 from tests.emq.core.constellations import Watched, wait_for
-from tests.emq.core.makers import ids, live_through
+from tests.emq.core.makers import exercise_job_methods, ids
 from tests.servers import Kind, binary_of
 
 pytestmark = pytest.mark.usefixtures("starts_processes")
@@ -34,7 +34,7 @@ def watched() -> Iterator[Watched]:
 
 
 async def test_the_master_is_found_and_found_again_after_a_failover(watched: Watched, queue: str) -> None:
-    await live_through(watched.url, queue)
+    await exercise_job_methods(watched.url, queue)
     async with await emq.connect(watched.url) as conn:
         jobs = emq.Jobs(conn, queue + ".2")
         old, new = ids(2)

@@ -14,7 +14,7 @@ import uvloop
 import emq
 from emq.errors import Unreachable
 from tests.emq.core.constellations import free_ports, make_certificate
-from tests.emq.core.makers import live_through
+from tests.emq.core.makers import exercise_job_methods
 from tests.servers import Kind, ServerProcess
 
 
@@ -42,7 +42,7 @@ def test_job_methods_work_over_tls(tls: tuple[str, Path], queue: str, loop: str,
     url, certificate = tls
     run = asyncio.run if loop == "asyncio" else uvloop.run
 
-    run(live_through(f"{url}?ssl_ca_certs={certificate}&protocol={protocol}", queue))
+    run(exercise_job_methods(f"{url}?ssl_ca_certs={certificate}&protocol={protocol}", queue))
 
 
 async def test_large_burst_arrives_intact_over_tls(tls: tuple[str, Path], queue: str) -> None:

@@ -19,7 +19,7 @@ from tests.emq.core.migrations import Migration, migration_of, working
 from tests.emq.flows import job
 from tests.servers import Kind
 
-PATIENCE_S = 30
+TIMEOUT_S = 30
 
 
 @pytest.fixture(scope="module")
@@ -32,7 +32,7 @@ def cluster(starts_processes: None) -> Iterator[TestCluster]:
 async def conn(cluster: TestCluster) -> AsyncIterator[emq.Connector]:
     """A connector whose timeouts are longer than any test waits."""
     timeouts = ("migration_timeout", "socket_timeout", "socket_connect_timeout")
-    options = "&".join(f"{name}={2 * PATIENCE_S}" for name in timeouts)
+    options = "&".join(f"{name}={2 * TIMEOUT_S}" for name in timeouts)
     async with emq.connect(f"{cluster.url}?{options}") as conn:
         yield conn
 
@@ -69,13 +69,13 @@ async def test_an_unavailable_parent_stalls_neither_jobs_nor_other_parents_nor_s
     for node in (*cluster.primaries, cluster.spare):
         node.command("CONFIG", "SET", "cluster-node-timeout", "600000")  # no failover
 
-    async with asyncio.timeout(PATIENCE_S):
+    async with asyncio.timeout(TIMEOUT_S):
         try:
             if fault == "frozen":
                 os.kill(pid, signal.SIGSTOP)
             else:
                 migration.begin()
-            async with working(children, succeed, grace_ms=2_000 * PATIENCE_S), working(healthy, succeed):
+            async with working(children, succeed, grace_ms=2_000 * TIMEOUT_S), working(healthy, succeed):
                 assert await healthy.result(free[0]) == b"done"
                 await children.enqueue_in(*scheduled, 10)
                 assert await children.result(scheduled[0]) == b"done"
@@ -93,7 +93,7 @@ async def test_the_console_lists_a_migrating_queue_once(stuck: emq.Queue, migrat
     await site.known.look_at_all()
     migration.begin()
 
-    async with asyncio.timeout(PATIENCE_S):
+    async with asyncio.timeout(TIMEOUT_S):
         await site.known.look_at_all()
         index, page = await get(site, "queue"), await get(site, f"queue/{stuck.name}")
 
@@ -110,7 +110,7 @@ async def test_inspection_commands_do_not_wait_for_a_migration(
     await stuck.enqueue(id, payload)
     migration.begin()
 
-    async with asyncio.timeout(PATIENCE_S):
+    async with asyncio.timeout(TIMEOUT_S):
         for *words, code in (("queues", 0), ("browse", stuck.name, 1), ("job", stuck.name, id, 1)):
             done = await asyncio.to_thread(run_here, (*words, "--url", stuck.conn.url), "", code)
             assert f"slot {migration.slot} is migrating" in done.stdout + done.stderr

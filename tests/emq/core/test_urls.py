@@ -55,7 +55,7 @@ SECRET = "hunter2"
 
 
 @pytest.mark.parametrize(
-    ("url", "cure"),
+    ("url", "fix"),
     [
         ("", "start with redis://"),
         ("localhost:6379", "start with redis://"),
@@ -87,19 +87,19 @@ SECRET = "hunter2"
         (f"redis://:{SECRET}@[::1", "not a URL"),
     ],
 )
-async def test_malformed_url_error_gives_a_fix_and_hides_the_password(url: str, cure: str) -> None:
+async def test_malformed_url_error_gives_a_fix_and_hides_the_password(url: str, fix: str) -> None:
     with pytest.raises(MalformedUrl) as refused:
         await emq.connect(url)
 
-    assert cure in str(refused.value)
+    assert fix in str(refused.value)
     assert SECRET not in str(refused.value)
     assert SECRET not in repr(refused.value.__cause__)
 
 
 async def test_unreachable_sentinel_error_contains_no_object_reprs() -> None:
-    with pytest.raises(Unreachable, match="knows a master") as away:
+    with pytest.raises(Unreachable, match="knows a master") as unreachable:
         await emq.connect("redis+sentinel://127.0.0.1:1/main")
-    assert "<" not in str(away.value)
+    assert "<" not in str(unreachable.value)
 
 
 @pytest.mark.parametrize("rest", ["://h:1/2", "s://h:1", "+cluster://a:1,b:2", "s+sentinel://a/main"])

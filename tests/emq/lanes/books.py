@@ -64,7 +64,7 @@ def pairs(reply: Any) -> dict[str, bytes]:
     return {key.decode(): value for key, value in items}
 
 
-class Books:
+class QueueSnapshot:
     """A snapshot of a queue: its rows, sets, lanes and counters."""
 
     def __init__(self) -> None:
@@ -77,7 +77,7 @@ class Books:
         self.hashes: dict[str, dict[str, bytes]] = {}
 
     @classmethod
-    async def read(cls, conn: emq.Connector, queue: str) -> Books:
+    async def read(cls, conn: emq.Connector, queue: str) -> QueueSnapshot:
         books, base = cls(), Keyspace(queue).base
         for key in await keys_of(conn, queue):
             if key in ("pending", "active", "schedule", "dead", "parents") or key.startswith("g:"):
@@ -93,16 +93,16 @@ class Books:
         books.resting = {group.decode() for group in await conn.command("ZRANGE", base + "resting", 0, -1)}
         return books
 
-    def wrong(self) -> list[str]:
+    def find_inconsistencies(self) -> list[str]:
         """Return a description of each inconsistency."""
-        return [*self._wrong_places(), *self._wrong_counts(), *self._wrong_rota()]
+        return [*self._check_membership(), *self._check_counts(), *self._check_ring()]
 
-    def _wrong_places(self) -> list[str]:
+    def _check_membership(self) -> list[str]:
         found = []
         placed = Counter(id for members in self.places.values() for id in members)
         found += [f"{id} is in {count} places" for id, count in placed.items() if count > 1]
         found += [f"{id} has no row" for id in placed if id not in self.rows]
-        found += [f"{id} is nowhere" for id in self.rows if id not in placed]
+        found += [f"{id} is in no set" for id in self.rows if id not in placed]
         for key, members in self.places.items():
             for id in members:
                 row = self.rows.get(id, {})
@@ -117,7 +117,7 @@ class Books:
                     found.append(f"{id} of {group} waits in {key}")
         return found
 
-    def _wrong_counts(self) -> list[str]:
+    def _check_counts(self) -> list[str]:
         counted = Counter(
             self.rows[id]["group"].decode()
             for id in self.places.get("active", [])
@@ -133,23 +133,23 @@ class Books:
     def servable(self) -> set[str]:
         """Return the groups whose lane has jobs, is not paused and is below its limit."""
         limits = {group: int(limit) for group, limit in self.hashes.get("glimit", {}).items()}
-        flying = {group: int(count) for group, count in self.hashes.get("gactive", {}).items()}
+        in_flight = {group: int(count) for group, count in self.hashes.get("gactive", {}).items()}
         waiting = self.waiting() - self.paused
-        return {group for group in waiting if flying.get(group, 0) < limits.get(group, 10**9)}
+        return {group for group in waiting if in_flight.get(group, 0) < limits.get(group, 10**9)}
 
-    def _wrong_rota(self) -> list[str]:
+    def _check_ring(self) -> list[str]:
         servable = self.servable()
-        found = [] if len(set(self.ring)) == len(self.ring) else [f"the rota has doubles: {self.ring}"]
+        found = [] if len(set(self.ring)) == len(self.ring) else [f"the ring has duplicates: {self.ring}"]
         scheduled, ordered = self.places.get("schedule", []), self.hashes.get("gordered", {})
         blocked = {group for group, id in ordered.items() if id.decode() in scheduled}
         # A rate-limited or blocked lane may stay in the ring until a claim drops it.
         if not servable - self.resting - blocked <= set(self.ring) <= servable:
-            found.append(f"in the rota are {set(self.ring)}, servable are {servable}")
+            found.append(f"the ring holds {set(self.ring)}, but the servable lanes are {servable}")
         if self.groups != self.waiting():
-            found.append(f"lanes are known of {self.groups}, and there are those of {self.waiting()}")
+            found.append(f"the group index holds {self.groups}, but the lanes are {self.waiting()}")
         return found
 
 
-async def wrong(conn: emq.Connector, queue: str) -> list[str]:
+async def find_inconsistencies(conn: emq.Connector, queue: str) -> list[str]:
     """Return a description of each inconsistency in a queue."""
-    return (await Books.read(conn, queue)).wrong()
+    return (await QueueSnapshot.read(conn, queue)).find_inconsistencies()

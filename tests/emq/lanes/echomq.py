@@ -1,7 +1,7 @@
 """A model of how an EchoMQ node reads a queue, for compatibility checks.
 
-``misread`` lists data that EchoMQ would misinterpret: a key of the wrong type, a member without a row, a malformed
-row field or an invalid score. ``ignored`` lists the data that it never reads.
+``find_incompatibilities`` lists data that EchoMQ would misinterpret: a key of the wrong type, a member without a row,
+a malformed row field or an invalid score. ``ignored_keys`` lists the data that it never reads.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ FIELDS = {
 }  # fmt: skip
 
 
-async def misread(conn: emq.Connector, queue: str) -> list[str]:
+async def find_incompatibilities(conn: emq.Connector, queue: str) -> list[str]:
     """Return everything in a queue that an EchoMQ node would misinterpret or fail on."""
     found = []
     for key in await keys_of(conn, queue):
@@ -41,11 +41,11 @@ async def misread(conn: emq.Connector, queue: str) -> list[str]:
         if expected is not None and kind != expected:
             found.append(f"{key} is a {kind}, not a {expected}")
         elif expected is not None:
-            found += await _inside(conn, queue, key, full)
+            found += await _check_key(conn, queue, key, full)
     return found
 
 
-async def seen(conn: emq.Connector, queue: str) -> dict[str, Any]:
+async def visible_state(conn: emq.Connector, queue: str) -> dict[str, Any]:
     """Return the keys and values that an EchoMQ node reads, without lease deadlines and due times."""
     found: dict[str, Any] = {}
     for key in await keys_of(conn, queue):
@@ -67,7 +67,7 @@ async def seen(conn: emq.Connector, queue: str) -> dict[str, Any]:
     return {key: held for key, held in found.items() if held}
 
 
-async def ignored(conn: emq.Connector, queue: str) -> set[str]:
+async def ignored_keys(conn: emq.Connector, queue: str) -> set[str]:
     """Return the keys and row fields that an EchoMQ node never reads."""
     found = set()
     for key in await keys_of(conn, queue):
@@ -83,11 +83,11 @@ def _type_of(key: str) -> str | None:
     return TYPES.get(key) or next((kind for form, kind in PATTERNS.items() if re.fullmatch(form, key)), None)
 
 
-async def _inside(conn: emq.Connector, queue: str, key: str, full: str) -> list[str]:
+async def _check_key(conn: emq.Connector, queue: str, key: str, full: str) -> list[str]:
     if key in STATES or key.startswith("g:"):
-        return await _members(conn, queue, key, full)
+        return await _check_members(conn, queue, key, full)
     if re.fullmatch(r"job:\w{14}", key):
-        return _row(key, pairs(await conn.command("HGETALL", full)))
+        return _check_row(key, pairs(await conn.command("HGETALL", full)))
     if key in ("glimit", "gactive", "gweight"):
         counts = pairs(await conn.command("HGETALL", full))
         return [
@@ -121,7 +121,7 @@ async def _inside(conn: emq.Connector, queue: str, key: str, full: str) -> list[
     return []
 
 
-async def _members(conn: emq.Connector, queue: str, key: str, full: str) -> list[str]:
+async def _check_members(conn: emq.Connector, queue: str, key: str, full: str) -> list[str]:
     found = []
     reply: list[Any] = await conn.command("ZRANGE", full, 0, -1, "WITHSCORES")
     flat = reply if not reply or not isinstance(reply[0], list) else [x for pair in reply for x in pair]
@@ -138,7 +138,7 @@ async def _members(conn: emq.Connector, queue: str, key: str, full: str) -> list
     return found
 
 
-def _row(key: str, row: dict[str, bytes]) -> list[str]:
+def _check_row(key: str, row: dict[str, bytes]) -> list[str]:
     found = [f"{key} has no {field}" for field in ("state", "attempts", "payload") if field not in row]
     state = row.get("state", b"").decode()
     if state not in {"pending", "active", "scheduled", "dead", "awaiting_children"}:

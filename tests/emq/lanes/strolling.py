@@ -10,10 +10,10 @@ import emq
 from emq.errors import WrongState
 from emq.keys import Keyspace
 from emq.queue.flows import OnDeath
-from tests.emq.lanes.books import Books, groups
+from tests.emq.lanes.books import QueueSnapshot, groups
 
 
-class Stroll:
+class RandomWalk:
     """A reproducible random sequence of queue operations.
 
     Args:
@@ -24,7 +24,7 @@ class Stroll:
     """
 
     def __init__(self, conn: emq.Connector, queue: str, seed: int, *, flows: bool = True) -> None:
-        self._dice = random.Random(seed)
+        self._rng = random.Random(seed)
         self._flows = flows
         self._conn = conn
         self._keys = Keyspace(queue)
@@ -40,12 +40,12 @@ class Stroll:
     async def step(self) -> None:
         """Run one random operation, ignoring the refusals that are expected."""
         verbs: list[tuple[int, Callable[[], Awaitable[object]]]] = [
-            (22, self._enqueue), (22, self._claim), (22, self._settle), (4, self._settle_again), (4, self._kill),
-            (5, self._tend), (3, self._later), (3, self._steer), (4, self._remove), (4, self._requeue),
-            (4, self._reassign), (1, self._drain), (2, self._extend), (4, self._enqueue_keyed),
-            (4 * self._flows, self._enqueue_flow),
+            (22, self._enqueue), (22, self._claim), (22, self._settle), (4, self._settle_again),
+            (4, self._crash_worker), (5, self._reap_or_promote), (3, self._delay), (3, self._configure_lane),
+            (4, self._remove), (4, self._requeue), (4, self._reassign), (1, self._drain), (2, self._extend),
+            (4, self._enqueue_keyed), (4 * self._flows, self._enqueue_flow),
         ]  # fmt: skip
-        (verb,) = self._dice.choices([verb for _, verb in verbs], [weight for weight, _ in verbs])
+        (verb,) = self._rng.choices([verb for _, verb in verbs], [weight for weight, _ in verbs])
         self.steps += 1
         with contextlib.suppress(emq.Gone, emq.Stale, emq.NotActive, WrongState):
             await verb()
@@ -59,45 +59,45 @@ class Stroll:
             await self.lanes.rate(group, 0)
         await self.admin.rate(0)
         while True:
-            await self._lapse_all()
+            await self._expire_all_leases()
             await self.lanes.reap(1_000)
-            await self._due_all()
+            await self._make_all_due()
             await self.lanes.promote(1_000)
             for letter in await self.letters.browse(1_000):
                 await self.letters.remove(letter.id)
             claims = await self.lanes.claim_any(500)
-            if not claims and not (await Books.read(self._conn, self.jobs.name)).places:
+            if not claims and not (await QueueSnapshot.read(self._conn, self.jobs.name)).places:
                 return
             if claims:
                 await self.lanes.complete_many([(claim.id, claim.token) for claim in claims])
 
     def _group(self) -> str:
-        return self._dice.choice(self._groups)
+        return self._rng.choice(self._groups)
 
     def _id(self) -> str:
-        if not self._known or self._dice.random() < 0.7:
+        if not self._known or self._rng.random() < 0.7:
             self._known.append(emq.mint("JOB"))
             self._known = self._known[-200:]
             return self._known[-1]
-        return self._dice.choice(self._known)
+        return self._rng.choice(self._known)
 
     def _one_held(self) -> tuple[str, int]:
-        return self._dice.choice(self._held) if self._held else (emq.mint("JOB"), 1)
+        return self._rng.choice(self._held) if self._held else (emq.mint("JOB"), 1)
 
     async def _enqueue(self) -> None:
-        how = self._dice.randrange(5)
+        how = self._rng.randrange(5)
         if how == 0:
             await self.jobs.enqueue_many([(self._id(), b"x") for _ in range(3)])
         elif how == 1:
-            await self.lanes.enqueue_in(self._group(), self._id(), b"x", self._dice.choice([0, 60_000]))
+            await self.lanes.enqueue_in(self._group(), self._id(), b"x", self._rng.choice([0, 60_000]))
         elif how == 2:
-            await self.jobs.enqueue_in(self._id(), b"x", self._dice.choice([0, 60_000]))
+            await self.jobs.enqueue_in(self._id(), b"x", self._rng.choice([0, 60_000]))
         else:
             await self.lanes.enqueue_many([(self._group(), self._id(), b"x") for _ in range(4)])
 
     async def _enqueue_keyed(self) -> None:
-        quiet_ms, keys = self._dice.choice([None, 0, 60_000]), self._dice.choices("abc", k=2)
-        if self._dice.random() < 0.5:
+        quiet_ms, keys = self._rng.choice([None, 0, 60_000]), self._rng.choices("abc", k=2)
+        if self._rng.random() < 0.5:
             await self.jobs.enqueue_many([(self._id(), b"x") for _ in keys], keys=keys, debounce_ms=quiet_ms)
         else:
             items = [(self._group(), self._id(), b"x") for _ in keys]
@@ -106,7 +106,7 @@ class Stroll:
     async def _enqueue_flow(self) -> None:
         deaths: list[OnDeath] = ["fail", "ignore", "remove"]
         children = [
-            emq.Child((self._id(), b"x"), group=self._lane(), on_death=self._dice.choice(deaths))
+            emq.Child((self._id(), b"x"), group=self._lane(), on_death=self._rng.choice(deaths))
             for _ in range(3)
         ]
         middle = emq.Child((self._id(), b"x"), children[:2], group=self._lane())
@@ -115,11 +115,11 @@ class Stroll:
         )
 
     def _lane(self) -> str | None:
-        return self._dice.choice([None, self._group()])
+        return self._rng.choice([None, self._group()])
 
     async def _claim(self) -> None:
-        size = self._dice.choice([1, 2, 3, 7])
-        how = self._dice.randrange(5)
+        size = self._rng.choice([1, 2, 3, 7])
+        how = self._rng.randrange(5)
         if how == 0:
             claims = await self.jobs.claim_batch(size)
         elif how == 1:
@@ -127,14 +127,14 @@ class Stroll:
         elif how == 2:
             claims = await self.lanes.claim_batch(size)
         else:
-            first = self._dice.choice(["lanes", "pending"])
+            first = self._rng.choice(["lanes", "pending"])
             claims, _ = await self.lanes.claim_any_and_look(size, first=first, review=how == 3)
         self._held += [(claim.id, claim.token) for claim in claims]
         self._held = self._held[-60:]
 
     async def _settle(self) -> None:
         held = self._one_held()
-        if held in self._held and self._dice.random() < 0.8:
+        if held in self._held and self._rng.random() < 0.8:
             self._held.remove(held)
         await self._settle_one(*held)
 
@@ -142,90 +142,88 @@ class Stroll:
         await self._settle_one(*self._one_held())
 
     async def _settle_one(self, id: str, token: int) -> None:
-        how = self._dice.randrange(7)
+        how = self._rng.randrange(7)
         if how == 0:
-            await self.lanes.retry(id, token, delay_ms=self._dice.choice([0, 60_000]), error="no luck")
+            await self.lanes.retry(id, token, delay_ms=self._rng.choice([0, 60_000]), error="no luck")
         elif how == 1:
             await self.lanes.retry(id, token, max_attempts=1, error="no hope")
         elif how == 2:
-            await self.jobs.delay(id, token, delay_ms=self._dice.choice([0, 60_000]))
+            await self.jobs.delay(id, token, delay_ms=self._rng.choice([0, 60_000]))
         elif how == 3:
-            await self.lanes.release_many([(id, token), self._one_held()], started=self._dice.random() < 0.5)
+            await self.lanes.release_many([(id, token), self._one_held()], started=self._rng.random() < 0.5)
         else:
             await self.lanes.complete_many([(id, token), self._one_held()])
 
-    async def _kill(self) -> None:
+    async def _crash_worker(self) -> None:
         """Simulate a worker crash: some leases expire, and half the time their tokens are still used afterwards."""
-        for id in await self._conn.command("ZRANGE", self._keys.active, 0, self._dice.choice([0, 5, -1])):
+        for id in await self._conn.command("ZRANGE", self._keys.active, 0, self._rng.choice([0, 5, -1])):
             await self._conn.command("ZADD", self._keys.active, "XX", 1_600_000_000_000, id)
-        if self._dice.random() < 0.5:
+        if self._rng.random() < 0.5:
             self._held.clear()
 
-    async def _tend(self) -> None:
-        how = self._dice.randrange(4)
+    async def _reap_or_promote(self) -> None:
+        how = self._rng.randrange(4)
         if how == 0:
-            await self._due_all()
+            await self._make_all_due()
         if how == 3:
             await self.lanes.reap_group(self._group())
         elif how == 2:
-            await self.lanes.reap(self._dice.choice([1, 100]))
+            await self.lanes.reap(self._rng.choice([1, 100]))
         else:
-            await self.lanes.promote(self._dice.choice([1, 100]))
+            await self.lanes.promote(self._rng.choice([1, 100]))
 
-    async def _later(self) -> None:
+    async def _delay(self) -> None:
         await self.jobs.delay(*self._one_held(), delay_ms=0)
 
-    async def _steer(self) -> None:
-        group, how = self._group(), self._dice.randrange(9)
+    async def _configure_lane(self) -> None:
+        group, how = self._group(), self._rng.randrange(9)
         if how < 2:
-            limit, ordered = self._dice.choice([(1, True), (1, False), (2, False), (5, False)])
+            limit, ordered = self._rng.choice([(1, True), (1, False), (2, False), (5, False)])
             await self.lanes.limit(group, limit, ordered=ordered)
         elif how == 2:
             await self.lanes.unlimit(group)
         elif how == 3:
-            await self.lanes.weight(group, self._dice.choice([1, 2, 5]))
+            await self.lanes.weight(group, self._rng.choice([1, 2, 5]))
         elif how == 4:
             await self.lanes.pause(group)
         elif how == 5:
             await self.lanes.rate(
-                group, self._dice.choice([0, 1, 4]), per_ms=self._dice.choice([1, 50, 60_000])
+                group, self._rng.choice([0, 1, 4]), per_ms=self._rng.choice([1, 50, 60_000])
             )
         elif how == 6:
-            await self.admin.rate(self._dice.choice([0, 5, 50]), per_ms=self._dice.choice([1, 50]))
+            await self.admin.rate(self._rng.choice([0, 5, 50]), per_ms=self._rng.choice([1, 50]))
         else:
             await self.lanes.resume(group)
 
     async def _remove(self) -> None:
-        id = self._dice.choice(self._known) if self._known else emq.mint("JOB")
-        await (self.admin.remove if self._dice.random() < 0.5 else self.jobs.cancel)(id)
+        id = self._rng.choice(self._known) if self._known else emq.mint("JOB")
+        await (self.admin.remove if self._rng.random() < 0.5 else self.jobs.cancel)(id)
 
     async def _requeue(self) -> None:
         dead = await self.letters.browse(5)
-        if dead and self._dice.random() < 0.8:
+        if dead and self._rng.random() < 0.8:
             await self.letters.requeue_many([letter.id for letter in dead])
         else:
             await self.letters.requeue(self._id())
 
     async def _reassign(self) -> None:
-        await self.lanes.reassign(
-            self._dice.choice(self._known) if self._known else self._id(), self._group()
-        )
+        await self.lanes.reassign(self._rng.choice(self._known) if self._known else self._id(), self._group())
 
     async def _drain(self) -> None:
-        if self._dice.random() < 0.7:
+        if self._rng.random() < 0.7:
             await self.lanes.drain(self._group())
         else:
-            await self.admin.drain(scheduled=True, lanes=self._dice.random() < 0.5)
+            await self.admin.drain(scheduled=True, lanes=self._rng.random() < 0.5)
 
     async def _extend(self) -> None:
         await self.lanes.extend_locks([self._one_held() for _ in range(5)], 60_000)
         await self.lanes.checkpoint(*self._one_held(), "half", 60_000)
         await self.lanes.isolate(*self._one_held())
 
-    async def _lapse_all(self) -> None:
+    async def _expire_all_leases(self) -> None:
         for id in await self._conn.command("ZRANGE", self._keys.active, 0, -1):
             await self._conn.command("ZADD", self._keys.active, "XX", 1_600_000_000_000, id)
 
-    async def _due_all(self) -> None:
+    async def _make_all_due(self) -> None:
         for id in await self._conn.command("ZRANGE", self._keys.schedule, 0, -1):
             await self._conn.command("ZADD", self._keys.schedule, "XX", 1_600_000_000_000, id)

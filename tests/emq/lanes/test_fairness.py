@@ -14,10 +14,10 @@ from tests.servers import Kind
 pytestmark = pytest.mark.parametrize("own_real_server", [Kind.VALKEY], indirect=True, ids=str)
 
 FLOOD = 100_000
-LATE, EACH = 50, 10
+LATE_LANES, JOBS_PER_LANE = 50, 10
 
 
-async def turn_by_turn(lanes: emq.Lanes, verb: str, count: int) -> list[str | None]:
+async def claim_order(lanes: emq.Lanes, verb: str, count: int) -> list[str | None]:
     """Claim the next ``count`` jobs and return their groups in order."""
     order: list[str | None] = []
     while len(order) < count:
@@ -31,20 +31,20 @@ async def turn_by_turn(lanes: emq.Lanes, verb: str, count: int) -> list[str | No
 
 async def test_a_flood_of_100_000_delays_late_lanes_by_one_turn(real: emq.Connector, queue: str) -> None:
     lanes = emq.Lanes(real, queue)
-    flooder, *late = groups(1 + LATE)
+    flooder, *late = groups(1 + LATE_LANES)
     await fill(lanes, flooder, FLOOD)
 
     for verb in ("claim", "claim_batch", "claim_any"):
-        burst = [(group, emq.mint("JOB"), b"x") for _ in range(EACH) for group in late]
+        burst = [(group, emq.mint("JOB"), b"x") for _ in range(JOBS_PER_LANE) for group in late]
         assert set(await lanes.enqueue_many(burst)) == {emq.ENQUEUED}
         before = await lanes.depth(flooder)
-        order = await turn_by_turn(lanes, verb, EACH * (1 + LATE))
+        order = await claim_order(lanes, verb, JOBS_PER_LANE * (1 + LATE_LANES))
 
-        for round in range(1, EACH + 1):
-            served = Counter(order[: round * (1 + LATE)])
+        for round in range(1, JOBS_PER_LANE + 1):
+            served = Counter(order[: round * (1 + LATE_LANES)])
             assert {served[group] for group in late} == {round}
-        assert await lanes.depth(flooder) == before - EACH
-        assert await lanes.depths() == {flooder: before - EACH}
+        assert await lanes.depth(flooder) == before - JOBS_PER_LANE
+        assert await lanes.depths() == {flooder: before - JOBS_PER_LANE}
 
 
 async def test_pending_and_lanes_do_not_starve_each_other(real: emq.Connector, queue: str) -> None:

@@ -12,14 +12,14 @@ import pytest
 import emq
 from emq.keys import Keyspace
 from emq.scripts import folder
-from tests.emq.lanes.books import METRICS, keys_of, wrong
-from tests.emq.lanes.echomq import ignored, misread
-from tests.emq.lanes.strolling import Stroll
+from tests.emq.lanes.books import METRICS, find_inconsistencies, keys_of
+from tests.emq.lanes.echomq import find_incompatibilities, ignored_keys
+from tests.emq.lanes.strolling import RandomWalk
 
 STEPS = int(os.environ.get("EMQ_STEPS", "4000"))
 SEED = int(os.environ.get("EMQ_SEED", "6"))
 
-OURS = {
+EMQ_ONLY = {
     "metrics:dropped", "turn", "groups", "wake:emq", "grate", "resting", "taken", "taken:<group>", "parents",
     "gordered", "job:<id>:children", "flow:cancels", "row abandoned", "row told", "row after", "row due",
     "row dedup", "row untold", "row permit", "row lane_permit", "row strikes", "row excused", "row isolated",
@@ -31,30 +31,30 @@ OURS = {
 async def test_random_operations_keep_the_queue_consistent_and_readable_by_echomq(
     real: emq.Connector, queue: str
 ) -> None:
-    stroll = Stroll(real, queue, SEED)
+    walk = RandomWalk(real, queue, SEED)
 
-    while stroll.steps < STEPS:
-        await stroll.step()
-        if stroll.steps % 100 == 0:
-            assert await wrong(real, queue) == [], f"after {stroll.steps} steps of seed {SEED}"
-        if stroll.steps % 500 == 0:
-            assert await misread(real, queue) == []
-            assert await ignored(real, queue) <= OURS
+    while walk.steps < STEPS:
+        await walk.step()
+        if walk.steps % 100 == 0:
+            assert await find_inconsistencies(real, queue) == [], f"after {walk.steps} steps of seed {SEED}"
+        if walk.steps % 500 == 0:
+            assert await find_incompatibilities(real, queue) == []
+            assert await ignored_keys(real, queue) <= EMQ_ONLY
 
     counts = await real.queue(queue).admin.counts()
     assert counts.waiting + counts.active + counts.scheduled + counts.dead > 0
     assert counts.dropped == 0
-    await stroll.wind_down()
+    await walk.wind_down()
 
     assert set(await keys_of(real, queue)) <= METRICS
     assert (await real.queue(queue).admin.counts()).completed > STEPS // 20
 
 
 async def test_consistency_checkers_detect_injected_faults(real: emq.Connector, queue: str) -> None:
-    keys, stroll = Keyspace(queue), Stroll(real, queue, 1)
-    while stroll.steps < 200:
-        await stroll.step()
-    assert await wrong(real, queue) == await misread(real, queue) == []
+    keys, walk = Keyspace(queue), RandomWalk(real, queue, 1)
+    while walk.steps < 200:
+        await walk.step()
+    assert await find_inconsistencies(real, queue) == await find_incompatibilities(real, queue) == []
 
     ghost, group = emq.mint("JOB"), emq.group("PLR", 99)
     for fault, undo in (
@@ -64,7 +64,7 @@ async def test_consistency_checkers_detect_injected_faults(real: emq.Connector, 
         (("HSET", keys.job(ghost), "state", "pending"), ("DEL", keys.job(ghost))),
     ):
         await real.command(*fault)
-        assert await wrong(real, queue) != [], fault
+        assert await find_inconsistencies(real, queue) != [], fault
         await real.command(*undo)
     for fault, undo in (
         (("ZADD", keys.dead, "5", ghost), ("ZREM", keys.dead, ghost)),
@@ -75,15 +75,15 @@ async def test_consistency_checkers_detect_injected_faults(real: emq.Connector, 
         (("SET", keys.base + "limiter:x", "1"), ("DEL", keys.base + "limiter:x")),
     ):
         await real.command(*fault)
-        unread = await misread(real, queue) or await ignored(real, queue) - OURS
+        unread = await find_incompatibilities(real, queue) or await ignored_keys(real, queue) - EMQ_ONLY
         assert unread, fault
         await real.command(*undo)
-    assert await wrong(real, queue) == await misread(real, queue) == []
+    assert await find_inconsistencies(real, queue) == await find_incompatibilities(real, queue) == []
 
 
 def test_echomq_doc_lists_every_key_and_field_that_echomq_ignores() -> None:
     page = (folder().parent / "docs/emq/internals/echomq.md").read_text()
     table = page.split("| Keys and row fields | Purpose |")[1].split("\n\n")[0]
 
-    for ours in OURS:
+    for ours in EMQ_ONLY:
         assert f"`{ours.removeprefix('row ')}`" in table

@@ -34,7 +34,7 @@ ODD_LEASES: list[Word] = [
     "0@5",
     "5@5@5",
 ]
-FROM_THEN: list[Word] = ["5000@1700000000000", "1@2"]  # with an explicit start time; batch calls only
+LEASES_WITH_START: list[Word] = ["5000@1700000000000", "1@2"]  # with an explicit start time; batch calls only
 FAR = 4_000_000_000_000_000  # a score that no extension produces
 
 Commands: TypeAlias = list[tuple[Word, ...]]
@@ -82,12 +82,12 @@ class State:
             made.append((command, base + "active", *words))
         return made
 
-    def look(self, base: str) -> Commands:
+    def read_commands(self, base: str) -> Commands:
         """Return the commands that read this state back."""
-        looks: Commands = [("ZRANGE", base + "active", 0, -1, "WITHSCORES"), ("DUMP", base + "active")]
+        reads: Commands = [("ZRANGE", base + "active", 0, -1, "WITHSCORES"), ("DUMP", base + "active")]
         for id in self.rows:
-            looks += [("HGETALL", row_key(base, id)), ("DUMP", row_key(base, id))]
-        return looks
+            reads += [("HGETALL", row_key(base, id)), ("DUMP", row_key(base, id))]
+        return reads
 
 
 def row_key(base: str, id: Word) -> bytes:
@@ -95,72 +95,68 @@ def row_key(base: str, id: Word) -> bytes:
     return f"{base}job:".encode() + raw
 
 
-def some_state(dice: random.Random, ids: Sequence[Word]) -> State:
+def random_state(rng: random.Random, ids: Sequence[Word]) -> State:
     rows: dict[Word, tuple[Any, ...]] = {}
     members: list[Any] = []
     for id in ids:
-        shape = dice.random()
+        shape = rng.random()
         if shape < 0.05:
-            rows[id] = dice.choice(
+            rows[id] = rng.choice(
                 [("SET", "x"), ("RPUSH", "attempts"), ("ZADD", 1, "attempts"), ("SADD", "x")]
             )
         elif shape < 0.1:
             rows[id] = ("HSET", "state", "active", "payload", "p")
         elif shape < 0.85:
-            token = dice.choice(ODD_TOKENS) if dice.random() < 0.1 else dice.choice(TOKENS)
-            stamp = ("lease_epoch", "0" * 40) if dice.random() < 0.2 else ()
+            token = rng.choice(ODD_TOKENS) if rng.random() < 0.1 else rng.choice(TOKENS)
+            stamp = ("lease_epoch", "0" * 40) if rng.random() < 0.2 else ()
             rows[id] = ("HSET", "state", "active", "attempts", token, "payload", "p", *stamp)
-        if dice.random() < 0.8:
-            members += [dice.choice([1, 5_000, FAR, "inf"]), id]
-    if dice.random() < 0.03:
-        return State(rows, dice.choice([("SET", "x"), ("HSET", "a", "b")]))
+        if rng.random() < 0.8:
+            members += [rng.choice([1, 5_000, FAR, "inf"]), id]
+    if rng.random() < 0.03:
+        return State(rows, rng.choice([("SET", "x"), ("HSET", "a", "b")]))
     return State(rows, ("ZADD", *members) if members else ())
 
 
-def some_call(dice: random.Random, ids: Sequence[Word], state: State) -> Call:
-    single = dice.random() < 0.3
-    lease = dice.choice(ODD_LEASES) if dice.random() < 0.1 else dice.choice([*LEASES, *FROM_THEN])
-    numkeys = dice.choice(["1", "3"]) if dice.random() < 0.03 else "2"
+def random_call(rng: random.Random, ids: Sequence[Word], state: State) -> Call:
+    single = rng.random() < 0.3
+    lease = rng.choice(ODD_LEASES) if rng.random() < 0.1 else rng.choice([*LEASES, *LEASES_WITH_START])
+    numkeys = rng.choice(["1", "3"]) if rng.random() < 0.03 else "2"
     active = (
-        dice.choice(["{}pending", "emq:{other}:active", "active", "{}"])
-        if dice.random() < 0.05
-        else "{}active"
+        rng.choice(["{}pending", "emq:{other}:active", "active", "{}"]) if rng.random() < 0.05 else "{}active"
     )
     if single:
-        id = dice.choice(ids)
+        id = rng.choice(ids)
         shown = id.decode("latin1") if isinstance(id, bytes) else str(id)
-        row = (
-            dice.choice(["{}job:", "{}job:other", "emq:{other}:job:" + shown]) if dice.random() < 0.05 else ""
-        )
+        row = rng.choice(["{}job:", "{}job:other", "emq:{other}:job:" + shown]) if rng.random() < 0.05 else ""
         if not row and isinstance(id, bytes):
             id = shown = "x"
-        args: tuple[Word, ...] = (id, _token(dice, id, state), lease)
-        if dice.random() < 0.03:
-            args = args[: dice.randrange(3)]
+        args: tuple[Word, ...] = (id, _token(rng, id, state), lease)
+        if rng.random() < 0.03:
+            args = args[: rng.randrange(3)]
         return Call(True, numkeys, (active, row or "{}job:" + shown), args)
-    base = dice.choice(["emq:{other}:", "", "{}x"]) if dice.random() < 0.03 else "{}"
+    base = rng.choice(["emq:{other}:", "", "{}x"]) if rng.random() < 0.03 else "{}"
     pairs: list[Word] = []
-    for _ in range(dice.choice([0, 1, 2, 3, 8, 20])):
-        id = dice.choice(ids)
-        pairs += [id, _token(dice, id, state)]
-    if dice.random() < 0.05:
-        pairs.append(dice.choice(ids))
+    for _ in range(rng.choice([0, 1, 2, 3, 8, 20])):
+        id = rng.choice(ids)
+        pairs += [id, _token(rng, id, state)]
+    if rng.random() < 0.05:
+        pairs.append(rng.choice(ids))
     return Call(False, numkeys, (active, base), (lease, *pairs))
 
 
-def _token(dice: random.Random, id: Word, state: State) -> Word:
+def _token(rng: random.Random, id: Word, state: State) -> Word:
     """Return a token for the job, usually the correct one."""
     command, *words = state.rows.get(id, ("",))
-    if command == "HSET" and "attempts" in words and dice.random() < 0.8:
+    if command == "HSET" and "attempts" in words and rng.random() < 0.8:
         right: Word = words[words.index("attempts") + 1]
         return right
-    return dice.choice(ODD_TOKENS if dice.random() < 0.2 else TOKENS)
+    return rng.choice(ODD_TOKENS if rng.random() < 0.2 else TOKENS)
 
 
-def some_ids(dice: random.Random) -> list[Word]:
-    return [*dice.sample(IDS, 5), *dice.sample(ODD_IDS, dice.choice([0, 0, 1, 2]))]
+def random_ids(rng: random.Random) -> list[Word]:
+    return [*rng.sample(IDS, 5), *rng.sample(ODD_IDS, rng.choice([0, 0, 1, 2]))]
 
 
-def told(reply: Any) -> Any:
+def normalize_reply(reply: Any) -> Any:
     """Normalize a reply for comparison: an error becomes "!" and its code."""
     return f"!{reply.code}" if isinstance(reply, ServerError) else reply

@@ -176,9 +176,9 @@ def test_module_refuses_to_load_before_redis_7_and_logs_why(module: Path, unknow
     outcome = ctypes.CDLL(str(module)).RedisModule_OnLoad(server.context, None, 0)
 
     assert outcome == 1
-    (told,) = server.logged
-    assert b"Redis 7.0" in told
-    assert unknown.encode() in told
+    (message,) = server.logged
+    assert b"Redis 7.0" in message
+    assert unknown.encode() in message
 
 
 def test_module_refuses_to_load_without_a_log_function(module: Path) -> None:

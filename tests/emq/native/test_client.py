@@ -13,7 +13,7 @@ from emq.connection.resp import ServerError
 from emq.errors import NoNative
 from emq.keys import Keyspace
 from tests.emq.conformance.test_extend import TABLE
-from tests.emq.core.makers import Maker, ids, live_through
+from tests.emq.core.makers import Maker, exercise_job_methods, ids
 from tests.emq.native.raw import Raw
 from tests.servers import ServerProcess
 
@@ -82,7 +82,7 @@ async def test_active_key_of_the_wrong_type_is_an_error(conn: emq.Connector, que
 async def test_native_commands_are_used_by_default_when_available(
     own: ServerProcess, queue: str, protocol: int
 ) -> None:
-    await live_through(f"{own.url}&protocol={protocol}", queue)
+    await exercise_job_methods(f"{own.url}&protocol={protocol}", queue)
 
     calls = own.calls()
     assert (calls["emq.extend"], calls["emq.extends"]) == (1, 1)

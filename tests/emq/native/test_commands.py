@@ -10,7 +10,7 @@ from emq.cli import native
 from emq.connection.resp import ServerError, Word
 from emq.keys import Keyspace
 from tests.emq.native.raw import Raw
-from tests.emq.native.states import ODD_LEASES, told
+from tests.emq.native.states import ODD_LEASES, normalize_reply
 
 ONE, TWO, THREE = (f"JOB0KHTOWnGLu{at}" for at in "ABC")
 
@@ -20,38 +20,38 @@ def k(queue: str) -> Keyspace:
     return Keyspace(queue)
 
 
-def make(raw: Raw, k: Keyspace, id: str, fence: str = "1", *, active: bool = True) -> None:
+def make_job(raw: Raw, k: Keyspace, id: str, fence: str = "1", *, active: bool = True) -> None:
     raw.ask("HSET", k.job(id), "state", "active", "attempts", fence, "payload", "x")
     if active:
         raw.ask("ZADD", k.active, 5, id)
 
 
-def one(k: Keyspace, id: str, fence: Word = "1", lease: Word = "5000") -> tuple[Word, ...]:
+def extend_one(k: Keyspace, id: str, fence: Word = "1", lease: Word = "5000") -> tuple[Word, ...]:
     return ("EMQ.EXTEND", "2", k.active, k.job(id), id, fence, lease)
 
 
-def many(k: Keyspace, *pairs: Word, lease: Word = "5000") -> tuple[Word, ...]:
+def extend_many(k: Keyspace, *pairs: Word, lease: Word = "5000") -> tuple[Word, ...]:
     return ("EMQ.EXTENDS", "2", k.active, k.base, lease, *pairs)
 
 
 def test_extend_extends_an_active_lease_and_reports_other_states(raw: Raw, k: Keyspace) -> None:
-    make(raw, k, ONE)
-    make(raw, k, TWO, active=False)
+    make_job(raw, k, ONE)
+    make_job(raw, k, TWO, active=False)
     before = raw.now_ms()
 
-    assert raw.ask(*one(k, ONE)) == 1
+    assert raw.ask(*extend_one(k, ONE)) == 1
     assert before + 5000 <= int(raw.ask("ZSCORE", k.active, ONE)) <= raw.now_ms() + 5000
-    assert raw.ask(*one(k, THREE)) == -1
-    assert told(raw.ask(*one(k, ONE, "2"))) == "!EMQSTALE"
-    assert told(raw.ask(*one(k, TWO))) == "!EMQIDLE"
+    assert raw.ask(*extend_one(k, THREE)) == -1
+    assert normalize_reply(raw.ask(*extend_one(k, ONE, "2"))) == "!EMQSTALE"
+    assert normalize_reply(raw.ask(*extend_one(k, TWO))) == "!EMQIDLE"
 
 
 def test_extends_uses_one_deadline_and_returns_failed_ids_in_input_order(raw: Raw, k: Keyspace) -> None:
-    make(raw, k, ONE)
-    make(raw, k, TWO)
-    make(raw, k, THREE, active=False)
+    make_job(raw, k, ONE)
+    make_job(raw, k, TWO)
+    make_job(raw, k, THREE, active=False)
 
-    failed = raw.ask(*many(k, "x", "1", ONE, "1", THREE, "1", TWO, "2", TWO, "1", "x", "1", ONE, "1"))
+    failed = raw.ask(*extend_many(k, "x", "1", ONE, "1", THREE, "1", TWO, "2", TWO, "1", "x", "1", ONE, "1"))
 
     assert failed == [b"x", THREE.encode(), TWO.encode(), b"x"]
     assert raw.ask("ZSCORE", k.active, ONE) == raw.ask("ZSCORE", k.active, TWO)
@@ -60,26 +60,26 @@ def test_extends_uses_one_deadline_and_returns_failed_ids_in_input_order(raw: Ra
 
 
 def test_extension_writes_the_server_run_id_to_the_row_only_when_it_changes(raw: Raw, k: Keyspace) -> None:
-    make(raw, k, ONE)
-    make(raw, k, TWO)
+    make_job(raw, k, ONE)
+    make_job(raw, k, TWO)
     raw.ask("HSET", k.job(TWO), "lease_epoch", "of another server")
 
     for _ in range(3):
-        assert raw.ask(*many(k, ONE, "1", TWO, "1")) == []
-    assert raw.ask(*one(k, ONE)) == 1
+        assert raw.ask(*extend_many(k, ONE, "1", TWO, "1")) == []
+    assert raw.ask(*extend_one(k, ONE)) == 1
 
     assert raw.ask("HGET", k.job(ONE), "lease_epoch") == raw.run_id()
     assert raw.ask("HGET", k.job(TWO), "lease_epoch") == raw.run_id()
     raw.ask("CONFIG", "RESETSTAT")
-    assert raw.ask(*many(k, ONE, "1", TWO, "1")) == []
+    assert raw.ask(*extend_many(k, ONE, "1", TWO, "1")) == []
     assert b"cmdstat_hset" not in raw.ask("INFO", "commandstats")
 
 
 def test_a_row_that_is_not_extended_is_not_touched(raw: Raw, k: Keyspace) -> None:
-    make(raw, k, ONE)
-    make(raw, k, TWO, active=False)
+    make_job(raw, k, ONE)
+    make_job(raw, k, TWO, active=False)
 
-    assert raw.ask(*many(k, ONE, "2", TWO, "1")) == [ONE.encode(), TWO.encode()]
+    assert raw.ask(*extend_many(k, ONE, "2", TWO, "1")) == [ONE.encode(), TWO.encode()]
 
     assert raw.ask("HGET", k.job(ONE), "lease_epoch") is None
     assert raw.ask("HGET", k.job(TWO), "lease_epoch") is None
@@ -88,79 +88,80 @@ def test_a_row_that_is_not_extended_is_not_touched(raw: Raw, k: Keyspace) -> Non
 
 @pytest.mark.parametrize("lease", ODD_LEASES)
 def test_malformed_lease_is_refused(raw: Raw, k: Keyspace, lease: Word) -> None:
-    make(raw, k, ONE)
+    make_job(raw, k, ONE)
 
-    assert told(raw.ask(*one(k, ONE, "1", lease))) == "!EMQARG"
-    assert told(raw.ask(*many(k, ONE, "1", lease=lease))) == "!EMQARG"
+    assert normalize_reply(raw.ask(*extend_one(k, ONE, "1", lease))) == "!EMQARG"
+    assert normalize_reply(raw.ask(*extend_many(k, ONE, "1", lease=lease))) == "!EMQARG"
     assert raw.ask("ZSCORE", k.active, ONE) == b"5"
 
 
 @pytest.mark.parametrize("token", ["01", "1.0", " 1", "1e0", "", "1\x00"])
 def test_a_token_is_compared_as_text(raw: Raw, k: Keyspace, token: str) -> None:
-    make(raw, k, ONE)
+    make_job(raw, k, ONE)
 
-    assert told(raw.ask(*one(k, ONE, token))) == "!EMQSTALE"
-    assert raw.ask(*many(k, ONE, token)) == [ONE.encode()]
+    assert normalize_reply(raw.ask(*extend_one(k, ONE, token))) == "!EMQSTALE"
+    assert raw.ask(*extend_many(k, ONE, token)) == [ONE.encode()]
 
 
 def test_wrong_argument_count_or_unpaired_id_is_refused(raw: Raw, k: Keyspace) -> None:
-    make(raw, k, ONE)
+    make_job(raw, k, ONE)
 
     for words in (
-        ("EMQ.EXTENDS",), ("EMQ.EXTENDS", "2"), ("EMQ.EXTENDS", "2", k.active), many(k)[:-1], many(k, ONE),
-        many(k, ONE, "1", TWO), ("EMQ.EXTEND",), one(k, ONE)[:-1], (*one(k, ONE), "x"),
+        ("EMQ.EXTENDS",), ("EMQ.EXTENDS", "2"), ("EMQ.EXTENDS", "2", k.active), extend_many(k)[:-1],
+        extend_many(k, ONE), extend_many(k, ONE, "1", TWO),
+        ("EMQ.EXTEND",), extend_one(k, ONE)[:-1], (*extend_one(k, ONE), "x"),
     ):  # fmt: skip
         reply = raw.ask(*words)
         assert reply == ServerError("ERR", f"{words[0]} wrong number of arguments")
     assert raw.ask("ZSCORE", k.active, ONE) == b"5"
-    assert raw.ask(*many(k)) == []
+    assert raw.ask(*extend_many(k)) == []
 
 
 def test_mismatched_keys_are_refused(raw: Raw, k: Keyspace) -> None:
-    make(raw, k, ONE)
+    make_job(raw, k, ONE)
     other = Keyspace(k.queue + ".other")
 
     for words in (
-        ("EMQ.EXTENDS", "1", *many(k, ONE, "1")[2:]),
-        ("EMQ.EXTENDS", "02", *many(k, ONE, "1")[2:]),
+        ("EMQ.EXTENDS", "1", *extend_many(k, ONE, "1")[2:]),
+        ("EMQ.EXTENDS", "02", *extend_many(k, ONE, "1")[2:]),
         ("EMQ.EXTENDS", "2", k.pending, k.base, "5000", ONE, "1"),
         ("EMQ.EXTENDS", "2", other.active, k.base, "5000", ONE, "1"),
         ("EMQ.EXTENDS", "2", k.active, k.base[:-1], "5000", ONE, "1"),
         ("EMQ.EXTENDS", "2", k.base, k.active, "5000", ONE, "1"),
-        ("EMQ.EXTEND", "3", *one(k, ONE)[2:]),
+        ("EMQ.EXTEND", "3", *extend_one(k, ONE)[2:]),
         ("EMQ.EXTEND", "2", k.active, other.job(ONE), ONE, "1", "5000"),
         ("EMQ.EXTEND", "2", k.active, k.job(TWO), ONE, "1", "5000"),
         ("EMQ.EXTEND", "2", k.pending, k.job(ONE), ONE, "1", "5000"),
         ("EMQ.EXTEND", "2", "", k.job(ONE), ONE, "1", "5000"),
     ):
-        assert told(raw.ask(*words)) == "!EMQARG", words
+        assert normalize_reply(raw.ask(*words)) == "!EMQARG", words
     assert raw.ask("ZSCORE", k.active, ONE) == b"5"
 
 
 def test_one_job_key_of_the_wrong_type_refuses_the_whole_call(raw: Raw, k: Keyspace) -> None:
-    make(raw, k, ONE)
+    make_job(raw, k, ONE)
     raw.ask("SET", k.job(TWO), "x")
 
-    assert told(raw.ask(*many(k, ONE, "1", TWO, "1"))) == "!WRONGTYPE"
-    assert told(raw.ask(*one(k, TWO))) == "!WRONGTYPE"
+    assert normalize_reply(raw.ask(*extend_many(k, ONE, "1", TWO, "1"))) == "!WRONGTYPE"
+    assert normalize_reply(raw.ask(*extend_one(k, TWO))) == "!WRONGTYPE"
 
     assert raw.ask("ZSCORE", k.active, ONE) == b"5"
     assert raw.ask("HGET", k.job(ONE), "lease_epoch") is None
 
 
 def test_active_key_of_the_wrong_type_refuses_the_whole_call(raw: Raw, k: Keyspace) -> None:
-    make(raw, k, ONE, active=False)
+    make_job(raw, k, ONE, active=False)
     raw.ask("SET", k.active, "x")
 
-    assert told(raw.ask(*many(k, ONE, "1"))) == "!WRONGTYPE"
-    assert told(raw.ask(*one(k, ONE))) == "!WRONGTYPE"
-    assert raw.ask(*many(k)) == []
+    assert normalize_reply(raw.ask(*extend_many(k, ONE, "1"))) == "!WRONGTYPE"
+    assert normalize_reply(raw.ask(*extend_one(k, ONE))) == "!WRONGTYPE"
+    assert raw.ask(*extend_many(k)) == []
 
 
 def test_commands_cannot_be_called_from_a_script(raw: Raw, k: Keyspace) -> None:
-    make(raw, k, ONE)
+    make_job(raw, k, ONE)
 
-    for words in (many(k, ONE, "1"), one(k, ONE)):
+    for words in (extend_many(k, ONE, "1"), extend_one(k, ONE)):
         reply = raw.ask("EVAL", "return redis.call(unpack(ARGV))", "2", k.active, k.base, *words)
         assert isinstance(reply, ServerError)
         assert "not allowed from script" in reply.message
@@ -168,7 +169,7 @@ def test_commands_cannot_be_called_from_a_script(raw: Raw, k: Keyspace) -> None:
 
 
 def test_commands_declare_their_keys_and_flags(raw: Raw, k: Keyspace) -> None:
-    for words in (many(k, ONE, "1", TWO, "1"), one(k, ONE)):
+    for words in (extend_many(k, ONE, "1", TWO, "1"), extend_one(k, ONE)):
         assert raw.ask("COMMAND", "GETKEYS", *words) == [str(word).encode() for word in words[2:4]]
     for info in raw.ask("COMMAND", "INFO", "EMQ.EXTEND", "EMQ.EXTENDS"):
         name, _, flags, first, last, step = info[:6]
@@ -178,24 +179,26 @@ def test_commands_declare_their_keys_and_flags(raw: Raw, k: Keyspace) -> None:
 
 
 def test_commands_work_with_multi_and_watch(raw: Raw, shared, k: Keyspace) -> None:
-    make(raw, k, ONE)
+    make_job(raw, k, ONE)
 
-    replies = raw.flush([("MULTI",), many(k, ONE, "1"), one(k, ONE), one(k, TWO), ("EXEC",)])
+    replies = raw.flush(
+        [("MULTI",), extend_many(k, ONE, "1"), extend_one(k, ONE), extend_one(k, TWO), ("EXEC",)]
+    )
     assert replies[-1] == [[], 1, -1]
 
     with Raw(shared.socket_path) as other:
         raw.flush([("WATCH", k.active), ("MULTI",), ("PING",)])
-        other.ask(*many(k, ONE, "1", lease="7000"))
+        other.ask(*extend_many(k, ONE, "1", lease="7000"))
         assert raw.ask("EXEC") is None
 
 
 def test_extension_emits_zadd_and_hset_keyspace_events(raw: Raw, shared, k: Keyspace) -> None:
-    make(raw, k, ONE)
+    make_job(raw, k, ONE)
     raw.ask("CONFIG", "SET", "notify-keyspace-events", "KA")
     with Raw(shared.socket_path) as listener:
         listener.ask("PSUBSCRIBE", f"__keyspace@0__:{k.base}*")
 
-        raw.ask(*many(k, ONE, "1"))
+        raw.ask(*extend_many(k, ONE, "1"))
 
         first = listener.flush([("PING",)])
         second = listener.flush([("PING",)])
@@ -214,7 +217,7 @@ def test_ids_are_binary_safe(raw: Raw, k: Keyspace) -> None:
         raw.ask("HSET", k.row.encode() + id, "attempts", "1")
         raw.ask("ZADD", k.active, 5, id)
 
-    assert raw.ask(*many(k, *(word for id in odd for word in (id, "1")))) == odd[3:]
+    assert raw.ask(*extend_many(k, *(word for id in odd for word in (id, "1")))) == odd[3:]
     assert [int(score) > 5 for score in raw.ask("ZMSCORE", k.active, *odd[:3])] == [True] * 3
 
 
@@ -223,17 +226,17 @@ def test_extends_handles_ten_thousand_leases_in_one_call(raw: Raw, k: Keyspace) 
     raw.flush([("HSET", k.job(id), "attempts", "1") for id in ids])
     raw.ask("ZADD", k.active, *(word for id in ids for word in (5, id)))
 
-    assert raw.ask(*many(k, *(word for id in ids for word in (id, "1")))) == []
+    assert raw.ask(*extend_many(k, *(word for id in ids for word in (id, "1")))) == []
 
     first = raw.ask("ZSCORE", k.active, ids[0])
     assert raw.ask("ZCOUNT", k.active, first, first) == 10_000
 
 
 def test_the_deadline_is_counted_from_the_time_that_the_server_reports(raw: Raw, k: Keyspace, kind) -> None:
-    make(raw, k, ONE)
+    make_job(raw, k, ONE)
 
     replies = raw.flush(
-        [("MULTI",), ("TIME",), many(k, ONE, "1"), ("ZSCORE", k.active, ONE), ("TIME",), ("EXEC",)]
+        [("MULTI",), ("TIME",), extend_many(k, ONE, "1"), ("ZSCORE", k.active, ONE), ("TIME",), ("EXEC",)]
     )
 
     first, _, score, last = replies[-1]

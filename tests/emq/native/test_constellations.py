@@ -18,7 +18,7 @@ from emq.errors import NoNative
 from emq.keys import Keyspace
 from emq.keys import slot as slot_of
 from tests.emq.core.constellations import ClusterNode, TestCluster, Watched, wait_for
-from tests.emq.core.makers import Maker, live_through
+from tests.emq.core.makers import Maker, exercise_job_methods
 from tests.emq.core.test_cluster import queues_by_node
 from tests.servers import Kind, binary_of
 
@@ -35,7 +35,7 @@ def cluster(request: pytest.FixtureRequest, module: Path) -> Iterator[TestCluste
 
 
 @pytest.fixture(params=[Kind.REDIS7, Kind.VALKEY], ids=str)
-def mortal(request: pytest.FixtureRequest, module: Path) -> Iterator[TestCluster]:
+def disposable_cluster(request: pytest.FixtureRequest, module: Path) -> Iterator[TestCluster]:
     """A cluster for one test only, which may fail over."""
     with _native(Kind(request.param), module) as cluster:
         yield cluster
@@ -60,7 +60,7 @@ def _native(kind: Kind, module: Path) -> Iterator[TestCluster]:
 async def test_every_primary_runs_its_own_queues_natively(cluster: TestCluster) -> None:
     before = [node.calls().get("emq.extends", 0) for node in cluster.primaries]
     for queue in queues_by_node(cluster, "life"):
-        await live_through(cluster.url, queue)
+        await exercise_job_methods(cluster.url, queue)
 
     after = [node.calls().get("emq.extends", 0) for node in cluster.primaries]
     assert [now - then for now, then in zip(after, before, strict=True)] == [1, 1, 1]
@@ -152,8 +152,8 @@ async def test_an_extension_waits_for_a_slot_that_is_moving(cluster: TestCluster
         target.command("CLUSTER", "SETSLOT", slot, "IMPORTING", source.id)
         source.command("CLUSTER", "SETSLOT", slot, "MIGRATING", target.id)
         _move(source, target, k.job(claim.id))
-        told = source.command("EMQ.EXTENDS", "2", k.active, k.base, "5000", claim.id, "1")
-        assert told.startswith(b"-TRYAGAIN")
+        reply = source.command("EMQ.EXTENDS", "2", k.active, k.base, "5000", claim.id, "1")
+        assert reply.startswith(b"-TRYAGAIN")
 
         extending = asyncio.create_task(jobs.extend_locks([(claim.id, 1)], 600_000))
         await asyncio.sleep(0.05)
@@ -214,9 +214,9 @@ def test_module_allows_atomic_slot_migration(cluster: TestCluster) -> None:
 
 
 async def test_failover_to_a_replica_without_the_module_falls_back_to_scripts(
-    mortal: TestCluster, module: Path
+    disposable_cluster: TestCluster, module: Path
 ) -> None:
-    cluster = mortal
+    cluster = disposable_cluster
     queue = queues_by_node(cluster, "failover")[1]
     cluster.follow(cluster.spare, cluster.primaries[1])
     async with await emq.connect(cluster.url) as conn:

@@ -10,21 +10,21 @@ from typing import Any
 import pytest
 
 from emq.keys import Keyspace
-from tests.emq.core.constellations import free_ports, put_away, wait_for
+from tests.emq.core.constellations import free_ports, kill_servers, wait_for
 from tests.emq.native import fuzz
 from tests.emq.native.conftest import server_with
 from tests.emq.native.raw import Raw
-from tests.emq.native.states import told
-from tests.emq.native.test_commands import ONE, TWO, make, many, one
+from tests.emq.native.states import normalize_reply
+from tests.emq.native.test_commands import ONE, TWO, extend_many, extend_one, make_job
 from tests.servers import Kind, ServerProcess
 
 
-def everything(raw: Raw) -> dict[bytes, Any]:
+def dump_server(raw: Raw) -> dict[bytes, Any]:
     """Return all keys of a server with their values."""
-    looks = {b"zset": ("ZRANGE", 0, -1, "WITHSCORES"), b"hash": ("HGETALL",), b"string": ("GET",)}
+    read_commands = {b"zset": ("ZRANGE", 0, -1, "WITHSCORES"), b"hash": ("HGETALL",), b"string": ("GET",)}
     found = {}
     for key in raw.ask("KEYS", "*"):
-        verb, *rest = looks[bytes(raw.ask("TYPE", key))]
+        verb, *rest = read_commands[bytes(raw.ask("TYPE", key))]
         content = raw.ask(verb, key, *rest)
         found[key] = (
             dict(zip(content[::2], content[1::2], strict=True)) if isinstance(content, list) else content
@@ -42,10 +42,10 @@ def pair(kind: Kind, module: Path, short_folder: Path) -> Iterator[tuple[Raw, Ra
     with Raw(primary.socket_path) as first, Raw(replica.socket_path) as second:
         wait_for(lambda: b"master_link_status:up" in second.ask("INFO", "replication"))
         yield first, second
-    put_away(replica, primary)
+    kill_servers(replica, primary)
 
 
-def caught_up(primary: Raw, replica: Raw) -> None:
+def wait_for_replica(primary: Raw, replica: Raw) -> None:
     primary.ask("SET", "mark", random.randbytes(8).hex())
     wait_for(lambda: replica.ask("GET", "mark") == primary.ask("GET", "mark"))
 
@@ -54,16 +54,16 @@ def caught_up(primary: Raw, replica: Raw) -> None:
 def test_replica_without_the_module_matches_the_primary(pair: tuple[Raw, Raw]) -> None:
     primary, replica = pair
     k = Keyspace("q")
-    make(primary, k, ONE)
-    make(primary, k, TWO)
-    assert told(replica.ask(*many(k))) == "!ERR"
+    make_job(primary, k, ONE)
+    make_job(primary, k, TWO)
+    assert normalize_reply(replica.ask(*extend_many(k))) == "!ERR"
 
-    assert primary.ask(*many(k, ONE, "1", TWO, "1", TWO, "2")) == [TWO.encode()]
-    assert primary.ask(*one(k, ONE, "1", "9000")) == 1
-    assert primary.flush([("MULTI",), many(k, TWO, "1"), ("EXEC",)])[-1] == [[]]
+    assert primary.ask(*extend_many(k, ONE, "1", TWO, "1", TWO, "2")) == [TWO.encode()]
+    assert primary.ask(*extend_one(k, ONE, "1", "9000")) == 1
+    assert primary.flush([("MULTI",), extend_many(k, TWO, "1"), ("EXEC",)])[-1] == [[]]
 
-    caught_up(primary, replica)
-    assert everything(replica) == everything(primary)
+    wait_for_replica(primary, replica)
+    assert dump_server(replica) == dump_server(primary)
     assert replica.ask("HGET", k.job(ONE), "lease_epoch") == primary.run_id()
 
 
@@ -73,10 +73,10 @@ def test_a_replica_is_equal_after_thousands_of_random_calls(pair: tuple[Raw, Raw
     for burst in fuzz.commands(3, 5_000):
         primary.flush([words for words in burst if words[0] != "PEXPIRE"])
 
-    caught_up(primary, replica)
+    wait_for_replica(primary, replica)
 
-    assert len(everything(primary)) > 10
-    assert everything(replica) == everything(primary)
+    assert len(dump_server(primary)) > 10
+    assert dump_server(replica) == dump_server(primary)
 
 
 @pytest.mark.usefixtures("starts_processes")
@@ -85,17 +85,17 @@ def test_unchanged_lease_epoch_is_not_replicated_again(pair: tuple[Raw, Raw]) ->
     k = Keyspace("q")
     ids = [f"JOB{at:011}" for at in range(100)]
     for id in ids:
-        make(primary, k, id)
+        make_job(primary, k, id)
     pairs = [word for id in ids for word in (id, "1")]
-    first = _sent(primary, many(k, *pairs))
+    first = _replicated_bytes(primary, extend_many(k, *pairs))
 
-    second = _sent(primary, many(k, *pairs, lease="6000"))
+    second = _replicated_bytes(primary, extend_many(k, *pairs, lease="6000"))
 
     # The second call replicates only the new deadlines.
     assert second < 100 * 50 < first
 
 
-def _sent(primary: Raw, words: Any) -> int:
+def _replicated_bytes(primary: Raw, words: Any) -> int:
     """Run a command and return the number of bytes that it added to the replication stream."""
 
     def offset() -> int:
@@ -116,33 +116,33 @@ def test_aof_reload_gives_the_same_data_with_and_without_the_module(
     server = server_with(kind, short_folder / "p", module).start()
     k = Keyspace("q")
     with Raw(server.socket_path) as raw:
-        make(raw, k, ONE)
-        raw.ask(*many(k, ONE, "1"))
+        make_job(raw, k, ONE)
+        raw.ask(*extend_many(k, ONE, "1"))
         for burst in fuzz.commands(5, 2_000):
             raw.flush([words for words in burst if words[0] != "PEXPIRE"])
-        before = everything(raw)
+        before = dump_server(raw)
 
     server.restart()
     with Raw(server.socket_path) as raw:
-        assert everything(raw) == before
+        assert dump_server(raw) == before
     server.options = ()
     server.restart()
 
     with Raw(server.socket_path) as raw:
-        assert told(raw.ask(*many(k))) == "!ERR"
-        assert everything(raw) == before
+        assert normalize_reply(raw.ask(*extend_many(k))) == "!ERR"
+        assert dump_server(raw) == before
     server.stop()
 
 
 def test_restarted_server_writes_its_new_run_id(own: ServerProcess) -> None:
     k = Keyspace("q")
     with Raw(own.socket_path) as raw:
-        make(raw, k, ONE)
-        assert raw.ask(*one(k, ONE)) == 1
+        make_job(raw, k, ONE)
+        assert raw.ask(*extend_one(k, ONE)) == 1
         old = raw.ask("HGET", k.job(ONE), "lease_epoch")
 
     own.restart()
 
     with Raw(own.socket_path) as raw:
-        assert raw.ask(*one(k, ONE)) == 1
+        assert raw.ask(*extend_one(k, ONE)) == 1
         assert raw.ask("HGET", k.job(ONE), "lease_epoch") == raw.run_id() != old

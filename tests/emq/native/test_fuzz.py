@@ -37,11 +37,11 @@ def feed(raw: Raw, seed: int, calls: int) -> Counter[str]:
     for burst in fuzz.commands(seed, calls):
         for words, reply in zip(burst, raw.flush(burst), strict=True):
             if str(words[0]).upper().startswith("EMQ."):
-                seen[_judged(words, reply)] += 1
+                seen[_check_reply(words, reply)] += 1
     return seen
 
 
-def _judged(words: tuple[Any, ...], reply: Any) -> str:
+def _check_reply(words: tuple[Any, ...], reply: Any) -> str:
     if isinstance(reply, ServerError):
         assert reply.code in KNOWN, reply
         return reply.code

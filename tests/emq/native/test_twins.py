@@ -18,11 +18,20 @@ import pytest
 from tests.emq.core.constellations import wait_for
 from tests.emq.native.conftest import server_with
 from tests.emq.native.raw import Raw
-from tests.emq.native.states import Call, Commands, State, row_key, some_call, some_ids, some_state, told
+from tests.emq.native.states import (
+    Call,
+    Commands,
+    State,
+    normalize_reply,
+    random_call,
+    random_ids,
+    random_state,
+    row_key,
+)
 from tests.servers import Kind, ServerProcess
 
 CASES = int(os.environ.get("EMQ_CASES", "2000"))
-AT_ONCE = 50
+CASE_BATCH_SIZE = 50
 
 
 @dataclass
@@ -63,16 +72,16 @@ class Outcome:
         return {id: end for id, end in ends.items() if low + int(ms) <= end <= high + int(ms)}
 
 
-def some_cases(seed: str, count: int, queue: str) -> Iterator[Case]:
-    dice = random.Random(seed)
+def random_cases(seed: str, count: int, queue: str) -> Iterator[Case]:
+    rng = random.Random(seed)
     for number in range(count):
-        ids = some_ids(dice)
-        state = some_state(dice, ids)
-        yield Case(number, state, some_call(dice, ids, state), queue)
+        ids = random_ids(rng)
+        state = random_state(rng, ids)
+        yield Case(number, state, random_call(rng, ids, state), queue)
 
 
 def read(case: Case, replies: list[Any]) -> dict[str, Any]:
-    """Parse the replies to `State.look` into the active set and the rows."""
+    """Parse the replies to `State.read_commands` into the active set and the rows."""
     scores, dumped, *rows = replies
     found: dict[str, Any] = {"active": dumped}
     if isinstance(scores, list):
@@ -92,17 +101,17 @@ def run(cases: list[Case], maker: Raw, caller: Raw, executor: str) -> list[Outco
         made += case.state.commands(case.base(executor))
         calls += [("TIME",), case.command(executor), ("TIME",)]
     maker.flush(made or [("PING",)])
-    before = [read(case, maker.flush(case.state.look(case.base(executor)))) for case in cases]
+    before = [read(case, maker.flush(case.state.read_commands(case.base(executor)))) for case in cases]
     replies = caller.flush(calls)
     outcomes = []
     for at, case in enumerate(cases):
         first, reply, last = replies[3 * at : 3 * at + 3]
-        after = read(case, maker.flush(case.state.look(case.base(executor))))
+        after = read(case, maker.flush(case.state.read_commands(case.base(executor))))
         outcomes.append(Outcome(reply, before[at], after, (_ms(first), _ms(last))))
     return outcomes
 
 
-def forget(cases: list[Case], maker: Raw) -> None:
+def delete_cases(cases: list[Case], maker: Raw) -> None:
     keys: list[Any] = []
     for case in cases:
         for base in (case.base("s"), case.base("n")):
@@ -114,39 +123,41 @@ def _ms(time: list[bytes]) -> int:
     return int(time[0]) * 1000 + int(time[1]) // 1000
 
 
-def compare(case: Case, script: Outcome, twin: Outcome, run_id: bytes) -> str:
+def compare(case: Case, script: Outcome, native_outcome: Outcome, run_id: bytes) -> str:
     """Check that both executors did the same, and return a label for the outcome."""
-    told_by = f"case {case.number}: {case.call}\n{case.state}\n{script.reply!r} {twin.reply!r}"
-    assert script.before == {**twin.before}, told_by
-    answer, expected = told(twin.reply), told(script.reply)
+    context = f"case {case.number}: {case.call}\n{case.state}\n{script.reply!r} {native_outcome.reply!r}"
+    assert script.before == {**native_outcome.before}, context
+    answer, expected = normalize_reply(native_outcome.reply), normalize_reply(script.reply)
     if answer == "!ERR":  # a command has an arity check, but a script does not
-        assert "wrong number of arguments" in twin.reply.message, told_by
-        assert expected in ("!EMQARG", "!ERR"), told_by
+        assert "wrong number of arguments" in native_outcome.reply.message, context
+        assert expected in ("!EMQARG", "!ERR"), context
     else:
-        assert answer == expected, told_by
+        assert answer == expected, context
     if str(answer).startswith("!"):
-        assert script.after == script.before, told_by
-        assert twin.after == twin.before, told_by
+        assert script.after == script.before, context
+        assert native_outcome.after == native_outcome.before, context
         return str(answer)
     lease = case.call.args[2] if case.call.single else case.call.args[0]
-    extended, twin_extended = script.extended(lease), twin.extended(lease)
-    assert extended.keys() == twin_extended.keys(), told_by
-    assert len(set(extended.values())) <= 1, told_by
-    assert len(set(twin_extended.values())) <= 1, told_by
+    extended, native_extended = script.extended(lease), native_outcome.extended(lease)
+    assert extended.keys() == native_extended.keys(), context
+    assert len(set(extended.values())) <= 1, context
+    assert len(set(native_extended.values())) <= 1, context
     for part, was in script.before.items():
         if part == "active" and isinstance(was, dict):
             untouched = {id: score for id, score in was.items() if id not in extended}
             assert {id: score for id, score in script.after[part].items() if id not in extended} == untouched
-            assert {id: score for id, score in twin.after[part].items() if id not in extended} == untouched
+            assert {
+                id: score for id, score in native_outcome.after[part].items() if id not in extended
+            } == untouched
         else:
-            assert script.after[part] == was, told_by
-            assert _unstamped(twin.after[part]) == _unstamped(was), told_by
+            assert script.after[part] == was, context
+            assert _unstamped(native_outcome.after[part]) == _unstamped(was), context
     stamped = {
         part
-        for part, row in twin.after.items()
+        for part, row in native_outcome.after.items()
         if isinstance(row, dict) and row.get(b"lease_epoch") == run_id
     }
-    assert stamped == {repr(id) for id in case.state.rows if _raw(id) in extended}, told_by
+    assert stamped == {repr(id) for id in case.state.rows if _raw(id) in extended}, context
     return f"{len(extended)} extended" if extended else "none extended"
 
 
@@ -165,14 +176,14 @@ def _raw(id: Any) -> bytes:
 Compare = Callable[[Case, Outcome, Outcome, bytes], str]
 
 
-def both(maker: Raw, caller: Raw, cases: Iterator[Case], judge: Compare) -> Counter[str]:
+def run_both(maker: Raw, caller: Raw, cases: Iterator[Case], judge: Compare) -> Counter[str]:
     """Run all cases with both executors, and return the number of outcomes of each kind."""
     run_id, seen = maker.run_id(), Counter[str]()
-    while batch := [case for _, case in zip(range(AT_ONCE), cases, strict=False)]:
+    while batch := [case for _, case in zip(range(CASE_BATCH_SIZE), cases, strict=False)]:
         scripts, natives = run(batch, maker, caller, "s"), run(batch, maker, caller, "n")
-        for case, script, twin in zip(batch, scripts, natives, strict=True):
-            seen[judge(case, script, twin, run_id)] += 1
-        forget(batch, maker)
+        for case, script, native_outcome in zip(batch, scripts, natives, strict=True):
+            seen[judge(case, script, native_outcome, run_id)] += 1
+        delete_cases(batch, maker)
     return seen
 
 
@@ -180,7 +191,7 @@ def both(maker: Raw, caller: Raw, cases: Iterator[Case], judge: Compare) -> Coun
 def test_script_and_native_command_agree_on_random_states(
     shared: ServerProcess, raw: Raw, queue: str, kind: Kind
 ) -> None:
-    seen = both(raw, raw, some_cases(f"twins {kind}", CASES, queue), compare)
+    seen = run_both(raw, raw, random_cases(f"twins {kind}", CASES, queue), compare)
 
     # The cases covered every kind of outcome.
     assert sum(seen.values()) == CASES
@@ -212,7 +223,7 @@ def test_both_executors_extend_leases_when_the_server_is_out_of_memory(
 
         full.flush = flush_full  # type: ignore[method-assign]
 
-        seen = both(raw, full, some_cases("full", CASES // 10, queue), compare)
+        seen = run_both(raw, full, random_cases("full", CASES // 10, queue), compare)
 
     assert "1 extended" in seen
     assert "!OOM" not in seen
@@ -223,24 +234,24 @@ def test_both_executors_refuse_a_user_who_may_not_read_rows(
 ) -> None:
     raw.ask("ACL", "SETUSER", queue, "on", ">secret", "+@all", "~emq:*:active", "~emq:*}:")
     with Raw(shared.socket_path, user=queue) as stranger:
-        seen = both(raw, stranger, some_cases("stranger", CASES // 10, queue), _compare_stranger)
+        seen = run_both(raw, stranger, random_cases("stranger", CASES // 10, queue), _compare_stranger)
     raw.ask("ACL", "DELUSER", queue)
 
     assert seen["!NOPERM"] > CASES // 20
     assert not [answer for answer in seen if answer[0] in "123456789"]
 
 
-def _compare_stranger(case: Case, script: Outcome, twin: Outcome, run_id: bytes) -> str:
+def _compare_stranger(case: Case, script: Outcome, native_outcome: Outcome, run_id: bytes) -> str:
     """Compare the outcomes, allowing for NOPERM on keys outside the user's patterns."""
-    answers = [str(told(script.reply)), str(told(twin.reply))]
+    answers = [str(normalize_reply(script.reply)), str(normalize_reply(native_outcome.reply))]
     if answers[0] == answers[1] == "!NOPERM":
-        assert (script.after, twin.after) == (script.before, twin.before)
+        assert (script.after, native_outcome.after) == (script.before, native_outcome.before)
         return "!NOPERM"
     if "!NOPERM" in answers and (case.call.numkeys != "2" or case.call.malformed):
         # The server checks declared keys first: always two for the command, but ``numkeys`` for EVALSHA.
         assert set(answers) <= {"!NOPERM", "!EMQARG", "!ERR"}
         return "!EMQARG"
-    return compare(case, script, twin, run_id)
+    return compare(case, script, native_outcome, run_id)
 
 
 def test_only_the_script_serves_a_user_with_read_only_access_to_rows(
@@ -248,19 +259,23 @@ def test_only_the_script_serves_a_user_with_read_only_access_to_rows(
 ) -> None:
     raw.ask("ACL", "SETUSER", queue, "on", ">secret", "+@all", "%R~emq:*:job:*", "~emq:*:active", "~emq:*}:")
     with Raw(shared.socket_path, user=queue) as reader:
-        seen = both(raw, reader, some_cases("reader", CASES // 10, queue), _compare_reader)
+        seen = run_both(raw, reader, random_cases("reader", CASES // 10, queue), _compare_reader)
     raw.ask("ACL", "DELUSER", queue)
 
     assert seen["NOPERM for the command"] > CASES // 100
     assert seen["none extended"] > 0
 
 
-def _compare_reader(case: Case, script: Outcome, twin: Outcome, run_id: bytes) -> str:
+def _compare_reader(case: Case, script: Outcome, native_outcome: Outcome, run_id: bytes) -> str:
     malformed = case.call.numkeys != "2" or case.call.malformed
-    if malformed or told(twin.reply) != "!NOPERM" or told(script.reply) == "!NOPERM":
-        return _compare_stranger(case, script, twin, run_id)
+    if (
+        malformed
+        or normalize_reply(native_outcome.reply) != "!NOPERM"
+        or normalize_reply(script.reply) == "!NOPERM"
+    ):
+        return _compare_stranger(case, script, native_outcome, run_id)
     # The command writes lease_epoch to each extended row, so it needs write access. The script does not.
-    assert twin.after == twin.before
+    assert native_outcome.after == native_outcome.before
     assert not case.call.single  # the server checks this row itself, because it is a declared key
     assert script.extended(case.call.args[0])
     return "NOPERM for the command"
@@ -272,7 +287,7 @@ def test_both_executors_refuse_to_extend_on_a_replica(
 ) -> None:
     primary = server_with(kind, short_folder / "p", module, "--port", "0").start()
     replica = server_with(kind, short_folder / "r", module).start()
-    cases = list(some_cases("replica", CASES // 10, queue))
+    cases = list(random_cases("replica", CASES // 10, queue))
     with Raw(replica.socket_path) as raw:
         raw.load_scripts()
         for case in cases:
@@ -283,12 +298,12 @@ def test_both_executors_refuse_to_extend_on_a_replica(
 
         for case in cases:
             for executor in "sn":
-                look = case.state.look(case.base(executor))
-                before = raw.flush(look)
-                answer = told(raw.ask(*case.command(executor)))
+                read_commands = case.state.read_commands(case.base(executor))
+                before = raw.flush(read_commands)
+                answer = normalize_reply(raw.ask(*case.command(executor)))
 
                 # The command is refused immediately; the script only when it tries to write.
-                assert raw.flush(look) == before
+                assert raw.flush(read_commands) == before
                 if executor == "n":
                     assert answer == "!READONLY"
                 else:

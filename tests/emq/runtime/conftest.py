@@ -22,7 +22,7 @@ async def proxy(valkey_url: str) -> AsyncIterator[FaultProxy]:
 
 
 @pytest.fixture
-async def behind(valkey_url: str, queue: str) -> AsyncIterator[emq.Jobs]:
+async def direct_jobs(valkey_url: str, queue: str) -> AsyncIterator[emq.Jobs]:
     """The test's queue, reached directly instead of through the proxy, with all scripts loaded."""
     await load_scripts(valkey_url)
     async with await emq.connect(valkey_url) as conn:
@@ -33,7 +33,7 @@ async def until(condition: Callable[[], bool], within_s: float = 60.0) -> None:
     """Wait until ``condition()`` holds. The default timeout allows for a busy machine."""
     deadline = time.monotonic() + within_s
     while not condition():
-        assert time.monotonic() < deadline, "it did not come about in time"
+        assert time.monotonic() < deadline, "timed out waiting for the condition"
         await asyncio.sleep(0.002)
 
 
@@ -44,7 +44,7 @@ async def enqueued(jobs: emq.Jobs, count: int) -> list[str]:
     return ids
 
 
-async def lapse(conn: emq.Connector, queue: str, id: str) -> None:
+async def expire_lease(conn: emq.Connector, queue: str, id: str) -> None:
     """Expire an active job's lease."""
     await conn.command("ZADD", Keyspace(queue).active, "XX", 1000, id)
 

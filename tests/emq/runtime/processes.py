@@ -28,5 +28,5 @@ def eventually(condition: Callable[[], bool], within_s: float = 60.0) -> None:
     """Wait until ``condition()`` holds."""
     deadline = time.monotonic() + within_s
     while not condition():
-        assert time.monotonic() < deadline, "it did not come about in time"
+        assert time.monotonic() < deadline, "timed out waiting for the condition"
         time.sleep(0.005)

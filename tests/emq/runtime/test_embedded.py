@@ -50,7 +50,7 @@ def host(short_folder: Path, binary: str) -> Iterator[Host]:
         yield host
 
 
-async def say(url: str, *words: str) -> bytes:
+async def send_command(url: str, *words: str) -> bytes:
     """Send one command over a Unix socket or TCP, and return the raw reply."""
     address = urlsplit(url)
     if address.scheme == "unix":
@@ -82,21 +82,23 @@ async def test_server_listens_only_on_a_private_unix_socket(short_folder: Path, 
             ("save", ""),
             ("maxmemory-policy", "noeviction"),
         ):
-            assert (await say(server.url, "CONFIG", "GET", setting)).split(b"\r\n")[4] == value.encode()
+            assert (await send_command(server.url, "CONFIG", "GET", setting)).split(b"\r\n")[
+                4
+            ] == value.encode()
     finally:
         await server.stop()
 
 
 async def test_data_survives_a_restart(short_folder: Path, binary: str) -> None:
     server = await EmbeddedServer.start(short_folder, binary=binary)
-    await say(server.url, "SET", "k", "v")
+    await send_command(server.url, "SET", "k", "v")
     await server.stop()
     await server.stop()
     assert not alive(server.pid)
 
     again = await EmbeddedServer.start(short_folder, binary=binary)
 
-    reply = await say(again.url, "GET", "k")
+    reply = await send_command(again.url, "GET", "k")
     await again.stop()
     assert reply == b"$1\r\nv\r\n"
     assert again.url == server.url
@@ -104,12 +106,12 @@ async def test_data_survives_a_restart(short_folder: Path, binary: str) -> None:
 
 async def test_data_is_lost_on_restart_without_persistence(short_folder: Path) -> None:
     server = await EmbeddedServer.start(short_folder, persist=False)
-    await say(server.url, "SET", "k", "v")
+    await send_command(server.url, "SET", "k", "v")
     await server.stop()
 
     again = await EmbeddedServer.start(short_folder, persist=False)
 
-    reply = await say(again.url, "GET", "k")
+    reply = await send_command(again.url, "GET", "k")
     await again.stop()
     assert reply == b"$-1\r\n"
 
@@ -119,12 +121,12 @@ async def test_killing_the_owner_stops_the_server_and_keeps_the_data(
 ) -> None:
     first = host.ask("ensure")
     assert first["owned"]
-    await say(first["url"], "SET", "k", "v")
+    await send_command(first["url"], "SET", "k", "v")
 
     host.kill()
     server = await EmbeddedServer.start(short_folder, binary=binary)
 
-    reply = await say(server.url, "GET", "k")
+    reply = await send_command(server.url, "GET", "k")
     assert owned(server)
     assert not alive(first["pid"])
     await server.stop()
@@ -177,13 +179,13 @@ async def test_a_joined_process_takes_over_when_the_owner_is_killed(
 ) -> None:
     first = host.ask("ensure")
     joined = await EmbeddedServer.start(short_folder, binary=binary)
-    await say(joined.url, "SET", "k", "v")
+    await send_command(joined.url, "SET", "k", "v")
 
     host.kill()
     eventually(lambda: not alive(first["pid"]))
     await joined.ensure()
 
-    reply = await say(joined.url, "GET", "k")
+    reply = await send_command(joined.url, "GET", "k")
     assert owned(joined)
     await joined.stop()
     assert reply == b"$1\r\nv\r\n"
@@ -208,13 +210,13 @@ def test_concurrent_processes_start_only_one_server(short_folder: Path) -> None:
 
 async def test_ensure_restarts_a_killed_server(short_folder: Path, binary: str) -> None:
     server = await EmbeddedServer.start(short_folder, binary=binary)
-    await say(server.url, "SET", "k", "v")
+    await send_command(server.url, "SET", "k", "v")
     os.kill(server.pid, 9)
 
     eventually(lambda: not alive(server.pid))
     await server.ensure()
 
-    reply = await say(server.url, "GET", "k")
+    reply = await send_command(server.url, "GET", "k")
     await server.stop()
     assert reply == b"$1\r\nv\r\n"
 
@@ -243,7 +245,7 @@ async def test_path_with_spaces_and_special_characters_works(short_folder: Path,
 
     server = await EmbeddedServer.start(folder, binary=binary)
 
-    reply = await say(server.url, "PING")
+    reply = await send_command(server.url, "PING")
     await server.stop()
     assert reply == b"+PONG\r\n"
     assert (folder / "appendonlydir").is_dir()
@@ -269,21 +271,21 @@ async def test_start_replaces_a_stale_socket_file(short_folder: Path, binary: st
 
     server = await EmbeddedServer.start(short_folder, binary=binary)
 
-    assert await say(server.url, "PING") == b"+PONG\r\n"
+    assert await send_command(server.url, "PING") == b"+PONG\r\n"
     await server.stop()
 
 
 async def test_truncated_aof_loses_only_its_last_command(short_folder: Path, binary: str) -> None:
     server = await EmbeddedServer.start(short_folder, binary=binary)
-    await say(server.url, "SET", "k", "v")
-    await say(server.url, "SET", "tail", "x" * 100)
+    await send_command(server.url, "SET", "k", "v")
+    await send_command(server.url, "SET", "tail", "x" * 100)
     await server.stop()
     (aof,) = (short_folder / "appendonlydir").glob("*.incr.aof")
     os.truncate(aof, aof.stat().st_size - 30)
 
     server = await EmbeddedServer.start(short_folder, binary=binary)
 
-    replies = [await say(server.url, "GET", key) for key in ("k", "tail")]
+    replies = [await send_command(server.url, "GET", key) for key in ("k", "tail")]
     await server.stop()
     assert replies == [b"$1\r\nv\r\n", b"$-1\r\n"]
 
@@ -291,7 +293,7 @@ async def test_truncated_aof_loses_only_its_last_command(short_folder: Path, bin
 async def stopped_with_data(folder: Path, binary: str) -> Path:
     """Start a server, set k to v, stop it and return the path of its append-only file."""
     server = await EmbeddedServer.start(folder, binary=binary)
-    await say(server.url, "SET", "k", "v")
+    await send_command(server.url, "SET", "k", "v")
     await server.stop()
     (aof,) = (folder / "appendonlydir").glob("*.incr.aof")
     return aof
@@ -305,29 +307,29 @@ async def test_zeros_at_the_end_of_the_aof_lose_no_data(short_folder: Path, bina
 
     server = await EmbeddedServer.start(short_folder, binary=binary)
 
-    reply = await say(server.url, "GET", "k")
+    reply = await send_command(server.url, "GET", "k")
     await server.stop()
     assert reply == b"$1\r\nv\r\n"
 
 
-def damage(aof: Path, harm: str) -> None:
-    if harm == "nonsense":
+def damage(aof: Path, corruption: str) -> None:
+    if corruption == "nonsense":
         aof.write_bytes(aof.read_bytes() + b"*3\r\n$3\r\nSET\r\nnonsense" * 5)
     else:
         (aof.parent / "appendonly.aof.manifest").write_text("")
 
 
-@pytest.mark.parametrize("harm", ["nonsense", "an empty manifest"])
+@pytest.mark.parametrize("corruption", ["nonsense", "an empty manifest"])
 async def test_corrupt_data_is_moved_aside_if_may_start_empty_is_set(
-    short_folder: Path, binary: str, harm: str, caplog: pytest.LogCaptureFixture
+    short_folder: Path, binary: str, corruption: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     aof = await stopped_with_data(short_folder, binary)
-    damage(aof, harm)
+    damage(aof, corruption)
     damaged = aof.read_bytes()
 
     server = await EmbeddedServer.start(short_folder, binary=binary, may_start_empty=True)
 
-    reply = await say(server.url, "GET", "k")
+    reply = await send_command(server.url, "GET", "k")
     await server.stop()
     (aside,) = short_folder.glob("appendonlydir.unreadable-*")
     assert reply == b"$-1\r\n"
@@ -344,7 +346,7 @@ async def test_data_is_not_moved_aside_when_startup_fails_for_another_reason(
         await EmbeddedServer.start(short_folder, binary="false", may_start_empty=True)
 
     server = await EmbeddedServer.start(short_folder, binary=binary, may_start_empty=True)
-    reply = await say(server.url, "GET", "k")
+    reply = await send_command(server.url, "GET", "k")
     await server.stop()
     assert reply == b"$1\r\nv\r\n"
 
@@ -359,10 +361,10 @@ async def test_corrupt_data_is_kept_by_default_and_the_suggested_command_repairs
         await EmbeddedServer.start(folder, binary=binary)
 
     assert "\n" not in str(refusal.value)
-    cure = str(refusal.value).split("before the damage: ")[1].rpartition(" (log:")[0]
-    subprocess.run(shlex.split(cure), check=True, input=b"y\n", capture_output=True)
+    fix = str(refusal.value).split("before the damage: ")[1].rpartition(" (log:")[0]
+    subprocess.run(shlex.split(fix), check=True, input=b"y\n", capture_output=True)
     server = await EmbeddedServer.start(folder, binary=binary)
-    reply = await say(server.url, "GET", "k")
+    reply = await send_command(server.url, "GET", "k")
     await server.stop()
     assert reply == b"$1\r\nv\r\n"
 
@@ -378,13 +380,13 @@ async def test_ensure_recreates_a_deleted_folder(short_folder: Path, name: str) 
 
     joined = await EmbeddedServer.start(folder)
     assert (joined.url, joined.pid) == (server.url, server.pid)
-    assert await say(server.url, "PING") == b"+PONG\r\n"
+    assert await send_command(server.url, "PING") == b"+PONG\r\n"
     assert not alive(first)
     await server.stop()
 
 
 @pytest.mark.parametrize(
-    ("named", "said"),
+    ("named", "problem"),
     [
         ("nowhere", "does not exist"),
         ("folder", "is a folder"),
@@ -392,7 +394,7 @@ async def test_ensure_recreates_a_deleted_folder(short_folder: Path, name: str) 
     ],
 )
 async def test_invalid_emq_server_path_raises_an_error_with_a_fix(
-    monkeypatch: pytest.MonkeyPatch, short_folder: Path, named: str, said: str
+    monkeypatch: pytest.MonkeyPatch, short_folder: Path, named: str, problem: str
 ) -> None:
     (short_folder / "folder").mkdir()
     (short_folder / "text").write_text("not a program")
@@ -402,7 +404,7 @@ async def test_invalid_emq_server_path_raises_an_error_with_a_fix(
     with pytest.raises(NoServer) as refusal:
         await EmbeddedServer.start(short_folder / "home")
 
-    assert str(refusal.value).startswith(f"EMQ_SERVER is {path!r}, which {said}: set it to")
+    assert str(refusal.value).startswith(f"EMQ_SERVER is {path!r}, which {problem}: set it to")
 
 
 @pytest.mark.parametrize("named", ["true", "false"])
@@ -476,7 +478,7 @@ async def test_start_falls_back_to_fakeredis_with_a_warning(
     assert (urlsplit(server.url).scheme, stat.S_IMODE(where.stat().st_mode)) == ("unix", 0o600)
     assert joined.url == server.url
     assert records(caplog, "emq.embedded.in_memory")
-    assert await say(server.url, "PING") == b"+PONG\r\n"
+    assert await send_command(server.url, "PING") == b"+PONG\r\n"
     await server.stop()
     assert not alive(server.pid)
 
@@ -490,11 +492,11 @@ def test_fakeredis_waits_for_a_slow_reader(fakeredis_url: str) -> None:
 
         line.sendall(ping * many)
         time.sleep(0.3)  # let it fill the socket buffer
-        said = b""
-        while len(said) < many * len(pong) and (more := line.recv(4_096)):
-            said += more
+        received = b""
+        while len(received) < many * len(pong) and (more := line.recv(4_096)):
+            received += more
 
-    assert said == pong * many
+    assert received == pong * many
 
 
 async def test_start_refuses_a_server_that_is_too_old_and_stops_it(
@@ -593,9 +595,9 @@ def test_emq_server_variable_selects_the_binary(short_folder: Path) -> None:
 
 def test_start_returns_promptly(short_folder: Path) -> None:
     with Host(short_folder) as host:
-        begun = time.monotonic()
+        started_at = time.monotonic()
 
         host.ask("ensure")
 
         # It takes well under a second on an idle machine.
-        assert time.monotonic() - begun < 15
+        assert time.monotonic() - started_at < 15

@@ -20,17 +20,17 @@ OWNER = """
 import asyncio, multiprocessing, pathlib, sys, time
 from emq.embedded.server import EmbeddedServer
 
-def work(begun):
-    begun.set()
+def work(started):
+    started.set()
     time.sleep(60)
 
 async def main():
     server = await EmbeddedServer.start(pathlib.Path(sys.argv[1]))
     fork = multiprocessing.get_context("fork")
-    begun = fork.Event()
-    pool = fork.Process(target=work, args=(begun,))
-    pool.start()  # a worker process of the program's own, nothing to do with the queue
-    begun.wait()  # it gives back its copies of the locks before it does anything else
+    started = fork.Event()
+    pool = fork.Process(target=work, args=(started,))
+    pool.start()  # an application subprocess, unrelated to the queue
+    started.wait()  # by now the child has closed its copies of the locks
     print(pool.pid, server.pid, flush=True)
     time.sleep(60)
 

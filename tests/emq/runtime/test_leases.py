@@ -19,7 +19,7 @@ import emq
 from emq.errors import LeaseLost
 from emq.worker.lease import now
 from emq.worker.lease_keeper import Lease, LeaseKeeper
-from tests.emq.runtime.conftest import enqueued, lapse, steal, until
+from tests.emq.runtime.conftest import enqueued, expire_lease, steal, until
 from tests.proxy import FaultProxy
 
 # The keeper renews every 200 ms, which leaves enough slack on a busy machine.
@@ -27,7 +27,7 @@ LEASE_MS = 600
 
 
 @contextlib.contextmanager
-def keeping(url: str, queue: str, lease_ms: int = LEASE_MS) -> Iterator[LeaseKeeper]:
+def running_keeper(url: str, queue: str, lease_ms: int = LEASE_MS) -> Iterator[LeaseKeeper]:
     keeper = LeaseKeeper(url, queue, lease_ms)
     keeper.start()
     try:
@@ -36,7 +36,9 @@ def keeping(url: str, queue: str, lease_ms: int = LEASE_MS) -> Iterator[LeaseKee
         keeper.stop()
 
 
-async def claimed(jobs: emq.Jobs, count: int, lease_ms: int = LEASE_MS) -> tuple[list[emq.Claim], float]:
+async def claim_new_jobs(
+    jobs: emq.Jobs, count: int, lease_ms: int = LEASE_MS
+) -> tuple[list[emq.Claim], float]:
     """Enqueue and claim ``count`` jobs. Return the claims and the time just before claiming."""
     await enqueued(jobs, count)
     leased_at = time.monotonic()
@@ -46,9 +48,9 @@ async def claimed(jobs: emq.Jobs, count: int, lease_ms: int = LEASE_MS) -> tuple
 async def test_keeper_holds_201_leases_for_five_lease_periods(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    claims, leased_at = await claimed(jobs, 201)
+    claims, leased_at = await claim_new_jobs(jobs, 201)
 
-    with keeping(conn.url, queue) as keeper:
+    with running_keeper(conn.url, queue) as keeper:
         leases = [keeper.track(claim.id, claim.token, leased_at) for claim in claims]
         end, reaped = time.monotonic() + 5 * LEASE_MS / 1000, 0
         while time.monotonic() < end:
@@ -71,7 +73,7 @@ async def test_an_extension_counts_from_its_request_and_not_from_its_reply(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     lease_s = 600
-    (claim,), leased_at = await claimed(jobs, 1, lease_s * 1000)
+    (claim,), leased_at = await claim_new_jobs(jobs, 1, lease_s * 1000)
     requested_at: list[float] = []
     extend_locks = emq.Jobs.extend_locks
 
@@ -81,7 +83,7 @@ async def test_an_extension_counts_from_its_request_and_not_from_its_reply(
 
     monkeypatch.setattr(emq.Jobs, "extend_locks", recorded)
 
-    with keeping(conn.url, queue, lease_s * 1000) as keeper:
+    with running_keeper(conn.url, queue, lease_s * 1000) as keeper:
         lease = keeper.track(claim.id, claim.token, leased_at - lease_s / 2)  # due for an extension
         await until(lambda: keeper.stats.extended == 1)
 
@@ -92,8 +94,8 @@ async def test_an_extension_counts_from_its_request_and_not_from_its_reply(
 async def test_blocked_event_loop_does_not_lose_a_lease(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    (claim,), leased_at = await claimed(jobs, 1)
-    with keeping(conn.url, queue) as keeper:
+    (claim,), leased_at = await claim_new_jobs(jobs, 1)
+    with running_keeper(conn.url, queue) as keeper:
         lease = keeper.track(claim.id, claim.token, leased_at)
 
         # Block the event loop.
@@ -105,10 +107,10 @@ async def test_blocked_event_loop_does_not_lose_a_lease(
 
 
 async def test_all_leases_are_extended_in_one_call_every_third_of_a_lease(
-    proxy: FaultProxy, behind: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
 ) -> None:
-    claims, leased_at = await claimed(behind, 50)
-    with keeping(proxy.url, queue) as keeper:
+    claims, leased_at = await claim_new_jobs(direct_jobs, 50)
+    with running_keeper(proxy.url, queue) as keeper:
         for claim in claims:
             keeper.track(claim.id, claim.token, leased_at)
 
@@ -122,12 +124,12 @@ async def test_all_leases_are_extended_in_one_call_every_third_of_a_lease(
 
 
 async def test_keeper_sends_nothing_while_it_tracks_no_lease(
-    proxy: FaultProxy, behind: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
 ) -> None:
-    with keeping(proxy.url, queue) as keeper:
+    with running_keeper(proxy.url, queue) as keeper:
         await asyncio.sleep(0.5)
         assert proxy.counts.connections == 0
-        (claim,), _ = await claimed(behind, 1)
+        (claim,), _ = await claim_new_jobs(direct_jobs, 1)
 
         lease = keeper.track(claim.id, claim.token, time.monotonic())
         keeper.untrack(lease)
@@ -143,12 +145,12 @@ async def test_keeper_sends_nothing_while_it_tracks_no_lease(
 async def test_failed_extension_reports_the_lease_lost_once_and_keeps_the_others(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    claims, leased_at = await claimed(jobs, 5, lease_ms=30_000)
-    told: list[tuple[Lease, int]] = []
-    with keeping(conn.url, queue, 30_000) as keeper:
+    claims, leased_at = await claim_new_jobs(jobs, 5, lease_ms=30_000)
+    reported: list[tuple[Lease, int]] = []
+    with running_keeper(conn.url, queue, 30_000) as keeper:
         leases = [
             keeper.track(
-                c.id, c.token, leased_at - 9.5, lambda lease: told.append((lease, threading.get_ident()))
+                c.id, c.token, leased_at - 9.5, lambda lease: reported.append((lease, threading.get_ident()))
             )
             for c in claims
         ]
@@ -156,15 +158,15 @@ async def test_failed_extension_reports_the_lease_lost_once_and_keeps_the_others
         # Lose three leases: one completed, one claimed by another worker, one reaped.
         await jobs.complete(claims[0].id, claims[0].token)
         await steal(conn, queue, claims[1].id)
-        await lapse(conn, queue, claims[2].id)
+        await expire_lease(conn, queue, claims[2].id)
         while not await jobs.reap():  # a renewal came in between
-            await lapse(conn, queue, claims[2].id)
+            await expire_lease(conn, queue, claims[2].id)
         await asyncio.wait_for(leases[2].lost(), 60)
-        await until(lambda: len(told) == 3)
+        await until(lambda: len(reported) == 3)
 
         assert [lease.held for lease in leases] == [False, False, False, True, True]
-        assert {lease for lease, _ in told} == set(leases[:3])
-        assert {thread for _, thread in told} == {threading.get_ident()}
+        assert {lease for lease, _ in reported} == set(leases[:3])
+        assert {thread for _, thread in reported} == {threading.get_ident()}
         assert (len(keeper), keeper.lost) == (2, 3)
         with pytest.raises(LeaseLost, match=claims[0].id):
             leases[0].check()
@@ -177,32 +179,32 @@ async def test_failed_extension_reports_the_lease_lost_once_and_keeps_the_others
 async def test_without_a_loop_the_callback_runs_on_the_keepers_thread(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    (claim,), leased_at = await claimed(jobs, 1)
-    told: list[str] = []
-    with keeping(conn.url, queue) as keeper:
+    (claim,), leased_at = await claim_new_jobs(jobs, 1)
+    reported: list[str] = []
+    with running_keeper(conn.url, queue) as keeper:
         await asyncio.to_thread(
             keeper.track,
             claim.id,
             claim.token + 1,
             leased_at,
-            lambda _: told.append(threading.current_thread().name),
+            lambda _: reported.append(threading.current_thread().name),
         )
-        await until(lambda: bool(told))
+        await until(lambda: bool(reported))
 
-    assert told == ["emq-leases"]
+    assert reported == ["emq-leases"]
 
 
 async def test_keeper_survives_system_exit_in_a_callback(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    (gone, kept), leased_at = await claimed(jobs, 2)
-    told: list[str] = []
+    (gone, kept), leased_at = await claim_new_jobs(jobs, 2)
+    reported: list[str] = []
 
     def exits(lease: Lease) -> None:
-        told.append(lease.id)
+        reported.append(lease.id)
         raise SystemExit(3)
 
-    with keeping(conn.url, queue) as keeper:
+    with running_keeper(conn.url, queue) as keeper:
 
         def track() -> list[Lease]:
             return [keeper.track(claim.id, claim.token, leased_at, exits) for claim in (gone, kept)]
@@ -210,7 +212,7 @@ async def test_keeper_survives_system_exit_in_a_callback(
         _, lease = await asyncio.to_thread(track)
 
         await steal(conn, queue, gone.id)
-        await until(lambda: told == [gone.id])
+        await until(lambda: reported == [gone.id])
 
         beats = keeper.beats
         await until(lambda: keeper.beats >= beats + 4)
@@ -220,25 +222,25 @@ async def test_keeper_survives_system_exit_in_a_callback(
 async def test_a_callback_that_fails_does_not_stop_the_others(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
-    claims, leased_at = await claimed(jobs, 2)
-    told: list[str] = []
+    claims, leased_at = await claim_new_jobs(jobs, 2)
+    reported: list[str] = []
 
-    def tell(lease: Lease) -> None:
-        told.append(lease.id)
+    def failing_callback(lease: Lease) -> None:
+        reported.append(lease.id)
         raise RuntimeError("the callback broke")
 
-    with keeping(conn.url, queue) as keeper:
+    with running_keeper(conn.url, queue) as keeper:
         for claim in claims:
-            keeper.track(claim.id, claim.token + 1, leased_at, tell)
-        await until(lambda: len(told) == 2)
+            keeper.track(claim.id, claim.token + 1, leased_at, failing_callback)
+        await until(lambda: len(reported) == 2)
 
     assert "the callback broke" in caplog.text
 
 
 async def test_only_the_older_token_of_a_job_is_lost(conn: emq.Connector, jobs: emq.Jobs, queue: str) -> None:
-    (claim,), leased_at = await claimed(jobs, 1)
+    (claim,), leased_at = await claim_new_jobs(jobs, 1)
     again = await steal(conn, queue, claim.id)
-    with keeping(conn.url, queue) as keeper:
+    with running_keeper(conn.url, queue) as keeper:
         newer = keeper.track(again.id, again.token, time.monotonic())
         older = keeper.track(claim.id, claim.token, leased_at)
         await until(lambda: keeper.beats >= 2)
@@ -248,10 +250,10 @@ async def test_only_the_older_token_of_a_job_is_lost(conn: emq.Connector, jobs: 
 
 
 async def test_failed_renewal_is_retried_before_the_lease_expires(
-    proxy: FaultProxy, behind: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
 ) -> None:
-    (claim,), leased_at = await claimed(behind, 1, lease_ms=3_000)
-    with keeping(proxy.url, queue, 3_000) as keeper:
+    (claim,), leased_at = await claim_new_jobs(direct_jobs, 1, lease_ms=3_000)
+    with running_keeper(proxy.url, queue, 3_000) as keeper:
         lease = keeper.track(claim.id, claim.token, leased_at - 1)  # a renewal is due
         lapses_at = lease.until
         await proxy.stop()
@@ -264,29 +266,31 @@ async def test_failed_renewal_is_retried_before_the_lease_expires(
         assert lease.until > lapses_at
         await until(lambda: now() > lapses_at)
         assert lease.held
-    await behind.complete(claim.id, claim.token)
+    await direct_jobs.complete(claim.id, claim.token)
 
 
-@pytest.mark.parametrize("trouble", ["refused", "silent", "cut"])
+@pytest.mark.parametrize("fault", ["refused", "silent", "cut"])
 async def test_all_leases_are_reported_lost_when_the_server_is_unreachable_for_a_lease(
-    proxy: FaultProxy, behind: emq.Jobs, queue: str, trouble: str
+    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str, fault: str
 ) -> None:
     # With such long timeouts, the test would hang if the keeper waited for the server instead of the lease.
-    claims, leased_at = await claimed(behind, 20)
-    told: list[str] = []
-    with keeping(proxy.url + "&socket_timeout=600&socket_connect_timeout=600", queue) as keeper:
-        leases = [keeper.track(c.id, c.token, leased_at, lambda lease: told.append(lease.id)) for c in claims]
+    claims, leased_at = await claim_new_jobs(direct_jobs, 20)
+    reported: list[str] = []
+    with running_keeper(proxy.url + "&socket_timeout=600&socket_connect_timeout=600", queue) as keeper:
+        leases = [
+            keeper.track(c.id, c.token, leased_at, lambda lease: reported.append(lease.id)) for c in claims
+        ]
         await until(lambda: keeper.beats >= 1)
 
-        if trouble == "refused":
+        if fault == "refused":
             await proxy.stop()
-        elif trouble == "silent":
+        elif fault == "silent":
             proxy.half_open()
         else:
             proxy.cut_before_first_byte(times=1_000)
-        await until(lambda: len(told) == 20)
+        await until(lambda: len(reported) == 20)
 
-        assert sorted(told) == [claim.id for claim in claims]
+        assert sorted(reported) == [claim.id for claim in claims]
         assert not any(lease.held for lease in leases)
         assert len(keeper) == 0
         assert keeper.failed >= 2
@@ -294,10 +298,10 @@ async def test_all_leases_are_reported_lost_when_the_server_is_unreachable_for_a
 
 
 async def test_late_renewal_reply_does_not_revive_an_expired_lease(
-    proxy: FaultProxy, behind: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
 ) -> None:
-    claims, leased_at = await claimed(behind, 2, lease_ms=30_000)
-    with keeping(proxy.url, queue, 30_000) as keeper:
+    claims, leased_at = await claim_new_jobs(direct_jobs, 2, lease_ms=30_000)
+    with running_keeper(proxy.url, queue, 30_000) as keeper:
         fresh = keeper.track(claims[0].id, claims[0].token, leased_at - 10)  # a renewal is due
         await until(lambda: keeper.beats == 1)
 
@@ -313,22 +317,22 @@ async def test_late_renewal_reply_does_not_revive_an_expired_lease(
 
 
 async def test_job_settled_during_a_renewal_is_not_reported_lost(
-    proxy: FaultProxy, behind: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
 ) -> None:
-    (claim,), _ = await claimed(behind, 1, lease_ms=30_000)
-    told: list[Lease] = []
-    with keeping(proxy.url, queue, 30_000) as keeper:
-        await behind.complete(claim.id, claim.token)
+    (claim,), _ = await claim_new_jobs(direct_jobs, 1, lease_ms=30_000)
+    reported: list[Lease] = []
+    with running_keeper(proxy.url, queue, 30_000) as keeper:
+        await direct_jobs.complete(claim.id, claim.token)
         proxy.delay(0.5)
 
         # The renewal in flight will report that the job is gone.
-        lease = keeper.track(claim.id, claim.token, time.monotonic() - 11, told.append)
+        lease = keeper.track(claim.id, claim.token, time.monotonic() - 11, reported.append)
         await until(lambda: "EVALSHA" in proxy.counts.names)
         keeper.untrack(lease)
         await until(lambda: keeper.beats == 1)
         await asyncio.sleep(0.05)
 
-        assert told == []
+        assert reported == []
         assert keeper.lost == 0
         assert lease.held
 
@@ -336,7 +340,7 @@ async def test_job_settled_during_a_renewal_is_not_reported_lost(
 async def test_tracking_from_many_threads_loses_nothing(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    claims, leased_at = await claimed(jobs, 400)
+    claims, leased_at = await claim_new_jobs(jobs, 400)
 
     def hold(keeper: LeaseKeeper, part: list[emq.Claim]) -> None:
         for claim in part:
@@ -344,7 +348,7 @@ async def test_tracking_from_many_threads_loses_nothing(
                 keeper.untrack(keeper.track(claim.id, claim.token, leased_at))
             keeper.track(claim.id, claim.token, leased_at)
 
-    with keeping(conn.url, queue) as keeper:
+    with running_keeper(conn.url, queue) as keeper:
         parts = [claims[at::8] for at in range(8)]
         await asyncio.gather(*(asyncio.to_thread(hold, keeper, part) for part in parts))
         await until(lambda: keeper.beats >= 4)
@@ -354,9 +358,9 @@ async def test_tracking_from_many_threads_loses_nothing(
 
 
 async def test_stopping_ends_the_thread_and_closes_the_connection(
-    proxy: FaultProxy, behind: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
 ) -> None:
-    (claim,), leased_at = await claimed(behind, 1)
+    (claim,), leased_at = await claim_new_jobs(direct_jobs, 1)
     keeper = LeaseKeeper(proxy.url, queue, LEASE_MS)
     keeper.start()
     keeper.start()

@@ -24,9 +24,9 @@ from tests.emq.core.makers import load_scripts, pairs
 class Relay:
     """A TCP relay to a Unix socket that can be slow, or silently drop traffic as a firewall does."""
 
-    def __init__(self, target: str, bytes_a_second: float = 0.0, delay_s: float = 0.0) -> None:
+    def __init__(self, target: str, bytes_per_s: float = 0.0, delay_s: float = 0.0) -> None:
         self._path = unquote(urlsplit(target).path)
-        self._bytes_a_second = bytes_a_second
+        self._bytes_per_s = bytes_per_s
         self._delay_s = delay_s
         self._epoch = 0
         self._writers: list[asyncio.StreamWriter] = []
@@ -68,7 +68,7 @@ class Relay:
         self._writers += writer, up_writer
         epoch = self._epoch
         await asyncio.gather(
-            self._copy(reader, up_writer, epoch, self._bytes_a_second, 0.0),
+            self._copy(reader, up_writer, epoch, self._bytes_per_s, 0.0),
             self._copy(up_reader, writer, epoch, 0.0, self._delay_s),
         )
 
@@ -77,13 +77,13 @@ class Relay:
         source: asyncio.StreamReader,
         sink: asyncio.StreamWriter,
         epoch: int,
-        bytes_a_second: float,
+        bytes_per_s: float,
         delay_s: float,
     ) -> None:
         with contextlib.suppress(OSError):
             while data := await source.read(16384):
-                if bytes_a_second or delay_s:
-                    await asyncio.sleep(delay_s + (len(data) / bytes_a_second if bytes_a_second else 0))
+                if bytes_per_s or delay_s:
+                    await asyncio.sleep(delay_s + (len(data) / bytes_per_s if bytes_per_s else 0))
                 if epoch == self._epoch:
                     sink.write(data)
                     await sink.drain()
@@ -124,7 +124,7 @@ async def test_slow_upload_does_not_trigger_the_socket_timeout(valkey_url: str, 
     # The upload takes 4 s, longer than the timeout. The sender makes progress throughout, except while the buffers
     # drain at the end, which takes half a second or more.
     async with (
-        Relay(valkey_url, bytes_a_second=10e6) as relay,
+        Relay(valkey_url, bytes_per_s=10e6) as relay,
         await emq.connect(relay.url + "?socket_timeout=3") as conn,
     ):
         verdict = await emq.Jobs(conn, queue).enqueue(emq.mint("JOB"), b"x" * 40_000_000)
@@ -145,7 +145,7 @@ async def test_a_large_burst_is_handed_to_the_transport_in_slices(
     monkeypatch.setattr(Wire, "_write", watched)
     burst = [(emq.mint("JOB"), b"x" * 100_000) for _ in range(200)]
     async with (
-        Relay(valkey_url, bytes_a_second=40e6) as relay,
+        Relay(valkey_url, bytes_per_s=40e6) as relay,
         await emq.connect(relay.url) as conn,
     ):
         jobs = emq.Jobs(conn, queue)

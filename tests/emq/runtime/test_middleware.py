@@ -19,13 +19,13 @@ from tests.emq.runtime.working import running
 Next = Callable[[Any], Awaitable[object]]
 
 
-def noting(told: list[str], name: str) -> Middleware:
+def recording_middleware(calls: list[str], name: str) -> Middleware:
     async def note(given: Any, call_next: Next) -> object:
-        told.append(f"{name} begins")
+        calls.append(f"{name} begins")
         try:
             return await call_next(given)
         finally:
-            told.append(f"{name} ends")
+            calls.append(f"{name} ends")
 
     return note
 
@@ -35,17 +35,19 @@ async def test_first_middleware_is_outermost_for_single_and_batch_handlers(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, kind: str
 ) -> None:
     await jobs.enqueue(emq.mint("JOB"), "a letter")
-    told: list[str] = []
+    calls: list[str] = []
 
     async def handle(given: Any) -> None:
         job = given if kind == "handler" else given[0]
-        told.append(job.payload.decode())
+        calls.append(job.payload.decode())
 
-    options = WorkerOptions(middleware=[noting(told, "one"), noting(told, "two")])
+    options = WorkerOptions(
+        middleware=[recording_middleware(calls, "one"), recording_middleware(calls, "two")]
+    )
     async with running(Worker(conn.queue(queue), options=options, **{kind: handle})) as worker:  # type: ignore[arg-type]
         await until(lambda: worker.stats.completed == 1)
 
-    assert told == ["one begins", "two begins", "a letter", "two ends", "one ends"]
+    assert calls == ["one begins", "two begins", "a letter", "two ends", "one ends"]
 
 
 async def test_middleware_can_change_the_job_and_its_outcome(

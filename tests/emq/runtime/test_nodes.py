@@ -45,22 +45,22 @@ async def own(own_url: str) -> AsyncIterator[emq.Connector]:
         yield conn
 
 
-async def leased(conn: emq.Connector) -> dict[int, int]:
+async def leased_nodes(conn: emq.Connector) -> dict[int, int]:
     """Return the leased node ids with their remaining milliseconds."""
     left = await conn.pipeline([("PTTL", f"{{emq}}:node:{number}") for number in range(1024)])
     return {number: ms for number, ms in enumerate(left) if ms != -2}
 
 
-async def take(conn: emq.Connector, *numbers: int) -> None:
+async def lease_to_other(conn: emq.Connector, *numbers: int) -> None:
     """Lease these node ids to another process."""
     await conn.pipeline([("SET", f"{{emq}}:node:{number}", "somebody else") for number in numbers])
 
 
-def minted_on() -> int:
+def current_node() -> int:
     return emq.parse(emq.mint("JOB")).node
 
 
-def is_alone(id: str) -> bool:
+def has_exclusive_node(id: str) -> bool:
     """Return whether the id was minted on an exclusively leased node, judging by its sequence number."""
     return emq.parse(id).seq < 2048
 
@@ -74,15 +74,15 @@ async def test_connectors_share_a_node_id_and_the_last_to_close_releases_it(
     first, second = await emq.connect(own_url), await emq.connect(own_url)
 
     # They share one node id, the one that the process had before.
-    ((number, left_ms),) = (await leased(own)).items()
-    assert minted_on() == number
+    ((number, left_ms),) = (await leased_nodes(own)).items()
+    assert current_node() == number
     assert left_ms > nodes.TTL_MS - 30_000
 
     # After the last connector closes, the id stays reserved only for a short cooldown.
     await first.close()
-    assert (await leased(own))[number] > nodes.REST_MS
+    assert (await leased_nodes(own))[number] > nodes.REST_MS
     await second.close()
-    assert (await leased(own)).get(number, 0) <= nodes.REST_MS
+    assert (await leased_nodes(own)).get(number, 0) <= nodes.REST_MS
 
 
 async def test_ids_minted_without_a_lease_use_a_separate_sequence_range(own_url: str) -> None:
@@ -93,7 +93,7 @@ async def test_ids_minted_without_a_lease_use_a_separate_sequence_range(own_url:
     await asyncio.sleep(0.002)
     after = emq.mint("JOB")
 
-    assert [is_alone(id) for id in (before, meanwhile, after)] == [False, True, False]
+    assert [has_exclusive_node(id) for id in (before, meanwhile, after)] == [False, True, False]
     assert before < meanwhile < after
 
 
@@ -107,8 +107,8 @@ async def test_configured_node_id_is_used_without_a_lease(
         ids.set_node(5)
 
     async with await emq.connect(own_url, node=5 if how == "node=" else None), await emq.connect(own_url):
-        assert minted_on() == 5
-        assert await leased(own) == {}
+        assert current_node() == 5
+        assert await leased_nodes(own) == {}
 
 
 async def test_lease_keeper_does_not_lease_a_node_id(own: emq.Connector, own_url: str, queue: str) -> None:
@@ -119,7 +119,7 @@ async def test_lease_keeper_does_not_lease_a_node_id(own: emq.Connector, own_url
 
     await until(lambda: keeper.beats > 0)
 
-    assert await leased(own) == {}
+    assert await leased_nodes(own) == {}
     keeper.stop()
 
 
@@ -133,7 +133,7 @@ async def main():
             letters = [(emq.mint("JOB"), f"letter {n}") for n in range(10)]
             assert set(await jobs.enqueue_many(letters)) == {emq.ENQUEUED}
 
-secrets.choice = lambda numbers: 7      # all draw the same
+secrets.choice = lambda numbers: 7      # every process tries the same node id first
 children = []
 for _ in range(16):
     children.append(os.fork())
@@ -158,14 +158,14 @@ async def test_forked_producers_never_mint_colliding_ids(
 
 
 async def test_default_echomq_node_id_is_never_leased(own: emq.Connector, own_url: str) -> None:
-    await take(own, *(number for number in NODES if number != 9))
+    await lease_to_other(own, *(number for number in NODES if number != 9))
     async with await emq.connect(own_url):
-        assert minted_on() == 9
+        assert current_node() == 9
 
-    await take(own, 9)
+    await lease_to_other(own, 9)
     async with await emq.connect(own_url):
-        assert ECHOMQ_NODE not in await leased(own)
-        assert not is_alone(emq.mint("JOB"))
+        assert ECHOMQ_NODE not in await leased_nodes(own)
+        assert not has_exclusive_node(emq.mint("JOB"))
 
 
 @pytest.mark.parametrize("why", ["NOPERM", "READONLY", "leased by other processes"])
@@ -180,11 +180,11 @@ async def test_failure_to_lease_a_node_id_logs_one_warning_and_minting_continues
         if why == "READONLY":
             own_real_server.command("REPLICAOF", "127.0.0.1", "1")
         elif why != "NOPERM":
-            await take(conn, *NODES)
+            await lease_to_other(conn, *NODES)
 
     for _ in range(2):
         async with await emq.connect(url):
-            assert not is_alone(emq.mint("JOB"))
+            assert not has_exclusive_node(emq.mint("JOB"))
 
     (line,) = caplog.messages
     assert why in line
@@ -205,17 +205,17 @@ async def test_lost_node_lease_is_renewed_or_replaced(
     monkeypatch.setattr(nodes, "RENEW_EVERY_S", 0.01)
     async with await emq.connect(own_url):
         # If the server forgets the lease, the process takes it again.
-        number = minted_on()
+        number = current_node()
         await own.command("DEL", f"{{emq}}:node:{number}")
 
         async with asyncio.timeout(60):
-            while number not in await leased(own):
+            while number not in await leased_nodes(own):
                 await asyncio.sleep(0.01)
 
         # If another process holds the id, this one switches.
-        await take(own, number)
+        await lease_to_other(own, number)
         await until(lambda: process_minter().node != number)
-        assert minted_on() in await leased(own)
+        assert current_node() in await leased_nodes(own)
 
 
 async def test_process_uses_one_node_id_on_all_its_servers(
@@ -224,13 +224,15 @@ async def test_process_uses_one_node_id_on_all_its_servers(
     monkeypatch.setattr(nodes, "RENEW_EVERY_S", 0.01)
     other_url = own_url.replace("db=7", "db=8")
     async with await open_connector(other_url) as other, await emq.connect(own_url):
-        first = minted_on()
-        await take(other, first)
+        first = current_node()
+        await lease_to_other(other, first)
 
         async with await emq.connect(other_url):
-            assert minted_on() != first
+            assert current_node() != first
             async with asyncio.timeout(60):
-                while minted_on() not in await leased(own) or minted_on() not in await leased(other):
+                while current_node() not in await leased_nodes(
+                    own
+                ) or current_node() not in await leased_nodes(other):
                     await asyncio.sleep(0.01)
         await other.command("FLUSHDB")
 
@@ -243,7 +245,7 @@ async def test_connecting_while_the_last_connector_closes_keeps_the_node_lease(
     _, conn = await asyncio.gather(closing.close(), emq.connect(own_url))
 
     async with conn:
-        assert (await leased(own))[minted_on()] > nodes.REST_MS
+        assert (await leased_nodes(own))[current_node()] > nodes.REST_MS
 
 
 async def test_minting_continues_in_the_shared_range_after_the_node_lease_expires(
@@ -251,16 +253,16 @@ async def test_minting_continues_in_the_shared_range_after_the_node_lease_expire
 ) -> None:
     monkeypatch.setattr(nodes, "TTL_MS", 200)
     async with await emq.connect(proxy.url):
-        assert is_alone(emq.mint("JOB"))
+        assert has_exclusive_node(emq.mint("JOB"))
         await proxy.stop()
 
-        await until(lambda: not is_alone(emq.mint("JOB")))
+        await until(lambda: not has_exclusive_node(emq.mint("JOB")))
 
 
-@pytest.mark.parametrize("trouble", ["gone", "silent"])
-async def test_close_is_prompt_when_the_server_is_unavailable(proxy: FaultProxy, trouble: str) -> None:
+@pytest.mark.parametrize("fault", ["gone", "silent"])
+async def test_close_is_prompt_when_the_server_is_unavailable(proxy: FaultProxy, fault: str) -> None:
     conn = await emq.connect(proxy.url)
-    if trouble == "gone":
+    if fault == "gone":
         await proxy.stop()
     else:
         proxy.half_open()
@@ -286,6 +288,6 @@ async def test_forked_child_neither_uses_nor_releases_the_node_id_of_its_parent(
         os.close(reader)
         os.close(writer)
 
-        assert emq.parse(theirs).node != minted_on()
-        assert not is_alone(theirs)
-        assert (await leased(own))[minted_on()] > nodes.REST_MS
+        assert emq.parse(theirs).node != current_node()
+        assert not has_exclusive_node(theirs)
+        assert (await leased_nodes(own))[current_node()] > nodes.REST_MS

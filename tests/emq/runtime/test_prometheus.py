@@ -16,7 +16,7 @@ from emq.queue.metrics import Metric
 from emq.worker.options import WorkerStats
 
 
-def scraped(port: int) -> dict[str, dict[frozenset[str], float]]:
+def scrape(port: int) -> dict[str, dict[frozenset[str], float]]:
     """Scrape the endpoint and return its samples by metric name and label values."""
     with urlopen(f"http://127.0.0.1:{port}/metrics") as answer:
         families = text_string_to_metric_families(answer.read().decode())
@@ -31,14 +31,17 @@ async def test_endpoint_serves_current_queue_and_worker_metrics(
 ) -> None:
     other = f"{queue}.other"
 
-    async def figures() -> Iterable[Metric]:
-        told = [*await metrics.of_queue(conn.queue(queue)), *await metrics.of_queue(conn.queue(other))]
-        return [*told, *metrics.of_worker(queue, WorkerStats(completed=3))]
+    async def collect() -> Iterable[Metric]:
+        queue_metrics = [
+            *await metrics.of_queue(conn.queue(queue)),
+            *await metrics.of_queue(conn.queue(other)),
+        ]
+        return [*queue_metrics, *metrics.of_worker(queue, WorkerStats(completed=3))]
 
-    async with prometheus.serving(0, figures) as port:
-        before = await asyncio.to_thread(scraped, port)
+    async with prometheus.serving(0, collect) as port:
+        before = await asyncio.to_thread(scrape, port)
         await jobs.enqueue(emq.mint("JOB"), "")
-        after = await asyncio.to_thread(scraped, port)
+        after = await asyncio.to_thread(scrape, port)
 
     assert before["emq_jobs"][frozenset([queue, "pending"])] == 0
     assert after["emq_jobs"][frozenset([queue, "pending"])] == 1
@@ -48,10 +51,10 @@ async def test_endpoint_serves_current_queue_and_worker_metrics(
 
 
 async def test_port_in_use_raises_a_clear_error() -> None:
-    async def figures() -> Iterable[Metric]:
+    async def collect() -> Iterable[Metric]:
         return []
 
-    async with prometheus.serving(0, figures) as port:
+    async with prometheus.serving(0, collect) as port:
         with pytest.raises(MalformedArgument, match=f"cannot listen on 127.0.0.1:{port}"):
-            async with prometheus.serving(port, figures):
+            async with prometheus.serving(port, collect):
                 pass

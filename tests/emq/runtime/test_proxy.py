@@ -23,7 +23,7 @@ async def dial(proxy: FaultProxy) -> Stream:
     return await asyncio.open_connection("127.0.0.1", int(proxy.url.split(":")[2].split("?")[0]))
 
 
-async def everything(stream: Stream) -> bytes:
+async def read_to_end(stream: Stream) -> bytes:
     """Read until the connection is closed or reset."""
     got = b""
     try:
@@ -36,14 +36,14 @@ async def everything(stream: Stream) -> bytes:
     return got
 
 
-async def asked(stream: Stream, *words: str) -> bytes:
+async def request_reply(stream: Stream, *words: str) -> bytes:
     stream[1].write(packed(*words))
     return await stream[0].read(100)
 
 
 async def counter(proxy: FaultProxy, key: str) -> bytes:
     stream = await dial(proxy)
-    value = await asked(stream, "GET", key)
+    value = await request_reply(stream, "GET", key)
     stream[1].close()
     return value
 
@@ -57,7 +57,7 @@ async def test_the_server_applies_exactly_k_of_five_requests_before_a_cut(
     proxy.cut_after_commands(k, deliver=deliver)
 
     stream[1].write(packed("INCR", queue) * 5)
-    got = await everything(stream)
+    got = await read_to_end(stream)
 
     assert await counter(proxy, queue) == (b"$1\r\n%d\r\n" % k if k else b"$-1\r\n")
     assert got == (b"".join(b":%d\r\n" % n for n in range(1, k + 1)) if deliver else b"")
@@ -71,7 +71,7 @@ async def test_swallow_replies_applies_all_requests_and_delivers_no_reply(
     proxy.swallow_replies()
 
     stream[1].write(packed("INCR", queue) * 300)
-    got = await everything(stream)
+    got = await read_to_end(stream)
 
     assert got == b""
     assert await counter(proxy, queue) == b"$3\r\n300\r\n"
@@ -83,7 +83,7 @@ async def test_a_cut_after_bytes_leaves_half_a_request(proxy: FaultProxy, queue:
     proxy.cut_after_bytes(len(request) + 5)
 
     stream[1].write(request * 3)
-    await everything(stream)
+    await read_to_end(stream)
 
     assert await counter(proxy, queue) == b"$1\r\n1\r\n"
 
@@ -97,13 +97,13 @@ async def test_half_open_drops_traffic_until_healed(proxy: FaultProxy, queue: st
         await asyncio.wait_for(stream[0].read(1), 0.1)
     proxy.heal()
 
-    assert await everything(stream) == b""
+    assert await read_to_end(stream) == b""
     assert await counter(proxy, queue) == b"$-1\r\n"
 
 
 async def test_frozen_connections_stay_silent_and_new_ones_work(proxy: FaultProxy, queue: str) -> None:
     stream = await dial(proxy)
-    assert await asked(stream, "INCR", queue) == b":1\r\n"
+    assert await request_reply(stream, "INCR", queue) == b":1\r\n"
 
     proxy.freeze()
     proxy.heal()
@@ -126,7 +126,7 @@ async def test_heal_closes_a_connection_that_lost_a_reply(proxy: FaultProxy, que
 
     proxy.heal()
 
-    assert await asyncio.wait_for(everything(stream), 60) == b""
+    assert await asyncio.wait_for(read_to_end(stream), 60) == b""
 
 
 async def test_late_cut_does_not_disarm_a_newer_fault(proxy: FaultProxy) -> None:
@@ -157,24 +157,24 @@ async def test_replies_are_held_back_for_the_delay(proxy: FaultProxy, queue: str
     stream = await dial(proxy)
     proxy.delay(0.2)
     loop = asyncio.get_running_loop()
-    begun = loop.time()
+    started_at = loop.time()
 
-    reply = await asked(stream, "PING")
+    reply = await request_reply(stream, "PING")
 
     stream[1].close()
     assert reply == b"+PONG\r\n"
-    assert loop.time() - begun >= 0.2
+    assert loop.time() - started_at >= 0.2
 
 
 async def test_fault_applies_only_to_matching_requests(proxy: FaultProxy, queue: str) -> None:
     first, second = await dial(proxy), await dial(proxy)
     proxy.cut_after_commands(1, match="INCR")
 
-    untouched = await asked(first, "PING")
+    untouched = await request_reply(first, "PING")
     second[1].write(packed("INCR", queue))
-    got = await everything(second)
+    got = await read_to_end(second)
 
-    still_untouched = await asked(first, "PING")
+    still_untouched = await request_reply(first, "PING")
     first[1].close()
     assert (untouched, still_untouched, got) == (b"+PONG\r\n", b"+PONG\r\n", b"")
     assert await counter(proxy, queue) == b"$1\r\n1\r\n"

@@ -22,7 +22,7 @@ async def test_next_attempt_resumes_from_the_checkpoint(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     (id,) = await enqueued(jobs, 1)
-    looked: list[tuple[object, ...]] = []
+    observed: list[tuple[object, ...]] = []
     done: list[int] = []
 
     async def handle(job: HeldJob) -> None:
@@ -34,14 +34,14 @@ async def test_next_attempt_resumes_from_the_checkpoint(
             if page == 1:
                 raise ConnectionError
         admin = Admin(conn, queue)
-        looked.append(((await admin.job(id) or {})["progress"], await admin.logs(id)))
+        observed.append(((await admin.job(id) or {})["progress"], await admin.logs(id)))
 
     options = WorkerOptions(backoff=fixed(0))
     async with running(Worker(conn.queue(queue), handle, options=options)) as worker:
         await until(lambda: worker.stats.completed == 1)
 
     assert done == [0, 1, 2, 3]
-    assert looked == [(b"3 of 4", [f"page {page} of {queue}" for page in range(4)])]
+    assert observed == [(b"3 of 4", [f"page {page} of {queue}" for page in range(4)])]
 
 
 @pytest.mark.parametrize("verb", ["progress", "log", "checkpoint"])
@@ -49,7 +49,7 @@ async def test_writing_records_for_a_lost_job_raises_lease_lost(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, verb: str
 ) -> None:
     (id,) = await enqueued(jobs, 1)
-    heard: list[str] = []
+    errors: list[str] = []
 
     async def handle(job: HeldJob) -> None:
         if verb == "checkpoint":
@@ -59,7 +59,7 @@ async def test_writing_records_for_a_lost_job_raises_lease_lost(
         try:
             await getattr(job, verb)("half")
         except LeaseLost as error:
-            heard.append(str(error))
+            errors.append(str(error))
             assert not job.lease.held
             raise
 
@@ -67,8 +67,8 @@ async def test_writing_records_for_a_lost_job_raises_lease_lost(
     async with running(Worker(conn.queue(queue), handle, options=options)) as worker:
         await until(lambda: worker.stats.lost == 1)
 
-    assert len(heard) == 1
-    assert id in heard[0]
+    assert len(errors) == 1
+    assert id in errors[0]
     assert (worker.stats.retried, worker.stats.stale, worker.stats.gone) == (0, 0, 0)
     assert await jobs.restore(id) is None
 

@@ -28,7 +28,7 @@ def utc_ms(*moment: int) -> int:
     return int(datetime(*moment, tzinfo=UTC).timestamp()) * 1_000  # type: ignore[misc,arg-type]
 
 
-def by_the_wall(zone: str) -> list[int]:
+def expected_times(zone: str) -> list[int]:
     """Return 2:30 local time on every Sunday and Wednesday of 2027, computed independently of cron."""
     found = []
     for day in range(365):
@@ -40,21 +40,21 @@ def by_the_wall(zone: str) -> list[int]:
     return found
 
 
-class Mortal:
+class CrashingConnector:
     """A connector that simulates random worker crashes, before a command is sent or before its reply is read."""
 
-    def __init__(self, conn: emq.Connector, dice: random.Random) -> None:
+    def __init__(self, conn: emq.Connector, rng: random.Random) -> None:
         self._conn = conn
-        self._dice = dice
+        self._rng = rng
 
     async def pipeline(self, commands: Any) -> Any:
-        return await self._survive(self._conn.pipeline, commands)
+        return await self._call_or_crash(self._conn.pipeline, commands)
 
     async def flush(self, *call: Any) -> Any:
-        return await self._survive(self._conn.flush, *call)
+        return await self._call_or_crash(self._conn.flush, *call)
 
-    async def _survive(self, verb: Any, *words: Any) -> Any:
-        fate = self._dice.random()
+    async def _call_or_crash(self, verb: Any, *words: Any) -> Any:
+        fate = self._rng.random()
         if fate < 0.1:
             raise ProcessLookupError
         reply = await verb(*words)
@@ -66,13 +66,13 @@ class Mortal:
 async def test_cron_fires_each_occurrence_once_over_a_year_in_three_zones_despite_crashes(
     conn: emq.Connector, queue: str
 ) -> None:
-    now, dice = utc_ms(2026, 12, 31, 12), random.Random(7)
-    mortal: Any = Mortal(conn, dice)
+    now, rng = utc_ms(2026, 12, 31, 12), random.Random(7)
+    crashing: Any = CrashingConnector(conn, rng)
     repeats = Repeats(conn, queue, clock=lambda: now)
-    workers = [Repeats(mortal, queue, clock=lambda: now) for _ in range(8)]
+    workers = [Repeats(crashing, queue, clock=lambda: now) for _ in range(8)]
     for zone in ZONES:
         await repeats.cron(zone, SUNDAYS_AND_WEDNESDAYS, zone, tz=zone)
-    times = sorted((ms, zone) for zone in ZONES for ms in by_the_wall(zone))
+    times = sorted((ms, zone) for zone in ZONES for ms in expected_times(zone))
 
     # Fire just before each occurrence, and then at it.
     made: list[tuple[int, str]] = []
@@ -94,7 +94,7 @@ async def test_each_occurrence_creates_one_job_even_if_the_firing_workers_are_ki
     starts_processes: None, conn: emq.Connector, valkey_url: str, queue: str, tmp_path: Path
 ) -> None:
     # More repeats than one step handles. The queue is paused so that their jobs can be counted.
-    mail, keys, dice, rounds = conn.queue(queue), Keyspace(queue), random.Random(7), 3
+    mail, keys, rng, rounds = conn.queue(queue), Keyspace(queue), random.Random(7), 3
     names = [str(number) for number in range(1_300)]
     await asyncio.gather(*(mail.repeats.every(name, 10**14, name) for name in names))
     await mail.admin.pause()
@@ -102,7 +102,7 @@ async def test_each_occurrence_creates_one_job_even_if_the_firing_workers_are_ki
     def worker(name: str) -> WorkerProcess:
         return WorkerProcess(valkey_url, queue, tmp_path / name, lease_ms=500, beat_ms=20, batch=20)
 
-    async def fired(due: int) -> None:
+    async def wait_until_fired(due: int) -> None:
         """Wait until at most ``due`` repeats are still due."""
         while await conn.command("ZCOUNT", keys.repeat, 0, 1) > due:
             await asyncio.sleep(0)
@@ -110,13 +110,13 @@ async def test_each_occurrence_creates_one_job_even_if_the_firing_workers_are_ki
     # Kill two workers while they are firing, several times.
     for number in range(rounds):
         with worker(f"{number}.a"), worker(f"{number}.b"):
-            await fired(0)  # finish what the killed workers left
+            await wait_until_fired(0)  # finish what the killed workers left
             await conn.command("ZADD", keys.repeat, "XX", *(word for name in names for word in (1, name)))
-            await fired(len(names) - 1)
-            await asyncio.sleep(dice.random() / 100)
+            await wait_until_fired(len(names) - 1)
+            await asyncio.sleep(rng.random() / 100)
 
     with worker("first") as first, worker("second") as second:
-        await fired(0)
+        await wait_until_fired(0)
         ids = await conn.command("ZRANGE", keys.pending, 0, -1)
         made = await conn.pipeline([("HGET", keys.job(id.decode()), "payload") for id in ids])
         assert Counter(made) == dict.fromkeys((name.encode() for name in names), rounds)

@@ -16,7 +16,7 @@ from tests.proxy import FaultProxy
 FULL, FOREIGN = Refused("OOM", "no memory"), Refused("WRONGTYPE", "another key")
 
 
-class Answers:
+class ScriptedQueue:
     """A fake queue that returns or raises the given responses in order, and records what it was sent."""
 
     def __init__(self, *answers: list[Verdict] | Exception) -> None:
@@ -32,7 +32,7 @@ class Answers:
 
 
 async def test_only_unresolved_items_are_resent_and_verdicts_keep_their_order() -> None:
-    queue = Answers(
+    queue = ScriptedQueue(
         emq.Uncertain("cut", verdicts=[emq.ENQUEUED, None, FOREIGN, None, None]),
         emq.NotSent("away"),
         [emq.DUPLICATE, FULL, emq.ENQUEUED],
@@ -46,7 +46,7 @@ async def test_only_unresolved_items_are_resent_and_verdicts_keep_their_order() 
 
 
 async def test_burst_with_lost_replies_is_enqueued_once(
-    proxy: FaultProxy, behind: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
 ) -> None:
     burst = pairs(300)
     async with await emq.connect(proxy.url) as conn:
@@ -55,7 +55,7 @@ async def test_burst_with_lost_replies_is_enqueued_once(
         verdicts = await emq.send_until_landed(emq.Jobs(conn, queue), burst)
 
     assert said(verdicts) == ["duplicate"] * 100 + ["enqueued"] * 200
-    assert await behind.pending_size() == 300
+    assert await direct_jobs.pending_size() == 300
 
 
 async def test_send_until_landed_works_with_lanes(lanes: emq.Lanes) -> None:
@@ -67,14 +67,14 @@ async def test_send_until_landed_works_with_lanes(lanes: emq.Lanes) -> None:
 
 
 async def test_timeout_raises_not_sent_if_nothing_was_sent() -> None:
-    queue = Answers(*[emq.NotSent("nobody there")] * 9)
+    queue = ScriptedQueue(*[emq.NotSent("nobody there")] * 9)
 
     with pytest.raises(emq.NotSent, match=r"after 0.1 s no byte .* nobody there; send the same"):
         await emq.send_until_landed(queue, "ab", within_s=0.1)
 
 
 async def test_timeout_raises_uncertain_with_the_known_verdicts() -> None:
-    queue = Answers([emq.ENQUEUED, FULL], *[emq.NotSent("nobody there")] * 9)
+    queue = ScriptedQueue([emq.ENQUEUED, FULL], *[emq.NotSent("nobody there")] * 9)
 
     with pytest.raises(emq.Uncertain, match=r"after 0.3 s 1 of 2 items have not surely landed") as raised:
         await emq.send_until_landed(queue, "ab", within_s=0.3)
@@ -84,7 +84,7 @@ async def test_timeout_raises_uncertain_with_the_known_verdicts() -> None:
 
 
 async def test_timeout_applies_to_an_unresponsive_server(
-    proxy: FaultProxy, behind: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
 ) -> None:
     async with await emq.connect(proxy.url) as conn:
         proxy.half_open()
@@ -96,7 +96,7 @@ async def test_timeout_applies_to_an_unresponsive_server(
 
 
 async def test_send_until_landed_can_be_cancelled_and_restarted(
-    proxy: FaultProxy, behind: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
 ) -> None:
     burst = pairs(2)
     async with await emq.connect(proxy.url) as conn:
@@ -128,7 +128,7 @@ async def test_empty_or_malformed_burst_raises_at_once(jobs: emq.Jobs) -> None:
 
 async def test_outage_and_recovery_are_each_logged_once(caplog: pytest.LogCaptureFixture) -> None:
     caplog.set_level("INFO", "emq.sending")
-    queue = Answers(*[emq.NotSent("nobody there")] * 3, [emq.ENQUEUED])
+    queue = ScriptedQueue(*[emq.NotSent("nobody there")] * 3, [emq.ENQUEUED])
 
     await emq.send_until_landed(queue, "a")
 

@@ -32,7 +32,7 @@ async def test_sync_enqueue_methods_match_the_async_ones(
     mail, group = producer.queue(queue), emq.group("USR", 7)
     one, two, three, four, five, six, seven, eight, nine = ids(9)
 
-    said = [
+    results = [
         mail.enqueue(one, "a"),
         *mail.enqueue_many([(one, b"a"), (two, "b"), ("nonsense", "")]),
         *mail.send_until_landed([(two, "b"), (three, "c")]),
@@ -43,7 +43,7 @@ async def test_sync_enqueue_methods_match_the_async_ones(
         *mail.flows.send_until_landed([emq.Flow((eight, "h"), [(nine, "i")])]),
     ]
 
-    assert " ".join(map(str, said)) == (
+    assert " ".join(map(str, results)) == (
         "enqueued duplicate enqueued refused:kind duplicate enqueued enqueued enqueued enqueued enqueued enqueued"
     )
     counts = await conn.queue(queue).admin.counts()
@@ -115,7 +115,7 @@ async def test_enqueue_works_in_an_atexit_handler(proxy: FaultProxy, queue: str)
 
 
 async def test_send_until_landed_waits_for_a_server_that_starts_late(
-    proxy: FaultProxy, behind: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
 ) -> None:
     await proxy.stop()
     with sync.Producer(proxy.url) as producer:
@@ -132,7 +132,7 @@ async def test_send_until_landed_waits_for_a_server_that_starts_late(
 
 
 async def test_producer_without_a_time_limit_waits_for_a_server_that_starts_late(
-    proxy: FaultProxy, behind: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
 ) -> None:
     await proxy.stop()
     with sync.Producer(proxy.url, within_s=None) as producer:
@@ -168,7 +168,7 @@ children = []
 for _ in range(3):
     if not (child := os.fork()):
         one, two = mail.enqueue_many([(emq.mint("JOB"), "of a child")] * 2)
-        sys.stdout.write(f"{one} {two}\\n")  # in one piece, whatever the others say
+        sys.stdout.write(f"{one} {two}\\n")  # one write, so that lines do not interleave
         sys.exit()
     children.append(child)
 assert [os.waitpid(child, 0)[1] for child in children] == [0] * 3

@@ -79,9 +79,9 @@ async def test_until_empty_returns_on_a_paused_queue(conn: emq.Connector, jobs: 
 
 
 async def test_until_empty_waits_for_an_unavailable_server(
-    proxy: FaultProxy, behind: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
 ) -> None:
-    await enqueued(behind, 3)
+    await enqueued(direct_jobs, 3)
 
     async def handle(job: emq.HeldJob) -> None: ...
 

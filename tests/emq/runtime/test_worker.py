@@ -17,7 +17,7 @@ from emq.results import DONE, Again, Counts, Dead, Outcome
 from emq.worker.handlers import HeldJob
 from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
-from tests.emq.runtime.conftest import enqueued, lapse, until
+from tests.emq.runtime.conftest import enqueued, expire_lease, until
 from tests.emq.runtime.working import running
 from tests.servers import ServerProcess
 
@@ -140,10 +140,13 @@ async def test_handler_can_raise_again_or_dead(conn: emq.Connector, jobs: emq.Jo
 
 
 async def test_exponential_backoff_doubles_up_to_its_cap() -> None:
-    least, most = exponential(1_000, 60_000, dice=lambda: 0.0), exponential(1_000, 60_000, dice=lambda: 1.0)
+    shortest, longest = (
+        exponential(1_000, 60_000, dice=lambda: 0.0),
+        exponential(1_000, 60_000, dice=lambda: 1.0),
+    )
 
-    assert [most(attempt) for attempt in (1, 2, 3, 7, 100_000)] == [1_000, 2_000, 4_000, 60_000, 60_000]
-    assert [least(attempt) for attempt in (1, 2, 3, 7, 100_000)] == [500, 1_000, 2_000, 30_000, 30_000]
+    assert [longest(attempt) for attempt in (1, 2, 3, 7, 100_000)] == [1_000, 2_000, 4_000, 60_000, 60_000]
+    assert [shortest(attempt) for attempt in (1, 2, 3, 7, 100_000)] == [500, 1_000, 2_000, 30_000, 30_000]
     with pytest.raises(ValueError, match="first_ms <= cap_ms"):
         exponential(10, 5)
 
@@ -156,7 +159,7 @@ async def test_job_that_used_its_attempts_on_expired_leases_dies_without_running
     for token in (1, 2, 3):
         assert await jobs.claim() is not None
         await jobs.isolate(id, token)
-        await lapse(conn, queue, id)
+        await expire_lease(conn, queue, id)
         await jobs.reap()
     given: list[str] = []
 
@@ -236,7 +239,7 @@ async def test_idle_worker_sends_a_bounded_number_of_commands_per_tick(
 async def test_an_idle_worker_reaps_and_promotes(conn: emq.Connector, jobs: emq.Jobs, queue: str) -> None:
     (lapsed,) = await enqueued(jobs, 1)
     assert await jobs.claim() is not None
-    await lapse(conn, queue, lapsed)
+    await expire_lease(conn, queue, lapsed)
     later = emq.mint("JOB")
     await jobs.enqueue_in(later, b"", 100)
     given: list[str] = []
@@ -265,7 +268,7 @@ async def test_busy_worker_still_reaps_expired_leases(
         await until(lambda: worker.stats.claimed == 1)
         assert await jobs.claim() is not None
 
-        await lapse(conn, queue, lapsed)
+        await expire_lease(conn, queue, lapsed)
 
         await until(lambda: worker.stats.reaped == 1)
         assert await jobs.pending_size() == 1
@@ -279,12 +282,12 @@ async def test_worker_claims_no_more_than_its_concurrency_allows(
 ) -> None:
     await enqueued(jobs, 30)
     release = asyncio.Event()
-    running_now = most = 0
+    running_now = peak = 0
 
     async def handle(given: HeldJob | Sequence[HeldJob]) -> None:
-        nonlocal running_now, most
+        nonlocal running_now, peak
         running_now += 1
-        most = max(most, running_now)
+        peak = max(peak, running_now)
         await release.wait()
         running_now -= 1
 
@@ -298,7 +301,7 @@ async def test_worker_claims_no_more_than_its_concurrency_allows(
         assert worker.stats.claimed == (3 if mode == "handler" else 12)
         release.set()
         await until(lambda: worker.stats.completed == 30)
-    assert most == 3
+    assert peak == 3
 
 
 async def test_worker_claims_nothing_until_a_paused_queue_is_resumed(

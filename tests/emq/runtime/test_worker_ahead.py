@@ -12,7 +12,7 @@ from tests.emq.runtime.conftest import enqueued, steal, until
 from tests.emq.runtime.working import running
 
 
-class Stops:
+class PausingHandler:
     """A handler that is instant except for job number ``at``, where it waits for ``go``."""
 
     def __init__(self, at: int) -> None:
@@ -28,11 +28,11 @@ class Stops:
 
 async def test_slow_handlers_get_no_prefetched_jobs(conn: emq.Connector, jobs: emq.Jobs, queue: str) -> None:
     await enqueued(jobs, 20)
-    most = ended = 0
+    peak = ended = 0
 
     async def each(job: emq.HeldJob) -> None:
-        nonlocal most, ended
-        most = max(most, worker.stats.claimed - ended)
+        nonlocal peak, ended
+        peak = max(peak, worker.stats.claimed - ended)
         await asyncio.sleep(0.05)
         ended += 1
 
@@ -40,14 +40,14 @@ async def test_slow_handlers_get_no_prefetched_jobs(conn: emq.Connector, jobs: e
     async with running(worker):
         await until(lambda: worker.stats.completed == 20)
 
-    assert most == 2
+    assert peak == 2
 
 
 async def test_fast_handlers_get_a_bounded_number_of_prefetched_jobs(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     await enqueued(jobs, 2_000)
-    handler = Stops(at=1_000)
+    handler = PausingHandler(at=1_000)
     worker = emq.Worker(conn.queue(queue), handler.each, options=emq.WorkerOptions(concurrency=1))
     async with running(worker):
         await until(lambda: len(handler.given) == 1_000)
@@ -65,7 +65,7 @@ async def test_prefetched_job_whose_lease_is_lost_does_not_start(
     # Keep the prefetched jobs long enough for their leases to be extended.
     monkeypatch.setattr("emq.worker.dispatcher.MAX_WAIT_S", 600)
     ids = await enqueued(jobs, 400)
-    handler = Stops(at=150)
+    handler = PausingHandler(at=150)
     options = emq.WorkerOptions(concurrency=1, lease_ms=600, beat_ms=600_000)
     worker = emq.Worker(conn.queue(queue), handler.each, options=options)
     async with running(worker):

@@ -76,21 +76,21 @@ async def test_a_second_attempt_begins_when_it_is_due(
 async def test_worker_does_not_poll_for_a_distant_job(
     jobs: emq.Jobs, worker: emq.Worker, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    asked: list[int] = []
+    promote_calls: list[int] = []
     promote = emq.Jobs.promote_and_look
 
-    async def noted(self: emq.Jobs, limit: int = 100) -> tuple[int, int | None]:
-        asked.append(limit)
+    async def recording_promote(self: emq.Jobs, limit: int = 100) -> tuple[int, int | None]:
+        promote_calls.append(limit)
         return await promote(self, limit)
 
-    monkeypatch.setattr("emq.queue.verbs.QueueVerbs.promote_and_look", noted)
+    monkeypatch.setattr("emq.queue.verbs.QueueVerbs.promote_and_look", recording_promote)
     await jobs.enqueue_in(emq.mint("JOB"), b"", 3_600_000)
 
     async with running(worker):
-        await until(lambda: worker._waiting is not None and len(asked) >= 1)
+        await until(lambda: worker._waiting is not None and len(promote_calls) >= 1)
         await jobs.enqueue(emq.mint("JOB"), b"")
         await until(lambda: worker.stats.completed == 1)
         await until(lambda: worker._waiting is not None)
 
     # It promotes only at startup and when woken.
-    assert len(asked) <= 4
+    assert len(promote_calls) <= 4

@@ -11,18 +11,18 @@ from emq.worker.handlers import HeldJob
 from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
 from tests.emq.flows import job
-from tests.emq.runtime.conftest import lapse, until
+from tests.emq.runtime.conftest import expire_lease, until
 from tests.emq.runtime.working import running
 
 
 async def test_parent_reads_the_results_of_single_and_batch_handlers(conn: emq.Connector, queue: str) -> None:
-    here, heard = conn.queue(queue), []
+    here, seen_children = conn.queue(queue), []
     parent, one, two = job("p"), job("1"), job("2")
     await here.flows.enqueue(emq.Flow(parent, [one, two]))
 
     async def alone(job: HeldJob) -> object:
         if job.id == parent[0]:
-            heard.append(await job.children())
+            seen_children.append(await job.children())
             return None
         if job.id == one[0] and job.attempt == 1:
             raise RuntimeError("not now")
@@ -38,7 +38,10 @@ async def test_parent_reads_the_results_of_single_and_batch_handlers(conn: emq.C
     await run_until_empty(here, batch=together)
 
     (three, _), (four, _) = again.children  # type: ignore[misc]
-    assert heard == [Children({one[0]: b"11", two[0]: b"22"}, {}), Children({three: b"33", four: b"44"}, {})]
+    assert seen_children == [
+        Children({one[0]: b"11", two[0]: b"22"}, {}),
+        Children({three: b"33", four: b"44"}, {}),
+    ]
 
 
 async def test_idle_worker_is_woken_for_a_parent_in_another_queue(conn: emq.Connector, queue: str) -> None:
@@ -69,16 +72,16 @@ async def test_child_that_crashes_its_worker_is_reported_to_the_parent_as_failed
     await here.flows.enqueue(emq.Flow(parent, [emq.Child(child, on_death="ignore")]))
     assert await here.claim() is not None
     await here.isolate(child[0], 1)
-    await lapse(conn, queue, child[0])
-    heard: list[Children] = []
+    await expire_lease(conn, queue, child[0])
+    seen_children: list[Children] = []
 
     async def handle(job: HeldJob) -> None:
-        heard.append(await job.children())
+        seen_children.append(await job.children())
 
     async with running(Worker(here, handle, options=WorkerOptions(max_attempts=1, beat_ms=50))) as worker:
         await until(lambda: worker.stats.completed == 1)
 
-    assert "its lease expired" in heard[0].failures[child[0]]
+    assert "its lease expired" in seen_children[0].failures[child[0]]
 
 
 async def test_a_handler_of_a_parent_can_be_tested_without_a_server() -> None:

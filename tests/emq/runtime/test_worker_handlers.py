@@ -386,6 +386,6 @@ async def test_failure_log_gives_the_attempt_and_the_next_step(
     options = emq.WorkerOptions(max_attempts=2, backoff=fixed(0))
     await emq.Worker(jobs, fail, options=options).run(until_empty=True)
 
-    told = [record.getMessage().partition(" failed ")[2] for record in caplog.records if record.exc_info]
+    messages = [record.getMessage().partition(" failed ")[2] for record in caplog.records if record.exc_info]
     assert "emq/worker" not in caplog.text
-    assert told == ["in attempt 1 of 2; retrying in 0.0 s", "in attempt 2 of 2; dead-lettering it"]
+    assert messages == ["in attempt 1 of 2; retrying in 0.0 s", "in attempt 2 of 2; dead-lettering it"]

@@ -121,10 +121,10 @@ async def test_a_worker_cancelled_twice_leaves_nothing_running(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     await enqueued(jobs, 1)
-    begun = asyncio.Event()
+    handler_started = asyncio.Event()
 
     async def each(job: emq.HeldJob) -> None:
-        begun.set()
+        handler_started.set()
         try:
             await asyncio.sleep(3600)
         finally:
@@ -133,7 +133,7 @@ async def test_a_worker_cancelled_twice_leaves_nothing_running(
     threads = {thread for thread in threading.enumerate() if thread.name == "emq-leases"}
     worker = emq.Worker(conn.queue(queue), each)
     run = asyncio.create_task(worker.run())
-    await begun.wait()
+    await handler_started.wait()
 
     run.cancel()
     await asyncio.sleep(0.1)
@@ -190,19 +190,19 @@ async def test_stop_is_bounded_by_the_grace_period_when_the_server_hangs(
     assert not late
 
 
-class Unspeakable(Exception):
+class UnprintableError(Exception):
     def __str__(self) -> str:
         raise RuntimeError("no words")
 
 
-@pytest.mark.parametrize("trouble", [Unspeakable(), GeneratorExit()], ids=["no words", "GeneratorExit"])
+@pytest.mark.parametrize("error", [UnprintableError(), GeneratorExit()], ids=["no words", "GeneratorExit"])
 async def test_unprintable_exception_or_generator_exit_retries_the_job(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str, trouble: BaseException
+    conn: emq.Connector, jobs: emq.Jobs, queue: str, error: BaseException
 ) -> None:
     await enqueued(jobs, 1)
 
     async def each(job: emq.HeldJob) -> None:
-        raise trouble
+        raise error
 
     worker = emq.Worker(conn.queue(queue), each)
     async with running(worker):

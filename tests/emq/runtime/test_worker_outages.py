@@ -30,7 +30,7 @@ QUICK = WorkerOptions(beat_ms=100, lease_ms=1_000)
 LONG = WorkerOptions(beat_ms=100, lease_ms=300_000)
 
 
-async def landed(jobs: emq.Jobs, ids: Sequence[str]) -> None:
+async def enqueue_with_retries(jobs: emq.Jobs, ids: Sequence[str]) -> None:
     """Enqueue the ids, retrying until it succeeds."""
     deadline = time.monotonic() + 60
     while True:
@@ -65,7 +65,7 @@ async def test_a_server_that_restarts_does_not_end_the_worker(
 
             await asyncio.to_thread(own_server.restart, forget=forget)
             release.set()
-            await landed(jobs, [emq.mint("JOB")])
+            await enqueue_with_retries(jobs, [emq.mint("JOB")])
 
             # Each job is either completed or known to be lost with the server's data.
             expected = 4 if when == "working" else 1
@@ -90,7 +90,7 @@ async def test_outage_and_recovery_are_each_logged_once(
         await until(lambda: records(caplog, "emq.server.unavailable"))
         await asyncio.sleep(0.8)
         await proxy.start()
-        await landed(emq.Jobs(conn, queue), [emq.mint("JOB")])
+        await enqueue_with_retries(emq.Jobs(conn, queue), [emq.mint("JOB")])
         await until(lambda: worker.stats.completed == 1)
         await until(lambda: records(caplog, "emq.server.recovered"))
 
@@ -100,13 +100,13 @@ async def test_outage_and_recovery_are_each_logged_once(
 
 
 async def test_worker_started_during_an_outage_begins_when_the_server_returns(
-    proxy: FaultProxy, behind: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
 ) -> None:
     async def handle(job: HeldJob) -> None: ...
 
     async with await emq.connect(proxy.url) as conn:
         await proxy.stop()
-        await enqueued(behind, 3)
+        await enqueued(direct_jobs, 3)
         async with running(Worker(conn.queue(queue), handle, options=QUICK)) as worker:
             await asyncio.sleep(0.3)
 
@@ -117,11 +117,11 @@ async def test_worker_started_during_an_outage_begins_when_the_server_returns(
 
 @pytest.mark.parametrize("fault", ["nothing applied", "some applied", "all applied", "not sent"])
 async def test_completion_with_a_lost_reply_is_resent_until_confirmed(
-    proxy: FaultProxy, behind: emq.Jobs, queue: str, fault: str
+    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str, fault: str
 ) -> None:
     # The fault strikes while the batch is being settled, which takes three script calls.
-    ids = await enqueued(behind, 450)
-    assert set(await behind.complete_many([(id, 1) for id in ids[:2]])) == {emq.Settlement.STALE}
+    ids = await enqueued(direct_jobs, 450)
+    assert set(await direct_jobs.complete_many([(id, 1) for id in ids[:2]])) == {emq.Settlement.STALE}
     sha = script("complete").sha
 
     async def handle(batch: Sequence[HeldJob]) -> None:
@@ -141,14 +141,14 @@ async def test_completion_with_a_lost_reply_is_resent_until_confirmed(
         await until(lambda: worker.stats.completed == 450)
 
     assert (worker.stats.claimed, worker.stats.gone, worker.stats.stale, worker.stats.lost) == (450, 0, 0, 0)
-    assert await behind.counts() == Counts(0, 0, 0, 0, completed=450)
+    assert await direct_jobs.counts() == Counts(0, 0, 0, 0, completed=450)
     assert proxy.counts.cuts == (0 if fault == "not sent" else 1)
 
 
 async def test_retry_with_a_lost_reply_is_applied_once(
-    proxy: FaultProxy, behind: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
 ) -> None:
-    await enqueued(behind, 3)
+    await enqueued(direct_jobs, 3)
 
     async def handle(batch: Sequence[HeldJob]) -> None:
         proxy.swallow_replies(match=script("retry").sha)
@@ -159,13 +159,13 @@ async def test_retry_with_a_lost_reply_is_applied_once(
         await until(lambda: worker.stats.retried == 3)
 
     assert (worker.stats.stale, worker.stats.claimed) == (0, 3)
-    assert await behind.counts() == Counts(0, 0, 3, 0)
+    assert await direct_jobs.counts() == Counts(0, 0, 3, 0)
 
 
 async def test_claim_after_a_lost_reply_asks_for_only_one_job(
-    proxy: FaultProxy, behind: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
 ) -> None:
-    ids = await enqueued(behind, 12)
+    ids = await enqueued(direct_jobs, 12)
     proxy.swallow_replies(match=script("claim").sha, times=2)
     given: list[HeldJob] = []
 
@@ -186,7 +186,7 @@ async def test_claim_after_a_lost_reply_asks_for_only_one_job(
 
 
 async def test_worker_replaces_an_unresponsive_connection(
-    proxy: FaultProxy, behind: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
 ) -> None:
     async def handle(job: HeldJob) -> None: ...
 
@@ -197,7 +197,7 @@ async def test_worker_replaces_an_unresponsive_connection(
         proxy.half_open()
         await asyncio.sleep(2.5)
         proxy.heal()
-        await enqueued(behind, 2)
+        await enqueued(direct_jobs, 2)
 
         await until(lambda: worker.stats.completed == 2)
 

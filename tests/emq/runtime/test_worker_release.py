@@ -74,9 +74,9 @@ async def test_an_urgent_job_overtakes_prefetched_ones_and_the_rest_keep_their_o
     assert [job.id for job in handler.started] == [*ids[:101], urgent, *ids[101:]]
 
 
-@pytest.mark.parametrize(("prefetch", "batch", "most"), [(0, 1, 2), (5, 1, 7), (9, 10, 20), (25, 10, 40)])
+@pytest.mark.parametrize(("prefetch", "batch", "max_held"), [(0, 1, 2), (5, 1, 7), (9, 10, 20), (25, 10, 40)])
 async def test_prefetch_bounds_the_jobs_that_wait(
-    jobs: emq.Jobs, prefetch: int, batch: int, most: int
+    jobs: emq.Jobs, prefetch: int, batch: int, max_held: int
 ) -> None:
     await enqueued(jobs, 200)
     held: list[int] = []
@@ -89,7 +89,7 @@ async def test_prefetch_bounds_the_jobs_that_wait(
     worker = emq.Worker(jobs, batch=handle, options=options)
     await worker.run(until_empty=True)
 
-    assert max(held) <= most
+    assert max(held) <= max_held
     assert worker.stats.completed == 200
 
 

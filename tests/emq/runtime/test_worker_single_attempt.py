@@ -13,8 +13,8 @@ import emq
 from emq.scripts import script
 from emq.worker.policy import JobPolicy
 from tests.emq.core.makers import Maker
-from tests.emq.lanes.books import A, wrong
-from tests.emq.runtime.conftest import enqueued, lapse, until
+from tests.emq.lanes.books import A, find_inconsistencies
+from tests.emq.runtime.conftest import enqueued, expire_lease, until
 from tests.emq.runtime.working import running
 from tests.proxy import FaultProxy
 
@@ -128,7 +128,7 @@ async def test_a_shutdown_dead_letters_only_the_started_single_attempts_of_a_bat
     assert (worker.stats.dead, worker.stats.released) == (1, 1)
     assert not any(job.lease.held for job in started)
     assert await calls_of(make.jobs) == [twice, unstarted]
-    assert await wrong(make.conn, make.jobs.name) == []
+    assert await find_inconsistencies(make.conn, make.jobs.name) == []
 
 
 async def test_a_job_that_lost_its_lease_before_it_started_is_released(
@@ -164,18 +164,20 @@ async def test_a_claim_that_arrives_after_its_lease_has_expired_is_released(make
 
 
 @pytest.mark.parametrize("lost", ["claim", "complete"])
-async def test_a_lost_reply_never_repeats_the_job(proxy: FaultProxy, behind: emq.Queue, lost: str) -> None:
-    make, handler = Maker(behind.conn, behind.name), Recorder()
+async def test_a_lost_reply_never_repeats_the_job(
+    proxy: FaultProxy, direct_jobs: emq.Queue, lost: str
+) -> None:
+    make, handler = Maker(direct_jobs.conn, direct_jobs.name), Recorder()
     id = await make.waiting()
     async with emq.connect(proxy.url) as conn:
         proxy.cut_after_commands(1, match=script(lost).sha)
-        async with running(emq.Worker(conn.queue(behind.name), handler, options=ONCE)):
+        async with running(emq.Worker(conn.queue(direct_jobs.name), handler, options=ONCE)):
             await until(lambda: proxy.counts.cuts == 1)
-    await lapse(behind.conn, behind.name, id)
-    await behind.reap()
+    await expire_lease(direct_jobs.conn, direct_jobs.name, id)
+    await direct_jobs.reap()
 
-    assert handler.calls + await calls_of(behind) == [id] * (lost == "complete")
-    assert await behind.admin.state(id) == ("completed" if lost == "complete" else "dead")
+    assert handler.calls + await calls_of(direct_jobs) == [id] * (lost == "complete")
+    assert await direct_jobs.admin.state(id) == ("completed" if lost == "complete" else "dead")
 
 
 @pytest.mark.parametrize(

@@ -69,12 +69,12 @@ async def test_handler_that_ignores_cancellation_loses_its_job_and_its_slot(
 ) -> None:
     first, second = await enqueued(jobs, 2)
     ended, given = asyncio.Event(), list[tuple[str, int]]()
-    deaf: list[HeldJob] = []
+    stuck_jobs: list[HeldJob] = []
 
     async def handle(job: HeldJob) -> None:
         given.append((job.id, job.attempt))
-        if not deaf:
-            deaf.append(job)
+        if not stuck_jobs:
+            stuck_jobs.append(job)
             while not ended.is_set():
                 try:
                     await ended.wait()
@@ -87,7 +87,7 @@ async def test_handler_that_ignores_cancellation_loses_its_job_and_its_slot(
 
         # Both jobs completed while it was still running, and it can see that its lease is lost.
         assert sorted(given) == [(first, 1), (first, 2), (second, 1)]
-        assert not deaf[0].lease.held
+        assert not stuck_jobs[0].lease.held
         assert f"the handler of {first} ignored its cancellation" in caplog.text
 
         # Its late result is ignored.
@@ -99,12 +99,12 @@ async def test_handler_that_ignores_cancellation_frees_its_slot_when_its_lease_i
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     lost, next = await enqueued(jobs, 2)
-    begun, ended = asyncio.Event(), asyncio.Event()
+    started, ended = asyncio.Event(), asyncio.Event()
 
     async def handle(job: HeldJob) -> None:
         if job.id == next:
             return
-        begun.set()
+        started.set()
         while not ended.is_set():
             try:
                 await ended.wait()
@@ -113,7 +113,7 @@ async def test_handler_that_ignores_cancellation_frees_its_slot_when_its_lease_i
 
     options = WorkerOptions(concurrency=1, batch=1, lease_ms=LEASE_MS, beat_ms=600_000)
     async with running(Worker(conn.queue(queue), handle, options=options)) as worker:
-        await begun.wait()
+        await started.wait()
 
         await conn.command(
             "HINCRBY", Keyspace(queue).job(lost), "attempts", 1
@@ -164,7 +164,7 @@ async def test_timeout_can_be_a_function_of_the_claim(
         await until(lambda: worker.stats.completed == 2)
 
     reasons = [letter.reason for letter in await DeadLetters(conn, queue).browse()]
-    assert reasons == [f"the handler took longer than {most} ms" for most in (40, 80)]
+    assert reasons == [f"the handler took longer than {limit_ms} ms" for limit_ms in (40, 80)]
     assert f"timeout_ms failed for {ids[3]}" in caplog.text
 
 
@@ -185,9 +185,9 @@ async def test_batch_timeout_is_the_longest_of_its_jobs(
 
 
 @pytest.mark.usefixtures("starts_processes")
-@pytest.mark.parametrize("trouble", ["hangs", "blocks"])
+@pytest.mark.parametrize("fault", ["hangs", "blocks"])
 async def test_another_process_takes_over_the_job_of_a_hung_or_blocked_handler(
-    valkey_url: str, conn: emq.Connector, jobs: emq.Jobs, queue: str, tmp_path: Path, trouble: str
+    valkey_url: str, conn: emq.Connector, jobs: emq.Jobs, queue: str, tmp_path: Path, fault: str
 ) -> None:
     (id,) = await enqueued(jobs, 1)
     how = {
@@ -195,7 +195,7 @@ async def test_another_process_takes_over_the_job_of_a_hung_or_blocked_handler(
         "timeout_ms": 300,
         "again_ms": 0,
         "seconds": 3600,
-        "blocks": trouble == "blocks",
+        "blocks": fault == "blocks",
     }
     with WorkerProcess(valkey_url, queue, tmp_path / "given", **how) as stuck:
         await until(lambda: stuck.given == [id])
@@ -212,8 +212,10 @@ async def test_another_process_takes_over_the_job_of_a_hung_or_blocked_handler(
     assert letter is not None
     assert letter.claims > 1
     assert (letter.reason, letter.stalled) == (f"attempt {letter.claims}", 0)
-    told = "took longer than 300 ms" if trouble == "hangs" else "the event loop of its worker was blocked"
-    assert told in letter.history[0].reason
+    expected_reason = (
+        "took longer than 300 ms" if fault == "hangs" else "the event loop of its worker was blocked"
+    )
+    assert expected_reason in letter.history[0].reason
 
 
 @pytest.mark.usefixtures("starts_processes")
