@@ -11,7 +11,7 @@ from __future__ import annotations
 SCENARIOS: dict[str, tuple[str, ...]] = {
     # -- one job ---------------------------------------------------------------------------------
     "The server's wire version matches the connector's.": (
-        "conformance/fence: first connection sets the version and later ones verify it",
+        "conformance/handshake: first connection sets the version and later ones verify it",
     ),
     "A fresh row has its state, its attempts and its payload, and nothing else.": (
         "conformance/enqueue: a job is written with exactly its three fields",
@@ -29,7 +29,7 @@ SCENARIOS: dict[str, tuple[str, ...]] = {
     ),
     "A wrong token is refused and the right one completes, also after the scripts were flushed.": (
         "conformance/settle: stale token cannot settle a job",
-        "conformance/burst_trouble: enqueue many reloads a flushed script",
+        "conformance/burst_server_errors: enqueue many reloads a flushed script",
     ),
     "A completed job has no row and is no longer active.": (
         "conformance/settle: a completed job is gone from everywhere and counted",
@@ -42,12 +42,12 @@ SCENARIOS: dict[str, tuple[str, ...]] = {
         "control/dead_letters: dead letters are paged in id order",
     ),
     "An expired lease is reaped, and the job is claimed again with token 2.": (
-        "conformance/moving: reap requeues an expired lease counts it and wakes a worker",
+        "conformance/reap_and_promote: reap requeues an expired lease counts it and wakes a worker",
         "conformance/claim: each claim of a job has the next token",
     ),
     "A scheduled job cannot be claimed until it is promoted.": (
         "conformance/enqueue: enqueue in and enqueue at schedule the job and reserve its id",
-        "conformance/moving: scheduled jobs are promoted when due and not before",
+        "conformance/reap_and_promote: scheduled jobs are promoted when due and not before",
     ),
     "A job that always fails is retried with growing delays, then dies with its last error.": (
         "runtime/worker: a job that always fails is dead after its last attempt",
@@ -68,25 +68,25 @@ SCENARIOS: dict[str, tuple[str, ...]] = {
         "conformance/lane_claim: lanes are served round robin oldest job first",
     ),
     "A paused lane is skipped, keeps its backlog, and is served once resumed.": (
-        "conformance/steering: paused lane is skipped and keeps its backlog",
+        "conformance/lane_admin: paused lane is skipped and keeps its backlog",
     ),
     "A limit of one holds back the second claim until a completion.": (
-        "conformance/steering: lane limit caps jobs in flight until one is settled",
-        "conformance/steering: a limit of one keeps the order of a lane",
+        "conformance/lane_admin: lane limit caps jobs in flight until one is settled",
+        "conformance/lane_admin: a limit of one keeps the order of a lane",
     ),
-    "Lanes report their depth.": ("conformance/steering: depths reports every lane with pending jobs",),
+    "Lanes report their depth.": ("conformance/lane_admin: depths reports every lane with pending jobs",),
     "A job whose lease expired returns to its lane.": (
         "conformance/lane_settle: reaped job returns to its lane and its holder can still complete it",
-        "conformance/lanes_books: reap returns the job to its lane and the lane to the ring",
+        "conformance/lane_bookkeeping: reap returns the job to its lane and the lane to the ring",
     ),
     "A job that is reassigned waits in its new lane, once, and is counted there when claimed.": (
-        "conformance/steering: a waiting job moves to another lane and is counted there",
+        "conformance/lane_admin: a waiting job moves to another lane and is counted there",
     ),
     "Draining a lane deletes its rows, logs and ring entry, and leaves other lanes alone.": (
-        "conformance/steering: lane drain deletes only its pending rows and logs",
+        "conformance/lane_admin: lane drain deletes only its pending rows and logs",
     ),
     "Reaping one group recovers that group alone.": (
-        "conformance/steering: reap group reaps only the named group",
+        "conformance/lane_admin: reap group reaps only the named group",
     ),
     "Weights of 3:1 produce that ratio, and the light lane is still served.": (
         "lanes/fairness: three to one weights hold over 10 000 claims",
@@ -114,7 +114,7 @@ SCENARIOS: dict[str, tuple[str, ...]] = {
         "conformance/lane_claim: claim turn returns up to weight jobs from one lane",
     ),
     "A batch from lanes respects limits: three of eight, none, then one after a completion.": (
-        "conformance/steering: lane limit caps jobs in flight until one is settled",
+        "conformance/lane_admin: lane limit caps jobs in flight until one is settled",
     ),
     "A batch from lanes serves the light ones early.": (
         "conformance/lane_claim: a batch serves many lanes under one deadline",
@@ -190,8 +190,8 @@ SCENARIOS: dict[str, tuple[str, ...]] = {
 
 STRICTER: dict[str, tuple[str, ...]] = {
     "An unexpected reply inside a batch is that item's verdict.": (
-        "conformance/burst_trouble: out of memory server refuses new jobs but processes existing ones",
-        "conformance/burst_trouble: read only replica refuses each item as transient",
+        "conformance/burst_server_errors: out of memory server refuses new jobs but processes existing ones",
+        "conformance/burst_server_errors: read only replica refuses each item as transient",
         "conformance/lane_enqueue: a key of the wrong type refuses its item and leaves no half written job",
     ),
     "An unknown outcome and a call that was never sent raise different errors.": (
@@ -210,7 +210,7 @@ STRICTER: dict[str, tuple[str, ...]] = {
         "conformance/settle: holder can still settle a reaped job that is pending",
     ),
     "A waiting id without a row is dropped and counted, never served.": (
-        "conformance/ghosts: claim drops and counts an id without a row",
+        "conformance/missing_rows: claim drops and counts an id without a row",
         "conformance/lane_claim: lane claim drops and counts ids without a row",
     ),
     "A pause is checked inside the claim.": (
@@ -233,7 +233,7 @@ STRICTER: dict[str, tuple[str, ...]] = {
         "lanes/no_leak: random operations keep the queue consistent and readable by echomq",
     ),
     "Expired leases are counted, up to the number of attempts.": (
-        "conformance/moving: reap counts every expired lease",
+        "conformance/reap_and_promote: reap counts every expired lease",
         "conformance/worker: expired leases count towards the attempts",
     ),
     "A plain enqueue wakes an idle worker.": (

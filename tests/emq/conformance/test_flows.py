@@ -15,7 +15,7 @@ from emq.queue.flows import Flows
 from emq.queue.views import State
 from emq.results import Children
 from tests.emq.conformance import sends_nothing
-from tests.emq.conformance.test_halfway import login
+from tests.emq.conformance.test_partial_failures import login
 from tests.emq.core.makers import Maker, said
 from tests.emq.flows import EchoMQ, job, work_off
 from tests.emq.lanes.books import METRICS, A, B, find_inconsistencies, keys_of

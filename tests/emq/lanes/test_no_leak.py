@@ -14,7 +14,7 @@ from emq.keys import Keyspace
 from emq.scripts import folder
 from tests.emq.lanes.books import METRICS, find_inconsistencies, keys_of
 from tests.emq.lanes.echomq import find_incompatibilities, ignored_keys
-from tests.emq.lanes.strolling import RandomWalk
+from tests.emq.lanes.random_walk import RandomWalk
 
 STEPS = int(os.environ.get("EMQ_STEPS", "4000"))
 SEED = int(os.environ.get("EMQ_SEED", "6"))
