@@ -35,14 +35,14 @@ ALSO = [
     ("emq.sync", "_Verbs"),
     ("emq.worker.tasks.sender", "Sender"),
 ]
-"""Names that public ones are made by, lead to, or inherit from."""
+"""Types that public names return, expose or inherit from."""
 WHOLE = ("emq.queue.metrics", "emq.testing", "emq.prometheus", "emq.opentelemetry")
 
 
 def main(folder: Path) -> None:
     """Write the pages, beginning with index.html."""
     for name in emq.__all__:
-        getattr(emq, name)  # some are there only when they were asked for
+        getattr(emq, name)  # some are imported lazily
     _tell_types()
     names = {*emq.__all__, *(name for _, name in ALSO)}
     modules = sorted({module for module, _ in ALSO} - set(WHOLE))
@@ -53,17 +53,17 @@ def main(folder: Path) -> None:
 
 
 def _tell_types() -> None:
-    """Write down what pdoc would look for in the wrong module."""
+    """Resolve the annotations that pdoc would look up in the wrong module."""
     for values in (emq.HeldJob, KeyVerdict):
         values.__new__.__annotations__ = get_type_hints(values)
     for side in (emq.sync.Queue, emq.sync.Lanes, emq.sync.Repeats):
         for verb in [one for one in vars(side).values() if hasattr(one, "__wrapped__")]:
             vars(verb)["__signature__"] = inspect.signature(verb, eval_str=True)
-            del vars(verb)["__wrapped__"]  # which is async, and this is not
+            del vars(verb)["__wrapped__"]  # the wrapped method is async, but this one is not
 
 
 def _made_in(module: ModuleType, name: str) -> bool:
-    """Whether a module has a name of its own, and did not import it."""
+    """Return whether a module defines a name, rather than importing it."""
     made = rf"^(class |def |async def )?{name}\b"
     return re.search(made, inspect.getsource(module), re.MULTILINE) is not None
 

@@ -1,8 +1,7 @@
 """Ask the package registry whether a pinned version has a known vulnerability.
 
-The registry is the one that pip installs from: PIP_INDEX_URL, pip's configuration, else pip's own default. Many mirrors
-have packages and no word on vulnerabilities; where no answer can be had this says so and passes. It reads the
-requirements files alone, so it needs nothing installed.
+It uses pip's index: PIP_INDEX_URL, then pip's configuration, then pip's default. Many mirrors serve no vulnerability
+data; in that case it prints a note and passes. It reads only the requirements files, so it needs nothing installed.
 
     python .ci/audit_deps.py requirements.txt requirements-dev.txt
 """
@@ -32,11 +31,11 @@ Pin = tuple[str, str]
 
 
 class NoAnswer(Exception):
-    """The registry does not say; the text says why, without its address."""
+    """The registry returned no vulnerability data. The message gives the reason, without the registry's URL."""
 
 
 def main(files: Iterable[str]) -> int:
-    """1 when a pinned version is known to be vulnerable, else 0."""
+    """Return 1 if a pinned version is known to be vulnerable, else 0."""
     pins = sorted({pin for file in files for pin in pins_of(Path(file).read_text())})
     try:
         ask = asker(registry())
@@ -59,16 +58,16 @@ def main(files: Iterable[str]) -> int:
 
 
 def pins_of(text: str) -> list[Pin]:
-    """Names and versions of a requirements file."""
+    """Return the names and versions in a requirements file."""
     found = (_PIN.match(line.strip()) for line in text.splitlines())
     return [(pin["name"], pin["version"]) for pin in found if pin]
 
 
 def registry() -> str:
-    """The address that pip installs from.
+    """Return the URL of the index that pip installs from.
 
     Raises:
-        NoAnswer: none is known.
+        NoAnswer: it is not an HTTP index.
     """
     given = os.environ.get("PIP_INDEX_URL") or _configured() or _default()
     if urlsplit(given).scheme not in ("http", "https") or not urlsplit(given).hostname:
@@ -77,10 +76,10 @@ def registry() -> str:
 
 
 def asker(index_url: str) -> Any:
-    """A function of name and version that answers what is known of it.
+    """Return a function that looks up the known vulnerabilities of a name and version.
 
     Raises (the function):
-        NoAnswer: the registry does not say.
+        NoAnswer: the registry returned no vulnerability data.
     """
     parts = urlsplit(index_url)
     root = f"{parts.scheme}://{parts.netloc.rpartition('@')[2]}"

@@ -1,6 +1,6 @@
-"""Have pyright check what mypy has checked, since editors and many projects use it: user code, and emq's own types.
+"""Check user code and emq's public types with pyright, which editors and many projects use instead of mypy.
 
-It comes from the npm registry and needs Node.js. Where it cannot be had this says so and passes.
+pyright comes from the npm registry and needs Node.js. If it is unavailable, this prints a note and passes.
 
     .venv/bin/python .ci/check_types.py
 """
@@ -18,13 +18,13 @@ from typing import Any
 
 PYRIGHT = "pyright@1.1.414"
 KNOWN = 0.99
-"""How many of the names that programs can import must have a type that every checker reads the same."""
+"""The share of importable names that must have a fully known type."""
 
 ROOT = Path(__file__).parents[1]
 
 
 def main() -> int:
-    """1 when user code does not pass, or too much of emq has no certain type, else 0."""
+    """Return 1 if user code has errors or emq's type completeness is too low, else 0."""
     npx = shutil.which("npx")
     if npx is None or "pyright" not in _run(npx, "--version", folder=ROOT).stdout:
         print("pyright checked nothing: it needs Node.js and the npm registry")
@@ -33,7 +33,7 @@ def main() -> int:
     errors = user["generalDiagnostics"]
     for error in errors:
         print(f"{error['file']}:{error['range']['start']['line'] + 1}: {error['message']}")
-    # It takes the folder that it runs in for a program, and looks for packages elsewhere.
+    # pyright treats its working directory as the project, and verifies only packages outside it.
     with tempfile.TemporaryDirectory() as elsewhere:
         types = _report(npx, "--verifytypes", "emq", "--ignoreexternal", folder=Path(elsewhere))
     known = types["typeCompleteness"]["completenessScore"]

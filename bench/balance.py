@@ -27,20 +27,20 @@ from codemojex.game.keyboards import Level
 from codemojex.game.modes import MODES, Mode
 from codemojex.game.scoring import distances, points
 
-MOST = 16  # guesses: more than any level gives
+MOST = 16  # more than any level allows
 TOLD: dict[Mode, type[Answer]] = {mode: spec.coach for mode, spec in MODES.items() if spec.coach}
 
 
 @dataclass(frozen=True, slots=True)
 class Puzzle:
-    """What has to be cracked: so many places of so many symbols, and what is told after a guess."""
+    """A code length, a number of symbols, and the mode that determines the feedback on a guess."""
 
     places: int
     symbols: int
     mode: Mode = Mode.PEGS
 
     def answer(self, secret: Code, guess: Code) -> Answer:
-        """What a player is told."""
+        """Return the feedback on a guess."""
         off = distances(secret, guess)  # type: ignore[arg-type]  # it only compares them
         if TOLD[self.mode] is Total:
             return Total(sum(points(each) for each in off))
@@ -50,10 +50,10 @@ class Puzzle:
 
 @dataclass(frozen=True, slots=True)
 class Player:
-    """Somebody who guesses any code that would have given the last answers, but none twice.
+    """A simulated player who guesses any untried code that is consistent with the answers they remember.
 
     Attributes:
-        keeps: how many answers back; None: all, which takes pen and paper, or a program.
+        memory: the number of recent answers remembered. None means all, which takes notes or a program.
     """
 
     name: str
@@ -64,13 +64,13 @@ PLAYERS = CARELESS, CAREFUL, PERFECT = Player("last 2", 2), Player("last 3", 3),
 
 
 class Crowd:
-    """Codes that guesses are drawn from: all of a keyboard, or so many of a very large one.
+    """The codes that guesses are drawn from: all codes of a keyboard, or a sample for a very large one.
 
-    Of those, a guess is the secret as often as it would be among all.
+    With a sample, a guess is the secret with the same probability as in the full set.
     """
 
     ALL, SOME = 700_000, 200_000
-    FEW = 20  # that fit the answers: too few to say how many there are of all
+    FEW = 20  # with fewer matches, the sample cannot estimate the true count
 
     def __init__(self, puzzle: Puzzle, seed: int = 1) -> None:
         self.puzzle, self.dice = puzzle, random.Random(f"{seed} {puzzle}")
@@ -83,7 +83,7 @@ class Crowd:
         self.table, self.each = table_of(self.codes, puzzle.symbols), count / len(self.codes)
 
     def draw(self, told: Sequence[tuple[Code, Answer]], secret: Code) -> Code:
-        """A code that would have given these answers; the secret is one."""
+        """Return a random code that is consistent with these answers. It may be the secret."""
         left = self.table.every
         for guess, answer in told:
             left = matching(self.table, left, guess, answer)
@@ -106,7 +106,7 @@ def _exact(puzzle: Puzzle, told: Sequence[tuple[Code, Answer]]) -> Candidates:
 
 
 def play(player: Player, crowd: Crowd, most: int = MOST) -> int | None:
-    """How many guesses a player needs; None where ``most`` are too few."""
+    """Play one game and return the number of guesses needed, or None if that exceeds ``limit``."""
     puzzle, dice = crowd.puzzle, crowd.dice
     secret = tuple(dice.sample(range(puzzle.symbols), puzzle.places))
     told: dict[Code, Answer] = {}
@@ -127,32 +127,32 @@ def play(player: Player, crowd: Crowd, most: int = MOST) -> int | None:
 
 
 def cracked(player: Player, crowd: Crowd, games: int, most: int = MOST) -> list[int]:
-    """In how many of so many games a player needed one guess, two, and so on up to ``most``."""
+    """Play ``games`` games and count those won on the first guess, the second, and so on up to ``limit``."""
     needed = [play(player, crowd, most) for _ in range(games)]
     return [needed.count(number) for number in range(1, most + 1)]
 
 
 @dataclass(frozen=True, slots=True)
 class Measured:
-    """How a puzzle went: for each player, in how many of ``games`` they needed one guess, two, and so on."""
+    """The results for one puzzle: by player, the games won on the first guess, the second, and so on."""
 
     puzzle: Puzzle
     games: int
     needed: Mapping[str, Sequence[int]]
 
     def won(self, player: Player, guesses: int) -> float:
-        """The share of games that a player has cracked with so many guesses."""
+        """Return the share of games that a player cracked within this many guesses."""
         return sum(self.needed[player.name][:guesses]) / self.games
 
 
 def measure(puzzle: Puzzle, games: int) -> Measured:
-    """Have everybody play."""
+    """Simulate ``games`` games for each player."""
     crowd = Crowd(puzzle)
     return Measured(puzzle, games, {player.name: cracked(player, crowd, games) for player in PLAYERS})
 
 
 OF = 1_000
-# Large keyboards take long, and nobody needs the tenth of a percent.
+# Games to simulate, by keyboard size. Large keyboards are slow, and need no more precision than this.
 _GAMES = {6: 4_000, 8: 2_000, 12: 300, 18: 150}
 _TITLES = {Mode.PEGS: "Marks", Mode.CLASSIC: "Points"}
 _ROOT = Path(__file__).parents[1]
@@ -204,7 +204,7 @@ First by a careful player, who keeps the last three answers in mind, then by one
 
 
 def _table(mode: Mode, measured: Mapping[Puzzle, Measured]) -> Iterator[str]:
-    """What is won on each level in a mode, as lines of the page."""
+    """Yield the lines of the page's table of win rates for one mode."""
     yield f"## {_TITLES[mode]} mode"
     yield ""
     yield ("| Level | Code | Guesses | " + " | ".join(player.name for player in PLAYERS) + " | Median |")
@@ -218,7 +218,7 @@ def _table(mode: Mode, measured: Mapping[Puzzle, Measured]) -> Iterator[str]:
 
 
 def _row(found: Measured) -> str:
-    """An entry of the module."""
+    """Return a puzzle's entry in the generated module."""
     puzzle = found.puzzle
     careful, perfect = (
         tuple(round(OF * number / found.games) for number in found.needed[player.name])

@@ -29,9 +29,9 @@ from codemojex.swarm.running import swarm
 ROOT = Path(__file__).parents[1]
 _EVERY_S = 0.005
 _ROLES = ("bot", "worker", "notifier")
-_LEAST = 0.02  # of a process: what takes less is added up
+_LEAST = 0.02  # smaller shares of a process are merged into one row
 _TRANSACTIONS = ("codemojex/store/engine.py", "codemojex/store/sqlite.py", "codemojex/store/postgres")
-# They run whatever there is to do.
+# Infrastructure that calls everything else, so it never names a step.
 _FRAMES = (*_TRANSACTIONS, "codemojex/concurrency", "codemojex/process/", "codemojex/swarm/")
 _DRIVER = ("do_execute", "do_executemany", "do_commit", "fetchone", "fetchall", "fetchmany")
 
@@ -39,10 +39,10 @@ Stack = tuple[str, ...]
 
 
 class Sampler:
-    """Notes what this process does, by its processor time.
+    """Samples this process's stack at intervals of CPU time.
 
     Attributes:
-        spent: seconds by the second in which they were spent and by what ran, the innermost function last.
+        spent: CPU seconds by monotonic second and stack, with the innermost function last.
     """
 
     def __init__(self) -> None:
@@ -67,7 +67,7 @@ class Sampler:
         self._until = now
 
     def stacks(self) -> list[tuple[int, float, Stack]]:
-        """The same with functions by their names, as in ``codemojex/bot/intake.py::Intake.handle``."""
+        """Return the samples with function names, as in ``codemojex/bot/intake.py::Intake.handle``."""
         return [(second, spent, tuple(map(_name, codes))) for (second, codes), spent in self.spent.items()]
 
 
@@ -77,7 +77,7 @@ def _name(code: CodeType) -> str:
 
 
 def part_of(stack: Stack) -> str:
-    """The part of the path: the first function of this program that is about something."""
+    """Return the step that a stack belongs to: its outermost project function that is not infrastructure."""
     ours = (
         each for each in stack if each.startswith(("emq/", "codemojex/")) and not each.startswith(_FRAMES)
     )
@@ -86,7 +86,7 @@ def part_of(stack: Stack) -> str:
 
 
 def code_of(stack: Stack) -> str:
-    """Whose code it is that runs: a folder of this program, a library, or Python."""
+    """Return the owner of the innermost function: a package of this project, a library, or Python."""
     path, _, function = (stack or ("/::",))[-1].partition("::")
     if path.startswith("sqlalchemy/") and function.rpartition(".")[2] in _DRIVER:
         return "the database, or its driver"
@@ -96,19 +96,19 @@ def code_of(stack: Stack) -> str:
 
 
 class Costs(NamedTuple):
-    """What a process spends on a guess, in microseconds: by part of the path, and by whose code it is."""
+    """A process's CPU time per guess in microseconds, by step (``parts``) and by package (``codes``)."""
 
     parts: Mapping[str, float]
     codes: Mapping[str, float]
 
     @property
     def whole(self) -> float:
-        """All of it."""
+        """The total."""
         return sum(self.parts.values())
 
     @classmethod
     def of(cls, stacks: Iterable[tuple[float, Stack]], guesses: int) -> Costs:
-        """Those of ``stacks``, each with its seconds."""
+        """Sum up (seconds, stack) samples and divide them by ``guesses``."""
         parts: Counter[str] = Counter()
         codes: Counter[str] = Counter()
         for spent, stack in stacks:
@@ -118,13 +118,13 @@ class Costs(NamedTuple):
 
 
 class _Watch:
-    """Notes when the first guesses were answered, and the last."""
+    """A display that records when the count of answered guesses grew."""
 
     def __init__(self) -> None:
         self.seen: list[tuple[int, int]] = []
 
     def say(self, words: str) -> None:
-        """Nobody looks."""
+        """Ignore status messages."""
 
     def show(self, now: Snapshot) -> None:
         if not self.seen or now.answered > self.seen[-1][1]:
@@ -136,11 +136,11 @@ def _left_in(folder: Path) -> dict[str, list[tuple[int, float, list[str]]]]:
 
 
 async def play(options: SwarmOptions) -> tuple[Report, dict[str, Costs]]:
-    """Have a swarm play; its report, and the costs of each process while guesses were answered."""
+    """Run a swarm, and return its report and each process's costs while guesses were being answered."""
     watch = _Watch()
     with (
         tempfile.TemporaryDirectory(prefix="cmx-profile-") as folder,
-        patch.dict(os.environ, TMPDIR=folder),  # the processes of a swarm are told that, and little else
+        patch.dict(os.environ, TMPDIR=folder),  # one of the few variables that swarm processes inherit
         patch.object(system, "PROGRAM", "bench.profile"),
     ):
         report = await swarm(options, watch)
@@ -156,7 +156,7 @@ async def play(options: SwarmOptions) -> tuple[Report, dict[str, Costs]]:
 
 
 async def profile(options: SwarmOptions) -> str:
-    """The section: a table for each process, and what they say of the rate."""
+    """Run a swarm and return the Markdown section with its profile."""
     report, costs = await play(options)
     base = "SQLite" if options.database is None else "PostgreSQL"
     return "\n".join(
@@ -172,7 +172,7 @@ async def profile(options: SwarmOptions) -> str:
 
 
 def markdown(report: Report, costs: Mapping[str, Costs]) -> str:
-    """The table, and what it says of the rate."""
+    """Return the table of costs and a paragraph on the bottleneck."""
     lines = ["| | µs per guess | share |", "|---|---:|---:|"]
     for name, each in costs.items():
         lines.append(f"| **{name}** | **{each.whole:,.0f}** | |")
@@ -203,14 +203,14 @@ def _shown(what: str) -> str:
 
 
 def _be_member() -> None:
-    """Be a process of the swarm, and leave behind what it did."""
+    """Run as a swarm process, and write the samples to a file on exit."""
     with Sampler() as sampler:
         member.main()
     Path(tempfile.gettempdir(), f"{sys.argv[1]}.json").write_text(json.dumps(sampler.stacks()), "utf-8")
 
 
 def main() -> None:
-    """Play, and print where the time went."""
+    """Run a swarm and print its profile."""
     words = argparse.ArgumentParser("python -m bench.profile", description=(__doc__ or "").split("\n")[0])
     words.add_argument("--rate", type=float, default=200.0, help="guesses a second")
     words.add_argument("--seconds", type=float, default=20.0)

@@ -14,7 +14,7 @@ from emq.embedded.server import EmbeddedServer
 
 @contextlib.asynccontextmanager
 async def server() -> AsyncIterator[str]:
-    """The URL of a fresh embedded server that keeps nothing on disk."""
+    """Yield the URL of a new embedded server without persistence."""
     folder = Path(tempfile.mkdtemp(prefix="emq-bench-"))
     started = await EmbeddedServer.start(folder, persist=False)
     try:

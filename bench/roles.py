@@ -27,19 +27,19 @@ _SERVERS = ("PostgreSQL", "Valkey")
 _LOOK_S = 0.25
 
 Cost = dict[str, float]
-"""Microseconds of processor time for a guess: of the process itself, ``own``, and of each server for it."""
+"""CPU microseconds per guess in the role's process (``own``) and in each server."""
 
 
 def rate(role: str, cost: Cost) -> float:
-    """Guesses a second that one process bears where nobody else needs its core, nor those of the servers.
+    """Return the guesses per second that one process can sustain if it and the servers have their own cores.
 
-    A bot and a worker have one transaction at a time and wait for it; a notifier has many messages on their way.
+    A bot or worker waits for each transaction, so the database's time counts too. A notifier sends concurrently.
     """
     return 1e6 / (cost["own"] if role == "notifier" else cost["own"] + cost["PostgreSQL"])
 
 
 async def measure(options: SwarmOptions, rounds: int) -> dict[str, list[Cost]]:
-    """What each role cost, round by round."""
+    """Return each role's cost in each round."""
     async with start(options) as system:
         crowd = Players(OwnSetup(system.telegram), options)
         following = asyncio.create_task(crowd.follow(), name="bench: follow")
@@ -49,7 +49,7 @@ async def measure(options: SwarmOptions, rounds: int) -> dict[str, list[Cost]]:
             await asyncio.sleep(_LOOK_S)
         found: dict[str, list[Cost]] = {role: [] for role in _STAGES}
         for _ in range(rounds):
-            while crowd.waiting or not await system.monitor.at_rest():  # noqa: ASYNC110  # nothing signals it here
+            while crowd.waiting or not await system.monitor.at_rest():  # noqa: ASYNC110  # no event signals it
                 await asyncio.sleep(_LOOK_S)
             for role, cost in (await _round(system, crowd)).items():
                 found[role].append(cost)

@@ -1,4 +1,4 @@
-"""The `codemojex` command as a shell would run it, but in this process: a new Python takes longer than most verbs."""
+"""Run the `codemojex` command in this process, because starting Python takes longer than most subcommands."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from codemojex.cli.main import main
 def codemojex_here(
     *words: str, home: Path, stdin: str | None = None, **settings: str
 ) -> subprocess.CompletedProcess[str]:
-    """What `codemojex words` comes to with these settings and no others; from a test that is no coroutine."""
+    """Run ``codemojex *words`` with only these settings. It cannot be called from an async test."""
     keep = {name: os.environ[name] for name in ("PATH", "HOME", "LANG") if name in os.environ}
     with ExitStack() as stack:
         given, said, wrong = (stack.enter_context(_file()) for _ in range(3))
@@ -33,7 +33,7 @@ def codemojex_here(
         stack.enter_context(
             mock.patch.dict(os.environ, keep | {"CODEMOJEX_HOME": str(home)} | settings, clear=True)
         )
-        stack.enter_context(mock.patch("tempfile.tempdir", None))  # TMPDIR is looked at once
+        stack.enter_context(mock.patch("tempfile.tempdir", None))  # tempfile caches TMPDIR
         stack.enter_context(chdir(home))
         streams = {"stdin": given, "stdout": said, "stderr": wrong}
         stack.enter_context(mock.patch.multiple(sys, argv=["codemojex", *words], **streams))
@@ -42,7 +42,7 @@ def codemojex_here(
 
 
 def _code(program: Any) -> int:
-    """The exit code of a program; what nobody foresaw is printed as Python prints it."""
+    """Return a program's exit code. An unexpected exception is printed as the interpreter would."""
     try:
         program()
     except SystemExit as left:
@@ -67,7 +67,7 @@ def _text(file: IO[str]) -> str:
 
 @contextmanager
 def _process_as_it_was() -> Iterator[None]:
-    """Undo what a command does to the process that it takes for its own."""
+    """Restore the process-wide state that a command changes."""
     root, mask, interval = logging.getLogger(), os.umask(0o022), sys.getswitchinterval()
     os.umask(mask)
     handlers, level = root.handlers, root.level

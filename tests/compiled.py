@@ -1,4 +1,4 @@
-"""Statements that are compiled once for each test process, not once for each test and its engine."""
+"""Share compiled SQL statements between all engines of a test process, instead of compiling them for each test."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ _KNOWN: dict[tuple[object, ...], Any] = {}
 
 
 class _Shared:
-    """An engine's cache of compiled statements whose content is that of all engines of the same dialect.
+    """A compiled-statement cache that all engines of one dialect share.
 
-    A key is the dialect, which is another object for each engine, and what makes the statement; what was compiled
-    for one dialect object serves another of its class.
+    A cache key starts with the dialect instance, which differs for each engine. It is replaced by the dialect's
+    class, because a compiled statement works with any instance of it.
     """
 
     def __init__(self, dialect: type) -> None:
@@ -37,6 +37,6 @@ def _share(connection: Connection) -> None:
 
 
 def share() -> None:
-    """Have every engine of this process use what another compiled. Once is enough, more does no harm."""
+    """Make every engine of this process use the shared cache. Calling it again has no effect."""
     if not event.contains(Engine, "engine_connect", _share):
         event.listen(Engine, "engine_connect", _share)

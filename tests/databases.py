@@ -1,10 +1,9 @@
-"""A database of its own for each test: a SQLite file, and a database on a PostgreSQL server.
+"""Fixtures that give each test an empty database, on SQLite and on PostgreSQL.
 
-The tables are made once for each test process, by the migrations; a test gets a copy of them,
-or finds them empty.
+The migrations run once for each test process. A test gets a copy of the result, or an emptied database.
 
-CODEMOJEX_TEST_POSTGRES names the server, as a URL whose user may create databases; without it, the user
-postgres on 127.0.0.1:5432 is tried. Where no server answers, tests of PostgreSQL are skipped and say so.
+CODEMOJEX_TEST_POSTGRES is the server's URL, whose user must be allowed to create databases. The default is the user
+postgres on 127.0.0.1:5432. If that default is unavailable, the PostgreSQL tests are skipped.
 """
 
 from __future__ import annotations
@@ -41,7 +40,7 @@ def sqlite_url(request: pytest.FixtureRequest, tmp_path: Path) -> str:
 
 @pytest.fixture
 def postgres_url(request: pytest.FixtureRequest) -> Iterator[str]:
-    """A migrated database on PostgreSQL with nothing in it."""
+    """An empty, migrated PostgreSQL database."""
     url = _postgres(request).shared
     yield url
     empty(url)
@@ -93,20 +92,20 @@ async def store(database_url: str) -> AsyncIterator[Store]:
 
 @dataclass(frozen=True, slots=True)
 class _Postgres:
-    """A server, the migrated database that is only copied, and the one that tests use in turn."""
+    """A server, a migrated template database, and the database that the tests share."""
 
     server: URL
     template: str
     shared: str
 
 
-# Kept with the run, not in fixtures of their own: a conftest imports what it uses and nothing behind it.
+# Kept in the stash rather than in fixtures, so that a conftest can import a fixture without its dependencies.
 _SQLITE_TEMPLATE = pytest.StashKey[Path]()
 _POSTGRES = pytest.StashKey[_Postgres | None]()
 
 
 def _sqlite_template(request: pytest.FixtureRequest) -> Path:
-    """A migrated SQLite file that no test touches, made when first asked for."""
+    """Return the migrated SQLite template, creating it on first use."""
     stash = request.config.stash
     if _SQLITE_TEMPLATE not in stash:
         folder: Path = request.getfixturevalue("tmp_path_factory").mktemp("template")
@@ -116,7 +115,7 @@ def _sqlite_template(request: pytest.FixtureRequest) -> Path:
 
 
 def _postgres(request: pytest.FixtureRequest) -> _Postgres:
-    """The server with this run's databases on it; making one takes half a second, so most tests share."""
+    """Return this run's PostgreSQL databases. Creating one takes half a second, so most tests share one."""
     stash = request.config.stash
     if _POSTGRES not in stash:
         server = postgres_server()

@@ -1,6 +1,6 @@
-"""Programs that start in milliseconds: forked from a process that has imported already what they need.
+"""Start programs in milliseconds, by forking them from a process that has already imported their modules.
 
-Each is a process like any other, with a session, an environment, a folder and an output of its own.
+Each is an ordinary process with its own session, environment, working directory and output.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ _FORKS.set_forkserver_preload([__name__])
 
 @dataclass(frozen=True)
 class Program:
-    """A program that was started, and the file that has all it says."""
+    """A running program and the file that receives its output."""
 
     name: str
     log: Path
@@ -45,7 +45,7 @@ class Program:
     def start(
         cls, name: str, words: Sequence[str], environment: Mapping[str, str], folder: Path, log: Path
     ) -> Program:
-        """Run what ``python -m words`` runs, in ``folder``."""
+        """Run the equivalent of ``python -m *words`` in ``folder``."""
         log.touch()
         process = _FORKS.Process(target=_run, args=(words, environment, folder, log))
         process.start()
@@ -63,7 +63,7 @@ class Program:
 
     @property
     def stands(self) -> bool:
-        """Whether each of its threads is stopped; false when it has ended."""
+        """Whether all its threads are stopped. False once it has exited."""
         threads = list(Path(f"/proc/{self.pid}/task").glob("*/stat"))
         return bool(threads) and all(_state(each) in "Tt" for each in threads)
 
@@ -72,23 +72,23 @@ class Program:
         return self.log.read_text(errors="replace")
 
     def wait(self, within_s: float = 60.0) -> int:
-        """The exit code, once it has ended."""
+        """Wait for the process to exit, and return its exit code."""
         self.process.join(within_s)
         assert self.code is not None, f"{self.name} still runs after {within_s:g} s: {self.said}"
         return self.code
 
     def kill(self) -> None:
-        """SIGKILL; returns when it is gone."""
+        """Send SIGKILL and wait for the exit."""
         self.process.kill()
         self.wait()
 
     def stop(self, within_s: float = 60.0) -> int:
-        """SIGTERM; the exit code. What is promised, 10 s, is for those tests to say that are about it."""
+        """Send SIGTERM and return the exit code. Tests of the 10 s shutdown guarantee pass their own timeout."""
         self.process.terminate()
         return self.wait(within_s)
 
     def pause(self) -> None:
-        """Stop it where it is. Returns when every thread stands: one that ran on could take a lock meanwhile."""
+        """Send SIGSTOP and wait until every thread has stopped, because a running one could still take a lock."""
         self.signal(signal.SIGSTOP)
         while self.code is None and not self.stands:
             time.sleep(0.001)
@@ -106,7 +106,7 @@ class Program:
         self.signal(signal.SIGCONT)
 
     def signal(self, number: signal.Signals) -> None:
-        """Send a signal; nothing happens when it has ended."""
+        """Send a signal, unless the process has exited."""
         if self.code is None:
             os.kill(self.pid, number)
 
@@ -119,7 +119,7 @@ def _state(stat: Path) -> str:
 
 
 def _run(words: Sequence[str], environment: Mapping[str, str], folder: Path, log: Path) -> None:
-    """In the new process: leave everything of the parent behind but its end, and become the program."""
+    """In the child, detach from the parent, except for dying with it, and run the program."""
     ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
     os.setsid()
     out = os.open(log, os.O_WRONLY | os.O_APPEND)

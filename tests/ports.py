@@ -1,4 +1,4 @@
-"""A port that is to be the same later on."""
+"""Reserve a port for later use."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 @contextlib.contextmanager
 def held(port: int) -> Iterator[None]:
-    """Nobody is given this port of 127.0.0.1 meanwhile; who asks for it by its number can listen on it."""
+    """Keep this loopback port from being assigned automatically. A server can still bind it explicitly."""
     with socket.socket() as holder:
         holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         holder.bind(("127.0.0.1", port))

@@ -1,10 +1,10 @@
-"""A TCP proxy that breaks connections on purpose, at an exact place in the stream.
+"""A TCP proxy that breaks connections at an exact position in the stream.
 
     async with FaultProxy(server.url) as proxy:
         conn = await emq.connect(proxy.url)
         proxy.cut_after_commands(3)       # the server applies three more requests, then both sides are cut
 
-A fault is armed for what comes next, on any connection, and stays until it struck ``times`` or ``heal()``.
+A fault applies to the next traffic on any connection, until it has triggered ``times`` times or ``heal()`` is called.
 Requests are counted only with ``resp=True`` (the default); for HTTP or PostgreSQL use ``cut_after_bytes``.
 """
 
@@ -25,7 +25,7 @@ QUIET_S = 0.2
 
 @dataclass(slots=True)
 class Faults:
-    """What is to go wrong next; None and False mean: nothing."""
+    """The faults that are armed. None and False mean no fault."""
 
     refuse: bool = False
     commands_left: int | None = None
@@ -40,7 +40,7 @@ class Faults:
 
 @dataclass(slots=True)
 class Counts:
-    """What passed so far, over all connections."""
+    """Traffic totals over all connections."""
 
     connections: int = 0
     commands: int = 0
@@ -89,16 +89,16 @@ class FaultProxy:
         await self.close()
 
     async def close(self) -> None:
-        """Stop for good: its port may be another's from now on."""
+        """Stop permanently and release the port."""
         await self.stop()
         if self._kept is not None:
             self._kept.close()
             self._kept = None
 
     async def start(self) -> None:
-        """Listen; on the port of before when it ran already."""
+        """Start listening, on the same port as before if this is a restart."""
         if self._kept is None:
-            # Nobody is given a port that is bound, and whoever connects there while nobody listens is refused.
+            # A bound socket reserves the port, and connections to it are refused while nothing listens.
             self._kept = socket.socket()
             self._kept.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
             self._kept.bind(("127.0.0.1", 0))
@@ -115,12 +115,12 @@ class FaultProxy:
             self._server = None
 
     def cut(self) -> None:
-        """Cut every connection there is, now."""
+        """Cut all existing connections."""
         for link in list(self._links):
             link.cut()
 
     def refuse(self) -> None:
-        """New connections are cut before they carry a byte; those there are stay."""
+        """Cut new connections before they carry a byte. Existing ones are unaffected."""
         self.faults.refuse = True
 
     def cut_before_first_byte(self, times: int = 1) -> None:
@@ -140,7 +140,7 @@ class FaultProxy:
         self.faults = Faults(bytes_left=n, times=times)
 
     def swallow_replies(self, *, match: str = "", times: int = 1) -> None:
-        """Forward all, drop the replies, and cut once all is answered and nothing more came for 200 ms.
+        """Forward requests but drop their replies, and cut once all are answered and 200 ms have passed quietly.
 
         With ``match`` it begins with the first request that contains it.
         """
@@ -151,9 +151,9 @@ class FaultProxy:
         self.faults = Faults(half_open=True)
 
     def freeze(self) -> None:
-        """The connections there are carry nothing more, for ever: their peer has gone without a word.
+        """Make the existing connections carry nothing from now on, as if their peer had vanished.
 
-        New ones are not touched, and `heal` does not bring those back.
+        New connections are unaffected, and `heal` does not revive frozen ones.
         """
         for link in self._links:
             link.frozen = True
@@ -168,14 +168,14 @@ class FaultProxy:
         self.faults.delay_s = seconds
 
     def heal(self) -> None:
-        """Nothing more goes wrong; connections that lost something, half open or without replies, are cut."""
+        """Disarm all faults, and cut the connections that lost data by being half open or muted."""
         stuck, self.faults = self.faults.half_open, Faults()
         for link in list(self._links):
             if stuck or link.muted:
                 link.cut()
 
     def struck(self, faults: Faults) -> None:
-        """A cut happened: it is disarmed, unless it was asked for more times, or something else is armed by now."""
+        """Count a cut, and disarm its fault unless it must repeat or another fault has replaced it."""
         self.counts.cuts += 1
         faults.times -= 1
         if faults.times <= 0 and faults is self.faults:
@@ -205,7 +205,7 @@ class FaultProxy:
 
 
 class Link:
-    """One client's connection and the connection to the server that belongs to it."""
+    """A client's connection and the matching connection to the server."""
 
     def __init__(
         self, proxy: FaultProxy, client: Stream, server: Stream, splitter: RequestSplitter | None
@@ -241,7 +241,7 @@ class Link:
         self._to_server.transport.abort()
 
     async def _requests(self) -> None:
-        """Returns, and so ends the link, at the client's end or at the place of a cut."""
+        """Forward requests until the client disconnects or a cut is due. Returning ends the link."""
         while data := await self._next_data():
             faults = self._proxy.faults
             if faults.half_open or self.frozen:
@@ -294,7 +294,7 @@ class Link:
         return held or await self._from_client.read(CHUNK)
 
     async def _quiet(self) -> bool:
-        """Nothing more comes from the client for a moment; what does come is held for the next turn."""
+        """Return whether the client stays quiet for a moment. Data that arrives is kept for the next read."""
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(QUIET_S):
                 self._held = await self._from_client.read(CHUNK)

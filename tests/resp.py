@@ -14,7 +14,7 @@ class RequestSplitter:
         self._awaited = 0
 
     def feed(self, data: bytes) -> list[bytes]:
-        """The requests that ``data`` completed, oldest first, as they were sent."""
+        """Return the raw requests that ``data`` completes, oldest first."""
         self._buffer += data
         whole: list[bytes] = []
         while self._step():
@@ -48,7 +48,7 @@ class ReplyCounter:
         self._reader = hiredis.Reader(notEnoughData=Ellipsis)
 
     def feed(self, data: bytes) -> int:
-        """How many replies ``data`` completed."""
+        """Return the number of replies that ``data`` completes."""
         self._reader.feed(data)
         whole = 0
         while self._reader.gets() is not Ellipsis:
@@ -57,12 +57,12 @@ class ReplyCounter:
 
 
 def name_of(request: bytes) -> str:
-    """The command a request carries, in capitals."""
+    """Return a request's command name in upper case."""
     parts = request.split(b"\r\n", 3)
     return (parts[2] if len(parts) > 2 else request.strip()).decode("ascii", "replace").upper()
 
 
 def packed(*words: str | int) -> bytes:
-    """One request."""
+    """Encode a request."""
     parts = [str(word).encode() for word in words]
     return b"*%d\r\n" % len(parts) + b"".join(b"$%d\r\n%s\r\n" % (len(part), part) for part in parts)

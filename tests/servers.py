@@ -1,4 +1,4 @@
-"""Queue servers for tests: real processes on sockets of their own, started, killed and restarted at will."""
+"""Real queue servers for tests, each on its own socket, which can be started, killed and restarted."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ class Kind(enum.StrEnum):
 
 
 def binary_of(kind: Kind) -> str | None:
-    """The program that serves ``kind``, or None where this machine has none."""
+    """Return the executable for ``kind``, or None if it is not installed."""
     if kind is Kind.REDIS7:
         return os.environ.get("EMQ_TEST_REDIS") or shutil.which("redis-server")
     if kind is Kind.VALKEY:
@@ -42,10 +42,10 @@ def binary_of(kind: Kind) -> str | None:
 
 
 class ServerProcess:
-    """One server of ``kind`` whose files live in ``folder``; it ends with the test process, whatever happens.
+    """A server of ``kind`` with its files in ``folder``. It always exits with the test process.
 
     ``folder`` must be short enough for a unix socket (about 90 characters). Data is append-only, so a
-    restart keeps it, except on fakeredis, which forgets. Start it from a thread that outlives it.
+    restart keeps it, except on fakeredis, which has no persistence. Start it from a thread that outlives it.
     """
 
     def __init__(self, kind: Kind | str, folder: Path, *options: str) -> None:
@@ -84,11 +84,11 @@ class ServerProcess:
         return self
 
     def kill(self) -> None:
-        """SIGKILL: the server gets no chance to say or save anything."""
+        """Send SIGKILL, so that the server saves nothing."""
         self._end(signal.SIGKILL)
 
     def stop(self) -> None:
-        """SIGTERM: the server saves and leaves. Does nothing when it does not run."""
+        """Send SIGTERM, so that the server saves and exits. Does nothing if it is not running."""
         if self.process is not None:
             self._end(signal.SIGTERM)
 
@@ -101,20 +101,20 @@ class ServerProcess:
         self.start()
 
     def pause(self) -> None:
-        """SIGSTOP: the server is there, accepts connections, and answers nothing."""
+        """Send SIGSTOP, so that the server accepts connections but answers nothing."""
         os.kill(self.pid, signal.SIGSTOP)
 
     def resume(self) -> None:
         os.kill(self.pid, signal.SIGCONT)
 
     def command(self, *words: str | int) -> bytes:
-        """The raw reply to one command, on a connection of its own: at most 64 KiB, unparsed."""
+        """Send one command on a new connection, and return up to 64 KiB of its raw reply."""
         with self._dial(timeout=30.0) as wire:
             wire.sendall(packed(*words))
             return wire.recv(65536)
 
     def calls(self) -> dict[str, int]:
-        """How often each command ran since the start, scripts' inner calls included: INFO commandstats."""
+        """Return each command's call count from INFO commandstats, including calls made by scripts."""
         with self._dial(timeout=30.0) as wire, wire.makefile("rb") as stream:
             wire.sendall(packed("INFO", "commandstats"))
             text = stream.read(int(stream.readline()[1:])).decode()

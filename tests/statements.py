@@ -1,4 +1,4 @@
-"""What a store sends to its database."""
+"""Record the statements that a store executes."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from codemojex.store.engine import Store
 
 @contextmanager
 def sent_by(store: Store) -> Iterator[list[tuple[str, Any]]]:
-    """(statement, parameters) of each, in order, while this is entered."""
+    """Yield a list that collects each (statement, parameters) executed in the block."""
     sent: list[tuple[str, Any]] = []
 
     def note(_connection: object, _cursor: object, statement: str, parameters: Any, *_: object) -> None:

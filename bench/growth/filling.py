@@ -40,17 +40,17 @@ from codemojex.store.schema import UtcDateTime
 
 Sql: TypeAlias = ColumnElement[Any]
 
-GUESSES_EACH = 10  # of a game
-GAMES_EACH = 10  # of a player
+GUESSES_EACH = 10  # per game
+GAMES_EACH = 10  # per player
 FIRST_PLAYER = 6_000_000_000
 
 _SECRET, _NONCE = "🍎🍌🍇🍓🍒🍍", "00112233445566778899aabbccddeeff"
 _GUESSED = ("🥝🍑🍋🍉🍈🍐", "🍍🍒🍓🍇🍌🍎", "🍌🍎🍇🍓🍒🍍")
 _PLAYED = datetime.now(UTC) - timedelta(hours=2)
-# Rows that the database numbers are counted down from here: it goes on above its highest (SQLite), or far below.
+# Generated ids count down from here. The database's own ids continue above the highest (SQLite) or start far below.
 _TOP = 1_000_000_000
-LAST_MESSAGE = 2 * _TOP  # no message there has a higher number
-# As long as the data of a result.
+LAST_MESSAGE = 2 * _TOP  # an upper bound on the generated message ids
+# A typical result notice's data, so that rows have a realistic size.
 _SAID = (
     '{"name": "Player", "player_id": 6000000000, "symbols": ["🍍", "🍒", "🍓", "🍇", "🍌", "🍎"], "total": 240, '
     '"percent": 40, "exact": null, "misplaced": null, "best": 240, "rank": 1, "number": 1, "limit": 10, "hints": 0}'
@@ -58,11 +58,11 @@ _SAID = (
 
 
 async def fill(store: Store, before: int, after: int, owner: int | None = None) -> None:
-    """Grow a database from ``before`` such guesses to ``after``, both multiples of a hundred.
+    """Grow a database from ``before`` generated guesses to ``after``. Both must be multiples of 100.
 
     Args:
-        owner: the place of somebody new, who has played all of these games over years, so that the marks of
-            their updates are gone; None: each has a hundred guesses.
+        owner: the index of one new player who played all these games over years, so that their update records
+            have expired. With None, each player has 100 guesses.
     """
     people = (before // 100, after // 100) if owner is None else (owner, owner + 1)
 
@@ -73,13 +73,13 @@ async def fill(store: Store, before: int, after: int, owner: int | None = None) 
         _seasons(tx, *people)
         _points(tx, *people)
         if store.kind == "PostgreSQL":
-            tx.execute(text("ANALYZE"))  # as it does by itself within minutes
+            tx.execute(text("ANALYZE"))  # autovacuum would do this within minutes
 
     await store.transact(everything, long=True)
 
 
 def somebody(place: int) -> int:
-    """The id of one of these people, by their place from 0."""
+    """Return the id of the generated player with this zero-based index."""
     return FIRST_PLAYER + place
 
 
@@ -148,7 +148,7 @@ def _guesses(tx: Connection, first: int, end: int, owner: int | None) -> None:
     of_game = n // GUESSES_EACH
     place = _place(of_game, owner)
     game, player, number = _TOP - of_game, place + FIRST_PLAYER, n % GUESSES_EACH + 1
-    blocked = place % 10 == 9  # their player has blocked the bot: one in ten
+    blocked = place % 10 == 9  # one player in ten has blocked the bot
     then, scored = _at(_PLAYED), _at(_PLAYED + timedelta(seconds=1))
     if owner is None:
         mark = {"update_id": n + _TOP, "kind": literal("message"), "chat_id": player, "message_id": n + 1}
@@ -232,35 +232,35 @@ def _insert(tx: Connection, table: SqlTable, **columns: Sql) -> None:
 
 
 def _numbers(first: int, end: int) -> Sql:
-    """A column of numbers, from ``first`` up to ``end``."""
+    """Return a column of the integers from ``first`` up to, but excluding, ``end``."""
     series = select(literal(first, BigInteger).label("n")).cte("series", recursive=True)
     return series.union_all(select(series.c.n + 1).where(series.c.n < end - 1)).c.n
 
 
 def _place(game: Sql, owner: int | None) -> Sql:
-    """The place of whoever has played a game."""
+    """Return the index of a game's player."""
     return game // GAMES_EACH if owner is None else literal(owner, BigInteger)
 
 
 def _job(number: Sql) -> Sql:
-    """A JOB id with such digits."""
+    """Return a JOB id that ends in this number."""
     digits = cast(number, String)
     return "JOB" + func.substr("00000000000" + digits, func.length(digits) + 1)
 
 
 def _by_game(game: Sql, part: str) -> Sql:
-    """A part of the score that every guess of a game has."""
+    """Return one field of the score, which is the same for every guess of a game."""
     parts = [getattr(score(_SECRET, six), part) for six in _GUESSED]
     return case(*((game % 3 == kind, value) for kind, value in enumerate(parts)))
 
 
 def _end(tx: Connection, game: Sql) -> Sql:
-    """When a game was over: one after the other, within a minute or two."""
+    """Return a game's closing time. Games close one millisecond apart."""
     first = _PLAYED + timedelta(minutes=10)
     if tx.dialect.name == "postgresql":
         return _at(first) + game * literal(timedelta(milliseconds=1))
     after = func.printf("+%d.%03d seconds", game // 1_000, game % 1_000)
-    # As `UtcDateTime` has it, with microseconds.
+    # The format of `UtcDateTime`, with microseconds.
     return func.strftime("%Y-%m-%d %H:%M:%f000", first.strftime("%Y-%m-%d %H:%M:%S"), after)
 
 

@@ -36,15 +36,15 @@ from codemojex.texts import texts_in
 from codemojex.upkeep.queries import retention, sweep
 
 STORED = (10_000, 100_000, 1_000_000)
-BATCHES = (1, 10, 100, 400)  # at most a guess of each player: a game with more is another game
+BATCHES = (1, 10, 100, 400)  # at most one guess per player, because longer games cost more
 BATCH = 100
-ENDED = 10  # games of a turn
+ENDED = 10  # games ended per round
 
 Look = Callable[[Connection], object]
 
 
 class Town:
-    """People who play in a database, and what serves them, without Telegram and without a queue."""
+    """Simulated players and the game's use cases on one database, without Telegram or a queue."""
 
     def __init__(self, store: Store) -> None:
         self.store = store
@@ -53,18 +53,18 @@ class Town:
         self._outbox = Outbox(store, texts_in, Clock(), NotifierOptions())
 
     def works(self) -> list[Work]:
-        """All there is to do, but the audit."""
+        """Return every step to measure, except the audit."""
         guess = partial(self.guess, BATCH)
         return [guess, self.end_games, self.look, self.forget_old, self.know, self.forget]
 
     async def settle_in(self) -> None:
-        """Everybody opens a game and has been told so."""
+        """Open a game for every player and deliver the resulting messages."""
         await self._players.sit_down()
         while await self._tell():
             pass
 
     async def guess(self, count: int) -> Figures:
-        """Guesses are admitted in one batch, scored in another, and their results told."""
+        """Time admitting, scoring and delivering one batch of guesses."""
         took = {"admission": count / await self._players.guess(count, count)}
         ids = [job.id for job in await self.store.read(lambda tx: enqueued.unqueued(tx, count))]
         took["marking as queued"] = await self._write(
@@ -78,7 +78,7 @@ class Town:
         return took
 
     async def end_games(self, most: int = ENDED) -> Figures:
-        """Games that were played in are given up, some of them; then everybody has one again."""
+        """Time giving up games that have guesses, then open new ones."""
         played = exists().where(guesses.c.game_id == games.c.id)
         query = select(games.c.id).where(games.c.state == IS_OPEN, played).limit(most)
         took = 0.0
@@ -90,15 +90,15 @@ class Town:
         return {f"ending {ENDED} games": took}
 
     async def look(self) -> Figures:
-        """Whatever people and the sweep ask for again and again, one after the other."""
+        """Time each read that players and the sweep perform regularly."""
         return {name: await self._read(look) for name, look in _looks(datetime.now(UTC)).items()}
 
     async def know(self) -> Figures:
-        """Somebody asks for what is stored about them."""
+        """Time one player's data export."""
         return {"/privacy, exporting": await self._read(lambda tx: export.export(tx, somebody(1)))}
 
     async def forget(self) -> Figures:
-        """Somebody with a hundred guesses asks to be forgotten; another one each time."""
+        """Time the deletion of a player with 100 guesses. Each call deletes a different player."""
         place, now = next(self._leaving), datetime.now(UTC)
         gone = Player(somebody(place), f"Player {place}", None, None, "en", now, now)
         return {
@@ -108,7 +108,7 @@ class Town:
         }
 
     async def forget_old(self) -> Figures:
-        """What the sweep does every ten minutes."""
+        """Time the cleanup that the sweep runs every ten minutes."""
         old = datetime.now(UTC) - timedelta(hours=72)
         return {
             "the sweep: old update records": await self._write(
@@ -120,7 +120,7 @@ class Town:
         }
 
     async def audit(self) -> Figures:
-        """Every promise, asked of what is new, and of every row."""
+        """Time the audit of the last hour and the full audit."""
         now, took = datetime.now(UTC), {}
         for name, since in {
             "the audit of an hour": now - timedelta(hours=1),
@@ -152,10 +152,10 @@ class Town:
 
 
 async def stored(urls: Mapping[int, str], rounds: int) -> dict[int, Figures]:
-    """The same steps in databases of so many guesses each.
+    """Time the same steps on databases of each size.
 
     Args:
-        urls: of an empty database, by the number of guesses it is to have.
+        urls: the URL of an empty database for each number of guesses.
     """
     async with contextlib.AsyncExitStack() as stack:
         towns = {}
@@ -173,7 +173,7 @@ async def stored(urls: Mapping[int, str], rounds: int) -> dict[int, Figures]:
 
 
 async def batches(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Figures]:
-    """The way of a guess in batches of each size, in a database with little in it."""
+    """Time the path of a guess at each batch size, on a nearly empty database."""
     store = open_store(url)
     try:
         town = Town(store)
@@ -218,7 +218,7 @@ def _looks(now: datetime) -> dict[str, Look]:
     }
 
 
-# Promises that are about rows which still wait for something.
+# The audit checks that concern pending work.
 OF_WHAT_WAITS = {
     "not_queued_in_time",
     "not_scored_in_time",

@@ -28,15 +28,15 @@ Raw = dict[str, Any]
 
 
 def _nothing(_: object) -> None:
-    """Nobody is told of a commit here."""
+    """Ignore a commit notification."""
 
 
 class Players:
-    """People in chats of their own, each with a game, whose messages come as updates.
+    """Players with one private game each, whose messages arrive as updates.
 
     Args:
-        store: where their guesses go.
-        admitted: told of each batch of them.
+        store: the database.
+        admitted: called with each batch of admitted guesses.
     """
 
     def __init__(self, store: Store, admitted: Callable[[Sequence[GuessJob]], None] = _nothing) -> None:
@@ -53,12 +53,12 @@ class Players:
         self._ids = itertools.cycle(range(_FIRST, _FIRST + PLAYERS))
 
     async def sit_down(self) -> None:
-        """Everybody opens a game."""
+        """Open a game for every player."""
         for _ in range(0, PLAYERS, 100):
             await self._intake.handle([self._update("/new") for _ in range(100)])
 
     async def guess(self, count: int, batch: int) -> float:
-        """Guesses a second, admitted in batches of a size."""
+        """Admit ``count`` guesses in batches of ``batch``, and return the guesses per second."""
         board = keyboard(level=Level.HARD)
         updates = [self._update("".join(self._dice.sample(board.chars, board.places))) for _ in range(count)]
         began = time.perf_counter()

@@ -10,7 +10,7 @@ from bench.growth.tables import Figures, Work, alternate, measure
 
 DEPTHS = (10_000, 100_000, 1_000_000)
 BATCHES = (10, 100, 1_000, 10_000)
-JOBS = 2_000  # of a turn
+JOBS = 2_000  # per round
 LEASE_MS = 3_600_000
 
 _PAYLOAD = b"x" * 100
@@ -22,20 +22,20 @@ Pairs = list[tuple[str, int]]
 
 
 class Pending:
-    """Jobs that wait in one queue; what comes in goes out again, so the depth stays."""
+    """A queue of pending jobs. Each round removes as many as it adds, so the depth is constant."""
 
     def __init__(self, conn: emq.Connector, queue: str) -> None:
         self._jobs = conn.queue(queue)
         self._depth = 0
 
     async def deepen(self, depth: int) -> None:
-        """Let so many jobs wait."""
+        """Enqueue jobs until ``depth`` are pending."""
         for at in range(self._depth, depth, _FILL):
             await self._enqueue(min(_FILL, depth - at))
         self._depth = depth
 
     async def turn(self) -> Figures:
-        """Some come in, as many are claimed, held and completed."""
+        """Time enqueueing, claiming, extending and completing a batch of jobs."""
         took = {"enqueue": 0.0, "claim": 0.0, "complete": 0.0}
         for _ in range(0, JOBS, _CALL):
             took["enqueue"] += await _timed(lambda: self._enqueue(_CALL))
@@ -52,16 +52,16 @@ class Pending:
 
 
 class Active(Pending):
-    """Jobs that somebody has in hand."""
+    """A queue of claimed jobs."""
 
     async def deepen(self, depth: int) -> None:
-        """Have so many jobs in hand."""
+        """Enqueue and claim jobs until ``depth`` are active."""
         more = depth - self._depth
         await super().deepen(depth)
         await _claim(self._jobs, more, _FILL, [])
 
     async def turn(self) -> Figures:
-        """Some more are taken in hand, held and completed; nothing has lapsed."""
+        """Time claiming, extending and completing more jobs, and a reap that finds no expired lease."""
         for _ in range(0, JOBS, _CALL):
             await self._enqueue(_CALL)
         held: Pairs = []
@@ -73,7 +73,7 @@ class Active(Pending):
 
 
 class InLanes:
-    """Jobs that wait in lanes, ten in each."""
+    """A queue with ten pending jobs in each lane."""
 
     def __init__(self, conn: emq.Connector, queue: str) -> None:
         self._lanes = conn.queue(queue).lanes
@@ -81,14 +81,14 @@ class InLanes:
         self._next = 0
 
     async def deepen(self, depth: int) -> None:
-        """Let so many jobs wait."""
+        """Enqueue jobs until ``depth`` are pending."""
         lanes = depth // _JOBS_OF_A_LANE
         for at in range(self._depth, depth, _FILL):
             await self._enqueue(_FILL, lanes, at)
         self._depth = depth
 
     async def turn(self) -> Figures:
-        """Some come in, as many are claimed and completed."""
+        """Time enqueueing, claiming and completing a batch of jobs."""
         lanes = self._depth // _JOBS_OF_A_LANE
         took = {"enqueue": 0.0}
         for at in range(0, JOBS, _CALL):
@@ -105,7 +105,7 @@ class InLanes:
 
 
 async def depths(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Figures]:
-    """The same steps in queues of each size."""
+    """Time the same steps on queues of each size."""
     async with emq.connect(url) as conn:
         await conn.command("FLUSHALL")
         works: dict[int, list[Work]] = {}
@@ -123,7 +123,7 @@ async def depths(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Figur
 
 
 async def batches(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Figures]:
-    """Each step with batches of each size, in a queue that holds nothing else."""
+    """Time each step at each batch size, on an otherwise empty queue."""
     async with emq.connect(url) as conn:
         jobs = conn.queue("growth.b")
 
@@ -139,7 +139,7 @@ async def batches(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Figu
             took["`complete_many`"] = await _timed(lambda: jobs.complete_many(held))
             return took
 
-        # The small ones more often: they are the ones that a busy machine disturbs.
+        # Small batches are repeated more often, because they are more sensitive to noise.
         return {size: await measure([lambda size=size: one(size)], _turns(size, rounds)) for size in sizes}  # type: ignore[misc]
 
 
@@ -153,7 +153,7 @@ async def _enqueue(jobs: emq.Queue, pairs: list[tuple[str, bytes]], verdicts: li
 
 async def _claim(jobs: emq.Queue | emq.Lanes, count: int, call: int, held: Pairs) -> None:
     while len(held) < count:
-        # What came before some trouble is returned without it; the next call tells of trouble that lasts.
+        # An error after a partial claim is not raised. If it persists, the next call raises it.
         claims = await jobs.claim_batch(min(call, count - len(held)), lease_ms=LEASE_MS)
         if not claims:
             raise RuntimeError(f"{len(held)} of {count} jobs were claimed, and no more wait")

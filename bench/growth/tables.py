@@ -5,19 +5,19 @@ from __future__ import annotations
 import statistics
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 
-# Does some work; seconds by the name of the step.
+# Runs some steps and returns the seconds that each took, by name.
 Work = Callable[[], Awaitable[dict[str, float]]]
 # Median seconds by the name of the step.
 Figures = dict[str, float]
 
 
 async def measure(works: Sequence[Work], rounds: int) -> Figures:
-    """Let the works take turns; the first turn warms up."""
+    """Run the steps in rotation and return their median times. The first round is a warm-up."""
     return (await alternate({0: works}, rounds))[0]
 
 
 async def alternate(works: Mapping[int, Sequence[Work]], rounds: int) -> dict[int, Figures]:
-    """The figures of each size. All sizes take turns, so that a busy moment of the machine is none of one size."""
+    """Return the median times for each size. Sizes are interleaved, so that noise affects all of them alike."""
     found: dict[int, dict[str, list[float]]] = {size: {} for size in works}
     for turn in range(rounds + 1):
         for size, each in works.items():
@@ -33,7 +33,7 @@ async def alternate(works: Mapping[int, Sequence[Work]], rounds: int) -> dict[in
 
 
 def by_depth(what: str, found: Mapping[int, Figures]) -> str:
-    """How long each step takes when so much is stored already: ms, and the ratio to the least."""
+    """Return a table of each step's milliseconds by stored size, and their ratio to the smallest size."""
     sizes = sorted(found)
     head = [f"{size:,}" for size in sizes] + [f"{size // sizes[0]}x" for size in sizes[1:]]
     lines = [f"| ms, {what} | {' | '.join(head)} |", "|---|" + "---:|" * len(head)]
@@ -45,7 +45,7 @@ def by_depth(what: str, found: Mapping[int, Figures]) -> str:
 
 
 def by_batch(found: Mapping[int, Figures]) -> str:
-    """What one item costs in batches of each size: µs, and how that of the largest compares with the cheapest."""
+    """Return a table of microseconds per item by batch size, and the largest batch's ratio to the cheapest."""
     sizes = sorted(found)
     head = [f"{size:,}" for size in sizes]
     lines = [

@@ -1,4 +1,4 @@
-"""The Mini App's counters, which `ops` exports as metrics."""
+"""The Mini App's counters, which `monitoring` exports as metrics."""
 
 from __future__ import annotations
 

@@ -29,7 +29,7 @@ class Guess:
     Attributes:
         draft: the buttons it was composed with, if they were the player's own.
         answered_at: when the bot showed it; None before.
-        given_up: it was not shown in time, and the player went on.
+        given_up: it timed out, and the player continued without its result.
     """
 
     symbols: str

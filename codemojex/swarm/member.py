@@ -38,7 +38,7 @@ def main() -> None:
     settings = read_settings(_env_file=None)
     start_logs(settings)
     budgets = Budgets()
-    if asked.lifted:  # a group's board still catches up as rarely as in production
+    if asked.lifted:  # keep the production delay between edits of a group's board
         budgets = replace(Budgets.loopback(), board_lag_s=budgets.board_lag_s)
     overrides = Overrides(budgets=budgets, simulated=True, monitored=True)
     roles = run.Roles(**dict.fromkeys(asked.roles, True))

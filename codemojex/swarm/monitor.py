@@ -31,10 +31,10 @@ Sent = Mapping[GuessKey, Guess]
 
 @dataclass(frozen=True, slots=True)
 class GuessCounts:
-    """How far the guesses are since the swarm began, and how old the oldest is that has no score.
+    """Guess counts by stage since the test began, and the age of the oldest unscored guess.
 
     Attributes:
-        depth: jobs in the queue; None where a server of it does not answer.
+        depth: jobs in the queue; None if a queue server is unreachable.
     """
 
     admitted: int
@@ -46,7 +46,7 @@ class GuessCounts:
 
 @dataclass(frozen=True, slots=True)
 class GuessTimes:
-    """One guess of the swarm as the database has it; seconds of the machine's clock."""
+    """The times at which one guess reached each stage, in Unix seconds."""
 
     sent_at: float
     admitted_at: float
@@ -56,7 +56,7 @@ class GuessTimes:
 
 
 class Monitor:
-    """Reads; writes nothing."""
+    """Read-only access to the database and the queue."""
 
     def __init__(self, store: Store, queue: emq.Connector, settings: Settings) -> None:
         self._store = store
@@ -66,12 +66,12 @@ class Monitor:
         self._backends: dict[int, float] = {}
 
     async def begin(self) -> None:
-        """Count from here on."""
+        """Exclude all existing guesses from later counts."""
         query = select(func.coalesce(func.max(guesses.c.id), ""))
         [[self._from]] = await self._store.read(partial(_rows, query=query))
 
     async def counts(self) -> GuessCounts:
-        """As of now."""
+        """Return the current counts."""
         rows = guesses.c
         query = select(func.count(), func.count(rows.scored_at), func.count(rows.told_at)).where(
             rows.id > self._from
@@ -81,26 +81,26 @@ class Monitor:
         def ask(tx: Connection) -> tuple[AnyRow, datetime | None]:
             return tx.execute(query).one(), tx.execute(oldest).scalar_one()
 
-        # After some minutes there is much to count, and the players share this event loop.
+        # Counting gets slow after a few minutes, and must not block the event loop that the players share.
         (admitted, scored, told), since = await self._store.read(ask, long=True)
-        self._backends |= await backends(self._store)  # those of a process that is replaced end with it
+        self._backends |= await backends(self._store)  # they exit when their client is replaced
         age = None if since is None else (datetime.now(UTC) - since).total_seconds()
         return GuessCounts(admitted, scored, told, await self._depth(), age)
 
     async def _depth(self) -> int | None:
         try:
             found = [await shard.counts() for shard in self._lanes.queues]
-        except emq.EmqError:  # a swarm may be there to see what comes of that
+        except emq.EmqError:  # the test may be simulating a queue outage
             return None
         return sum(each.waiting + each.active + each.scheduled for each in found)
 
     async def server_s(self) -> float | None:
-        """Seconds of processor time that PostgreSQL has used for this database; None on SQLite."""
+        """Return the CPU seconds that PostgreSQL has used for this database, or None on SQLite."""
         self._backends |= await backends(self._store)
         return sum(self._backends.values()) if self._backends else None
 
     async def at_rest(self) -> bool:
-        """Nothing is left to score or to tell."""
+        """Return whether every guess is scored and every message is delivered."""
         return not await self._store.read(unfinished)
 
     async def entries(self, sent: Sent) -> list[GuessTimes]:
@@ -148,13 +148,13 @@ class Monitor:
             after = page[-1].id
 
     async def refused(self, sent: Sent) -> int:
-        """How many of ``sent`` were answered with a refusal."""
+        """Count the guesses in ``sent`` that were refused."""
         query = select(updates.c.chat_id, updates.c.message_id).where(updates.c.outcome == "refused")
         found = await self._store.read(partial(_rows, query=query))
         return sum((row.chat_id, row.message_id) in sent for row in found)
 
     async def audit(self) -> AuditReport:
-        """What `codemojex audit --all` would say."""
+        """Return the report of `codemojex audit --all`."""
         return await examine(self._store, self._settings, datetime.now(UTC), everything=True)
 
 
@@ -173,7 +173,7 @@ def _rows(tx: Connection, query: AnySelect) -> Sequence[AnyRow]:
 
 
 async def backends(store: Store) -> dict[int, float]:
-    """Seconds of processor time of PostgreSQL's processes for this database so far; nothing on SQLite."""
+    """Return the CPU seconds of each PostgreSQL backend of this database, by pid. Empty on SQLite."""
     if store.kind == "SQLite":
         return {}
     pids = await store.read(lambda tx: tx.execute(_BACKENDS).scalars().all())
@@ -181,7 +181,7 @@ async def backends(store: Store) -> dict[int, float]:
 
 
 def used_s(pid: int) -> float | None:
-    """Seconds of processor time a process has used; None where the system does not tell, or it is gone."""
+    """Return a process's CPU seconds, or None if it has exited or the system does not report them."""
     try:
         fields = Path(f"/proc/{pid}/stat").read_text("ascii").rpartition(")")[2].split()
     except OSError:

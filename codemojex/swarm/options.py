@@ -237,4 +237,4 @@ def _several(found: str | tuple[str, ...]) -> tuple[str, ...]:
 def _is_here(host: str) -> bool:
     return (
         not host or host.startswith("/") or is_loopback(host)
-    )  # a file, a socket in the file system, a port
+    )  # a SQLite file, a Unix socket or a loopback address

@@ -18,7 +18,7 @@ from codemojex.swarm.options import SwarmOptions
 from codemojex.swarm.setup import BotMessage, GameButtons, Setup
 
 LEVEL = Level.HARD
-# Guesses each, unless a deployment says otherwise; past them the chat asks for another game.
+# Each player's guess limit with the default settings. Once all players reach it, the chat starts a new game.
 GUESSES = {GameKind.PRIVATE: LEVEL.guesses, GameKind.GROUP: 30, GameKind.DAILY: Level.EASY.guesses}
 _TYPING_S = 4.0  # from choosing the message to reply to until sending the reply
 _RECENT_CARDS = 8
@@ -30,7 +30,7 @@ class ChatPlayer:
 
     Attributes:
         sent: the guesses of this game.
-        place: the index among the free players, or -1.
+        free_index: the index in the list of free players, or -1.
         composing, tapped: the guess being entered with buttons, and how many of its symbols are in.
     """
 
@@ -143,11 +143,11 @@ class Players(Crowd):
 
     @property
     def closed(self) -> int:
-        """Chats without a game."""
+        """The number of chats without a game."""
         return sum(chat.buttons is None for chat in self._chats.values())
 
     async def gather(self) -> None:
-        """Make everybody and their chats; no game is on yet."""
+        """Create the players and their chats, without starting any games."""
         shares = self._options.shares
         weights = {
             GameKind.PRIVATE: shares.private,
@@ -165,7 +165,7 @@ class Players(Crowd):
                     await self._add_private(kind)
 
     async def open(self, most: int) -> None:
-        """Ask for games where there is none, at most so many."""
+        """Request a game in up to ``limit`` chats that have none."""
         now = time.time()
         for chat in self._chats.values():
             if most and chat.buttons is None and now - chat.asked_at > _ASK_AGAIN_S:
@@ -217,14 +217,14 @@ class Players(Crowd):
         return self._members[member_id].waiting
 
     async def follow(self) -> None:
-        """Hear the bot, until this is cancelled."""
+        """Process the bot's messages until cancelled."""
         async for said in self._setup.hear():
             chat = self._chats.get(said.chat_id)
             if chat is not None:
                 await self._hear(chat, said)
 
     async def look_after(self) -> None:
-        """Give up guesses that are not answered in time, and ask for games that did not come."""
+        """Time out unanswered guesses, and repeat the requests for games that did not start."""
         late = time.time() - self._options.patience_s
         for chat in list(self._chats.values()):
             for player in chat.players:
@@ -271,7 +271,7 @@ class Players(Crowd):
                 (self._give if player.free else self._take)(player)
 
     async def _go_on(self, chat: GameChat) -> None:
-        """Another game where this one is used up; somebody else where it was the day's, which has one."""
+        """Start a new game if all guesses are used. A daily puzzle cannot be replayed, so its player is replaced."""
         if chat.buttons is None or not chat.spent:
             return
         chat.buttons = None
@@ -290,7 +290,7 @@ class Players(Crowd):
         await self._setup.say(chat.owner_id, chat.chat_id, text)
 
     def _next(self) -> ChatPlayer | None:
-        """A free player, by chance, in a chat of a kind by its share; of another kind where there is none."""
+        """Pick a kind of game by weight, then a random free player in it, or in any other kind if it has none."""
         shares = self._options.shares
         weights = [shares.private, shares.group, shares.daily]
         [kind] = self._dice.choices(list(GameKind), weights)

@@ -1,4 +1,4 @@
-"""The course of a load test: prepare, send guesses, wait for the answers, and report."""
+"""The phases of a load test: prepare, send guesses, wait for the answers, and report."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ class Display(Protocol):
 
 
 class Run(ABC, Generic[C]):
-    """One run. A subclass says how its players get ready and guess."""
+    """One load test run. Subclasses define how the players are prepared and how they guess."""
 
     def __init__(self, options: SwarmOptions, crowd: C, system: System | None, watch: Display) -> None:
         self._options = options

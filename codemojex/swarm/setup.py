@@ -47,10 +47,10 @@ class BotMessage:
 
 
 class Setup(Protocol):
-    """Where players write, and hear the bot."""
+    """The interface through which players send messages and receive the bot's."""
 
     async def person(self, name: str) -> int:
-        """Somebody new; their id."""
+        """Create a person and return their id."""
 
     async def group(self, title: str, owner: int, members: list[int]) -> int:
         """Create a group with the bot in it and return its id."""
@@ -59,7 +59,7 @@ class Setup(Protocol):
         """Send a message to a group, or in private if the chat has the person's id. Return the message's id."""
 
     def hear(self) -> AsyncIterator[BotMessage]:
-        """Everything the bot says from now on, anywhere."""
+        """Yield every message that the bot sends, edits or deletes from now on, in any chat."""
 
 
 class OwnSetup:
@@ -109,10 +109,10 @@ class OwnSetup:
 
 
 class GivenSetup:
-    """A local Telegram of another process.
+    """A local Telegram in another process.
 
     Args:
-        url: its ``control`` address, as it prints it at its start.
+        url: the ``control`` URL that it prints at startup.
     """
 
     def __init__(self, url: str, session: aiohttp.ClientSession) -> None:

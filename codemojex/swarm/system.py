@@ -37,7 +37,7 @@ _PASSED_ON = ("PATH", "HOME", "LANG", "LC_ALL", "TMPDIR", "EMQ_SERVER")
 _MODULES = ("PYTHONPATH", "VIRTUAL_ENV")
 _MINIAPP_URL = "https://miniapp.invalid/"  # appears only in buttons; players connect to the listener
 PROGRAM = "codemojex.swarm.member"
-"""The module that each process runs; a profiler has its own, which calls that one."""
+"""The module that each process runs. The profiler replaces it with a wrapper."""
 
 
 @dataclass(slots=True, eq=False)
@@ -45,7 +45,7 @@ class Member:
     """A process of the system.
 
     Attributes:
-        again: starts another one like it, of this version.
+        spawn_replacement: starts a process with the same roles, on this version.
     """
 
     role: str
@@ -54,11 +54,11 @@ class Member:
     again: Callable[[], Member]
 
     def runs(self) -> bool:
-        """Whether every part of it has begun."""
+        """Return whether all of its parts have started."""
         return STARTED in self.said()
 
     async def end(self) -> None:
-        """Have it end by itself, which it does within ten seconds."""
+        """Terminate the process, and kill it if it has not exited after ten seconds."""
         self.process.terminate()
         try:
             await asyncio.to_thread(self.process.wait, _STOP_S)
@@ -69,22 +69,22 @@ class Member:
             self.process.stdin.close()
 
     def said(self) -> str:
-        """The end of what it wrote."""
+        """Return the end of its output."""
         return self.log.read_text("utf-8", errors="replace")[-1_500:].strip()
 
 
 @dataclass(slots=True)
 class System:
-    """What runs for a swarm.
+    """The processes and servers of a load test.
 
     Attributes:
-        monitor: what its database and its queue say.
-        pids: what runs beside the members, by name.
-        migrate: brings the tables to this version.
+        monitor: reads the database and the queue.
+        pids: the processes other than ``members``, by name.
+        migrate: upgrades the schema to this version.
         command: runs `codemojex` with these arguments against this system.
-        renewed: processes that were replaced.
-        outdated: processes of the version before, which `renew` is to replace.
-        upgraded_from: the revision that these work on; None where there are none.
+        renewed: the number of processes replaced so far.
+        outdated: the number of processes of an older version that `renew` has yet to replace.
+        upgraded_from: the schema revision of that version, or None if there is no upgrade.
     """
 
     telegram: LocalTelegram
@@ -99,17 +99,17 @@ class System:
     _ended_s: dict[str, float] = field(default_factory=dict)
 
     def check(self) -> None:
-        """Notice a process that has ended.
+        """Check that every process is still running.
 
         Raises:
-            BadSettings: one has; the text is the end of what it said.
+            BadSettings: one has exited. The message includes the end of its output.
         """
         for member in self.members:
             if member.process.poll() is not None:
                 raise BadSettings(f"the {member.role} exited: {member.said()}")
 
     async def renew(self, every_s: float) -> None:
-        """Replace one process after the other while everything goes on.
+        """Replace the processes one at a time, as in a rolling restart.
 
         With processes of an older version, this performs one rolling upgrade and then stops.
         """
@@ -122,12 +122,12 @@ class System:
             await asyncio.sleep(every_s)
             await self._replace(self.members[0])
             self.outdated -= 1
-        await asyncio.to_thread(self.migrate)  # removes what only the version before needed
+        await asyncio.to_thread(self.migrate)  # drops what only the older version needed
 
     async def _replace(self, old: Member) -> None:
-        """The new one runs before the old one ends."""
+        """Start a replacement, and stop the old process once the new one is ready."""
         self.members.append(new := old.again())
-        # Asked again and again, as somebody asks for its /ready.
+        # Polled, like a readiness probe.
         await self.until(new.runs, f"the new {new.role} did not start in time")
         self.members.remove(old)
         self.renewed += 1
@@ -136,10 +136,10 @@ class System:
         await old.end()
 
     async def until(self, done: Callable[[], bool], late: str) -> None:
-        """Ask until it is so.
+        """Poll until ``done`` returns True.
 
         Raises:
-            BadSettings: a process has ended, or it takes too long.
+            BadSettings: a process has exited, or the wait timed out.
         """
         deadline = time.monotonic() + _START_S
         while not done():
@@ -179,7 +179,7 @@ class System:
         return [*self.pids.items(), *((member.role, member.process.pid) for member in self.members)]
 
     async def processor_s(self) -> dict[str, float]:
-        """Seconds of processor time by role, also of those that have ended; nothing where the system does not tell."""
+        """Return CPU seconds by role, including replaced processes. Empty if the system does not report them."""
         found = dict(self._ended_s)
         for role, pid in self._running():
             if (used := used_s(pid)) is not None:
@@ -191,10 +191,10 @@ class System:
 
 @contextlib.asynccontextmanager
 async def start(options: SwarmOptions) -> AsyncIterator[System]:
-    """Start everything, wait until the bot listens, and stop it all in the end.
+    """Start the system, wait until the bot is polling, and stop everything on exit.
 
     Raises:
-        BadSettings, emq.EmqError, StoreError: something does not start; the text says why.
+        BadSettings, emq.EmqError, StoreError: a component failed to start.
     """
     async with contextlib.AsyncExitStack() as stack:
         home = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="cmx-swarm-")))
@@ -212,7 +212,7 @@ async def start(options: SwarmOptions) -> AsyncIterator[System]:
                 f"--redis is in use: {error.cause}. Give the swarm a server of its own."
             ) from None
         if server is not None:
-            # The members are processes of their own and join this one's.
+            # The other processes connect to the embedded server that this one started.
             settings = settings.model_copy(update={"redis_url": server.url})
             pids["Valkey"] = server.pid
         python = _python(options)
@@ -229,19 +229,19 @@ async def start(options: SwarmOptions) -> AsyncIterator[System]:
             system.members.append(_start_member(python, roles, settings, *lifted))
         if options.older:
             system.outdated, system.upgraded_from = len(system.members), await revision.current(store)
-        # The first poll of a bot signals nothing here.
+        # No event signals the bot's first getUpdates, so poll for it.
         await system.until(lambda: telegram.polling, "the bot did not start polling in time")
         if options.miniapp:  # its first players must not wait for a worker that is still starting
             await system.until(
                 lambda: all(member.runs() for member in system.members), "the bot did not start in time"
             )
-        # Telegram and the players are in this process: its pauses would count as the bot's.
+        # Telegram and the players run in this process, so its GC pauses would count as the bot's latency.
         stack.enter_context(reduced_gc())
         yield system
 
 
 def _python(options: SwarmOptions) -> str:
-    """Whose modules run at first; no link is followed, since that of an environment says which modules it has."""
+    """Return the interpreter to start with. Symlinks are not resolved, because that would leave its virtualenv."""
     other = options.older or options.python
     return str(Path(other).absolute()) if other else sys.executable
 
@@ -260,7 +260,7 @@ def _telegram_options(options: SwarmOptions) -> Options:
 
 
 def _processes(options: SwarmOptions) -> list[tuple[str, ...]]:
-    """The roles of each process, in the order in which they are replaced: who polls comes last."""
+    """Return the roles of each process, in the order of replacement. The polling bot is last."""
     bot = ["bot"]
     if not options.notifiers:
         bot.append("notifier")
@@ -289,10 +289,10 @@ def _settings(options: SwarmOptions, home: Path, telegram: LocalTelegram) -> Set
 
 
 def _make_tables(python: str, settings: Settings) -> None:
-    """Have an installation make the tables that it works on.
+    """Create the schema with the installation that ``python`` belongs to.
 
     Raises:
-        BadSettings: it does not.
+        BadSettings: that interpreter has no working installation.
     """
     if python == sys.executable:
         revision.upgrade(settings.store_url)
@@ -332,15 +332,15 @@ def _start_member(python: str, roles: tuple[str, ...], settings: Settings, *more
 
 
 def _surroundings(python: str, settings: Settings) -> dict[str, Any]:
-    """Where a process runs, and with what environment: one of another installation must not find modules of this."""
+    """Return a subprocess's ``env`` and ``cwd``. Another installation must not import this one's modules."""
     environment = _environment(settings)
     if python != sys.executable:
-        return {"env": environment, "cwd": settings.home}  # `-m` looks there first
+        return {"env": environment, "cwd": settings.home}  # `-m` searches the working directory first
     return {"env": environment | {name: os.environ[name] for name in _MODULES if name in os.environ}}
 
 
 def _environment(settings: Settings) -> dict[str, str]:
-    """What a process needs to know; nothing of this one's environment that could lead it elsewhere."""
+    """Return a minimal environment, so that no inherited variable can point a process at a real deployment."""
     return {name: os.environ[name] for name in _PASSED_ON if name in os.environ} | {
         "TELEGRAM_TOKEN": settings.token(),
         "TELEGRAM_API_URL": settings.telegram_api_url,

@@ -151,7 +151,7 @@ class Chat:
         """Return the last game's guesses in admission order."""
         return await self._game.guesses_of(self.played)
 
-    # -- inside ----------------------------------------------------------------------------------
+    # -- internals -------------------------------------------------------------------------------
 
     def hear(self, event: Event) -> None:
         """Record an event in this chat."""

@@ -85,7 +85,7 @@ class StoredFinish:
     won: bool
 
 
-# Names from release 80f80da.
+# The names in early 0.1.0.
 Played = StoredGame
 Guessed = StoredGuess
 Finished = StoredFinish

@@ -55,7 +55,7 @@ class Game:
         self._loop = asyncio.get_running_loop()
         telegram.world.listen(None, self._heard)
 
-    # -- who and where ---------------------------------------------------------------------------
+    # -- people and chats ------------------------------------------------------------------------
 
     async def person(
         self, name: str, *, language: str = "en", username: str | None = None, id: int | None = None
@@ -162,7 +162,7 @@ class Game:
         """Wait until all updates are handled and their guesses are enqueued, whether or not they are scored."""
         await until_none(self._taking)
 
-    # -- what is known ---------------------------------------------------------------------------
+    # -- stored state  ---------------------------------------------------------------------------
 
     async def played(self) -> list[facts.StoredGame]:
         """Return all games."""
@@ -211,15 +211,15 @@ class Game:
         self._presses[press] = who
 
     def presses(self) -> list[str]:
-        """The buttons pressed so far."""
+        """Return the ids of the button presses so far."""
         return list(self._pressed)
 
     def answers(self) -> list[str]:
-        """The presses the bot answered, in the order of its answers."""
+        """Return the ids of the presses that the bot answered, in the order of its answers."""
         answers = [each for each in self.telegram.requests if each.method == "answerCallbackQuery"]
         return [str(each.params["callback_query_id"]) for each in answers]
 
-    # -- inside ----------------------------------------------------------------------------------
+    # -- internals -------------------------------------------------------------------------------
 
     def _heard(self, event: Event) -> None:
         """Record an event from the local Telegram."""

@@ -35,7 +35,7 @@ class SharedChat(Chat):
         super().__init__(game, group.id, title, 0 if topic is None else topic.id)
         self._group, self._topic = group, topic
         self.participants: dict[str, Participant] = {}
-        self.seats = self.participants  # its name in release 80f80da
+        self.seats = self.participants  # its name in early 0.1.0
 
     @property
     def group(self) -> TelegramGroup:
@@ -64,7 +64,7 @@ class SharedChat(Chat):
         made = self.participants[alone.name] = Participant(self._game, alone.person, self, alone)
         return made
 
-    sit = add  # its name in release 80f80da
+    sit = add  # its name in early 0.1.0
 
     async def board(self) -> str:
         """Return the current text of the last game's board.

@@ -186,7 +186,7 @@ class MiniApp:
             if not listener.cancelled():
                 listener.result()
 
-    # -- inside ----------------------------------------------------------------------------------
+    # -- internals -------------------------------------------------------------------------------
 
     async def lag(self) -> str | None:
         """Describe how the app differs from the stored state, or return None. `Game.rest` waits for that."""

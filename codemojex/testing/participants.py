@@ -214,7 +214,7 @@ class Participant:
         """Return the first bot message that contains ``words``, waiting for it if necessary."""
         return await self.chat.sees(words, within_s)
 
-    # -- inside ----------------------------------------------------------------------------------
+    # -- internals -------------------------------------------------------------------------------
 
     @property
     def _room(self) -> Group | None:

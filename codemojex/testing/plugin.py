@@ -34,7 +34,7 @@ _LAST_LINES = 30
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    """``--codemojex-database``."""
+    """Add the ``--codemojex-database`` option."""
     group = parser.getgroup("codemojex")
     group.addoption(
         "--codemojex-database",
@@ -67,7 +67,7 @@ def codemojex_queue() -> Iterator[str]:
 def codemojex_databases(
     request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
 ) -> Iterator[Databases]:
-    """Provides an empty database for each test."""
+    """A source of empty databases, one for each test."""
     from codemojex.testing.servers import Databases
 
     server = str(request.config.getoption("--codemojex-database"))

@@ -13,7 +13,7 @@ from codemojex.game.modes import Mode
 
 
 def won(player, level, games: int) -> float:
-    """The share of games of a level that a player wins."""
+    """Return the share of games at this level that a player wins."""
     return sum(cracked(player, Crowd(Puzzle(level.places, level.size)), games, level.guesses)) / games
 
 

@@ -1,4 +1,4 @@
-"""What `make` installs before it measures: the servers a bench starts are those of the tests."""
+"""Make targets that import test code install the test dependencies first."""
 
 from __future__ import annotations
 

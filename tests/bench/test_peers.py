@@ -110,7 +110,7 @@ async def test_a_comparison_measures_the_baseline_and_every_variant_of_emq(own_s
 async def test_a_driver_cannot_be_redirected_and_must_use_the_benchmarks_server(
     own_server, tmp_path, monkeypatch
 ):
-    # given: a driver that writes nothing, and reports whether it inherited a broker address
+    # This driver writes nothing, and reports whether it inherited a broker address.
     monkeypatch.setenv("CELERY_BROKER_URL", own_server.url)
     code = "import os, protocol\ndef flows(jobs): return os.environ.get('CELERY_BROKER_URL', 1)\nprotocol.serve(flows)"
     program = Program((sys.executable, "-c", code), {"PYTHONPATH": str(DRIVERS)})

@@ -1,7 +1,4 @@
-"""The programs of `bench/` name the code as it is now: nobody notices a program that no test loads.
-
-A profile says which part of the path took the time, and whose code it was.
-"""
+"""Every benchmark program imports cleanly, and the profiler attributes CPU time by step and by package."""
 
 from __future__ import annotations
 

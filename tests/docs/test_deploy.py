@@ -1,4 +1,4 @@
-"""Image, compose file and Kubernetes example call commands, settings, ports and paths that the program has."""
+"""The Dockerfile, Compose file and Kubernetes manifests use only real commands, settings, ports and paths."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def interpolated(value: str) -> str:
 
 
 def of_the_program(words: list[str]) -> bool:
-    """Whether `codemojex words` is a command."""
+    """Return whether ``codemojex *words`` is a valid command."""
     command = get_command(app)
     for word in words:
         if word.startswith("--"):
@@ -83,13 +83,13 @@ def test_probes_ask_where_the_program_answers():
 
 
 def test_the_console_lets_nobody_in_without_a_token():
-    # given: it listens for others than itself, and so demands one
+    # The console listens beyond loopback, which makes it require a token.
     (container,) = [each for each in CONTAINERS if each["name"] == "console"]
     (token, _) = container["env"]
     (service,) = [each for each in RESOURCES if each["kind"] == "Service"]
     here = SERVICES["console"]
 
-    # then: that of the deployment, which has to be there; a machine of one's own publishes it to itself alone
+    # Kubernetes takes the token from a required secret. Compose publishes the port only on loopback.
     assert not is_loopback(LISTENS.rpartition(":")[0])
     assert container["args"] == here["command"] == ["console", "--listen", LISTENS]
     assert (token["name"], token["valueFrom"]["secretKeyRef"]["key"]) == ("CONSOLE_TOKEN", "CONSOLE_TOKEN")

@@ -1,4 +1,4 @@
-"""The pages of emq list the options, defaults, verbs and extras there are, and no others."""
+"""emq's documentation lists exactly the options, defaults, subcommands and extras that exist."""
 
 from __future__ import annotations
 
@@ -24,14 +24,14 @@ CODE = re.compile(r"`([^`]+)`")
 
 
 def rows(page: str, first: str) -> list[list[str]]:
-    """The cells of a page's table whose first column has this heading."""
+    """Return the cells of the table on a page whose first column has this heading."""
     _, _, table = (DOCS / page).read_text("utf-8").partition(f"\n| {first} |")
     lines = table.partition("\n\n")[0].splitlines()[2:]
     return [[cell.strip() for cell in line.split("|")[1:-1]] for line in lines]
 
 
 def defaults(page: str, first: str, column: int = 1) -> dict[str, str]:
-    """What a table says each name is by default; an empty cell says nothing."""
+    """Return the documented default of each name in a table."""
     told = {name: row[column].strip("`") for row in rows(page, first) for name in CODE.findall(row[0])}
     assert len(told) > 2
     return told

@@ -1,4 +1,4 @@
-"""The units of `deploy/systemd` are understood by systemd, and what stands in them holds."""
+"""The units in `deploy/systemd` are valid, and their settings take effect."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ UNITS = sorted((ROOT / "deploy/systemd").iterdir())
 
 @pytest.mark.parametrize("unit", UNITS, ids=lambda path: path.name)
 def test_the_lines_of_a_unit_win_over_the_file_of_settings(unit, monkeypatch, tmp_path):
-    # given: a file that says otherwise, where the unit has the program look
+    # The working directory has a .env file with other values.
     said = unit.read_text("utf-8").replace("%i", "1")
     given = dict(re.findall(r"^Environment=(\w+)=(.+)$", said, re.MULTILINE))
     shutil.copy(ROOT / ".env.example", tmp_path / ".env")

@@ -1,1 +1,1 @@
-"""Breaking real things: every step of the path, every process, every line, and what the promises come to."""
+"""Fault injection with real processes and connections, at every step of a guess, to check the guarantees."""

@@ -1,9 +1,9 @@
-"""A long run of everything here, or of a part: ``python -m tests.faults --minutes 20 --seed 1 --write``.
+"""Run the fault tests at length: ``python -m tests.faults --minutes 20 --seed 1 --write``.
 
-Each round plays the whole matrix on each database with each queue server, side by side; then people play for
-so many minutes while things go wrong at random; then the queue is compared with its twin, and the intake is given
-odd updates. What is not asked for is left out. Seeds are printed; with the same seed the same is tried. With
-``--write`` each part that keeps the guarantees updates its summary in docs/design/guarantees.md.
+There are four parts, and each runs only if its option is given: the crash matrix on every pair of database and queue
+server, a soak with random faults, a comparison of the queue with its model, and fuzzing of the intake. Seeds are
+printed, and the same seed repeats the same choices. With ``--write``, each part that passes updates its summary in
+docs/design/guarantees.md.
 """
 
 from __future__ import annotations
@@ -33,12 +33,12 @@ from tests.servers import Kind
 
 PAIRS = tuple(product(("sqlite", "postgres"), (Kind.VALKEY, Kind.REDIS7)))
 _NEIGHBOUR = 5_000_000_777
-_PART_S = 180.0  # a soak is taken in parts no longer than this, each on a fresh deployment
+_PART_S = 180.0  # a soak is split into parts of at most this length, each on a new deployment
 
 
 @dataclass
 class Notes:
-    """What went wrong in a part that nothing excuses, and how much was broken on purpose."""
+    """The guarantee violations in one part, and the number of faults injected."""
 
     promises: list[str] = field(default_factory=list)
     broken: Broken = field(default_factory=Broken)
@@ -53,7 +53,7 @@ class Notes:
 
 
 async def matrix(asked: argparse.Namespace, notes: Notes) -> str:
-    """So many rounds of the matrix; its tables."""
+    """Run the crash matrix and return its summary."""
     lanes, outcomes = asyncio.Semaphore(asked.lanes), list[Outcome]()
 
     async def play(database: str, server: Kind, seed: int) -> None:
@@ -84,7 +84,7 @@ async def matrix(asked: argparse.Namespace, notes: Notes) -> str:
 
 
 async def soak(asked: argparse.Namespace, notes: Notes) -> str:
-    """So many minutes of soak, over all pairs of servers in turn; its table."""
+    """Run the soak, rotating through the pairs of servers, and return its summary."""
     lanes, soaks = asyncio.Semaphore(asked.lanes), list[Soaked]()
     parts = math.ceil(asked.minutes * 60 / _PART_S)
     seconds = asked.minutes * 60 / parts
@@ -111,7 +111,7 @@ async def soak(asked: argparse.Namespace, notes: Notes) -> str:
 
 
 async def walk(asked: argparse.Namespace, notes: Notes) -> str:
-    """Ask a queue and its twin the same, so many times on each server, each in a process of its own."""
+    """Compare the queue with its model on each server, in one process per server, and return the summary."""
     steps, servers = dict[str, int](), (Kind.VALKEY, Kind.REDIS7)
     loop, spawning = asyncio.get_running_loop(), multiprocessing.get_context("spawn")
     with concurrent.futures.ProcessPoolExecutor(len(servers), spawning) as pool:
@@ -126,7 +126,7 @@ async def walk(asked: argparse.Namespace, notes: Notes) -> str:
 
 
 async def fuzz(asked: argparse.Namespace, notes: Notes) -> str:
-    """Give an intake so many odd updates on each database; every guess of a neighbour must be dealt with, and go on."""
+    """Fuzz the intake on each database, and check that another player's guesses are still handled and scored."""
     guesses = 0
     for database in ("sqlite", "postgres"):
         async with (
@@ -149,7 +149,7 @@ async def fuzz(asked: argparse.Namespace, notes: Notes) -> str:
 
 
 async def run(asked: argparse.Namespace) -> int:
-    """Every part that was asked for; how many promises were broken."""
+    """Run the requested parts and return the number of violations."""
     print(f"seed {asked.seed}", flush=True)
     broken = 0
 

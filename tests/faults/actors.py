@@ -1,4 +1,4 @@
-"""Places for processes: their lines through proxies, their orders, and whoever stands there now."""
+"""A role in a test deployment: its proxied connections, its fault orders and its current process."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ from tests.proxy import FaultProxy
 
 @dataclass
 class Lines:
-    """The connections of one process, each through a proxy of its own.
+    """The proxies through which one process connects.
 
     Attributes:
-        database: None for a SQLite file, to which no line leads.
+        database: None for SQLite, which has no connection.
     """
 
     queue: FaultProxy
@@ -31,14 +31,14 @@ class Lines:
             line.cut()
 
     def heal(self) -> None:
-        """Nothing goes wrong any more."""
+        """Remove all injected faults."""
         for line in self.all:
             line.heal()
 
 
 @dataclass
 class Actor:
-    """A place for a process: its lines and its orders stay when it is killed and started again."""
+    """A slot for a process. Its proxies and orders outlive a restart."""
 
     name: str
     words: list[str]
@@ -53,11 +53,11 @@ class Actor:
         return self.child
 
     def order(self, step: str, act: str, nth: int = 1) -> None:
-        """At the ``nth`` hit of ``step`` from now on: ``kill`` or ``stop`` itself."""
+        """Make the process ``kill`` or ``stop`` itself the ``nth`` time that it reaches ``step`` from now on."""
         made = self.orders.with_suffix(".new")
         made.write_text(f"{step} {nth} {act}")
         made.rename(self.orders)
 
     def relent(self) -> None:
-        """No orders any more."""
+        """Cancel the pending order."""
         self.orders.unlink(missing_ok=True)

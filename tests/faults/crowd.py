@@ -1,4 +1,4 @@
-"""People who play."""
+"""Simulated players for the fault tests."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ _names = itertools.count(1)
 
 @dataclass(frozen=True, slots=True)
 class Sent:
-    """A guess that somebody sent."""
+    """A guess that a player sent."""
 
     chat_id: int
     message_id: int
@@ -30,7 +30,7 @@ class Sent:
 
 @dataclass
 class Player:
-    """Somebody with the bot in a private chat; no two of their guesses are the same."""
+    """A player in a private chat, who never repeats a guess."""
 
     stage: Stage
     id: int
@@ -44,12 +44,12 @@ class Player:
         return cls(stage, made["id"], dice)
 
     async def say(self, text: str, chat: int | None = None) -> int:
-        """Send a message; its id."""
+        """Send a message and return its id."""
         body = {"text": text} | ({} if chat is None else {"chat": chat})
         return int((await self.stage.control("POST", f"people/{self.id}/send", body))["message_id"])
 
     async def guess(self, chat: int | None = None) -> Sent:
-        """Send six emojis nobody has sent before."""
+        """Send a random guess that this player has not sent before."""
         while True:
             six = "".join(self.dice.sample(KEYS, 6))
             if six not in self.used:
@@ -61,16 +61,16 @@ class Player:
         return Sent(self.id if chat is None else chat, await self.say(six, chat), six)
 
     async def play(self) -> None:
-        """Open a game, and wait until it is there."""
+        """Start a game and wait until it is stored."""
         await self.say("/new hard")
         await until(self.has_a_game, f"{self.id} has a game", 45)
 
     async def secret(self) -> str:
-        """The secret of their open game, which nobody but a test may read."""
+        """Read the secret of the player's open game from the database."""
         return str((await self._games())[-1].secret)
 
     async def has_a_game(self) -> bool:
-        """Whether a game of theirs is open."""
+        """Return whether the player has an open game."""
         return bool(await self._games())
 
     async def _games(self) -> list[Any]:
@@ -85,12 +85,12 @@ class Player:
 
 
 def rows_of(tx: Any, query: Any) -> list[Any]:
-    """The rows a query finds."""
+    """Return a query's rows."""
     return list(tx.execute(query))
 
 
 async def together(*coroutines: Any) -> list[Any]:
-    """Do all at once; the first failure is raised when all have ended."""
+    """Run coroutines concurrently, and raise the first failure once all have finished."""
     results = await asyncio.gather(*coroutines, return_exceptions=True)
     for result in results:
         if isinstance(result, BaseException):

@@ -1,4 +1,4 @@
-"""Updates nobody should send: known ones with something in them replaced, removed, doubled or made enormous."""
+"""Generate malformed updates by replacing, removing, duplicating or enlarging the fields of valid ones."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ CASES = Path(__file__).parents[1] / "system" / "cases"
 
 
 def _nested(levels: int) -> Any:
-    """Something that lies so deep."""
+    """Return a value nested ``levels`` deep."""
     inner: Any = 7
     for level in range(levels):
         inner = [inner] if level % 2 else {"chat": inner}
@@ -96,7 +96,7 @@ TEXTS = (
 
 
 def seeds() -> list[Raw]:
-    """Every update of the cases that broke other people's bots, and some of every kind."""
+    """Return the seed corpus: updates that broke other bots, and ordinary messages and a button press."""
     found = [
         raw for path in sorted(CASES.glob("*.json")) for raw in json.loads(path.read_text("utf-8"))["updates"]
     ]
@@ -127,7 +127,7 @@ def seeds() -> list[Raw]:
 
 
 def mutated(dice: random.Random, known: list[Raw]) -> Raw:
-    """One of the known updates with up to four changes, or nothing like an update at all."""
+    """Return a seed update with up to four mutations or, occasionally, something that is not an update."""
     if dice.random() < 0.03:
         return {
             "update_id": dice.choice(ODD),
@@ -151,7 +151,7 @@ def mutated(dice: random.Random, known: list[Raw]) -> Raw:
 
 
 def numbered(raw: Raw, number: int, dice: random.Random) -> Raw:
-    """With ids of its own, most of the time, so that it is not taken for a repeat."""
+    """Give an update fresh ids, most of the time, so that it is not dropped as a duplicate."""
     if type(raw.get("update_id")) is int:
         raw["update_id"] = number
     message = raw.get("message")
@@ -161,7 +161,7 @@ def numbered(raw: Raw, number: int, dice: random.Random) -> Raw:
 
 
 def _places(raw: Any) -> Iterator[tuple[Any, Any]]:
-    """Every place of a value inside, as its holder and key."""
+    """Yield (container, key) for every nested value."""
     items = raw.items() if isinstance(raw, dict) else enumerate(raw)
     for key, value in list(items):
         yield raw, key
@@ -170,10 +170,10 @@ def _places(raw: Any) -> Iterator[tuple[Any, Any]]:
 
 
 async def carry_on(desk: Desk, conn: emq.Connector, queue: str) -> None:
-    """Everything that was admitted goes on as after any batch: into the queue, to its score, to be told.
+    """Enqueue and score everything that was admitted, and check that each result has a notice.
 
     Raises:
-        AssertionError: some of it cannot.
+        AssertionError: a step failed.
     """
     verdicts = await GuessLanes(conn, queue).enqueue_many(desk.queued)
     assert set(verdicts) == {emq.ENQUEUED}
@@ -182,7 +182,7 @@ async def carry_on(desk: Desk, conn: emq.Connector, queue: str) -> None:
 
 
 async def pester(desk: Desk, neighbour: int, updates: int, dice: random.Random) -> list[Raw]:
-    """Give the intake so many odd updates in batches, with a guess of a neighbour in each; those guesses."""
+    """Send fuzzed updates in batches that each contain a valid guess by ``neighbour``, and return those guesses."""
     known, number, guesses = seeds(), _FIRST, []
     while number < _FIRST + updates:
         batch = [numbered(mutated(dice, known), number + n, dice) for n in range(_BATCH)]

@@ -1,4 +1,4 @@
-"""What can be done to a system while one of its processes stands still at a step."""
+"""The faults that can be injected while a process is frozen at a step."""
 
 from __future__ import annotations
 
@@ -23,12 +23,12 @@ from tests.servers import binary_of
 _ASLEEP_S = LEASE_MS / 1000 + 0.6
 _BUSY_S = 0.7
 _FORGOTTEN_S = LOCK_S + 1.0  # longer than any statement waits for a lock
-_SILENT_S = 5.0  # longer than two sends are waited for
+_SILENT_S = 5.0  # longer than two send timeouts
 
 
 @dataclass(frozen=True, slots=True)
 class Harm:
-    """A fault, and what an operator would call it."""
+    """A fault, with its name and description."""
 
     name: str
     says: str
@@ -62,7 +62,7 @@ async def _queue_flushed(stage: Stage, actor: Actor) -> None:
 
 
 async def _queue_damaged(stage: Stage, actor: Actor) -> None:
-    """A page in the middle of its file of commands was never written; the game's own way of starting finds that."""
+    """Zero some bytes in the middle of the append-only file, and let the embedded server's startup recover."""
     server, binary = stage.server, binary_of(stage.server.kind)
     await asyncio.to_thread(server.kill)
     stage.kills += 1
@@ -76,7 +76,7 @@ async def _queue_damaged(stage: Stage, actor: Actor) -> None:
 
 
 async def _places_lost(stage: Stage, actor: Actor) -> None:
-    """Every set and list of the queue is deleted; the rows of its jobs stay."""
+    """Delete the queue's sets and lists, but keep its job hashes."""
     async with await emq.connect(stage.server.url) as queue:
         for key in await queue.command("KEYS", f"emq:{{{stage.queue}}}:*"):
             if await queue.command("TYPE", key) not in (b"hash", "hash"):
@@ -84,7 +84,7 @@ async def _places_lost(stage: Stage, actor: Actor) -> None:
 
 
 async def _row_locked(stage: Stage, actor: Actor) -> None:
-    """A forgotten psql holds a player's row while everybody works on; on SQLite it holds the file."""
+    """Hold a lock on a player's row while the system runs, like a forgotten psql. On SQLite, lock the file."""
     held = locked_row(stage.database_url) if stage.on_postgres else busy(stage.database_url)
     with held:
         wake(actor)
@@ -101,7 +101,7 @@ async def _database_drops(stage: Stage, actor: Actor) -> None:
         stage.cuts += await asyncio.to_thread(drop_backends, stage.database_url)
     else:
         stage.cuts += 1
-        # The one who stands still may hold the lock itself: then it is the others who meet a busy file.
+        # If the frozen process holds the lock itself, the other processes find the file busy anyway.
         with busy(stage.database_url):
             await asyncio.sleep(_BUSY_S)
 
@@ -124,7 +124,7 @@ async def _proxy_answers(stage: Stage, actor: Actor) -> None:
 
 
 async def _without_telegram(stage: Stage, actor: Actor, fault: dict[str, Any]) -> None:
-    """All go on, and for a while Telegram answers nobody, whatever is asked."""
+    """Resume the process, and apply ``fault`` to every Telegram request for a while."""
     await stage.control("POST", "faults", fault | {"times": 1_000_000})
     wake(actor)
     await asyncio.sleep(_SILENT_S)
@@ -151,7 +151,7 @@ HARMS = (
 
 
 def drop_backends(url: str) -> int:
-    """End every connection of a PostgreSQL database but this one; how many that were."""
+    """Terminate all other connections to a PostgreSQL database, and return their number."""
     with psycopg.connect(_conninfo(url), autocommit=True) as connection:
         ended = connection.execute(
             "SELECT pg_terminate_backend(pid) FROM pg_stat_activity "
@@ -162,7 +162,7 @@ def drop_backends(url: str) -> int:
 
 @contextlib.contextmanager
 def locked_row(url: str) -> Iterator[None]:
-    """Another session holds the row of the player who was last seen, of those whose row is free."""
+    """Lock the row of the most recently seen player whose row is not locked already."""
     newest = "SELECT id FROM players ORDER BY seen_at DESC LIMIT 1 FOR UPDATE SKIP LOCKED"
     with psycopg.connect(_conninfo(url)) as other:
         other.execute(newest)
@@ -176,7 +176,7 @@ def _conninfo(url: str) -> str:
 
 @contextlib.contextmanager
 def busy(url: str, wait_s: float = 0.3) -> Iterator[None]:
-    """Another program writes to a SQLite file, if it gets hold of it."""
+    """Hold SQLite's write lock from another connection, if it can be acquired."""
     other = sqlite3.connect(make_url(url).database or "", isolation_level=None, timeout=wait_s)
     try:
         with contextlib.suppress(sqlite3.OperationalError):
@@ -189,5 +189,5 @@ def busy(url: str, wait_s: float = 0.3) -> Iterator[None]:
 
 
 def wake(actor: Actor) -> None:
-    """Let it go on, if it still stands there."""
+    """Resume the process if it is frozen."""
     actor.now.signal(signal.SIGCONT)

@@ -1,11 +1,11 @@
-"""A program of the system as it is started in production, with the seams of `seams` around it.
+"""Run one of the project's programs as in production, with the hooks of `seams` installed.
 
     FAULTS_ORDERS=/tmp/orders python -m tests.faults.host codemojex worker
 
-It understands, besides FAULTS_ORDERS:
+It also reads these variables:
 
-    FAULTS_HURRY     anything: waits that only make a test slow are short (see `hurry`)
-    FAULTS_CLOCK_S   seconds by which this machine's clock is wrong
+    FAULTS_HURRY     if set, shorten the waits that only slow a test down (see `hurry`)
+    FAULTS_CLOCK_S   the offset of this process's wall clock, in seconds
 """
 
 from __future__ import annotations
@@ -22,12 +22,12 @@ from tests.faults import seams, stacks
 HURRY = "FAULTS_HURRY"
 CLOCK = "FAULTS_CLOCK_S"
 
-# After so many seconds a message that nobody answers for may be sent again.
+# After this long, a message whose sender has not reported back may be sent again.
 ABANDONED_S = 2.5
 
 
 def main(words: list[str]) -> None:
-    """Run ``codemojex …``, ``emq …`` or ``localtg …``; it ends as the program does."""
+    """Run ``codemojex …``, ``emq …`` or ``localtg …``, and exit with its status."""
     program, *arguments = words
     stacks.listen()
     if os.environ.get(seams.ORDERS):
@@ -54,7 +54,7 @@ def main(words: list[str]) -> None:
 
 
 def hurry() -> None:
-    """Make waits short that an operator cannot set; their order (answer < abandoned < repeat) stays."""
+    """Shorten the timeouts that have no setting, keeping their order (answer < abandoned < repeat)."""
     import emq
     from codemojex.bot import polling
     from codemojex.outbound import notifier
@@ -74,7 +74,7 @@ def hurry() -> None:
 
 
 def step_clock(seconds: float) -> None:
-    """The wall clock of this process is wrong from now on; what is measured with `monotonic` is not."""
+    """Shift this process's wall clock. The monotonic clock is unaffected."""
     from codemojex.store import clock
 
     real_time, real_ns = time.time, time.time_ns

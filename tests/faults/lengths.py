@@ -1,8 +1,8 @@
-"""How much the tests of this folder try: little by default, and as much as the environment says.
+"""Environment variables that set the extent of the fault tests, which is small by default.
 
-FAULTS           anything: all of it, which `make faults` does; else a short part
-FAULTS_SEED      of everything random here; a failing run prints it
-FAULTS_LONG      anything: every case, long outages
+FAULTS           if set, run all the tests, as `make faults` does
+FAULTS_SEED      the random seed, which a failing run prints
+FAULTS_LONG      if set, run every case, with long outages
 """
 
 from __future__ import annotations

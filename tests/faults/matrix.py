@@ -1,4 +1,4 @@
-"""The crash matrix: at each step of the path, each thing that can go wrong, and what became of the guesses."""
+"""The crash matrix: inject each fault at each step of a guess, and check what happens to the guesses."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ from tests.faults.stage import PLAYERS, Stage, since
 from tests.faults.steps import BY_STEP, SEAMS, Seam
 
 REACHED_WITHIN_S = 90.0
-EACH = 2  # guesses of a player in a case
+EACH = 2  # guesses per player in a case
 
 _CRACKS = ("settling", "settled")
 
 
 @dataclass(frozen=True, slots=True)
 class Case:
-    """One step, and one thing that goes wrong there."""
+    """A step, and the fault to inject there."""
 
     seam: Seam
     harm: Harm
@@ -33,7 +33,7 @@ class Case:
 
 @dataclass(frozen=True, slots=True)
 class Outcome:
-    """What a case came to; ``recovery_s`` from the fault to the last guess told."""
+    """The result of a case. ``recovery_s`` runs from the fault to the delivery of the last result."""
 
     case: Case
     found: Findings
@@ -41,21 +41,21 @@ class Outcome:
 
 
 def cases() -> list[Case]:
-    """Every step with every harm."""
+    """Return every combination of step and fault."""
     return [Case(seam, harm) for seam in SEAMS for harm in HARMS]
 
 
 def named(step: str, harm: str) -> Case:
-    """A case by its names."""
+    """Return the case with this step and fault name."""
     return Case(BY_STEP[step], next(each for each in HARMS if each.name == harm))
 
 
 class Matrix:
-    """Plays cases on one stage, one after another, with the same few people.
+    """Runs cases one after another on one deployment, reusing a few players.
 
     Args:
-        stage: opened, its processes running.
-        seed: of the players' guesses and of where in a burst a line breaks.
+        stage: a running deployment.
+        seed: determines the players' guesses and where in a burst a connection is cut.
     """
 
     def __init__(self, stage: Stage, seed: int) -> None:
@@ -65,17 +65,17 @@ class Matrix:
         self._turns: Iterator[list[Player]] = iter(())
 
     async def seat(self, tables: int = 2, people: int = 3) -> None:
-        """Have people who take turns, so that nobody waits for the second a chat must rest."""
+        """Create sets of players that alternate, so that no case waits for a chat's rate limit."""
         for _ in range(tables):
             players = [await Player.meet(self._stage, self._dice) for _ in range(people)]
             await together(*(player.play() for player in players))
             self._tables.append(players)
 
     async def play(self, case: Case) -> Outcome:
-        """One case.
+        """Run one case.
 
         Raises:
-            AssertionError: a promise is broken; the text names the case.
+            AssertionError: a guarantee was violated. The message names the case.
         """
         try:
             return await self._play(case)
@@ -107,12 +107,12 @@ class Matrix:
         return Outcome(case, found, recovery)
 
     async def _prepare(self, case: Case) -> None:
-        """What has to go wrong first, where a step is only reached when something does."""
+        """Inject the preliminary fault for a step that is reached only after a failure."""
         stage = self._stage
         if case.seam.step == "unanswered":
             await stage.lose_answer()
         if case.seam.step == "flush_doubtful":
-            # Nothing of the first script call of a burst, or all of it without a reply.
+            # Cut either before a burst's first script call, or after it but before its reply.
             stage.bot.lines.queue.cut_after_commands(self._dice.randrange(2), match=PLAYERS)
             stage.cuts += 1
 
@@ -133,7 +133,7 @@ class Matrix:
         assert report.holds, report.violations
 
     async def _reopen(self, players: Sequence[Player]) -> None:
-        """A game that was cracked is followed by another."""
+        """Start a new game for each player whose game was cracked."""
         for player in players:
             if not await player.has_a_game():
                 await player.play()

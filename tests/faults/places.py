@@ -1,4 +1,4 @@
-"""Where a stage is set up: databases and queue servers of its own, made quickly and taken away again."""
+"""Temporary databases, queue servers and deployments for the fault tests."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ POSTGRES = os.environ.get(SERVER, "postgresql://postgres@127.0.0.1:5432/postgres
 
 
 def available(database: str) -> str:
-    """``database``; the test is skipped where this machine has no server for it."""
+    """Return ``database``, or skip the test if this machine lacks a server that it needs."""
     if binary_of(PAIRS[database]) is None:
         pytest.skip(f"this machine has no {PAIRS[database]}")
     if database == "postgres":
@@ -48,7 +48,7 @@ def available(database: str) -> str:
 
 @contextlib.contextmanager
 def database(kind: str, folder: Path) -> Iterator[str]:
-    """The URL of a migrated database of this kind (sqlite, postgres), gone afterwards."""
+    """Yield the URL of a temporary migrated database. ``kind`` is sqlite or postgres."""
     if kind == "sqlite":
         path = folder / "game.sqlite3"
         _upgrade(f"sqlite:///{path}")
@@ -69,7 +69,7 @@ def database(kind: str, folder: Path) -> Iterator[str]:
 
 
 def _upgrade(url: str) -> None:
-    """Make the tables; one after another, because alembic keeps what it works on in its module."""
+    """Create the schema. Migrations are serialized, because Alembic keeps its context in module globals."""
     with _migrating:
         revision.upgrade(url)
 
@@ -86,7 +86,7 @@ def queue_server(kind: Kind, folder: Path) -> Iterator[ServerProcess]:
 
 @contextlib.asynccontextmanager
 async def _aside(manager: AbstractContextManager[T]) -> AsyncIterator[T]:
-    """Entered and left on a thread: the lines of other stages run through this event loop."""
+    """Enter and exit ``manager`` in a thread, because other stages' proxies run on this event loop."""
     value = await asyncio.to_thread(manager.__enter__)
     try:
         yield value
@@ -117,7 +117,7 @@ async def stage(
 
 @contextlib.asynccontextmanager
 async def queue(kind: Kind) -> AsyncIterator[str]:
-    """The URL of a queue server of its own."""
+    """Yield the URL of a temporary queue server."""
     folder = Path(tempfile.mkdtemp(prefix="cmf-"))
     try:
         async with _aside(queue_server(kind, folder)) as server:
@@ -128,7 +128,7 @@ async def queue(kind: Kind) -> AsyncIterator[str]:
 
 @contextlib.asynccontextmanager
 async def store(kind: str) -> AsyncIterator[Store]:
-    """An open store on a migrated database of its own."""
+    """Yield an open store on a temporary migrated database."""
     folder = Path(tempfile.mkdtemp(prefix="cmf-"))
     try:
         async with _aside(database(kind, folder)) as url:

@@ -1,4 +1,4 @@
-"""What must have become of every message that was sent: admitted once, scored once, told."""
+"""Check that every guess that was sent was admitted once, scored once and delivered."""
 
 from __future__ import annotations
 
@@ -18,16 +18,16 @@ from tests.system.deployment import until
 
 @dataclass(frozen=True, slots=True)
 class Findings:
-    """What became of guesses.
+    """The fate of a set of guesses.
 
     Attributes:
         guesses: how many were sent.
-        lost: neither admitted nor refused, not scored, or not told; and how far each has come.
+        lost: those that were neither refused nor delivered, with the stage that each reached.
         doubled: admitted more than once, or under two messages.
-        repeated: messages with results that a chat has got once more, word for word.
-        told_again: the guesses in those.
-        thrice: messages that came more often than twice.
-        unheard: guesses whose result was sent twice, and neither time did Telegram answer, or get it.
+        repeated: the result messages that a chat received again, with identical text.
+        redelivered: the guesses in those messages.
+        thrice: the messages that arrived more than twice.
+        unconfirmed: the guesses whose result never appeared, because both attempts to send it were lost.
     """
 
     guesses: int
@@ -40,19 +40,19 @@ class Findings:
 
     @property
     def broken(self) -> list[str]:
-        """What no fault excuses, a line each."""
+        """One line for each violation of a guarantee."""
         ends = [*self.lost.items(), *self.doubled.items()]
         return [*(f"{guess} {end}" for guess, end in ends), *self.thrice]
 
 
 async def all_told(stage: Stage, sent: list[Sent], within_s: float = 120.0) -> None:
-    """Wait until every one of these guesses is scored and told, or was refused."""
+    """Wait until each of these guesses is scored and delivered, or refused."""
     guesses, notices = schema.guesses.c, schema.notices.c
     given_up = exists().where(notices.guess_id == guesses.id, notices.failure.is_not(None))
     untold = select(func.count()).where(guesses.told_at.is_(None), ~given_up)
 
     async def told() -> bool:
-        # Cheap things first: to look at thousands of guesses ten times a second is a fault of its own.
+        # Poll only cheap queries: reading thousands of guesses ten times a second would disturb the system.
         if (await stage.control("GET", "health"))["pending"]:
             return False
         return not (await stage.store.read(lambda tx: rows_of(tx, untold)))[0][0]
@@ -67,7 +67,7 @@ async def all_told(stage: Stage, sent: list[Sent], within_s: float = 120.0) -> N
 
 
 async def open_ends(stage: Stage, sent: list[Sent]) -> dict[Sent, str]:
-    """Guesses that are neither told nor refused yet, and how far each is."""
+    """Return the guesses that are neither delivered nor refused, with the stage that each reached."""
     admitted, outcomes = await _rows(stage, sent)
     found = {}
     for guess in sent:
@@ -81,10 +81,10 @@ async def open_ends(stage: Stage, sent: list[Sent]) -> dict[Sent, str]:
 
 
 async def findings(stage: Stage, sent: list[Sent], heard: Mapping[int, int] | None = None) -> Findings:
-    """Look at the database and at what Telegram has shown, once everything has come to rest.
+    """Compare the database with the chats' messages. Call it once the system is idle.
 
     Args:
-        heard: how much each chat had been shown before (see `listen`); None looks at everything.
+        baseline: each chat's number of earlier events to skip (see `inbox_sizes`). None skips nothing.
     """
     admitted, _ = await _rows(stage, sent)
     found = Findings(len(sent), await open_ends(stage, sent))
@@ -95,7 +95,7 @@ async def findings(stage: Stage, sent: list[Sent], heard: Mapping[int, int] | No
     unheard = await _unheard(stage)
     for chat_id in sorted({guess.chat_id for guess in sent}):
         if chat_id < 0:
-            continue  # a board is edited, and shows a guess for as long as there is room
+            continue  # a group's board is edited, and shows only the latest guesses
         texts, edits = await _texts(stage, chat_id, (heard or {}).get(chat_id, 0))
         mine = [guess for guess in sent if guess.chat_id == chat_id]
         told = "\n".join([*texts, *edits])
@@ -117,19 +117,19 @@ async def findings(stage: Stage, sent: list[Sent], heard: Mapping[int, int] | No
 
 
 async def _unheard(stage: Stage) -> set[str]:
-    """Guesses that count as told because their message was sent for the last time, and not answered."""
+    """Return the guesses that count as delivered because their last send attempt got no response."""
     notices = schema.notices.c
     query = select(notices.guess_id).where(notices.failure == ANSWER_LOST, notices.sends >= MOST_SENDS)
     return {row.guess_id for row in await stage.store.read(lambda tx: rows_of(tx, query))}
 
 
 async def listen(stage: Stage, chats: Iterable[int]) -> dict[int, int]:
-    """How much these chats have been shown so far."""
+    """Return the number of events in each chat so far."""
     return {chat_id: len(await stage.control("GET", _inbox(chat_id))) for chat_id in chats}
 
 
 async def _texts(stage: Stage, chat_id: int, since: int) -> tuple[list[str], list[str]]:
-    """The messages the bot has sent to a chat, and what became of messages by edits, which may be repeated."""
+    """Return the texts of the bot's messages in a chat, and those of its edits, which may legitimately repeat."""
     events = await stage.control("GET", f"{_inbox(chat_id)}?since={since}")
     sent, edited = (
         [event["text"] for event in events if event["kind"] == kind and event["text"]]
@@ -145,7 +145,7 @@ def _inbox(chat_id: int) -> str:
 async def _rows(
     stage: Stage, sent: list[Sent]
 ) -> tuple[dict[tuple[int, int], list[Any]], dict[tuple[int, int], str]]:
-    """The guesses of these messages, and what became of the updates."""
+    """Return the guess rows and the update outcomes of these messages, by (chat id, message id)."""
     guesses, updates = schema.guesses.c, schema.updates.c
     ids = sorted({guess.message_id for guess in sent})
     low, high = (ids[0], ids[-1]) if ids else (0, -1)
@@ -167,7 +167,7 @@ async def _rows(
 
 
 async def at_rest(stage: Stage, within_s: float = 90.0) -> None:
-    """Wait until nothing is on its way: no update at Telegram, no notice in the outbox."""
+    """Wait until Telegram has no pending update and the outbox has no pending notice."""
     pending = select(func.count()).where(
         schema.notices.c.sent_at.is_(None), schema.notices.c.failure.is_(None)
     )
@@ -181,12 +181,12 @@ async def at_rest(stage: Stage, within_s: float = 90.0) -> None:
 
 
 async def sent_often(stage: Stage) -> int:
-    """Notices that were handed to Telegram twice."""
+    """Count the notices that were sent more than once."""
     query = select(func.count()).where(schema.notices.c.sends > 1)
     return int((await stage.store.read(lambda tx: rows_of(tx, query)))[0][0])
 
 
 async def set_aside(stage: Stage) -> int:
-    """Updates that no handler could deal with."""
+    """Count the quarantined updates."""
     query = select(func.count()).select_from(schema.poison)
     return int((await stage.store.read(lambda tx: rows_of(tx, query)))[0][0])

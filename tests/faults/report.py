@@ -30,7 +30,7 @@ class Part(StrEnum):
 
 @dataclass
 class Tally:
-    """One row: a fault, how often it was tried, and what came of it."""
+    """One table row: how often a fault was injected, and its effects."""
 
     tried: int = 0
     guesses: int = 0
@@ -56,7 +56,7 @@ class Tally:
 
 @dataclass
 class Broken:
-    """How often what was broken, over a part."""
+    """The number of kills and cuts in one part."""
 
     kills: int = 0
     cuts: int = 0
@@ -168,7 +168,7 @@ def _table(first: str, rows: Sequence[Sequence[str]]) -> str:
 
 
 def grid(rows: Sequence[Sequence[str]]) -> str:
-    """A table of Markdown; figures to the right."""
+    """Return a Markdown table with right-aligned numbers."""
     head, *body = rows
     lines = [head, ["---", *["---:"] * (len(head) - 1)], *body]
     return "\n".join(f"| {' | '.join(line)} |" for line in lines)

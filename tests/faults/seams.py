@@ -1,8 +1,8 @@
-"""A process stopped or killed at a step of the path, by the name it has in `steps`.
+"""Stop or kill a process at a step that is named in `steps`.
 
-Nothing of this is in the code itself: `host` puts a wrapper around each place before the program starts. At a
-step the wrapper looks for orders in the file that FAULTS_ORDERS names, such as ``claimed 1 kill``: at the first
-hit of the step `claimed`, kill this process. An order is carried out once; its file is gone then.
+The production code has no hooks: `host` wraps each step's function before the program starts. The wrapper reads its
+orders from the file that FAULTS_ORDERS names. For example, ``claimed 1 kill`` kills the process the first time that it
+reaches the step `claimed`. The file is deleted when the order is carried out.
 """
 
 from __future__ import annotations
@@ -23,20 +23,20 @@ from tests.faults.steps import APP_SEAMS, SEAMS, Seam
 
 ORDERS = "FAULTS_ORDERS"
 
-# Which outer calls are under way: a line writes for many, and only the write of a flush is that step.
+# The wrapped calls in progress. A connection writes for many callers, and only a write within a flush is a step.
 _within: contextvars.ContextVar[tuple[str, ...]] = contextvars.ContextVar("within", default=())
 
 
 @dataclass
 class Orders:
-    """What this process is to do at which step, read again at every hit."""
+    """The orders file of this process, which is read again at every step."""
 
     path: Path
     text: str = ""
     hits: int = 0
 
     def reached(self, step: str) -> None:
-        """Carry out the order for this step, if there is one and its turn has come."""
+        """Carry out the order, if it names this step and the step has been reached often enough."""
         try:
             text = self.path.read_text()
         except FileNotFoundError:
@@ -56,7 +56,7 @@ class Orders:
 
 @dataclass
 class _Wrapped:
-    """What is done around one place."""
+    """The steps before and after one wrapped function."""
 
     name: str
     before: list[Seam] = field(default_factory=list)
@@ -81,7 +81,7 @@ class _Wrapped:
 
     @contextmanager
     def _entered(self, orders: Orders) -> Iterator[None]:
-        """Pass the steps before the call, and those behind it if it comes to its end."""
+        """Trigger the steps before the call and, unless it raises, those after it."""
         self._pass(self.before, orders)
         token = _within.set((*_within.get(), self.name))
         try:
@@ -98,7 +98,7 @@ class _Wrapped:
 
 
 def install(orders: Orders) -> None:
-    """Wrap every place."""
+    """Wrap the function of every step."""
     wrapped: dict[str, _Wrapped] = {}
     for seam in (*SEAMS, *APP_SEAMS) if "MINIAPP_URL" in os.environ else SEAMS:
         place = wrapped.setdefault(seam.place, _Wrapped(seam.place))
@@ -109,10 +109,10 @@ def install(orders: Orders) -> None:
 
 
 def found(place: str) -> tuple[Any, str]:
-    """The module or class of a place, and the name in it.
+    """Return the module or class that owns a step's function, and its attribute name.
 
     Raises:
-        AttributeError: the code has no such place any more.
+        AttributeError: the function no longer exists.
     """
     module, _, path = place.partition(":")
     owner: Any = importlib.import_module(module)

@@ -1,4 +1,4 @@
-"""A soak: people play in every kind of room while things go wrong, and at the end every guess is accounted for."""
+"""A soak test: players use every kind of room under random faults, and then every guess is accounted for."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from tests.faults.storm import Storm, Struck
 
 @dataclass(frozen=True, slots=True)
 class Journey:
-    """A guess, when it was sent and when it was told, unix time; None: refused, or never told."""
+    """A guess, with the Unix times of its sending and delivery. ``told_at`` is None if it was refused or lost."""
 
     guess: Sent
     sent_at: float
@@ -28,7 +28,7 @@ class Journey:
 
 @dataclass(frozen=True, slots=True)
 class Blow:
-    """One trouble and the guesses that were on their way when it began; ``recovery_s`` until the last was told."""
+    """The effect of one fault on the guesses in flight. ``recovery_s`` runs until the last one was delivered."""
 
     guesses: int
     lost: int
@@ -39,7 +39,7 @@ class Blow:
 
 @dataclass
 class Soaked:
-    """What a soak came to."""
+    """The result of a soak."""
 
     found: Findings
     struck: list[Struck]
@@ -52,11 +52,11 @@ class Soaked:
 
 @dataclass
 class Soak:
-    """Players on a stage, and the storm over them.
+    """Players on a deployment, with random faults.
 
     Args:
-        stage: opened, with two workers or more.
-        seed: of the storm and of the players; they do not share dice, so one can be repeated without the other.
+        stage: a running deployment with at least two workers.
+        seed: for the faults and the players. They use separate generators, so either can be repeated alone.
     """
 
     stage: Stage
@@ -66,10 +66,10 @@ class Soak:
     _group: int = 0
 
     async def run(self, seconds: float, private: int = 6, others: int = 3) -> Soaked:
-        """Play and rage, then wait for everything to come to rest.
+        """Play under faults, then wait until the system is idle.
 
         Raises:
-            AssertionError: a guess was not told in the end, or a process ended by itself.
+            AssertionError: a result was never delivered, or a process exited unexpectedly.
         """
         stage, dice = self.stage, random.Random(self.seed)
         await self._gather(private, others)
@@ -102,7 +102,7 @@ class Soak:
         )
 
     async def _gather(self, private: int, others: int) -> None:
-        """Some play alone, some in a group, two in a room of friends, one the puzzle of the day."""
+        """Create the players: some play alone, some in a group, two in a friends' room and one the daily puzzle."""
         stage = self.stage
         for n in range(private + others):
             self.players.append(await Player.meet(stage, random.Random(self.seed * 1_000 + n)))
@@ -146,10 +146,10 @@ class Soak:
             await asyncio.sleep(dice.uniform(0.1, 0.8))
 
     async def _crack(self, player: Player) -> None:
-        """Guess right where they play alone; the next game follows.
+        """Crack the player's private game, and start another.
 
-        Whose guesses go to a room of friends meanwhile sends it once: two guesses with the same emojis are
-        answered alike there, and would be taken for one that was told twice.
+        The secret is sent only once. For a member of a friends' room it goes to the room's game, where two identical
+        guesses get identical replies, which would look like a repeated delivery.
         """
         if await player.has_a_game() and (six := await player.secret()) not in player.used:
             await self._note(await player.guess_exactly(six))
@@ -171,7 +171,7 @@ class Soak:
 
 
 def blows(soaked: Soaked) -> dict[str, list[Blow]]:
-    """What each trouble met, and what became of it."""
+    """Return the impact of each injected fault, grouped by the fault's name."""
     found: dict[str, list[Blow]] = {}
     what = soaked.found
     for struck in soaked.struck:

@@ -1,4 +1,4 @@
-"""What a process that does nothing waits for: SIGUSR1 has it print where every task and greenlet stands."""
+"""Debug a stuck process: SIGUSR1 makes it print the stack of every task and greenlet."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def _print(number: int, frame: FrameType | None) -> None:
 
 
 def _waits(coroutine: Any) -> list[str]:
-    """A line for each coroutine that awaits the next."""
+    """Return one line for each coroutine in an await chain."""
     lines = []
     while coroutine is not None:
         frame = getattr(coroutine, "cr_frame", None) or getattr(coroutine, "gi_frame", None)

@@ -1,4 +1,4 @@
-"""A deployment whose every process can be killed and whose every line can be cut, with people who play in it."""
+"""A test deployment in which every process can be killed and every connection cut."""
 
 from __future__ import annotations
 
@@ -25,18 +25,18 @@ from tests.system.deployment import TOKEN, until
 
 LEASE_MS = 1_000
 PLAYERS = (
-    "PLR"  # groups begin with it: so every call that puts guesses into lanes carries it, whatever its script
+    "PLR"  # the prefix of lane groups, so it appears in every script call that enqueues guesses
 )
 _KEEP = ("PATH", "HOME", "LANG")
 
 
 @dataclass
 class Stage:
-    """Everything of one deployment.
+    """The processes and servers of one deployment.
 
     Attributes:
-        settings: variables for every process, over the defaults of a stage.
-        kills, cuts: how often a process or server was killed, a line cut; so far.
+        settings: environment variables for every process, which override the stage's defaults.
+        kills, cuts: the numbers of processes or servers killed, and of connections cut, so far.
     """
 
     folder: Path
@@ -58,7 +58,7 @@ class Stage:
 
     @property
     def store(self) -> Store:
-        """The database, straight: no fault stands between it and the test."""
+        """A direct connection to the database, which bypasses the fault proxies."""
         if self._store is None:
             self._store = open_store(self.database_url)
         return self._store
@@ -87,7 +87,7 @@ class Stage:
         await asyncio.gather(*(self.start(actor) for actor in self.actors.values()))
 
     async def close(self, *, quiet: bool = False) -> None:
-        """End everything; what the processes said is printed, which pytest shows where a test failed."""
+        """Stop everything. Unless ``quiet``, print the processes' output, which pytest shows on failure."""
         children = [self.telegram, *(actor.child for actor in self.actors.values())]
         for child in children:
             if child is not None:
@@ -113,7 +113,7 @@ class Stage:
         await until(running, f"{actor.name} runs", 45)
 
     async def explain(self) -> str:
-        """What every process waits for, and the end of what it said."""
+        """Return each process's stacks and the end of its output."""
         for actor in self.actors.values():
             actor.now.signal(signal.SIGCONT)
             actor.now.signal(signal.SIGUSR1)
@@ -121,7 +121,7 @@ class Stage:
         return "\n".join(f"--- {actor.name}\n{actor.now.said[-6000:]}" for actor in self.actors.values())
 
     async def repair(self) -> None:
-        """After a failure: no orders, no faults, and every process a new one."""
+        """Recover from a failed case: clear all orders and faults, and restart every process."""
         await self.control("DELETE", "faults")
         for actor in self.actors.values():
             actor.relent()
@@ -129,12 +129,12 @@ class Stage:
             await self.replace(actor)
 
     async def kill(self, actor: Actor) -> None:
-        """SIGKILL."""
+        """Kill an actor's process with SIGKILL."""
         actor.now.kill()
         self.kills += 1
 
     async def replace(self, actor: Actor) -> None:
-        """Kill, if it still runs, and start again."""
+        """Restart an actor's process, killing it first if necessary."""
         if actor.now.code is None:
             await self.kill(actor)
         await self.start(actor)
@@ -145,34 +145,34 @@ class Stage:
         self.kills += 1
 
     def cut(self, actor: Actor) -> None:
-        """Cut every line of a process."""
+        """Cut every connection of a process."""
         self.cuts += sum(line.open_connections for line in actor.lines.all)
         actor.lines.cut()
 
     async def control(self, method: str, path: str, body: dict[str, Any] | None = None) -> Any:
-        """Ask the local Telegram for something that no bot may ask for."""
+        """Call the local Telegram's control API."""
         reply = await self.http.request(method, f"{self.control_url}/{path}", json=body)
         assert reply.status_code == 200, reply.text
         return reply.json()
 
     async def lose_answer(self, method: str = "sendMessage", times: int = 1) -> None:
-        """Telegram does the next such request, and its answer is lost."""
+        """Make Telegram perform the next such request but lose its response."""
         await self.control("POST", "faults", {"kind": "lose", "method": method, "times": times})
         self.cuts += times
 
     async def audit(self) -> tuple[int, dict[str, Any]]:
-        """What `codemojex audit --all --json` says, and its exit code; run as an operator runs it."""
+        """Run `codemojex audit --all --json` in a subprocess, and return its exit code and report."""
         code, said = await self.ask("codemojex", "audit", "--all", "--json")
         assert code in (0, 1), said
         return code, json.loads(next(line for line in said.splitlines() if line.startswith("{")))
 
     async def ask(self, *words: str) -> tuple[int, str]:
-        """Run a command as an operator runs it; its exit code, and what it said."""
+        """Run a command in a subprocess, and return its exit code and output."""
         child = self._spawn(words[0], list(words), self._environment(None))
         return await asyncio.to_thread(child.wait), child.said
 
     async def examine(self) -> AuditReport:
-        """The same without a process, for the many times a case asks."""
+        """Run the audit in this process, which is faster than `audit`."""
         return await self.store.read(lambda tx: audit(tx, datetime.now(UTC)))
 
     async def _open_telegram(self) -> None:

@@ -1,4 +1,4 @@
-"""The steps of the path, by name: where in the code a process has reached each."""
+"""The named steps on the path of a guess, and where each one is in the code."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ class Seam:
 
     Attributes:
         who: the process that takes this step.
-        place: ``module:attribute`` or ``module:Class.method``, as the code looks it up when it calls.
+        target: ``module:attribute`` or ``module:Class.method``, as the caller looks it up.
         edge: before or after the call.
-        says: the state of things there, for the page.
-        within: only while this other place is being called.
+        description: the state of the system at this step, for reports.
+        within: if set, the step counts only during a call to this other target.
     """
 
     step: str

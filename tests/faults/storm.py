@@ -1,4 +1,4 @@
-"""What goes wrong at random in a soak: each trouble is one short thing done to a running system."""
+"""The random faults of a soak. Each is one brief disturbance of a running system."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _CLOCK_S = 120.0
 
 @dataclass(frozen=True, slots=True)
 class Struck:
-    """A trouble, and when it began; ``at`` is unix time."""
+    """An injected fault and its start, in Unix time."""
 
     trouble: str
     at: float
@@ -27,11 +27,11 @@ class Struck:
 
 @dataclass
 class Storm:
-    """Makes trouble until told to stop, then leaves everything whole.
+    """Injects random faults until a deadline, then restores the system.
 
     Args:
-        dice: decides what, to whom and when; with the same ones the same is done in the same order.
-        rest_s: between two troubles, at least and at most.
+        rng: chooses the faults, their targets and their timing. The same seed gives the same sequence.
+        pause_s: the shortest and longest pause between two faults.
     """
 
     stage: Stage
@@ -41,21 +41,21 @@ class Storm:
     failures: list[str] = field(default_factory=list)
 
     async def rage(self, until: float) -> None:
-        """Make trouble until this reading of `time.monotonic`."""
+        """Inject faults until this `time.monotonic` deadline."""
         while time.monotonic() < until:
             await self.strike(self.dice.choices(_TROUBLES, [trouble.weight for trouble in _TROUBLES])[0])
             await asyncio.sleep(self.dice.uniform(*self.rest_s))
         await self.calm()
 
     async def strike(self, trouble: Trouble) -> None:
-        """Make one trouble."""
+        """Inject one fault, and restart any process that it killed."""
         self.struck.append(Struck(trouble.name, time.time()))
         await trouble.make(self)
         for actor in self.stage.actors.values():
             await self.repair(actor)
 
     async def repair(self, actor: Actor) -> None:
-        """Start what has died by its orders; what ended otherwise is a failure."""
+        """Restart a process that has exited. Any cause other than SIGKILL is recorded as a failure."""
         if actor.now.code is None:
             return
         if actor.now.code != -signal.SIGKILL:
@@ -64,7 +64,7 @@ class Storm:
         await self.stage.start(actor)
 
     async def calm(self) -> None:
-        """Nothing goes wrong any more, and everything runs."""
+        """Remove all faults and make sure that every process is running."""
         for actor in self.stage.actors.values():
             actor.relent()
             actor.lines.heal()
@@ -217,7 +217,7 @@ async def _telegram_away(storm: Storm) -> None:
 
 @dataclass(frozen=True, slots=True)
 class Trouble:
-    """One kind of trouble; ``says`` is for the page."""
+    """One kind of random fault. The description appears in reports."""
 
     name: str
     says: str

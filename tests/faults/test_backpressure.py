@@ -1,4 +1,4 @@
-"""A server is away and guesses keep coming: memory stays bounded, players know, the backlog drains in order."""
+"""During a server outage, memory stays bounded, players are informed, and the backlog later drains in order."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ async def crowd(stage: Stage) -> list[Player]:
 
 
 def memory(stage: Stage) -> int:
-    """Bytes that the bot holds in memory."""
+    """Return the bot's resident memory in bytes."""
     status = Path(f"/proc/{stage.bot.now.pid}/status").read_text()
     [line] = [line for line in status.splitlines() if line.startswith("VmRSS")]
     return int(line.split()[1]) * 1024
@@ -57,7 +57,7 @@ async def heard(player: Player) -> list[str]:
 
 @pytest.mark.timeout(400)
 async def test_guesses_sent_while_the_queue_is_away_are_safe_and_their_players_know_it(stage):
-    # given: one worker, for two may score one player's guesses side by side
+    # Keep one worker, because two could score a player's guesses out of order.
     await asyncio.to_thread(stage.actors["worker2"].now.stop)
     players = await crowd(stage)
     before, began = memory(stage), time.monotonic()
@@ -65,7 +65,6 @@ async def test_guesses_sent_while_the_queue_is_away_are_safe_and_their_players_k
     await asyncio.to_thread(stage.server.kill)
     tried = line.counts.connections
 
-    # when
     rounds = [await together(*(player.guess() for player in players)) for _ in range(EACH)]
     sent = [guess for each in rounds for guess in each]
 
@@ -75,7 +74,7 @@ async def test_guesses_sent_while_the_queue_is_away_are_safe_and_their_players_k
     await until(all_admitted, "every guess is admitted without a queue", 60)
     await asyncio.sleep(max(0.0, OUTAGE_S - (time.monotonic() - began)))
 
-    # then: told once, nothing hoarded, the server not besieged
+    # Each player is reassured, memory stays bounded, and reconnects back off.
     async def all_know() -> bool:
         told = await together(*(heard(player) for player in players))
         return all(REASSURANCES.intersection(texts) for texts in told)
@@ -85,12 +84,11 @@ async def test_guesses_sent_while_the_queue_is_away_are_safe_and_their_players_k
     assert line.counts.connections - tried < 20 * seconds
     assert memory(stage) - before < GROWTH_BYTES
 
-    # and when
     carried = line.counts.commands
     await asyncio.to_thread(stage.server.start)
     await all_told(stage, sent, 90)
 
-    # then: in order, without a stampede
+    # The backlog drains in order, without a flood of commands.
     assert line.counts.commands - carried < 12 * len(sent)
     found = await findings(stage, sent)
     assert found.broken == []
@@ -107,7 +105,6 @@ async def test_guesses_sent_while_the_queue_is_away_are_safe_and_their_players_k
 
 @pytest.mark.timeout(400)
 async def test_while_the_database_is_away_updates_wait_at_telegram_and_nobody_asks_for_more(stage):
-    # given
     players = await crowd(stage)
     bot = stage.bot.lines
 
@@ -117,7 +114,6 @@ async def test_while_the_database_is_away_updates_wait_at_telegram_and_nobody_as
     async def send() -> list:
         return await together(*(player.guess() for player in players for _ in range(3)))
 
-    # when
     if bot.database is not None:
         await bot.database.stop()
         sent = await send()
@@ -134,7 +130,6 @@ async def test_while_the_database_is_away_updates_wait_at_telegram_and_nobody_as
             await asyncio.sleep(OUTAGE_S / 2)
             waiting, more = (await stage.control("GET", "health"))["pending"], await polls() - asked
 
-    # then
     assert waiting >= len(sent)
     assert more <= 2
     await all_told(stage, sent, 90)

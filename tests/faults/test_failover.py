@@ -19,7 +19,7 @@ from tests.swarm.test_swarm import Shown
 
 
 class Killer(Shown):
-    """Kills a server once people have played for a while."""
+    """A display that kills a server five seconds into the test."""
 
     def __init__(self, victim: ServerProcess) -> None:
         super().__init__()
@@ -34,20 +34,18 @@ class Killer(Shown):
 @pytest.mark.usefixtures("at_length")
 async def test_one_of_three_primaries_dies_and_nearly_everybody_is_answered_within_five_seconds(sqlite_url):
     with clustered(Kind.REDIS7, "--cluster-node-timeout", "1000") as cluster:
-        # given: each has guesses of its own, and one has a replica
+        # Each primary owns one shard, and the one to be killed has a replica.
         owners = [cluster.owner(slot(Keyspace(name).base)) for name in shard_names("cm", 3)]
         assert len(set(owners)) == 3
         cluster.follow(cluster.spare, owners[0])
 
-        # when
         shown = Killer(owners[0])
         options = SwarmOptions(
             rate=20, seconds=20, shards=3, database=sqlite_url, redis=cluster.url, patience_s=200
         )
         report = await swarm(options, shown)
 
-    # then
-    print(report.text())  # shown where this fails, or with -s
+    print(report.text())  # shown on failure, or with -s
     assert any(row.depth is None for row in shown.seconds)
     assert report.broken == []
     found = report.latencies["answer"]
@@ -59,7 +57,7 @@ async def test_one_of_three_primaries_dies_and_nearly_everybody_is_answered_with
 async def test_a_bot_that_is_killed_is_soon_replaced_by_the_one_in_reserve(sqlite_url):
     async def kill(system: System, _: Players) -> None:
         bot = next(member for member in system.members if member.role == "bot")
-        await asyncio.sleep(11)  # from then on it does not give way to another
+        await asyncio.sleep(11)  # by now it is the established poller and no longer yields
         system.members.append(reserve := bot.again())
         await system.until(lambda: "polling.standby" in reserve.said(), "the second bot did not stand by")
         await asyncio.sleep(1)
@@ -68,11 +66,10 @@ async def test_a_bot_that_is_killed_is_soon_replaced_by_the_one_in_reserve(sqlit
         await bot.end()
         await asyncio.sleep(1)
 
-    # when
     options = SwarmOptions(rate=10, seconds=1, database=sqlite_url, patience_s=200)
     report = await swarm(options, Shown(), kill)
 
-    # then: by time alone it would ask after 12 to 20 seconds
+    # The standby's timer alone would take 12 to 20 seconds.
     print(report.text())
     assert report.broken == []
     found = report.latencies["answer"]

@@ -1,4 +1,4 @@
-"""A worker that stands still for longer than its lease writes nothing for jobs that another took meanwhile."""
+"""A worker that is frozen past its lease writes nothing for jobs that another worker has taken over."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ pytestmark = pytest.mark.asyncio(loop_scope="session")
 
 
 async def written(stage: Stage) -> list[object]:
-    """Every score, winner and notice."""
+    """Return every score, winner and notice."""
     guesses = await rows(stage.store, schema.guesses)
     games = await rows(stage.store, schema.games)
     notices = await rows(stage.store, schema.notices)
@@ -32,12 +32,12 @@ async def written(stage: Stage) -> list[object]:
 
 @pytest.mark.timeout(300)
 async def test_a_worker_that_slept_past_its_lease_writes_no_score_no_winner_and_no_notice(stage):
-    """At each step that holds no lock of the database; who sleeps with one is waited for, or cut off by the server."""
+    """Covers the steps that hold no database lock. A frozen lock holder is waited for or disconnected."""
     dice = random.Random(SEED)
     players = [await Player.meet(stage, dice) for _ in range(3)]
     first, second = stage.worker, stage.actors["worker2"]
     for step in ("claimed", "settling", "scores_committed"):
-        # given: both workers run, and the first stands still in mid-work
+        # Freeze the first worker in the middle of its work.
         await together(*(player.play() for player in players))
         await at_rest(stage)
         await asyncio.to_thread(second.now.stop)
@@ -46,7 +46,7 @@ async def test_a_worker_that_slept_past_its_lease_writes_no_score_no_winner_and_
         sent += [await player.guess_exactly(await player.secret()) for player in players]
         await first.now.until_it_stands(45)
 
-        # when: its leases lapse, and the other does all of it
+        # Its leases expire, and the second worker does everything.
         await stage.start(second)
         await asyncio.sleep(LEASE_MS / 1000)
         await all_told(stage, sent)
@@ -55,7 +55,6 @@ async def test_a_worker_that_slept_past_its_lease_writes_no_score_no_winner_and_
         wake(first)
         await asyncio.sleep(1.0)
 
-        # then
         assert await written(stage) == before, step
         assert first.now.code is None
         report = await stage.examine()
@@ -66,7 +65,6 @@ async def test_a_worker_that_slept_past_its_lease_writes_no_score_no_winner_and_
 async def test_a_sleeper_that_holds_rows_is_cut_off_by_the_server_and_its_scores_are_not_written(stage):
     if not stage.on_postgres:
         pytest.skip("a SQLite file has one lock for all: who sleeps with it is waited for")
-    # given
     player = await Player.meet(stage, random.Random(SEED))
     await player.play()
     await asyncio.to_thread(stage.actors["worker2"].now.stop)
@@ -74,13 +72,11 @@ async def test_a_sleeper_that_holds_rows_is_cut_off_by_the_server_and_its_scores
     sent = [await player.guess() for _ in range(3)]
     await stage.worker.now.until_it_stands(45)
 
-    # when
     await stage.start(stage.actors["worker2"])
     await all_told(stage, sent)
     before = await written(stage)
     wake(stage.worker)
     await asyncio.sleep(1.0)
 
-    # then
     assert await written(stage) == before
     assert (await stage.examine()).holds

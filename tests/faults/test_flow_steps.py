@@ -1,4 +1,4 @@
-"""Flows whose producer or messenger is cut off between any two commands: each job is handed out once all the same."""
+"""Each job of a flow is claimed exactly once, wherever its producer's or signal deliverer's connection is cut."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ async def proxy(real_server_url: str) -> AsyncIterator[FaultProxy]:
 
 
 def across(queue: str) -> tuple[list[emq.Flow], list[str]]:
-    """Flows in one queue, across two, and nested across them in a lane; and the ids of all their jobs."""
+    """Return a local flow, a cross-queue flow and a nested one in a lane, and the ids of all their jobs."""
     jobs = [job(str(at)) for at in range(11)]
     flows = [
         emq.Flow(jobs[0], jobs[1:4]),
@@ -48,13 +48,12 @@ async def test_a_burst_of_flows_converges_wherever_it_was_cut(
     async with await emq.connect(real_server_url) as conn, await emq.connect(proxy.url) as cut:
         step, was_cut = 0, True
         while was_cut:
-            # given
             name = f"{queue}.{step}"
             queues = [conn.queue(name), conn.queue(f"{name}.b"), conn.queue(f"{name}.b.far")]
             flows, ids = across(f"{name}.b")
 
-            # when the line is cut after so many commands, and what landed is worked off before all is sent again
-            await cut.command("GET", name)  # so that no handshake is among them
+            # Cut after ``step`` commands, and process whatever was enqueued before sending everything again.
+            await cut.command("GET", name)  # connect first, so that the handshake is not counted
             proxy.cut_after_commands(step, deliver=True)
             verdicts: Sequence[object] = []
             try:
@@ -67,7 +66,6 @@ async def test_a_burst_of_flows_converges_wherever_it_was_cut(
             again = await conn.queue(name).flows.enqueue_many(flows)
             handed_out += await work_off(*queues)
 
-            # then
             assert handed_out == Counter(ids), step
             assert all(before in (None, emq.ENQUEUED) for before in verdicts)
             assert set(said(again)) <= {"enqueued", "duplicate"}
@@ -81,7 +79,7 @@ async def test_a_signal_arrives_wherever_its_messenger_was_cut_off(
     async with await emq.connect(real_server_url) as conn, await emq.connect(proxy.url) as cut:
         step, was_cut = 0, True
         while was_cut:
-            # given parents that wait for what is in the outbox of another queue, beside a signal that is none
+            # The parents wait for signals in another queue's outbox, which also holds a malformed one.
             above, below = conn.queue(f"{queue}.{step}"), conn.queue(f"{queue}.{step}.b")
             flows = [
                 emq.Flow(job(), [emq.Child(job(), queue=below.name) for _ in range(2)]) for _ in range(3)
@@ -90,7 +88,6 @@ async def test_a_signal_arrives_wherever_its_messenger_was_cut_off(
             await conn.command("RPUSH", f"emq:{{{below.name}}}:flow:outbox", "nonsense")
             assert len(await work_off(below, deliver=False)) == 6
 
-            # when
             await cut.command("GET", below.name)
             proxy.cut_after_commands(step, deliver=True)
             try:
@@ -100,7 +97,6 @@ async def test_a_signal_arrives_wherever_its_messenger_was_cut_off(
                 pass
             proxy.heal()
 
-            # then
             assert await work_off(above, below) == Counter(flow.job[0] for flow in flows), step
             assert await conn.command("EXISTS", f"emq:{{{below.name}}}:flow:outbox") == 0
             step += 1
@@ -111,7 +107,7 @@ async def test_a_signal_arrives_wherever_its_messenger_was_cut_off(
 async def test_a_bulk_of_flows_is_done_though_workers_are_killed_and_lines_cut(
     starts_processes: None, proxy: FaultProxy, real_server_url: str, queue: str, tmp_path: Path
 ) -> None:
-    # given flows of ten children each, half of them in another queue, and a worker for each queue
+    # Each flow has ten children, half of them in another queue. Each queue has one worker.
     dice, count = random.Random(SEED), 1_000 if WHOLE else 100
     queues = [queue, f"{queue}.b"]
     flows = [
@@ -125,7 +121,7 @@ async def test_a_bulk_of_flows_is_done_though_workers_are_killed_and_lines_cut(
         began, workers = time.monotonic(), [worker(name) for name in queues]
         sending = asyncio.create_task(emq.send_until_landed(cut.queue(queue).flows, flows))
 
-        # when, over and over, the producer's line is cut and a worker killed
+        # Repeatedly cut the producer's connection and kill a worker.
         try:
             completed = 0
             while completed < 11 * count:
@@ -142,7 +138,7 @@ async def test_a_bulk_of_flows_is_done_though_workers_are_killed_and_lines_cut(
                 process.__exit__(None, None, None)
         print(f"{count} flows in {time.monotonic() - began:.1f} s; FAULTS_SEED={SEED}")
 
-        # then each job was completed once, and nothing is left
+        # Each job was completed once, and nothing is left.
         assert set(said(await sending)) <= {"enqueued", "duplicate"}
         assert completed == 11 * count
         assert set(said(await conn.queue(queue).flows.enqueue_many(flows))) == {"duplicate"}

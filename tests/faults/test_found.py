@@ -1,4 +1,4 @@
-"""Faults that breaking things has found: each kind has its test, so that it stays mended."""
+"""Regression tests for bugs that fault injection has found."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ QUICK = BurstLimits(first_wait_s=0.01, longest_wait_s=0.05)
 
 
 class Away:
-    """A database that does not answer the first so many reads."""
+    """A store whose first ``times`` reads fail."""
 
     def __init__(self, store: Store, times: int) -> None:
         self._left = times
@@ -42,18 +42,16 @@ class Away:
 
 
 async def test_rows_that_could_not_be_read_are_read_again_though_no_guess_arrives(store, valkey_url, queue):
-    # given: rows of an earlier run, and a database that is away when they are looked for
+    # Guesses are left from an earlier run, and the database is unavailable for the first reads.
     table = await seat(store)
     items = await admitted(table, 3)
 
-    # when
     async with await emq.connect(valkey_url) as conn:
         bursts = Bursts(GuessLanes(conn, queue), Away(store, times=2), QUICK)
 
         async def queued() -> bool:
             return all(row.enqueued_at for row in await rows(store, schema.guesses))
 
-        # then
         async with running(bursts):
             await until(queued, f"{len(items)} guesses are in the queue", 5)
 
@@ -61,23 +59,20 @@ async def test_rows_that_could_not_be_read_are_read_again_though_no_guess_arrive
 @pytest.mark.parametrize("odd", [{"id": {}}, [[]], None, 7], ids=str)
 @pytest.mark.parametrize("text", ["🍌🍎🍇🍓🍒🍍", "/giveup"])
 async def test_a_chat_of_a_strange_type_costs_its_neighbours_nothing(store, odd, text):
-    # given
     desk = Desk(store)
     await desk.private(ADA, "/new")
     strange, guess = desk.message(ADA, text), desk.message(ADA, "🍌🍎🍇🍓🍒🍍")
     strange["message"]["chat"] = {"id": -5, "type": odd, "title": "Fruit"}
 
-    # when
     await desk.take(strange, guess)
 
-    # then
     assert len(await desk.guesses()) == 1
     assert wanted([strange]) == []
     assert read_plain(strange) is None
 
 
 class _Late:
-    """A keeper whose leases have lapsed by the time the claim is read, and which says so at once."""
+    """A lease keeper whose leases have already expired when the claim is read, and which reports that at once."""
 
     def track_many(self, held, leased_at):
         past, held = leased_at - 1, list(held)
@@ -100,9 +95,8 @@ class _Idle(list):
 
 
 async def test_a_worker_whose_claim_comes_after_its_leases_claims_again():
-    """A process that stood still between a claim and its reply: the handler's call is cancelled before it began."""
+    """Simulates a process frozen between a claim and its reply, so the handler is cancelled before it starts."""
 
-    # given
     async def work(jobs):
         raise AssertionError("nothing may be worked on")
 
@@ -111,10 +105,8 @@ async def test_a_worker_whose_claim_comes_after_its_leases_claims_again():
     dispatcher = Dispatcher(work, 10, _Late(), _Idle(), options, records, policies)
     claims = [emq.Claim(emq.mint("JOB"), b"{}", 1, None, 0) for _ in range(3)]
 
-    # when
     dispatcher.dispatch(claims, time.monotonic())
     await asyncio.wait_for(dispatcher.idle(), 60)
 
-    # then
     assert dispatcher.capacity > 0
     assert dispatcher.lost == 3

@@ -1,6 +1,6 @@
-"""Updates that are random and mutated never stop the intake, and never cost a neighbour its guess.
+"""Fuzzed updates never stop the intake or lose another player's guess.
 
-FAULTS_UPDATES says how many.
+FAULTS_UPDATES sets their number.
 """
 
 from __future__ import annotations
@@ -25,26 +25,24 @@ NEIGHBOUR = 5_000_000_777
 
 @pytest.mark.timeout(180 + UPDATES // 10)
 async def test_no_update_raises_and_no_neighbour_is_lost(store, valkey_url, queue):
-    # given: somebody who plays, and sends nothing strange
+    # This player sends only valid updates.
     print(f"FAULTS_SEED={SEED} FAULTS_UPDATES={UPDATES}")
     desk = Desk(store)
     await desk.private(NEIGHBOUR, "/new")
 
-    # when
     guesses = await pester(desk, NEIGHBOUR, UPDATES, random.Random(SEED))
 
-    # then
     seen = {(row.chat_id, row.message_id): row.outcome for row in await rows(store, schema.updates)}
     admitted = [row for row in await rows(store, schema.guesses) if row.chat_id == NEIGHBOUR]
     outcomes = [seen[NEIGHBOUR, raw["message"]["message_id"]] for raw in guesses]
     assert outcomes.count("handled") == len(admitted) > 0
     assert set(outcomes) <= {"handled", "refused"}
-    # An odd update may claim that a chat has moved, and is believed as Telegram is; what others have is theirs.
+    # A fuzzed update may announce a chat migration, which is trusted like any other. It must not affect this player.
     report = await store.read(lambda tx: audit(tx, desk.now))
     assert report.counts["poison"] > 0
     [player] = await rows(store, schema.players, id=NEIGHBOUR)
     assert all(row.chat_id == player.id and row.number <= Level.HARD.guesses for row in admitted)
 
-    # and when, then: nothing that was admitted stops a part behind the intake
+    # Nothing that was admitted breaks a later stage.
     async with await emq.connect(valkey_url) as conn:
         await carry_on(desk, conn, queue)

@@ -1,4 +1,4 @@
-"""At every step of the path something dies, breaks or sleeps: each guess is scored once and told."""
+"""Each guess is scored once and delivered, whatever fault occurs at any step."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _seated: dict[int, Matrix] = {}
 
 
 async def seated(stage: Stage) -> Matrix:
-    """The people on a stage; they stay for the next test."""
+    """Return the stage's matrix. Its players are created once and shared between tests."""
     if id(stage) not in _seated:
         _seated[id(stage)] = Matrix(stage, SEED)
         await _seated[id(stage)].seat()
@@ -26,7 +26,7 @@ async def seated(stage: Stage) -> Matrix:
 
 
 def chosen(seam: Seam, stage: Stage) -> list[Case]:
-    """Death at this step, and on one of the databases one other harm; in a long run every one."""
+    """Return the kill at this step, plus one other fault on one of the databases. A long run gets all faults."""
     others = [harm for harm in HARMS if harm.name != "dies"]
     more = others if LONG else [random.Random(f"{SEED}{seam.step}").choice(others)]
     if not LONG and stage.on_postgres is bool(SEAMS.index(seam) % 2):
@@ -37,14 +37,12 @@ def chosen(seam: Seam, stage: Stage) -> list[Case]:
 @pytest.mark.timeout(900 if LONG else 240)
 @pytest.mark.parametrize("seam", SEAMS, ids=lambda seam: seam.step)
 async def test_whatever_happens_at_a_step_every_guess_is_scored_once_and_told(shared_stage, seam):
-    # given
     matrix = await seated(shared_stage)
 
-    # when, then: playing a case looks at what became of its guesses
+    # `play` checks the fate of each guess.
     for case in chosen(seam, shared_stage):
         outcome = await matrix.play(case)
         assert outcome.found.guesses >= 6
 
-    # and then: the audit as an operator runs it
     code, report = await shared_stage.audit()
     assert (code, report["violations"]) == (0, [])

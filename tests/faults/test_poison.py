@@ -1,4 +1,4 @@
-"""What can never work is set aside, counted and visible, and everything else flows."""
+"""Poison jobs, updates and notices are quarantined, counted and reported, and do not block other work."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def dice() -> random.Random:
 
 
 async def dead(stage: Stage, queue: str) -> dict[str, str]:
-    """What `emq dead` shows: id -> why."""
+    """Return the output of `emq dead` for each job, by id."""
     code, said = await stage.ask("emq", "dead", queue, "--json", "--url", stage.server.url)
     assert code == 0, said
     jobs = [json.loads(line) for line in said.splitlines() if line.startswith("{")]
@@ -33,7 +33,7 @@ async def dead(stage: Stage, queue: str) -> dict[str, str]:
 
 
 async def failed(stage: Stage, queue: str) -> int:
-    """How many jobs of the queue have become dead letters, ever."""
+    """Return the number of jobs that the queue has ever dead-lettered."""
     code, said = await stage.ask("emq", "stats", queue, "--json", "--url", stage.server.url)
     assert code == 0, said
     return sum(json.loads(line)["failed"] for line in said.splitlines() if line.startswith("{"))
@@ -53,18 +53,15 @@ async def failed(stage: Stage, queue: str) -> int:
 async def test_a_job_that_means_nothing_is_buried_with_its_reason_and_holds_nobody_up(
     shared_stage, dice, payload, suffix, why
 ):
-    # given
     stage, queue = shared_stage, f"{shared_stage.queue}{suffix}"
     player = await Player.meet(stage, dice)
     await player.play()
     id, before = emq.mint("JOB"), await failed(stage, queue)
 
-    # when
     async with await emq.connect(stage.server.url) as conn:
         await emq.Jobs(conn, queue).enqueue(id, payload)
     sent = [await player.guess() for _ in range(3)]
 
-    # then
     await all_told(stage, sent)
 
     found: dict[str, str] = {}
@@ -74,13 +71,12 @@ async def test_a_job_that_means_nothing_is_buried_with_its_reason_and_holds_nobo
         return id in found or await failed(stage, queue) > before
 
     await until(buried, "the job is among the dead", 30)
-    # The sweep removes what names no guess, maybe before anybody has looked.
+    # The sweep removes dead jobs that name no guess, possibly before this test has read them.
     assert why in found.get(id, why)
 
 
 @pytest.mark.timeout(180)
 async def test_updates_that_raise_are_set_aside_and_their_neighbours_are_not(shared_stage, dice):
-    # given
     stage = shared_stage
     player = await Player.meet(stage, dice)
     await player.play()
@@ -93,14 +89,13 @@ async def test_updates_that_raise_are_set_aside_and_their_neighbours_are_not(sha
         {"my_chat_member": {"chat": here, "from": nobody, "date": 1}},
     ]
 
-    # when: broken ones between good ones
+    # Interleave broken updates with valid ones.
     sent = []
     for raw in broken:
         sent.append(await player.guess())
         await stage.control("POST", "updates", {"updates": [raw]})
     sent.append(await player.guess())
 
-    # then
     await all_told(stage, sent)
     await at_rest(stage)
     aside = (await rows(stage.store, schema.poison))[before:]
@@ -112,7 +107,6 @@ async def test_updates_that_raise_are_set_aside_and_their_neighbours_are_not(sha
 
 @pytest.mark.timeout(180)
 async def test_a_notice_that_telegram_always_refuses_is_given_up_and_others_are_told(shared_stage, dice):
-    # given
     stage = shared_stage
     refused, other = [await Player.meet(stage, dice) for _ in range(2)]
     await together(refused.play(), other.play())
@@ -122,12 +116,10 @@ async def test_a_notice_that_telegram_always_refuses_is_given_up_and_others_are_
     for method in ("sendMessage", "editMessageText"):
         await stage.control("POST", "faults", fault | {"method": method})
 
-    # when
     lost = await refused.guess()
     sent = [await other.guess() for _ in range(3)]
     await all_told(stage, sent)
 
-    # then
     async def given_up() -> bool:
         return any(
             row.failure and row.failed_at

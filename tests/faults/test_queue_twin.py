@@ -1,6 +1,6 @@
-"""Whatever is asked of the queue, in whatever order: it answers like its twin, and its keys say the same.
+"""After any sequence of operations, the queue's replies and keys match those of its model.
 
-FAULTS_STEPS asks for so many steps of a random walk more.
+FAULTS_STEPS sets the length of the random walk.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ IDS = [f"JOB0000000000{n}" for n in range(10)]
 
 
 def machine(url: str) -> type[RuleBasedStateMachine]:
-    """The state machine on a server; each run has a queue of its own."""
+    """Return the state machine for a server. Each run uses a new queue."""
     held = st.integers(0, 20)
     several = st.lists(held, min_size=1, max_size=3)
 
@@ -44,7 +44,7 @@ def machine(url: str) -> type[RuleBasedStateMachine]:
             self.runner.run(step)
 
         def pair(self, place):
-            """A token somebody was given, or one nobody was."""
+            """Return an (id, token) pair from an earlier claim or, if there is none, an invented one."""
             held = self.walk.held
             return held[place % len(held)] if held else (IDS[place % len(IDS)], 1)
 
@@ -165,12 +165,11 @@ def test_the_queue_and_its_twin_answer_alike(real_server_url):
 
 @pytest.mark.timeout(600 + STEPS // 100)
 async def test_a_long_walk_never_tells_them_apart(real_server_url, queue):
-    # given
     print(f"FAULTS_SEED={SEED} FAULTS_STEPS={STEPS}")
     async with await emq.connect(real_server_url) as conn:
         walk = Walk(conn, queue)
 
-        # when, then: every step compares
+        # Every step compares the replies.
         await walk.wander(random.Random(SEED), STEPS)
         await walk.compare()
     assert walk.steps == STEPS

@@ -1,4 +1,4 @@
-"""The table of steps names places that the code has, and a process dies exactly where it is told to."""
+"""Every step names an existing function, and orders take effect at exactly the right step."""
 
 from __future__ import annotations
 
@@ -18,7 +18,6 @@ ROOT = Path(__file__).parents[2]
 
 @pytest.mark.parametrize("seam", steps.SEAMS + steps.APP_SEAMS, ids=lambda seam: seam.step)
 def test_every_step_is_a_place_in_the_code(seam):
-    # when, then
     owner, attribute = seams.found(seam.place)
     assert callable(getattr(owner, attribute))
     assert seam.edge in ("before", "after")
@@ -31,27 +30,22 @@ def test_no_step_is_named_twice():
 
 
 def test_nothing_of_this_is_in_the_code_itself():
-    # when
     files = [path for package in ("codemojex", "emq") for path in (ROOT / package).rglob("*.py")]
     naming = [path for path in files if "FAULTS_" in path.read_text() or "tests.faults" in path.read_text()]
 
-    # then
     assert len(files) > 100
     assert naming == []
 
 
 def test_an_order_counts_hits_of_its_step_and_is_carried_out_once(tmp_path, monkeypatch):
-    # given
     done = []
     monkeypatch.setattr(os, "kill", lambda pid, number: done.append((pid, number)))
     orders = seams.Orders(tmp_path / "orders")
     orders.path.write_text("claimed 2 kill")
 
-    # when
     for step in ("claimed", "scored", "scored", "claimed", "claimed"):
         orders.reached(step)
 
-    # then
     assert done == [(os.getpid(), signal.SIGKILL)]
     assert not orders.path.exists()
 
@@ -62,7 +56,6 @@ def test_without_an_order_nothing_happens(tmp_path):
 
 @pytest.mark.parametrize(("edge", "calls"), [("before", 0), ("after", 1)])
 async def test_a_step_is_reached_before_or_after_its_call(tmp_path, monkeypatch, edge, calls):
-    # given
     class Reached(Exception):
         pass
 
@@ -81,20 +74,17 @@ async def test_a_step_is_reached_before_or_after_its_call(tmp_path, monkeypatch,
 
     around = seams._Wrapped("m:f", *([[seam], []] if edge == "before" else [[], [seam]]))
 
-    # when
     with pytest.raises(Reached):
         await around.around(call, orders)()
 
-    # then
     assert len(called) == calls
 
 
 @pytest.mark.usefixtures("starts_processes")
 def test_a_program_started_by_hand_dies_where_it_is_told_to(tmp_path):
-    # given: a bot that fails before it serves, so only its start is run
+    # --version exits at once, so only the startup is exercised.
     environment = {**os.environ, seams.ORDERS: str(tmp_path / "orders"), "CODEMOJEX_HOME": str(tmp_path)}
 
-    # when
     run = subprocess.run(
         [sys.executable, "-m", "tests.faults.host", "codemojex", "--version"],
         env=environment,
@@ -105,6 +95,5 @@ def test_a_program_started_by_hand_dies_where_it_is_told_to(tmp_path):
         check=False,
     )
 
-    # then
     assert run.returncode == 0, run.stderr
     assert run.stdout.strip()

@@ -1,7 +1,7 @@
-"""A part of the matrix and of a soak, small enough for every run of the tests; `make faults` does all of it.
+"""A subset of the matrix and a short soak, for every test run. `make faults` runs them in full.
 
-At each step of the path its process dies, on the one database or on the other; then people play through a short storm.
-Each is one test, so that one worker of the test run has one deployment.
+The process is killed at each step, alternating between the databases. Each part is a single test, so that a pytest
+worker needs only one deployment.
 """
 
 from __future__ import annotations
@@ -25,30 +25,25 @@ SECONDS = 5
 
 @pytest.mark.parametrize("place", range(len(places.PAIRS)), ids=list(places.PAIRS))
 async def test_a_process_that_dies_at_any_step_costs_no_guess(starts_processes, place):
-    # given
     database = places.available(list(places.PAIRS)[place])
     async with places.stage(database, places.PAIRS[database]) as stage:
         matrix = Matrix(stage, SEED)
         await matrix.seat()
 
-        # when, then: playing a case looks at what became of its guesses
+        # `play` checks the fate of each guess.
         for seam in SEAMS[place :: len(places.PAIRS)]:
             await matrix.play(named(seam.step, "dies"))
 
-        # and then: the audit as an operator runs it
         code, report = await stage.audit()
         assert (code, report["violations"]) == (0, [])
 
 
 @pytest.mark.parametrize("database", places.PAIRS)
 async def test_a_short_storm_costs_no_guess(starts_processes, database):
-    # given
     print(f"FAULTS_SEED={SEED}")
     async with places.stage(places.available(database), places.PAIRS[database], workers=2) as stage:
-        # when
         soaked = await Soak(stage, SEED).run(SECONDS)
 
-    # then
     assert soaked.struck
     assert soaked.found.guesses > 0
     assert soaked.found.broken == []

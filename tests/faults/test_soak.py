@@ -1,4 +1,4 @@
-"""People play while everything goes wrong at random; afterwards every guess is accounted for."""
+"""Players guess under random faults, and afterwards every guess is accounted for."""
 
 from __future__ import annotations
 
@@ -14,14 +14,11 @@ SECONDS = 12
 
 @pytest.mark.timeout(300)
 async def test_after_a_storm_every_admitted_guess_is_scored_once_and_told(stage):
-    # given
     print(f"FAULTS_SEED={SEED}")
     soak = Soak(stage, SEED)
 
-    # when
     soaked = await soak.run(SECONDS)
 
-    # then
     found = soaked.found
     assert found.guesses > 50
     assert soaked.struck

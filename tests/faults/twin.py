@@ -1,4 +1,4 @@
-"""The queue as a few lines of plain Python, and a walk that asks the real one and its twin the same things."""
+"""A model (twin) of the queue in plain Python, and a random walk that compares the real queue with it."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ KEYS = ("invoice:1", "invoice:2")
 
 @dataclass
 class Job:
-    """What the twin knows of a job."""
+    """The model's state of one job."""
 
     payload: bytes
     state: str = "pending"
@@ -30,13 +30,13 @@ class Job:
     spent: int = 0
     isolated: int = 0  # the token that ran alone
     excused: int = 0  # expired leases that did not count
-    ripe: bool = False  # its lease has lapsed, or its time has come
+    ripe: bool = False  # its lease has expired, or it is due
     key: str = ""
     parent: str = ""
     fatal: bool = False  # its parent dies with it
-    left: int = 0  # children that it waits for
-    heard: set[str] | None = None  # the others; None for no parent
-    children: set[str] = field(default_factory=set)  # that a cancellation would visit
+    left: int = 0  # the number of unfinished children
+    heard: set[str] | None = None  # the children that have ended; None if it is not a parent
+    children: set[str] = field(default_factory=set)  # those that a cancellation would visit
     abandoned: bool = False  # it cannot be requeued
     after: str = ""  # the job with its key that must end first
     deferred: bool = False  # it became due while that job was unfinished
@@ -44,11 +44,11 @@ class Job:
 
 @dataclass
 class Twin:
-    """A queue without lanes. Every verb answers what the real one must answer."""
+    """A model of a queue without lanes. Each method returns what the real queue must return."""
 
     jobs: dict[str, Job] = field(default_factory=dict)
-    remembered: set[str] = field(default_factory=set)  # that were completed
-    cancelled: set[str] = field(default_factory=set)  # of these, those that were not
+    remembered: set[str] = field(default_factory=set)  # the ids of completed or cancelled jobs
+    cancelled: set[str] = field(default_factory=set)  # the subset that was cancelled
     keys: dict[str, str] = field(default_factory=dict)  # natural key -> the job that has it
     paused: bool = False
     completed: int = 0
@@ -79,7 +79,7 @@ class Twin:
         return emq.ENQUEUED, id
 
     def enqueue_flow(self, parent: str, payload: bytes, children: Sequence[tuple[str, bool]]) -> str:
-        """``children`` are ids, and whether the parent dies with each."""
+        """Enqueue a flow. ``children`` are (id, whether its death kills the parent)."""
         top = self.jobs.get(parent)
         strangers = [id for id, _ in children if id in self.jobs and self.jobs[id].parent != parent]
         if strangers or (top and (top.parent or top.heard is None)):
@@ -108,7 +108,7 @@ class Twin:
         self.hear(parent, child)
 
     def hear(self, parent: str, child: str, fatal: bool = False, lost: bool = False) -> None:
-        """A parent is told that a child has ended."""
+        """Notify a parent that a child has ended."""
         if not self.waits_for(parent, child):
             return
         job = self.jobs[parent]
@@ -154,7 +154,7 @@ class Twin:
             job.uncounted, job.excused = job.uncounted + 1, job.excused + 1
 
     def holds(self, id: str, token: int) -> str:
-        """``gone`` or ``stale``, or nothing when this token may settle the job."""
+        """Return ``gone`` or ``stale``, or an empty string if this token may settle the job."""
         job = self.jobs.get(id)
         if job is None:
             return "gone"
@@ -274,7 +274,7 @@ class Twin:
         return "" if job.state == "active" else "not active"
 
     def move(self, state: str, limit: int) -> int:
-        """What reaping (active) and promoting (scheduled) do."""
+        """Reap (from active) or promote (from scheduled) the due jobs, and return how many moved."""
         moved = 0
         for id in self.ids(state, ripe=True)[:limit]:
             job = self.jobs[id]
@@ -285,11 +285,11 @@ class Twin:
 
 
 class Walk:
-    """Asks a queue on a real server and its twin the same, and compares every answer.
+    """Applies each operation to a real queue and to its model, and compares the results.
 
     Args:
         conn: an open connector.
-        queue: a name nobody else uses.
+        queue: an unused queue name.
     """
 
     def __init__(self, conn: emq.Connector, queue: str) -> None:
@@ -316,7 +316,7 @@ class Walk:
         assert real == [self.twin.enqueue_keyed(id, payload, key, last_wins) for (id, payload), key in pairs]
 
     async def repeat(self, payload: bytes) -> None:
-        """A repeat is due, and becomes a job with an id that the queue chooses."""
+        """Make a repeat due and fire it. The queue chooses the new job's id."""
         self.steps += 1
         await self._jobs.repeats.every("again", DELAY_MS, payload)
         await self._conn.command("ZADD", f"{self._base}repeat", "XX", 1, "again")
@@ -382,14 +382,14 @@ class Walk:
             assert failed == [id for id, token in pairs if self.twin.extend(id, token)]
 
     async def ripen(self, state: str, id: str) -> None:
-        """Let time pass for one job: its lease lapses, or it is due."""
+        """Simulate time passing for one job, so that its lease expires or it becomes due."""
         self.steps += 1
         key = self._base + {"active": "active", "scheduled": "schedule"}[state]
         await self._conn.command("ZADD", key, "XX", "1", id)
         self.twin.jobs[id].ripe = True
 
     async def remove(self, id: str) -> None:
-        """Take a job out for good, or free the id of one that has ended."""
+        """Remove a job, or free the id of a finished one."""
         self.steps += 1
         assert await _said(self._admin.remove(id)) == self.twin.remove(id)
 
@@ -409,7 +409,7 @@ class Walk:
     async def promote(self, limit: int) -> None:
         self.steps += 1
         for id, job in self.twin.jobs.items():
-            if job.deferred:  # take real time out of it: due first, or not due during this walk
+            if job.deferred:  # remove the dependence on real time: due first, or not during this walk
                 key = f"{self._base}schedule"
                 due_ms = float(await self._conn.command("ZSCORE", key, id))
                 now_ms = await self._conn.clock(self._base)
@@ -423,7 +423,7 @@ class Walk:
         self.twin.paused = paused
 
     async def compare(self) -> None:
-        """Where every job is, and the rows of some."""
+        """Compare the state of every job, and the stored fields of the first 20."""
         keys = {"pending": "pending", "active": "active", "scheduled": "schedule", "dead": "dead"}
         some = sorted(self.twin.jobs)[:20]
         found = await self._conn.pipeline(
@@ -441,7 +441,7 @@ class Walk:
         assert (counts.completed, counts.failed) == (self.twin.completed, self.twin.failed)
 
     async def wander(self, dice: random.Random, steps: int) -> None:
-        """So many steps, each at random; what is not possible just then counts as none."""
+        """Take ``steps`` random steps. An operation that is impossible at that moment does not count."""
         known = [emq.mint("JOB") for _ in range(30)]
         end = self.steps + steps
         while self.steps < end:
@@ -456,7 +456,7 @@ class Walk:
                 await self.compare()
 
     def _flow(self, dice: random.Random, known: list[str]) -> Flow:
-        """One of before once more, or a new one, mostly of new jobs."""
+        """Return a recent flow again, or a new one that consists mostly of new jobs."""
         if self.flows and dice.random() < 0.4:
             return dice.choice(self.flows[-5:])
         places = dice.sample(range(len(known)), dice.choice((2, 3, 4)))
@@ -516,7 +516,7 @@ class Walk:
 
 
 async def _said(call: object) -> str:
-    """The answer of a verb, or the refusal in one word."""
+    """Return a call's result, or a short name for its error."""
     try:
         return str(await call or "")  # type: ignore[misc]
     except emq.Gone:
@@ -530,7 +530,7 @@ async def _said(call: object) -> str:
 
 
 def walk_alone(server: Kind, seed: int, steps: int) -> tuple[int, str]:
-    """One process's walk on a server of its own: how many steps were made, and what differed after the last."""
+    """Run a walk on a temporary server, and return the number of steps and the mismatch, if any."""
 
     async def wander() -> tuple[int, str]:
         async with places.queue(server) as url, await emq.connect(url) as conn:

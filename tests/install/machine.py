@@ -57,7 +57,7 @@ class Machine:
     def preinstall(self) -> None:
         """Create the environment with the pinned dependencies, then take pip offline.
 
-        uv does this much faster than pip, and an offline pip cannot look up the name that release 2272a5b depends on.
+        uv does this much faster than pip, and an offline pip cannot look up the name that release 0.1.0 depends on.
         """
         self.create_venv()
         self.run(UV, "pip", "install", "--python", self.venv, "pip", "setuptools", "-r", PINS)

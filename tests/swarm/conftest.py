@@ -1,4 +1,4 @@
-"""Fixtures of swarms are those of the whole system."""
+"""The swarm tests use the fixtures of the system tests."""
 
 from __future__ import annotations
 

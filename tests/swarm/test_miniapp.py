@@ -106,7 +106,7 @@ def test_doubled_guesses_and_failed_requests_break_the_report():
 
 @pytest.mark.game(miniapp=True)
 async def test_a_guess_that_waits_for_a_player_is_timed_from_when_it_was_due(game):
-    # given: one player, and more guesses due than one game allows, all of them a minute ago
+    # One player, with more guesses due than one game allows, all of them a minute ago.
     ada = await game.person("Ada")
     client = (await ada.open_app()).client
     options = SwarmOptions(miniapp=True, shares=SOLO, players=1, rate=0.5, reviews=1)
@@ -115,7 +115,6 @@ async def test_a_guess_that_waits_for_a_player_is_timed_from_when_it_was_due(gam
     try:
         await players.ramp_up()
 
-        # when
         for _ in range(13):
             players.guess(time.time() - 60)
         while players.answered < 13 and not players.failures and not following.done():
@@ -124,7 +123,6 @@ async def test_a_guess_that_waits_for_a_player_is_timed_from_when_it_was_due(gam
         following.cancel()
         await asyncio.wait([following])
 
-    # then
     assert (players.answered, players.delayed, players.unsent, players.failures) == (13, 12, 0, {})
     assert min(players.latencies) > 60
     assert len({game_id for _, game_id, _ in players.guesses}) > 1

@@ -1,4 +1,4 @@
-"""What a swarm is told, what its players make of the bot's messages, and what its report finds wrong."""
+"""The load test's options, its players' reading of bot messages, and its report."""
 
 from __future__ import annotations
 
@@ -100,13 +100,11 @@ def _keyboard(game: int, version: str = "0") -> dict[str, object]:
 
 
 def test_a_game_is_known_by_its_buttons_and_over_when_they_are_gone():
-    # given
     ada = GameChat(GameKind.PRIVATE, 5, 5)
     player = ChatPlayer(5, ada)
     ada.players.append(player)
     assert not player.free
 
-    # when / then
     ada.hear(heard(5, {"message_id": 1, "text": "new game", "reply_markup": _keyboard(3)}), 1.0)
     assert ada.buttons == GameButtons(3, SYMBOLS)
     assert player.free
@@ -117,30 +115,25 @@ def test_a_game_is_known_by_its_buttons_and_over_when_they_are_gone():
 
 
 def test_a_guess_is_answered_by_the_message_that_shows_its_symbols():
-    # given
     fruit = GameChat(GameKind.GROUP, -5, 1, buttons=GameButtons(3, SYMBOLS), game_id=3)
     fruit.players += [ChatPlayer(1, fruit), ChatPlayer(2, fruit)]
     for player, symbols in zip(fruit.players, ("🍎🍌🍇🍓🍒🍍", "🥝🍑🍇🍓🍒🍍"), strict=True):
         player.used, player.waiting = 1, Guess(symbols, GameKind.GROUP, 1.0)
 
-    # when
     board = {"message_id": 1, "text": "Bo 🥝🍑🍇🍓🍒🍍 80", "reply_markup": _keyboard(3)}
     answered = fruit.hear(heard(-5, board), 1.5)
 
-    # then
     assert [(guess.symbols, guess.answered_at) for guess in answered] == [("🥝🍑🍇🍓🍒🍍", 1.5)]
     assert [player.free for player in fruit.players] == [False, True]
 
 
 def test_a_table_is_spent_when_all_guesses_are_used_and_answered_and_another_game_begins_anew():
-    # given
     fruit = GameChat(GameKind.GROUP, -5, 1, buttons=GameButtons(3, SYMBOLS), game_id=3)
     fruit.players += [
         ChatPlayer(1, fruit, used=GUESSES[GameKind.GROUP]),
         ChatPlayer(2, fruit, used=GUESSES[GameKind.GROUP] - 1),
     ]
 
-    # when / then
     assert not fruit.spent
     fruit.players[1].used += 1
     assert fruit.spent
@@ -149,14 +142,13 @@ def test_a_table_is_spent_when_all_guesses_are_used_and_answered_and_another_gam
 
 
 async def test_players_guess_only_where_a_game_is_on_and_never_twice_before_an_answer():
-    # given
     async with LocalTelegram() as telegram:
         stage = OwnSetup(telegram)
         crowd = Players(stage, SwarmOptions(players=6, members=3, shares=Shares(1, 1, 1)))
         await crowd.gather()
         assert not await crowd.guess()
 
-        # when: every chat is shown a game
+        # Show a game in every chat.
         await crowd.open(100)
         asked = [update["message"]["text"] for update in telegram.pending() if "message" in update]
         for chat_id, chat in crowd._chats.items():
@@ -166,7 +158,6 @@ async def test_players_guess_only_where_a_game_is_on_and_never_twice_before_an_a
         while await crowd.guess():
             pass
 
-    # then
     assert sorted(asked) == ["/daily", "/daily", "/new hard", "/new hard", "/new hard"]
     assert crowd.waiting == len(crowd.guesses) == 7
     assert all(
@@ -189,7 +180,6 @@ def _bot_says(
 
 
 async def test_a_tapped_guess_is_answered_by_its_result_and_not_by_its_draft():
-    # given
     telegram = LocalTelegram()
     setup = OwnSetup(telegram)
     crowd = Players(setup, SwarmOptions(players=1, shares=Shares(1, 0, 0), taps=True))
@@ -200,11 +190,10 @@ async def test_a_tapped_guess_is_answered_by_its_result_and_not_by_its_draft():
     chat = player.chat
     await crowd._hear(chat, _bot_says(telegram, chat.chat_id, "board", reply_markup=_keyboard(1)))
 
-    # when: six symbols, submit, and a turn spent waiting
+    # Six symbols, the submit button, and one turn spent waiting.
     for _ in range(8):
         await tappers.tap()
 
-    # then
     [guess] = crowd.guesses.values()
     keys = [update["callback_query"]["data"].split(":")[2] for update in telegram.pending()[1:]]
     assert keys == [*(str(SYMBOLS.index(symbol)) for symbol in guess.symbols), "submit"]
@@ -217,7 +206,6 @@ async def test_a_tapped_guess_is_answered_by_its_result_and_not_by_its_draft():
 
 
 async def test_group_activity_counts_pins_and_the_distance_to_the_nearest_result():
-    # given
     now = [0.0]
     telegram = LocalTelegram(options=Options(clock=lambda: now[0]))
     setup = OwnSetup(telegram, admin=True)
@@ -230,7 +218,7 @@ async def test_group_activity_counts_pins_and_the_distance_to_the_nearest_result
     for _ in range(4):
         await setup.say(chat.owner_id, chat.chat_id, "chatter")
 
-    # when: one of two guesses is edited into the board
+    # Only one of the two guesses is edited into the board.
     await crowd.guess()
     await crowd.guess()
     first, _ = crowd.guesses.values()
@@ -238,7 +226,6 @@ async def test_group_activity_counts_pins_and_the_distance_to_the_nearest_result
     now[0] = 60.0
     _bot_says(telegram, chat.chat_id, "a minute later")
 
-    # then
     seen = watch.activity()
     assert seen is not None
     assert (seen.messages, seen.edits, seen.pins, seen.most_per_minute) == (2, 1, 1, 3)
@@ -307,12 +294,10 @@ def test_a_report_says_what_is_wrong(change, said):
 
 
 def test_the_live_table_shows_a_dash_for_what_nobody_was_asked():
-    # when
     shown = io.StringIO()
     console = Console(file=shown, width=120)
     console.print(table([Snapshot(1.2, 1_000, 900, 100, latency=Latency.of([0.01, 0.5]))]))
 
-    # then
     head, row = shown.getvalue().splitlines()
     assert head.split()[:5] == ["s", "sent", "admitted", "scored", "delivered"]
     assert row.split() == ["1", "1,000", "-", "-", "-", "900", "100", "10", "500", "-", "-"]

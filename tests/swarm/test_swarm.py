@@ -1,4 +1,4 @@
-"""A swarm on a whole system in real processes: one that it starts itself, and one that runs already."""
+"""Load tests against real processes, which the swarm either starts or finds running."""
 
 from __future__ import annotations
 
@@ -18,13 +18,13 @@ from tests.system.deployment import on_sqlite
 
 
 class Shown:
-    """Keeps what it is shown."""
+    """A display that records its samples."""
 
     def __init__(self) -> None:
         self.seconds: list[Snapshot] = []
 
     def say(self, words: str) -> None:
-        """Nothing is kept of it."""
+        """Ignore status messages."""
 
     def show(self, now: Snapshot) -> None:
         self.seconds.append(now)
@@ -32,7 +32,6 @@ class Shown:
 
 @pytest.mark.usefixtures("starts_processes")
 async def test_every_guess_is_admitted_scored_told_and_seen(database_url):
-    # given
     shown = Shown()
     options = SwarmOptions(
         rate=20,
@@ -44,10 +43,8 @@ async def test_every_guess_is_admitted_scored_told_and_seen(database_url):
         patience_s=200,
     )
 
-    # when
     report = await swarm(options, shown)
 
-    # then
     assert report.broken == []
     assert report.sent == report.answered == sum(report.by_kind.values()) > 20
     assert set(report.by_kind) == {"private", "group", "daily"}
@@ -63,18 +60,16 @@ async def test_every_guess_is_admitted_scored_told_and_seen(database_url):
 
 @pytest.mark.usefixtures("starts_processes")
 async def test_an_upgrade_replaces_every_process_while_people_play(database_url, short_folder):
-    # given: another installation, as far as a swarm can tell
+    # A wrapper script, which the swarm takes for another installation.
     older = short_folder / "python"
     older.write_text(f'#!/bin/sh\necho "$*" >> {short_folder}/ran\nexec {sys.executable} "$@"\n')
     older.chmod(0o755)
 
-    # when
     options = SwarmOptions(
         rate=5, seconds=1, players=6, renew_s=0.1, older=str(older), database=database_url, patience_s=200
     )
     report = await swarm(options, Shown())
 
-    # then
     assert report.broken == []
     assert (report.renewed, report.upgraded_from) == (2, revision.head())
     ran = (short_folder / "ran").read_text().splitlines()
@@ -83,17 +78,15 @@ async def test_an_upgrade_replaces_every_process_while_people_play(database_url,
 
 @on_sqlite
 async def test_a_system_that_runs_already_is_played_with_as_it_is(deployment):
-    # given
     deployment.settings |= {"GUESSES_PER_SECOND": "0"}
     deployment.start("up")
 
-    # when: Telegram's budgets hold, so there are few
+    # Keep the rate low, because Telegram's rate limits are on.
     options = SwarmOptions(
         rate=4, seconds=3, players=6, shares=Shares(1, 0, 0), telegram=deployment.control_url, patience_s=200
     )
     report = await swarm(options, Shown())
 
-    # then
     assert report.broken == []
     assert report.sent == report.answered > 0
     assert report.database is None
@@ -117,7 +110,6 @@ def test_the_command_says_in_one_line_why_it_will_not(words, said, short_folder)
 
 @pytest.mark.usefixtures("starts_processes")
 async def test_the_command_prints_its_report_as_json():
-    # when
     words = ("--rate", "5", "--seconds", "2", "--players", "6", "--daily", "0", "--groups", "0", "--json")
     words += ("--notifiers", "1", "--shards", "2", "--latency-ms", "50")
     process = await asyncio.create_subprocess_exec(
@@ -131,7 +123,6 @@ async def test_the_command_prints_its_report_as_json():
     )
     printed, _ = await process.communicate()
 
-    # then
     report = json.loads(printed)
     assert process.returncode == 0
     assert report["sent"] == report["answered"] == report["database"]["told"] > 0

@@ -1,4 +1,4 @@
-"""arq: jobs are enqueued one by one, here a hundred at once, because it has no bulk call."""
+"""arq: it has no bulk call, so jobs are enqueued with 100 concurrent calls."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ async def drain(jobs: int) -> float:
     )
     running = asyncio.create_task(worker.async_run())
     took = await handled.gathered()
-    # Closing cancels whoever still writes down that a job is done, and that ends this program too.
+    # Closing cancels the tasks that are still recording their results, which would end this process too.
     await asyncio.gather(*worker.tasks.values(), return_exceptions=True)
     running.cancel()
     await asyncio.gather(running, return_exceptions=True)

@@ -1,4 +1,4 @@
-"""BlitzQ in its reliable mode: `enqueue_many`, and a worker with hundreds of tasks at once."""
+"""BlitzQ in its reliable mode: `enqueue_many`, and a worker that runs hundreds of tasks concurrently."""
 
 from __future__ import annotations
 

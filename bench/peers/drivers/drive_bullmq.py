@@ -1,4 +1,4 @@
-"""BullMQ for Python: `addBulk`, and a worker with a hundred jobs at once."""
+"""BullMQ for Python: `addBulk`, and a worker with a concurrency of 100."""
 
 from __future__ import annotations
 

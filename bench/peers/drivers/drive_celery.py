@@ -1,4 +1,4 @@
-"""Celery: tasks are sent one by one, because it has no bulk call; no results, a pool of threads."""
+"""Celery: it has no bulk call, so tasks are sent one by one. It uses a thread pool and stores no results."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""dramatiq: messages are enqueued one by one, because it has no bulk call; no middleware but retries."""
+"""dramatiq: it has no bulk call, so messages are enqueued one by one. Retries are its only middleware."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""pydocket: `add_many`, and a worker with a hundred tasks at once."""
+"""pydocket: `add_many`, and a worker with a concurrency of 100."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ async def noop(payload: str) -> None:
 
 
 def _docket() -> Docket:
-    # Each task in hand takes a connection, and the client's own limit is lower than a hundred tasks need.
+    # Each running task needs a connection, and the client's default limit is too low for 100 tasks.
     return Docket(name="bench", url=f"{URL}?max_connections=500", execution_ttl=timedelta(0))
 
 
@@ -46,7 +46,7 @@ async def drain(jobs: int) -> float:
 
 
 async def extend(jobs: int) -> float:
-    """What a worker sends when it renews its leases: one XCLAIM that names every message."""
+    """Time the command with which a worker renews its leases: one XCLAIM for all messages."""
     async with _docket() as docket, docket.redis() as redis:
         await _fill(docket, jobs)
         group, stream = docket.worker_group_name, docket.stream_key

@@ -10,7 +10,7 @@ from redis import Redis
 from rq import Queue, SimpleWorker
 
 CALL = 1_000
-# By name, for that is how the worker finds it; importing this file anew would count elsewhere.
+# The worker imports the handler by name. A second import of this file would have a separate counter.
 NOOP = "protocol.handled.one"
 
 

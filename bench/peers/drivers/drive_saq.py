@@ -1,4 +1,4 @@
-"""saq: jobs are enqueued one by one, here a hundred at once, because it has no bulk call."""
+"""saq: it has no bulk call, so jobs are enqueued with 100 concurrent calls."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ async def enqueue(jobs: int) -> float:
 
 async def drain(jobs: int) -> float:
     queue = _queue()
-    # A worker's first sweep takes jobs that are just being started for lost ones: have it done, and its lock last.
+    # A worker's first sweep mistakes starting jobs for lost ones. Sweep now, and hold the lock for the whole run.
     await queue.sweep(lock=600)
     await _fill(queue, jobs)
     handled.expect(jobs)
@@ -56,7 +56,7 @@ async def drain(jobs: int) -> float:
 
 
 async def extend(jobs: int) -> float:
-    """A job's heartbeat is an update of the job, one by one."""
+    """Time the heartbeats, which saq sends by updating each job."""
     queue = _queue()
     held = await _fill(queue, jobs)
     began = time.perf_counter()

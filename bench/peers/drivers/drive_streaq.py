@@ -1,4 +1,4 @@
-"""streaq: `enqueue_many`, and a worker with a hundred tasks at once."""
+"""streaq: `enqueue_many`, and a worker with a concurrency of 100."""
 
 from __future__ import annotations
 

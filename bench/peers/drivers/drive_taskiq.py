@@ -1,4 +1,4 @@
-"""taskiq with the Redis streams that acknowledge; tasks are kicked a hundred at once, because it has no bulk call."""
+"""taskiq on Redis streams with acknowledgements. It has no bulk call, so 100 `kiq` calls run concurrently."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _names = itertools.count()
 
 
 def _broker() -> RedisStreamBroker:
-    # A name for each: a receiver that was stopped may still read a little.
+    # Each run gets its own queue, because a stopped receiver may still read a few messages.
     name = f"bench.{next(_names)}"
     broker = RedisStreamBroker(URL, queue_name=name, xread_count=AT_ONCE, xread_block=50)
 
@@ -52,7 +52,7 @@ async def drain(jobs: int) -> float:
     running = asyncio.create_task(receiver.listen(stop))
     took = await handled.gathered()
     stop.set()
-    # A receiver that is told to stop, or cancelled, waits for the message that it has begun to ask for.
+    # A stopped or cancelled receiver still waits for its outstanding read, so give it messages.
     await _fill(broker, AT_ONCE)
     await running
     await broker.shutdown()

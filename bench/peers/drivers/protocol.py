@@ -84,7 +84,7 @@ async def many(jobs: int, one: Callable[[], Awaitable[object]]) -> None:
 
 
 def serve(*operations: Operation, use_uvloop: bool = True) -> None:
-    """Answer until the input ends. What the library prints goes to stderr."""
+    """Answer requests until stdin closes. The library's own output is redirected to stderr."""
     answers = os.fdopen(os.dup(1), "w", buffering=1)
     os.dup2(2, 1)
     known = {operation.__name__: operation for operation in operations}

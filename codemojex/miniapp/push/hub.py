@@ -27,7 +27,7 @@ POLL_S = 3.0
 """A stream that has not been read for this long is compared with the database."""
 
 CROWD = 10
-"""A change that wakes more streams than this is read in the background, so that it delays nobody's own result."""
+"""A change that wakes more streams than this is read in the background, so that players' own results go first."""
 
 _TICK_S = 0.5
 _INTERVAL_S = 0.025

@@ -38,7 +38,7 @@ class _Board:
 
     Attributes:
         symbols, guess: the guess that awaits its result. ``guess`` is None during the ramp-up, which is not measured.
-        idle: the player is in the line of those who can guess.
+        idle: the player is in the queue of players who can guess.
     """
 
     game_id: int

@@ -47,7 +47,7 @@ export function render() {
   shownScreen = screen;
   shownSheet = state.sheet;
 
-  // Scroll only when a row arrives or the space changes, so that the player can read earlier rows in peace.
+  // Scroll only when a row arrives or the space changes, so that the player can read earlier rows undisturbed.
   const history = root.querySelector(".history");
   const layout = [screen, history?.clientHeight, history?.querySelector("li:last-child")?.textContent].join();
   if (history && layout !== shownHistory) scrollToNewest(history);
