@@ -57,8 +57,8 @@ if mixed and source ~= 'lanes+pending' and source ~= 'pending+lanes' then
   return redis.error_reply("EMQARG a source must be 'pending', 'lanes', 'turn', 'lanes+pending' or 'pending+lanes'")
 end
 local settings = redis.call('HGETALL', base .. 'meta') -- most queues have none
-for at = 1, #settings, 2 do
-  settings[settings[at]] = settings[at + 1]
+for i = 1, #settings, 2 do
+  settings[settings[i]] = settings[i + 1]
 end
 if settings.paused then
   return {}
@@ -69,25 +69,25 @@ redis.call('PERSIST', active)
 
 -- include: clock
 
-local gate, rates = nil, nil -- the rate limits of the queue and of its lanes
+local limiter, rates = nil, nil -- the rate limits of the queue and of its lanes
 if settings.rate or settings.lane_rates then
   -- include: rate
 
   if settings.lane_rates and source ~= 'pending' then
     rates = lane_rates
-    rates.end_rests()
+    rates.resume_due()
   end
-  gate = settings.rate and gate_of(base .. 'taken', settings.rate)
-  if gate and gate.room <= 0 then
+  limiter = settings.rate and limiter_for(base .. 'taken', settings.rate)
+  if limiter and limiter.room <= 0 then
     local waiting = redis.call('EXISTS', pending, ring, base .. 'resting') > 0
-    return waiting and { gate.free_at - now } or 0
+    return waiting and { limiter.free_at - now } or 0
   end
-  size = gate and math.min(size, gate.room) or size
+  size = limiter and math.min(size, limiter.room) or size
 end
 
-local served, vain, deadline = {}, 0, digits(now + lease)
+local served, misses, deadline = {}, 0, digits(now + lease)
 if source == 'pending' or (mixed and redis.call('LLEN', ring) == 0) then
-  vain = claim_pending(base, pending, active, deadline, size, served)
+  misses = claim_pending(base, pending, active, deadline, size, served)
 else
   -- Included here because a server defines a script's functions on every call, which slows a claim of one job.
   -- include: claim_lanes
@@ -97,14 +97,14 @@ else
     for_lanes = math.min(for_lanes, source == 'lanes+pending' and math.ceil(size / 2) or math.floor(size / 2))
   end
   if for_lanes > 0 then
-    vain = claim_lanes(base, ring, active, deadline, for_lanes, served, source == 'turn')
+    misses = claim_lanes(base, ring, active, deadline, for_lanes, served, source == 'turn')
   end
   if mixed and #served < size then
     local of_lanes = #served
-    vain = vain + claim_pending(base, pending, active, deadline, size - of_lanes, served)
+    misses = misses + claim_pending(base, pending, active, deadline, size - of_lanes, served)
     local lacking = math.min(size - #served, 100 - of_lanes)
     if lacking > 0 then
-      vain = vain + claim_lanes(base, ring, active, deadline, lacking, served, false)
+      misses = misses + claim_lanes(base, ring, active, deadline, lacking, served, false)
     end
   end
 end
@@ -112,25 +112,25 @@ end
 -- Wake the next worker if jobs remain. Otherwise delete the wake tokens: EchoMQ's always, because they refer only to
 -- lanes, and emq's unless scheduled jobs or signals remain. Errors are ignored, because the claimed jobs must be
 -- reported.
-local flat, lanes = redis.pcall('ZCARD', pending), redis.pcall('LLEN', ring)
-if flat ~= 0 or lanes ~= 0 or (rates and rates.rested) then -- an idle worker learns when the lane is due
+local has_ungrouped, lanes = redis.pcall('ZCARD', pending), redis.pcall('LLEN', ring)
+if has_ungrouped ~= 0 or lanes ~= 0 or (rates and rates.rested) then -- an idle worker learns when the lane is due
   wake(base)
 elseif redis.pcall('EXISTS', base .. 'schedule', base .. 'flow:outbox') == 0 then
   redis.pcall('DEL', base .. 'wake', base .. 'wake:emq')
 else
   redis.pcall('DEL', base .. 'wake')
 end
-if gate and #served > 0 then
-  gate.pass(served, 'permit')
+if limiter and #served > 0 then
+  limiter.record_claims(served, 'permit')
 end
-for at = 1, review == '1' and #served or 0 do
-  if served[at][3] ~= '1' then
+for i = 1, review == '1' and #served or 0 do
+  if served[i][3] ~= '1' then
     -- include: review
-    pcall(review_claim, base, served[at]) -- the job is claimed by now, and must be reported
+    pcall(review_claim, base, served[i]) -- the job is claimed by now, and must be reported
   end
 end
 if #served == 0 then
-  local first = rates and vain < 1000 and redis.call('ZRANGE', base .. 'resting', 0, 0, 'WITHSCORES')[2]
-  return first and { math.max(1, tonumber(first) - now) } or vain
+  local first = rates and misses < 1000 and redis.call('ZRANGE', base .. 'resting', 0, 0, 'WITHSCORES')[2]
+  return first and { math.max(1, tonumber(first) - now) } or misses
 end
 return served

@@ -42,7 +42,7 @@ local remember = ARGV[1]
 
 -- include: number
 -- include: place
--- include: trouble
+-- include: error_of
 -- include: each
 -- include: ended
 
@@ -52,15 +52,15 @@ end
 
 -- Read all leases with one command. If an id is repeated its entry may be stale, but `check` finds the row gone first.
 local ids = {}
-for at = 2, #ARGV, 2 do
-  ids[#ids + 1] = ARGV[at]
+for i = 2, #ARGV, 2 do
+  ids[#ids + 1] = ARGV[i]
 end
 local leases = redis.pcall('ZMSCORE', active, unpack(ids)) -- an error reply has no indexed entries
 
 -- Return the reply for a job that cannot be completed. Otherwise return false, followed by its place, its group, its
 -- parent, its `spent` field and its result. Parents and jobs with a natural key have `spent` from the start.
-local function check(at)
-  local id, token, result = ids[at], ARGV[at * 2 + 1], nil
+local function check(i)
+  local id, token, result = ids[i], ARGV[i * 2 + 1], nil
   local job = redis.call('HMGET', base .. 'job:' .. id, 'attempts', 'group', 'parent', 'spent')
   local attempts, group = job[1], job[2]
   if not attempts then
@@ -72,7 +72,7 @@ local function check(at)
   if attempts ~= token or token == '0' or token == job[4] then
     return redis.error_reply('EMQSTALE a later claim holds the job, or this one was settled')
   end
-  local place = leases[at] and 'active' or place_of(base, id, group)
+  local place = leases[i] and 'active' or place_of(base, id, group)
   if not place then
     return redis.error_reply('EMQSTALE the job is neither in flight nor waiting')
   end
@@ -81,10 +81,10 @@ end
 
 -- Write the `completed` markers for deleted rows. Copying the first, with its time to live, takes a third of the time
 -- of writing each.
-local function note_completed(rows)
+local function write_markers(rows)
   if note_end(rows[1], 'completed', remember) then
-    for at = 2, #rows do
-      redis.pcall('COPY', rows[1], rows[at])
+    for i = 2, #rows do
+      redis.pcall('COPY', rows[1], rows[i])
     end
   end
 end
@@ -92,11 +92,11 @@ end
 local signal_parent
 
 -- Signal the parent while the child still exists, so that a step that is refused half-way can be repeated.
-local function tell_parent_of(id, result)
+local function notify_parent(id, result)
   if not signal_parent then
     -- Included here because a server defines a script's functions on every call, and most jobs have no parent.
     -- include: flow
-    signal_parent = tell_parent
+    signal_parent = signal_ancestors
     -- A server that is out of memory rejects a script's first write only if that write can allocate.
     redis.call('PERSIST', base .. 'job:' .. id)
   end
@@ -105,9 +105,9 @@ end
 
 -- Remove a completed job from the queue. The row goes first: if a missing permission stops the script, that leaves a
 -- member without a row, which is dropped when it is found.
-local function finish(id, group, place, may_have_more, result)
+local function finish(id, group, place, has_extra_keys, result)
   local row, dedup = base .. 'job:' .. id, nil
-  if may_have_more then
+  if has_extra_keys then
     -- include: discard
     dedup = redis.call('HGET', row, 'dedup')
     discard(base, id, remember)
@@ -119,7 +119,7 @@ local function finish(id, group, place, may_have_more, result)
     redis.pcall('HSET', row, 'result', result)
   end
   take_out(base, id, group, place)
-  keep_books(base, group, place)
+  ring_update(base, group, place)
   if dedup then
     -- include: dedup
     local successor = free_key(base, id, dedup)
@@ -132,23 +132,23 @@ end
 
 -- Update the in-flight counts and the ring for several groups at once. `completed_by_group` has each group's number of
 -- completed jobs.
-local function keep_all_books(flown)
+local function ring_update_all(completed_by_group)
   local groups, lanes, ended, left = {}, {}, {}, {}
-  for group in pairs(flown) do
+  for group in pairs(completed_by_group) do
     groups[#groups + 1] = group
   end
   if #groups == 0 then
     return
   end
   local flying = redis.pcall('HMGET', base .. 'gactive', unpack(groups))
-  for at = 1, #groups do
-    local group = groups[at]
-    lanes[at] = base .. 'g:' .. group .. ':pending'
-    flying[at] = (tonumber(flying[at] or '') or 0) - flown[group]
-    if flying[at] > 0 then
-      left[#left + 1], left[#left + 2] = group, flying[at]
+  for i = 1, #groups do
+    local group = groups[i]
+    lanes[i] = base .. 'g:' .. group .. ':pending'
+    flying[i] = (tonumber(flying[i] or '') or 0) - completed_by_group[group]
+    if flying[i] > 0 then
+      left[#left + 1], left[#left + 2] = group, flying[i]
     else
-      ended[#ended + 1], flying[at] = group, 0
+      ended[#ended + 1], flying[i] = group, 0
     end
   end
   if #left > 0 then
@@ -161,79 +161,79 @@ local function keep_all_books(flown)
     return -- the usual case: all of these lanes are empty
   end
   local limits = redis.pcall('HMGET', base .. 'glimit', unpack(groups))
-  for at = 1, #groups do
-    local limit = tonumber(limits[at] or '') or math.huge
-    keep_books(base, groups[at], 'active', flown[groups[at]], flying[at], limit)
+  for i = 1, #groups do
+    local limit = tonumber(limits[i] or '') or math.huge
+    ring_update(base, groups[i], 'active', completed_by_group[groups[i]], flying[i], limit)
   end
 end
 
 local function write_all(jobs, groups)
-  local rows, logs, flown = {}, {}, {}
-  for at = 1, #jobs do
-    local id, group = jobs[at], groups[at]
-    rows[at], logs[at] = base .. 'job:' .. id, base .. 'job:' .. id .. ':logs'
+  local rows, logs, completed_by_group = {}, {}, {}
+  for i = 1, #jobs do
+    local id, group = jobs[i], groups[i]
+    rows[i], logs[i] = base .. 'job:' .. id, base .. 'job:' .. id .. ':logs'
     if group then
-      flown[group] = (flown[group] or 0) + 1
+      completed_by_group[group] = (completed_by_group[group] or 0) + 1
     end
   end
   redis.call('DEL', unpack(rows))
   redis.call('DEL', unpack(logs))
-  note_completed(rows)
+  write_markers(rows)
   redis.call('ZREM', base .. 'active', unpack(jobs))
-  keep_all_books(flown)
+  ring_update_all(completed_by_group)
 end
 
 -- Finish several active jobs together: all rows, then all leases, then each group's counters. `groups` has false for a
 -- job without one. If that fails, finish each job separately. Return the errors by index.
 local function finish_all(jobs, groups)
   local failed, whole = {}, pcall(write_all, jobs, groups)
-  for at = 1, whole and 0 or #jobs do
-    local done, broken = pcall(finish, jobs[at], groups[at], 'active')
-    failed[at] = not done and (trouble(broken) or { err = tostring(broken) }) or nil
+  for i = 1, whole and 0 or #jobs do
+    local done, failure = pcall(finish, jobs[i], groups[i], 'active')
+    failed[i] = not done and (error_of(failure) or { err = tostring(failure) }) or nil
   end
   return failed
 end
 
 local completed, failed = 0, {}
-local places, flying, groups, planned = {}, {}, {}, {} -- the jobs to finish together
+local indexes, flying, groups, planned = {}, {}, {}, {} -- the jobs to finish together
 
-local function write()
+local function flush_batch()
   if #flying > 0 then
     local refused = finish_all(flying, groups)
-    for at = 1, #flying do
-      failed[places[at]] = refused[at]
-      completed = completed + (refused[at] and 0 or 1)
+    for i = 1, #flying do
+      failed[indexes[i]] = refused[i]
+      completed = completed + (refused[i] and 0 or 1)
     end
-    places, flying, groups, planned = {}, {}, {}, {}
+    indexes, flying, groups, planned = {}, {}, {}, {}
   end
 end
 
-local function complete(at)
-  local id = ids[at]
+local function complete(i)
+  local id = ids[i]
   if planned[id] then
-    write()
+    flush_batch()
   end
-  local refused, place, group, parent, may_have_more, result = check(at)
+  local refused, place, group, parent, has_extra_keys, result = check(i)
   if refused then
     return refused
   end
   if parent then
-    tell_parent_of(id, result)
+    notify_parent(id, result)
   end
-  if place == 'active' and #ids > 1 and not may_have_more and not result then
-    local next = #flying + 1
-    places[next], flying[next], groups[next], planned[id] = at, id, group, true
+  if place == 'active' and #ids > 1 and not has_extra_keys and not result then
+    local slot = #flying + 1
+    indexes[slot], flying[slot], groups[slot], planned[id] = i, id, group, true
     return 1
   end
-  finish(id, group, place, may_have_more, result)
+  finish(id, group, place, has_extra_keys, result)
   completed = completed + 1
   return 1
 end
 
 local settlements = each(#ids, complete)
-write()
-for at, refused in pairs(failed) do
-  settlements[at] = refused
+flush_batch()
+for i, refused in pairs(failed) do
+  settlements[i] = refused
 end
 if completed > 0 then
   count(base, 'completed', completed)

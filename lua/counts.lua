@@ -38,15 +38,15 @@ local lists = {
   { 'HLEN', 'HKEYS', base .. 'glimit' },
 }
 local in_lanes, seen = 0, {}
-for at = 1, #lists do
-  if redis.call(lists[at][1], lists[at][3]) > limit then
+for i = 1, #lists do
+  if redis.call(lists[i][1], lists[i][3]) > limit then
     in_lanes = -1
   end
 end
-for at = 1, in_lanes < 0 and 0 or #lists do
-  local groups = redis.call(unpack(lists[at], 2))
-  for place = 1, #groups do
-    local group = groups[place]
+for i = 1, in_lanes < 0 and 0 or #lists do
+  local groups = redis.call(unpack(lists[i], 2))
+  for position = 1, #groups do
+    local group = groups[position]
     if not seen[group] then
       seen[group] = true
       in_lanes = in_lanes + redis.call('ZCARD', base .. 'g:' .. group .. ':pending')

@@ -51,16 +51,16 @@ redis.call('PERSIST', dead)
 local from = after == '' and '-' or '(' .. after
 local members = redis.call('ZRANGEBYLEX', dead, from, '+', 'LIMIT', 0, digits(limit))
 local removed = 0
-for at = 1, #members do
-  local id = members[at]
-  local job = branded(id) and redis.pcall('HMGET', base .. 'job:' .. id, 'dead_at', 'spent', 'attempts') or {}
-  local old = not branded(id) or string.sub(id, 4) < first
+for i = 1, #members do
+  local id = members[i]
+  local job = is_branded(id) and redis.pcall('HMGET', base .. 'job:' .. id, 'dead_at', 'spent', 'attempts') or {}
+  local old = not is_branded(id) or string.sub(id, 4) < first
   if job[1] and job[2] == job[3] then
     old = (whole(job[1]) or 0) < before
   end
   if old then
-    if branded(id) then
-      tell_parent(base, id, 'lost', 'it was deleted from the dead letters', now)
+    if is_branded(id) then
+      signal_ancestors(base, id, 'lost', 'it was deleted from the dead letters', now)
       discard(base, id)
     end
     redis.call('ZREM', dead, id)

@@ -46,7 +46,7 @@ end
 
 -- A server that is out of memory rejects a script's first write only if that write can allocate.
 redis.call('PERSIST', dead)
-tell_parent(base, id, 'lost', 'it was deleted from the dead letters', now)
+signal_ancestors(base, id, 'lost', 'it was deleted from the dead letters', now)
 discard(base, id)
 redis.call('ZREM', dead, id)
 return 1

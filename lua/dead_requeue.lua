@@ -43,9 +43,9 @@ end
 if job[4] then
   return redis.error_reply('EMQFLOW the job cannot be requeued because ' .. job[4] .. '; enqueue a new flow instead')
 end
-group = group and branded(group) and group
-local waits_in = group and base .. 'g:' .. group .. ':pending' or base .. 'pending'
-local was_empty = redis.call('ZCARD', waits_in) == 0 -- fail on a wrong type before any write
+group = group and is_branded(group) and group
+local waiting_set = group and base .. 'g:' .. group .. ':pending' or base .. 'pending'
+local was_empty = redis.call('ZCARD', waiting_set) == 0 -- fail on a wrong type before any write
 local in_flight = group and in_flight_of(base, group)
 
 -- A server that is out of memory rejects a script's first write only if that write can allocate.
@@ -61,11 +61,11 @@ end
 -- Update the ring first and leave the old set last. If a missing permission stops the script, every job is then still
 -- in a set, and no lane with jobs is missing from the ring.
 if group then
-  ring_back(base, group, in_flight, was_empty)
+  ring_add_for_job(base, group, in_flight, was_empty)
 else
   wake(base)
 end
-redis.call('ZADD', waits_in, 0, id)
+redis.call('ZADD', waiting_set, 0, id)
 if dedup then
   redis.pcall('SET', base .. 'de:' .. dedup, id, 'NX')
 end

@@ -55,11 +55,11 @@ redis.call('ZCARD', schedule) -- fail on a wrong type before any write
 -- A server that is out of memory rejects a script's first write only if that write can allocate.
 redis.call('PERSIST', row)
 block_lane(base, group, id)
-local passed = digits((whole(uncounted) or 0) + 1)
-redis.call('HSET', row, 'state', 'scheduled', 'uncounted', passed, 'spent', token)
+local new_uncounted = digits((whole(uncounted) or 0) + 1)
+redis.call('HSET', row, 'state', 'scheduled', 'uncounted', new_uncounted, 'spent', token)
 redis.call('ZADD', schedule, digits(now + delay), id)
 take_out(base, id, group, place)
-keep_books(base, group, place)
+ring_update(base, group, place)
 if delay == 0 then
   wake(base)
 else

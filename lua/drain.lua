@@ -46,13 +46,13 @@ end
 
 local members = redis.call('ZRANGE', source, digits(skip), digits(skip + limit - 1))
 local kept = 0
-for at = 1, #members do
-  local id = members[at]
-  local job = branded(id) and redis.pcall('HMGET', base .. 'job:' .. id, 'parent', 'dedup', 'after', 'group') or {}
+for i = 1, #members do
+  local id = members[i]
+  local job = is_branded(id) and redis.pcall('HMGET', base .. 'job:' .. id, 'parent', 'dedup', 'after', 'group') or {}
   if job[1] then
     kept = kept + 1
   else
-    if branded(id) then
+    if is_branded(id) then
       discard(base, id)
       free_key(base, id, job[2], true, job[3])
       unblock_lane(base, job[4], id)

@@ -18,26 +18,26 @@ local pending, base = KEYS[1], KEYS[2]
 -- include: known
 -- include: wake
 -- include: admit
--- include: trouble
+-- include: error_of
 -- include: each
 
-local words, rows, count = ARGV, {}, #ARGV / 2
-for at = 1, count do
-  local id = words[2 * at - 1]
-  rows[at] = base .. 'job:' .. id
+local args, rows, count = ARGV, {}, #ARGV / 2
+for i = 1, count do
+  local id = args[2 * i - 1]
+  rows[i] = base .. 'job:' .. id
 end
 -- If no job exists yet, the only possible duplicate is an id that is repeated in this call, which `admit` detects.
-local unknown = none_known(rows)
+local all_unknown = none_known(rows)
 
-local function enqueue(at)
-  local id, row = words[2 * at - 1], rows[at]
+local function enqueue(i)
+  local id, row = args[2 * i - 1], rows[i]
   if string.sub(id, 1, 3) ~= 'JOB' then
     return redis.error_reply('EMQKIND a job id must begin with JOB')
   end
-  if not unknown and is_known(row) then
+  if not all_unknown and is_known(row) then
     return 0
   end
-  if not admit(base, row, pending, id, words[2 * at]) then
+  if not admit(base, row, pending, id, args[2 * i]) then
     return 0
   end
   return 1
@@ -49,29 +49,29 @@ local was_empty = false
 -- Otherwise `admit` decides for each job. Either way rows come last, and a member without a row is never served.
 local function add_all()
   local members = {}
-  for at = 1, count do
-    local id = words[2 * at - 1]
+  for i = 1, count do
+    local id = args[2 * i - 1]
     if string.sub(id, 1, 3) ~= 'JOB' then
       return false
     end
-    members[2 * at - 1], members[2 * at] = '0', id
+    members[2 * i - 1], members[2 * i] = '0', id
   end
   was_empty = call('ZCARD', pending) == 0
   return call('ZADD', pending, unpack(members)) == count
 end
 
-local function create(at)
-  call('HSET', rows[at], 'state', 'pending', 'attempts', '0', 'payload', words[2 * at])
+local function create(i)
+  call('HSET', rows[i], 'state', 'pending', 'attempts', '0', 'payload', args[2 * i])
   return 1
 end
 
 local ran, all_new = false, false
-if unknown and count > 1 then
+if all_unknown and count > 1 then
   ran, all_new = pcall(add_all)
 end
 local verdicts = each(count, ran and all_new and create or enqueue)
-for at = 1, was_empty and count or 0 do
-  if verdicts[at] == 1 then
+for i = 1, was_empty and count or 0 do
+  if verdicts[i] == 1 then
     wake(base)
     break
   end

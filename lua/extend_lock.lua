@@ -18,7 +18,7 @@ local active, row = KEYS[1], KEYS[2]
 local id, token, lease = ARGV[1], ARGV[2], ARGV[3]
 
 -- include: number
--- include: trouble
+-- include: error_of
 
 lease = positive(lease)
 local stem = string.sub(active or '', 1, -7)
@@ -27,7 +27,7 @@ if not lease or #KEYS ~= 2 or active ~= stem .. 'active' or row ~= stem .. 'job:
 end
 local deadline_now = redis.pcall('ZSCORE', active, id)
 local attempts = redis.pcall('HGET', row, 'attempts')
-local refused = trouble(deadline_now) or trouble(attempts)
+local refused = error_of(deadline_now) or error_of(attempts)
 if refused then
   return refused
 end
@@ -44,8 +44,8 @@ end
 -- include: clock
 
 -- A server that is out of memory rejects a script's first write only if that write can allocate.
-refused = trouble(redis.pcall('PERSIST', active))
-  or trouble(redis.pcall('ZADD', active, digits(now + lease), id))
+refused = error_of(redis.pcall('PERSIST', active))
+  or error_of(redis.pcall('ZADD', active, digits(now + lease), id))
 if refused then
   return refused
 end

@@ -18,7 +18,7 @@ local lease = ARGV[1]
 local SLICE = 1000 -- pairs in one variadic command; unpack ends near 8,000 values
 
 -- include: number
--- include: trouble
+-- include: error_of
 
 local ms, reading = string.match(lease or '', '^(%d+)@(%d+)$')
 ms = positive(ms or lease)
@@ -29,29 +29,29 @@ end
 -- include: clock
 
 local deadline = digits((positive(reading) or now) + ms)
-local ask = redis.pcall
+local try_call = redis.pcall
 local failed, live, size = {}, {}, 0
 for from = 2, #ARGV, 2 * SLICE do
   local last = math.min(from + 2 * SLICE - 1, #ARGV)
-  local ids, place = { active }, 1
-  for at = from, last, 2 do
-    place = place + 1
-    ids[place] = ARGV[at]
+  local ids, index = { active }, 1
+  for i = from, last, 2 do
+    index = index + 1
+    ids[index] = ARGV[i]
   end
-  local scores = ask('ZMSCORE', unpack(ids))
+  local scores = try_call('ZMSCORE', unpack(ids))
   if scores.err then
-    return trouble(scores)
+    return error_of(scores)
   end
-  place = 0
-  for at = from, last, 2 do
-    place = place + 1
-    local id = ARGV[at]
-    local attempts = ask('HGET', base .. 'job:' .. id, 'attempts')
-    if attempts == ARGV[at + 1] and scores[place] then
+  index = 0
+  for i = from, last, 2 do
+    index = index + 1
+    local id = ARGV[i]
+    local attempts = try_call('HGET', base .. 'job:' .. id, 'attempts')
+    if attempts == ARGV[i + 1] and scores[index] then
       live[size + 1], live[size + 2] = deadline, id
       size = size + 2
     else
-      local refused = trouble(attempts)
+      local refused = error_of(attempts)
       if refused then
         return refused
       end
@@ -60,9 +60,9 @@ for from = 2, #ARGV, 2 * SLICE do
   end
 end
 -- A server that is out of memory rejects a script's first write only if that write can allocate.
-local refused = size > 0 and trouble(ask('PERSIST', active))
+local refused = size > 0 and error_of(try_call('PERSIST', active))
 for from = 1, size, 2 * SLICE do
-  refused = refused or trouble(ask('ZADD', active, unpack(live, from, math.min(from + 2 * SLICE - 1, size))))
+  refused = refused or error_of(try_call('ZADD', active, unpack(live, from, math.min(from + 2 * SLICE - 1, size))))
 end
 if refused then
   return refused

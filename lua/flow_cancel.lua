@@ -36,7 +36,7 @@ local pending, base = KEYS[1], KEYS[2]
 -- include: number
 -- include: branded
 -- include: wake
--- include: trouble
+-- include: error_of
 -- include: each
 -- include: signal
 -- include: withdraw
@@ -51,8 +51,8 @@ local function is_reused(id)
   return job[1] and job[1] ~= 'cancelled' and not job[2]
 end
 
-local function cancel(at)
-  local parent, child, ms = ARGV[4 * at - 3], ARGV[4 * at - 2], whole(ARGV[4 * at]) and ARGV[4 * at] or '0'
+local function cancel(i)
+  local parent, child, ms = ARGV[4 * i - 3], ARGV[4 * i - 2], whole(ARGV[4 * i]) and ARGV[4 * i] or '0'
   if (parent == child and not is_reused(child)) or (parent ~= child and cancel_child(base, parent, child, ms)) then
     cancel_descendants(base, child, ms)
   end

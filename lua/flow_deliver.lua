@@ -28,16 +28,16 @@ REPLY  {verdict ...}        one for each signal, in input order; a server error 
 local pending, base = KEYS[1], KEYS[2]
 
 -- include: number
--- include: trouble
+-- include: error_of
 -- include: each
 -- include: flow
 -- include: clock
 
-local function deliver(at)
-  local parent, child, policy, words = ARGV[4 * at - 3], ARGV[4 * at - 2], ARGV[4 * at - 1], ARGV[4 * at]
-  local why = hear(base, parent, child, policy, words, now)
-  if why then
-    tell_parent(base, parent, 'died', why, now)
+local function deliver(i)
+  local parent, child, policy, text = ARGV[4 * i - 3], ARGV[4 * i - 2], ARGV[4 * i - 1], ARGV[4 * i]
+  local reason = apply_signal(base, parent, child, policy, text, now)
+  if reason then
+    signal_ancestors(base, parent, 'died', reason, now)
   end
   return 1
 end

@@ -37,9 +37,9 @@ local pending, base = KEYS[1], KEYS[2]
 -- include: flow
 
 local jobs, rows = {}, {}
-for at = 1, #ARGV, 7 do
-  local job = { id = ARGV[at], payload = ARGV[at + 1], children = ARGV[at + 2], parent = ARGV[at + 3] }
-  job.queue, job.policy, job.group = ARGV[at + 4], ARGV[at + 5], ARGV[at + 6]
+for i = 1, #ARGV, 7 do
+  local job = { id = ARGV[i], payload = ARGV[i + 1], children = ARGV[i + 2], parent = ARGV[i + 3] }
+  job.queue, job.policy, job.group = ARGV[i + 4], ARGV[i + 5], ARGV[i + 6]
   local id = job.id
   jobs[#jobs + 1], rows[#rows + 1] = job, base .. 'job:' .. id
   if string.sub(id, 1, 3) ~= 'JOB' then
@@ -48,21 +48,21 @@ for at = 1, #ARGV, 7 do
 end
 
 -- Record whether a job exists, or has ended and left a marker. Return false if the id belongs to a different job.
-local function look(job, row)
+local function inspect(job, row)
   local id = job.id
   local found = redis.call('HMGET', row, 'payload', 'state', 'parent', 'result')
-  job.there = found[1] and true
+  job.exists = found[1] and true
   job.ended = not found[1] and (found[2] == 'completed' or found[2] == 'cancelled') and found[2]
   job.result = found[4] or id
-  return not job.there
+  return not job.exists
     or (found[3] or '') == job.parent
       and (job.children == '0' or children_left(base, id))
 end
 
 if redis.call('EXISTS', unpack(rows)) > 0 then
-  for at = 1, #jobs do
-    if not look(jobs[at], rows[at]) then
-      return redis.error_reply('EMQFLOW ' .. jobs[at].id .. ' already exists and is not this part of the flow')
+  for i = 1, #jobs do
+    if not inspect(jobs[i], rows[i]) then
+      return redis.error_reply('EMQFLOW ' .. jobs[i].id .. ' already exists and is not this part of the flow')
     end
   end
 end
@@ -73,7 +73,7 @@ end
 local function write_row(job, state)
   local id = job.id
   local row = base .. 'job:' .. id
-  if job.there == false then
+  if job.exists == false then
     redis.call('DEL', row)
   end
   if job.parent == '' then
@@ -96,7 +96,7 @@ local function write_row(job, state)
 end
 
 -- Add a parent that waits for its children. `spent` tells complete.lua to delete its other keys too.
-local function hold(job)
+local function add_parent(job)
   local id = job.id
   redis.call('SET', base .. 'job:' .. id .. ':dependencies', job.children)
   redis.call('DEL', base .. 'job:' .. id .. ':processed', base .. 'job:' .. id .. ':children')
@@ -115,38 +115,38 @@ local function link(job)
 end
 
 -- Signal the parent of a child that ended before the flow was sent again.
-local function tell_end(job)
+local function signal_ended(job)
   local done = job.ended == 'completed'
-  local policy, words = signal_for(done and 'done' or 'lost', job.policy, done and job.result or 'it was cancelled')
+  local policy, text = signal_for(done and 'done' or 'lost', job.policy, done and job.result or 'it was cancelled')
   local queue = job.queue == '' and string.sub(base, 6, -3) or job.queue
-  tell_parent(base, job.parent, 'died', tell(base, queue, job.parent, job.id, policy, words, now), now)
+  signal_ancestors(base, job.parent, 'died', send_signal(base, queue, job.parent, job.id, policy, text, now), now)
 end
 
-local over, new, some_wait = {}, {}, false -- by id: ended jobs and their descendants; jobs added now
-for at = 1, #jobs do
-  local job = jobs[at]
+local skipped, new, any_claimable = {}, {}, false -- by id: ended jobs and their descendants; jobs added now
+for i = 1, #jobs do
+  local job = jobs[i]
   local id, parent = job.id, job.parent
   local old_parent = parent ~= '' and job.queue == '' and not new[parent]
-  if over[parent] or (old_parent and not left_with(base, parent, id)) then
-    over[id] = true
+  if skipped[parent] or (old_parent and not children_left_if_awaited(base, parent, id)) then
+    skipped[id] = true
   elseif job.ended then
-    over[id] = true
+    skipped[id] = true
     if parent ~= '' then
-      tell_end(job)
+      signal_ended(job)
     end
   else
-    new[id] = not job.there
+    new[id] = not job.exists
     if new[id] and job.children == '0' then
-      wait_to_run(base, job.group, id)
+      make_claimable(base, job.group, id)
       write_row(job, 'pending')
-      some_wait = true
+      any_claimable = true
     elseif new[id] then
-      hold(job)
+      add_parent(job)
     end
     link(job)
   end
 end
-if some_wait then
+if any_claimable then
   wake(base)
 end
 
@@ -154,12 +154,12 @@ local first, id = jobs[1], jobs[1].id
 if new[id] then
   return 1
 end
-local left = first.there and #jobs == 1 and children_left(base, id)
+local left = first.exists and #jobs == 1 and children_left(base, id)
 if not left or left <= 0 then
   return 0
 end
-local heard = redis.call('HKEYS', base .. 'job:' .. id .. ':processed')
+local heard_from = redis.call('HKEYS', base .. 'job:' .. id .. ':processed')
 for _, child in ipairs(redis.call('HKEYS', base .. 'job:' .. id .. ':unsuccessful')) do
-  heard[#heard + 1] = child
+  heard_from[#heard_from + 1] = child
 end
-return heard
+return heard_from

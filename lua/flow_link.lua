@@ -17,7 +17,7 @@ local parent = redis.call('HMGET', base .. 'job:' .. id, 'attempts', 'abandoned'
 if not parent[1] or parent[2] == 'its flow was cancelled' then
   return 0
 end
-for at = 2, #ARGV, 3 do
-  redis.call('HSET', base .. 'job:' .. id .. ':children', ARGV[at], ARGV[at + 1] .. ' ' .. ARGV[at + 2])
+for i = 2, #ARGV, 3 do
+  redis.call('HSET', base .. 'job:' .. id .. ':children', ARGV[i], ARGV[i + 1] .. ' ' .. ARGV[i + 2])
 end
 return 1

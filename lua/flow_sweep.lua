@@ -41,7 +41,7 @@ local PAGE, SAMPLE = 50, 4
 local apply, problems = mode ~= 'dry', 0
 
 -- Return the outcome and the text of a child that ended without a signal, or nil.
-local function silent_end(parent, id)
+local function unsignalled_outcome(parent, id)
   local job = redis.call('HMGET', base .. 'job:' .. id, 'state', 'parent', 'result', 'stalled', 'attempts', 'spent', 'told')
   if job[1] == 'completed' then
     return 'done', job[3] or id
@@ -52,26 +52,26 @@ local function silent_end(parent, id)
   end
 end
 
-local function note_told(id, token)
+local function mark_signalled(id, token)
   redis.call('HSET', base .. 'job:' .. id, 'told', token)
 end
 
 local function check_children(id)
   local children = base .. 'job:' .. id .. ':children'
-  local some = redis.call('HRANDFIELD', children, SAMPLE, 'WITHVALUES')
-  for at = 1, #some, 2 do
-    local child, on_death = some[at], string.match(some[at + 1], '^(%l+) $')
-    local outcome, words, token
-    if on_death and branded(child) then
-      outcome, words, token = silent_end(id, child)
+  local sample = redis.call('HRANDFIELD', children, SAMPLE, 'WITHVALUES')
+  for i = 1, #sample, 2 do
+    local child, on_death = sample[i], string.match(sample[i + 1], '^(%l+) $')
+    local outcome, detail, token
+    if on_death and is_branded(child) then
+      outcome, detail, token = unsignalled_outcome(id, child)
     end
-    if outcome and left_with(base, id, child) then
+    if outcome and children_left_if_awaited(base, id, child) then
       problems = problems + 1
       if apply then
-        local policy, text = signal_for(outcome, on_death, words)
-        tell_parent(base, id, 'died', hear(base, id, child, policy, text, now), now)
+        local policy, text = signal_for(outcome, on_death, detail)
+        signal_ancestors(base, id, 'died', apply_signal(base, id, child, policy, text, now), now)
         if token then -- once for each death, so that the parent can be requeued before the child
-          note_told(child, token)
+          mark_signalled(child, token)
         end
       end
     elseif apply and redis.call('HEXISTS', base .. 'job:' .. id .. ':processed', child) == 1 then
@@ -92,11 +92,11 @@ end
 local page = redis.call('ZRANGEBYLEX', parents, after == '' and '-' or '(' .. after, '+', 'LIMIT', 0, PAGE)
 local signals_pending = redis.call('EXISTS', base .. 'flow:outbox') == 1
 for _, id in ipairs(page) do
-  local state = branded(id) and redis.call('HGET', base .. 'job:' .. id, 'state')
+  local state = is_branded(id) and redis.call('HGET', base .. 'job:' .. id, 'state')
   if state ~= 'awaiting_children' then
     -- The score is gone if the parent has just died with a child of this page.
     problems = problems + (redis.call('ZSCORE', parents, id) and 1 or 0)
-    if apply and redis.call('ZREM', parents, id) == 1 and branded(id) then
+    if apply and redis.call('ZREM', parents, id) == 1 and is_branded(id) then
       unlist(id, state)
     end
   elseif not signals_pending then

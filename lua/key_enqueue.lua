@@ -55,16 +55,17 @@ end
 -- Return 'waiting' or 'running' for the job that holds the key, or nil if it has ended; another client may have ended
 -- it without releasing the key. A job whose lease has expired counts as running, because its worker may still settle
 -- it.
-local function place_of_holder(id)
-  local job = branded(id) and redis.call('HMGET', base .. 'job:' .. id, 'payload', 'state', 'attempts', 'spent') or {}
+local function holder_state_of(id)
+  local job = is_branded(id) and redis.call('HMGET', base .. 'job:' .. id, 'payload', 'state', 'attempts', 'spent')
+    or {}
   if not job[1] or job[2] == 'dead' then
     return nil
   end
-  return (job[2] == 'pending' or job[2] == 'scheduled') and job[3] == (job[4] or '0') and 'waits' or 'works'
+  return (job[2] == 'pending' or job[2] == 'scheduled') and job[3] == (job[4] or '0') and 'waiting' or 'running'
 end
 
 -- Without a quiet period, a job that waits for its predecessor is already due. The step that ends the predecessor reads this.
-local function note_due(row)
+local function mark_due(row)
   if quiet == 0 and redis.call('HEXISTS', row, 'after') == 1 then
     redis.call('HSET', row, 'due', digits(now))
   end
@@ -74,7 +75,7 @@ end
 local function replace(id)
   redis.call('HSET', base .. 'job:' .. id, 'payload', payload)
   redis.call('HDEL', base .. 'job:' .. id, 'checkpoint', 'due')
-  note_due(base .. 'job:' .. id)
+  mark_due(base .. 'job:' .. id)
   if redis.call('ZADD', schedule, 'XX', 'CH', digits(now + quiet), id) == 1 then
     wake_if_first(base, schedule, id)
   end
@@ -84,13 +85,13 @@ local holder = redis.call('GET', base .. 'de:' .. dedup)
 if is_known(row) then
   return { 0, holder or id }
 end
-local place = holder and place_of_holder(holder)
-if last_wins and place == 'waits' then
+local holder_state = holder and holder_state_of(holder)
+if last_wins and holder_state == 'waiting' then
   replace(holder)
   note_end(row, 'completed', remember)
   return { 0, holder }
 end
-if not last_wins and holder and (place or redis.call('PTTL', base .. 'de:' .. dedup) > 0) then
+if not last_wins and holder and (holder_state or redis.call('PTTL', base .. 'de:' .. dedup) > 0) then
   return { 0, holder }
 end
 
@@ -99,12 +100,12 @@ redis.call('SET', base .. 'de:' .. dedup, id)
 if ttl ~= '0' then
   redis.call('PEXPIRE', base .. 'de:' .. dedup, ttl)
 end
-if quiet > 0 or place then
+if quiet > 0 or holder_state then
   redis.call('ZADD', schedule, digits(now + quiet), id)
   redis.call('HSET', row, 'state', 'scheduled', 'attempts', '0', 'payload', payload)
-  if place then
+  if holder_state then
     redis.call('HSET', row, 'after', holder) -- see promote
-    note_due(row)
+    mark_due(row)
   end
   wake_if_first(base, schedule, id)
 elseif group == '' then

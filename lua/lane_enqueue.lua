@@ -23,26 +23,26 @@ local ring, base = KEYS[1], KEYS[2]
 
 -- include: join_lane
 -- include: known
--- include: trouble
+-- include: error_of
 -- include: each
 
 local rows = {}
-for at = 2, #ARGV, 3 do
-  local id = ARGV[at]
+for i = 2, #ARGV, 3 do
+  local id = ARGV[i]
   rows[#rows + 1] = base .. 'job:' .. id
 end
 -- If no job exists yet, the only possible duplicate is an id that is repeated in this call.
-local unknown, met = none_known(rows), {}
+local all_unknown, seen = none_known(rows), {}
 
-local function enqueue(at)
-  local group, id, payload, row = ARGV[3 * at - 2], ARGV[3 * at - 1], ARGV[3 * at], rows[at]
+local function enqueue(i)
+  local group, id, payload, row = ARGV[3 * i - 2], ARGV[3 * i - 1], ARGV[3 * i], rows[i]
   if string.sub(id, 1, 3) ~= 'JOB' then
     return redis.error_reply('EMQKIND a job id must begin with JOB')
   end
-  if (met[row] or not unknown) and is_known(row) then
+  if (seen[row] or not all_unknown) and is_known(row) then
     return 0
   end
-  met[row] = true
+  seen[row] = true
 
   -- Write the row last. If a missing permission stops the script, a resent job is then not taken for a duplicate.
   join_lane(base, group, id)

@@ -22,7 +22,7 @@ local group, limit, ordered = ARGV[1], ARGV[2], ARGV[3]
 
 -- include: number
 -- include: lane
--- include: lane_books
+-- include: lane_counters
 
 limit = positive(limit)
 if not limit then
@@ -41,5 +41,5 @@ end
 if in_flight >= limit then
   redis.call('LREM', ring, 0, group)
 end
-ring_again(base, group, in_flight)
+ring_add_if_missing(base, group, in_flight)
 return 1

@@ -24,7 +24,7 @@ local group, skip, limit = ARGV[1], ARGV[2], ARGV[3]
 
 -- include: number
 -- include: lane
--- include: lane_books
+-- include: lane_counters
 
 skip, limit = whole(skip), positive(limit)
 if not skip or not limit or limit > 1000 then
@@ -33,27 +33,27 @@ end
 -- include: clock
 
 redis.call('ZCARD', lane) -- fail on a wrong type before any write
-local lapsed = redis.call('ZRANGEBYSCORE', active, '-inf', digits(now), 'LIMIT', digits(skip), digits(limit))
+local expired = redis.call('ZRANGEBYSCORE', active, '-inf', digits(now), 'LIMIT', digits(skip), digits(limit))
 -- A server that is out of memory rejects a script's first write only if that write can allocate.
-if #lapsed > 0 then
+if #expired > 0 then
   redis.call('PERSIST', active)
 end
 -- Update the ring first and leave the old set last. If a missing permission stops the script, every job is then still
 -- in a set, and no lane with jobs is missing from the ring.
 local moved = 0
-for at = 1, #lapsed do
-  local id = lapsed[at]
+for i = 1, #expired do
+  local id = expired[i]
   local row = redis.pcall('HMGET', base .. 'job:' .. id, 'group', 'state')
   if row[1] == group and row[2] == 'active' then
     local in_flight = in_flight_of(base, group) - 1
     local was_out = redis.call('ZCARD', lane) == 0 or in_flight == limit_of(base, group) - 1
-    ring_back(base, group, in_flight, was_out)
+    ring_add_for_job(base, group, in_flight, was_out)
     redis.call('ZADD', lane, 0, id)
     redis.call('HSET', base .. 'job:' .. id, 'state', 'pending')
     redis.call('ZREM', active, id)
     redis.pcall('HINCRBY', base .. 'job:' .. id, 'lapses', 1)
-    leave_flight(base, group)
+    decrement_in_flight(base, group)
     moved = moved + 1
   end
 end
-return { moved, #lapsed }
+return { moved, #expired }

@@ -27,7 +27,7 @@ local row, lane, base = KEYS[1], KEYS[2], KEYS[3]
 local id, group = ARGV[1], ARGV[2]
 
 -- include: lane
--- include: lane_books
+-- include: lane_counters
 -- include: unblock
 
 local job = redis.call('HMGET', row, 'attempts', 'group')
@@ -44,24 +44,24 @@ end
 local was_empty = redis.call('ZCARD', lane) == 0 -- fail on a wrong type before any write
 local in_flight = in_flight_of(base, group)
 
-local waits = redis.call('ZSCORE', base .. 'pending', id)
+local is_waiting = redis.call('ZSCORE', base .. 'pending', id)
   or (source and redis.call('ZSCORE', base .. 'g:' .. source .. ':pending', id))
 -- A server that is out of memory rejects a script's first write only if that write can allocate.
 redis.call('PERSIST', row)
 -- Update the ring first and leave the old set last. If a missing permission stops the script, every job is then still
 -- in a set, and no lane with jobs is missing from the ring.
-if waits then
-  ring_back(base, group, in_flight, was_empty)
+if is_waiting then
+  ring_add_for_job(base, group, in_flight, was_empty)
 end
 redis.call('HSET', row, 'group', group)
-if waits then
+if is_waiting then
   redis.call('ZADD', lane, 0, id)
 end
 redis.call('ZREM', base .. 'pending', id)
 if source then
   redis.call('ZREM', base .. 'g:' .. source .. ':pending', id)
   if redis.call('ZCARD', base .. 'g:' .. source .. ':pending') == 0 then
-    ring_out(base, source)
+    ring_remove(base, source)
   end
   unblock_lane(base, source, id)
 end

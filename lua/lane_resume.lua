@@ -19,14 +19,14 @@ local group = ARGV[1]
 
 -- include: lane
 
-local opens = redis.call('ZCARD', lane) > 0
+local can_serve = redis.call('ZCARD', lane) > 0
   and in_flight_of(base, group) < limit_of(base, group)
   and not redis.call('LPOS', base .. 'ring', group)
 -- A server that is out of memory rejects a script's first write only if that write can allocate.
 redis.call('PERSIST', paused)
 -- Update the ring first, so that a missing permission cannot leave a lane that is never served.
-if opens then
-  ring_in(base, group)
+if can_serve then
+  ring_add(base, group)
 end
 if redis.call('SREM', paused, group) == 0 then
   return 0

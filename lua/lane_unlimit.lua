@@ -20,14 +20,14 @@ local glimit, lane, base = KEYS[1], KEYS[2], KEYS[3]
 local group = ARGV[1]
 
 -- include: lane
--- include: lane_books
+-- include: lane_counters
 
 redis.call('ZCARD', lane) -- fail on a wrong type before any write
 redis.call('HLEN', glimit) -- likewise
 -- A server that is out of memory rejects a script's first write only if that write can allocate.
 redis.call('PERSIST', glimit)
 -- Update the ring first, so that a missing permission cannot leave a lane that is never served.
-ring_again(base, group, -1)
+ring_add_if_missing(base, group, -1)
 redis.call('HDEL', base .. 'gordered', group)
 if redis.call('HDEL', glimit, group) == 0 then
   return 0

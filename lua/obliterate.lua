@@ -42,8 +42,8 @@ local outbox, cancels = base .. 'flow:outbox', base .. 'flow:cancels'
 local function signal_parent(row, id)
   local link = redis.pcall('HMGET', row, 'parent', 'parent_queue', 'parent_policy', 'untold')
   if link[1] and (link[2] or '') ~= '' and link[2] ~= string.sub(base, 6, -3) then
-    local policy, words = signal_for('lost', link[4] and 'rd' or link[3], 'its queue was obliterated')
-    redis.call('RPUSH', outbox, packed_signal(link[2], link[1], id, policy, words))
+    local policy, text = signal_for('lost', link[4] and 'rd' or link[3], 'its queue was obliterated')
+    redis.call('RPUSH', outbox, packed_signal(link[2], link[1], id, policy, text))
   end
 end
 

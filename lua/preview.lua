@@ -23,9 +23,9 @@ if not width then
 end
 
 local excerpts, bytes_left = {}, 4 * 1024 * 1024
-for at = 3, #ARGV do
-  local value = redis.call(kind == 'list' and 'LINDEX' or 'HGET', row, ARGV[at])
-  excerpts[at - 2] = value and { string.sub(value, 1, width), #value, #value > width and string.sub(value, -64) or '' } or {}
+for i = 3, #ARGV do
+  local value = redis.call(kind == 'list' and 'LINDEX' or 'HGET', row, ARGV[i])
+  excerpts[i - 2] = value and { string.sub(value, 1, width), #value, #value > width and string.sub(value, -64) or '' } or {}
   bytes_left = bytes_left - (value and #value or 0)
   if bytes_left <= 0 then
     break

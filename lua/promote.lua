@@ -50,42 +50,42 @@ if #due > 0 then
 end
 -- Update the ring first and leave the old set last. If a missing permission stops the script, every job is then still
 -- in a set, and no lane with jobs is missing from the ring.
-local moved, dropped, flat, broken = 0, 0, false, nil
-for at = 1, #due do
-  local id = due[at]
+local moved, dropped, has_ungrouped, failure = 0, 0, false, nil
+for i = 1, #due do
+  local id = due[i]
   local row = job_row(base, id)
   local group = row and row[2]
   local after = row and redis.call('HGET', base .. 'job:' .. id, 'after')
-  local waits_in = group and base .. 'g:' .. group .. ':pending' or pending
-  local waiting = redis.pcall('ZCARD', waits_in)
+  local waiting_set = group and base .. 'g:' .. group .. ':pending' or pending
+  local waiting = redis.pcall('ZCARD', waiting_set)
   if type(waiting) == 'table' then
-    broken = broken or waiting -- wrong type: skip this job and move the others
+    failure = failure or waiting -- wrong type: skip this job and move the others
   elseif row and is_unfinished(base, after) then
     redis.call('HSET', base .. 'job:' .. id, 'due', digits(now))
     redis.call('ZADD', schedule, digits(now + RECHECK_MS), id)
   elseif row then
     if group then
-      ring_back(base, group, in_flight_of(base, group), waiting == 0)
+      ring_add_for_job(base, group, in_flight_of(base, group), waiting == 0)
     end
-    redis.call('ZADD', waits_in, 0, id)
+    redis.call('ZADD', waiting_set, 0, id)
     redis.call('HSET', base .. 'job:' .. id, 'state', 'pending')
     if after then
       redis.pcall('HDEL', base .. 'job:' .. id, 'after', 'due')
     end
     unblock_lane(base, group, id)
     redis.call('ZREM', schedule, id)
-    moved, flat = moved + 1, flat or not group
+    moved, has_ungrouped = moved + 1, has_ungrouped or not group
   else
     redis.call('ZREM', schedule, id)
     dropped = dropped + 1
   end
 end
 count_dropped(base, dropped)
-if flat then
+if has_ungrouped then
   wake(base)
 end
-if broken then
-  return broken
+if failure then
+  return failure
 end
 local soonest = math.huge
 for _, times in ipairs({ schedule, base .. 'repeat', base .. 'cron' }) do

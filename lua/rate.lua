@@ -26,7 +26,7 @@ local group, jobs, period = ARGV[1], ARGV[2], ARGV[3]
 
 -- include: number
 -- include: lane
--- include: lane_books
+-- include: lane_counters
 
 jobs, period = whole(jobs), positive(period)
 if not jobs or not period or period > 86400000 then
@@ -51,7 +51,7 @@ else
     redis.call('HDEL', meta, 'lane_rates')
   end
   redis.call('ZREM', base .. 'resting', group)
-  ring_again(base, group, in_flight_of(base, group))
+  ring_add_if_missing(base, group, in_flight_of(base, group))
 end
 wake(base)
 return 1

@@ -29,10 +29,10 @@ local limit = ARGV[1]
 -- include: branded
 -- include: row
 -- include: lane
--- include: lane_books
+-- include: lane_counters
 
 -- Return whether a job is also in the set for its state. Another client may have put a settled job back into `active`.
-local function elsewhere(id, group)
+local function is_settled(id, group)
   local state = redis.call('HGET', base .. 'job:' .. id, 'state')
   if state == 'scheduled' then
     return redis.call('ZSCORE', base .. 'schedule', id)
@@ -53,45 +53,45 @@ if not limit or limit > 1000 then
 end
 -- include: clock
 
-local lapsed = redis.call('ZRANGEBYSCORE', active, '-inf', digits(now), 'LIMIT', 0, digits(limit))
+local expired = redis.call('ZRANGEBYSCORE', active, '-inf', digits(now), 'LIMIT', 0, digits(limit))
 -- A server that is out of memory rejects a script's first write only if that write can allocate.
-if #lapsed > 0 then
+if #expired > 0 then
   redis.call('PERSIST', active)
 end
 -- Update the ring first and leave the old set last. If a missing permission stops the script, every job is then still
 -- in a set, and no lane with jobs is missing from the ring.
-local moved, dropped, missing, flat, broken = 0, 0, 0, false, nil
-for at = 1, #lapsed do
-  local id = lapsed[at]
+local moved, dropped, missing, has_ungrouped, failure = 0, 0, 0, false, nil
+for i = 1, #expired do
+  local id = expired[i]
   local row = job_row(base, id)
   local group = row and row[2]
-  local waits_in = group and base .. 'g:' .. group .. ':pending' or pending
-  local waiting = redis.pcall('ZCARD', waits_in)
+  local waiting_set = group and base .. 'g:' .. group .. ':pending' or pending
+  local waiting = redis.pcall('ZCARD', waiting_set)
   if type(waiting) == 'table' then
-    broken = broken or waiting -- wrong type: skip this job and move the others
-  elseif row and not elsewhere(id, group) then
+    failure = failure or waiting -- wrong type: skip this job and move the others
+  elseif row and not is_settled(id, group) then
     if group then
       local in_flight = in_flight_of(base, group) - 1
-      ring_back(base, group, in_flight, waiting == 0 or in_flight == limit_of(base, group) - 1)
+      ring_add_for_job(base, group, in_flight, waiting == 0 or in_flight == limit_of(base, group) - 1)
     end
-    redis.call('ZADD', waits_in, 0, id)
+    redis.call('ZADD', waiting_set, 0, id)
     redis.call('HSET', base .. 'job:' .. id, 'state', 'pending')
     redis.call('ZREM', active, id)
     redis.pcall('HINCRBY', base .. 'job:' .. id, 'lapses', 1)
     if group then
-      leave_flight(base, group)
+      decrement_in_flight(base, group)
     end
-    moved, flat = moved + 1, flat or not group
+    moved, has_ungrouped = moved + 1, has_ungrouped or not group
   else
     redis.call('ZREM', active, id)
     dropped, missing = dropped + 1, missing + (row and 0 or 1)
   end
 end
 count_dropped(base, missing)
-if flat then
+if has_ungrouped then
   wake(base)
 end
-if broken then
-  return broken
+if failure then
+  return failure
 end
 return { moved, dropped }

@@ -43,7 +43,7 @@ local apply = mode ~= 'dry'
 local function count_active()
   local counted = {}
   for _, id in ipairs(redis.call('ZRANGE', active, 0, -1)) do
-    local group = branded(id) and redis.call('HGET', base .. 'job:' .. id, 'group')
+    local group = is_branded(id) and redis.call('HGET', base .. 'job:' .. id, 'group')
     if group then
       counted[group] = (counted[group] or 0) + 1
     end
@@ -53,16 +53,16 @@ end
 
 -- Correct the stored in-flight counts, and return how many were wrong.
 local function correct_counts()
-  local counted, righted = count_active(), 0
+  local counted, problems = count_active(), 0
   local known = redis.call('HGETALL', base .. 'gactive')
-  for at = 1, #known, 2 do
-    local group = known[at]
+  for i = 1, #known, 2 do
+    local group = known[i]
     if not counted[group] then
       if apply then
         redis.call('HDEL', base .. 'gactive', group)
       end
-      righted = righted + 1
-    elseif known[at + 1] == digits(counted[group]) then
+      problems = problems + 1
+    elseif known[i + 1] == digits(counted[group]) then
       counted[group] = nil
     end
   end
@@ -70,9 +70,9 @@ local function correct_counts()
     if apply then
       redis.call('HSET', base .. 'gactive', group, digits(jobs))
     end
-    righted = righted + 1
+    problems = problems + 1
   end
-  return righted
+  return problems
 end
 
 -- A dry run cannot rely on the stored counts, because it has not corrected them.
@@ -85,16 +85,16 @@ local function in_flight(group)
   return actual[group] or 0
 end
 
-local righted = cursor == '0' and correct_counts() or 0
+local problems = cursor == '0' and correct_counts() or 0
 local pattern = string.format('%sg:*:pending', base)
 local step = redis.call('SCAN', cursor, 'MATCH', pattern, 'COUNT', digits(count))
 local listed = {}
 for _, group in ipairs(#step[2] > 0 and redis.call('LRANGE', ring, 0, -1) or {}) do
   listed[group] = true
 end
-for at = 1, #step[2] do
-  local group = string.sub(step[2][at], #base + 3, -9)
-  if branded(group) then
+for i = 1, #step[2] do
+  local group = string.sub(step[2][i], #base + 3, -9)
+  if is_branded(group) then
     if apply then
       redis.call('SADD', base .. 'groups', group)
     end
@@ -104,11 +104,11 @@ for at = 1, #step[2] do
       and is_open(base, group, in_flight(group))
     then
       if apply then
-        ring_in(base, group)
+        ring_add(base, group)
       end
       listed[group] = true
-      righted = righted + 1
+      problems = problems + 1
     end
   end
 end
-return { step[1], righted }
+return { step[1], problems }

@@ -33,11 +33,11 @@ local started = ARGV[1]
 
 -- include: number
 -- include: branded
--- include: trouble
+-- include: error_of
 -- include: each
 -- include: place
 -- include: lane
--- include: lane_books
+-- include: lane_counters
 
 if started ~= '0' and started ~= '1' then
   return redis.error_reply('EMQARG started must be 0 or 1')
@@ -50,7 +50,7 @@ local function check(id, token)
   if not job[1] then
     return 0
   end
-  local group = job[3] and branded(job[3]) and job[3]
+  local group = job[3] and is_branded(job[3]) and job[3]
   local place = job[1] == token and token ~= '0' and token ~= job[2] and place_of(base, id, group)
   if not place then
     return redis.error_reply('EMQSTALE a later claim holds the job, or this one was settled')
@@ -83,34 +83,34 @@ local function refund_permits(job, token)
   end
 end
 
-local plain = false
+local has_ungrouped = false
 
 -- The job enters its waiting set before it leaves `active`: if a missing permission stops the step, it is still in a set.
-local function release(at)
-  local id, token = ARGV[at * 2], ARGV[at * 2 + 1]
+local function release(i)
+  local id, token = ARGV[i * 2], ARGV[i * 2 + 1]
   local refused, place, job = check(id, token)
   if refused then
     return refused
   end
   local row, group = base .. 'job:' .. id, job.group
-  local waits_in = group and base .. 'g:' .. group .. ':pending' or pending
-  local waiting = redis.call('ZCARD', waits_in) -- fail on a wrong type before any write
+  local waiting_set = group and base .. 'g:' .. group .. ':pending' or pending
+  local waiting = redis.call('ZCARD', waiting_set) -- fail on a wrong type before any write
   -- A server that is out of memory rejects a script's first write only if that write can allocate.
   redis.call('PERSIST', row)
   if place == 'active' then
     if group then
       local in_flight = in_flight_of(base, group) - 1
-      ring_back(base, group, in_flight, waiting == 0 or in_flight == limit_of(base, group) - 1)
+      ring_add_for_job(base, group, in_flight, waiting == 0 or in_flight == limit_of(base, group) - 1)
     end
-    redis.call('ZADD', waits_in, 0, id)
+    redis.call('ZADD', waiting_set, 0, id)
   end
   redis.call('HSET', row, 'state', 'pending', 'uncounted', digits(job.uncounted + 1), 'spent', token)
   if place == 'active' then
     redis.call('ZREM', active, id)
     if group then
-      pcall(leave_flight, base, group) -- the job is released by now, so this must not report it as refused
+      pcall(decrement_in_flight, base, group) -- the job is released by now, so this must not report it as refused
     end
-    plain = plain or not group
+    has_ungrouped = has_ungrouped or not group
   end
   if started == '0' then
     pcall(refund_permits, job, token)
@@ -119,7 +119,7 @@ local function release(at)
 end
 
 local settlements = each((#ARGV - 1) / 2, release)
-if plain then
+if has_ungrouped then
   wake(base)
 end
 return settlements

@@ -66,7 +66,7 @@ end
 if not cancelling or job.state ~= 'cancelled' then
   -- A server that is out of memory rejects a script's first write only if that write can allocate.
   redis.call('PERSIST', base .. 'active')
-  tell_parent(base, id, cancelling and 'lost' or 'removed', 'it was cancelled', now)
+  signal_ancestors(base, id, cancelling and 'lost' or 'removed', 'it was cancelled', now)
   withdraw(base, id, job, remember)
   free_key(base, id, dedup, true)
 end

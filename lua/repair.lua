@@ -31,7 +31,7 @@ local cursor, count, mode = ARGV[1], ARGV[2], ARGV[3]
 -- include: number
 -- include: branded
 -- include: lane
--- include: lane_books
+-- include: lane_counters
 
 count = positive(count)
 if not count or count > 1000 or not string.find(cursor, '^%d+$') then
@@ -71,7 +71,7 @@ local function restore(id, state, group, new_state)
   elseif group then
     redis.call('SADD', base .. 'groups', group)
     redis.call('ZADD', base .. 'g:' .. group .. ':pending', 0, id)
-    ring_again(base, group, in_flight_of(base, group))
+    ring_add_if_missing(base, group, in_flight_of(base, group))
   else
     redis.call('ZADD', pending, 0, id)
     wake(base)
@@ -86,9 +86,9 @@ local orphans = {}
 for _, row in ipairs(step[2]) do
   local id = string.sub(row, #pattern)
   -- A row without a payload is the marker of a finished job.
-  if branded(id) and redis.call('HEXISTS', row, 'payload') == 1 then
+  if is_branded(id) and redis.call('HEXISTS', row, 'payload') == 1 then
     local job = redis.call('HMGET', row, 'state', 'group', 'attempts')
-    local state, group = job[1] or '', job[2] and branded(job[2]) and job[2]
+    local state, group = job[1] or '', job[2] and is_branded(job[2]) and job[2]
     local new_state = whole(job[3] or '') and destination(id, state, group)
     if new_state then
       if mode == 'apply' then

@@ -66,7 +66,7 @@ redis.call('ZADD', times, time, name)
 if exclusive then
   redis.call('HSET', base .. 'repeat:' .. name, 'last', new)
 end
-if group and branded(group) then
+if group and is_branded(group) then
   -- include: join_lane
   join_lane(base, group, new)
   redis.call('HSET', base .. 'job:' .. new, 'state', 'pending', 'attempts', '0', 'payload', payload, 'group', group)

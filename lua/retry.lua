@@ -49,7 +49,7 @@ local id, token, delay, max, reason, trace = ARGV[1], ARGV[2], ARGV[3], ARGV[4],
 -- include: dedup
 
 -- Append a line to the history and keep the last ten. Each line is the server time in ms, the attempt and the reason.
-local function chronicle(history, line)
+local function append_history(history, line)
   local lines = {}
   for old in string.gmatch(history or '', '[^\n]+') do
     lines[#lines + 1] = old
@@ -70,24 +70,25 @@ end
 if attempts ~= token or token == '0' or token == job[6] then
   return redis.error_reply('EMQSTALE a later claim holds the job, or this one was settled')
 end
-local spent = tonumber(attempts) - (whole(uncounted) or 0) >= max
+local exhausted = tonumber(attempts) - (whole(uncounted) or 0) >= max
 local place = place_of(base, id, group)
 if not place then
   return redis.error_reply('EMQSTALE the job is neither in flight nor waiting')
 end
-redis.call('ZCARD', spent and dead or schedule) -- fail on a wrong type before any write
+redis.call('ZCARD', exhausted and dead or schedule) -- fail on a wrong type before any write
 
 -- include: clock
 
 -- A server that is out of memory rejects a script's first write only if that write can allocate.
 redis.call('PERSIST', row)
-if spent and parent then
+if exhausted and parent then
   -- include: flow
-  tell_parent(base, id, 'died', reason, now) -- first, so that an interrupted call can be repeated
+  signal_ancestors(base, id, 'died', reason, now) -- first, so that an interrupted call can be repeated
 end
 local line = digits(now) .. ' ' .. attempts .. ' ' .. string.gsub(string.sub(reason, 1, 200), '%c', ' ')
-redis.call('HSET', row, 'last_error', reason, 'history', chronicle(job[5], line), 'spent', token, 'traceback', trace)
-if spent then
+local history = append_history(job[5], line)
+redis.call('HSET', row, 'last_error', reason, 'history', history, 'spent', token, 'traceback', trace)
+if exhausted then
   redis.call('HSET', row, 'state', 'dead', 'dead_at', digits(now))
   redis.pcall('HDEL', row, 'excused') -- here too, because emq 0.2.0 keeps it when it requeues the job
   redis.call('ZADD', dead, 0, id)
@@ -97,8 +98,8 @@ else
   redis.call('ZADD', schedule, digits(now + delay), id)
 end
 take_out(base, id, group, place)
-keep_books(base, group, place)
-if spent then
+ring_update(base, group, place)
+if exhausted then
   count(base, 'failed', 1)
   local successor = free_key(base, id, job[7])
   if successor then

@@ -45,7 +45,7 @@ enum { MAY_READ = 1 << 4, MAY_UPDATE = 1 << 5 }; /* ACCESS and UPDATE in key spe
 enum { DENIED_KEY = 2 };
 /* The module has no data type and keeps no state about keys. A replica may therefore load a new data set beside the old
  * one, and Valkey 9 may migrate slots atomically. */
-enum { BEARS_ASYNC_LOADING = 1 << 2, BEARS_SLOT_MIGRATION = 1 << 5 };
+enum { HANDLES_ASYNC_LOADING = 1 << 2, HANDLES_SLOT_MIGRATION = 1 << 5 };
 
 #define SERVER_API(F)                                                                   \
     F(void, Log, (Ctx *, const char *level, const char *format, ...))                   \
@@ -128,7 +128,7 @@ static Text text(const char *words) {
     return text;
 }
 
-static int same(Text one, Text other) {
+static int text_equal(Text one, Text other) {
     if (one.length != other.length) return 0;
     for (size_t at = 0; at < one.length; at++)
         if (one.at[at] != other.at[at]) return 0;
@@ -136,19 +136,19 @@ static int same(Text one, Text other) {
 }
 
 /* Return whether `whole` is `head` followed by `tail`. */
-static int joined(Text whole, Text head, Text tail) {
+static int is_concat(Text whole, Text head, Text tail) {
     if (whole.length != head.length + tail.length) return 0;
     Text front = {whole.at, head.length}, back = {whole.at + head.length, tail.length};
-    return same(front, head) && same(back, tail);
+    return text_equal(front, head) && text_equal(back, tail);
 }
 
-static char *put(char *to, Text words) {
+static char *append(char *to, Text words) {
     for (size_t at = 0; at < words.length; at++) to[at] = words.at[at];
     return to + words.length;
 }
 
 /* Parse a number as the scripts do: 1 to 15 digits, without a leading zero. Return 0 for any other text. */
-static long long positive(Text digits) {
+static long long parse_positive(Text digits) {
     long long number = 0;
     if (digits.length == 0 || digits.length > 15 || digits.at[0] == '0') return 0;
     for (size_t at = 0; at < digits.length; at++) {
@@ -172,9 +172,9 @@ static long long deadline_of(Text lease) {
     long long clock = now_ms();
     if (at < lease.length) {
         Text reading = {lease.at + at + 1, lease.length - at - 1};
-        clock = positive(reading);
+        clock = parse_positive(reading);
     }
-    return positive(ms) && clock ? clock + positive(ms) : 0;
+    return parse_positive(ms) && clock ? clock + parse_positive(ms) : 0;
 }
 
 /* Return whether `base` has a complete, non-empty hash tag, so that all keys that begin with it share a slot. */
@@ -213,8 +213,8 @@ typedef struct {
 } Batch;
 
 /* Reply with an error and return 0, which means failure to callers in this file and OK to the server. */
-static int refuse(Ctx *ctx, const char *sentence) {
-    ReplyWithError(ctx, sentence);
+static int refuse(Ctx *ctx, const char *message) {
+    ReplyWithError(ctx, message);
     return 0;
 }
 
@@ -229,17 +229,17 @@ static User *find_caller(Ctx *ctx) {
     return user;
 }
 
-static int may(User *caller, String *row, int flags) {
+static int is_allowed(User *caller, String *row, int flags) {
     return ACLCheckKeyPermissions(caller, row, flags) == OK;
 }
 
-static int deny(Ctx *ctx, User *caller, String *row, const char *sentence) {
+static int deny(Ctx *ctx, User *caller, String *row, const char *message) {
     ACLAddLogEntry(ctx, caller, row, DENIED_KEY);
-    return refuse(ctx, sentence);
+    return refuse(ctx, message);
 }
 
 /* Set a job's verdict, with the scripts' three checks in the same order. Return 0 if its key has the wrong type. */
-static int judge_row(Ctx *ctx, Job *job, Key *leases) {
+static int check_job(Ctx *ctx, Job *job, Key *leases) {
     Key *row = OpenKey(ctx, job->row, OPEN_READ);
     int type = KeyType(row);
     job->verdict = GONE;
@@ -248,7 +248,7 @@ static int judge_row(Ctx *ctx, Job *job, Key *leases) {
         double deadline;
         HashGet(row, 0, attempts_field, &attempts, epoch_field, &stamp, (void *)0);
         if (attempts) {
-            if (!same(text_of(attempts), text_of(job->token)))
+            if (!text_equal(text_of(attempts), text_of(job->token)))
                 job->verdict = STALE;
             else if (!leases || ZsetScore(leases, job->id, &deadline) != OK)
                 job->verdict = IDLE;
@@ -257,7 +257,7 @@ static int judge_row(Ctx *ctx, Job *job, Key *leases) {
             FreeString(0, attempts);
         }
         if (stamp) {
-            job->stamped = same(text_of(stamp), text_of(epoch));
+            job->stamped = text_equal(text_of(stamp), text_of(epoch));
             FreeString(0, stamp);
         }
     }
@@ -266,8 +266,8 @@ static int judge_row(Ctx *ctx, Job *job, Key *leases) {
 }
 
 /* Set every job's verdict, without writing. Return 0 after replying with an error. */
-static int judge(const Batch *batch, User *caller) {
-    static const char not_a_row[] = "WRONGTYPE Operation against a key holding the wrong kind of value";
+static int check_jobs(const Batch *batch, User *caller) {
+    static const char wrong_type[] = "WRONGTYPE Operation against a key holding the wrong kind of value";
     Ctx *ctx = batch->ctx;
     size_t longest = 0;
     for (long at = 0; at < batch->count; at++) {
@@ -275,26 +275,26 @@ static int judge(const Batch *batch, User *caller) {
         longest = length > longest ? length : longest;
     }
     char *name = Alloc(batch->base.length + 4 + longest);
-    char *name_id = put(put(name, batch->base), text("job:"));
+    char *name_id = append(append(name, batch->base), text("job:"));
     Key *leases = OpenKey(ctx, batch->active, OPEN_READ);
     int type = KeyType(leases);
-    int fine = type == TYPE_ZSET || type == TYPE_EMPTY || refuse(ctx, not_a_row);
-    for (long at = 0; fine && at < batch->count; at++) {
+    int ok = type == TYPE_ZSET || type == TYPE_EMPTY || refuse(ctx, wrong_type);
+    for (long at = 0; ok && at < batch->count; at++) {
         Job *job = &batch->jobs[at];
-        job->row = CreateString(0, name, (size_t)(put(name_id, text_of(job->id)) - name));
-        job->read_only = !may(caller, job->row, MAY_READ | MAY_UPDATE);
-        if (job->read_only && !may(caller, job->row, MAY_READ))
-            fine = deny(ctx, caller, job->row, "NOPERM this user may not read a job's row");
-        else if (!judge_row(ctx, job, leases))
-            fine = refuse(ctx, not_a_row);
+        job->row = CreateString(0, name, (size_t)(append(name_id, text_of(job->id)) - name));
+        job->read_only = !is_allowed(caller, job->row, MAY_READ | MAY_UPDATE);
+        if (job->read_only && !is_allowed(caller, job->row, MAY_READ))
+            ok = deny(ctx, caller, job->row, "NOPERM this user may not read a job's row");
+        else if (!check_job(ctx, job, leases))
+            ok = refuse(ctx, wrong_type);
     }
     if (leases) CloseKey(leases);
     Free(name);
-    return fine;
+    return ok;
 }
 
 /* Return whether the caller may write every row that will be stamped. */
-static int permit(const Batch *batch, User *caller) {
+static int check_write_access(const Batch *batch, User *caller) {
     for (long at = 0; at < batch->count; at++) {
         Job *job = &batch->jobs[at];
         if (job->verdict == LIVE && job->read_only)
@@ -305,12 +305,12 @@ static int permit(const Batch *batch, User *caller) {
 
 /* Return whether the ZADD succeeded, or else reply with its error. It is the first write, so 0 means that nothing
  * changed. */
-static int written(Ctx *ctx, Reply *reply) {
+static int check_write_reply(Ctx *ctx, Reply *reply) {
     if (!reply) return refuse(ctx, "ERR the server did not take the write");
-    int fine = CallReplyType(reply) == REPLY_INTEGER;
-    if (!fine) ReplyWithCallReply(ctx, reply);
+    int ok = CallReplyType(reply) == REPLY_INTEGER;
+    if (!ok) ReplyWithCallReply(ctx, reply);
     FreeCallReply(reply);
-    return fine;
+    return ok;
 }
 
 /* Store the epoch in a row, as HSET would but without the cost of a command. The caller has checked that it is a
@@ -335,14 +335,14 @@ static int extend_live(const Batch *batch, String *deadline) {
         words[used++] = deadline;
         words[used++] = batch->jobs[at].id;
     }
-    int fine = used == 1 || written(ctx, Call(ctx, "ZADD", "!v", words, used));
-    for (long at = 0; fine && at < batch->count; at++) {
+    int ok = used == 1 || check_write_reply(ctx, Call(ctx, "ZADD", "!v", words, used));
+    for (long at = 0; ok && at < batch->count; at++) {
         Job *job = &batch->jobs[at];
         if (job->verdict != LIVE || job->stamped) continue;
         stamp_row(ctx, job->row);
     }
     Free(words);
-    return fine;
+    return ok;
 }
 
 /* Check the jobs, then extend their leases. Return 1 if every job has a verdict, or 0 after an error reply with no
@@ -351,12 +351,12 @@ static int extend(const Batch *batch) {
     User *caller = find_caller(batch->ctx);
     if (!caller) return refuse(batch->ctx, "NOPERM the user of this connection is not known");
     String *deadline = CreateStringFromLongLong(0, batch->deadline);
-    int fine = judge(batch, caller) && permit(batch, caller) && extend_live(batch, deadline);
+    int ok = check_jobs(batch, caller) && check_write_access(batch, caller) && extend_live(batch, deadline);
     FreeString(0, deadline);
     for (long at = 0; at < batch->count; at++)
         if (batch->jobs[at].row) FreeString(0, batch->jobs[at].row);
     FreeModuleUser(caller);
-    return fine;
+    return ok;
 }
 
 /* ---- The commands ------------------------------------------------------------------------------------------- */
@@ -372,11 +372,11 @@ static int extend_one(Ctx *ctx, String **argv, int argc) {
     Text active = text_of(argv[2]), row = text_of(argv[3]), id = text_of(argv[4]), suffix = text("active");
     size_t stem = active.length > suffix.length ? active.length - suffix.length : 0;
     Text base = {active.at, stem}, left = {row.at, row.length > id.length ? row.length - id.length : 0};
-    if (!same(text_of(argv[1]), text("2")) || !joined(active, base, suffix) || !joined(left, base, text("job:")) ||
-        !joined(row, left, id))
+    if (!text_equal(text_of(argv[1]), text("2")) || !is_concat(active, base, suffix) ||
+        !is_concat(left, base, text("job:")) || !is_concat(row, left, id))
         return refuse(ctx, "EMQARG EMQ.EXTEND takes 2 keys: a queue's active set and the job's row there");
     Job job = {argv[4], argv[5], 0, GONE, 0, 0};
-    long long lease_ms = positive(text_of(argv[6]));
+    long long lease_ms = parse_positive(text_of(argv[6]));
     Batch batch = {ctx, base, argv[2], lease_ms ? now_ms() + lease_ms : 0, &job, 1};
     if (batch.deadline == 0) return refuse(ctx, "EMQARG a lease must be a whole number of ms above 0");
     if (!shares_slot(&batch) || !extend(&batch)) return OK;
@@ -392,7 +392,7 @@ static int extend_many(Ctx *ctx, String **argv, int argc) {
     /* The name, 2, two keys, the lease, then whole pairs: an odd count. An id without its token is refused. */
     if (argc < 5 || argc % 2 == 0) return refuse(ctx, "ERR EMQ.EXTENDS wrong number of arguments");
     Batch batch = {ctx, text_of(argv[3]), argv[2], deadline_of(text_of(argv[4])), 0, (argc - 5) / 2};
-    if (!same(text_of(argv[1]), text("2")) || !joined(text_of(argv[2]), batch.base, text("active")))
+    if (!text_equal(text_of(argv[1]), text("2")) || !is_concat(text_of(argv[2]), batch.base, text("active")))
         return refuse(ctx, "EMQARG EMQ.EXTENDS takes 2 keys: a queue's active set and its base");
     if (batch.deadline == 0) return refuse(ctx, "EMQARG a lease must be a whole number of ms above 0");
     if (!shares_slot(&batch)) return OK;
@@ -451,7 +451,7 @@ __attribute__((visibility("default"))) int RedisModule_OnLoad(Ctx *ctx, String *
     }
     if (IsModuleNameBusy("emq")) return ERR;
     SetModuleAttribs(ctx, "emq", MODULE_VERSION, API_VERSION);
-    SetModuleOptions(ctx, BEARS_ASYNC_LOADING | BEARS_SLOT_MIGRATION);
+    SetModuleOptions(ctx, HANDLES_ASYNC_LOADING | HANDLES_SLOT_MIGRATION);
     epoch = run_id(ctx);
     epoch_field = CreateString(0, "lease_epoch", 11);
     attempts_field = CreateString(0, "attempts", 8);

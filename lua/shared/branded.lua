@@ -1,5 +1,5 @@
 -- Return whether a value is a well-formed branded id. Only such a value may become part of a key.
-local function branded(id)
+local function is_branded(id)
   if #id ~= 14 or not string.find(id, '^[A-Z][A-Z][A-Z][0-9A][0-9A-Za-z]+$') then
     return false
   end
@@ -7,8 +7,8 @@ local function branded(id)
     return true
   end
   local highest = 'AzL8n0Y58m7'
-  for at = 1, 11 do
-    local digit, limit = string.byte(id, at + 3), string.byte(highest, at)
+  for i = 1, 11 do
+    local digit, limit = string.byte(id, i + 3), string.byte(highest, i)
     if digit ~= limit then
       return digit < limit
     end

@@ -35,13 +35,13 @@ local function cancel_descendants(base, root, remember)
   while #todo > 0 do
     local id = table.remove(todo)
     local children = base .. 'job:' .. id .. ':children'
-    local some = visits_left > 0 and redis.call('HRANDFIELD', children, visits_left, 'WITHVALUES') or {}
-    visits_left = visits_left - #some / 2
-    for at = 1, #some, 2 do
-      local child, queue = some[at], string.sub(some[at + 1], 4)
+    local sample = visits_left > 0 and redis.call('HRANDFIELD', children, visits_left, 'WITHVALUES') or {}
+    visits_left = visits_left - #sample / 2
+    for i = 1, #sample, 2 do
+      local child, queue = sample[i], string.sub(sample[i + 1], 4)
       if queue ~= '' then
         cancel_later(base, queue, id, child, remember)
-      elseif branded(child) and cancel_child(base, id, child, remember) then
+      elseif is_branded(child) and cancel_child(base, id, child, remember) then
         todo[#todo + 1] = child
       end
       redis.call('HDEL', children, child)

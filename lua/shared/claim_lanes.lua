@@ -2,7 +2,7 @@
 
 -- Return up to `share` of a lane's oldest jobs, and whether it has more. A key of the wrong type counts as an empty lane,
 -- so that the others are still served.
-local function oldest(lane, share)
+local function oldest_jobs(lane, share)
   local members = redis.pcall('ZRANGE', lane, 0, share)
   if members.err then
     return {}, false
@@ -15,9 +15,9 @@ local function oldest(lane, share)
 end
 
 -- Add the claimed jobs to the in-flight counts. `known` has the counts that were already read for this round's lanes.
-local function count_flying(base, flying, known)
+local function add_in_flight(base, in_flight, known)
   local counts = {}
-  for group, count in pairs(flying) do
+  for group, count in pairs(in_flight) do
     if known[group] then
       counts[#counts + 1] = group
       counts[#counts + 1] = known[group] + count
@@ -38,56 +38,56 @@ end
 
 -- Return the state of the lanes at the head of the ring. `weight` is the jobs per turn, and `room` is how many more may
 -- be in flight.
-local function at_the_head(base, groups)
-  local parked = redis.call('SMISMEMBER', base .. 'paused', unpack(groups))
+local function read_lanes(base, groups)
+  local paused = redis.call('SMISMEMBER', base .. 'paused', unpack(groups))
   local limits = redis.call('HMGET', base .. 'glimit', unpack(groups))
-  local flying = redis.call('HMGET', base .. 'gactive', unpack(groups))
+  local in_flight = redis.call('HMGET', base .. 'gactive', unpack(groups))
   local weights = redis.call('HMGET', base .. 'gweight', unpack(groups))
   local lanes, seen, blockers = {}, {}, nil
-  for at = 1, #groups do
-    local in_flight = flying[at] and tonumber(flying[at]) or 0
-    local room = (limits[at] and tonumber(limits[at]) or math.huge) - in_flight
-    if parked[at] == 1 or seen[groups[at]] or not branded(groups[at]) then
+  for i = 1, #groups do
+    local active_count = in_flight[i] and tonumber(in_flight[i]) or 0
+    local room = (limits[i] and tonumber(limits[i]) or math.huge) - active_count
+    if paused[i] == 1 or seen[groups[i]] or not is_branded(groups[i]) then
       room = 0
     end
-    if room > 0 and limits[at] == '1' then -- only such a lane can be ordered
+    if room > 0 and limits[i] == '1' then -- only such a lane can be ordered
       blockers = blockers or redis.call('HMGET', base .. 'gordered', unpack(groups))
-      room = blocks_lane(base, groups[at], blockers[at]) and 0 or room
+      room = blocks_lane(base, groups[i], blockers[i]) and 0 or room
     end
-    seen[groups[at]] = true
-    lanes[at] = {
-      group = groups[at],
+    seen[groups[i]] = true
+    lanes[i] = {
+      group = groups[i],
       room = room,
-      flying = in_flight,
-      weight = weights[at] and positive(weights[at]) or 1,
+      in_flight = active_count,
+      weight = weights[i] and positive(weights[i]) or 1,
       jobs = {},
     }
   end
   if rates then
-    rates.narrow(lanes, groups)
+    rates.apply_limits(lanes, groups)
   end
   return lanes
 end
 
 -- Return how many turns each lane gets in one round. This is more than one only if the lanes are the whole ring.
-local function turns_each(lanes, want, whole_rota)
-  local round = 0
-  for at = 1, #lanes do
-    round = round + (lanes[at].room > 0 and lanes[at].weight or 0)
+local function turns_per_lane(lanes, want, is_whole_ring)
+  local jobs_per_round = 0
+  for i = 1, #lanes do
+    jobs_per_round = jobs_per_round + (lanes[i].room > 0 and lanes[i].weight or 0)
   end
-  if lanes[1].rest or round == 0 or not whole_rota then
+  if lanes[1].turn_left or jobs_per_round == 0 or not is_whole_ring then
     return 1
   end
-  return math.max(1, math.floor(want / round))
+  return math.max(1, math.floor(want / jobs_per_round))
 end
 
 -- Append the lanes' claimed jobs to `served`, in the order of their turns.
-local function weave(lanes, turns, served)
+local function interleave(lanes, turns, served)
   for turn = 1, turns do
-    for at = 1, #lanes do
-      local lane = lanes[at]
-      for place = (turn - 1) * lane.weight + 1, turn < turns and turn * lane.weight or #lane.jobs do
-        served[#served + 1] = lane.jobs[place]
+    for i = 1, #lanes do
+      local lane = lanes[i]
+      for position = (turn - 1) * lane.weight + 1, turn < turns and turn * lane.weight or #lane.jobs do
+        served[#served + 1] = lane.jobs[position]
       end
     end
   end
@@ -96,98 +96,98 @@ end
 -- Claim at most `want` jobs in total from the lanes at the head of the ring. Return the number of misses, the number of
 -- members without a row, and the remainder of a turn that `want` cut short.
 local function claim_round(base, ring, active, deadline, lanes, turns, want)
-  local visited, back, vain, dropped, cut = 0, {}, 0, 0, nil
-  local leases, flying, known, out, spent, emptied = {}, {}, {}, {}, {}, {}
-  for at = 1, #lanes do
-    local lane = lanes[at]
+  local visited, to_requeue, misses, dropped, remainder = 0, {}, 0, 0, nil
+  local leases, in_flight, known, partly_claimed, drained_keys, emptied = {}, {}, {}, {}, {}, {}
+  for i = 1, #lanes do
+    local lane = lanes[i]
     local group = lane.group
-    local share = turns * (lane.rest or lane.weight)
-    local most = math.min(share, lane.room, want)
+    local share = turns * (lane.turn_left or lane.weight)
+    local limit = math.min(share, lane.room, want)
     if want == 0 then
       break
     end
     visited = visited + 1
-    known[group] = lane.flying
-    local ghosts, more = 0, false
-    if most > 0 then
+    known[group] = lane.in_flight
+    local missing_rows, more = 0, false
+    if limit > 0 then
       local key, members = base .. 'g:' .. group .. ':pending', nil
-      members, more = oldest(key, most)
+      members, more = oldest_jobs(key, limit)
       if #members > 0 then
-        ghosts = put_in_flight(base, deadline, members, lane.jobs, leases, flying)
+        missing_rows = put_in_flight(base, deadline, members, lane.jobs, leases, in_flight)
         if more then
-          out[#out + 1] = { key, members }
+          partly_claimed[#partly_claimed + 1] = { key, members }
         else
-          spent[#spent + 1] = key
+          drained_keys[#drained_keys + 1] = key
         end
       end
       if not more then
         emptied[#emptied + 1] = group
       end
     end
-    if lane.gate then
-      rates.keep(lane, more or most <= 0)
+    if lane.limiter then
+      rates.charge(lane, more or limit <= 0)
     end
     want = want - #lane.jobs
-    dropped = dropped + ghosts
-    vain = vain + ghosts + (#lane.jobs == 0 and 1 or 0)
+    dropped = dropped + missing_rows
+    misses = misses + missing_rows + (#lane.jobs == 0 and 1 or 0)
     if more and lane.room > #lane.jobs then
       if want == 0 and #lane.jobs < share then
-        cut, visited = digits(share - #lane.jobs) .. ' ' .. group, visited - 1
+        remainder, visited = digits(share - #lane.jobs) .. ' ' .. group, visited - 1
       else
-        back[#back + 1] = group
+        to_requeue[#to_requeue + 1] = group
       end
     end
   end
   write_leases(active, leases)
-  for at = 1, #out do
-    redis.call('ZREM', out[at][1], unpack(out[at][2]))
+  for i = 1, #partly_claimed do
+    redis.call('ZREM', partly_claimed[i][1], unpack(partly_claimed[i][2]))
   end
-  if #spent > 0 then -- these lanes are now empty
-    redis.call('DEL', unpack(spent))
+  if #drained_keys > 0 then -- these lanes are now empty
+    redis.call('DEL', unpack(drained_keys))
   end
   if #emptied > 0 then
     redis.pcall('SREM', base .. 'groups', unpack(emptied))
   end
-  count_flying(base, flying, known)
+  add_in_flight(base, in_flight, known)
   -- Push before popping, so that a missing permission cannot leave a lane that is never served.
-  if #back > 0 then
-    redis.call('RPUSH', ring, unpack(back))
+  if #to_requeue > 0 then
+    redis.call('RPUSH', ring, unpack(to_requeue))
   end
   if visited > 0 then
     redis.call('LPOP', ring, visited)
   end
-  return vain, dropped, cut
+  return misses, dropped, remainder
 end
 
 -- Claim up to `size` jobs from the lanes in ring order, or stop after the first turn that yields any if `single_turn`
 -- is set. A turn is `weight` jobs. An interrupted turn is stored in the `turn` key, and the next claim finishes it.
 -- Return the number of misses: members without a row, and lanes that could not be served.
-local function claim_lanes(base, ring, active, deadline, size, served, alone)
-  local wanted, vain, dropped, cut = #served + size, 0, 0, nil
-  local noted = redis.call('GET', base .. 'turn')
-  local rest, whose = string.match(noted or '', '^(%d+) (.+)$')
-  while #served < wanted and vain < 1000 and not (alone and #served > 0) do
+local function claim_lanes(base, ring, active, deadline, size, served, single_turn)
+  local wanted, misses, dropped, remainder = #served + size, 0, 0, nil
+  local saved_turn = redis.call('GET', base .. 'turn')
+  local turn_left, saved_group = string.match(saved_turn or '', '^(%d+) (.+)$')
+  while #served < wanted and misses < 1000 and not (single_turn and #served > 0) do
     local want = wanted - #served
-    local groups = redis.call('LRANGE', ring, 0, alone and 0 or math.min(want, 500) - 1)
+    local groups = redis.call('LRANGE', ring, 0, single_turn and 0 or math.min(want, 500) - 1)
     if #groups == 0 then
       break
     end
-    local lanes = at_the_head(base, groups)
-    if whose == groups[1] then
-      lanes[1].rest = tonumber(rest)
+    local lanes = read_lanes(base, groups)
+    if saved_group == groups[1] then
+      lanes[1].turn_left = tonumber(turn_left)
     end
-    whose = nil
-    local turns = (alone or want == 1) and 1 or turns_each(lanes, want, redis.call('LLEN', ring) == #groups)
-    local in_vain, ghosts
-    in_vain, ghosts, cut = claim_round(base, ring, active, deadline, lanes, turns, want)
-    vain, dropped = vain + in_vain, dropped + ghosts
-    weave(lanes, turns, served)
+    saved_group = nil
+    local turns = (single_turn or want == 1) and 1 or turns_per_lane(lanes, want, redis.call('LLEN', ring) == #groups)
+    local round_misses, missing_rows
+    round_misses, missing_rows, remainder = claim_round(base, ring, active, deadline, lanes, turns, want)
+    misses, dropped = misses + round_misses, dropped + missing_rows
+    interleave(lanes, turns, served)
   end
-  if cut then
-    redis.call('SET', base .. 'turn', cut, 'PX', 60000)
-  elseif noted then
+  if remainder then
+    redis.call('SET', base .. 'turn', remainder, 'PX', 60000)
+  elseif saved_turn then
     redis.call('DEL', base .. 'turn')
   end
   count_dropped(base, dropped)
-  return vain
+  return misses
 end

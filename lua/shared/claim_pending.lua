@@ -1,5 +1,5 @@
 -- Remove a group from the ring if claiming its job from outside its lane has brought it to its limit.
-local function close_full(base, group)
+local function ring_remove_if_full(base, group)
   local limit = tonumber(redis.pcall('HGET', base .. 'glimit', group) or '')
   local in_flight = tonumber(redis.pcall('HGET', base .. 'gactive', group) or '')
   if limit and in_flight and in_flight >= limit then
@@ -16,13 +16,13 @@ local function claim_pending(base, pending, active, deadline, size, served)
     if #members == 0 then
       break
     end
-    local leases, flying = {}, {}
-    dropped = dropped + put_in_flight(base, deadline, members, served, leases, flying)
+    local leases, claimed_by_group = {}, {}
+    dropped = dropped + put_in_flight(base, deadline, members, served, leases, claimed_by_group)
     write_leases(active, leases)
     redis.call('ZREMRANGEBYRANK', pending, 0, #members - 1) -- faster than removing them by id
-    for group, count in pairs(flying) do
+    for group, count in pairs(claimed_by_group) do
       redis.pcall('HINCRBY', base .. 'gactive', group, count)
-      close_full(base, group)
+      ring_remove_if_full(base, group)
     end
   end
   count_dropped(base, dropped)

@@ -14,7 +14,7 @@ local function free_key(base, id, dedup, removed, after)
     -- include: branded
     -- include: wake
     local ended, id = id, holder
-    local successor = branded(id) and redis.pcall('HMGET', base .. 'job:' .. id, 'after', 'due') or {}
+    local successor = is_branded(id) and redis.pcall('HMGET', base .. 'job:' .. id, 'after', 'due') or {}
     if successor[1] == ended and successor[2] then
       redis.pcall('ZADD', base .. 'schedule', 'XX', successor[2], id)
       wake(base)

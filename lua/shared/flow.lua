@@ -9,7 +9,7 @@
 -- include: counter
 
 -- Return how many children a parent still waits for, or nil if a signal from `child` would not count.
-local function left_with(base, id, child, recount)
+local function children_left_if_awaited(base, id, child, recount)
   local left = children_left(base, id) or 0
   if left <= 0 or redis.call('HEXISTS', base .. 'job:' .. id .. ':unsuccessful', child) == 1 then
     return nil
@@ -25,29 +25,29 @@ local function left_with(base, id, child, recount)
 end
 
 -- Dead-letter a waiting parent because of its child. Return the parent's reason, or nil if it was not waiting.
-local function die_with(base, id, child, words, now)
-  local row, lost = base .. 'job:' .. id, string.byte(words, -1) == 0
-  words = lost and string.sub(words, 1, -2) or words
-  local why = string.sub('its child ' .. child .. ' died: ' .. words, 1, 2000)
+local function fail_parent(base, id, child, text, now)
+  local row, lost = base .. 'job:' .. id, string.byte(text, -1) == 0
+  text = lost and string.sub(text, 1, -2) or text
+  local reason = string.sub('its child ' .. child .. ' died: ' .. text, 1, 2000)
   local state = redis.call('HGET', row, 'state')
   if state == 'awaiting_children' then
     redis.call('ZADD', base .. 'dead', 0, id)
-    redis.call('HSET', row, 'state', 'dead', 'last_error', why, 'dead_at', digits(now), 'spent', '0')
+    redis.call('HSET', row, 'state', 'dead', 'last_error', reason, 'dead_at', digits(now), 'spent', '0')
     redis.pcall('ZREM', base .. 'parents', id)
     redis.pcall('HINCRBY', base .. 'metrics:failed', 'count', 1)
   end
-  redis.call('HSET', base .. 'job:' .. id .. ':failed', child, words)
+  redis.call('HSET', base .. 'job:' .. id .. ':failed', child, text)
   if lost and state then
     -- The counter stays above zero, so nothing releases the parent. The record keeps a re-sent flow from adding the child.
-    redis.call('HSET', row, 'abandoned', why)
-    redis.call('HSET', base .. 'job:' .. id .. ':unsuccessful', child, words)
+    redis.call('HSET', row, 'abandoned', reason)
+    redis.call('HSET', base .. 'job:' .. id .. ':unsuccessful', child, text)
   end
-  return state == 'awaiting_children' and why or nil
+  return state == 'awaiting_children' and reason or nil
 end
 
 -- Make a job of a flow claimable, in its lane if it has one.
-local function wait_to_run(base, group, id)
-  if branded(group) then
+local function make_claimable(base, group, id)
+  if is_branded(group) then
     join_lane(base, group, id)
   else
     redis.call('ZADD', base .. 'pending', 0, id)
@@ -56,24 +56,24 @@ end
 
 -- Apply a signal to a parent in this queue. Return the parent's reason if it died. `recount` is true if this is certainly
 -- the first signal from the child's present row.
-local function hear(base, id, child, policy, words, now, recount)
-  local left = left_with(base, id, child, recount)
+local function apply_signal(base, id, child, policy, text, now, recount)
+  local left = children_left_if_awaited(base, id, child, recount)
   if not left then
     return nil
   end
   if policy == 'fp' then
-    return die_with(base, id, child, words, now)
+    return fail_parent(base, id, child, text, now)
   end
   -- The record comes last: if a missing permission stops the step, the signal counts when it is sent again.
   local parent = left <= 1 and redis.call('HMGET', base .. 'job:' .. id, 'state', 'group') or {}
   if parent[1] == 'awaiting_children' then
-    wait_to_run(base, parent[2] or '', id)
+    make_claimable(base, parent[2] or '', id)
     redis.call('HSET', base .. 'job:' .. id, 'state', 'pending', 'spent', '0')
     redis.pcall('ZREM', base .. 'parents', id)
     wake(base)
   end
   local heard = policy == '' and base .. 'job:' .. id .. ':processed' or base .. 'job:' .. id .. ':unsuccessful'
-  redis.call('HSET', heard, child, words)
+  redis.call('HSET', heard, child, text)
   local counted = redis.pcall('DECR', base .. 'job:' .. id .. ':dependencies')
   if type(counted) == 'table' then
     redis.call('HDEL', heard, child)
@@ -91,36 +91,36 @@ local failures_left = 500
 
 -- include: signal
 
--- Signal a parent: directly if it is in this queue and that succeeds, or else through the outbox. See `hear`.
-local function tell(base, queue, id, child, policy, words, now, recount)
-  local heard, why = false, nil
+-- Signal a parent: directly if it is in this queue and that succeeds, or else through the outbox. See `apply_signal`.
+local function send_signal(base, queue, id, child, policy, text, now, recount)
+  local heard, reason = false, nil
   if queue == string.sub(base, 6, -3) and (policy ~= 'fp' or failures_left > 0) then
-    heard, why = pcall(hear, base, id, child, policy, words, now, recount)
+    heard, reason = pcall(apply_signal, base, id, child, policy, text, now, recount)
   end
   if heard then
-    failures_left = failures_left - (why and 1 or 0)
-    return why
+    failures_left = failures_left - (reason and 1 or 0)
+    return reason
   end
-  redis.call('RPUSH', base .. 'flow:outbox', packed_signal(queue, id, child, policy, words))
+  redis.call('RPUSH', base .. 'flow:outbox', packed_signal(queue, id, child, policy, text))
   wake(base)
   return nil
 end
 
 -- Signal the parent of a job, if it has one, and then the ancestors that die as a result. See `signal_for`.
-local function tell_parent(base, id, outcome, words, now)
-  while words do
+local function signal_ancestors(base, id, outcome, text, now)
+  while text do
     local link = redis.call('HMGET', base .. 'job:' .. id, 'parent', 'parent_queue', 'parent_policy', 'untold', 'told')
     local parent, policy = link[1], nil
-    if not parent or not branded(parent) then
+    if not parent or not is_branded(parent) then
       return
     end
-    local elsewhere = (link[2] or '') ~= '' and link[2]
-    local recount = outcome == 'done' and not elsewhere and not link[5]
+    local other_queue = (link[2] or '') ~= '' and link[2]
+    local recount = outcome == 'done' and not other_queue and not link[5]
     if recount then
       redis.pcall('HSET', base .. 'job:' .. id, 'told', '0')
     end
-    policy, words = signal_for(outcome, link[4] and 'rd' or link[3], words)
-    words = tell(base, elsewhere or string.sub(base, 6, -3), parent, id, policy, words, now, recount)
+    policy, text = signal_for(outcome, link[4] and 'rd' or link[3], text)
+    text = send_signal(base, other_queue or string.sub(base, 6, -3), parent, id, policy, text, now, recount)
     id, outcome = parent, 'died'
   end
 end

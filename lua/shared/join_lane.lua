@@ -4,8 +4,8 @@
 local function join_lane(base, group, id)
   local lane = base .. 'g:' .. group .. ':pending'
   local was_empty = redis.call('ZCARD', lane) == 0
-  if was_empty or looks > 0 then
-    ring_back(base, group, in_flight_of(base, group), was_empty)
+  if was_empty or searches_left > 0 then
+    ring_add_for_job(base, group, in_flight_of(base, group), was_empty)
   end
   redis.call('ZADD', lane, 0, id)
 end

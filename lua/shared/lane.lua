@@ -23,7 +23,7 @@ end
 
 -- Append a lane to the ring. Wake one emq worker, and one EchoMQ consumer for each lane. The LLEN comes first so that a
 -- wrong type fails before any write.
-local function ring_in(base, group)
+local function ring_add(base, group)
   local tokens = redis.call('LLEN', base .. 'wake')
   redis.call('RPUSH', base .. 'ring', group)
   if tokens < 64 then
@@ -32,31 +32,31 @@ local function ring_in(base, group)
   wake(base)
 end
 
-local looks = 4 -- ring searches that this call may still make; 0 once a lane has been found in the ring
+local searches_left = 4 -- ring searches that this call may still make; 0 once a lane has been found in the ring
 
 -- Restores a lane that has work but is missing from the ring, for example after another client removed it.
 -- LPOS is linear, so a call checks only a few lanes, and none in a ring of more than 200. Once one is missing, it checks all.
-local function look_for(base, group, in_flight)
-  looks = looks - 1
-  if looks < 0 or not is_open(base, group, in_flight) then
+local function ring_restore(base, group, in_flight)
+  searches_left = searches_left - 1
+  if searches_left < 0 or not is_open(base, group, in_flight) then
     return
   end
   local is_there = redis.call('LLEN', base .. 'ring') > 200 or redis.call('LPOS', base .. 'ring', group)
-  looks = is_there and 0 or math.huge
+  searches_left = is_there and 0 or math.huge
   if not is_there then
-    ring_in(base, group)
+    ring_add(base, group)
   end
 end
 
 -- Put a lane in the ring, if it may be served, because it is receiving a job. `was_out` means that the lane is known to
 -- be absent from the ring, because it was empty or at its limit.
-local function ring_back(base, group, in_flight, was_out)
+local function ring_add_for_job(base, group, in_flight, was_out)
   if not was_out then
-    look_for(base, group, in_flight)
+    ring_restore(base, group, in_flight)
     return
   end
   redis.pcall('SADD', base .. 'groups', group)
   if is_open(base, group, in_flight) then
-    ring_in(base, group)
+    ring_add(base, group)
   end
 end

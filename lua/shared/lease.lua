@@ -1,28 +1,28 @@
 -- Mark the rows of waiting jobs as active. Each job is appended to `leases`, and to `served` as {id, payload, attempts},
--- followed by its group and uncounted claims if it has them. `flying` counts the jobs by group.
+-- followed by its group and uncounted claims if it has them. `claimed_by_group` counts the jobs by group.
 -- Return the number of ids without a row.
-local function put_in_flight(base, deadline, members, served, leases, flying)
-  local before, held, taken = #served, #leases, #served
-  for at = 1, #members do
-    local id = members[at]
+local function put_in_flight(base, deadline, members, served, leases, claimed_by_group)
+  local before, lease_slots, served_count = #served, #leases, #served
+  for i = 1, #members do
+    local id = members[i]
     local row = job_row(base, id)
     if row then
       local attempts = row[1] == '0' and '1' or digits(tonumber(row[1]) + 1)
       local group, uncounted = row[2], row[4]
       redis.call('HSET', base .. 'job:' .. id, 'state', 'active', 'attempts', attempts)
-      leases[held + 1], leases[held + 2] = deadline, id
-      held, taken = held + 2, taken + 1
+      leases[lease_slots + 1], leases[lease_slots + 2] = deadline, id
+      lease_slots, served_count = lease_slots + 2, served_count + 1
       if group then
-        flying[group] = (flying[group] or 0) + 1
+        claimed_by_group[group] = (claimed_by_group[group] or 0) + 1
       end
       if group or uncounted then
-        served[taken] = { id, row[3], attempts, group or '', uncounted or '' }
+        served[served_count] = { id, row[3], attempts, group or '', uncounted or '' }
       else
-        served[taken] = { id, row[3], attempts }
+        served[served_count] = { id, row[3], attempts }
       end
     end
   end
-  return #members - (taken - before)
+  return #members - (served_count - before)
 end
 
 -- Write the leases. Call this before the jobs leave their waiting set, so that a missing permission cannot leave a job

@@ -27,40 +27,40 @@ end
 
 -- Return the function behind `ring_update`. A server defines a script's functions on every call, so the lane functions
 -- are defined only for a job that has a group.
-local function make_books()
+local function define_ring_update()
   -- include: lane
-  -- include: lane_books
+  -- include: lane_counters
 
   return function(base, group, place, jobs, in_flight, limit)
     local lane = base .. 'g:' .. group .. ':pending'
     if place == 'active' then
-      in_flight = in_flight or leave_flight(base, group, jobs)
-      if looks > 0 and redis.call('ZCARD', lane) == 0 then
+      in_flight = in_flight or decrement_in_flight(base, group, jobs)
+      if searches_left > 0 and redis.call('ZCARD', lane) == 0 then
         return -- the usual case: the lane is empty, so its limit does not matter
       end
       limit = limit or limit_of(base, group)
       if in_flight < limit and limit <= in_flight + jobs then
         if redis.call('ZCARD', lane) > 0 and is_open(base, group, in_flight) then
-          ring_in(base, group)
+          ring_add(base, group)
         end
-      elseif looks > 0 then
-        look_for(base, group, in_flight)
+      elseif searches_left > 0 then
+        ring_restore(base, group, in_flight)
       end
     elseif place == 'lane' and redis.call('ZCARD', lane) == 0 then
-      ring_out(base, group)
+      ring_remove(base, group)
     end
   end
 end
 
-local write_books
+local ring_update_impl
 
 -- Update a group's in-flight count and the ring after `jobs` of its jobs (1 by default) were settled. A lane that drops
 -- below its limit, or is missing from the ring, is added to it; an empty lane is removed. Errors are ignored, because
 -- the jobs are already settled. A caller that has updated the count itself passes `in_flight` and `limit`.
-local function keep_books(base, group, place, jobs, in_flight, limit)
+local function ring_update(base, group, place, jobs, in_flight, limit)
   if group then
-    write_books = write_books or make_books()
-    pcall(write_books, base, group, place, jobs or 1, in_flight, limit)
+    ring_update_impl = ring_update_impl or define_ring_update()
+    pcall(ring_update_impl, base, group, place, jobs or 1, in_flight, limit)
   end
 end
 

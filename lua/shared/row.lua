@@ -1,7 +1,7 @@
 -- Return a job's attempts, group, payload and uncounted claims. Return nil if there is no such job, or if its attempts
 -- are not a valid token. A group that is not a valid id is ignored.
 local function job_row(base, id)
-  if not branded(id) then
+  if not is_branded(id) then
     return nil
   end
   local row = redis.pcall('HMGET', base .. 'job:' .. id, 'attempts', 'group', 'payload', 'uncounted')
@@ -15,7 +15,7 @@ local function job_row(base, id)
   if not row[3] or (attempts ~= '0' and not string.find(attempts, '^%d+$')) or #attempts > 15 then
     return nil
   end
-  row[2] = row[2] and branded(row[2]) and row[2] or false
+  row[2] = row[2] and is_branded(row[2]) and row[2] or false
   row[4] = row[4] and whole(row[4]) and row[4] or false
   return row
 end

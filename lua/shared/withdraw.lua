@@ -33,7 +33,7 @@ local function withdraw(base, id, job, remember)
   redis.call('ZREM', base .. 'dead', id)
   redis.call('ZREM', base .. 'parents', id)
   local successor = free_key(base, id, job.dedup, true, job.after)
-  keep_books(base, job.group, place)
+  ring_update(base, job.group, place)
   pcall(unblock_lane, base, job.group, id)
   if successor then
     -- include: successor

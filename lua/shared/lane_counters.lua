@@ -1,11 +1,11 @@
 -- Update the bookkeeping of a lane whose last job has left.
-local function ring_out(base, group)
+local function ring_remove(base, group)
   redis.call('LREM', base .. 'ring', 0, group)
   redis.pcall('SREM', base .. 'groups', group)
 end
 
 -- Subtract `jobs` (1 by default) from a group's in-flight count, and return the new count.
-local function leave_flight(base, group, jobs)
+local function decrement_in_flight(base, group, jobs)
   local in_flight = redis.call('HINCRBY', base .. 'gactive', group, -(jobs or 1))
   if in_flight <= 0 then
     redis.call('HDEL', base .. 'gactive', group)
@@ -15,11 +15,11 @@ local function leave_flight(base, group, jobs)
 end
 
 -- Add a lane to the ring if it has jobs, may be served and is not already there.
-local function ring_again(base, group, in_flight)
+local function ring_add_if_missing(base, group, in_flight)
   if redis.call('ZCARD', base .. 'g:' .. group .. ':pending') > 0
     and is_open(base, group, in_flight)
     and not redis.call('LPOS', base .. 'ring', group)
   then
-    ring_in(base, group)
+    ring_add(base, group)
   end
 end
