@@ -205,7 +205,7 @@ __all__ = [
 ]
 
 # Imported on first use, because most producers and workers do not need them.
-_LATER = {
+_LAZY_IMPORTS = {
     "Admin": "queue.admin",
     "Ages": "queue.views",
     "Child": "queue.flows",
@@ -231,9 +231,9 @@ _LATER = {
 if not TYPE_CHECKING:  # so that type checkers report unknown names
 
     def __getattr__(name: str) -> object:
-        if name not in _LATER:
+        if name not in _LAZY_IMPORTS:
             raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-        module = import_module(f".{_LATER[name]}", __name__)
+        module = import_module(f".{_LAZY_IMPORTS[name]}", __name__)
         return globals().setdefault(name, getattr(module, name, module))
 
 

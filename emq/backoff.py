@@ -19,7 +19,7 @@ T = TypeVar("T")
 Backoff: TypeAlias = Callable[[int], int]
 """Maps the number of attempts so far (at least 1) to the delay before the next, in milliseconds."""
 
-_DOUBLINGS = 40
+_MAX_DOUBLINGS = 40
 
 
 class _Named:
@@ -89,7 +89,7 @@ def exponential(
         raise ValueError(f"a backoff must have 0 <= first_ms <= cap_ms, not {first_ms} and {cap_ms}")
 
     def delay_ms(attempts: int) -> int:
-        longest = min(cap_ms, first_ms << min(max(attempts, 1) - 1, _DOUBLINGS))
+        longest = min(cap_ms, first_ms << min(max(attempts, 1) - 1, _MAX_DOUBLINGS))
         return round(longest * (0.5 + dice() / 2))
 
     return _Named(f"exponential({first_ms}, {cap_ms})", delay_ms)

@@ -26,10 +26,10 @@ _SMALL = 2**53
 """Numeric keys are below this; hashed text and generated IDs are not."""
 
 
-def text(value: bytes | str | None, most: int = 200) -> str:
-    """Return the first ``most`` characters of a value, followed by an ellipsis if there are more."""
+def text(value: bytes | str | None, limit: int = 200) -> str:
+    """Return the first ``limit`` characters of a value, followed by an ellipsis if there are more."""
     shown = value.decode(errors="backslashreplace") if isinstance(value, bytes) else value or ""
-    return shown if len(shown) <= most else shown[:most] + "…"
+    return shown if len(shown) <= limit else shown[:limit] + "…"
 
 
 def age(ms: int | None) -> str:
@@ -53,7 +53,7 @@ def moment(ms: int) -> str:
         return str(ms)
 
 
-def rate_words(rate: Rate | None) -> str:
+def format_rate(rate: Rate | None) -> str:
     """Format a rate limit, like ``100 jobs in 1 s``."""
     if rate is None:
         return "-"

@@ -12,7 +12,7 @@ from .errors import MalformedArgument
 Duration: TypeAlias = float | timedelta
 """A number of seconds, or a `timedelta`."""
 
-LONGEST_S = 10**11
+MAX_DURATION_S = 10**11
 
 
 def to_ms(duration: Duration, name: str, *, allow_zero: bool = True) -> int:
@@ -25,10 +25,10 @@ def to_ms(duration: Duration, name: str, *, allow_zero: bool = True) -> int:
     seconds: object = duration.total_seconds() if isinstance(duration, timedelta) else duration
     if isinstance(seconds, bool) or not isinstance(seconds, int | float):
         raise MalformedArgument(f"{name} must be a number of seconds or a timedelta, not {quoted(duration)}")
-    if not 0 <= seconds <= LONGEST_S or not (seconds or allow_zero):
+    if not 0 <= seconds <= MAX_DURATION_S or not (seconds or allow_zero):
         least = "at least 0" if allow_zero else "more than 0"
         raise MalformedArgument(
-            f"{name} must be {least} and at most {LONGEST_S:,} seconds, not {quoted(duration)}"
+            f"{name} must be {least} and at most {MAX_DURATION_S:,} seconds, not {quoted(duration)}"
         )
     return max(math.ceil(round(seconds * 1_000, 6)), int(seconds > 0))
 

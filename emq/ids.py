@@ -49,7 +49,7 @@ _PAIRS = tuple(high + low for high in _DIGITS for low in _DIGITS)
 _HIGHEST = "AzL8n0Y58m7"
 
 _LAST_FOUR = 62**4
-_AT_ONCE = 1_000
+_CHECK_BATCH_SIZE = 1_000
 
 _well_formed = re.compile(r"[A-Z]{3}[0-9A][0-9A-Za-z]{10}").fullmatch
 _all_well_formed = re.compile(r"(?:[A-Z]{3}[0-9][0-9A-Za-z]{10}\n)*+").fullmatch
@@ -87,14 +87,14 @@ def surely_valid(ids: Sequence[str], namespace: Literal["JOB"] | None = None) ->
     False is not conclusive: ids minted in 2087 or later need :func:`is_valid`.
     """
     matches = _all_jobs if namespace else _all_well_formed
-    for at in range(0, len(ids), _AT_ONCE):
-        some = ids[at : at + _AT_ONCE]
+    for at in range(0, len(ids), _CHECK_BATCH_SIZE):
+        batch = ids[at : at + _CHECK_BATCH_SIZE]
         try:
-            text = "\n".join(some) + "\n"
+            text = "\n".join(batch) + "\n"
         except TypeError:
             return False
         # An id containing a newline could match twice, but it also makes the text too long.
-        if len(text) != (LENGTH + 1) * len(some) or matches(text) is None:
+        if len(text) != (LENGTH + 1) * len(batch) or matches(text) is None:
             return False
     return True
 
@@ -146,9 +146,9 @@ def encode_run(namespace: str, first: int, count: int) -> list[str]:
     while count > 0:
         at = first % len(_PAIRS)
         head = encode(namespace, first)[:-2]
-        some = _PAIRS[at : at + count]
-        ids += [head + pair for pair in some]
-        first, count = first + len(some), count - len(some)
+        batch = _PAIRS[at : at + count]
+        ids += [head + pair for pair in batch]
+        first, count = first + len(batch), count - len(batch)
     return ids
 
 
@@ -319,13 +319,13 @@ class Minter:
     @property
     def is_alone(self) -> bool:
         """Whether this minter is known to be the only user of its node id."""
-        return self._start > _EPOCH - _UPPER_HALF and (self._clock() << 12) - _EPOCH < self._alone_until
+        return self._start > _EPOCH - _UPPER_HALF and (self._clock() << 12) - _EPOCH < self._exclusive_until
 
     def snowflake(self) -> int:
         """Return the next snowflake."""
         with self._lock:
-            self._last = turn = self._turn()
-            return (turn >> 12) << 22 | self._node << 12 | (turn & MAX_SEQ)
+            self._last = counter = self._next_counter()
+            return (counter >> 12) << 22 | self._node << 12 | (counter & MAX_SEQ)
 
     def mint(self, namespace: str) -> str:
         """Return a new id in ``namespace`` (three capital letters).
@@ -347,43 +347,43 @@ class Minter:
                 f"count must be an integer from 0 to {MOST_AT_ONCE:,}, not {quoted(count)}; call again for more"
             )
         with self._lock:
-            turn, node = self._turn(), self._node
-            self._last = turn + count - 1
-        end = turn + count
+            counter, node = self._next_counter(), self._node
+            self._last = counter + count - 1
+        end = counter + count
         ids: list[str] = []
-        while turn < end:
-            next_ms = (turn | MAX_SEQ) + 1
-            first = (turn >> 12) << 22 | node << 12 | (turn & MAX_SEQ)
-            ids += encode_run(namespace, first, min(next_ms, end) - turn)
-            turn = next_ms
+        while counter < end:
+            next_ms = (counter | MAX_SEQ) + 1
+            first = (counter >> 12) << 22 | node << 12 | (counter & MAX_SEQ)
+            ids += encode_run(namespace, first, min(next_ms, end) - counter)
+            counter = next_ms
         return ids
 
-    def _turn(self) -> int:
+    def _next_counter(self) -> int:
         """Return ``ms << 12 | seq`` for the next id.
 
         A signal handler may mint while this thread does. Handlers run only at function calls, so there must be no call
         between reading ``_last`` here and the caller's writing it.
         """
         now = self._clock() << 12
-        turn = now - self._start
-        if turn >= self._alone_until:
+        counter = now - self._start
+        if counter >= self._exclusive_until:
             if not self.chosen:
                 self._share()
-                turn = now - self._start
+                counter = now - self._start
             elif monotonic() >= self._expires_at:
                 raise NodeLapsed(
                     f"the lease of node id {self._node} has expired; lease or set a node id again"
                 )
-        return turn if turn > self._last else self._last + 1
+        return counter if counter > self._last else self._last + 1
 
     def _own(self, until: int, first: int = 0) -> None:
         """Assume sole use of the node id until ``until``, and start each millisecond at sequence number ``first``."""
-        self._start, self._alone_until = _EPOCH - first, until
+        self._start, self._exclusive_until = _EPOCH - first, until
 
     def _share(self) -> None:
         """Assume a shared node id, and start each millisecond at a random sequence number in the upper half."""
         first = _UPPER_HALF + secrets.randbelow(_UPPER_HALF)
-        self._start, self._alone_until = _EPOCH - first, _NEVER
+        self._start, self._exclusive_until = _EPOCH - first, _NEVER
 
     def _move(self, node: int) -> None:
         if node != self._node:

@@ -30,7 +30,7 @@ _QUEUE_NAME = f"[A-Za-z0-9._-]{{1,{QUEUE_CHARS}}}"
 _queue_name = re.compile(_QUEUE_NAME).fullmatch
 _queue_key = re.compile(rb"emq:\{(%b)\}:" % _QUEUE_NAME.encode()).match
 
-OF_QUEUES = "emq:{*}:[^j]*"
+QUEUE_KEYS_PATTERN = "emq:{*}:[^j]*"
 """Matches the keys of all queues, except the per-job keys, which are too numerous to return."""
 
 

@@ -35,7 +35,7 @@ RENEW_EVERY_S = 60.0
 REST_MS = 2_000
 """How long a released node id stays unused. It must exceed clock skew plus the time that minting runs ahead."""
 
-FAREWELL_S = 0.5
+RELEASE_TIMEOUT_S = 0.5
 """How long shutdown waits for the server to confirm the release."""
 
 FEW = 8
@@ -51,14 +51,14 @@ class _Process:
 
     Attributes:
         leases: the number of connectors that keep its node id leased.
-        told: whether the warning about a missing lease has been logged.
+        warned: whether the warning about a missing lease has been logged.
     """
 
     def __init__(self) -> None:
         self.pid = os.getpid()
         self.name = f"{socket.gethostname()}:{self.pid}:{secrets.token_hex(8)}"
         self.leases = 0
-        self.told = False
+        self.warned = False
         self._lock = threading.Lock()
 
     def count(self, more: int) -> int:
@@ -109,8 +109,8 @@ class NodeKeeper:
         try:
             await self._renew()
         except EmqError as error:
-            if not self._minter.is_alone and not self._process.told:
-                self._process.told = True
+            if not self._minter.is_alone and not self._process.warned:
+                self._process.warned = True
                 log.warning(
                     "cannot lease a node id (%s); using a random one, which another process may share. "
                     "Set EMQ_NODE or emq.connect(node=) to choose one",
@@ -120,9 +120,9 @@ class NodeKeeper:
             if isinstance(error, ServerRefused) and not Refused(error.code).transient:
                 return  # retrying would fail the same way
         else:
-            self._process.told = False
+            self._process.warned = False
         # A timer, unlike a sleeping task, needs no cleanup if the program exits without closing.
-        self._timer = asyncio.get_running_loop().call_later(RENEW_EVERY_S, self._keep_on)
+        self._timer = asyncio.get_running_loop().call_later(RENEW_EVERY_S, self._start_renewal)
 
     async def release(self) -> None:
         """Stop renewing. The process's last connector also releases the node id. Never raises.
@@ -143,12 +143,12 @@ class NodeKeeper:
         self._minter.share()
         number = self._minter.node
         with contextlib.suppress(EmqError, TimeoutError):
-            async with asyncio.timeout(FAREWELL_S):
+            async with asyncio.timeout(RELEASE_TIMEOUT_S):
                 await self._lease([number], REST_MS)
                 if self._process.leases:  # a connector opened meanwhile and may be using it
                     await self._lease([number], TTL_MS)
 
-    def _keep_on(self) -> None:
+    def _start_renewal(self) -> None:
         self._renewal = asyncio.ensure_future(self.keep())
 
     async def _renew(self) -> None:
@@ -162,5 +162,5 @@ class NodeKeeper:
 
     async def _lease(self, numbers: Sequence[int], ttl_ms: int) -> int | None:
         """Lease the first of ``numbers`` that is free or already ours, for ``ttl_ms``, and return it."""
-        place = await self._run(script("lease_node"), NODE_KEYS, (self._process.name, ttl_ms, *numbers))
-        return numbers[place - 1] if place else None
+        position = await self._run(script("lease_node"), NODE_KEYS, (self._process.name, ttl_ms, *numbers))
+        return numbers[position - 1] if position else None

@@ -51,8 +51,8 @@ async def serving(
             raise Refusal(HTTPStatus.INTERNAL_SERVER_ERROR, "cannot collect metrics; see the log") from error
         await exchange.send(*_response(exchange, registry(lambda: metrics)))
 
-    async with server.serving(handle, host, port, Budget(MAX_CONNECTIONS), {}) as at:
-        yield at
+    async with server.serving(handle, host, port, Budget(MAX_CONNECTIONS), {}) as bound_port:
+        yield bound_port
 
 
 def _response(exchange: server.Exchange, metrics: CollectorRegistry) -> tuple[int, bytes, dict[str, str]]:
@@ -85,24 +85,24 @@ def registry(ask: Callable[[], Iterable[Metric]]) -> CollectorRegistry:
     """Return a registry with the metrics from ``ask`` and this process's memory and CPU time."""
     made = CollectorRegistry()
     ProcessCollector(registry=made)
-    made.register(_Asking(ask))
+    made.register(_CallbackCollector(ask))
     return made
 
 
-class _Asking(Collector):
+class _CallbackCollector(Collector):
     """A collector that calls a function for the metrics at each scrape."""
 
     def __init__(self, ask: Callable[[], Iterable[Metric]]) -> None:
-        self._ask = ask
+        self._collect = ask
 
     def collect(self) -> Iterator[CounterMetricFamily | GaugeMetricFamily]:
         """Yield one family per name, merging the samples of all queues and workers."""
         found: dict[str, CounterMetricFamily | GaugeMetricFamily] = {}
-        for figure in self._ask():
-            family = found.get(figure.name)
+        for metric in self._collect():
+            family = found.get(metric.name)
             if family is None:
-                made = CounterMetricFamily if figure.kind == "counter" else GaugeMetricFamily
-                family = found[figure.name] = made(figure.name, figure.help, labels=figure.labels)
-            for labels, value in figure.samples.items():
+                made = CounterMetricFamily if metric.kind == "counter" else GaugeMetricFamily
+                family = found[metric.name] = made(metric.name, metric.help, labels=metric.labels)
+            for labels, value in metric.samples.items():
                 family.add_metric(labels, value)
         yield from found.values()

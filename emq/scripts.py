@@ -11,7 +11,7 @@ import re
 from dataclasses import dataclass, field
 from pathlib import Path
 
-TWINS = {"extend_lock": "EMQ.EXTEND", "extend_locks": "EMQ.EXTENDS"}
+NATIVE_COMMANDS = {"extend_lock": "EMQ.EXTEND", "extend_locks": "EMQ.EXTENDS"}
 """Maps scripts to their equivalents in native/emq.c, which have the same keys, arguments and replies."""
 
 _include = re.compile(r"^ *-- include: ([a-z_]+)$", re.MULTILINE)
@@ -33,7 +33,7 @@ class Script:
     @property
     def twin(self) -> str | None:
         """The native command with the same keys, arguments and replies, if there is one."""
-        return TWINS.get(self.name)
+        return NATIVE_COMMANDS.get(self.name)
 
 
 @functools.cache
@@ -47,9 +47,9 @@ def folder() -> Path:
 @functools.cache
 def script(name: str) -> Script:
     """Return the script called ``name``, with its includes expanded."""
-    return Script.of(name, _whole(folder() / f"{name}.lua") + "\n")
+    return Script.of(name, _expand_includes(folder() / f"{name}.lua") + "\n")
 
 
-def _whole(path: Path) -> str:
+def _expand_includes(path: Path) -> str:
     text = path.read_text(encoding="utf-8").rstrip("\n")
-    return _include.sub(lambda line: _whole(folder() / "shared" / f"{line[1]}.lua"), text)
+    return _include.sub(lambda line: _expand_includes(folder() / "shared" / f"{line[1]}.lua"), text)

@@ -43,7 +43,7 @@ class Producer:
     """
 
     def __init__(self, url: str, *, remember_ms: int = REMEMBER_MS, within_s: float | None = 0) -> None:
-        self._line: LoopThread | None = None
+        self._thread: LoopThread | None = None
         self.address: str = parse_url(url).shown
         self._connect = functools.partial(connect, url, remember_ms=remember_ms)
         self._within_s = within_s
@@ -63,8 +63,8 @@ class Producer:
         self.close()
 
     def __del__(self) -> None:
-        if self._line is not None:
-            self._line.leave()
+        if self._thread is not None:
+            self._thread.leave()
 
     def queue(self, name: str) -> Queue:
         """Return the queue with this name. This does not connect."""
@@ -74,7 +74,7 @@ class Producer:
     def close(self) -> None:
         """Close the connection permanently. Closing again has no effect."""
         with self._lock:
-            self._closed, line, self._line = True, self._line, None
+            self._closed, line, self._thread = True, self._thread, None
         if line is not None:
             line.close()
 
@@ -91,20 +91,20 @@ class Producer:
         with self._lock:
             if self._closed:
                 raise Closed(CLOSED)
-            self._line = self._line or LoopThread(self._connect)
-            return self._line
+            self._thread = self._thread or LoopThread(self._connect)
+            return self._thread
 
     def _forked(self) -> None:
         self._lock = RLock()
-        self._line = None
+        self._thread = None
 
 
 class _Blocking(Generic[Target]):
-    """The blocking form of an async object, which ``resolve`` gets from a connector."""
+    """The blocking form of an async object, which ``side`` gets from a connector."""
 
     def __init__(self, producer: Producer, name: str, side: Callable[[Connector], Target]) -> None:
         self._producer = producer
-        self._side = side
+        self._resolve = side
         self.name = name
 
     def __repr__(self) -> str:
@@ -115,7 +115,7 @@ class _Blocking(Generic[Target]):
         line = self._producer.line()
 
         async def run() -> T:
-            return await operation(self._side(await self._producer.reached(line)))
+            return await operation(self._resolve(await self._producer.reached(line)))
 
         return line.run(run())
 
@@ -126,7 +126,7 @@ class _Verbs(_Blocking[Side], Generic[Side, Item]):
     def send_until_landed(self, items: Iterable[Item], *, within_s: float | None = None) -> list[Verdict]:
         """Enqueue a batch with `emq.send_until_landed`. The initial connection is also retried."""
         line = self._producer.line()
-        queue: Enqueues[Item] = _Connecting(line, self._side)
+        queue: Enqueues[Item] = _Connecting(line, self._resolve)
         return line.run(send_until_landed(queue, list(items), within_s=within_s))
 
 
@@ -134,11 +134,11 @@ class _Connecting:
     """A queue that opens its connector as part of each attempt to enqueue."""
 
     def __init__(self, line: LoopThread, side: Callable[[Connector], Enqueues[Any]]) -> None:
-        self._line = line
-        self._side = side
+        self._thread = line
+        self._resolve = side
 
     async def enqueue_many(self, items: Sequence[Any], /) -> list[Verdict]:
-        return await self._side(await self._line.conn()).enqueue_many(items)
+        return await self._resolve(await self._thread.conn()).enqueue_many(items)
 
 
 def _blocking(
@@ -206,17 +206,17 @@ class Queue(_Verbs[jobs.Queue, tuple[str, str | bytes]]):
     @property
     def lanes(self) -> Lanes:
         """The same queue with a lane for each group."""
-        return Lanes(self._producer, self.name, lambda conn: self._side(conn).lanes)
+        return Lanes(self._producer, self.name, lambda conn: self._resolve(conn).lanes)
 
     @property
     def flows(self) -> Flows:
         """Jobs that run after their children have finished."""
-        return Flows(self._producer, self.name, lambda conn: self._side(conn).flows)
+        return Flows(self._producer, self.name, lambda conn: self._resolve(conn).flows)
 
     @property
     def repeats(self) -> Repeats:
         """Jobs that are enqueued at an interval or on a cron schedule."""
-        return Repeats(self._producer, self.name, lambda conn: self._side(conn).repeats)
+        return Repeats(self._producer, self.name, lambda conn: self._resolve(conn).repeats)
 
 
 _producers: weakref.WeakSet[Producer] = weakref.WeakSet()

@@ -124,8 +124,8 @@ async def run_until_empty(
                 )
 
 
-async def _skip_to_next_job(queue: Queue, most_ms: float) -> int | None:
-    """Move all scheduled jobs forward until the first is due, by at most ``most_ms``, and return by how much.
+async def _skip_to_next_job(queue: Queue, max_ms: float) -> int | None:
+    """Move all scheduled jobs forward until the first is due, by at most ``max_ms``, and return by how much.
 
     Return ``None`` if no job is scheduled.
     """
@@ -133,7 +133,7 @@ async def _skip_to_next_job(queue: Queue, most_ms: float) -> int | None:
     due = with_scores(await queue.conn.command("ZRANGE", keys.schedule, 0, -1, "WITHSCORES"))
     if not due:
         return None
-    step_ms = int(min(most_ms, max(0, min(due.values()) - await queue.conn.clock(keys.base))))
+    step_ms = int(min(max_ms, max(0, min(due.values()) - await queue.conn.clock(keys.base))))
     moved = [word for id, at_ms in due.items() for word in (at_ms - step_ms, id)]
     await queue.conn.command("ZADD", keys.schedule, "XX", *moved)
     return step_ms

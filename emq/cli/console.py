@@ -15,7 +15,7 @@ from ..backoff import until_reached
 from ..connection.connector import open_connector
 from ..connection.urls import parse_url
 from ..keys import Keyspace
-from .shell import HERE, Json, Url, host_and_port, start_logging, tell
+from .shell import DEFAULT_URL, Json, Url, host_and_port, print_result, start_logging
 
 if TYPE_CHECKING:
     from ..console.site import Site
@@ -35,7 +35,7 @@ def console(
         list[str] | None,
         typer.Argument(metavar="[QUEUE]...", help="Show and manage only these queues.", show_default="all"),
     ] = None,
-    url: Url = HERE,
+    url: Url = DEFAULT_URL,
     listen: Listen = "9280",
     as_json: Json = False,
 ) -> None:
@@ -70,7 +70,9 @@ async def serve(site: Site, url: str, listen: str, token: str, as_json: bool) ->
         await asyncio.wait((reaching, waiting), timeout=_CONNECT_FIRST_S, return_when=asyncio.FIRST_COMPLETED)
         if reaching.done():
             site.known.conn = reaching.result()
-        tell(as_json, f"the console is at {address} (press Ctrl-C to stop)", {"url": address}, "serving")
+        print_result(
+            as_json, f"the console is at {address} (press Ctrl-C to stop)", {"url": address}, "serving"
+        )
         await asyncio.wait((reaching, waiting), return_when=asyncio.FIRST_COMPLETED)
         if reaching.done():
             async with reaching.result() as site.known.conn:  # raises if the password is wrong

@@ -17,7 +17,7 @@ from rich.live import Live
 
 from ..connection.connector import Connector
 from ..connection.resp import checked
-from ..display import age, lane_name, moment, notes, rate_words, text
+from ..display import age, format_rate, lane_name, moment, notes, text
 from ..errors import ServerRefused
 from ..ids import is_valid
 from ..keys import Keyspace
@@ -27,9 +27,9 @@ from ..queue.lanes import Lanes
 from ..queue.repeats import Repeat
 from ..queue.views import DeadLetter, JobRow, Rate, State
 from ..results import Counts
-from .shell import HERE, Json, Queue, Url, echo, lane_of, on, read_from, say_json, show, table
+from .shell import DEFAULT_URL, Json, Queue, Url, echo, lane_of, on, read_from, say_json, show, table
 
-_LOOKED_AT = 20_000
+_MAX_PEEKED_IDS = 20_000
 """The maximum number of IDs that `emq peek` reads across all lanes."""
 
 FIELD_CHARS = 10_000
@@ -64,10 +64,10 @@ async def _print_rows(
         show(title, columns, page)
 
 
-def stats(queue: Queue, url: Url = HERE, as_json: Json = False) -> None:
+def stats(queue: Queue, url: Url = DEFAULT_URL, as_json: Json = False) -> None:
     """Show the number of jobs and the oldest job's age in each state."""
 
-    async def look(conn: Connector) -> dict[str, object]:
+    async def read(conn: Connector) -> dict[str, object]:
         admin = Admin(conn, queue)
         counts, ages = await admin.counts(), await admin.ages()
         paused, rate = await admin.steering()
@@ -81,7 +81,7 @@ def stats(queue: Queue, url: Url = HERE, as_json: Json = False) -> None:
             "notes": found,
         }
 
-    found = read_from(url, look)
+    found = read_from(url, read)
     if as_json:
         say_json(found)
         return
@@ -93,14 +93,14 @@ def stats(queue: Queue, url: Url = HERE, as_json: Json = False) -> None:
     rows += [(name, found[name], "-") for name in ("completed", "failed", "dropped")]
     show(f"{queue}{' (paused)' if found['paused'] else ''}", ("state", "jobs", "oldest"), rows)
     if found["rate"]:
-        echo(f"Rate limit: {rate_words(Rate(**found['rate']))}.")  # type: ignore[arg-type]
+        echo(f"Rate limit: {format_rate(Rate(**found['rate']))}.")  # type: ignore[arg-type]
     for note in list(found["notes"]):  # type: ignore[call-overload]
         echo(note)
 
 
 def peek(
     queue: Queue,
-    url: Url = HERE,
+    url: Url = DEFAULT_URL,
     as_json: Json = False,
     number: Number = 10,
     lane: Annotated[
@@ -109,7 +109,7 @@ def peek(
 ) -> None:
     """Show the jobs that would be claimed next, without claiming them."""
 
-    async def look(conn: Connector) -> list[dict[str, object]]:
+    async def read(conn: Connector) -> list[dict[str, object]]:
         keys = Keyspace(queue)
         if lane:
             ids = await _heads(conn, [keys.lane(lane)], number)
@@ -118,11 +118,11 @@ def peek(
             lanes = await _heads(
                 conn, [keys.lane(group.decode(errors="replace")) for group in groups], number
             )
-            ids = _in_turn([lanes, await _heads(conn, [keys.pending], number)])[:number]
+            ids = _interleave([lanes, await _heads(conn, [keys.pending], number)])[:number]
         named = [id.decode() for id in ids if is_valid(id.decode(errors="replace"))]
         return [_job(row) async for row in Previews(conn.queue(queue)).jobs(dict.fromkeys(named))]
 
-    found = read_from(url, look)
+    found = read_from(url, read)
     if as_json:
         for job in found:
             say_json(job)
@@ -136,16 +136,16 @@ def peek(
         echo(f"emq: there may be more: raise --number, or page with `emq browse {queue}`", err=True)
 
 
-async def _heads(conn: Connector, waits_in: Sequence[str], number: int) -> list[bytes]:
+async def _heads(conn: Connector, keys: Sequence[str], number: int) -> list[bytes]:
     """Return up to ``number`` IDs from the front of these sorted sets, in round-robin order."""
-    if not waits_in:
+    if not keys:
         return []
-    most = min(number, max(1, _LOOKED_AT // len(waits_in)))
-    heads = await conn.pipeline([("ZRANGE", key, 0, most - 1) for key in waits_in])
-    return _in_turn([checked(ids) for ids in heads])[:number]
+    limit = min(number, max(1, _MAX_PEEKED_IDS // len(keys)))
+    heads = await conn.pipeline([("ZRANGE", key, 0, limit - 1) for key in keys])
+    return _interleave([checked(ids) for ids in heads])[:number]
 
 
-def _in_turn(rows: Sequence[Sequence[bytes]]) -> list[bytes]:
+def _interleave(rows: Sequence[Sequence[bytes]]) -> list[bytes]:
     """Interleave the rows: the first item of each, then the second of each, and so on."""
     return [one for turn in zip_longest(*rows) for one in turn if one is not None]
 
@@ -153,20 +153,20 @@ def _in_turn(rows: Sequence[Sequence[bytes]]) -> list[bytes]:
 def job(
     queue: Queue,
     id: Annotated[str, typer.Argument(help="Job ID.", show_default=False)],
-    url: Url = HERE,
+    url: Url = DEFAULT_URL,
     as_json: Json = False,
     log_offset: Annotated[int, typer.Option(min=0, help="Skip this many of the newest log lines.")] = 0,
 ) -> None:
     """Show a job's state, its fields and the last 1,000 lines of its log."""
 
-    async def look(conn: Connector) -> tuple[dict[str, object], int]:
+    async def read(conn: Connector) -> tuple[dict[str, object], int]:
         previews = Previews(conn.queue(queue))
         state, row = await Admin(conn, queue).state(id), await previews.job(id)
         log = await previews.log(id, log_offset, LOG_KEEP, JSON_LOG_BYTES if as_json else PAGE_LOG_BYTES)
-        told = {name: text(value, FIELD_CHARS) for name, value in row.items()}
+        fields = {name: text(value, FIELD_CHARS) for name, value in row.items()}
         # The state comes from the sets, and overrides the row's own `state` field.
         found: dict[str, object] = {
-            **told,
+            **fields,
             "id": id,
             "state": str(state),
             "log": log.lines if "payload" in row else [],
@@ -175,7 +175,7 @@ def job(
             found["remembered_ms"] = await conn.command("PTTL", Keyspace(queue).job(id))
         return found, log.total
 
-    found, log_lines = read_from(url, look)
+    found, log_lines = read_from(url, read)
     if as_json:
         say_json(found)
     elif found["state"] != State.ABSENT:
@@ -194,7 +194,7 @@ def job(
 
 def dead(
     queue: Queue,
-    url: Url = HERE,
+    url: Url = DEFAULT_URL,
     as_json: Json = False,
     number: Number = 20,
     after: Annotated[
@@ -207,21 +207,21 @@ def dead(
         reason = text(letter.reason, _REASON_CHARS)
         return letter.id, lane_name(letter.group), letter.claims, reason, text(letter.payload)
 
-    async def look(conn: Connector) -> list[str]:
+    async def read(conn: Connector) -> list[str]:
         ids = await conn.queue(queue).dead_letters.ids(number + 1, after=after)
         letters = Previews(conn.queue(queue)).dead_letters(ids[:number])
         columns = ("id", "lane", "claims", "reason", "payload")
         await _print_rows(letters, as_json, f"{queue}: dead letters", columns, cells)
         return ids
 
-    ids = read_from(url, look)
+    ids = read_from(url, read)
     if len(ids) > number:
         echo(f"emq: there are more: --after {ids[number - 1]}", err=True)
 
 
 def lanes(
     queue: Queue,
-    url: Url = HERE,
+    url: Url = DEFAULT_URL,
     as_json: Json = False,
     number: Number = 50,
     offset: Annotated[int, typer.Option(min=0, help="Skip this many lanes.")] = 0,
@@ -239,7 +239,7 @@ def lanes(
                 lane.depth,
                 lane.in_flight,
                 "1, ordered" if lane.ordered else lane.limit or "-",
-                rate_words(lane.rate),
+                format_rate(lane.rate),
                 lane.weight,
                 lane.paused,
             )
@@ -250,7 +250,7 @@ def lanes(
         echo(f"emq: there are more: --offset {end}", err=True)
 
 
-def repeats(queue: Queue, url: Url = HERE, as_json: Json = False) -> None:
+def repeats(queue: Queue, url: Url = DEFAULT_URL, as_json: Json = False) -> None:
     """List all repeats (periodic jobs), soonest first."""
 
     def cells(repeat: Repeat) -> Sequence[object]:
@@ -263,12 +263,12 @@ def repeats(queue: Queue, url: Url = HERE, as_json: Json = False) -> None:
             text(repeat.payload),
         )
 
-    async def look(conn: Connector) -> None:
+    async def read(conn: Connector) -> None:
         found = Previews(conn.queue(queue)).repeats(await conn.queue(queue).repeats.schedule())
         columns = ("name", "lane", "schedule", "next, UTC", "payload")
         await _print_rows(found, as_json, f"{queue}: repeats", columns, cells)
 
-    read_from(url, look)
+    read_from(url, read)
 
 
 def _job(row: JobRow) -> dict[str, object]:
@@ -333,7 +333,7 @@ class QueueSnapshot:
 
 def watch(
     queue: Queue,
-    url: Url = HERE,
+    url: Url = DEFAULT_URL,
     as_json: Json = False,
     every: Annotated[float, typer.Option(min=0.05, max=3_600, help="Seconds between updates.")] = 1.0,
     looks: Annotated[int, typer.Option(min=0, help="Exit after this many updates; 0 runs until Ctrl-C.")] = 0,
@@ -341,16 +341,16 @@ def watch(
     """Show a queue's depth, throughput and largest lanes in real time."""
 
     async def follow(conn: Connector) -> None:
-        look, taken = QueueSnapshot(conn, queue), 0
+        sampler, taken = QueueSnapshot(conn, queue), 0
         with contextlib.ExitStack() as screen:
             live = None if as_json else screen.enter_context(Live(console=_console(), auto_refresh=False))
             while True:
-                seen = await look.take()
+                sample = await sampler.take()
                 taken += 1
                 if live is None:
-                    say_json(seen)
+                    say_json(sample)
                 else:
-                    live.update(_frame(seen), refresh=True)
+                    live.update(_frame(sample), refresh=True)
                 if taken == looks:
                     return
                 await asyncio.sleep(every)
@@ -365,15 +365,17 @@ def _console() -> Console:
     return Console(highlight=False, markup=False)
 
 
-def _frame(seen: dict[str, object]) -> Group:
-    oldest = dict(seen["oldest_ms"])  # type: ignore[call-overload]
+def _frame(sample: dict[str, object]) -> Group:
+    oldest = dict(sample["oldest_ms"])  # type: ignore[call-overload]
     states = [
-        (name, seen[name], age(oldest.get(name)))
+        (name, sample[name], age(oldest.get(name)))
         for name in ("pending", "in_lanes", "active", "scheduled", "dead", "parents")
     ]
-    title = f"{seen['queue']}{' (paused)' if seen['paused'] else ''}"
-    flow = [(f"{seen['completed_per_s']:,.1f}", f"{seen['failed_per_s']:,.1f}", age(oldest.get("overdue")))]
-    lanes = [(lane_name(group), depth) for group, depth in dict(seen["lanes"]).items()]  # type: ignore[call-overload]
+    title = f"{sample['queue']}{' (paused)' if sample['paused'] else ''}"
+    flow = [
+        (f"{sample['completed_per_s']:,.1f}", f"{sample['failed_per_s']:,.1f}", age(oldest.get("overdue")))
+    ]
+    lanes = [(lane_name(group), depth) for group, depth in dict(sample["lanes"]).items()]  # type: ignore[call-overload]
     return Group(
         table(title, ("state", "jobs", "oldest"), states),
         table("throughput", ("completed/s", "failed/s", "overdue"), flow),
@@ -381,7 +383,7 @@ def _frame(seen: dict[str, object]) -> Group:
     )
 
 
-_AT_ONCE = 100  # queues counted concurrently
+_COUNT_BATCH_SIZE = 100  # queues counted concurrently
 
 
 class Shown(StrEnum):
@@ -395,28 +397,30 @@ class Shown(StrEnum):
 
 
 def queues(
-    url: Url = HERE,
+    url: Url = DEFAULT_URL,
     as_json: Json = False,
     seconds: Annotated[float, typer.Option(min=0.01, help="Time limit for scanning keys, in seconds.")] = 10,
 ) -> None:
     """List the queues on a server or cluster, largest backlog first."""
-    whole = True
+    complete = True
 
-    async def look(conn: Connector) -> list[dict[str, object]]:
-        nonlocal whole
+    async def read(conn: Connector) -> list[dict[str, object]]:
+        nonlocal complete
         names: list[str] = []
         try:
             async with asyncio.timeout(seconds):
                 async for name in conn.queues():
                     names.append(name)
         except TimeoutError:
-            whole = False
+            complete = False
         found: list[dict[str, object]] = []
-        for at in range(0, len(names), _AT_ONCE):
-            found += await asyncio.gather(*(_counted(conn, name) for name in names[at : at + _AT_ONCE]))
+        for start in range(0, len(names), _COUNT_BATCH_SIZE):
+            found += await asyncio.gather(
+                *(_count_jobs(conn, name) for name in names[start : start + _COUNT_BATCH_SIZE])
+            )
         return sorted(found, key=lambda one: (-int(str(one.get("waiting", 0))), str(one["queue"])))
 
-    found = read_from(url, look)
+    found = read_from(url, read)
     if as_json:
         for one in found:
             say_json(one)
@@ -428,14 +432,14 @@ def queues(
                 echo(f"Cannot count the jobs in {one['queue']}: {one['trouble']}")
     else:
         echo("No queues found.")
-    if not whole:
+    if not complete:
         echo(
             f"emq: the scan stopped after {seconds:g} s, so the list may be incomplete; raise --seconds",
             err=True,
         )
 
 
-async def _counted(conn: Connector, name: str) -> dict[str, object]:
+async def _count_jobs(conn: Connector, name: str) -> dict[str, object]:
     admin = conn.queue(name).admin
     try:
         counts = await admin.counts()
@@ -447,7 +451,7 @@ async def _counted(conn: Connector, name: str) -> dict[str, object]:
 def browse(
     queue: Queue,
     state: Annotated[Shown, typer.Argument(help="The state to list.")] = Shown.PENDING,
-    url: Url = HERE,
+    url: Url = DEFAULT_URL,
     as_json: Json = False,
     number: Annotated[int, typer.Option("--number", "-n", min=1, max=1_000, help="Jobs per page.")] = 20,
     before: Annotated[
@@ -465,7 +469,7 @@ def browse(
         detail = {"claims": job.claims, "reason": text(job.reason, _REASON_CHARS)}.get(last, due)
         return job.id, lane_name(job.group), moment(job.minted_ms), detail, text(job.payload)
 
-    async def look(conn: Connector) -> list[str]:
+    async def read(conn: Connector) -> list[str]:
         found = await Admin(conn, queue).browse_ids(state.value, number, before=before)
         columns = ("id", "lane", "created", last, "payload")
         await _print_rows(
@@ -473,6 +477,6 @@ def browse(
         )
         return list(found)
 
-    ids = read_from(url, look)
+    ids = read_from(url, read)
     if len(ids) == number:
         echo(f"emq: there may be more: --before {ids[-1]}", err=True)

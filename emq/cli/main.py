@@ -71,18 +71,18 @@ def main() -> None:
     try:
         code = _command(app)(prog_name="emq", standalone_mode=False)
     except (EmqError, OSError) as error:
-        _leave(str(error), 1)
+        _exit(str(error), 1)
     except typer.TyperException as error:
         context = getattr(error, "ctx", None)
-        sentence = error.format_message().rstrip(".")
+        message = error.format_message().rstrip(".")
         # An empty message means that Typer has already printed the help.
-        _leave(f"{sentence}; see {context.command_path if context else 'emq'} --help" if sentence else "", 2)
+        _exit(f"{message}; see {context.command_path if context else 'emq'} --help" if message else "", 2)
     except typer.Abort:
-        _leave("aborted; nothing was changed", 1)
+        _exit("aborted; nothing was changed", 1)
     raise SystemExit(code or 0)
 
 
-def _leave(sentence: str, code: int) -> NoReturn:
-    if sentence:
-        echo(f"emq: {sentence}", err=True)
+def _exit(message: str, code: int) -> NoReturn:
+    if message:
+        echo(f"emq: {message}", err=True)
     raise SystemExit(code) from None

@@ -21,10 +21,10 @@ from typing import Annotated
 import typer
 
 from ..connection.connector import Connector, open_connector
-from ..connection.native import has_twins
+from ..connection.native import has_native_commands
 from ..connection.resp import ServerError
 from ..errors import NoNative
-from ..scripts import TWINS
+from ..scripts import NATIVE_COMMANDS
 from .shell import Json, echo, say_json
 
 FLAGS = (
@@ -34,7 +34,7 @@ FLAGS = (
 )  # fmt: skip
 COMPILERS = ("cc", "gcc", "clang")
 
-ALLOWING = """\
+LOAD_INSTRUCTIONS = """\
 To load the module at startup, add this line to the server's configuration:
     loadmodule {path}
 To load it into a running server with `emq native load URL`, the server must have started with:
@@ -53,8 +53,8 @@ def module_source() -> Path:
 def built_path() -> Path:
     """Return the path of this version's built module, under ``$XDG_CACHE_HOME`` or ``~/.cache``."""
     home = os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache")
-    made_of = module_source().read_bytes() + " ".join(FLAGS).encode()
-    version = hashlib.sha256(made_of).hexdigest()[:12]
+    inputs = module_source().read_bytes() + " ".join(FLAGS).encode()
+    version = hashlib.sha256(inputs).hexdigest()[:12]
     return Path(home) / "emq" / f"emq-{version}-{platform.machine() or 'any'}.so"
 
 
@@ -109,14 +109,14 @@ def compile_module(target: Path, flags: Sequence[str] = FLAGS) -> None:
         Path(name).unlink(missing_ok=True)
 
 
-def build_module(*, anew: bool = False) -> Path:
-    """Return the path of the module. Build it first if it is missing or ``anew`` is set.
+def build_module(*, rebuild: bool = False) -> Path:
+    """Return the path of the module. Build it first if it is missing or ``rebuild`` is set.
 
     Raises:
         NoNative: it cannot be built.
     """
     path = built_path()
-    if anew or not path.is_file():
+    if rebuild or not path.is_file():
         compile_module(path)
     return path
 
@@ -128,12 +128,12 @@ class Primary:
     Attributes:
         shown: the server's address, without credentials.
         loaded: whether it has the native commands.
-        trouble: why it does not, and the fix.
+        error: why it does not, and the fix.
     """
 
     shown: str
     loaded: bool
-    trouble: str = ""
+    error: str = ""
 
 
 async def native_status(conn: Connector) -> list[Primary]:
@@ -145,10 +145,10 @@ async def native_status(conn: Connector) -> list[Primary]:
     return [
         Primary(
             shown,
-            has_twins(reply),
+            has_native_commands(reply),
             f"status unknown ({reply.code})" if isinstance(reply, ServerError) else "",
         )
-        for shown, reply in await conn.on_each_primary("COMMAND", "INFO", *TWINS.values())
+        for shown, reply in await conn.on_each_primary("COMMAND", "INFO", *NATIVE_COMMANDS.values())
     ]
 
 
@@ -171,16 +171,16 @@ async def load_module(conn: Connector, path: Path) -> list[Primary]:
 def _loaded(shown: str, reply: object, path: Path) -> Primary:
     if not isinstance(reply, ServerError):
         return Primary(shown, loaded=True)
-    words = reply.message.lower()
-    if "not allowed" in words:
-        cure = (
+    message = reply.message.lower()
+    if "not allowed" in message:
+        fix = (
             "set `enable-module-command local` (or yes) or `loadmodule` in its configuration, and restart it"
         )
-    elif "unknown command" in words or reply.code == "NOPERM":
-        cure = "this server or user cannot load modules; emq will use its Lua scripts"
+    elif "unknown command" in message or reply.code == "NOPERM":
+        fix = "this server or user cannot load modules; emq will use its Lua scripts"
     else:
-        cure = f"the server must be Redis 7.0, Valkey 8 or later and able to read {path}; see its log"
-    return Primary(shown, loaded=False, trouble=f"{reply.code} {reply.message.rstrip('.')}: {cure}")
+        fix = f"the server must be Redis 7.0, Valkey 8 or later and able to read {path}; see its log"
+    return Primary(shown, loaded=False, error=f"{reply.code} {reply.message.rstrip('.')}: {fix}")
 
 
 app: typer.Typer = typer.Typer(
@@ -189,44 +189,44 @@ app: typer.Typer = typer.Typer(
 )
 
 Url = Annotated[str, typer.Argument(envvar="REDIS_URL", help="URL of the queue server.", show_default=True)]
-HERE = "redis://127.0.0.1:6379"
+DEFAULT_URL = "redis://127.0.0.1:6379"
 
 
 @app.command()
 def build(as_json: Json = False) -> None:
     """Build the native module in your cache directory and show how to load it."""
-    path = build_module(anew=True)
+    path = build_module(rebuild=True)
     if not as_json:
-        echo(ALLOWING.format(path=path))
-    _tell_path(path, as_json)
+        echo(LOAD_INSTRUCTIONS.format(path=path))
+    _print_path(path, as_json)
 
 
 @app.command()
 def path(as_json: Json = False) -> None:
     """Print the native module's path, building the module if necessary."""
-    _tell_path(build_module(), as_json)
+    _print_path(build_module(), as_json)
 
 
 @app.command()
-def load(url: Url = HERE, as_json: Json = False) -> None:
+def load(url: Url = DEFAULT_URL, as_json: Json = False) -> None:
     """Load the native module into every primary. It stays loaded until the server restarts."""
     built = build_module()
     primaries = asyncio.run(_on(url, lambda conn: load_module(conn, built)))
-    _tell(primaries, as_json)
+    _print_status(primaries, as_json)
     if not as_json:
         echo(f"To keep it after a restart, add this to each server's configuration:\n    loadmodule {built}")
-    _leave(primaries)
+    _exit_if_missing(primaries)
 
 
 @app.command()
-def check(url: Url = HERE, as_json: Json = False) -> None:
+def check(url: Url = DEFAULT_URL, as_json: Json = False) -> None:
     """Check that every primary has the native module; exit with 1 if any does not."""
     primaries = asyncio.run(_on(url, native_status))
-    _tell(primaries, as_json)
-    whole = all(primary.loaded for primary in primaries)
+    _print_status(primaries, as_json)
+    all_loaded = all(primary.loaded for primary in primaries)
     if not as_json:
-        echo(f"With wire='auto', leases are extended by {'native commands' if whole else 'scripts'}.")
-    _leave(primaries)
+        echo(f"With wire='auto', leases are extended by {'native commands' if all_loaded else 'scripts'}.")
+    _exit_if_missing(primaries)
 
 
 async def _on(url: str, work: Callable[[Connector], Awaitable[list[Primary]]]) -> list[Primary]:
@@ -234,22 +234,22 @@ async def _on(url: str, work: Callable[[Connector], Awaitable[list[Primary]]]) -
         return await work(conn)
 
 
-def _tell_path(path: Path, as_json: bool) -> None:
+def _print_path(path: Path, as_json: bool) -> None:
     if as_json:
         say_json({"path": path})
     else:
         echo(path)
 
 
-def _tell(primaries: list[Primary], as_json: bool) -> None:
+def _print_status(primaries: list[Primary], as_json: bool) -> None:
     for primary in primaries:
         if as_json:
-            say_json({"server": primary.shown, "loaded": primary.loaded, "trouble": primary.trouble or None})
+            say_json({"server": primary.shown, "loaded": primary.loaded, "trouble": primary.error or None})
             continue
         found = "has the native commands" if primary.loaded else "does not have the native commands"
-        echo(f"{primary.shown}: {found}{': ' if primary.trouble else ''}{primary.trouble}")
+        echo(f"{primary.shown}: {found}{': ' if primary.error else ''}{primary.error}")
 
 
-def _leave(primaries: list[Primary]) -> None:
+def _exit_if_missing(primaries: list[Primary]) -> None:
     if not all(primary.loaded for primary in primaries):
         raise typer.Exit(1)

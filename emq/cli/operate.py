@@ -17,7 +17,7 @@ from ..queue.admin import Admin
 from ..queue.dead_letters import DeadLetters
 from ..queue.lanes import Lanes
 from ..results import Refused, Requeued
-from .shell import HERE, Json, Queue, Url, Yes, counting, echo, lane_of, on, sure, tell
+from .shell import DEFAULT_URL, Json, Queue, Url, Yes, confirm, counting, echo, lane_of, on, print_result
 
 Lane = Annotated[
     str, typer.Option(parser=lane_of, metavar="LANE", help="Apply only to this lane, like CUS:7.")
@@ -25,13 +25,13 @@ Lane = Annotated[
 
 _UNITS = {"s": 1, "m": 60, "h": 3_600, "d": 86_400}
 _PAGE = 500
-_NAMED = 10  # failures listed in one error message
+_MAX_LISTED = 10  # failures listed in one error message
 
 
 def requeue(
     queue: Queue,
     ids: Annotated[list[str] | None, typer.Argument(help="IDs of dead letters.", show_default=False)] = None,
-    url: Url = HERE,
+    url: Url = DEFAULT_URL,
     every: Annotated[bool, typer.Option("--all", help="Requeue all current dead letters.")] = False,
     as_json: Json = False,
 ) -> None:
@@ -42,29 +42,29 @@ def requeue(
     if ids:
         named = ids
         outcomes = on(url, lambda conn: DeadLetters(conn, queue).requeue_many(named))
-        _leave(_told(named, outcomes, as_json))
+        _raise_if_failed(_report_requeued(named, outcomes, as_json))
         return
 
     async def move(conn: Connector) -> list[str]:
-        letters, failed, looked = DeadLetters(conn, queue), [], 0
-        there, after = await letters.count(), ""
-        with counting("dead letters requeued", quiet=as_json) as seen:
-            while looked < there and (page := await letters.ids(min(_PAGE, there - looked), after=after)):
+        letters, failed, examined = DeadLetters(conn, queue), [], 0
+        total, after = await letters.count(), ""
+        with counting("dead letters requeued", quiet=as_json) as progress:
+            while examined < total and (page := await letters.ids(min(_PAGE, total - examined), after=after)):
                 outcomes = await letters.requeue_many(page)
-                failed += _told(page, outcomes, as_json, every=False)
-                looked, after = looked + len(page), page[-1]
-                seen(looked - len(failed))
+                failed += _report_requeued(page, outcomes, as_json, every=False)
+                examined, after = examined + len(page), page[-1]
+                progress(examined - len(failed))
         if not as_json:
-            echo(f"Requeued {number_of(looked - len(failed), 'dead letter')} in {queue}.")
+            echo(f"Requeued {number_of(examined - len(failed), 'dead letter')} in {queue}.")
         return failed
 
-    _leave(on(url, move))
+    _raise_if_failed(on(url, move))
 
 
 def remove(
     queue: Queue,
     ids: Annotated[list[str], typer.Argument(help="IDs of jobs in any state.", show_default=False)],
-    url: Url = HERE,
+    url: Url = DEFAULT_URL,
     yes: Yes = False,
     as_json: Json = False,
 ) -> None:
@@ -72,20 +72,20 @@ def remove(
 
     A worker that is running one of them can no longer complete it.
     """
-    sure(f"Permanently delete {number_of(len(ids), 'job')} from {queue}?", yes)
-    _leave(on(url, lambda conn: _each(ids, Admin(conn, queue).remove, "removed", as_json)))
+    confirm(f"Permanently delete {number_of(len(ids), 'job')} from {queue}?", yes)
+    _raise_if_failed(on(url, lambda conn: _each(ids, Admin(conn, queue).remove, "removed", as_json)))
 
 
 def cancel(
     queue: Queue,
     ids: Annotated[list[str], typer.Argument(help="IDs of unfinished jobs.", show_default=False)],
-    url: Url = HERE,
+    url: Url = DEFAULT_URL,
     yes: Yes = False,
     as_json: Json = False,
 ) -> None:
     """Cancel jobs, including any running handlers."""
-    sure(f"Cancel {number_of(len(ids), 'job')} in {queue}?", yes)
-    _leave(on(url, lambda conn: _each(ids, conn.queue(queue).cancel, "cancelled", as_json)))
+    confirm(f"Cancel {number_of(len(ids), 'job')} in {queue}?", yes)
+    _raise_if_failed(on(url, lambda conn: _each(ids, conn.queue(queue).cancel, "cancelled", as_json)))
 
 
 def purge(
@@ -93,45 +93,45 @@ def purge(
     older: Annotated[
         str, typer.Option(help="Minimum time since the job failed, like 90m, 12h or 7d.", show_default=False)
     ],
-    url: Url = HERE,
+    url: Url = DEFAULT_URL,
     yes: Yes = False,
     as_json: Json = False,
 ) -> None:
     """Delete old dead letters permanently."""
     span_s = _seconds(older, "--older")
-    sure(f"Permanently delete the dead letters in {queue} older than {older}?", yes)
+    confirm(f"Permanently delete the dead letters in {queue} older than {older}?", yes)
     before = datetime.fromtimestamp(max(0, time.time() - span_s), UTC)
 
     async def clean(conn: Connector) -> int:
-        with counting("dead letters deleted", quiet=as_json) as seen:
-            return await DeadLetters(conn, queue).purge(before=before, progress=seen)
+        with counting("dead letters deleted", quiet=as_json) as progress:
+            return await DeadLetters(conn, queue).purge(before=before, progress=progress)
 
     removed = on(url, clean)
-    tell(
+    print_result(
         as_json,
         f"Deleted {number_of(removed, 'dead letter')} from {queue}.",
-        _of(queue),
+        _target_fields(queue),
         "removed",
         jobs=removed,
     )
 
 
-def pause(queue: Queue, url: Url = HERE, lane: Lane = "", as_json: Json = False) -> None:
+def pause(queue: Queue, url: Url = DEFAULT_URL, lane: Lane = "", as_json: Json = False) -> None:
     """Pause a queue or a lane. Active jobs continue."""
     if lane:
         on(url, lambda conn: Lanes(conn, queue).pause(lane))
     else:
         on(url, lambda conn: Admin(conn, queue).pause())
-    tell(as_json, f"Paused {_name(queue, lane)}.", _of(queue, lane), "paused")
+    print_result(as_json, f"Paused {_name(queue, lane)}.", _target_fields(queue, lane), "paused")
 
 
-def resume(queue: Queue, url: Url = HERE, lane: Lane = "", as_json: Json = False) -> None:
+def resume(queue: Queue, url: Url = DEFAULT_URL, lane: Lane = "", as_json: Json = False) -> None:
     """Resume a paused queue or lane."""
     if lane:
         on(url, lambda conn: Lanes(conn, queue).resume(lane))
     else:
         on(url, lambda conn: Admin(conn, queue).resume())
-    tell(as_json, f"Resumed {_name(queue, lane)}.", _of(queue, lane), "served")
+    print_result(as_json, f"Resumed {_name(queue, lane)}.", _target_fields(queue, lane), "served")
 
 
 def limit(
@@ -142,7 +142,7 @@ def limit(
     at_most: Annotated[
         int, typer.Argument(min=0, help="Maximum active jobs; 0 removes the limit.", show_default=False)
     ],
-    url: Url = HERE,
+    url: Url = DEFAULT_URL,
     as_json: Json = False,
     ordered: Annotated[
         bool,
@@ -153,17 +153,17 @@ def limit(
     if ordered and at_most != 1:
         raise typer.BadParameter(f"--ordered requires a limit of 1, not {at_most}")
 
-    async def steer(conn: Connector) -> None:
+    async def apply(conn: Connector) -> None:
         lanes = Lanes(conn, queue)
         if at_most:
             await lanes.limit(lane, at_most, ordered=ordered)
         else:
             await lanes.unlimit(lane)
 
-    on(url, steer)
-    sentence = f"Concurrency limit of {lane_name(lane)}: {at_most or 'none'}{', ordered' if ordered else ''}."
+    on(url, apply)
+    message = f"Concurrency limit of {lane_name(lane)}: {at_most or 'none'}{', ordered' if ordered else ''}."
     outcome = "limited" if at_most else "unlimited"
-    tell(as_json, sentence, _of(queue, lane), outcome, limit=at_most or None)
+    print_result(as_json, message, _target_fields(queue, lane), outcome, limit=at_most or None)
 
 
 def rate(
@@ -171,7 +171,7 @@ def rate(
     jobs: Annotated[
         int, typer.Argument(min=0, help="Maximum jobs per period; 0 removes the limit.", show_default=False)
     ],
-    url: Url = HERE,
+    url: Url = DEFAULT_URL,
     per: Annotated[str, typer.Option(help="The period, like 1s, 10m or 1d.")] = "1s",
     lane: Lane = "",
     as_json: Json = False,
@@ -179,30 +179,34 @@ def rate(
     """Set the rate limit of a queue or a lane."""
     per_ms = 1_000 * _seconds(per, "--per")
 
-    async def steer(conn: Connector) -> None:
+    async def apply(conn: Connector) -> None:
         if lane:
             await Lanes(conn, queue).rate(lane, jobs, per_ms=per_ms)
         else:
             await Admin(conn, queue).rate(jobs, per_ms=per_ms)
 
-    on(url, steer)
+    on(url, apply)
     allowed, outcome = (f"{number_of(jobs, 'job')} per {per}", "rated") if jobs else ("none", "unrated")
-    sentence = f"Rate limit of {_name(queue, lane)}: {allowed}."
-    tell(
-        as_json, sentence, _of(queue, lane), outcome, rate={"jobs": jobs, "per_ms": per_ms} if jobs else None
+    message = f"Rate limit of {_name(queue, lane)}: {allowed}."
+    print_result(
+        as_json,
+        message,
+        _target_fields(queue, lane),
+        outcome,
+        rate={"jobs": jobs, "per_ms": per_ms} if jobs else None,
     )
 
 
-def recount(queue: Queue, url: Url = HERE, as_json: Json = False) -> None:
+def recount(queue: Queue, url: Url = DEFAULT_URL, as_json: Json = False) -> None:
     """Recount each lane's active jobs and put stuck lanes back in rotation."""
-    righted = on(url, lambda conn: Lanes(conn, queue).recount())
-    sentence = f"Repaired {number_of(righted, 'lane problem')} in {queue}."
-    tell(as_json, sentence, _of(queue), "recounted", righted=righted)
+    repaired = on(url, lambda conn: Lanes(conn, queue).recount())
+    message = f"Repaired {number_of(repaired, 'lane problem')} in {queue}."
+    print_result(as_json, message, _target_fields(queue), "recounted", righted=repaired)
 
 
 def drain(
     queue: Queue,
-    url: Url = HERE,
+    url: Url = DEFAULT_URL,
     scheduled: Annotated[bool, typer.Option("--scheduled", help="Also delete scheduled jobs.")] = False,
     lanes: Annotated[
         bool, typer.Option("--lanes/--no-lanes", help="Also delete jobs waiting in lanes.")
@@ -212,19 +216,19 @@ def drain(
     as_json: Json = False,
 ) -> None:
     """Delete waiting jobs permanently. Active jobs and dead letters are kept."""
-    sure(f"Permanently delete the waiting jobs in {_name(queue, lane)}?", yes)
+    confirm(f"Permanently delete the waiting jobs in {_name(queue, lane)}?", yes)
 
     async def empty(conn: Connector) -> int:
-        with counting("jobs deleted", quiet=as_json) as seen:
+        with counting("jobs deleted", quiet=as_json) as progress:
             if lane:
-                return await Lanes(conn, queue).drain(lane, progress=seen)
-            return await Admin(conn, queue).drain(scheduled=scheduled, lanes=lanes, progress=seen)
+                return await Lanes(conn, queue).drain(lane, progress=progress)
+            return await Admin(conn, queue).drain(scheduled=scheduled, lanes=lanes, progress=progress)
 
     removed = on(url, empty)
-    tell(
+    print_result(
         as_json,
         f"Deleted {number_of(removed, 'job')} from {_name(queue, lane)}.",
-        _of(queue, lane),
+        _target_fields(queue, lane),
         "removed",
         jobs=removed,
     )
@@ -232,7 +236,7 @@ def drain(
 
 def obliterate(
     queue: Queue,
-    url: Url = HERE,
+    url: Url = DEFAULT_URL,
     force: Annotated[
         bool, typer.Option("--force", help="Delete the queue even if it has active jobs.")
     ] = False,
@@ -240,14 +244,14 @@ def obliterate(
     as_json: Json = False,
 ) -> None:
     """Delete a paused queue with all its jobs, lanes and counters."""
-    sure(f"Permanently delete the queue {queue} and everything in it?", yes, always=True)
+    confirm(f"Permanently delete the queue {queue} and everything in it?", yes, always=True)
 
     async def clean(conn: Connector) -> None:
-        with counting("keys deleted", quiet=as_json) as seen:
-            await Admin(conn, queue).obliterate(force=force, progress=seen)
+        with counting("keys deleted", quiet=as_json) as progress:
+            await Admin(conn, queue).obliterate(force=force, progress=progress)
 
     on(url, clean)
-    tell(as_json, f"Deleted the queue {queue}.", _of(queue), "gone")
+    print_result(as_json, f"Deleted the queue {queue}.", _target_fields(queue), "gone")
 
 
 def _seconds(span: str, option: str) -> int:
@@ -264,12 +268,12 @@ def _name(queue: str, lane: str) -> str:
     return lane_name(lane) if lane else queue
 
 
-def _of(queue: str, lane: str = "") -> dict[str, str | None]:
+def _target_fields(queue: str, lane: str = "") -> dict[str, str | None]:
     """Return the JSON fields that identify a queue or a lane."""
     return {"queue": queue, "lane": lane or None}
 
 
-def _told(
+def _report_requeued(
     ids: list[str], outcomes: Sequence[Requeued | Refused], as_json: bool, *, every: bool = True
 ) -> list[str]:
     """Print each success (as text only if ``every`` is set) and return a message for each failure."""
@@ -278,7 +282,7 @@ def _told(
         line = f"{id} {outcome}"
         if outcome is Requeued.REQUEUED:
             if every or as_json:
-                tell(as_json, line, {"id": id}, str(outcome))
+                print_result(as_json, line, {"id": id}, str(outcome))
         else:
             failed.append(_failed(as_json, line, id, str(outcome)))
     return failed
@@ -292,21 +296,21 @@ async def _each(
     for id in ids:
         try:
             await end(id)
-            tell(as_json, f"{id} {outcome}", {"id": id}, outcome)
+            print_result(as_json, f"{id} {outcome}", {"id": id}, outcome)
         except (Gone, WrongState) as error:
             why = "gone" if isinstance(error, Gone) else "dead"
             failed.append(_failed(as_json, str(error), id, why))
     return failed
 
 
-def _failed(as_json: bool, sentence: str, id: str, outcome: str) -> str:
+def _failed(as_json: bool, message: str, id: str, outcome: str) -> str:
     """Return the message for a failed job, after printing its JSON line if JSON was requested."""
     if as_json:
-        tell(as_json, sentence, {"id": id}, outcome)
-    return sentence
+        print_result(as_json, message, {"id": id}, outcome)
+    return message
 
 
-def _leave(failed: list[str]) -> None:
+def _raise_if_failed(failed: list[str]) -> None:
     if failed:
-        more = f"; and {len(failed) - _NAMED:,} more" if len(failed) > _NAMED else ""
-        raise EmqError("; ".join(failed[:_NAMED]) + more)
+        more = f"; and {len(failed) - _MAX_LISTED:,} more" if len(failed) > _MAX_LISTED else ""
+        raise EmqError("; ".join(failed[:_MAX_LISTED]) + more)

@@ -12,12 +12,12 @@ from ..display import number_of
 from ..errors import EmqError
 from ..keys import Keyspace
 from ..queue.repair import Orphan, repair_lanes, repair_orphans
-from .shell import HERE, Json, Queue, Url, counting, echo, on, say_json, tell
+from .shell import DEFAULT_URL, Json, Queue, Url, counting, echo, on, print_result, say_json
 
 
 def repair(
     queue: Queue,
-    url: Url = HERE,
+    url: Url = DEFAULT_URL,
     apply: Annotated[
         bool, typer.Option("--apply", help="Make the repairs. The default is a dry run.")
     ] = False,
@@ -42,7 +42,7 @@ def repair(
     action = "restored" if apply else "would be restored"
     for orphan in orphans:
         line = f"{orphan.id}  orphaned (was {orphan.old_state or 'unknown'}), {action} as {orphan.new_state}"
-        tell(as_json, line, asdict(orphan), outcome)
+        print_result(as_json, line, asdict(orphan), outcome)
     if not as_json:
         problems = f"{number_of(len(orphans), 'orphaned job')} and {number_of(lane_problems, 'lane problem')}"
         advice = (

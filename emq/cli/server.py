@@ -12,7 +12,7 @@ import typer
 
 from ..embedded.server import EmbeddedServer
 from ..errors import NoServer
-from .shell import Json, tell
+from .shell import Json, print_result
 
 CHECK_EVERY_S = 1.0
 
@@ -41,8 +41,8 @@ async def _serve(port: int, folder: Path, as_json: bool) -> None:
         for number in (signal.SIGINT, signal.SIGTERM):
             asyncio.get_running_loop().add_signal_handler(number, stopping.set)
         url = f"redis://127.0.0.1:{port}"
-        sentence = f"serving {url} with data in {folder}; press Ctrl-C to stop"
-        tell(as_json, sentence, {"url": url, "folder": str(folder)}, "serving")
+        message = f"serving {url} with data in {folder}; press Ctrl-C to stop"
+        print_result(as_json, message, {"url": url, "folder": str(folder)}, "serving")
         while not stopping.is_set():
             await running.ensure()  # restart it if it was killed
             with contextlib.suppress(TimeoutError):

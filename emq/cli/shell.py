@@ -28,7 +28,7 @@ from ..queue.batches import Progress
 
 T = TypeVar("T")
 
-HERE = "redis://127.0.0.1:6379"
+DEFAULT_URL = "redis://127.0.0.1:6379"
 
 Queue = Annotated[str, typer.Argument(help="Queue name.", show_default=False)]
 Url = Annotated[str, typer.Option("--url", envvar="REDIS_URL", help="URL of the queue server.")]
@@ -95,7 +95,9 @@ def say_json(value: Mapping[str, object]) -> None:
     echo(json.dumps(value, ensure_ascii=False, default=str))
 
 
-def tell(as_json: bool, sentence: str, about: Mapping[str, object], outcome: str, **more: object) -> None:
+def print_result(
+    as_json: bool, message: str, about: Mapping[str, object], outcome: str, **more: object
+) -> None:
     """Print the result of a command as a sentence or a JSON object.
 
     Args:
@@ -105,7 +107,7 @@ def tell(as_json: bool, sentence: str, about: Mapping[str, object], outcome: str
     if as_json:
         say_json({**about, "outcome": outcome, **more})
     else:
-        echo(sentence)
+        echo(message)
 
 
 @contextlib.contextmanager
@@ -133,14 +135,14 @@ def counting(what: str, *, quiet: bool = False) -> Iterator[Progress]:
             sys.stderr.write("\r" + " " * width + "\r")
             width = 0
 
-    half_way = "{}; {:,} {} so far. Run the command again to continue"
+    partial_message = "{}; {:,} {} so far. Run the command again to continue"
     try:
         yield note
     except EmqError as error:
-        raise EmqError(half_way.format(error, done, what)) if done else error from None
+        raise EmqError(partial_message.format(error, done, what)) if done else error from None
     except asyncio.CancelledError:  # by Ctrl-C
         clear()
-        echo("emq: " + half_way.format("interrupted", done, what), err=True)
+        echo("emq: " + partial_message.format("interrupted", done, what), err=True)
         raise
     finally:
         clear()
@@ -149,8 +151,8 @@ def counting(what: str, *, quiet: bool = False) -> Iterator[Progress]:
 def table(title: str, columns: Sequence[str], rows: Sequence[Sequence[object]]) -> Table:
     """Build a table with right-aligned numeric columns."""
     made = Table(title=printable(title), title_justify="left", header_style="bold")
-    for at, column in enumerate(columns):
-        numeric = bool(rows) and all(type(row[at]) in (int, float) or row[at] == "-" for row in rows)
+    for index, column in enumerate(columns):
+        numeric = bool(rows) and all(type(row[index]) in (int, float) or row[index] == "-" for row in rows)
         made.add_column(column, justify="right" if numeric else "left", overflow="fold")
     for row in rows:
         made.add_row(*map(_cell, row))
@@ -168,7 +170,7 @@ def show(title: str, columns: Sequence[str], rows: Sequence[Sequence[object]]) -
     Console(highlight=False, markup=False).print(table(title, columns, rows))
 
 
-def sure(question: str, yes: bool, *, always: bool = False) -> None:
+def confirm(question: str, yes: bool, *, always: bool = False) -> None:
     """Confirm an irreversible action. Without a terminal, the prompt appears only if ``always`` is set."""
     if not yes and (always or sys.stdin.isatty()):
         typer.confirm(question, abort=True, err=True)

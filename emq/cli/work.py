@@ -12,15 +12,15 @@ import typer
 
 from ..connection.urls import parse_url
 from ..keys import Keyspace
-from ..worker.options import LONGEST_MS, MAX_ATTEMPTS
+from ..worker.options import MAX_ATTEMPTS, MAX_DELAY_MS
 from .runner.config import Config
 from .runner.group import Totals
 from .runner.loading import LoadError
 from .runner.process import run_process
 from .runner.supervisor import Supervisor
-from .shell import HERE, Json, Url, host_and_port, say_json
+from .shell import DEFAULT_URL, Json, Url, host_and_port, say_json
 
-MOST_PROCESSES = 1_024
+MAX_PROCESSES = 1_024
 """Every process leases one of this many node ids."""
 
 
@@ -35,7 +35,7 @@ class LogLevel(StrEnum):
 
 def _in_range(value: float | None) -> float | None:
     """Refuse a number that would overflow. Typer's ``max`` would clutter the help with the bound."""
-    largest = LONGEST_MS // 1_000
+    largest = MAX_DELAY_MS // 1_000
     if value is not None and (value > largest or math.isnan(value)):
         raise typer.BadParameter(f"must be at most {largest:,}, not {value}")
     return value
@@ -54,7 +54,7 @@ def work(
         list[str],
         typer.Argument(metavar="QUEUE", help="Queue names. Each gets its own worker.", show_default=False),
     ],
-    url: Url = HERE,
+    url: Url = DEFAULT_URL,
     until_empty: Annotated[
         bool,
         typer.Option(
@@ -65,7 +65,7 @@ def work(
     processes: Annotated[
         int | None,
         typer.Option(
-            min=1, max=MOST_PROCESSES, help="Run N worker processes under a supervisor that restarts them."
+            min=1, max=MAX_PROCESSES, help="Run N worker processes under a supervisor that restarts them."
         ),
     ] = None,
     concurrency: Annotated[
@@ -209,12 +209,12 @@ def _supervise(config: Config, processes: int) -> tuple[Totals, bool]:
 
 def _backoff_ms(text: str) -> tuple[int, int | None]:
     """Parse ``FIRST[:MOST]``, in seconds."""
-    first, colon, most = text.partition(":")
+    first, colon, maximum = text.partition(":")
     try:
         first_ms = round(float(first) * 1_000)
-        most_ms = round(float(most) * 1_000) if colon else None
-        if first_ms >= 0 and (most_ms is None or most_ms >= first_ms):
-            return first_ms, most_ms
+        max_ms = round(float(maximum) * 1_000) if colon else None
+        if first_ms >= 0 and (max_ms is None or max_ms >= first_ms):
+            return first_ms, max_ms
     except (ValueError, OverflowError):
         pass
     raise typer.BadParameter(f"must be in seconds, like 5 or 1:60, not {text!r:.60}", param_hint="--backoff")

@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Any, ParamSpec
 from ..backoff import until_reached
 from ..errors import Closed, EmptyPipeline, EmqError
 from ..ids import set_node
-from ..keys import OF_QUEUES, queue_of, slot
+from ..keys import QUEUE_KEYS_PATTERN, queue_of, slot
 from ..nodes import NodeKeeper
 from ..scripts import Script
 from .delivery import Delivery, Frames, OnDemand
@@ -157,7 +157,7 @@ async def open_connector(
         url, topology, executors, endpoint.socket_timeout_s, endpoint.max_connections, remember_ms
     )
     try:
-        await executors.insist()
+        await executors.check_required()
         if check_eviction:
             await warn_of_eviction(topology)
     except BaseException:
@@ -194,7 +194,7 @@ class Connector:
         self._timeout_s = timeout_s
         self._migration_timeout_s = parse_url(url).migration_timeout_s
         self._loop = asyncio.get_running_loop()
-        self._turns = asyncio.Semaphore(limit)
+        self._connection_slots = asyncio.Semaphore(limit)
         self._node: NodeKeeper | None = None
         self._closed = False
 
@@ -235,7 +235,7 @@ class Connector:
         if self._topology.clustered:
             await self._topology.refresh()  # SCAN is never redirected, so it would miss a new primary
         seen: set[str] = set()
-        async for keys in scan(self._topology, OF_QUEUES, self._timeout_s):
+        async for keys in scan(self._topology, QUEUE_KEYS_PATTERN, self._timeout_s):
             for name in {queue_of(key) for key in keys} - seen:
                 if name is not None:
                     seen.add(name)
@@ -384,11 +384,11 @@ class Connector:
         packed = [pack_items((script.twin,), *call) for call in calls]
         frames = OnDemand(len(packed), packed.__getitem__, unanswered)
         replies = await self._delivery(frames, slot(calls[0][0][0]), None).run()
-        places = [place for place, reply in enumerate(replies) if is_missing(script.twin, reply)]
-        if places:
-            self._executors.give_up()
-            some = [calls[place] for place in places]
-            await fill(replies, places, lambda: self._flush_scripts(script, some, unanswered))
+        indexes = [index for index, reply in enumerate(replies) if is_missing(script.twin, reply)]
+        if indexes:
+            self._executors.fall_back_to_scripts()
+            missing = [calls[index] for index in indexes]
+            await fill(replies, indexes, lambda: self._flush_scripts(script, missing, unanswered))
         return replies
 
     async def _flush_scripts(
@@ -398,7 +398,7 @@ class Connector:
         unanswered: int | None,
     ) -> list[Reply]:
         frames = OnDemand(
-            len(calls), lambda place: pack_items(("EVALSHA", script.sha), *calls[place]), unanswered
+            len(calls), lambda index: pack_items(("EVALSHA", script.sha), *calls[index]), unanswered
         )
         return await self.flush_frames(script, calls[0][0][0] if calls else "", frames)
 
@@ -430,8 +430,8 @@ class Connector:
         """
         self._check()
         frame = pack(("BLPOP", key, *more, f"{max(timeout_s, 0.01):.3f}"))
-        patience_s = timeout_s + max(_BLOCK_MARGIN_S, self._timeout_s)
-        (reply,) = await Delivery(self._topology, slot(key), [frame], None, patience_s, timeout_s).run()
+        read_timeout_s = timeout_s + max(_BLOCK_MARGIN_S, self._timeout_s)
+        (reply,) = await Delivery(self._topology, slot(key), [frame], None, read_timeout_s, timeout_s).run()
         if isinstance(reply, ServerError) and reply.code == "TRYAGAIN":
             return None  # the slot was migrating for the whole wait
         popped = checked(reply)
@@ -449,7 +449,7 @@ class Connector:
     async def _keep_node(self) -> None:
         """Keep this process's node id leased until :meth:`close`."""
         if self._node is None:
-            self._node = NodeKeeper(self._run_apart)
+            self._node = NodeKeeper(self._run_unlimited)
             await self._node.keep()
 
     async def close(self) -> None:
@@ -471,11 +471,11 @@ class Connector:
     ) -> None:
         await self.close()
 
-    async def _run_apart(self, script: Script, keys: Sequence[str], args: Sequence[Word]) -> Reply:
+    async def _run_unlimited(self, script: Script, keys: Sequence[str], args: Sequence[Word]) -> Reply:
         """Like :meth:`run`, but ignore the connection limit and work while the connector is closing."""
         frames = [pack_script(script.sha, keys, args)]
         (reply,) = await Delivery(
-            self._topology, slot(keys[0]), frames, _loading(script), self._timeout_s
+            self._topology, slot(keys[0]), frames, _load_command(script), self._timeout_s
         ).run()
         return checked(reply)
 
@@ -485,14 +485,14 @@ class Connector:
         if not frames:
             raise EmptyPipeline("there is nothing to send")
         self._check()
-        load = _loading(script) if script else None
+        load = _load_command(script) if script else None
         wait_s = min(migration_timeout_s, self._migration_timeout_s, longest_wait_s.get())
-        return Delivery(self._topology, slot, frames, load, self._timeout_s, wait_s, self._turn)
+        return Delivery(self._topology, slot, frames, load, self._timeout_s, wait_s, self._connection_slot)
 
     @contextlib.asynccontextmanager
-    async def _turn(self) -> AsyncIterator[None]:
+    async def _connection_slot(self) -> AsyncIterator[None]:
         """Hold one of ``max_connections`` for an exchange."""
-        async with self._turns:
+        async with self._connection_slots:
             self._check()  # the connector may have been closed during the wait
             yield
 
@@ -510,7 +510,7 @@ class Connector:
 
 
 @functools.cache
-def _loading(script: Script) -> bytes:
+def _load_command(script: Script) -> bytes:
     """Return the encoded SCRIPT LOAD command for ``script``. It is cached because any call may need it."""
     return pack(("SCRIPT", "LOAD", script.text))
 

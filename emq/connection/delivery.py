@@ -26,7 +26,7 @@ T = TypeVar("T")
 
 Frames: TypeAlias = Sequence[bytes]
 
-_FIRST = 125
+_FIRST_CHUNK = 125
 _GROWTH = 4
 
 
@@ -41,24 +41,24 @@ class OnDemand(Sequence[T], Generic[T]):
     """
 
     def __init__(self, count: int, make: Callable[[int], T], unanswered: int | None = None) -> None:
-        self._places = range(count)
+        self._indexes = range(count)
         self._make = make
         self.unanswered = unanswered
 
     def __len__(self) -> int:
-        return len(self._places)
+        return len(self._indexes)
 
     @overload
-    def __getitem__(self, place: int) -> T: ...
+    def __getitem__(self, index: int) -> T: ...
     @overload
-    def __getitem__(self, place: slice) -> list[T]: ...
-    def __getitem__(self, place: int | slice) -> T | list[T]:
-        if isinstance(place, slice):
-            return [self._make(at) for at in self._places[place]]
-        return self._make(self._places[place])
+    def __getitem__(self, index: slice) -> list[T]: ...
+    def __getitem__(self, index: int | slice) -> T | list[T]:
+        if isinstance(index, slice):
+            return [self._make(at) for at in self._indexes[index]]
+        return self._make(self._indexes[index])
 
 
-def most_unanswered(frames: Frames) -> int | None:
+def max_unanswered(frames: Frames) -> int | None:
     """Return the maximum number of ``frames`` awaiting a reply, or ``None`` if there is no limit."""
     return frames.unanswered if isinstance(frames, OnDemand) else None
 
@@ -68,19 +68,19 @@ def in_parts(frames: Frames) -> Iterator[bytes]:
 
     If unanswered frames are limited, each frame is its own chunk.
     """
-    if most_unanswered(frames):
+    if max_unanswered(frames):
         yield from frames
         return
-    at, size = 0, _FIRST
+    at, size = 0, _FIRST_CHUNK
     while at < len(frames):
         yield b"".join(frames[at : at + size])
-        at, size = at + size, min(2 * size, _GROWTH * _FIRST)
+        at, size = at + size, min(2 * size, _GROWTH * _FIRST_CHUNK)
 
 
 _ASKING = pack(("ASKING",))
 _TURNS = 60  # consecutive NOSCRIPT replies and redirections; ends a redirection loop
-_QUICK_TURNS = 4  # later ones pause first, because nodes that still disagree need time
-_PATIENCE_S = 2.0  # how long to wait for a slot that no node serves
+_IMMEDIATE_RESENDS = 4  # later ones pause first, because nodes that still disagree need time
+_UNAVAILABLE_WAIT_S = 2.0  # how long to wait for a slot that no node serves
 _PAUSE_S = 0.02
 _LONGEST_PAUSE_S = 0.2
 _UNAVAILABLE = ("TRYAGAIN", "CLUSTERDOWN")
@@ -91,14 +91,14 @@ class _Attempt:
     """Some of the commands, to be sent to one server in one exchange.
 
     Attributes:
-        turn: how many NOSCRIPT replies and redirections in a row they received.
+        resends: how many NOSCRIPT replies and redirections in a row they received.
         cause: the error code that they are resent for, or ``held``.
         server: where to send them; by default the owner of the slot.
         held: commands to send once these are answered. One command polls a migrating slot for a whole batch.
     """
 
-    places: Sequence[int]
-    turn: int = 0
+    indexes: Sequence[int]
+    resends: int = 0
     cause: str = ""
     server: Server | None = None
     held: Sequence[int] = ()
@@ -127,7 +127,7 @@ class Delivery:
         frames: Frames,
         load: bytes | None,
         timeout_s: float,
-        migration_timeout_s: float = _PATIENCE_S,
+        migration_timeout_s: float = _UNAVAILABLE_WAIT_S,
         gate: Callable[[], contextlib.AbstractAsyncContextManager[None]] = contextlib.nullcontext,
     ) -> None:
         self._topology = topology
@@ -153,7 +153,7 @@ class Delivery:
         attempts, pause_s = deque([_Attempt(range(len(self._frames)))]), 0.0
         while attempts:
             attempt = attempts.popleft()
-            if attempt.cause in _UNAVAILABLE or attempt.turn > _QUICK_TURNS:
+            if attempt.cause in _UNAVAILABLE or attempt.resends > _IMMEDIATE_RESENDS:
                 pause_s = min(pause_s + _PAUSE_S, _LONGEST_PAUSE_S)
                 await asyncio.sleep(pause_s if attempt.cause in _UNAVAILABLE else _PAUSE_S)
             try:
@@ -170,22 +170,22 @@ class Delivery:
         self.server, self._sent = server, True
         try:
             parts, expected = self._packed(attempt)
-            got = await wire.exchange(parts, expected, self._timeout_s, most_unanswered(self._frames))
+            replies = await wire.exchange(parts, expected, self._timeout_s, max_unanswered(self._frames))
         except Broken as error:
             self._store(attempt, error.replies)
             # Whatever broke this connection, such as a firewall timeout, may have broken the idle ones.
-            await server.renounce()
+            await server.close_idle()
             raise self._uncertain(error) from error
         finally:
             await server.give_back(wire)
-        again = self._store(attempt, got)
+        to_resend = self._store(attempt, replies)
         if self._demoted:
             # Behind Sentinel, a proxy or DNS, a new connection may reach the new primary.
             with contextlib.suppress(NotSent):
                 await self._topology.refresh()
-        if attempt.held and not again:
+        if attempt.held and not to_resend:
             return [_Attempt(attempt.held, cause="held")]
-        return [await self._next(attempt, server, error, places) for error, places in again.items()]
+        return [await self._next(attempt, server, error, indexes) for error, indexes in to_resend.items()]
 
     async def _connected(self, server: Server) -> tuple[Server, Wire]:
         try:
@@ -201,32 +201,32 @@ class Delivery:
     def _packed(self, attempt: _Attempt) -> tuple[Iterable[bytes], int]:
         if not attempt.cause:
             return in_parts(self._frames), len(self._frames)
-        commands = [self._frames[place] for place in attempt.places]
+        commands = [self._frames[index] for index in attempt.indexes]
         if attempt.cause == "ASK":
             commands = [command for frame in commands for command in (_ASKING, frame)]
         elif attempt.cause == "NOSCRIPT" and self._load:
             commands = [self._load, *commands]
-        return commands if most_unanswered(self._frames) else [b"".join(commands)], len(commands)
+        return commands if max_unanswered(self._frames) else [b"".join(commands)], len(commands)
 
-    def _store(self, attempt: _Attempt, got: list[Reply]) -> dict[ServerError, list[int]]:
+    def _store(self, attempt: _Attempt, replies: list[Reply]) -> dict[ServerError, list[int]]:
         """Store the final replies, and return the indexes to resend, grouped by error."""
         if attempt.cause == "ASK":
-            got = got[1::2]
+            replies = replies[1::2]
         elif attempt.cause == "NOSCRIPT":
-            loaded, *got = got or [None]
+            loaded, *replies = replies or [None]
             if isinstance(loaded, ServerError):
-                got = [loaded] * len(got)
-        self._demoted |= any(map(_of_a_replica, got))
-        if not attempt.cause and len(got) == len(self._frames) and ServerError not in map(type, got):
-            self._replies = got
+                replies = [loaded] * len(replies)
+        self._demoted |= any(map(_is_readonly_error, replies))
+        if not attempt.cause and len(replies) == len(self._frames) and ServerError not in map(type, replies):
+            self._replies = replies
             return {}
-        again: dict[ServerError, list[int]] = {}
-        for place, reply in zip(attempt.places, got, strict=False):
-            if type(reply) is ServerError and attempt.turn < _TURNS and self._curable(reply):
-                again.setdefault(reply, []).append(place)
+        to_resend: dict[ServerError, list[int]] = {}
+        for index, reply in zip(attempt.indexes, replies, strict=False):
+            if type(reply) is ServerError and attempt.resends < _TURNS and self._is_retryable(reply):
+                to_resend.setdefault(reply, []).append(index)
             else:
-                self._replies[place] = self._explained(reply) if type(reply) is ServerError else reply
-        return again
+                self._replies[index] = self._explained(reply) if type(reply) is ServerError else reply
+        return to_resend
 
     def _explained(self, error: ServerError) -> ServerError:
         """Add the cause and the fix to a cluster error that reaches the caller."""
@@ -243,22 +243,22 @@ class Delivery:
             )
         return error
 
-    def _curable(self, error: ServerError) -> bool:
+    def _is_retryable(self, error: ServerError) -> bool:
         if error.code == "NOSCRIPT":
             return self._load is not None
         # A cluster proxy passes TRYAGAIN on. The other codes are useful only to a cluster-aware client.
         if error.code == "TRYAGAIN":
             return time.monotonic() < self._started_at + self._migration_timeout_s
         if error.code == "CLUSTERDOWN" and self._topology.clustered:
-            return time.monotonic() < self._started_at + _PATIENCE_S
+            return time.monotonic() < self._started_at + _UNAVAILABLE_WAIT_S
         return self._topology.clustered and error.code in ("MOVED", "ASK")
 
     async def _next(
-        self, attempt: _Attempt, asked: Server, error: ServerError, places: list[int]
+        self, attempt: _Attempt, asked: Server, error: ServerError, indexes: list[int]
     ) -> _Attempt:
         if error.code == "TRYAGAIN":
             # Start over at the owner: the migration may finish, or be cancelled.
-            return _Attempt(places[:1], cause=error.code, held=attempt.held or places[1:])
+            return _Attempt(indexes[:1], cause=error.code, held=attempt.held or indexes[1:])
         server = asked
         if error.code in ("MOVED", "ASK"):
             server = self._topology.at(error.message.split()[1], asked)
@@ -268,14 +268,14 @@ class Delivery:
             with contextlib.suppress(NotSent):
                 await self._topology.refresh()
                 server = await self._topology.server(self._slot)
-        return _Attempt(places, attempt.turn + 1, error.code, server, attempt.held)
+        return _Attempt(indexes, attempt.resends + 1, error.code, server, attempt.held)
 
     def _uncertain(self, error: Exception) -> Uncertain:
         return Uncertain(f"the connection failed after the command was sent: {error}", replies=self._replies)
 
 
-def _of_a_replica(reply: Reply) -> bool:
+def _is_readonly_error(reply: Reply) -> bool:
     """Return whether this reply, or any reply nested in it, is a READONLY error."""
     if type(reply) is list:
-        return ServerError in map(type, reply) and any(map(_of_a_replica, reply))
+        return ServerError in map(type, reply) and any(map(_is_readonly_error, reply))
     return type(reply) is ServerError and reply.code == "READONLY"

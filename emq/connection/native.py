@@ -10,7 +10,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from typing import TYPE_CHECKING, Literal, TypeAlias
 
 from ..errors import EmqError, NoNative, NotSent, Uncertain
-from ..scripts import TWINS
+from ..scripts import NATIVE_COMMANDS
 from .resp import Reply, ServerError, checked, pack
 from .wire import Broken
 
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 Wire: TypeAlias = Literal[4, 6, "auto"]
 Executor: TypeAlias = Literal["native", "scripts"]
 
-_ASK = pack(("COMMAND", "INFO", *TWINS.values()))
+_PROBE = pack(("COMMAND", "INFO", *NATIVE_COMMANDS.values()))
 _SCAN_STEP = 1_000
 _ASK_WITHIN_S = 1.0
 _ASK_AGAIN_S = 5.0  # after a primary that did not answer
@@ -54,13 +54,13 @@ class NativeSupport:
         self._topology = topology
         self._timeout_s = timeout_s
         self._native = wire == 6
-        self._asked: list[tuple[Server, int]] = []
+        self._probed: list[tuple[Server, int]] = []
         self._not_before = -math.inf
         self._lock = asyncio.Lock()
         self.wire: Wire = wire
         self.last: Executor = "native" if wire == 6 else "scripts"
 
-    async def insist(self) -> None:
+    async def check_required(self) -> None:
         """With ``wire=6``, make sure that every primary has the native commands.
 
         Raises:
@@ -69,8 +69,8 @@ class NativeSupport:
         """
         if self.wire != 6:
             return
-        for shown, reply in await on_each_primary(self._topology, _ASK, self._timeout_s):
-            if not has_twins(reply):
+        for shown, reply in await on_each_primary(self._topology, _PROBE, self._timeout_s):
+            if not has_native_commands(reply):
                 raise NoNative(_MISSING.format(shown=shown))
 
     async def native(self) -> bool:
@@ -81,14 +81,14 @@ class NativeSupport:
             if time.monotonic() >= self._not_before:
                 try:
                     async with asyncio.timeout(_ASK_WITHIN_S):
-                        await self._ask()
+                        await self._probe()
                 except (EmqError, OSError):
                     # A primary could not be checked, but the command itself may go to one that works.
-                    self._native, self._asked = False, []
+                    self._native, self._probed = False, []
                     self._not_before = time.monotonic() + _ASK_AGAIN_S
             return self._native
 
-    def give_up(self) -> None:
+    def fall_back_to_scripts(self) -> None:
         """Fall back to scripts, until the next reconnect, because a primary lacks a native command.
 
         Raises:
@@ -103,20 +103,20 @@ class NativeSupport:
             )
         self._native, self.last = False, "scripts"
 
-    async def _ask(self) -> None:
+    async def _probe(self) -> None:
         primaries = await self._topology.primaries()
-        if [(server, server.lost) for server in primaries] == self._asked:
+        if [(server, server.lost) for server in primaries] == self._probed:
             return
-        replies = await on_each_primary(self._topology, _ASK, self._timeout_s)
-        self._native = all(has_twins(reply) for _, reply in replies)
+        replies = await on_each_primary(self._topology, _PROBE, self._timeout_s)
+        self._native = all(has_native_commands(reply) for _, reply in replies)
         # Count after the replies: a dead connection found on the way has been replaced by now.
-        self._asked = [(server, server.lost) for server in primaries]
+        self._probed = [(server, server.lost) for server in primaries]
 
 
 async def fill(
-    replies: list[Reply], places: Sequence[int], send: Callable[[], Awaitable[list[Reply]]]
+    replies: list[Reply], indexes: Sequence[int], send: Callable[[], Awaitable[list[Reply]]]
 ) -> None:
-    """Store the replies of ``send`` at ``places``, the indexes in ``replies`` where no native command ran.
+    """Store the replies of ``send`` at ``indexes``, the indexes in ``replies`` where no native command ran.
 
     Raises:
         NotSent: no call in the batch ran.
@@ -125,20 +125,20 @@ async def fill(
     try:
         got = await send()
     except (NotSent, Uncertain) as error:
-        if isinstance(error, NotSent) and len(places) == len(replies):
+        if isinstance(error, NotSent) and len(indexes) == len(replies):
             raise
-        got = error.replies if isinstance(error, Uncertain) else [None] * len(places)
-        for place, reply in zip(places, got, strict=True):
-            replies[place] = reply
+        got = error.replies if isinstance(error, Uncertain) else [None] * len(indexes)
+        for index, reply in zip(indexes, got, strict=True):
+            replies[index] = reply
         cause = error.cause if isinstance(error, Uncertain) else str(error)
         raise Uncertain(cause, replies=replies) from error
-    for place, reply in zip(places, got, strict=True):
-        replies[place] = reply
+    for index, reply in zip(indexes, got, strict=True):
+        replies[index] = reply
 
 
-def has_twins(reply: Reply) -> bool:
+def has_native_commands(reply: Reply) -> bool:
     """Return whether a COMMAND INFO reply lists all native commands."""
-    return isinstance(reply, list) and len(reply) == len(TWINS) and all(reply)
+    return isinstance(reply, list) and len(reply) == len(NATIVE_COMMANDS) and all(reply)
 
 
 def is_missing(twin: str, reply: Reply) -> bool:
@@ -148,10 +148,10 @@ def is_missing(twin: str, reply: Reply) -> bool:
     """
     if not isinstance(reply, ServerError):
         return False
-    told = reply.message.lower()
+    message = reply.message.lower()
     if reply.code == "NOPERM":
-        return f"'{twin.lower()}' command" in told
-    return reply.code == "EMQARG" or (reply.code == "ERR" and told.startswith("unknown command"))
+        return f"'{twin.lower()}' command" in message
+    return reply.code == "EMQARG" or (reply.code == "ERR" and message.startswith("unknown command"))
 
 
 async def on_each_primary(topology: Topology, frame: bytes, timeout_s: float) -> list[tuple[str, Reply]]:

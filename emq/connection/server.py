@@ -65,7 +65,7 @@ class Server:
         try:
             await self._connect(connection)
             wire = Wire(connection)
-            await self._fence(wire)
+            await self._check_version(wire)
         except BaseException:
             await self._drop(connection)
             raise
@@ -79,7 +79,7 @@ class Server:
         else:
             self._idle.append(wire)
 
-    async def renounce(self) -> None:
+    async def close_idle(self) -> None:
         """Close the idle connections, because this address may no longer be the primary."""
         self.lost += 1
         while self._idle:
@@ -119,7 +119,7 @@ class Server:
             "Check that it is running and that the address is correct. Nothing was sent."
         )
 
-    async def _fence(self, wire: Wire) -> None:
+    async def _check_version(self, wire: Wire) -> None:
         try:
             await check_version(
                 lambda frames: wire.exchange([b"".join(frames)], len(frames), self._timeout_s), self.shown

@@ -20,8 +20,8 @@ if TYPE_CHECKING:
     from .server import Server
     from .topology import Topology
 
-MOST_WAITING = 10_000
-BEAT_S = 10.0
+MAX_BUFFERED_MESSAGES = 10_000
+PING_INTERVAL_S = 10.0
 OWNER_CHECK_S = 1.0
 
 
@@ -43,7 +43,7 @@ class Subscription(asyncio.Protocol):
         server: Server,
         wire: Wire,
         *,
-        beat_s: float = BEAT_S,
+        beat_s: float = PING_INTERVAL_S,
         moved: Callable[[], Awaitable[bool]] | None = None,
     ) -> None:
         self._moved = moved
@@ -51,15 +51,15 @@ class Subscription(asyncio.Protocol):
         self._server = server
         self._wire = wire
         writer = wire.connection._writer
-        assert writer is not None, "an open wire has one"  # noqa: S101
+        assert writer is not None, "the connection must be open"  # noqa: S101
         self._transport: Any = writer.transport
         self._reader = reader()
-        self._messages: deque[bytes] = deque(maxlen=MOST_WAITING)
-        self._something = asyncio.Event()
+        self._messages: deque[bytes] = deque(maxlen=MAX_BUFFERED_MESSAGES)
+        self._wakeup = asyncio.Event()
         self._subscribed: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         self._broken = False
-        self._beat_s = beat_s
-        self._heard = self._now()
+        self._ping_interval_s = beat_s
+        self._received_at = self._now()
         self._timer: asyncio.TimerHandle | None = None
         self._transport.set_protocol(self)
 
@@ -76,17 +76,17 @@ class Subscription(asyncio.Protocol):
                 await self._subscribed
         except TimeoutError as error:
             raise Unreachable(f"the subscription was not confirmed within {timeout_s:g} s") from error
-        self._timer = asyncio.get_running_loop().call_later(self._beat_s, self._look)
+        self._timer = asyncio.get_running_loop().call_later(self._ping_interval_s, self._ping)
 
     async def next(self) -> bytes | None:
         """Return the next message, or ``None`` if the connection is broken."""
         while not self._messages:
             if self._broken:
                 return None
-            self._something.clear()
+            self._wakeup.clear()
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout_at(self._check_at if self._moved else None):
-                    await self._something.wait()
+                    await self._wakeup.wait()
             if self._moved and self._now() >= self._check_at:
                 self._check_at = self._now() + OWNER_CHECK_S
                 if await self._moved():
@@ -100,7 +100,7 @@ class Subscription(asyncio.Protocol):
 
     def data_received(self, data: bytes) -> None:
         """Collect messages; called by the transport."""
-        self._heard = self._now()
+        self._received_at = self._now()
         try:
             self._reader.feed(data)
             while (reply := self._reader.gets()) is not MORE:
@@ -127,16 +127,16 @@ class Subscription(asyncio.Protocol):
         kind = reply[0]
         if kind == b"message":
             self._messages.append(bytes(reply[2]))
-            self._something.set()
+            self._wakeup.set()
         elif kind == b"subscribe" and not self._subscribed.done():
             self._subscribed.set_result(None)
 
-    def _look(self) -> None:
-        if self._now() - self._heard > 2 * self._beat_s:
-            self._break(f"no reply to pings within {2 * self._beat_s:g} s")
+    def _ping(self) -> None:
+        if self._now() - self._received_at > 2 * self._ping_interval_s:
+            self._break(f"no reply to pings within {2 * self._ping_interval_s:g} s")
             return
         self._transport.write(pack(("PING",)))
-        self._timer = asyncio.get_running_loop().call_later(self._beat_s, self._look)
+        self._timer = asyncio.get_running_loop().call_later(self._ping_interval_s, self._ping)
 
     def _break(self, reason: str) -> None:
         if self._timer is not None:
@@ -144,7 +144,7 @@ class Subscription(asyncio.Protocol):
         if not self._subscribed.done():
             self._subscribed.set_exception(Unreachable(f"the subscription failed: {reason}"))
         self._broken = True
-        self._something.set()
+        self._wakeup.set()
         self._wire.abort()
 
     @staticmethod

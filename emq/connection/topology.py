@@ -69,7 +69,7 @@ class Single:
 
     async def refresh(self) -> None:
         """Close idle connections, so that with Sentinel the next one reaches the current master."""
-        await self._server.renounce()
+        await self._server.close_idle()
 
     async def close(self) -> None:
         """Close all connections."""

@@ -159,17 +159,17 @@ def parse_url(url: str) -> Endpoint:
         raise MalformedUrl(
             "a user name or password with / ? # @ or : must be percent-encoded in a URL (%2F ...)"
         )
-    credentials, _, place = parts.netloc.rpartition("@")
+    credentials, _, authority = parts.netloc.rpartition("@")
     options = _read_options(parts.query)
     user, colon, password = credentials.partition(":")
     if user:
         options["username"] = unquote(user)
     if colon and password:
         options["password"] = unquote(password)
-    shown = f"{scheme.lower()}://{place}{parts.path}"
+    shown = f"{scheme.lower()}://{authority}{parts.path}"
     if kind is Kind.UNIX:
-        return _unix(shown, parts.path, place, options)
-    return _networked(kind, tls, shown, place, [part for part in parts.path.split("/") if part], options)
+        return _unix(shown, parts.path, authority, options)
+    return _networked(kind, tls, shown, authority, [part for part in parts.path.split("/") if part], options)
 
 
 def _read_options(query: str) -> dict[str, Any]:
@@ -186,8 +186,8 @@ def _read_options(query: str) -> dict[str, Any]:
     return options
 
 
-def _unix(shown: str, path: str, place: str, options: dict[str, Any]) -> Endpoint:
-    if place or not path.startswith("/") or path == "/":
+def _unix(shown: str, path: str, authority: str, options: dict[str, Any]) -> Endpoint:
+    if authority or not path.startswith("/") or path == "/":
         raise MalformedUrl(
             "a unix URL must have three slashes and an absolute path: unix:///run/valkey.sock?db=0"
         )
@@ -197,10 +197,10 @@ def _unix(shown: str, path: str, place: str, options: dict[str, Any]) -> Endpoin
 
 
 def _networked(
-    kind: Kind, tls: bool, shown: str, place: str, path: list[str], options: dict[str, Any]
+    kind: Kind, tls: bool, shown: str, authority: str, path: list[str], options: dict[str, Any]
 ) -> Endpoint:
     default_port = 26379 if kind is Kind.SENTINEL else 6379
-    hosts = tuple(_host(text, default_port) for text in place.split(","))
+    hosts = tuple(_host(text, default_port) for text in authority.split(","))
     if kind is Kind.TCP and len(hosts) > 1:
         raise MalformedUrl(f"{shown} has several hosts: use redis+cluster:// or redis+sentinel://")
     service = ""

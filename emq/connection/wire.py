@@ -40,7 +40,7 @@ class Wire(asyncio.Protocol):
 
     def __init__(self, connection: AbstractConnection) -> None:
         writer = connection._writer
-        assert writer is not None, "redis-py hands out connected connections only"  # noqa: S101
+        assert writer is not None, "the connection must be open"  # noqa: S101
         self.connection = connection
         self._loop = asyncio.get_running_loop()
         self._transport: Any = writer.transport
@@ -50,12 +50,12 @@ class Wire(asyncio.Protocol):
         self._expected = 0
         self._done: asyncio.Future[list[Reply]] | None = None
         self._timer: asyncio.TimerHandle | None = None
-        self._heard = 0.0
+        self._active_at = 0.0
         self._rest = memoryview(b"")
         self._parts: Iterator[bytes] = iter(())
         self._unanswered: int | None = None
-        self._begun = 0
-        self._given = self._gone = 0
+        self._parts_started = 0
+        self._bytes_written = self._bytes_sent = 0
         self._full = False
         self._lost = False
         self._hung_up = _hang_up_watch(self._transport)
@@ -82,14 +82,14 @@ class Wire(asyncio.Protocol):
         Raises:
             Broken: the connection failed or timed out; the wire is closed.
         """
-        self._replies, self._expected, self._heard = [], expected, self._loop.time()
+        self._replies, self._expected, self._active_at = [], expected, self._loop.time()
         self._done = done = self._loop.create_future()
-        self._parts, self._unanswered, self._begun = iter(parts), unanswered, 0
+        self._parts, self._unanswered, self._parts_started = iter(parts), unanswered, 0
         try:
             # Do not wait for the write to finish, because replies must be read in the meantime.
             self._write()
-            self._gone = self._taken()
-            self._timer = self._loop.call_later(timeout / 4, self._look, timeout)
+            self._bytes_sent = self._taken()
+            self._timer = self._loop.call_later(timeout / 4, self._check_timeout, timeout)
             replies: list[Reply] = await done
             if self._rest or next(self._parts, None) is not None:
                 raise Broken("the server sent more replies than expected", replies)
@@ -119,7 +119,7 @@ class Wire(asyncio.Protocol):
 
     def data_received(self, data: bytes) -> None:
         """Collect replies; called by the transport."""
-        self._heard = self._loop.time()
+        self._active_at = self._loop.time()
         gets, collect = self._reader.gets, self._replies.append
         try:
             self._reader.feed(data)
@@ -157,27 +157,29 @@ class Wire(asyncio.Protocol):
                 if part is None:
                     return
                 self._rest = memoryview(part)
-                self._begun += 1
-            if self._unanswered is not None and self._begun > len(self._replies) + self._unanswered:
+                self._parts_started += 1
+            if self._unanswered is not None and self._parts_started > len(self._replies) + self._unanswered:
                 return  # keep this part until another reply arrives
-            some, self._rest = self._rest[:_SLICE], self._rest[_SLICE:]
-            self._given += len(some)
-            self._transport.write(some)
+            chunk, self._rest = self._rest[:_SLICE], self._rest[_SLICE:]
+            self._bytes_written += len(chunk)
+            self._transport.write(chunk)
 
     def _taken(self) -> int:
         """Return the number of bytes that the kernel has accepted so far."""
-        return self._given - int(self._transport.get_write_buffer_size())
+        return self._bytes_written - int(self._transport.get_write_buffer_size())
 
-    def _look(self, timeout: float) -> None:
-        taken = self._taken()
-        if taken > self._gone:  # progress in sending also resets the timeout
-            self._heard = self._loop.time()
-        self._gone = taken
-        silent = self._loop.time() - self._heard
-        if silent >= timeout:
+    def _check_timeout(self, timeout: float) -> None:
+        accepted = self._taken()
+        if accepted > self._bytes_sent:  # progress in sending also resets the timeout
+            self._active_at = self._loop.time()
+        self._bytes_sent = accepted
+        idle_s = self._loop.time() - self._active_at
+        if idle_s >= timeout:
             self._fail(f"no reply within {timeout:g} s")
         else:
-            self._timer = self._loop.call_later(min(timeout - silent, timeout / 4), self._look, timeout)
+            self._timer = self._loop.call_later(
+                min(timeout - idle_s, timeout / 4), self._check_timeout, timeout
+            )
 
     def _fail(self, reason: str) -> None:
         if self._done is not None and not self._done.done():

@@ -4,18 +4,18 @@ const pulse = document.getElementById("pulse");
 const main = document.querySelector("main");
 let stream;
 
-function say(state, words) {
+function setStatus(state, title) {
   pulse.dataset.state = state;
-  pulse.title = words;
+  pulse.title = title;
 }
 
 function listen() {
   stream = new EventSource(location.href);
-  stream.onerror = () => say("lost", "The console is unreachable; this page is out of date");
+  stream.onerror = () => setStatus("lost", "The console is unreachable; this page is out of date");
   stream.onmessage = ({ data }) => {
     const page = JSON.parse(data);
     if (page.status !== Number(main.dataset.status)) return location.reload();
-    say("live", "This page is live");
+    setStatus("live", "This page is live");
     for (const part of new DOMParser().parseFromString(page.body, "text/html").querySelectorAll("[data-live]")) {
       const old = document.getElementById(part.id);
       if (old && !old.isEqualNode(part) && !old.matches(":focus-within, :active")) old.replaceWith(part);

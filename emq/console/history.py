@@ -16,10 +16,10 @@ from ..queue.views import Ages, Rate
 from ..results import Counts
 from .markup import Points
 
-BEAT_S = 2.0
-KEPT = 900
+SAMPLE_INTERVAL_S = 2.0
+MAX_SAMPLES = 900
 MOST_QUEUES = 200
-_REST = 20  # pause between queue scans, as a multiple of the last scan's duration
+_SCAN_PAUSE_FACTOR = 20  # pause between queue scans, as a multiple of the last scan's duration
 _MEAN_OVER = 30  # samples
 _GAP_S = 30.0
 
@@ -57,40 +57,41 @@ class History:
 
     def __init__(self, conn: Connector | None, queues: Sequence[str] = ()) -> None:
         self.conn = conn
-        self.looks: dict[str, deque[Snapshot]] = {name: deque(maxlen=KEPT) for name in queues}
+        self.looks: dict[str, deque[Snapshot]] = {name: deque(maxlen=MAX_SAMPLES) for name in queues}
         self.broken: dict[str, str] = {}
         self.trouble = "" if conn else "not connected yet"
         self.more: int = 0
-        self._finds = not queues
-        self._find_at = 0.0
+        self._discovers = not queues
+        self._discover_at = 0.0
 
     def includes(self, name: str) -> bool:
         """Return whether the console may show and change this queue."""
-        return self._finds or name in self.looks
+        return self._discovers or name in self.looks
 
     async def run(self) -> None:
         """Take samples until cancelled."""
         while True:
             began = time.monotonic()
             await self.look_at_all()
-            await asyncio.sleep(max(BEAT_S, 5 * (time.monotonic() - began)))  # back off if sampling is slow
+            # Back off if sampling is slow.
+            await asyncio.sleep(max(SAMPLE_INTERVAL_S, 5 * (time.monotonic() - began)))
 
     async def look_at_all(self) -> None:
         """Sample every queue once."""
         if self.conn is None:
             return
         try:
-            if self._finds and time.monotonic() >= self._find_at:
-                await self._find(self.conn)
+            if self._discovers and time.monotonic() >= self._discover_at:
+                await self._discover(self.conn)
             names = [*self.looks]
-            for name, seen in zip(names, await asyncio.gather(*map(self.look, names)), strict=True):
+            for name, seen in zip(names, await asyncio.gather(*map(self.sample, names)), strict=True):
                 if seen is not None:
                     self.looks[name].append(seen)
             self.trouble = ""
         except (EmqError, OSError) as error:
             self.trouble = reason_of(error)
 
-    async def look(self, name: str) -> Snapshot | None:
+    async def sample(self, name: str) -> Snapshot | None:
         """Sample a queue without recording the result. Return None if it cannot be counted.
 
         Raises:
@@ -109,25 +110,25 @@ class History:
         self.broken.pop(name, None)
         return Snapshot(time.time(), counts, ages, *steering, held)
 
-    async def _find(self, conn: Connector) -> None:
+    async def _discover(self, conn: Connector) -> None:
         began = time.monotonic()
         found = [name async for name in conn.queues()]
-        self._find_at = time.monotonic() + _REST * (time.monotonic() - began)
+        self._discover_at = time.monotonic() + _SCAN_PAUSE_FACTOR * (time.monotonic() - began)
         kept = sorted(found)[:MOST_QUEUES]
         self.more = len(found) - len(kept)
-        self.looks = {name: self.looks.get(name) or deque(maxlen=KEPT) for name in kept}
+        self.looks = {name: self.looks.get(name) or deque(maxlen=MAX_SAMPLES) for name in kept}
         for name in self.broken.keys() - set(kept):
             del self.broken[name]
 
 
-def of_each(looks: Sequence[Snapshot], value: Callable[[Snapshot], float | None]) -> Points:
+def series(samples: Sequence[Snapshot], value: Callable[[Snapshot], float | None]) -> Points:
     """Return ``value`` of each sample, with a gap wherever samples are missing."""
-    return _with_gaps([(look.at, value(look)) for look in looks])
+    return _with_gaps([(sample.at, value(sample)) for sample in samples])
 
 
-def rates(looks: Sequence[Snapshot], count: Callable[[Counts], int]) -> Points:
+def rates(samples: Sequence[Snapshot], count: Callable[[Counts], int]) -> Points:
     """Return a counter's increase per second between samples."""
-    pairs = itertools.pairwise(looks)
+    pairs = itertools.pairwise(samples)
     return _with_gaps(
         [
             (new.at, max(0, count(new.counts) - count(old.counts)) / max(0.001, new.at - old.at))
@@ -136,19 +137,19 @@ def rates(looks: Sequence[Snapshot], count: Callable[[Counts], int]) -> Points:
     )
 
 
-def latencies(looks: Sequence[Snapshot]) -> Points:
+def latencies(samples: Sequence[Snapshot]) -> Points:
     """Estimate the seconds from claimable to completed, averaged over a minute.
 
     Little's law gives this from queue length and throughput, so workers need not report anything.
     Scheduled jobs and paused lanes are excluded.
     """
     found: list[tuple[float, float | None]] = []
-    for at in range(1, len(looks)):
-        some = looks[max(0, at - _MEAN_OVER) : at + 1]
-        there = sum(look.counts.waiting - look.held + look.counts.active for look in some) / len(some)
-        done = some[-1].counts.completed - some[0].counts.completed
-        took = some[-1].at - some[0].at
-        found.append((looks[at].at, there * took / done if done > 0 else None if there else 0.0))
+    for at in range(1, len(samples)):
+        window = samples[max(0, at - _MEAN_OVER) : at + 1]
+        backlog = sum(one.counts.waiting - one.held + one.counts.active for one in window) / len(window)
+        done = window[-1].counts.completed - window[0].counts.completed
+        took = window[-1].at - window[0].at
+        found.append((samples[at].at, backlog * took / done if done > 0 else None if backlog else 0.0))
     return _with_gaps(found)
 
 

@@ -19,7 +19,7 @@ class Html(str):
 
 Inner: TypeAlias = "str | int | Html | Iterable[Inner] | None"
 
-_ALONE = frozenset(("input", "link", "meta"))
+_VOID_ELEMENTS = frozenset(("input", "link", "meta"))
 """Void elements."""
 
 
@@ -33,10 +33,10 @@ def tag(element: str, /, *inner: Inner, **attributes: str | int | bool | None) -
     words = [element]
     for key, value in attributes.items():
         if value is not None and value is not False:
-            told = "" if value is True else f'="{html.escape(printable(str(value)))}"'
-            words.append(key.rstrip("_").replace("_", "-") + told)
+            assignment = "" if value is True else f'="{html.escape(printable(str(value)))}"'
+            words.append(key.rstrip("_").replace("_", "-") + assignment)
     start = f"<{' '.join(words)}>"
-    return Html(start if element in _ALONE else f"{start}{join(inner)}</{element}>")
+    return Html(start if element in _VOID_ELEMENTS else f"{start}{join(inner)}</{element}>")
 
 
 def join(inner: Inner) -> Html:
@@ -76,8 +76,12 @@ def ago(ms: int | None) -> Html | None:
     """Show Unix milliseconds as a relative time, with the absolute time as a tooltip."""
     if ms is None:
         return None
-    away = round(time.time() * 1_000) - ms
-    return tag("time", f"{age(away)} ago" if away >= 0 else f"in {age(-away)}", title=f"{moment(ms)} UTC")
+    elapsed_ms = round(time.time() * 1_000) - ms
+    return tag(
+        "time",
+        f"{age(elapsed_ms)} ago" if elapsed_ms >= 0 else f"in {age(-elapsed_ms)}",
+        title=f"{moment(ms)} UTC",
+    )
 
 
 def button(label: str, do: str, *, sure: str = "", **attributes: str) -> Html:
@@ -104,35 +108,35 @@ def button(label: str, do: str, *, sure: str = "", **attributes: str) -> Html:
 Points: TypeAlias = Sequence[tuple[float, float | None]]
 """(seconds, value) pairs, oldest first. None makes a gap in the line."""
 
-_WIDE, _HIGH = 600, 100
-_SHORTEST_S = 120.0
-_MOST_POINTS = 200
+_WIDTH, _HEIGHT = 600, 100
+_MIN_SPAN_S = 120.0
+_MAX_POINTS = 200
 
 
 def chart(
     title: str,
     now: str,
     lines: Sequence[Points],
-    told: Callable[[float], str] = "{:,.10g}".format,
+    format_value: Callable[[float], str] = "{:,.10g}".format,
     about: str = "",
 ) -> Html:
     """Build a card with a metric's current value and a chart of its history.
 
     Args:
         lines: the first is filled; an optional second shows errors.
-        told: formats a value.
+        format_value: formats a value.
     """
-    there = [point for line in lines for point in line]
-    last = there[-1][0] if there else 0.0
-    span = max(_SHORTEST_S, last - there[0][0]) if there else _SHORTEST_S
-    top = _round_up(max((value for _, value in there if value is not None), default=0.0))
+    points = [point for line in lines for point in line]
+    last = points[-1][0] if points else 0.0
+    span = max(_MIN_SPAN_S, last - points[0][0]) if points else _MIN_SPAN_S
+    top = _round_up(max((value for _, value in points if value is not None), default=0.0))
     drawn = [
         tag("path", d=path, class_=f"{kind}{at}", vector_effect="non-scaling-stroke")
         for at, line in enumerate(lines)
         for kind, path in _paths(line, last - span, span, top).items()
         if path and (kind == "line" or at == 0)
     ]
-    scale = told(top)
+    scale = format_value(top)
     return tag(
         "figure",
         tag("figcaption", tag("span", title), tag("strong", now)),
@@ -152,7 +156,7 @@ def spark(line: Points) -> Html:
     """Build a sparkline."""
     if len(line) < 2:
         return _svg([], "")
-    span = max(_SHORTEST_S, line[-1][0] - line[0][0])
+    span = max(_MIN_SPAN_S, line[-1][0] - line[0][0])
     top = _round_up(max((value for _, value in line if value is not None), default=0.0))
     paths = _paths(line, line[-1][0] - span, span, top)
     return _svg(
@@ -166,30 +170,32 @@ def spark(line: Points) -> Html:
 
 def _svg(inner: Inner, label: str) -> Html:
     how = {"role": "img", "aria_label": label} if label else {"aria_hidden": "true"}
-    return tag("svg", inner, viewBox=f"0 0 {_WIDE} {_HIGH}", preserveAspectRatio="none", **how)
+    return tag("svg", inner, viewBox=f"0 0 {_WIDTH} {_HEIGHT}", preserveAspectRatio="none", **how)
 
 
-def _thinned(line: Points) -> Points:
+def _downsample(line: Points) -> Points:
     """Downsample a line to the chart's resolution, keeping its peaks."""
-    step = len(line) // _MOST_POINTS + 1
-    some = [line[at : at + step] for at in range(0, len(line), step)]
+    step = len(line) // _MAX_POINTS + 1
+    buckets = [line[at : at + step] for at in range(0, len(line), step)]
     return [
-        (part[-1][0], max((value for _, value in part if value is not None), default=None)) for part in some
+        (part[-1][0], max((value for _, value in part if value is not None), default=None))
+        for part in buckets
     ]
 
 
 def _paths(line: Points, first: float, span: float, top: float) -> dict[str, str]:
     """Return the SVG paths of a line and the area below it, with gaps for missing values."""
     pieces: list[list[str]] = [[]]
-    for at, value in _thinned(line):
+    for at, value in _downsample(line):
         if value is None:
             pieces.append([])
         else:
-            x, y = (at - first) / span * _WIDE, _HIGH - min(value / top, 1.0) * (_HIGH - 2) - 1
+            x, y = (at - first) / span * _WIDTH, _HEIGHT - min(value / top, 1.0) * (_HEIGHT - 2) - 1
             pieces[-1].append(f"{x:.1f} {y:.1f}")
     drawn = [piece for piece in pieces if piece]
     areas = [
-        f"M{piece[0].split()[0]} {_HIGH}L{'L'.join(piece)}L{piece[-1].split()[0]} {_HIGH}Z" for piece in drawn
+        f"M{piece[0].split()[0]} {_HEIGHT}L{'L'.join(piece)}L{piece[-1].split()[0]} {_HEIGHT}Z"
+        for piece in drawn
     ]
     return {
         "area": "".join(areas),

@@ -7,7 +7,7 @@ import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from urllib.parse import quote, urlencode
 
-from ..display import NO_WORKER, age, lane_name, notes, number_of, rate_words, text
+from ..display import NO_WORKER, age, format_rate, lane_name, notes, number_of, text
 from ..ids import parse
 from ..limits import REPEAT_CHARS
 from ..previews import Excerpt
@@ -15,7 +15,7 @@ from ..queue.repeats import Repeat
 from ..queue.verbs import ERROR_LENGTH
 from ..queue.views import DeadLetter, Failure, JobRow, LaneRow, State, history
 from ..results import Children
-from .history import History, Snapshot, latencies, of_each, rates
+from .history import History, Snapshot, latencies, rates, series
 from .markup import Html, Inner, Points, ago, button, chart, join, spark, table, tag
 
 PAGE = 25
@@ -33,7 +33,7 @@ TABS = {
     "repeats": "Repeats",
 }
 
-_NOTHING = {
+_EMPTY_MESSAGES = {
     "pending": "No waiting jobs.",
     "active": "No active jobs.",
     "scheduled": "No scheduled jobs.",
@@ -76,33 +76,33 @@ def queues(known: History) -> Html:
     )
 
 
-def _card(name: str, look: Snapshot, looks: Sequence[Snapshot]) -> Html:
-    counts = look.counts
-    pace = [value for _, value in rates(looks, lambda counts: counts.completed) if value is not None]
+def _card(name: str, sample: Snapshot, samples: Sequence[Snapshot]) -> Html:
+    counts = sample.counts
+    throughput = [value for _, value in rates(samples, lambda counts: counts.completed) if value is not None]
     return tag(
         "a",
-        tag("h2", name, tag("em", "paused") if look.paused else None),
+        tag("h2", name, tag("em", "paused") if sample.paused else None),
         tag("p", tag("strong", counts.waiting), " waiting", class_="figure"),
-        spark(of_each(looks, lambda look: look.counts.waiting)),
+        spark(series(samples, lambda sample: sample.counts.waiting)),
         tag(
             "p",
             tag("span", counts.active, " active"),
-            tag("span", f"{pace[-1] if pace else 0:,.3g} completed/s"),
+            tag("span", f"{throughput[-1] if throughput else 0:,.3g} completed/s"),
             tag("span", counts.dead, " dead", class_="bad") if counts.dead else None,
         ),
-        [tag("p", re.sub(r" \(`.*`\)", "", note), class_="note") for note in _stuck(name, look)[:1]],
+        [tag("p", re.sub(r" \(`.*`\)", "", note), class_="note") for note in _stuck(name, sample)[:1]],
         href=f"/queue/{name}",
         class_="card",
     )
 
 
-def _stuck(name: str, look: Snapshot) -> list[str]:
+def _stuck(name: str, sample: Snapshot) -> list[str]:
     """Return the hints about a missing worker; a card's numbers already show the rest."""
-    return [note for note in _noted(name, look) if NO_WORKER in note]
+    return [note for note in _hints(name, sample) if NO_WORKER in note]
 
 
-def _noted(name: str, look: Snapshot) -> list[str]:
-    return notes(name, look.counts, look.ages, paused=look.paused, rated=look.rate is not None)
+def _hints(name: str, sample: Snapshot) -> list[str]:
+    return notes(name, sample.counts, sample.ages, paused=sample.paused, rated=sample.rate is not None)
 
 
 # The hints mention commands. Here, those become a link or the name of a button.
@@ -118,10 +118,10 @@ def _linked(name: str, note: str) -> list[Inner]:
     return [before, link, after]
 
 
-def head(name: str, tab: str, look: Snapshot) -> Html:
+def head(name: str, tab: str, sample: Snapshot) -> Html:
     """Render a queue's name, controls and tabs."""
-    counts = look.counts
-    figures = {
+    counts = sample.counts
+    totals = {
         "pending": counts.waiting,
         "active": counts.active,
         "scheduled": counts.scheduled,
@@ -132,15 +132,15 @@ def head(name: str, tab: str, look: Snapshot) -> Html:
         tag(
             "a",
             label,
-            [" ", tag("b", figures[path], class_="bad" if path == "dead" else None)]
-            if figures.get(path)
+            [" ", tag("b", totals[path], class_="bad" if path == "dead" else None)]
+            if totals.get(path)
             else None,
             href=f"/queue/{name}/{path}".rstrip("/"),
             aria_current="page" if path == tab else None,
         )
         for path, label in TABS.items()
     ]
-    steer = button("Resume", "resume", class_="good") if look.paused else button("Pause", "pause")
+    pause_button = button("Resume", "resume", class_="good") if sample.paused else button("Pause", "pause")
     job = tag("input", name="id", placeholder="JOB…", aria_label="Find a job by ID", required=True, size=16)
     return join(
         [
@@ -148,9 +148,9 @@ def head(name: str, tab: str, look: Snapshot) -> Html:
                 "header",
                 tag("p", tag("a", "Queues", href="/"), " /"),
                 tag("h1", name),
-                live("paused", tag("em", "paused") if look.paused else None, element="span"),
+                live("paused", tag("em", "paused") if sample.paused else None, element="span"),
                 tag("form", job, tag("button", "Find"), action=f"/queue/{name}/job", class_="find"),
-                live("steer", steer, element="form", method="post", action=f"/queue/{name}"),
+                live("steer", pause_button, element="form", method="post", action=f"/queue/{name}"),
                 class_="title",
             ),
             tag("nav", live("tabs", tabs), class_="tabs", aria_label="Pages of this queue"),
@@ -158,16 +158,19 @@ def head(name: str, tab: str, look: Snapshot) -> Html:
     )
 
 
-def overview(name: str, looks: Sequence[Snapshot], lanes: Sequence[LaneRow]) -> Html:
+def overview(name: str, samples: Sequence[Snapshot], lanes: Sequence[LaneRow]) -> Html:
     """Render a queue's hints, charts and job counts."""
-    look = looks[-1]
-    counts, ages = look.counts, look.ages
-    done, failed = rates(looks, lambda counts: counts.completed), rates(looks, lambda counts: counts.failed)
+    sample = samples[-1]
+    counts, ages = sample.counts, sample.ages
+    done, failed = (
+        rates(samples, lambda counts: counts.completed),
+        rates(samples, lambda counts: counts.failed),
+    )
     waits = max(ages.pending or 0, ages.in_lanes or 0)
-    took = latencies(looks)
+    took = latencies(samples)
     charts = [
-        chart("Waiting", f"{counts.waiting:,}", [of_each(looks, lambda look: look.counts.waiting)]),
-        chart("Oldest waiting job", age(waits), [of_each(looks, _oldest_s)], _span),
+        chart("Waiting", f"{counts.waiting:,}", [series(samples, lambda sample: sample.counts.waiting)]),
+        chart("Oldest waiting job", age(waits), [series(samples, _oldest_s)], _span),
         chart(
             "Completed per second",
             _newest(done, "{:,.3g}".format),
@@ -195,14 +198,14 @@ def overview(name: str, looks: Sequence[Snapshot], lanes: Sequence[LaneRow]) -> 
     deepest = [(_lane(lane), lane.depth, lane.in_flight) for lane in lanes]
     return live(
         "overview",
-        [tag("p", _linked(name, note), class_="note") for note in _noted(name, look)],
-        tag("p", f"Rate limit: {rate_words(look.rate)}.", class_="note calm") if look.rate else None,
+        [tag("p", _linked(name, note), class_="note") for note in _hints(name, sample)],
+        tag("p", f"Rate limit: {format_rate(sample.rate)}.", class_="note calm") if sample.rate else None,
         tag("div", charts, class_="charts"),
         listed(
             (what, [f"{jobs:,}", tag("small", f" oldest {age(old)}") if old else None])
             for what, jobs, old in facts
         ),
-        tag("p", f"Waiting in paused lanes: {look.held:,}.", class_="empty") if look.held else None,
+        tag("p", f"Waiting in paused lanes: {sample.held:,}.", class_="empty") if sample.held else None,
         tag("section", tag("h2", "Deepest lanes"), table(("Lane", "Waiting", "Active"), deepest))
         if deepest
         else None,
@@ -211,20 +214,20 @@ def overview(name: str, looks: Sequence[Snapshot], lanes: Sequence[LaneRow]) -> 
 
 def listed(facts: Iterable[tuple[str, Inner]]) -> Html:
     """Render labelled values, omitting empty ones."""
-    return tag("dl", [tag("div", tag("dt", fact), tag("dd", told)) for fact, told in facts if told])
+    return tag("dl", [tag("div", tag("dt", fact), tag("dd", value)) for fact, value in facts if value])
 
 
 def _span(seconds: float) -> str:
     return f"{seconds:,.0f} s" if 100 <= seconds <= 1_000 else age(round(seconds * 1_000))
 
 
-def _oldest_s(look: Snapshot) -> float:
-    return max(look.ages.pending or 0, look.ages.in_lanes or 0) / 1_000
+def _oldest_s(sample: Snapshot) -> float:
+    return max(sample.ages.pending or 0, sample.ages.in_lanes or 0) / 1_000
 
 
-def _newest(line: Points, told: Callable[[float], str]) -> str:
+def _newest(line: Points, format_value: Callable[[float], str]) -> str:
     value = line[-1][1] if line else None
-    return "-" if value is None else told(value)
+    return "-" if value is None else format_value(value)
 
 
 def jobs(name: str, state: str, found: Sequence[JobRow]) -> Html:
@@ -242,7 +245,7 @@ def jobs(name: str, state: str, found: Sequence[JobRow]) -> Html:
         )
         for job in found
     ]
-    return join([table(columns, rows, _NOTHING[state]), _further(found, "before")])
+    return join([table(columns, rows, _EMPTY_MESSAGES[state]), _next_page_link(found, "before")])
 
 
 def job_link(queue: str, id: str, label: str = "") -> Html:
@@ -250,7 +253,7 @@ def job_link(queue: str, id: str, label: str = "") -> Html:
     return tag("a", label or id, href=f"/queue/{queue}/job?id={id}", class_="id")
 
 
-def _further(found: Sequence[JobRow | DeadLetter], name: str) -> Html | None:
+def _next_page_link(found: Sequence[JobRow | DeadLetter], name: str) -> Html | None:
     """Link to the next page, if there may be one."""
     if len(found) < PAGE:
         return None
@@ -275,7 +278,7 @@ def dead(name: str, letters: Sequence[DeadLetter], count: int) -> Html:
             class_="bar",
         ),
         tag("ul", [tag("li", _letter(name, letter)) for letter in letters], class_="letters"),
-        _further(letters, "after"),
+        _next_page_link(letters, "after"),
         method="post",
     )
 
@@ -305,9 +308,9 @@ def _letter(name: str, letter: DeadLetter) -> Html:
     )
 
 
-def failures(told: Sequence[Failure], traceback: str) -> Html:
+def failures(attempts: Sequence[Failure], traceback: str) -> Html:
     """Render a job's traceback and failure history, collapsed."""
-    rows = [(ago(each.at_ms), each.token, each.reason) for each in told]
+    rows = [(ago(each.at_ms), each.token, each.reason) for each in attempts]
     return join(
         [
             tag("details", tag("summary", "Traceback"), tag("pre", traceback)) if traceback else None,
@@ -334,7 +337,7 @@ def lanes(found: Sequence[LaneRow]) -> Html:
             lane.depth,
             lane.in_flight,
             lane.limit,
-            rate_words(lane.rate) if lane.rate else None,
+            format_rate(lane.rate) if lane.rate else None,
             lane.weight if lane.weight > 1 else None,
             tag(
                 "form",
@@ -397,7 +400,7 @@ def job(name: str, id: str, state: State, row: Mapping[str, Excerpt]) -> Html:
         [
             tag("h2", id, class_="id"),
             tag("p", shown["last_error"], class_="bad") if shown.get("last_error") else None,
-            tag("form", _acts(state), method="post", class_="bar") if payload is not None else None,
+            tag("form", _action_buttons(state), method="post", class_="bar") if payload is not None else None,
             listed(facts),
             failures(history(row.get("history", b"")), text(row.get("traceback"), _WHOLE)),
             _payload(payload)
@@ -407,7 +410,7 @@ def job(name: str, id: str, state: State, row: Mapping[str, Excerpt]) -> Html:
     )
 
 
-def _acts(state: State) -> Html:
+def _action_buttons(state: State) -> Html:
     gone = button(
         "Remove",
         "remove",
@@ -446,16 +449,16 @@ def log(lines: Sequence[str]) -> Html | None:
     return tag("section", tag("h2", "Log"), tag("pre", "\n".join(lines))) if lines else None
 
 
-def children(name: str, heard: Children) -> Html | None:
+def children(name: str, finished: Children) -> Html | None:
     """Return the section with a job's finished children, unless there are none."""
-    if not heard.results and not heard.failures:
+    if not finished.results and not finished.failures:
         return None
     rows = [
         (job_link(name, id), "done", tag("code", text(result, _BRIEF)))
-        for id, result in heard.results.items()
+        for id, result in finished.results.items()
     ]
     rows += [
-        (job_link(name, id), "dead", tag("code", text(why, _BRIEF))) for id, why in heard.failures.items()
+        (job_link(name, id), "dead", tag("code", text(why, _BRIEF))) for id, why in finished.failures.items()
     ]
     return tag(
         "section",

@@ -29,9 +29,9 @@ BODY_BYTES = 250_000
 
 MAX_CONNECTIONS = 100
 
-_BEAT_S = 2.0
-_ANSWER_S = 60.0
-_SHORTEST_TOKEN = 16
+_REFRESH_INTERVAL_S = 2.0
+_REQUEST_TIMEOUT_S = 60.0
+_MIN_TOKEN_CHARS = 16
 _MONTH_S = 30 * 86_400
 _FILES = {
     "/console.css": "text/css; charset=utf-8",
@@ -73,22 +73,24 @@ async def serving(
     Raises:
         MalformedArgument: the address is unavailable, or the token is too short.
     """
-    if token and len(token) < _SHORTEST_TOKEN:
+    if token and len(token) < _MIN_TOKEN_CHARS:
         raise MalformedArgument(
-            f"the token must be at least {_SHORTEST_TOKEN} characters long, not {len(token)}"
+            f"the token must be at least {_MIN_TOKEN_CHARS} characters long, not {len(token)}"
         )
-    made = ""
+    generated = ""
     if not token and not is_loopback(host):
-        token = made = secrets.token_urlsafe(24)
+        token = generated = secrets.token_urlsafe(24)
     budget = Budget(MAX_CONNECTIONS, BODY_BYTES)
-    async with server.serving(_Console(site, token).handle, host, port, budget, _HEADERS) as at:
-        looking = asyncio.create_task(site.known.run())
+    async with server.serving(_Console(site, token).handle, host, port, budget, _HEADERS) as bound_port:
+        sampling = asyncio.create_task(site.known.run())
         try:
             shown = f"[{host}]" if ":" in host else host
-            yield f"http://{shown}:{at}/" + (f"?{urlencode({'token': made})}" if made else "")
+            yield f"http://{shown}:{bound_port}/" + (
+                f"?{urlencode({'token': generated})}" if generated else ""
+            )
         finally:
-            looking.cancel()
-            await asyncio.gather(looking, return_exceptions=True)
+            sampling.cancel()
+            await asyncio.gather(sampling, return_exceptions=True)
 
 
 class _Console:
@@ -98,7 +100,7 @@ class _Console:
         self._site = site
         self._token = token
         # The cookie holds an HMAC, so it does not reveal the token.
-        self._pass = hmac.new(token.encode(), b"emq console", hashlib.sha256).hexdigest()
+        self._cookie_value = hmac.new(token.encode(), b"emq console", hashlib.sha256).hexdigest()
 
     async def handle(self, exchange: Exchange) -> None:
         """Answer a request. A bug is logged, and answered with status 500."""
@@ -119,7 +121,7 @@ class _Console:
             return
         query = dict(parse_qsl(url.query))
         if self._token and not self._logged_in(headers):
-            await self._let_in(exchange, await _posted_token(exchange) or query.get("token", ""))
+            await self._log_in(exchange, await _posted_token(exchange) or query.get("token", ""))
             return
         form = parse_form(await exchange.body()) if exchange.method == "POST" else None
         if query.pop("token", "") or (form is not None and "token" in form):
@@ -133,11 +135,13 @@ class _Console:
 
     async def _show(self, exchange: Exchange, request: Request) -> None:
         try:
-            async with asyncio.timeout(_ANSWER_S):
+            async with asyncio.timeout(_REQUEST_TIMEOUT_S):
                 page = await self._site.answer(request)
         except TimeoutError as error:
-            said = f"The request timed out after {_ANSWER_S:g} s. Any changes already made were kept."
-            raise Refusal(HTTPStatus.GATEWAY_TIMEOUT, said) from error
+            message = (
+                f"The request timed out after {_REQUEST_TIMEOUT_S:g} s. Any changes already made were kept."
+            )
+            raise Refusal(HTTPStatus.GATEWAY_TIMEOUT, message) from error
         if page.status == HTTPStatus.SEE_OTHER:
             query = urlencode({**request.query, "said": page.body})
             await exchange.send(303, b"", {"Location": f"{exchange.url.path}?{query}"})
@@ -154,7 +158,7 @@ class _Console:
             await exchange.write(b":\n\n" if page == before else f"data: {event}\n\n".encode())
             before = page
             request = replace(request, refresh=page.status == HTTPStatus.OK)
-            await asyncio.sleep(_BEAT_S)
+            await asyncio.sleep(_REFRESH_INTERVAL_S)
 
     def _check(self, exchange: Exchange) -> None:
         """Reject malformed and cross-site requests, and host names that could be used for DNS rebinding.
@@ -190,17 +194,18 @@ class _Console:
         Browsers also send the cookies of other applications on this host. ``http.cookies`` discards the whole header
         if one of those is irregular, so the pairs are compared without being parsed.
         """
-        expected = f"{self._cookie(headers)}={self._pass}".encode()
+        expected = f"{self._cookie(headers)}={self._cookie_value}".encode()
         cookies = [each for each in headers.get("cookie", "").split(";") if "emq-console-" in each]
         return any(hmac.compare_digest(cookie.strip().encode(), expected) for cookie in cookies)
 
-    async def _let_in(self, exchange: Exchange, given: str) -> None:
+    async def _log_in(self, exchange: Exchange, given: str) -> None:
         """Set the login cookie and redirect if the token is correct; otherwise show the login form."""
         headers = exchange.headers
         if hmac.compare_digest(given.encode(), self._token.encode()):
             secure = "; Secure" if headers.get("x-forwarded-proto", "").partition(",")[0] == "https" else ""
-            kept = f"{self._cookie(headers)}={self._pass}; Path=/; HttpOnly; SameSite=Lax; Max-Age={_MONTH_S}{secure}"
-            await exchange.send(303, b"", {"Location": "/", "Set-Cookie": kept})
+            attributes = f"Path=/; HttpOnly; SameSite=Lax; Max-Age={_MONTH_S}{secure}"
+            cookie = f"{self._cookie(headers)}={self._cookie_value}; {attributes}"
+            await exchange.send(303, b"", {"Location": "/", "Set-Cookie": cookie})
             return
         form = tag(
             "form",

@@ -29,7 +29,7 @@ from .history import History, Snapshot
 from .markup import Html, Inner, join, tag
 from .paging import ROWS, Pager
 
-_KEPT_SENTENCES = 100
+_MAX_MESSAGES = 100
 _ACTION_WAIT_S = 5.0  # for a migrating slot
 
 
@@ -95,7 +95,7 @@ class Site:
         self.known: History = History(conn, queues)
         self.name = name
         self._sections = {"queue": Section("queue", "Queues", self._of_queue)}
-        self._said: dict[str, str] = {}
+        self._messages: dict[str, str] = {}
 
     def add(self, *sections: Section) -> None:
         """Add sections at the start of the menu. The first becomes the home page."""
@@ -106,13 +106,13 @@ class Site:
         path = request.path or (next(iter(self._sections)),)
         section = self._sections.get(path[0])
         if section is None:
-            return _nothing("Page not found.")
+            return _not_found("Page not found.")
         try:
             with migration_wait(INSPECTION_WAIT_S if request.form is None else _ACTION_WAIT_S):
                 found = await section.answer(replace(request, path=path[1:]))
         except EmqError as error:
             found = _failed(error) if request.form is None else f"The action failed: {reason_of(error)}."
-        return Page("", Html(self._keep(found)), 303) if isinstance(found, str) else found
+        return Page("", Html(self._store_message(found)), 303) if isinstance(found, str) else found
 
     def document(self, request: Request, page: Page) -> Html:
         """Wrap a page with the menu and the result of the last action."""
@@ -121,7 +121,7 @@ class Site:
             tag("a", each.title, href=f"/{each.path}", aria_current="true" if each.path == chosen else None)
             for each in self._sections.values()
         ]
-        said = self._said.get(request.query.get("said", ""))
+        message = self._messages.get(request.query.get("said", ""))
         return frame(
             f"{page.title} · {self.name}",
             tag(
@@ -134,55 +134,55 @@ class Site:
             ),
             tag(
                 "main",
-                tag("p", said, class_="said", role="status") if said else None,
+                tag("p", message, class_="said", role="status") if message else None,
                 page.body,
                 data_status=page.status,
             ),
         )
 
-    def _keep(self, sentence: str) -> str:
+    def _store_message(self, message: str) -> str:
         """Store a message for the next page and return its key."""
-        while len(self._said) >= _KEPT_SENTENCES:
-            del self._said[next(iter(self._said))]
+        while len(self._messages) >= _MAX_MESSAGES:
+            del self._messages[next(iter(self._messages))]
         name = secrets.token_urlsafe(6)
-        self._said[name] = sentence
+        self._messages[name] = message
         return name
 
     # -- queues ------------------------------------------------------------------------------------
 
     async def _of_queue(self, request: Request) -> Answer:
         if request.path and not self.known.includes(request.path[0]):
-            return _nothing("This console does not serve that queue. Name it when you start the console.")
+            return _not_found("This console does not serve that queue. Name it when you start the console.")
         if not request.path and not any(self.known.looks.values()):
             await self.known.look_at_all()
         if self.known.conn is None or (self.known.trouble and not request.path):
-            return away(_AWAY, self.known.trouble)
+            return away(_UNAVAILABLE, self.known.trouble)
         if not request.path:
             return Page("Queues", pages.queues(self.known))
         name, tab = request.path[0], "/".join(request.path[1:])
         queue = self.known.conn.queue(name)
         if request.form is not None:
             return await self._do(queue, tab, request)
-        look = await self.known.look(name)
-        if look is None:
+        sample = await self.known.sample(name)
+        if sample is None:
             return Page(
                 name,
                 tag("p", f"Cannot count the jobs in {name}: {self.known.broken[name]}", class_="note"),
                 502,
             )
-        body = Html() if request.refresh and tab else await self._tab(queue, tab, request, look)
+        body = Html() if request.refresh and tab else await self._tab(queue, tab, request, sample)
         return (
-            _nothing("Page not found.")
+            _not_found("Page not found.")
             if body is None
-            else Page(name, Html(pages.head(name, tab, look) + body))
+            else Page(name, Html(pages.head(name, tab, sample) + body))
         )
 
-    async def _tab(self, queue: Queue, tab: str, request: Request, look: Snapshot) -> Html | None:
+    async def _tab(self, queue: Queue, tab: str, request: Request, sample: Snapshot) -> Html | None:
         name, previews, pager = queue.name, Previews(queue), Pager(request.query)
         match tab:
             case "":
-                lanes = await queue.admin.browse_lanes(10) if look.counts.in_lanes else []
-                return pages.overview(name, [*self.known.looks.get(name, ()), look], lanes)
+                lanes = await queue.admin.browse_lanes(10) if sample.counts.in_lanes else []
+                return pages.overview(name, [*self.known.looks.get(name, ()), sample], lanes)
             case "pending" | "active" | "scheduled" | "parents":
                 found = await queue.admin.browse_ids(tab, pages.PAGE, before=request.query.get("before", ""))
                 return pages.jobs(name, tab, [job async for job in previews.jobs(found)])
@@ -191,7 +191,7 @@ class Site:
                     pages.PAGE, after=request.query.get("after", ""), newest=True
                 )
                 return pages.dead(
-                    name, [letter async for letter in previews.dead_letters(ids)], look.counts.dead
+                    name, [letter async for letter in previews.dead_letters(ids)], sample.counts.dead
                 )
             case "lanes":
                 lanes = await queue.admin.browse_lanes(pager.end + 1)
@@ -257,9 +257,9 @@ class Site:
     async def _requeue_all(self, queue: Queue) -> str:
         """Requeue the current dead letters, but not jobs that fail in the meantime."""
         letters, outcomes, after = queue.dead_letters, list[object](), ""
-        there = await letters.count()
-        while len(outcomes) < there and (
-            page := await letters.ids(min(pages.PAGE * 8, there - len(outcomes)), after=after)
+        total = await letters.count()
+        while len(outcomes) < total and (
+            page := await letters.ids(min(pages.PAGE * 8, total - len(outcomes)), after=after)
         ):
             outcomes += await letters.requeue_many(page)
             after = page[-1]
@@ -285,11 +285,11 @@ async def _job_page(queue: Queue, query: Mapping[str, str]) -> Html:
 
 
 def _requeued(outcomes: Iterable[object]) -> str:
-    told = [*map(str, outcomes)]
-    again = told.count(str(Requeued.REQUEUED))
-    others = sorted({word for word in told if word != str(Requeued.REQUEUED)})
-    said = f"Requeued {number_of(again, 'job')}."
-    return f"{said} Skipped {len(told) - again:,}: {', '.join(others)}." if others else said
+    results = [*map(str, outcomes)]
+    again = results.count(str(Requeued.REQUEUED))
+    others = sorted({word for word in results if word != str(Requeued.REQUEUED)})
+    message = f"Requeued {number_of(again, 'job')}."
+    return f"{message} Skipped {len(results) - again:,}: {', '.join(others)}." if others else message
 
 
 async def _remove(queue: Queue, ids: Sequence[str]) -> str:
@@ -311,27 +311,27 @@ async def _remove(queue: Queue, ids: Sequence[str]) -> str:
 def _failed(error: EmqError) -> Page:
     """Return the error page for ``error``."""
     if isinstance(error, MalformedId | MalformedQueue | Gone):
-        return _nothing(str(error))
+        return _not_found(str(error))
     if isinstance(error, NotSent | Uncertain):
-        return away(_AWAY, reason_of(error))
+        return away(_UNAVAILABLE, reason_of(error))
     return Page("Error", tag("p", f"The queue server returned an error: {error}", class_="note"), 502)
 
 
-_AWAY = "The queue server is unavailable"
+_UNAVAILABLE = "The queue server is unavailable"
 
 
 def away(heading: str, reason: str) -> Page:
     """Return the page for an unavailable server."""
-    told = (
+    parts = (
         tag("h1", heading),
         tag("p", reason, class_="note"),
         tag("p", "This page reloads automatically when the server is back.", class_="empty"),
     )
-    return Page("Unavailable", join(told), 503)
+    return Page("Unavailable", join(parts), 503)
 
 
-def _nothing(sentence: str) -> Page:
-    return Page("Not found", tag("p", sentence, class_="empty"), 404)
+def _not_found(message: str) -> Page:
+    return Page("Not found", tag("p", message, class_="empty"), 404)
 
 
 def frame(title: str, *body: Inner) -> Html:

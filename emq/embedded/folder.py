@@ -56,7 +56,7 @@ class ServerFolder:
         return f"unix://{quote(str(self.socket))}?db=0"
 
     def lock(self, name: str) -> int | None:
-        """Take the lock ``name`` and return its descriptor for :func:`let_go`, or None if it is already held."""
+        """Take the lock ``name`` and return its descriptor for :func:`release_lock`, or None if it is already held."""
         import fcntl  # missing on Windows, where this module must still import
 
         file = os.open(self.path / name, os.O_RDWR | os.O_CREAT, 0o600)
@@ -109,7 +109,7 @@ class ServerFolder:
                 f"cannot replace {self.socket} with the queue's socket ({error.strerror}): move it away"
             ) from error
 
-    def cut_unwritten_ends(self) -> int:
+    def truncate_trailing_zeros(self) -> int:
         """Truncate trailing NUL bytes of the append-only files and count them. Needs the server lock.
 
         A power failure leaves them where space was allocated but not yet written. Every command ends with a line feed,
@@ -117,18 +117,18 @@ class ServerFolder:
         """
         return sum(_cut_zeros(file) for file in self.data.glob("*.aof"))
 
-    def set_data_aside(self) -> Path | None:
+    def quarantine_data(self) -> Path | None:
         """Rename the data folder so that the server starts empty. Return its new path, or None if there is none."""
-        aside = self.data.with_name(f"{self.data.name}.unreadable-{time.strftime('%Y%m%dT%H%M%S')}")
+        moved = self.data.with_name(f"{self.data.name}.unreadable-{time.strftime('%Y%m%dT%H%M%S')}")
         try:
-            return self.data.rename(aside)
+            return self.data.rename(moved)
         except FileNotFoundError:
             return None
 
-    def put_data_back(self, aside: Path) -> None:
-        """Undo `set_data_aside`, because the data did not cause the failure."""
+    def restore_data(self, moved: Path) -> None:
+        """Undo `quarantine_data`, because the data did not cause the failure."""
         shutil.rmtree(self.data, ignore_errors=True)
-        aside.rename(self.data)
+        moved.rename(self.data)
 
     def open_log(self) -> int:
         """Open the log for appending. A large log is rotated first, keeping one old file."""
@@ -136,13 +136,13 @@ class ServerFolder:
             os.replace(self.log_path, self.log_path.with_suffix(".log.1"))
         return os.open(self.log_path, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o600)
 
-    def last_words(self, since: int = 0) -> str:
+    def last_log_line(self, since: int = 0) -> str:
         """Return the last line that the server logged after byte ``since``."""
         with self.log_path.open("rb") as log:
             log.seek(since)
             lines = log.read()[-8192:].decode(errors="replace").splitlines()
-        spoken = [line.strip() for line in lines if line.strip()]
-        return spoken[-1] if spoken else "no output"
+        nonempty = [line.strip() for line in lines if line.strip()]
+        return nonempty[-1] if nonempty else "no output"
 
     def _short_socket(self) -> Path:
         beside = self.path / "emq.sock"
@@ -162,7 +162,7 @@ class ServerFolder:
 _locks: set[int] = set()
 
 
-def let_go(lock: int) -> None:
+def release_lock(lock: int) -> None:
     """Release a lock that this process took. A lock inherited through a fork is ignored."""
     if lock in _locks:
         _locks.discard(lock)

@@ -15,7 +15,7 @@ import time
 PR_SET_PDEATHSIG = 1
 CANNOT_RUN = 127
 PARENT_GONE = 75
-LOOK_EVERY_S = 0.2
+POLL_INTERVAL_S = 0.2
 
 
 def main(mode: str, parent: int, program: list[str]) -> None:
@@ -26,17 +26,17 @@ def main(mode: str, parent: int, program: list[str]) -> None:
         signal.signal(number, signal.SIG_DFL)
     os.umask(0o077)
     if mode == "kernel":
-        _ask_the_kernel()
+        _set_death_signal()
     # If the parent died before prctl, the kernel never sends the signal.
     if os.getppid() != parent:
         sys.exit(PARENT_GONE)
     if mode == "kernel":
-        _become(program)
+        _exec(program)
     else:
-        sys.exit(_keep_watch(parent, program))
+        sys.exit(_watch_parent(parent, program))
 
 
-def _ask_the_kernel() -> None:
+def _set_death_signal() -> None:
     import ctypes
 
     libc = ctypes.CDLL(None, use_errno=True)
@@ -46,7 +46,7 @@ def _ask_the_kernel() -> None:
         sys.exit(CANNOT_RUN)
 
 
-def _become(program: list[str]) -> None:
+def _exec(program: list[str]) -> None:
     try:
         os.execv(program[0], program)  # noqa: S606
     except OSError as error:
@@ -54,10 +54,10 @@ def _become(program: list[str]) -> None:
         os._exit(CANNOT_RUN)
 
 
-def _keep_watch(parent: int, program: list[str]) -> int:
+def _watch_parent(parent: int, program: list[str]) -> int:
     child = os.fork()
     if child == 0:
-        _become(program)
+        _exec(program)
     signal.signal(signal.SIGTERM, lambda *_: os.kill(child, signal.SIGTERM))
     while True:
         ended, status = os.waitpid(child, os.WNOHANG)
@@ -65,7 +65,7 @@ def _keep_watch(parent: int, program: list[str]) -> int:
             return os.waitstatus_to_exitcode(status) % 256
         if os.getppid() != parent:
             os.kill(child, signal.SIGTERM)
-        time.sleep(LOOK_EVERY_S)
+        time.sleep(POLL_INTERVAL_S)
 
 
 if __name__ == "__main__":

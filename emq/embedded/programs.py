@@ -23,7 +23,7 @@ from ..errors import NoServer
 
 FAKEREDIS = "fakeredis"
 _FALLBACK = Path(__file__).with_name("fakeredis_server.py")
-_CURE = "set it to the path of a redis-server or valkey-server program, or unset it"
+_FIX = "set it to the path of a redis-server or valkey-server program, or unset it"
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,7 +67,7 @@ def fake_argv(socket: Path) -> list[str]:
     return [sys.executable, "-P", str(_FALLBACK), str(socket)]
 
 
-def mend_command(program: Program, file: Path) -> str:
+def repair_command(program: Program, file: Path) -> str:
     """Return a shell command that truncates the append-only ``file`` at the damage.
 
     The server binary acts as the checker when it is invoked under that name.
@@ -86,12 +86,12 @@ def _named(named: str, origin: str) -> Program:
     if path is not None:
         return Program(os.path.abspath(path), origin)
     if os.path.isdir(named):
-        trouble = "is a folder"
+        problem = "is a folder"
     elif os.path.exists(named):
-        trouble = "is not executable"
+        problem = "is not executable"
     else:
-        trouble = "does not exist"
-    raise NoServer(f"{origin} is {named!r}, which {trouble}: {_CURE}")
+        problem = "does not exist"
+    raise NoServer(f"{origin} is {named!r}, which {problem}: {_FIX}")
 
 
 def bundled() -> list[Program]:
@@ -117,10 +117,10 @@ def _fake() -> list[Program]:
 _LAUNCHER = Path(__file__).with_name("launcher.py")
 
 Child = subprocess.Popen[bytes]
-_Errand = tuple[list[str], Path, int, tuple[int, ...], "Future[Child]"]
+_SpawnRequest = tuple[list[str], Path, int, tuple[int, ...], "Future[Child]"]
 
 
-class _Nursery:
+class _SpawnThread:
     """One thread that starts every child and lives as long as the process.
 
     The kernel sends the death signal when the *thread* that forked ends. A caller's thread may end long
@@ -128,17 +128,17 @@ class _Nursery:
     """
 
     def __init__(self) -> None:
-        self._errands: queue.SimpleQueue[_Errand] = queue.SimpleQueue()
+        self._requests: queue.SimpleQueue[_SpawnRequest] = queue.SimpleQueue()
         threading.Thread(target=self._serve, name="emq-children", daemon=True).start()
 
-    def ask(self, argv: list[str], folder: Path, log: int, inherited: tuple[int, ...]) -> Future[Child]:
+    def submit(self, argv: list[str], folder: Path, log: int, inherited: tuple[int, ...]) -> Future[Child]:
         future: Future[Child] = Future()
-        self._errands.put((argv, folder, log, inherited, future))
+        self._requests.put((argv, folder, log, inherited, future))
         return future
 
     def _serve(self) -> None:
         while True:
-            argv, folder, log, inherited, future = self._errands.get()
+            argv, folder, log, inherited, future = self._requests.get()
             try:
                 child = subprocess.Popen(
                     argv,
@@ -157,7 +157,7 @@ class _Nursery:
             del argv, folder, log, inherited, future
 
 
-_nursery: _Nursery | None = None
+_spawn_thread: _SpawnThread | None = None
 _lock = threading.Lock()
 
 
@@ -173,19 +173,19 @@ def spawn(program: Sequence[str], *, folder: Path, log: int, inherited: tuple[in
 
     Source: emq/embedded/launcher.py
     """
-    global _nursery
+    global _spawn_thread
     with _lock:
-        if _nursery is None:
-            _nursery = _Nursery()
+        if _spawn_thread is None:
+            _spawn_thread = _SpawnThread()
     mode = "kernel" if sys.platform == "linux" else "watch"
     argv = [sys.executable, "-I", "-S", str(_LAUNCHER), mode, str(os.getpid()), *program]
-    return _nursery.ask(argv, folder, log, inherited).result()
+    return _spawn_thread.submit(argv, folder, log, inherited).result()
 
 
 def _after_fork() -> None:
     # Threads do not survive a fork, and a lock held at that moment would stay held.
-    global _nursery, _lock
-    _nursery, _lock = None, threading.Lock()
+    global _spawn_thread, _lock
+    _spawn_thread, _lock = None, threading.Lock()
 
 
 if hasattr(os, "register_at_fork"):

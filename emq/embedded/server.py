@@ -13,15 +13,15 @@ from functools import partial
 from pathlib import Path
 
 from ..errors import NoServer
-from .folder import OWNER_LOCK, SERVER_LOCK, ServerFolder, let_go
+from .folder import OWNER_LOCK, SERVER_LOCK, ServerFolder, release_lock
 from .programs import (
     Child,
     Program,
     ServerStatus,
     fake_argv,
     look_up,
-    mend_command,
     ping,
+    repair_command,
     server_version,
     spawn,
 )
@@ -29,7 +29,7 @@ from .programs import (
 START_WITHIN_S = 15.0
 LOADING_WITHIN_S = 300.0
 STOP_WITHIN_S = 10.0
-LOOK_EVERY_S = 0.01
+POLL_INTERVAL_S = 0.01
 OLDEST = (7, 0)
 _CANNOT_RUN = (126, 127)
 _DAMAGED = re.compile(r"Bad file format.* (\S+\.incr\.aof)")
@@ -65,7 +65,7 @@ async def start_one(
         attempt = _Attempt(folder, program)
         child = attempt.spawn(lock, persist, port)
         try:
-            return Running(child, await attempt.until_it_serves(child))
+            return Running(child, await attempt.wait_until_ready(child))
         except BaseException:
             unusable = child.poll() in _CANNOT_RUN and program is not programs[-1]
             await end(child)
@@ -80,7 +80,7 @@ async def start_one(
     raise NoServer("no program to start")
 
 
-async def until_it_answers(child: Child, url: str, who: str) -> None:
+async def wait_until_responsive(child: Child, url: str, who: str) -> None:
     """Wait until the server has started and loaded its data, or has exited.
 
     Raises:
@@ -99,7 +99,7 @@ async def until_it_answers(child: Child, url: str, who: str) -> None:
                 f"{who} (pid {child.pid}) has not responded for {START_WITHIN_S:g} s: "
                 "stop it, or choose another server with EMQ_SERVER"
             )
-        await asyncio.sleep(LOOK_EVERY_S)
+        await asyncio.sleep(POLL_INTERVAL_S)
 
 
 async def end(child: Child) -> None:
@@ -110,7 +110,7 @@ async def end(child: Child) -> None:
     while child.poll() is None:
         if time.monotonic() > deadline:
             child.kill()
-        await asyncio.sleep(LOOK_EVERY_S)
+        await asyncio.sleep(POLL_INTERVAL_S)
 
 
 class _Attempt:
@@ -120,22 +120,22 @@ class _Attempt:
         self._folder = folder
         self._program = program
         self._who = f"{program.path} ({program.origin})"
-        self._log_begun = 0
+        self._log_offset = 0
 
     def spawn(self, lock: int, persist: bool, port: int) -> Child:
         self._folder.withdraw()
         log_file = self._folder.open_log()
-        self._log_begun = os.fstat(log_file).st_size
+        self._log_offset = os.fstat(log_file).st_size
         try:
             return spawn(self._argv(persist, port), folder=self._folder.path, log=log_file, inherited=(lock,))
         finally:
             os.close(log_file)
 
-    async def until_it_serves(self, child: Child) -> str:
+    async def wait_until_ready(self, child: Child) -> str:
         url = self._folder.socket_url
-        await until_it_answers(child, url, self._who)
+        await wait_until_responsive(child, url, self._who)
         if child.poll() is not None:
-            raise ServerEnded(self._why_it_ended(child))
+            raise ServerEnded(self._exit_message(child))
         if self._program.fake:
             log.warning(
                 "no Valkey or Redis found; using fakeredis, so queued jobs are lost on exit",
@@ -148,20 +148,20 @@ class _Attempt:
             )
         return url
 
-    def _why_it_ended(self, child: Child) -> str:
-        words = self._folder.last_words(self._log_begun)
-        cure = "choose another server with EMQ_SERVER"
-        if "listening on port" in words:
-            cure = "the port is in use, perhaps by another queue server: stop it, or choose another port"
-        elif "append only" in words.lower() or "aof" in words.lower():
+    def _exit_message(self, child: Child) -> str:
+        last_line = self._folder.last_log_line(self._log_offset)
+        fix = "choose another server with EMQ_SERVER"
+        if "listening on port" in last_line:
+            fix = "the port is in use, perhaps by another queue server: stop it, or choose another port"
+        elif "append only" in last_line.lower() or "aof" in last_line.lower():
             data = self._folder.data
-            cure = f"move {data} away to start empty"
-            if damaged := _DAMAGED.search(words):
-                command = mend_command(self._program, data / damaged[1])
-                cure += f", or keep the data before the damage: {command}"
+            fix = f"move {data} away to start empty"
+            if damaged := _DAMAGED.search(last_line):
+                command = repair_command(self._program, data / damaged[1])
+                fix += f", or keep the data before the damage: {command}"
         return (
-            f"{self._who} exited with code {child.returncode} during startup: {words}; "
-            f"{cure} (log: {self._folder.log_path})"
+            f"{self._who} exited with code {child.returncode} during startup: {last_line}; "
+            f"{fix} (log: {self._folder.log_path})"
         )
 
     def _argv(self, persist: bool, port: int) -> list[str]:
@@ -211,7 +211,7 @@ class EmbeddedServer:
         self._persist = persist
         self._may_start_empty = may_start_empty
         self._port = port
-        self._turn = asyncio.Lock()
+        self._mutex = asyncio.Lock()
         self._owner_lock: int | None = None
         self._running: Running | None = None
         self.url: str = ""
@@ -253,7 +253,7 @@ class EmbeddedServer:
         return server
 
     @property
-    def _cleaned_away(self) -> bool:
+    def _socket_deleted(self) -> bool:
         """Whether the socket file was deleted, for example by a temp file cleaner. Only a restart recreates it."""
         return self.url == self._folder.socket_url and not self._folder.socket.exists()
 
@@ -273,14 +273,14 @@ class EmbeddedServer:
         Raises:
             NoServer: no server responds, and none could be started.
         """
-        async with self._turn:
+        async with self._mutex:
             await self._leave_removed_folder()
             if self.url and await ping(self.url) is ServerStatus.THERE:
                 return
-            if self._running is not None and self._running.alive and self._cleaned_away:
+            if self._running is not None and self._running.alive and self._socket_deleted:
                 await end(self._running.child)
             if self._running is not None and self._running.alive:
-                await until_it_answers(self._running.child, self.url, "the queue server")
+                await wait_until_responsive(self._running.child, self.url, "the queue server")
             if self._running is not None and self._running.alive:
                 return
             self._running = None
@@ -298,7 +298,7 @@ class EmbeddedServer:
 
         The data is kept. This method is idempotent.
         """
-        async with self._turn:
+        async with self._mutex:
             if self._running is not None:
                 await end(self._running.child)
                 self._running = None
@@ -336,7 +336,7 @@ class EmbeddedServer:
                     f"another process has locked the queue in {self._folder.path}, but its server does not respond: "
                     "stop that process, or choose another folder"
                 )
-            await asyncio.sleep(LOOK_EVERY_S)
+            await asyncio.sleep(POLL_INTERVAL_S)
 
     async def _join(self) -> bool:
         published = self._folder.published()
@@ -351,7 +351,7 @@ class EmbeddedServer:
             try:
                 running = await self._start(lock)
             finally:
-                let_go(lock)  # the server inherited a copy, so the lock is held until it exits
+                release_lock(lock)  # the server inherited a copy, so the lock is held until it exits
         except BaseException:
             self._disown()
             raise
@@ -360,7 +360,7 @@ class EmbeddedServer:
 
     async def _start(self, lock: int) -> Running:
         """Start a server with the existing data or, if that fails and it is allowed, without it."""
-        if cut := self._folder.cut_unwritten_ends():
+        if cut := self._folder.truncate_trailing_zeros():
             log.warning(
                 "truncated %d unwritten bytes in %s, probably left by a power failure",
                 cut,
@@ -374,17 +374,17 @@ class EmbeddedServer:
         try:
             return await start()
         except ServerEnded:
-            aside = self._folder.set_data_aside() if self._may_start_empty else None
-            if aside is None:
+            quarantined = self._folder.quarantine_data() if self._may_start_empty else None
+            if quarantined is None:
                 raise
             try:
                 running = await start()
             except BaseException:
-                self._folder.put_data_back(aside)
+                self._folder.restore_data(quarantined)
                 raise
             log.warning(
                 "starting with an empty queue because its data is unreadable; the data is kept in %s, see %s",
-                aside,
+                quarantined,
                 self.log_path,
                 extra={"event_key": "emq.embedded.data_unreadable"},
             )
@@ -399,10 +399,10 @@ class EmbeddedServer:
                     f"an orphaned queue server is still running in {self._folder.path}: "
                     f"stop it, then try again (log: {self.log_path})"
                 )
-            await asyncio.sleep(LOOK_EVERY_S)
+            await asyncio.sleep(POLL_INTERVAL_S)
         return lock
 
     def _disown(self) -> None:
         if self._owner_lock is not None:
-            let_go(self._owner_lock)
+            release_lock(self._owner_lock)
             self._owner_lock = None

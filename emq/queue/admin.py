@@ -32,7 +32,7 @@ LONGEST_PAGE = 1_000
 SAMPLE = 1_000
 """The maximum number of lanes, or of active or scheduled jobs, that one call examines."""
 
-_FARTHEST = 2**53  # the largest integer that a score represents exactly
+_MAX_SCORE = 2**53  # the largest integer that a score represents exactly
 _STEP = 1_000  # keys scanned in each step of obliterate
 
 
@@ -106,11 +106,11 @@ class Admin:
         """
         k = self._keys
         keys = (k.pending, k.active, k.schedule, k.dead, k.base)
-        figures = [int(figure) for figure in await self._conn.run(script("counts"), keys, (SAMPLE,))]
-        *_, in_lanes, _ = figures
+        values = [int(value) for value in await self._conn.run(script("counts"), keys, (SAMPLE,))]
+        *_, in_lanes, _ = values
         if in_lanes < 0:
-            figures[-2] = sum((await self._lanes.depths()).values())
-        return Counts(*figures)
+            values[-2] = sum((await self._lanes.depths()).values())
+        return Counts(*values)
 
     async def ages(self) -> Ages:
         """Return the age of the oldest job in each state."""
@@ -124,10 +124,12 @@ class Admin:
         held, scheduled = with_scores(active), with_scores(due)
         ring = [*ring, *resting]
         heads: list[bytes] = []
-        for at in range(0, len(ring), LANES_SLICE):
-            lanes = [k.lane(group.decode()) for group in ring[at : at + LANES_SLICE]]
+        for start in range(0, len(ring), LANES_SLICE):
+            lanes = [k.lane(group.decode()) for group in ring[start : start + LANES_SLICE]]
             heads += [
-                id for some in await self._pipeline(*(("ZRANGE", key, 0, 0) for key in lanes)) for id in some
+                id
+                for batch in await self._pipeline(*(("ZRANGE", key, 0, 0) for key in lanes))
+                for id in batch
             ]
         return Ages(
             pending=_oldest(pending, now),
@@ -160,9 +162,9 @@ class Admin:
             MalformedArgument, MalformedId: an argument is invalid; nothing was sent.
             Gone: the job named by ``before`` is no longer scheduled or active. Start again from the first page.
         """
-        named = await self.browse_ids(state, limit, before=before)
-        rows = await self._pipeline(*(("HMGET", self._keys.job(id), *FIELDS) for id in named))
-        return [job_row(id, row, at) for (id, at), row in zip(named.items(), rows, strict=True)]
+        page = await self.browse_ids(state, limit, before=before)
+        rows = await self._pipeline(*(("HMGET", self._keys.job(id), *FIELDS) for id in page))
+        return [job_row(id, row, index) for (id, index), row in zip(page.items(), rows, strict=True)]
 
     async def browse_ids(
         self,
@@ -182,7 +184,7 @@ class Admin:
         start = f"({gate(before)}" if before else "+"
         due: dict[bytes, int] = {}
         if state in ("scheduled", "active"):
-            due = await self._last(k.active if state == "active" else k.schedule, limit, before)
+            due = await self._page_by_score(k.active if state == "active" else k.schedule, limit, before)
             found = list(due)
         elif state != "pending":
             (found,) = await self._newest([k.dead if state == "dead" else k.parents], limit, start)
@@ -194,20 +196,24 @@ class Admin:
         """Return the lanes that have jobs, have a limit or are paused, largest backlog first."""
         k = self._keys
         depths = await self._lanes.depths()
-        parked, ordered, rates, *numbers = await self._pipeline(
+        paused_groups, ordered, rates, *numbers = await self._pipeline(
             ("SMEMBERS", k.paused),
             ("HKEYS", k.gordered),
             *(("HGETALL", key) for key in (k.grate, k.glimit, k.gactive, k.gweight)),
         )
         in_order = {group.decode() for group in ordered}
-        held, rate = {group.decode() for group in parked}, pairs(rates)
-        limits, flying, weights = ({group: int(n) for group, n in pairs(some).items()} for some in numbers)
-        groups = sorted({*depths, *held, *limits, *flying}, key=lambda group: (-depths.get(group, 0), group))
+        held, rate = {group.decode() for group in paused_groups}, pairs(rates)
+        limits, in_flight, weights = (
+            {group: int(n) for group, n in pairs(batch).items()} for batch in numbers
+        )
+        groups = sorted(
+            {*depths, *held, *limits, *in_flight}, key=lambda group: (-depths.get(group, 0), group)
+        )
         return [
             LaneRow(
                 group,
                 depths.get(group, 0),
-                flying.get(group, 0),
+                in_flight.get(group, 0),
                 limits.get(group),
                 rate_of(rate.get(group)),
                 weights.get(group, 1),
@@ -377,9 +383,9 @@ class Admin:
             Gone: there is no such job.
         """
         k = self._keys
-        asked = (("HEXISTS", k.job(id), "payload"), ("LRANGE", k.logs(id), -positive(last, "last"), -1))
-        there, lines = await self._conn.pipeline(asked)
-        require_row(checked(there), id)
+        request = (("HEXISTS", k.job(id), "payload"), ("LRANGE", k.logs(id), -positive(last, "last"), -1))
+        exists, lines = await self._conn.pipeline(request)
+        require_row(checked(exists), id)
         return [line.decode(errors="replace") for line in checked(lines)]
 
     async def remove(self, id: str, *, dedup_id: str | None = None) -> None:
@@ -412,24 +418,24 @@ class Admin:
     async def _newest_pending(self, limit: int, start: str) -> list[bytes]:
         """Return the ids of the newest pending jobs, including those in lanes."""
         k = self._keys
-        places = [k.pending, *(k.lane(group) for group in await self._lanes.groups())]
+        sets = [k.pending, *(k.lane(group) for group in await self._lanes.groups())]
         # A set cannot contribute to the page if `limit` other sets have a newer first job.
-        heads = zip(await self._newest(places, 1, start), places, strict=True)
-        first = sorted(((ids[0], place) for ids, place in heads if ids), reverse=True)[:limit]
-        found = await self._newest([place for _, place in first], limit, start)
+        heads = zip(await self._newest(sets, 1, start), sets, strict=True)
+        first = sorted(((ids[0], name) for ids, name in heads if ids), reverse=True)[:limit]
+        found = await self._newest([name for _, name in first], limit, start)
         return sorted((id for ids in found for id in ids), reverse=True)[:limit]
 
-    async def _newest(self, places: list[str], limit: int, start: str) -> list[list[bytes]]:
+    async def _newest(self, sets: list[str], limit: int, start: str) -> list[list[bytes]]:
         """Return the newest ids in each sorted set, in descending order from ``start``."""
         found: list[list[bytes]] = []
-        for at in range(0, len(places), LANES_SLICE):
-            some = places[at : at + LANES_SLICE]
+        for offset in range(0, len(sets), LANES_SLICE):
+            batch = sets[offset : offset + LANES_SLICE]
             found += await self._pipeline(
-                *(("ZREVRANGEBYLEX", key, start, "-", "LIMIT", 0, limit) for key in some)
+                *(("ZREVRANGEBYLEX", key, start, "-", "LIMIT", 0, limit) for key in batch)
             )
         return found
 
-    async def _last(self, source: str, limit: int, before: str) -> dict[bytes, int]:
+    async def _page_by_score(self, source: str, limit: int, before: str) -> dict[bytes, int]:
         """Return the ids and scores that follow ``before`` in a sorted set, highest score first."""
         first = 0
         if before:
@@ -437,8 +443,8 @@ class Admin:
             if rank is None:
                 raise Gone(f"{before} is no longer in this state: start again from the first page")
             first = int(rank) + 1
-        asked = ("ZREVRANGE", source, first, first + limit - 1, "WITHSCORES")
-        return with_scores(await self._conn.command(*asked))
+        request = ("ZREVRANGE", source, first, first + limit - 1, "WITHSCORES")
+        return with_scores(await self._conn.command(*request))
 
     @property
     def _lanes(self) -> Lanes:
@@ -449,8 +455,8 @@ class Admin:
 
 
 def _state(reply: Reply) -> State:
-    place = reply.decode()
-    return State.PENDING if place == "lane" else State(place)
+    name = reply.decode()
+    return State.PENDING if name == "lane" else State(name)
 
 
 def require_row(reply: Reply, id: str) -> None:
@@ -475,4 +481,4 @@ def with_scores(reply: list[Any]) -> dict[bytes, int]:
     flat = not reply or not isinstance(reply[0], list)
     scored = zip(reply[::2], reply[1::2], strict=True) if flat else reply
     # Another client may have stored an infinite score.
-    return {id: int(max(-_FARTHEST, min(float(score), _FARTHEST))) for id, score in scored}
+    return {id: int(max(-_MAX_SCORE, min(float(score), _MAX_SCORE))) for id, score in scored}

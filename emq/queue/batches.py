@@ -40,7 +40,7 @@ MOST_ITEMS = 1_000
 CHUNK_BYTES = 1 << 16
 """Bytes of payloads in one script call, for the same reason; a larger payload is sent alone."""
 
-UNANSWERED = 2
+MAX_UNANSWERED = 2
 """Calls in flight at once: the one that the server is running, and the next."""
 
 Progress: TypeAlias = Callable[[int], object]
@@ -67,9 +67,9 @@ async def flush_each(
         NotSent: nothing was sent.
         Uncertain: some replies were lost; ``.verdicts`` has the known outcomes.
     """
-    places = _empty(outcomes)
-    frames = OnDemand(len(places), lambda at: frame(places[at]))
-    return await _flush(partial(conn.flush_frames, how, key), frames, places, outcomes, read)
+    indexes = _unresolved(outcomes)
+    frames = OnDemand(len(indexes), lambda at: frame(indexes[at]))
+    return await _flush(partial(conn.flush_frames, how, key), frames, indexes, outcomes, read)
 
 
 async def flush_chunks(
@@ -93,11 +93,11 @@ async def flush_chunks(
         payloads: the column that counts towards `CHUNK_BYTES`, if any.
         first: arguments that precede the items in every call.
     """
-    places = _empty(outcomes)
-    if len(places) < len(outcomes):
-        columns = [cast("Sequence[str]", [column[place] for place in places]) for column in columns]
-        payloads = [payloads[place] for place in places] if payloads else ()
-    chunks = list(_chunks(len(places), most, payloads))
+    indexes = _unresolved(outcomes)
+    if len(indexes) < len(outcomes):
+        columns = [cast("Sequence[str]", [column[index] for index in indexes]) for column in columns]
+        payloads = [payloads[index] for index in indexes] if payloads else ()
+    chunks = list(_chunks(len(indexes), most, payloads))
 
     def frame(at: int) -> bytes:
         return pack_items(("EVALSHA", how.sha), keys, first, [column[chunks[at]] for column in columns])
@@ -109,23 +109,23 @@ async def flush_chunks(
             error.replies = _spread(error.replies, chunks)
             raise
 
-    frames = OnDemand(len(chunks), frame, UNANSWERED if most > 1 else None)
-    return await _flush(send_all, frames, places, outcomes, read)
+    frames = OnDemand(len(chunks), frame, MAX_UNANSWERED if most > 1 else None)
+    return await _flush(send_all, frames, indexes, outcomes, read)
 
 
 async def _flush(
-    send: Send, frames: Frames, places: Sequence[int], outcomes: list[T | None], read: Callable[[Reply], T]
+    send: Send, frames: Frames, indexes: Sequence[int], outcomes: list[T | None], read: Callable[[Reply], T]
 ) -> list[T]:
     try:
-        replies = await send(frames) if places else []
+        replies = await send(frames) if indexes else []
     except Uncertain as error:
-        for place, reply in zip(places, error.replies, strict=True):
-            outcomes[place] = None if reply is None else read(reply)
+        for index, reply in zip(indexes, error.replies, strict=True):
+            outcomes[index] = None if reply is None else read(reply)
         raise Uncertain(error.cause, verdicts=outcomes, replies=error.replies) from error
-    if len(places) == len(outcomes):
+    if len(indexes) == len(outcomes):
         return _read_all(replies, read)
-    for place, reply in zip(places, replies, strict=True):
-        outcomes[place] = read(reply)
+    for index, reply in zip(indexes, replies, strict=True):
+        outcomes[index] = read(reply)
     return cast("list[T]", outcomes)
 
 
@@ -137,19 +137,19 @@ def _read_all(replies: list[Reply], read: Callable[[Reply], T]) -> list[T]:
     return [read(reply) for reply in replies]
 
 
-def _empty(outcomes: Sequence[object]) -> Sequence[int]:
-    return [place for place, outcome in enumerate(outcomes) if outcome is None]
+def _unresolved(outcomes: Sequence[object]) -> Sequence[int]:
+    return [index for index, outcome in enumerate(outcomes) if outcome is None]
 
 
-def _chunks(count: int, most: int, payloads: Sequence[bytes]) -> Iterator[slice]:
-    at = 0
-    while at < count:
-        end = min(at + most, count)
-        if payloads and sum(map(len, payloads[at:end])) > CHUNK_BYTES:
-            sizes = accumulate(map(len, payloads[at:end]))
-            end = at + max(1, sum(size <= CHUNK_BYTES for size in sizes))
-        yield slice(at, end)
-        at = end
+def _chunks(count: int, max_items: int, payloads: Sequence[bytes]) -> Iterator[slice]:
+    start = 0
+    while start < count:
+        end = min(start + max_items, count)
+        if payloads and sum(map(len, payloads[start:end])) > CHUNK_BYTES:
+            sizes = accumulate(map(len, payloads[start:end]))
+            end = start + max(1, sum(size <= CHUNK_BYTES for size in sizes))
+        yield slice(start, end)
+        start = end
 
 
 def _spread(replies: Sequence[Reply], chunks: Sequence[slice]) -> list[Reply]:
@@ -191,19 +191,19 @@ def read_settlement(reply: Reply) -> Settlement | Refused:
 Source: TypeAlias = Literal["pending", "lanes", "turn", "lanes+pending", "pending+lanes"]
 """The source argument of lua/claim.lua."""
 
-MOST_OF_LANES = 100
+MAX_LANE_JOBS = 100
 """Jobs from lanes in one claim call, unless it claims one turn. They cost the server twice as much as other jobs."""
 
 CLAIM_SLICE: Mapping[Source, int] = {
     "pending": 200,
-    "lanes": MOST_OF_LANES,
+    "lanes": MAX_LANE_JOBS,
     "turn": 1_000,
     "lanes+pending": 200,
     "pending+lanes": 200,
 }
 """Jobs in one claim call, so that no other client waits more than a few milliseconds."""
 
-_LOOKED_ENOUGH = 1_000  # a claim stops after this many invalid entries, and must be repeated
+_MAX_MISSES = 1_000  # a claim stops after this many invalid entries, and must be repeated
 
 _claim = tuple.__new__  # a named tuple's own constructor takes twice as long, and there is one for each job
 
@@ -232,7 +232,7 @@ async def claim_from(
                 raise
             break
         claims += got
-        if len(got) < min(wanted, MOST_OF_LANES):
+        if len(got) < min(wanted, MAX_LANE_JOBS):
             break
     return claims, wait_ms
 
@@ -249,7 +249,7 @@ async def _claim_slice(
             if reply and type(reply[0]) is int:
                 return [], reply[0]
             return [_read_claim(served) for served in reply], None
-        if reply < _LOOKED_ENOUGH:
+        if reply < _MAX_MISSES:
             return [], None
 
 
@@ -286,17 +286,17 @@ async def extend_all(conn: Connector, keys: Keyspace, held: Pairs, lease_ms: int
     Raises:
         ServerRefused, NotSent, Uncertain: the server returned an error, or the connection failed.
     """
-    most, count = EXTEND_SLICE, len(held[0])
-    if count > most and await conn.look_for_native():
-        most = NATIVE_SLICE
-    slices = [_part(held, at, at + most) for at in range(0, count, most)]
-    lease = str(lease_ms) if len(slices) < 2 else await _from_one_clock(conn, keys, lease_ms)
+    batch_size, count = EXTEND_SLICE, len(held[0])
+    if count > batch_size and await conn.look_for_native():
+        batch_size = NATIVE_SLICE
+    slices = [_part(held, at, at + batch_size) for at in range(0, count, batch_size)]
+    lease = str(lease_ms) if len(slices) < 2 else await _shared_deadline(conn, keys, lease_ms)
     failed: list[str] = []
     for pairs, reply in zip(slices, await _send(conn, keys, slices, lease), strict=True):
         if isinstance(reply, ServerError) and reply.code == "WRONGTYPE":
             if len(slices) == 1:
-                lease = await _from_one_clock(conn, keys, lease_ms)
-            failed += await _around_broken(conn, keys, pairs, lease, reply)
+                lease = await _shared_deadline(conn, keys, lease_ms)
+            failed += await _extend_valid_rows(conn, keys, pairs, lease, reply)
         else:
             failed += _ids(reply)
     return failed
@@ -307,7 +307,7 @@ def _part(pairs: Pairs, begin: int, end: int) -> Pairs:
     return ids[begin:end], tokens[begin:end]
 
 
-async def _from_one_clock(conn: Connector, keys: Keyspace, lease_ms: int) -> str:
+async def _shared_deadline(conn: Connector, keys: Keyspace, lease_ms: int) -> str:
     """Return a lease argument that gives every call the same deadline."""
     return f"{lease_ms}@{await conn.clock(keys.base)}"
 
@@ -319,7 +319,7 @@ async def _send(conn: Connector, keys: Keyspace, batches: Sequence[Pairs], lease
     return await conn.flush(script("extend_locks"), calls, unanswered=1)
 
 
-async def _around_broken(
+async def _extend_valid_rows(
     conn: Connector, keys: Keyspace, pairs: Pairs, lease: str, refusal: ServerError
 ) -> list[str]:
     ids, _ = pairs
@@ -332,12 +332,12 @@ async def _around_broken(
             checked(refusal)  # no row has the wrong type, so another key does
         ends = [*broken, len(ids)]
         begins = [0, *(at + 1 for at in broken)]
-        sound = [_part(pairs, *run) for run in zip(begins, ends, strict=True)]
-        replies = iter(await _send(conn, keys, [run for run in sound if run[0]], lease))
+        valid_runs = [_part(pairs, *run) for run in zip(begins, ends, strict=True)]
+        replies = iter(await _send(conn, keys, [run for run in valid_runs if run[0]], lease))
     except NotSent as error:
         raise Uncertain(f"some leases may have been extended before this: {error}") from error
     failed: list[str] = []
-    for (some, _), end in zip(sound, ends, strict=True):
+    for (some, _), end in zip(valid_runs, ends, strict=True):
         failed += _ids(next(replies)) if some else []
         failed += ids[end : end + 1]
     return failed

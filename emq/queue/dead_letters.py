@@ -20,7 +20,7 @@ from .views import DeadLetter, State, dead_letter
 PAGE = 100
 """The default page size."""
 
-_STEP = 500  # jobs examined in each step of a purge
+_PURGE_BATCH_SIZE = 500  # jobs examined in each step of a purge
 
 
 class DeadLetters:
@@ -51,9 +51,9 @@ class DeadLetters:
     async def ids(self, limit: int = PAGE, *, after: str = "", newest: bool = False) -> list[str]:
         """Return the ids of the page that :meth:`browse` would return, without reading any payload."""
         k = self._keys
-        verb, first, last = ("ZREVRANGEBYLEX", "+", "-") if newest else ("ZRANGEBYLEX", "-", "+")
+        command, first, last = ("ZREVRANGEBYLEX", "+", "-") if newest else ("ZRANGEBYLEX", "-", "+")
         start = f"({gate(after)}" if after else first
-        ids = await self._conn.command(verb, k.dead, start, last, "LIMIT", 0, positive(limit, "limit"))
+        ids = await self._conn.command(command, k.dead, start, last, "LIMIT", 0, positive(limit, "limit"))
         return [id.decode(errors="replace") for id in ids if is_valid(id.decode(errors="replace"))]
 
     async def browse(self, limit: int = PAGE, *, after: str = "", newest: bool = False) -> list[DeadLetter]:
@@ -61,11 +61,11 @@ class DeadLetters:
 
         To get the next page, pass the last id of the previous page as ``after``.
         """
-        named = await self.ids(limit, after=after, newest=newest)
-        if not named:
+        page = await self.ids(limit, after=after, newest=newest)
+        if not page:
             return []
-        rows = await self._conn.pipeline([("HGETALL", self._keys.job(id)) for id in named])
-        return [dead_letter(id, pairs(checked(row))) for id, row in zip(named, rows, strict=True)]
+        rows = await self._conn.pipeline([("HGETALL", self._keys.job(id)) for id in page])
+        return [dead_letter(id, pairs(checked(row))) for id, row in zip(page, rows, strict=True)]
 
     async def peek(self, id: str) -> DeadLetter | None:
         """Return one dead letter, or ``None`` if the job is not dead."""
@@ -101,15 +101,15 @@ class DeadLetters:
 
         Source: lua/dead_requeue.lua
         """
-        k, how = self._keys, script("dead_requeue")
+        k, requeue_script = self._keys, script("dead_requeue")
         asked = [gate(id) for id in ids]
         outcomes: list[Requeued | Refused | None] = [None] * len(asked)
 
-        def frame(place: int) -> bytes:
-            id = asked[place]
-            return pack_script(how.sha, (k.dead, k.row + id, k.base), (id,))
+        def frame(index: int) -> bytes:
+            id = asked[index]
+            return pack_script(requeue_script.sha, (k.dead, k.row + id, k.base), (id,))
 
-        return await flush_each(self._conn, how, k.base, frame, outcomes, _requeued)
+        return await flush_each(self._conn, requeue_script, k.base, frame, outcomes, _requeued)
 
     async def remove(self, id: str) -> None:
         """Delete a dead letter.
@@ -143,12 +143,12 @@ class DeadLetters:
         first = encode("JOB", max(0, before_ms - EPOCH_MS) << 22)[3:]
         k, removed, after = self._keys, 0, ""
         while True:
-            args = (max(0, before_ms), first, after, _STEP)
-            gone, looked, last = await self._conn.run(script("dead_purge"), (k.dead, k.base), args)
+            args = (max(0, before_ms), first, after, _PURGE_BATCH_SIZE)
+            gone, examined, last = await self._conn.run(script("dead_purge"), (k.dead, k.base), args)
             removed, after = removed + int(gone), last.decode()
             if progress is not None:
                 progress(removed)
-            if looked < _STEP:
+            if examined < _PURGE_BATCH_SIZE:
                 return removed
 
 

@@ -48,22 +48,22 @@ class Event:
 
 def packed(event: Event) -> str:
     """Encode an event as a JSON object: ``event``, ``job``, and then its fields as text."""
-    told = {"event": event.name, "job": event.job, **{name: str(text) for name, text in event.fields.items()}}
-    return json.dumps(told, separators=(",", ":"))
+    data = {"event": event.name, "job": event.job, **{name: str(text) for name, text in event.fields.items()}}
+    return json.dumps(data, separators=(",", ":"))
 
 
 def unpacked(data: bytes) -> Event | None:
     """Decode an event, or return ``None``. From another publisher's invalid JSON, read only the name and the job."""
     text = data.decode(errors="replace")
     try:
-        told = json.loads(text)
+        decoded = json.loads(text)
     except ValueError:
         name, job = _name.search(text), _job.search(text)
         return Event(name[1], job[1] if job else "") if name else None
-    if not isinstance(told, dict) or not isinstance(told.get("event"), str):
+    if not isinstance(decoded, dict) or not isinstance(decoded.get("event"), str):
         return None
-    rest = {name: str(value) for name, value in told.items() if name not in ("event", "job")}
-    return Event(told["event"], str(told.get("job", "")), rest)
+    rest = {name: str(value) for name, value in decoded.items() if name not in ("event", "job")}
+    return Event(decoded["event"], str(decoded.get("job", "")), rest)
 
 
 class Events:
@@ -112,8 +112,8 @@ class Events:
         """Return whether the queue's server has a subscriber. If that cannot be determined, return true."""
         try:
             # PUBSUB has no key, so the first command routes the pipeline to the queue's server.
-            asked = (("EXISTS", self._channel), ("PUBSUB", "NUMSUB", self._channel))
-            _, reply = await self._conn.pipeline(asked)
+            commands = (("EXISTS", self._channel), ("PUBSUB", "NUMSUB", self._channel))
+            _, reply = await self._conn.pipeline(commands)
             listeners = reply.values() if isinstance(reply, dict) else reply[1::2]
             return any(int(count) > 0 for count in listeners)
         except (EmqError, OSError, TypeError, ValueError, LookupError):
@@ -165,7 +165,7 @@ async def _until_broken(subscription: Subscription) -> AsyncIterator[bytes]:
 
 
 MOST_WAITING = 10_000
-REST_S = 0.01
+FLUSH_INTERVAL_S = 0.01
 """The pause between two checks for subscribers. Each costs as much as settling twenty jobs."""
 
 _NOTHING: Mapping[str, str] = MappingProxyType({})
@@ -187,7 +187,7 @@ class EventPublisher:
         self._waiting: deque[tuple[str, Sequence[str], Mapping[str, str]]] = deque()
         self._jobs = 0
         self._added = asyncio.Event()
-        self._telling = asyncio.Lock()  # makes a shutdown wait for a flush in progress
+        self._flush_lock = asyncio.Lock()  # makes a shutdown wait for a flush in progress
 
     def publish(self, name: str, job: str, **fields: str) -> None:
         """Buffer one event."""
@@ -202,16 +202,16 @@ class EventPublisher:
         while True:
             await self._added.wait()
             await self.flush()
-            await asyncio.sleep(REST_S)
+            await asyncio.sleep(FLUSH_INTERVAL_S)
 
     async def flush(self) -> None:
         """Publish the buffered events now."""
-        async with self._telling:
+        async with self._flush_lock:
             self._added.clear()
-            some, self._waiting, self._jobs = self._waiting, deque(), 0
-            if some and await self._events.heard():
+            batch, self._waiting, self._jobs = self._waiting, deque(), 0
+            if batch and await self._events.heard():
                 await self._events.publish_many(
-                    [Event(name, job, fields) for name, jobs, fields in some for job in jobs]
+                    [Event(name, job, fields) for name, jobs, fields in batch for job in jobs]
                 )
 
     def _add(self, name: str, jobs: Sequence[str], fields: Mapping[str, str]) -> None:

@@ -44,23 +44,23 @@ class Signal(NamedTuple):
     Attributes:
         queue: the destination.
         policy: ``fp`` (fail the parent) or ``id`` (ignore) for a child that did not succeed; otherwise empty.
-        words: the child's result or its reason for failing. For a cancellation, ``remember_ms``.
+        text: the child's result or its reason for failing. For a cancellation, ``remember_ms``.
     """
 
     queue: str
     parent: str
     child: str
     policy: str
-    words: bytes
+    text: bytes
 
     @classmethod
     def read(cls, raw: bytes) -> Signal | None:
         """Parse an outbox entry. Return ``None`` if it is malformed."""
         policy = b""
         if raw.startswith(_FAILURE):
-            *link, policy, words = _split(raw.removeprefix(_FAILURE), 5)
+            *link, policy, text = _split(raw.removeprefix(_FAILURE), 5)
         else:
-            *link, words = _split(raw, 4)
+            *link, text = _split(raw, 4)
         queue, parent, child = (part.decode(errors="replace") for part in link)
         try:
             Keyspace(queue)
@@ -68,7 +68,7 @@ class Signal(NamedTuple):
             return None
         if not is_valid(parent) or not is_valid(child) or policy not in (b"", b"fp", b"id"):
             return None
-        return cls(queue, parent, child, policy.decode(), words)
+        return cls(queue, parent, child, policy.decode(), text)
 
 
 def _split(raw: bytes, parts: int) -> list[bytes]:
@@ -90,7 +90,7 @@ class Outbox:
     Args:
         conn: an open connector.
         queue: the queue's name.
-        patience_s: seconds to wait for a parent queue. A slower delivery continues in the background, and its queue
+        max_wait_s: seconds to wait for a parent queue. A slower delivery continues in the background, and its queue
             is skipped until it ends. By default every delivery is awaited.
 
     Attributes:
@@ -100,10 +100,10 @@ class Outbox:
 
     _script = "flow_deliver"
 
-    def __init__(self, conn: Connector, queue: str, patience_s: float | None = None) -> None:
+    def __init__(self, conn: Connector, queue: str, max_wait_s: float | None = None) -> None:
         self._conn = conn
         self._keys = Keyspace(queue)
-        self._patience_s = patience_s
+        self._max_wait_s = max_wait_s
         self._sending: dict[str, asyncio.Task[_Receipt]] = {}
         self.blocked: set[str] = set()
         self.reached: set[str] = set()
@@ -162,7 +162,7 @@ class Outbox:
         for queue, entries in by_queue.items():
             self._sending[queue] = asyncio.create_task(self._send(queue, entries))
         if by_queue:
-            await asyncio.wait([self._sending[queue] for queue in by_queue], timeout=self._patience_s)
+            await asyncio.wait([self._sending[queue] for queue in by_queue], timeout=self._max_wait_s)
         return len(malformed)
 
     def _collect(self) -> list[_Receipt]:
@@ -174,15 +174,15 @@ class Outbox:
 
     async def _send(self, queue: str, entries: Sequence[tuple[bytes, Signal]]) -> _Receipt:
         raws, signals = zip(*entries, strict=True)
-        _, parents, children, policies, words = map(list, zip(*signals, strict=True))
-        columns: Any = (parents, children, policies, words)
+        _, parents, children, policies, text = map(list, zip(*signals, strict=True))
+        columns: Any = (parents, children, policies, text)
         unknown: list[Reply] = [None] * len(signals)
         k = Keyspace(queue)
-        how, keys = script(self._script), (k.pending, k.base)
+        deliver_script, keys = script(self._script), (k.pending, k.base)
         try:
             with migration_wait(0):  # the outbox keeps the signals for the next pass
                 replies = await flush_chunks(
-                    self._conn, how, keys, columns, unknown, _as_it_is, payloads=columns[-1]
+                    self._conn, deliver_script, keys, columns, unknown, _identity, payloads=columns[-1]
                 )
         except EmqError as error:
             return _Receipt(0, 0, error)
@@ -259,5 +259,5 @@ async def empty_outboxes(conn: Connector, queue: str) -> None:
     await finish_cancellations(conn, queue)
 
 
-def _as_it_is(reply: Reply) -> Reply:
+def _identity(reply: Reply) -> Reply:
     return reply

@@ -24,9 +24,9 @@ from ..keys import Keyspace
 from ..limits import FLOW_DEPTH, FLOW_JOBS
 from ..results import Admission, Children, Refused, Verdict
 from ..scripts import script
-from .batches import CHUNK_BYTES, UNANSWERED, read_verdict
+from .batches import CHUNK_BYTES, MAX_UNANSWERED, read_verdict
 from .flow_outbox import Outbox, finish_cancellations
-from .validation import NOT_A_GROUP, NOT_A_JOB, admitted, encoded_all, misshapen, positive
+from .validation import NOT_A_GROUP, NOT_A_JOB, admitted, encoded_all, item_shape_error, positive
 
 Item: TypeAlias = tuple[str, str | bytes]
 OnDeath: TypeAlias = Literal["fail", "ignore", "remove"]
@@ -37,10 +37,10 @@ POLICIES = {"fail": "fp", "ignore": "id", "remove": "rd"}
 CHILD_OUTCOMES = ("processed", "unsuccessful", "failed")
 """The hashes in which a parent records its finished children."""
 
-FAMILY = 200
+MAX_CALL_JOBS = 200
 """Jobs in one call, and therefore in the largest flow that is enqueued atomically."""
 
-FAMILY_BYTES = 16 * CHUNK_BYTES
+MAX_CALL_BYTES = 16 * CHUNK_BYTES
 """Payload bytes in one call. A larger flow is sent in several."""
 
 
@@ -141,29 +141,32 @@ class Flows:
         Source: lua/flow_enqueue.lua
         Source: lua/flow_link.lua
         """
-        roots = [_laid_out(flow, self._keys.queue) for flow in flows]
+        roots = [_build_tree(flow, self._keys.queue) for flow in flows]
         if not roots:
             raise EmptyPipeline("there is nothing to enqueue")
         verdicts: list[Verdict | None] = [root if isinstance(root, Refused) else None for root in roots]
         calls = [
-            call for at, root in enumerate(roots) if isinstance(root, _Job) for call in _calls(at, [root])
+            call
+            for index, root in enumerate(roots)
+            if isinstance(root, _Job)
+            for call in _calls(index, [root])
         ]
         while calls:  # one round for each level, because a parent must exist before its children
-            replies, trouble = await self._send(calls)
+            replies, failure = await self._send(calls)
             next_calls = []
             for call, reply in zip(calls, replies, strict=True):
                 if call.is_first or isinstance(reply, ServerError):
                     verdicts[call.flow] = read_verdict(reply)
-                next_calls += _calls(call.flow, call.left(reply))
-            if trouble:
-                if isinstance(trouble, NotSent) and calls[0].is_first:
-                    raise trouble
+                next_calls += _calls(call.flow, call.next_jobs(reply))
+            if failure:
+                if isinstance(failure, NotSent) and calls[0].is_first:
+                    raise failure
                 unknown = [call for call, reply in zip(calls, replies, strict=True) if reply is None]
                 for call in (*unknown, *next_calls):
                     verdicts[call.flow] = None
                 raise Uncertain(
-                    f"not all parts were sent: {reason_of(trouble)}", verdicts=verdicts
-                ) from trouble
+                    f"not all parts were sent: {reason_of(failure)}", verdicts=verdicts
+                ) from failure
             calls = next_calls
         return cast("list[Verdict]", verdicts)
 
@@ -173,8 +176,8 @@ class Flows:
         Raises:
             MalformedId: ``id`` is not a branded id.
         """
-        asked = [("HGETALL", self._keys.heard(id, outcome)) for outcome in CHILD_OUTCOMES]
-        return read_children(*(pairs(checked(reply)) for reply in await self._conn.pipeline(asked)))
+        commands = [("HGETALL", self._keys.heard(id, outcome)) for outcome in CHILD_OUTCOMES]
+        return read_children(*(pairs(checked(reply)) for reply in await self._conn.pipeline(commands)))
 
     async def deliver(self, limit: int = 1_000) -> int:
         """Deliver the outcomes of this queue's children to parents in other queues, and return the number delivered.
@@ -196,24 +199,31 @@ class Flows:
     async def _send(self, calls: Sequence[_Call]) -> tuple[list[Reply], EmqError | None]:
         """Return the reply to each call, or ``None`` if there is none, and the error that caused that."""
         replies: list[Reply] = [None] * len(calls)
-        trouble: EmqError | None = None
+        failure: EmqError | None = None
         for queue, name in dict.fromkeys((call.queue, call.script) for call in calls):
-            keys, how = Keyspace(queue), script(name)
-            places = [at for at, call in enumerate(calls) if call.queue == queue and call.script == name]
-            packed = [pack_script(how.sha, calls[at].keys(keys), calls[at].words()) for at in places]
-            longest = max(len(calls[at].jobs) for at in places)
+            keys, flow_script = Keyspace(queue), script(name)
+            indexes = [
+                index for index, call in enumerate(calls) if call.queue == queue and call.script == name
+            ]
+            packed = [
+                pack_script(flow_script.sha, calls[index].keys(keys), calls[index].args())
+                for index in indexes
+            ]
+            longest = max(len(calls[index].jobs) for index in indexes)
             frames = OnDemand(
-                len(packed), packed.__getitem__, max(UNANSWERED, UNANSWERED * FAMILY // longest)
+                len(packed),
+                packed.__getitem__,
+                max(MAX_UNANSWERED, MAX_UNANSWERED * MAX_CALL_JOBS // longest),
             )
             try:
-                some = await self._conn.flush_frames(how, keys.base, frames)
+                received = await self._conn.flush_frames(flow_script, keys.base, frames)
             except Uncertain as error:
-                some, trouble = error.replies, error
+                received, failure = error.replies, error
             except EmqError as error:
-                some, trouble = [None] * len(places), error
-            for at, reply in zip(places, some, strict=True):
-                replies[at] = reply
-        return replies, trouble
+                received, failure = [None] * len(indexes), error
+            for index, reply in zip(indexes, received, strict=True):
+                replies[index] = reply
+        return replies, failure
 
 
 def read_children(
@@ -222,7 +232,7 @@ def read_children(
     """Build a parent's view of its children from the hashes of `CHILD_OUTCOMES`."""
     # EchoMQ writes the child's id where there was no result.
     results = {child: b"" if done[child] == child.encode() else done[child] for child in sorted(done)}
-    died = {child: words for child, words in {**ignored, **fatal}.items() if words and child not in done}
+    died = {child: args for child, args in {**ignored, **fatal}.items() if args and child not in done}
     return Children(results, {child: died[child].decode(errors="replace") for child in sorted(died)})
 
 
@@ -240,11 +250,19 @@ class _Job:
     children: list[_Job] = field(default_factory=list)
     linked: bool = False  # whether its parent in another queue has listed it
 
-    def words(self) -> tuple[Word, ...]:
+    def args(self) -> tuple[Word, ...]:
         if self.parent is None:
             return self.id, self.payload, len(self.children), "", "", "", self.group
-        elsewhere = "" if self.parent.queue == self.queue else self.parent.queue
-        return self.id, self.payload, len(self.children), self.parent.id, elsewhere, self.policy, self.group
+        parent_queue = "" if self.parent.queue == self.queue else self.parent.queue
+        return (
+            self.id,
+            self.payload,
+            len(self.children),
+            self.parent.id,
+            parent_queue,
+            self.policy,
+            self.group,
+        )
 
 
 @dataclass(slots=True)
@@ -265,16 +283,16 @@ class _Call:
     def keys(self, keyspace: Keyspace) -> tuple[str, str]:
         return keyspace.pending, keyspace.base
 
-    def words(self) -> list[Word]:
-        return [word for job in self.jobs for word in job.words()]
+    def args(self) -> list[Word]:
+        return [word for job in self.jobs for word in job.args()]
 
-    def left(self, reply: Reply) -> list[_Job]:
+    def next_jobs(self, reply: Reply) -> list[_Job]:
         """Return the jobs to send next: the unfinished children of a parent that was sent alone."""
         children = self.jobs[0].children
         if len(self.jobs) > 1 or reply is None or reply == 0 or isinstance(reply, ServerError):
             return []
-        heard = {child.decode() for child in reply} if isinstance(reply, list) else set()
-        return [child for child in children if child.id not in heard]
+        finished = {child.decode() for child in reply} if isinstance(reply, list) else set()
+        return [child for child in children if child.id not in finished]
 
 
 class _Link(_Call):
@@ -285,23 +303,23 @@ class _Link(_Call):
     def keys(self, keyspace: Keyspace) -> tuple[str, str]:
         return keyspace.parents, keyspace.base
 
-    def words(self) -> list[Word]:
+    def args(self) -> list[Word]:
         parent = cast("_Job", self.jobs[0].parent)
         return [parent.id, *(word for job in self.jobs for word in (job.id, job.policy, job.queue))]
 
-    def left(self, reply: Reply) -> list[_Job]:
+    def next_jobs(self, reply: Reply) -> list[_Job]:
         for job in self.jobs:
             job.linked = True
         return self.jobs if reply == 1 else []
 
 
-def _laid_out(flow: Flow, queue: str) -> _Job | Refused:
+def _build_tree(flow: Flow, queue: str) -> _Job | Refused:
     """Return the root job of a flow with all its descendants, or the reason why the flow is invalid."""
     jobs: dict[str, _Job] = {}
     payloads: list[object] = []
     parts: list[tuple[Item | Flow, _Job | None]] = [(flow, None)]
     if not isinstance(flow, Flow):
-        raise misshapen(flow, "an emq.Flow")
+        raise item_shape_error(flow, "an emq.Flow")
     if isinstance(flow, Child) and flow.queue not in (None, queue):
         raise MalformedArgument(
             f"the topmost job of a flow must be in the queue it is enqueued on, {queue}, not in {flow.queue}"
@@ -311,7 +329,7 @@ def _laid_out(flow: Flow, queue: str) -> _Job | Refused:
         try:
             id, payload = item
         except (TypeError, ValueError) as error:
-            raise misshapen(item, "a pair of JOB id and payload") from error
+            raise item_shape_error(item, "a pair of JOB id and payload") from error
         if not is_valid(id, "JOB"):
             return NOT_A_JOB
         if id in jobs:
@@ -356,30 +374,30 @@ def _calls(flow: int, siblings: Sequence[_Job]) -> list[_Call]:
     for job in siblings:
         if job.parent and job.parent.queue != job.queue and not job.linked:
             link = unfilled.get("")
-            if link is None or len(link.jobs) == FAMILY:
+            if link is None or len(link.jobs) == MAX_CALL_JOBS:
                 link = unfilled[""] = _Link(flow, job.parent.queue, [])
                 calls.append(link)
             link.jobs.append(job)
             continue
-        family = _family(job)
-        size = sum(len(one.payload) for one in family)
-        if len(family) == 1 and job.children:
-            calls.append(_Call(flow, job.queue, family))
+        subtree = _subtree(job)
+        size = sum(len(one.payload) for one in subtree)
+        if len(subtree) == 1 and job.children:
+            calls.append(_Call(flow, job.queue, subtree))
             continue
         call = unfilled.get(job.queue)
-        if call is None or len(call.jobs) + len(family) > FAMILY or call.size + size > FAMILY_BYTES:
+        if call is None or len(call.jobs) + len(subtree) > MAX_CALL_JOBS or call.size + size > MAX_CALL_BYTES:
             call = unfilled[job.queue] = _Call(flow, job.queue, [])
             calls.append(call)
-        call.jobs += family
+        call.jobs += subtree
         call.size += size
     return calls
 
 
-def _family(job: _Job) -> list[_Job]:
+def _subtree(job: _Job) -> list[_Job]:
     """Return a job and its descendants, parents first; or the job alone if they span queues or are too many."""
-    family = [job]
-    for one in family:  # the loop appends to this list
-        family += one.children
-        if len(family) > FAMILY or any(child.queue != job.queue for child in one.children):
+    subtree = [job]
+    for one in subtree:  # the loop appends to this list
+        subtree += one.children
+        if len(subtree) > MAX_CALL_JOBS or any(child.queue != job.queue for child in one.children):
             return [job]
-    return family if sum(len(one.payload) for one in family) <= FAMILY_BYTES else [job]
+    return subtree if sum(len(one.payload) for one in subtree) <= MAX_CALL_BYTES else [job]

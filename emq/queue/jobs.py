@@ -19,7 +19,7 @@ from .batches import read_verdict
 from .events import Events
 from .flow_outbox import finish_cancellations
 from .lanes import Lanes
-from .validation import admitted, encoded_all, half_an_item, misshapen, moment_ms, refusals
+from .validation import admitted, encoded_all, incomplete_item_error, item_shape_error, moment_ms, refusals
 from .verbs import QueueVerbs, about
 
 if TYPE_CHECKING:
@@ -159,7 +159,7 @@ class Queue(QueueVerbs):
         """
         keyed = not (key is None and ttl_ms is None and debounce_ms is None)
         if payload is None and (isinstance(id, tuple) or not (keyed or is_valid(id, "JOB"))):
-            raise half_an_item(id)
+            raise incomplete_item_error(id)
         if not keyed:
             (verdict,) = await self.enqueue_many([(id, payload)])
             return admitted(id, verdict)
@@ -223,7 +223,7 @@ class Queue(QueueVerbs):
             try:
                 id, payload = pair
             except (TypeError, ValueError) as error:
-                raise misshapen(pair, "a pair of JOB id and payload") from error
+                raise item_shape_error(pair, "a pair of JOB id and payload") from error
             ids.append(id)
             payloads.append(payload)
         if not ids:
@@ -391,10 +391,10 @@ async def send_until_landed(
     try:
         async with asyncio.timeout(within_s):
             while not await burst.send():
-                pause_s = outage.failed("sending", burst.trouble)
+                pause_s = outage.failed("sending", burst.last_error)
                 await asyncio.sleep(pause_s)
     except TimeoutError:
-        raise burst.given_up(f"after {within_s:g} s") from burst.trouble
+        raise burst.timeout_error(f"after {within_s:g} s") from burst.last_error
     outage.succeeded("sending")
     return cast("list[Verdict]", burst.verdicts)
 
@@ -405,48 +405,48 @@ class _Burst(Generic[Item]):
     def __init__(self, queue: Enqueues[Item], items: Sequence[Item]) -> None:
         self.items = items
         self.verdicts: list[Verdict | None] = [None] * len(items)
-        self.trouble: Exception = NotSent("no server has answered")
+        self.last_error: Exception = NotSent("no server has answered")
         self._queue = queue
-        self._left = False
+        self._sent = False
 
     async def send(self) -> bool:
-        """Send the unresolved items. Return whether all are resolved; if not, ``trouble`` says why."""
-        places = self._open()
-        known = [self.verdicts[place] for place in places]
-        left, self._left = self._left, True
-        self._note(places, [None] * len(places))  # if the call is cancelled, the outcomes are unknown
+        """Send the unresolved items. Return whether all are resolved; if not, ``last_error`` says why."""
+        indexes = self._unresolved()
+        known = [self.verdicts[index] for index in indexes]
+        was_sent, self._sent = self._sent, True
+        self._record(indexes, [None] * len(indexes))  # if the call is cancelled, the outcomes are unknown
         try:
             answers: Sequence[Verdict | None] = await self._queue.enqueue_many(
-                [self.items[place] for place in places]
+                [self.items[index] for index in indexes]
             )
         except Closed:
             raise
         except NotSent as error:
-            answers, self._left, self.trouble = known, left, error
+            answers, self._sent, self.last_error = known, was_sent, error
         except Uncertain as error:
-            answers, self.trouble = error.verdicts, error
+            answers, self.last_error = error.verdicts, error
         else:
             for answer in answers:
                 if isinstance(answer, Refused) and answer.transient:
-                    self.trouble = ServerRefused(answer.code, answer.message)
-        self._note(places, answers)
-        return not self._open()
+                    self.last_error = ServerRefused(answer.code, answer.message)
+        self._record(indexes, answers)
+        return not self._unresolved()
 
-    def given_up(self, when: str) -> NotSent | Uncertain:
+    def timeout_error(self, when: str) -> NotSent | Uncertain:
         """Return the error to raise when the time is up."""
-        reason = reason_of(self.trouble)
-        if not self._left:
-            return NotSent(f"{when} no byte of the burst has left: {reason}; send the same items again")
-        cause = f"{when} {len(self._open())} of {len(self.items)} items have not surely landed: {reason}"
+        reason = reason_of(self.last_error)
+        if not self._sent:
+            return NotSent(f"{when}, nothing has been sent: {reason}; send the same items again")
+        cause = f"{when}, {len(self._unresolved())} of {len(self.items)} items are unconfirmed: {reason}"
         return Uncertain(cause, verdicts=self.verdicts)
 
-    def _open(self) -> list[int]:
+    def _unresolved(self) -> list[int]:
         return [
-            place
-            for place, verdict in enumerate(self.verdicts)
+            index
+            for index, verdict in enumerate(self.verdicts)
             if verdict is None or (isinstance(verdict, Refused) and verdict.transient)
         ]
 
-    def _note(self, places: Sequence[int], answers: Sequence[Verdict | None]) -> None:
-        for place, answer in zip(places, answers, strict=True):
-            self.verdicts[place] = answer
+    def _record(self, indexes: Sequence[int], answers: Sequence[Verdict | None]) -> None:
+        for index, answer in zip(indexes, answers, strict=True):
+            self.verdicts[index] = answer

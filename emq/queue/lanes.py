@@ -17,7 +17,16 @@ from ..results import Admission, Claim, KeyVerdict, Verdict
 from ..scripts import script
 from .batches import Progress, Source, claim_from, read_verdict
 from .flow_sweep import sweep
-from .validation import NOT_A_GROUP, admitted, encoded_all, misshapen, moment_ms, positive, refusals, whole
+from .validation import (
+    NOT_A_GROUP,
+    admitted,
+    encoded_all,
+    item_shape_error,
+    moment_ms,
+    positive,
+    refusals,
+    whole,
+)
 from .verbs import MOVE_SLICE, QueueVerbs, about
 
 DRAIN_SLICE = 200
@@ -26,7 +35,7 @@ DRAIN_SLICE = 200
 LANES_SLICE = 500
 """Lanes read in one round trip."""
 
-HEAVIEST = 1_000
+MAX_WEIGHT = 1_000
 
 _RECOUNT_STEP = 5_000  # keys scanned in each step of a recount
 
@@ -45,12 +54,12 @@ async def drain(
     removed, kept = before, 0
     while True:
         args = (group, kept, DRAIN_SLICE)
-        gone, stayed = await conn.run(script("drain"), (source, keys.base), args)
+        gone, skipped = await conn.run(script("drain"), (source, keys.base), args)
         removed += int(gone)
-        kept += int(stayed)
+        kept += int(skipped)
         if progress is not None:
             progress(removed)
-        if gone + stayed < DRAIN_SLICE:
+        if gone + skipped < DRAIN_SLICE:
             return removed
 
 
@@ -187,7 +196,7 @@ class Lanes(QueueVerbs):
             try:
                 group, id, payload = item
             except (TypeError, ValueError) as error:
-                raise misshapen(item, "a triple of group, JOB id and payload") from error
+                raise item_shape_error(item, "a triple of group, JOB id and payload") from error
             groups.append(group)
             ids.append(id)
             payloads.append(payload)
@@ -260,7 +269,7 @@ class Lanes(QueueVerbs):
 
         Source: lua/claim.lua
         """
-        return await self._claim("turn", HEAVIEST, lease_ms)
+        return await self._claim("turn", MAX_WEIGHT, lease_ms)
 
     async def claim_any(
         self, size: int, *, lease_ms: int = 30_000, first: Literal["lanes", "pending"] = "lanes"
@@ -369,9 +378,9 @@ class Lanes(QueueVerbs):
 
         Source: lua/lane_weight.lua
         """
-        if type(jobs_a_turn) is not int or not 1 <= jobs_a_turn <= HEAVIEST:
+        if type(jobs_a_turn) is not int or not 1 <= jobs_a_turn <= MAX_WEIGHT:
             raise MalformedArgument(
-                f"a weight must be an integer from 1 to {HEAVIEST:,}, not {quoted(jobs_a_turn)}"
+                f"a weight must be an integer from 1 to {MAX_WEIGHT:,}, not {quoted(jobs_a_turn)}"
             )
         await self._conn.run(
             script("lane_weight"), (self._keys.gweight, self._keys.base), (gate_group(group), jobs_a_turn)
@@ -415,10 +424,12 @@ class Lanes(QueueVerbs):
         left, skip = positive(limit, "limit"), 0
         while left > 0:
             args = (group, skip, min(left, MOVE_SLICE))
-            moved, looked = await self._conn.run(script("lane_reap"), (k.active, k.lane(group), k.base), args)
+            moved, examined = await self._conn.run(
+                script("lane_reap"), (k.active, k.lane(group), k.base), args
+            )
             left -= int(moved)
-            skip += int(looked - moved)
-            if looked < args[-1]:
+            skip += int(examined - moved)
+            if examined < args[-1]:
                 break
         return limit - left
 
@@ -459,10 +470,10 @@ class Lanes(QueueVerbs):
         """
         asked = [gate_group(group) for group in groups] if groups is not None else await self.groups()
         depths: dict[str, int] = {}
-        for at in range(0, len(asked), LANES_SLICE):
-            some = asked[at : at + LANES_SLICE]
-            replies = await self._conn.pipeline([("ZCARD", self._keys.lane(group)) for group in some])
-            depths |= {group: int(checked(reply)) for group, reply in zip(some, replies, strict=True)}
+        for start in range(0, len(asked), LANES_SLICE):
+            batch = asked[start : start + LANES_SLICE]
+            replies = await self._conn.pipeline([("ZCARD", self._keys.lane(group)) for group in batch])
+            depths |= {group: int(checked(reply)) for group, reply in zip(batch, replies, strict=True)}
         return depths if groups is not None else {group: depth for group, depth in depths.items() if depth}
 
     async def parked(self) -> list[str]:

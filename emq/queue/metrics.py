@@ -75,7 +75,7 @@ def of_worker(queue: str, stats: WorkerStats) -> list[Metric]:
     moved = {"reaped": stats.reaped, "promoted": stats.promoted}
     ran = {"native": leases.native, "scripts": leases.scripts}
     age = {} if stats.claimed_at is None else {"": time.monotonic() - stats.claimed_at}
-    count, gauge = _Maker(queue, "counter"), _Maker(queue, "gauge")
+    count, gauge = _MetricFactory(queue, "counter"), _MetricFactory(queue, "gauge")
     return [
         count("emq_worker_jobs", "Jobs handled by this worker, by outcome.", done, "outcome"),
         count(
@@ -100,7 +100,7 @@ def _of_queue(queue: str, counts: Counts, ages: Ages, *, paused: bool) -> list[M
     oldest = {state: age / 1_000 for state in _STATES if (age := getattr(ages, state)) is not None}
     finished = {how: getattr(counts, how) for how in ("completed", "failed", "dropped")}
     overdue_s = (ages.overdue or 0) / 1_000
-    count, gauge = _Maker(queue, "counter"), _Maker(queue, "gauge")
+    count, gauge = _MetricFactory(queue, "counter"), _MetricFactory(queue, "gauge")
     return [
         gauge("emq_jobs", "Jobs in each state. Both pending and in_lanes jobs are waiting.", jobs, "state"),
         gauge(
@@ -121,7 +121,7 @@ def _of_queue(queue: str, counts: Counts, ages: Ages, *, paused: bool) -> list[M
 
 
 @dataclass(frozen=True, slots=True)
-class _Maker:
+class _MetricFactory:
     """Makes metrics of one queue and one kind."""
 
     queue: str

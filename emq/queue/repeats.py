@@ -176,8 +176,8 @@ class Repeats:
     async def browse(self) -> list[Repeat]:
         """Return all repeats of the queue, soonest first."""
         schedule, repeats = await self.schedule(), []
-        for at in range(0, len(schedule), PAGE):
-            for name, next_ms, record in await self._records(schedule[at : at + PAGE]):
+        for start in range(0, len(schedule), PAGE):
+            for name, next_ms, record in await self._records(schedule[start : start + PAGE]):
                 if not isinstance(record, ServerError) and any(record):
                     repeats.append(read_repeat(name, next_ms, record))
         return repeats
@@ -211,22 +211,22 @@ class Repeats:
                 # A repeat without a record was cancelled, and the script removes its name.
                 following = read_repeat(name, due_ms, record).after(now) if any(record) else due_ms + 1
             except EmqError as error:
-                self._complain(name, error)
+                self._warn_once(name, error)
                 continue
             calls.append(((self._keys.pending, self._keys.base), (name, due_ms, following, mint("JOB"))))
         replies = await self._conn.flush(script("repeat_fire"), calls) if calls else []
         fired = 0
-        for (_, words), reply in zip(calls, replies, strict=True):
+        for (_, args), reply in zip(calls, replies, strict=True):
             try:
                 checked(reply)
                 fired += 1
             except ServerRefused as error:
                 if Refused(error.code).transient:
                     raise
-                self._complain(words[0], error)
+                self._warn_once(args[0], error)
         return fired
 
-    def _complain(self, name: Word, error: EmqError) -> None:
+    def _warn_once(self, name: Word, error: EmqError) -> None:
         """Log a repeat that cannot be fired, only once, because it stays due until some worker can fire it."""
         if name not in self._unreadable:
             self._unreadable.add(name)
@@ -260,8 +260,8 @@ class Repeats:
     async def _due(self) -> tuple[int, list[_Entry]]:
         """Return the current time and a page of the repeats that are due."""
         k = self._keys
-        asked = [("ZRANGE", times, 0, PAGE - 1, "WITHSCORES") for times in (k.repeat, k.cron)]
-        *indexes, time = [checked(reply) for reply in await self._conn.pipeline([*asked, ("TIME",)])]
+        commands = [("ZRANGE", times, 0, PAGE - 1, "WITHSCORES") for times in (k.repeat, k.cron)]
+        *indexes, time = [checked(reply) for reply in await self._conn.pipeline([*commands, ("TIME",)])]
         now = self._clock() if self._clock else _ms(time)
         times = [entry for index in indexes for entry in with_scores(index).items()]
         return now, await self._records([(name, next_ms) for name, next_ms in times if next_ms <= now])

@@ -27,26 +27,26 @@ class ResultWaiter:
         self._conn = conn
         self._keys = Keyspace(queue)
         self._events = Events(conn, queue)
-        self._listens = asyncio.Event()
+        self._listening = asyncio.Event()
         self._listener: asyncio.Task[None] | None = None
         self._waiting: dict[str, set[asyncio.Event]] = {}
 
     async def result(self, id: str) -> bytes:
         """Wait for a job to end and return its result. See :meth:`emq.Queue.result`."""
-        ended = await self._look(id)
+        ended = await self._read_result(id)
         if ended is not None:
             return ended
-        async with self._told(id) as told:
-            await _within(LOOK_S, self._listens)
-            while (ended := await self._look(id)) is None:
-                await _within(LOOK_S, told)
-                told.clear()
+        async with self._subscribed(id) as notified:
+            await _wait_at_most(LOOK_S, self._listening)
+            while (ended := await self._read_result(id)) is None:
+                await _wait_at_most(LOOK_S, notified)
+                notified.clear()
         return ended
 
-    async def _look(self, id: str) -> bytes | None:
+    async def _read_result(self, id: str) -> bytes | None:
         """Return the result in a job's row, or ``None`` if the job has not ended."""
-        asked = ("HMGET", self._keys.job(id), "state", "result", "last_error")
-        state, result, error = await self._conn.command(*asked)
+        command = ("HMGET", self._keys.job(id), "state", "result", "last_error")
+        state, result, error = await self._conn.command(*command)
         if state is None:
             raise Gone(f"{id} has no row: it never existed, was removed, or its result has expired")
         if state == b"cancelled":
@@ -56,17 +56,17 @@ class ResultWaiter:
         return (result or b"") if state == b"completed" else None
 
     @contextlib.asynccontextmanager
-    async def _told(self, id: str) -> AsyncIterator[asyncio.Event]:
+    async def _subscribed(self, id: str) -> AsyncIterator[asyncio.Event]:
         """Yield a flag that each event of a job sets. The first waiter subscribes, and the last unsubscribes."""
-        told = asyncio.Event()
-        self._waiting.setdefault(id, set()).add(told)
+        notified = asyncio.Event()
+        self._waiting.setdefault(id, set()).add(notified)
         if self._listener is None:
-            self._listens = asyncio.Event()
-            self._listener = asyncio.create_task(self._listen(self._listens))
+            self._listening = asyncio.Event()
+            self._listener = asyncio.create_task(self._listen(self._listening))
         try:
-            yield told
+            yield notified
         finally:
-            self._waiting[id].remove(told)
+            self._waiting[id].remove(notified)
             if not self._waiting[id]:
                 del self._waiting[id]
             if not self._waiting:
@@ -76,12 +76,12 @@ class ResultWaiter:
 
     async def _listen(self, ready: asyncio.Event) -> None:
         async for event in self._events.listen(ready=ready):
-            for told in self._waiting.get(event.job, ()):
-                told.set()
+            for notified in self._waiting.get(event.job, ()):
+                notified.set()
 
 
-async def _within(seconds: float, something: asyncio.Event) -> None:
+async def _wait_at_most(seconds: float, event: asyncio.Event) -> None:
     """Wait for an event for at most ``seconds``."""
     with contextlib.suppress(TimeoutError):
         async with asyncio.timeout(seconds):
-            await something.wait()
+            await event.wait()

@@ -93,18 +93,18 @@ def encoded_all(payloads: Sequence[object], verdicts: list[Verdict | None]) -> S
         one.encode() if type(one) is str and one.isascii() and len(one) <= VALUE_BYTES else one
         for one in payloads
     ]
-    for at, payload in enumerate(bodies if set(map(type, bodies)) != {bytes} else ()):
+    for index, payload in enumerate(bodies if set(map(type, bodies)) != {bytes} else ()):
         if type(payload) is not bytes and not oversized(payload):
             try:
-                bodies[at] = _as_bytes(payload)
+                bodies[index] = _as_bytes(payload)
             except MalformedPayload as error:
-                bodies[at], verdicts[at] = b"", verdicts[at] or Refused("payload", str(error))
-    sound = cast("list[bytes]", bodies)
-    if max(map(len, sound)) > VALUE_BYTES:
-        for at, body in enumerate(sound):
+                bodies[index], verdicts[index] = b"", verdicts[index] or Refused("payload", str(error))
+    valid = cast("list[bytes]", bodies)
+    if max(map(len, valid)) > VALUE_BYTES:
+        for index, body in enumerate(valid):
             if len(body) > VALUE_BYTES:
-                sound[at], verdicts[at] = b"", verdicts[at] or Refused("size", TOO_LARGE)
-    return sound
+                valid[index], verdicts[index] = b"", verdicts[index] or Refused("size", TOO_LARGE)
+    return valid
 
 
 TOO_LARGE = (
@@ -119,12 +119,12 @@ def admitted(id: str, verdict: Verdict) -> Admission:
     return verdict
 
 
-def misshapen(item: object, shape: str) -> MalformedArgument:
+def item_shape_error(item: object, shape: str) -> MalformedArgument:
     """Return the error for a batch item of the wrong shape."""
     return MalformedArgument(f"an item to enqueue must be {shape}, not {item!r:.80}; nothing was sent")
 
 
-def half_an_item(given: object) -> MalformedArgument:
+def incomplete_item_error(given: object) -> MalformedArgument:
     """Return the error for a call that passed only the id or the payload, or both in one tuple."""
     if isinstance(given, tuple):
         return MalformedArgument(

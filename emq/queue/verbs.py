@@ -357,7 +357,7 @@ class QueueVerbs:
 
     async def _flush(
         self,
-        verb: str,
+        script_name: str,
         keys: Sequence[str],
         columns: Sequence[Sequence[str] | Sequence[bytes]],
         outcomes: list[T | None],
@@ -366,9 +366,9 @@ class QueueVerbs:
         first: Sequence[int] = (),
     ) -> list[T]:
         """Call :func:`flush_chunks` with this queue's chunk size."""
-        how, most = script(verb), self._chunk
+        lua_script, chunk = script(script_name), self._chunk
         return await flush_chunks(
-            self._conn, how, keys, columns, outcomes, read, most=most, payloads=payloads, first=first
+            self._conn, lua_script, keys, columns, outcomes, read, most=chunk, payloads=payloads, first=first
         )
 
     async def _claim(self, source: Source, size: int, lease_ms: int) -> list[Claim]:
@@ -382,14 +382,14 @@ class QueueVerbs:
         if not all(map(is_valid, group)):
             verdicts = [NOT_A_GROUP]
         (body,) = encoded_all([payload], verdicts)
-        k, how = self._keys, script("schedule")
+        k, lua_script = self._keys, script("schedule")
 
         def frame(_: int) -> bytes:
             return pack_script(
-                how.sha, (k.row + id, k.schedule, k.base), (id, body, *(group or ("",)), mode, ms)
+                lua_script.sha, (k.row + id, k.schedule, k.base), (id, body, *(group or ("",)), mode, ms)
             )
 
-        (verdict,) = await flush_each(self._conn, how, k.base, frame, verdicts, read_verdict)
+        (verdict,) = await flush_each(self._conn, lua_script, k.base, frame, verdicts, read_verdict)
         return admitted(id, verdict)
 
     async def _enqueue_keyed(
@@ -418,22 +418,22 @@ class QueueVerbs:
         ttl = 0 if ttl_ms is None else positive(ttl_ms, "ttl_ms")
         quiet = "" if debounce_ms is None else whole(debounce_ms, "debounce_ms")
         bodies, names = encoded_all(payloads, verdicts), list(map(encoded, keys))
-        k, how, lanes = self._keys, script("key_enqueue"), groups or [""] * len(ids)
+        k, lua_script, lanes = self._keys, script("key_enqueue"), groups or [""] * len(ids)
 
-        def frame(at: int) -> bytes:
-            args = (ids[at], bodies[at], names[at], ttl, quiet, self._remember_ms, lanes[at])
-            return pack_script(how.sha, (k.row + ids[at], k.pending, k.schedule, k.base), args)
+        def frame(index: int) -> bytes:
+            args = (ids[index], bodies[index], names[index], ttl, quiet, self._remember_ms, lanes[index])
+            return pack_script(lua_script.sha, (k.row + ids[index], k.pending, k.schedule, k.base), args)
 
         answers = [None if verdict is None else KeyVerdict(verdict, "") for verdict in verdicts]
-        return await flush_each(self._conn, how, k.base, frame, answers, read_key_verdict)
+        return await flush_each(self._conn, lua_script, k.base, frame, answers, read_key_verdict)
 
-    async def _move(self, how: Script, source: str, limit: int) -> tuple[int, int]:
+    async def _move(self, lua_script: Script, source: str, limit: int) -> tuple[int, int]:
         """Return the number of jobs moved, and the third value of the last reply, or -1 if it has none."""
         left, total, more = positive(limit, "limit"), 0, -1
         while left > 0:
             wanted = min(left, MOVE_SLICE)
             moved, dropped, *rest = await self._conn.run(
-                how, (source, self._keys.pending, self._keys.base), (wanted,)
+                lua_script, (source, self._keys.pending, self._keys.base), (wanted,)
             )
             total += moved
             left -= moved + dropped

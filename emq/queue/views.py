@@ -195,7 +195,7 @@ def dead_letter(id: str, row: Mapping[str, bytes]) -> DeadLetter:
     """Build a :class:`DeadLetter` from a job's row."""
     group = _text(row.get("group", b""))
     # Another client that dead-letters a job leaves the traceback of an earlier failure.
-    told_last = row.get("spent") == row.get("attempts")
+    traceback_is_current = row.get("spent") == row.get("attempts")
     return DeadLetter(
         id=id,
         payload=row.get("payload", b""),
@@ -208,7 +208,7 @@ def dead_letter(id: str, row: Mapping[str, bytes]) -> DeadLetter:
         # If EchoMQ has requeued the job since, this is the time of an earlier death.
         died_ms=read_number(row.get("dead_at")) if row.get("spent") == row.get("attempts") else None,
         history=history(row.get("history", b"")),
-        traceback=_text(row.get("traceback", b"")) if told_last else "",
+        traceback=_text(row.get("traceback", b"")) if traceback_is_current else "",
     )
 
 

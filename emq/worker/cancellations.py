@@ -17,7 +17,7 @@ from .dispatcher import Dispatcher
 POLL_S = 0.25
 """The polling interval. Younger calls are skipped, so a worker with fast jobs sends nothing."""
 
-SLICE = 1_000
+BATCH_SIZE = 1_000
 
 
 async def watch_cancellations(queue: Queue, dispatcher: Dispatcher) -> None:
@@ -34,10 +34,10 @@ async def _check(queue: Queue, dispatcher: Dispatcher) -> None:
         call for call in (*dispatcher.running, dispatcher.suspect) if call and call.started_at <= started_by
     ]
     jobs = [(call, job) for call in calls for job in call.jobs if job.lease.held]
-    for at in range(0, len(jobs), SLICE):
-        some = jobs[at : at + SLICE]
-        deadlines = await queue.conn.command("ZMSCORE", active, *(job.id for _, job in some))
-        if missing := [entry for entry, deadline in zip(some, deadlines, strict=True) if deadline is None]:
+    for start in range(0, len(jobs), BATCH_SIZE):
+        batch = jobs[start : start + BATCH_SIZE]
+        deadlines = await queue.conn.command("ZMSCORE", active, *(job.id for _, job in batch))
+        if missing := [entry for entry, deadline in zip(batch, deadlines, strict=True) if deadline is None]:
             states = await queue.admin.states([job.id for _, job in missing])
             for (call, job), state in zip(missing, states, strict=True):
                 if call.jobs and state in ("cancelled", "absent"):  # a call without jobs has ended meanwhile

@@ -19,7 +19,7 @@ from ..results import DONE, Again, Dead, Done, Later, Outcome, Refused, Result, 
 from .job import HeldJob
 from .lease import Lease
 
-RETRIES_AT_ONCE = 8
+MAX_CONCURRENT_RETRIES = 8
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
@@ -66,7 +66,7 @@ class Settled:
     refused: int = 0
 
 
-async def give_back(jobs: QueueVerbs, ending: Ending) -> Literal["scheduled", "delayed", "dead"]:
+async def settle_unfinished(jobs: QueueVerbs, ending: Ending) -> Literal["scheduled", "delayed", "dead"]:
     """Retry, delay or dead-letter one job.
 
     Raises:
@@ -97,17 +97,17 @@ async def _send(jobs: QueueVerbs, endings: Sequence[Ending]) -> list[tuple[Endin
         )
     if len(done) == len(endings):
         return answered
-    for how in Release:
-        if some := [ending for ending in endings if ending.outcome is how]:
-            sending = jobs.release_many(_pairs(some), started=how is Release.INTERRUPTED)
-            answered += zip(some, await _answers(sending, len(some)), strict=True)
+    for kind in Release:
+        if released := [ending for ending in endings if ending.outcome is kind]:
+            sending = jobs.release_many(_pairs(released), started=kind is Release.INTERRUPTED)
+            answered += zip(released, await _answers(sending, len(released)), strict=True)
     rest = [ending for ending in endings if isinstance(ending.outcome, Again | Later | Dead)]
-    turn = asyncio.Semaphore(RETRIES_AT_ONCE)
-    return [*answered, *await asyncio.gather(*(_send_one(jobs, ending, turn) for ending in rest))]
+    semaphore = asyncio.Semaphore(MAX_CONCURRENT_RETRIES)
+    return [*answered, *await asyncio.gather(*(_send_one(jobs, ending, semaphore) for ending in rest))]
 
 
 def _pairs(held: Sequence[Ending] | Sequence[HeldJob]) -> list[tuple[str, int]]:
-    return [(one.id, one.token) for one in held]
+    return [(job.id, job.token) for job in held]
 
 
 async def _answers(sending: Awaitable[list[Settlement | Refused]], count: int) -> list[Answer]:
@@ -119,10 +119,10 @@ async def _answers(sending: Awaitable[list[Settlement | Refused]], count: int) -
         return [error] * count
 
 
-async def _send_one(jobs: QueueVerbs, ending: Ending, turn: asyncio.Semaphore) -> tuple[Ending, Answer]:
-    async with turn:
+async def _send_one(jobs: QueueVerbs, ending: Ending, semaphore: asyncio.Semaphore) -> tuple[Ending, Answer]:
+    async with semaphore:
         try:
-            return ending, await give_back(jobs, ending)
+            return ending, await settle_unfinished(jobs, ending)
         except Gone:
             return ending, Settlement.GONE
         except Stale:
@@ -174,7 +174,7 @@ class Completer:
         self._releases_in_flight = False
         self._answered_elsewhere: dict[tuple[str, int], Answer] = {}
         self._loop: asyncio.AbstractEventLoop | None = None
-        self._given = asyncio.Event()
+        self._wakeup = asyncio.Event()
         self._flushed = asyncio.Event()
         self.counts: Settled = Settled()
 
@@ -191,19 +191,19 @@ class Completer:
     def settle(self, endings: Sequence[Ending]) -> None:
         """Settle jobs in the next flush."""
         self._waiting += endings
-        self._given.set()
+        self._wakeup.set()
 
     def complete(self, jobs: Sequence[HeldJob]) -> None:
         """Complete jobs in the next flush. This is the common case, so it creates no ``Ending``."""
         self._done += jobs
-        self._given.set()
+        self._wakeup.set()
 
     def release(self, endings: Sequence[Ending]) -> None:
         """Release jobs in the next flush. Thread-safe."""
         self._releases += endings
         if endings and self._loop is not None:
             with contextlib.suppress(RuntimeError):  # the loop is closed
-                self._loop.call_soon_threadsafe(self._given.set)
+                self._loop.call_soon_threadsafe(self._wakeup.set)
 
     async def drained(self) -> None:
         """Wait until every job is settled."""
@@ -217,18 +217,18 @@ class Completer:
         while True:
             if not len(self):
                 self._answered_elsewhere.clear()
-                self._given.clear()
-                await self._given.wait()
+                self._wakeup.clear()
+                await self._wakeup.wait()
                 continue
             releases = [self._releases.popleft() for _ in range(len(self._releases))]
             self._releases_in_flight = bool(releases)
             self._in_flight, self._waiting = self._waiting + releases, []
             self._done_in_flight, self._done = self._done, []
-            again, delay_s = await self._flush(self._done_in_flight, self._in_flight)
-            self._waiting = again + self._waiting
+            to_resend, delay_s = await self._flush(self._done_in_flight, self._in_flight)
+            self._waiting = to_resend + self._waiting
             self._in_flight, self._done_in_flight, self._releases_in_flight = [], [], False
             self._flushed.set()
-            if again:
+            if to_resend:
                 await self._pause(delay_s)
             else:
                 await asyncio.sleep(0)
@@ -261,25 +261,25 @@ class Completer:
             if answers.count(Settlement.COMPLETED) == len(jobs):
                 return self._all_completed(jobs)
             answered = list(zip(map(_completed, jobs), answers, strict=True))
-        trouble: Exception | None = None
-        again: list[Ending] = []
+        first_error: Exception | None = None
+        to_resend: list[Ending] = []
         leases: list[Lease] = []
         for ending, own_answer in answered:
             answer = self._best_answer(ending, own_answer) if elsewhere else own_answer
             reason = self._count(ending, answer)
             if reason is not None:
-                trouble = trouble or reason
+                first_error = first_error or reason
                 doubtful = ending.doubtful or isinstance(reason, Uncertain)
-                again.append(ending._replace(doubtful=doubtful))
+                to_resend.append(ending._replace(doubtful=doubtful))
                 continue
             if ending.lease is not None:
                 leases.append(ending.lease)
             self._publish(ending, answer)
         self._on_settled(leases)
-        if trouble is None:
+        if first_error is None:
             self._outage.succeeded("settling")
             return [], 0.0
-        return again, self._outage.failed("settling", trouble)
+        return to_resend, self._outage.failed("settling", first_error)
 
     def _best_answer(self, ending: Ending, own: Answer) -> Answer:
         """If both threads sent an ending, return the answer of the one that reached the server first."""

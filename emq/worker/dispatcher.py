@@ -28,7 +28,7 @@ from .slots import Slot, SlotPool
 CANCEL_WITHIN_S = 1.0
 """How long a cancelled handler has to clean up."""
 
-QUICK_S = 0.001
+YIELD_AFTER_S = 0.001
 """How long one task may call handlers back to back before it yields to the event loop."""
 
 PREFETCH_S = 0.02
@@ -40,8 +40,8 @@ MAX_WAIT_S = 0.2
 SLOW_CLAIM_S = 0.8
 """A claim that takes longer uses up that time: its jobs may have been cancelled while the loop was blocked."""
 
-AT_ONCE = CLAIM_SLICE["lanes+pending"]
-MOST_PREFETCHED = 2 * AT_ONCE
+CLAIM_BATCH_SIZE = CLAIM_SLICE["lanes+pending"]
+MAX_PREFETCHED = 2 * CLAIM_BATCH_SIZE
 """The default prefetch limit: two claims, so that the server prepares one while the worker runs the other."""
 
 STRIKES = 2
@@ -123,8 +123,8 @@ class Dispatcher:
         self._options = options
         self._records = records
         self._policies = policies
-        self._most_prefetched = (
-            max(1, MOST_PREFETCHED // per_call) if options.prefetch is None else options.prefetch // per_call
+        self._max_prefetched = (
+            max(1, MAX_PREFETCHED // per_call) if options.prefetch is None else options.prefetch // per_call
         )
         # The attempt limit of jobs that run at most once. No job has a limit of 0.
         self._once_limit = 0 if options.rerun_interrupted else 1
@@ -134,7 +134,7 @@ class Dispatcher:
         self._running: dict[Slot, Call] = {}
         self._starting: set[Slot] = set()
         self._context = copy_context()
-        self._took_s = math.inf
+        self._call_duration_s = math.inf
         self._wait_s = MAX_WAIT_S
         self._expiry: asyncio.TimerHandle | None = None
         self._released_at = -math.inf
@@ -156,8 +156,8 @@ class Dispatcher:
             or self._completer.releasing  # a claim now would overtake the jobs being released
         ):
             return 0
-        most = max(self._options.batch, min(prefetch * self._per_call, AT_ONCE))
-        return min(free * self._per_call, most)
+        limit = max(self._options.batch, min(prefetch * self._per_call, CLAIM_BATCH_SIZE))
+        return min(free * self._per_call, limit)
 
     @property
     def held(self) -> int:
@@ -191,10 +191,10 @@ class Dispatcher:
         self._context = copy_context()
         # A crash would dead-letter prefetched jobs that run at most once.
         self._may_prefetch = self._options.prefetch is not None or self._once_limit not in limits
-        if (at := self._first_suspect(claims, limits)) is not None:
-            (self.suspect,) = self._calls_of([claims[at]], [limits[at]], [timeouts[at]], leased_at)
+        if (index := self._first_suspect(claims, limits)) is not None:
+            (self.suspect,) = self._calls_of([claims[index]], [limits[index]], [timeouts[index]], leased_at)
             self.suspect.start_by = math.inf
-            others = [*claims[:at], *claims[at + 1 :]]
+            others = [*claims[:index], *claims[index + 1 :]]
             self._completer.release([Ending(claim.id, claim.token, Release.UNSTARTED) for claim in others])
             return
         self._waiting += self._calls_of(claims, limits, timeouts, leased_at)
@@ -228,7 +228,8 @@ class Dispatcher:
                 jobs += self._waiting.popleft().jobs
         if jobs:
             self._released_at = time.monotonic()
-            self._took_s = max(self._took_s, MAX_WAIT_S)  # no prefetch until handlers are fast again
+            # Stop prefetching until handlers are fast again.
+            self._call_duration_s = max(self._call_duration_s, MAX_WAIT_S)
             self._release(jobs, Release.UNSTARTED)
 
     def release_overdue(self) -> None:
@@ -272,27 +273,33 @@ class Dispatcher:
     @property
     def _prefetch(self) -> int:
         """How many calls may wait for a slot: as many as recent calls would finish in ``PREFETCH_S``."""
-        if self._took_s > PREFETCH_S or not self._may_prefetch:
+        if self._call_duration_s > PREFETCH_S or not self._may_prefetch:
             return 0
-        return min(int(self.slots.size * PREFETCH_S / max(self._took_s, 1e-6)), self._most_prefetched)
+        return min(int(self.slots.size * PREFETCH_S / max(self._call_duration_s, 1e-6)), self._max_prefetched)
 
     def _within_attempts(self, claims: Sequence[Claim]) -> tuple[Sequence[Claim], list[int], list[float]]:
         """Dead-letter the claims that have no attempt left. Return the others, with their limits and timeouts."""
         limits, timeouts = self._policies.limits(claims)
-        fit = [claim.token - claim.uncounted <= limit for claim, limit in zip(claims, limits, strict=True)]
-        if all(fit) and Suspect not in map(type, claims):
+        runnable = [
+            claim.token - claim.uncounted <= limit for claim, limit in zip(claims, limits, strict=True)
+        ]
+        if all(runnable) and Suspect not in map(type, claims):
             return claims, limits, timeouts
-        for at, (claim, limit) in enumerate(zip(claims, limits, strict=True)):
+        for index, (claim, limit) in enumerate(zip(claims, limits, strict=True)):
             if limit == self._once_limit and isinstance(claim, Suspect) and claim.excused:
-                fit[at] = False
+                runnable[index] = False
                 self._dead_letter(claim, EXPIRED)
-            elif not fit[at]:
+            elif not runnable[index]:
                 self._dead_letter(
                     claim,
                     f"no attempts left ({claim.attempt - 1} of {limit} used): "
                     "its lease expired, so it may be crashing its workers",
                 )
-        return list(compress(claims, fit)), list(compress(limits, fit)), list(compress(timeouts, fit))
+        return (
+            list(compress(claims, runnable)),
+            list(compress(limits, runnable)),
+            list(compress(timeouts, runnable)),
+        )
 
     def _dead_letter(self, job: Claim | HeldJob, reason: str) -> None:
         log.warning("dead-lettering %s: %s", job.id, reason, extra={"event_key": "emq.worker.dead_lettered"})
@@ -301,13 +308,13 @@ class Dispatcher:
     def _first_suspect(self, claims: Sequence[Claim], limits: Sequence[int]) -> int | None:
         """Return the index of the first job that must run alone. A job that runs at most once never has to."""
         if Suspect in map(type, claims):
-            for at, (claim, limit) in enumerate(zip(claims, limits, strict=True)):
+            for index, (claim, limit) in enumerate(zip(claims, limits, strict=True)):
                 if (
                     isinstance(claim, Suspect)
                     and limit != self._once_limit
                     and claim.strikes >= min(STRIKES, limit)
                 ):
-                    return at
+                    return index
         return None
 
     def _calls_of(
@@ -316,15 +323,15 @@ class Dispatcher:
         size, start_by = self._per_call, min(time.monotonic(), leased_at + SLOW_CLAIM_S) + self._wait_s
         starts = range(0, len(claims), size)
         calls = list(map(Call, repeat(start_by, len(starts)), repeat(self._cancel)))
-        on_lost = [calls[at // size].note_lost for at in range(len(claims))]
+        on_lost = [calls[index // size].note_lost for index in range(len(claims))]
         ids, tokens = [claim.id for claim in claims], [claim.token for claim in claims]
         leases = self._keeper.track_many(zip(ids, tokens, on_lost, strict=True), leased_at)
         jobs = _held_jobs(claims, limits, leases, self._records)
         timed = min(timeouts) < math.inf
-        for at, call in zip(starts, calls, strict=True):
-            call.jobs = jobs[at : at + size]
+        for index, call in zip(starts, calls, strict=True):
+            call.jobs = jobs[index : index + size]
             if timed:
-                call.timeout_s = max(timeouts[at : at + size])
+                call.timeout_s = max(timeouts[index : index + size])
         return calls
 
     def _watch_waiting(self) -> None:
@@ -345,7 +352,7 @@ class Dispatcher:
         """Make one call, and more while they are fast and leave no state behind: a task for each costs more."""
         self._starting.discard(slot)
         slot.enter()
-        context, until = copy_context(), time.monotonic() + QUICK_S
+        context, until = copy_context(), time.monotonic() + YIELD_AFTER_S
         while (call := self._start_next(slot)) is not None:
             held = (
                 call.jobs if len(call.jobs) == 1 and call.jobs[0].lease.held else self._startable(call.jobs)
@@ -357,7 +364,7 @@ class Dispatcher:
                 or slot.threads
                 or not slot.open
                 or time.monotonic() > until
-                or not _alike(copy_context(), context)
+                or not _same_context(copy_context(), context)
             ):
                 return
 
@@ -456,7 +463,11 @@ class Dispatcher:
             call.timer.cancel()
         # One slow call stops prefetching at once; fast calls restore it gradually.
         took_s = time.monotonic() - call.started_at
-        self._took_s = 0.8 * self._took_s + 0.2 * took_s if took_s < self._took_s < math.inf else took_s
+        self._call_duration_s = (
+            0.8 * self._call_duration_s + 0.2 * took_s
+            if took_s < self._call_duration_s < math.inf
+            else took_s
+        )
         # Each lease refers to its call. Breaking the cycle frees the jobs without the garbage collector.
         jobs, call.jobs, call.slot = call.jobs, (), None
         if slot.threads and slot.task.cancelling():
@@ -528,7 +539,7 @@ class Dispatcher:
         self._keeper.untrack(job.lease)
 
 
-def _alike(one: Context, other: Context) -> bool:
+def _same_context(one: Context, other: Context) -> bool:
     """Return whether two contexts hold identical objects. Equality would call user code."""
     if (size := len(one)) != len(other):
         return False

@@ -32,11 +32,11 @@ Middleware: TypeAlias = Callable[[Any, Callable[[Any], Awaitable[object]]], Awai
 """An ``async (job, call_next)`` function that wraps a handler. With a batch handler, it receives the list of jobs."""
 
 
-class _Answers:
+class _OutcomeReader:
     """Interprets a handler's return value. Any value other than an outcome means that the job is done."""
 
     def __init__(self) -> None:
-        self._told = False
+        self._warned = False
 
     def outcome(self, answer: object) -> Outcome:
         """Return the outcome of one job."""
@@ -44,7 +44,7 @@ class _Answers:
             return DONE
         if isinstance(answer, Result | Again | Later | Dead):
             return answer
-        self._tell(answer)
+        self._warn_once(answer)
         return DONE
 
     def outcomes(self, jobs: Sequence[HeldJob], answer: object) -> Outcomes:
@@ -54,20 +54,20 @@ class _Answers:
         if not any(map(_is_outcome, answer.values())):
             return dict.fromkeys([job.id for job in jobs], self.outcome(answer or None))
         given = {job.id for job in jobs}
-        unnamed: Outcome = DONE
+        default: Outcome = DONE
         if unknown := [id for id in answer if id not in given]:
             # An unknown id may be a misspelt one, so a missing id no longer means that its job is done.
-            sentence = (
+            message = (
                 f"the handler returned {len(unknown)} ids that it was not given, such as {unknown[0]!r:.80}; "
                 "the jobs missing from its result are retried"
             )
-            log.error("invalid batch result: %s", sentence, extra={"event_key": "emq.worker.unknown_ids"})
-            unnamed = Again(error=sentence)
-        return {job.id: self.outcome(answer.get(job.id, unnamed)) for job in jobs}
+            log.error("invalid batch result: %s", message, extra={"event_key": "emq.worker.unknown_ids"})
+            default = Again(error=message)
+        return {job.id: self.outcome(answer.get(job.id, default)) for job in jobs}
 
-    def _tell(self, answer: object) -> None:
-        if not self._told:
-            self._told = True
+    def _warn_once(self, answer: object) -> None:
+        if not self._warned:
+            self._warned = True
             log.warning(
                 "the handler returned a value that is not an outcome (%s), so its jobs are done; the outcomes are "
                 "emq.DONE, emq.Result, emq.Again, emq.Later and emq.Dead",
@@ -92,8 +92,8 @@ def each(
         MalformedArgument: the handler or a middleware is not async.
     """
     require_async(handler, "handler")
-    handler = _surrounded(handler, middleware)
-    answers = _Answers()
+    handler = _with_middleware(handler, middleware)
+    answers = _OutcomeReader()
 
     async def run(jobs: Sequence[HeldJob]) -> Outcomes:
         (job,) = jobs
@@ -114,8 +114,8 @@ def batch(
         MalformedArgument: the handler or a middleware is not async.
     """
     require_async(handler, "batch")
-    handler = _surrounded(handler, middleware)
-    answers = _Answers()
+    handler = _with_middleware(handler, middleware)
+    answers = _OutcomeReader()
 
     async def run(jobs: Sequence[HeldJob]) -> Outcomes:
         try:
@@ -127,7 +127,7 @@ def batch(
     return run
 
 
-def _surrounded(
+def _with_middleware(
     handler: Callable[[Any], Awaitable[object]], middleware: Sequence[Middleware]
 ) -> Callable[[Any], Awaitable[object]]:
     """Wrap the handler in its middleware, with the first outermost."""
@@ -157,7 +157,7 @@ def _failure(
     error: BaseException, jobs: Sequence[HeldJob], delay_of: Callable[[HeldJob], int] | None = None
 ) -> Outcome:
     """Return the outcome for a handler's exception. Re-raise an interrupt or a cancellation from outside."""
-    _begin_with_the_handler(error)
+    _strip_worker_frames(error)
     if isinstance(error, Again | Dead) and (error.__cause__ or error.__context__):
         error.traceback = error.traceback or _traceback(error)
     if isinstance(error, Again | Later | Dead):
@@ -175,25 +175,25 @@ def _failure(
             type(error).__name__,
             extra={"event_key": "emq.worker.base_exception"},
         )
-    job, delay_ms, then = jobs[0], None, ""
+    job, delay_ms, next_step = jobs[0], None, ""
     if job.attempt >= job.max_attempts:
-        then = "; dead-lettering it"
+        next_step = "; dead-lettering it"
     elif delay_of is not None:  # in a batch, each job has its own delay
         delay_ms = delay_of(job)
-        then = f"; retrying in {delay_ms / 1000:.1f} s"
+        next_step = f"; retrying in {delay_ms / 1000:.1f} s"
     log.warning(
         "the handler of %s failed in attempt %d of %d%s",
         named(jobs),
         job.attempt,
         job.max_attempts,
-        then,
+        next_step,
         exc_info=error,
         extra={"event_key": "emq.worker.handler_failed"},
     )
     return Again(delay_ms, error=described(error), traceback=_traceback(error))
 
 
-def _begin_with_the_handler(error: BaseException) -> None:
+def _strip_worker_frames(error: BaseException) -> None:
     """Remove the worker's own frames from the start of the traceback."""
     trace = error.__traceback__
     while trace is not None and trace.tb_frame.f_globals.get("__name__", "").startswith("emq.worker."):

@@ -50,7 +50,7 @@ class Isolator:
     ) -> None:
         self._jobs = jobs
         self._dispatcher = dispatcher
-        self._lease_ms = self._patience_ms = lease_ms
+        self._lease_ms = self._max_wait_ms = lease_ms
         self._stopping = stopping
 
     @contextlib.contextmanager
@@ -64,7 +64,7 @@ class Isolator:
 
     async def run(self, job: HeldJob) -> None:
         """Run the dispatcher's suspect alone, or return it to the queue."""
-        deadline = time.monotonic() + self._patience_ms / 1000
+        deadline = time.monotonic() + self._max_wait_ms / 1000
         with contextlib.ExitStack() as locked:
             owner = False
             while not (owner and self._process_is_idle()):
@@ -78,7 +78,7 @@ class Isolator:
                     return
                 else:
                     await asyncio.sleep(POLL_S)
-            self._patience_ms = self._lease_ms
+            self._max_wait_ms = self._lease_ms
             await self._run_alone(job)
 
     def _process_is_idle(self) -> bool:
@@ -89,11 +89,11 @@ class Isolator:
         log.warning(
             "%s must run alone but other jobs are still running; postponed by %d ms",
             job.id,
-            self._patience_ms,
+            self._max_wait_ms,
             extra={"event_key": "emq.worker.isolation_postponed"},
         )
-        self._dispatcher.give_up_suspect(Later(self._patience_ms))
-        self._patience_ms *= 2
+        self._dispatcher.give_up_suspect(Later(self._max_wait_ms))
+        self._max_wait_ms *= 2
 
     async def _run_alone(self, job: HeldJob) -> None:
         try:

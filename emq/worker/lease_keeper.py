@@ -66,8 +66,8 @@ class LeaseTable:
         """Return the time of the next renewal, not earlier than ``not_before``, or of the next expiry."""
         with self._lock:
             renewal = min((lease.renew_at for lease in self._leases), default=math.inf)
-            lapse = min((lease.until for lease in self._leases), default=math.inf)
-            self._wake_at = min(max(renewal, not_before), lapse)
+            expiry = min((lease.until for lease in self._leases), default=math.inf)
+            self._wake_at = min(max(renewal, not_before), expiry)
             return self._wake_at
 
     def renewable(self) -> list[Lease]:
@@ -110,7 +110,7 @@ class LeaseTable:
 __all__ = ["Lease", "LeaseKeeper"]
 
 STOP_WITHIN_S = 5.0
-_LOOK_EVERY_S = 0.005
+_POLL_INTERVAL_S = 0.005
 
 Guard: TypeAlias = Callable[[Jobs, Sequence[Lease]], Awaitable[Sequence[Lease]]]
 """Awaited on the keeper's thread before each extension. Returns the leases to give up."""
@@ -144,8 +144,8 @@ class LeaseKeeper:
         self._wire: Wire = wire
         self._lease_ms = lease_ms
         self._tracked = LeaseTable(lease_ms / 1000)
-        self._beater: _Beater | None = None
-        self._answered: dict[Executor, int] = {"native": 0, "scripts": 0}
+        self._renewer: _RenewalThread | None = None
+        self._calls_by_executor: dict[Executor, int] = {"native": 0, "scripts": 0}
         self.failed: int = 0
         self.executor: Executor = "scripts"
 
@@ -159,15 +159,15 @@ class LeaseKeeper:
     @property
     def beats(self) -> int:
         """The number of successful extension calls."""
-        return sum(self._answered.values())
+        return sum(self._calls_by_executor.values())
 
     @property
     def stats(self) -> LeaseStats:
         """The counters since the keeper was created."""
         return LeaseStats(
             tracked=len(self._tracked),
-            native=self._answered["native"],
-            scripts=self._answered["scripts"],
+            native=self._calls_by_executor["native"],
+            scripts=self._calls_by_executor["scripts"],
             failed=self.failed,
             extended=self._tracked.extended,
             lost=self._tracked.lost,
@@ -180,27 +180,27 @@ class LeaseKeeper:
 
     def start(self, guard: Guard | None = None, watch: Watch | None = None) -> None:
         """Start the thread, unless it is already running. If ``guard`` is omitted, every tracked lease is extended."""
-        if self._beater is None:
-            self._beater = _Beater(self, self._tracked, self._lease_ms, guard, watch)
+        if self._renewer is None:
+            self._renewer = _RenewalThread(self, self._tracked, self._lease_ms, guard, watch)
 
     def stop(self) -> None:
         """Stop the thread and close its connection, blocking briefly. Tracked leases then expire."""
-        beater, self._beater = self._beater, None
-        if beater is not None:
-            beater.signal()
-            beater.thread.join(STOP_WITHIN_S)
+        renewer, self._renewer = self._renewer, None
+        if renewer is not None:
+            renewer.signal()
+            renewer.thread.join(STOP_WITHIN_S)
 
     def signal(self) -> None:
         """Tell the thread to stop, without waiting. Call :meth:`stopped` or :meth:`stop` afterwards."""
-        if self._beater is not None:
-            self._beater.signal()
+        if self._renewer is not None:
+            self._renewer.signal()
 
     async def stopped(self, within_s: float = STOP_WITHIN_S) -> None:
         """Wait up to ``within_s`` seconds for the thread to end. Waiting does not use an executor thread."""
-        beater, self._beater = self._beater, None
+        renewer, self._renewer = self._renewer, None
         deadline = time.monotonic() + within_s
-        while beater is not None and beater.thread.is_alive() and time.monotonic() < deadline:  # noqa: ASYNC110
-            await asyncio.sleep(_LOOK_EVERY_S)
+        while renewer is not None and renewer.thread.is_alive() and time.monotonic() < deadline:  # noqa: ASYNC110
+            await asyncio.sleep(_POLL_INTERVAL_S)
 
     def track(self, id: str, token: int, leased_at: float, on_lost: OnLost | None = None) -> Lease:
         """Start extending the lease of a claimed job. Thread-safe and non-blocking.
@@ -221,8 +221,8 @@ class LeaseKeeper:
         until, renew_at = leased + self._lease_ms / 1000, leased + self._lease_ms / 3000
         loop = current_loop()
         leases = [Lease(id, token, until, renew_at, on_lost, loop) for id, token, on_lost in held]
-        if self._tracked.add(leases) and self._beater is not None:
-            self._beater.wake()
+        if self._tracked.add(leases) and self._renewer is not None:
+            self._renewer.wake()
         return leases
 
     def untrack(self, *leases: Lease) -> None:
@@ -242,7 +242,7 @@ class LeaseKeeper:
     def note(self, failure: Exception | None, failures: int) -> None:
         """Count an extension call. Log the first failure in a series, and log the recovery."""
         if failure is None:
-            self._answered[self.executor] += 1
+            self._calls_by_executor[self.executor] += 1
             if failures:
                 log.info(
                     "the leases of %s are renewed again, after %d failed calls",
@@ -263,7 +263,7 @@ class LeaseKeeper:
             )
 
 
-class _Beater:
+class _RenewalThread:
     """The keeper's thread, with its event loop and connection."""
 
     def __init__(
@@ -323,7 +323,7 @@ class _Beater:
                     self._connection()  # early, so that a slow connection is open for the first extension
                 due = min((lease.renew_at for lease in leases), default=math.inf)
                 if max(due, not_before) <= now():
-                    await self._beat(leases)
+                    await self._renew(leases)
                     not_before = now() + self._backoff(self._failures) / 1000 if self._failures else -math.inf
         finally:
             for task in watching:
@@ -362,13 +362,13 @@ class _Beater:
             async with asyncio.timeout(None if moment == math.inf else max(0.0, moment - now())):
                 await self._woken.wait()
 
-    async def _beat(self, leases: Sequence[Lease]) -> None:
+    async def _renew(self, leases: Sequence[Lease]) -> None:
         """Try once to extend all leases. The call gets a quarter of a lease, which leaves time to retry."""
         sent_at = 0.0
         try:
             connecting = self._connection()
-            lapse = min(lease.until for lease in leases)
-            async with asyncio.timeout(lapse - now()):
+            expiry = min(lease.until for lease in leases)
+            async with asyncio.timeout(expiry - now()):
                 conn, jobs = await asyncio.shield(connecting)
             async with asyncio.timeout(self._lease_ms / 4000):
                 sent_at = now()

@@ -14,7 +14,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from ..errors import EmqError
 from ..queue.jobs import Queue
 from ..results import Again
-from .completer import Completer, Ending, give_back
+from .completer import Completer, Ending, settle_unfinished
 from .dispatcher import Call, Dispatcher
 from .lease import Lease
 from .slots import slot_of
@@ -72,12 +72,12 @@ class LoopGuard:
         blocked_s = self._sample()
         if blocked_s < self._lease_s / 4:
             return ()
-        hopeless = time.monotonic() - self._stuck_since >= BLOCKED_LEASES * self._lease_s
+        blocked_too_long = time.monotonic() - self._stuck_since >= BLOCKED_LEASES * self._lease_s
         _, call = self._stuck_in
         frame = sys._current_frames().get(self._thread)
         stack = "".join(traceback.format_stack(frame)) if frame is not None else ""
         endings: list[Ending] = []
-        if call is not None and (hopeless or call.time_left_s < 0):
+        if call is not None and (blocked_too_long or call.time_left_s < 0):
             reason = f"the event loop of its worker was blocked for at least {blocked_s * 1000:.0f} ms"
             failure = Again(error=reason, traceback=stack)
             endings = [self._dispatcher.ending(job, failure) for job in call.jobs if job.lease.held]
@@ -93,7 +93,9 @@ class LoopGuard:
                 extra={"event_key": "emq.worker.loop_blocked"},
             )
         await asyncio.gather(*(self._fail(jobs, ending) for ending in endings))
-        return leases if hopeless else [ending.lease for ending in endings if ending.lease is not None]
+        return (
+            leases if blocked_too_long else [ending.lease for ending in endings if ending.lease is not None]
+        )
 
     def _sample(self) -> float:
         """Return how long the loop has been blocked, and exempt that time from the timeouts of innocent calls."""
@@ -121,7 +123,7 @@ class LoopGuard:
 
     async def _fail(self, jobs: Queue, ending: Ending) -> None:
         try:
-            await give_back(jobs, ending)
+            await settle_unfinished(jobs, ending)
         except (EmqError, OSError) as error:
             log.warning(
                 "cannot fail %s, so its lease will expire: %s",

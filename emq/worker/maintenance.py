@@ -16,10 +16,10 @@ from ..queue.jobs import Queue
 
 LIMIT = 1_000
 
-SHORTEST_SLEEP_S = 0.01
+MIN_SLEEP_S = 0.01
 """The shortest pause between promotions, so that jobs due close together are promoted in one call."""
 
-SWEEP_BEATS = 5
+SWEEP_TICKS = 5
 """Ticks between two passes over the waiting parents. A pass checks a page per tick, or more if it finds problems."""
 
 log: logging.Logger = logging.getLogger("emq.worker")
@@ -43,11 +43,11 @@ class Maintenance:
     ) -> None:
         self._jobs = queue.lanes
         self._repeats = queue.repeats
-        self._beat_s = beat_ms / 1000
+        self._tick_s = beat_ms / 1000
         self._outage = outage
         self._pause = pause
         self._due_at = math.inf
-        self._sooner = asyncio.Event()
+        self._rescheduled = asyncio.Event()
         self._conn, self._keys = queue.conn, Keyspace(queue.name)
         self._sweep_after, self._sweep_at = b"", -math.inf
         self.reaped: int = 0
@@ -55,43 +55,43 @@ class Maintenance:
 
     async def run(self) -> None:
         """Run until cancelled."""
-        beat_at = -math.inf
+        tick_at = -math.inf
         while True:
-            reaped, trouble_s = 0, 0.0
-            if on_beat := time.monotonic() >= beat_at:
-                reaped, trouble_s = await self._reap()
-            promoted, promote_trouble_s = await self._promote()
-            if trouble_s := max(trouble_s, promote_trouble_s):
-                await self._pause(trouble_s)
+            reaped, retry_s = 0, 0.0
+            if on_tick := time.monotonic() >= tick_at:
+                reaped, retry_s = await self._reap()
+            promoted, promote_retry_s = await self._promote()
+            if retry_s := max(retry_s, promote_retry_s):
+                await self._pause(retry_s)
                 continue
             if max(reaped, promoted) >= LIMIT:
                 continue
-            if on_beat:
+            if on_tick:
                 if await self._sweep():
                     continue
-                beat_at = time.monotonic() + self.jittered_s()
-            await self._sleep_until(beat_at)
+                tick_at = time.monotonic() + self.jittered_s()
+            await self._sleep_until(tick_at)
 
     async def promote_now(self) -> bool:
         """Promote without waiting for the next tick. Return whether any job became ready."""
-        promoted, trouble_s = await self._promote()
-        self._sooner.set()
-        if trouble_s:
-            await self._pause(trouble_s)
+        promoted, retry_s = await self._promote()
+        self._rescheduled.set()
+        if retry_s:
+            await self._pause(retry_s)
         return promoted > 0
 
     def jittered_s(self) -> float:
         """Return the interval between ticks in seconds, with jitter."""
-        return self._beat_s * random.uniform(0.75, 1.25)
+        return self._tick_s * random.uniform(0.75, 1.25)
 
-    async def _sleep_until(self, beat_at: float) -> None:
+    async def _sleep_until(self, tick_at: float) -> None:
         """Sleep until the next tick or the next due job, whichever comes first."""
         while True:
-            self._sooner.clear()
-            sleep_s = max(min(beat_at, self._due_at) - time.monotonic(), SHORTEST_SLEEP_S)
+            self._rescheduled.clear()
+            sleep_s = max(min(tick_at, self._due_at) - time.monotonic(), MIN_SLEEP_S)
             try:
                 async with asyncio.timeout(sleep_s):
-                    await self._sooner.wait()
+                    await self._rescheduled.wait()
             except TimeoutError:
                 return
 
@@ -99,7 +99,7 @@ class Maintenance:
         """Check a page of waiting parents if one is due. Return whether the next page should follow at once."""
         if not self._sweep_after and time.monotonic() < self._sweep_at:
             return False
-        self._sweep_at = time.monotonic() + SWEEP_BEATS * self._beat_s
+        self._sweep_at = time.monotonic() + SWEEP_TICKS * self._tick_s
         try:
             self._sweep_after, problems = await sweep_page(self._conn, self._keys, self._sweep_after)
         except Exception as error:  # no job depends on this, and the other steps report an outage

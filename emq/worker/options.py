@@ -17,8 +17,8 @@ from ..results import Claim
 from .handlers import Middleware
 
 MAX_ATTEMPTS = 20
-SAFE_MS = 1_000
-LONGEST_MS = 10**14
+FALLBACK_DELAY_MS = 1_000
+MAX_DELAY_MS = 10**14
 """The longest delay that the protocol accepts, about 3,000 years."""
 
 log: logging.Logger = logging.getLogger("emq.worker")
@@ -133,36 +133,36 @@ class WorkerOptions:
     def delay_of(self, attempt: int) -> int:
         """Return the retry delay after ``attempt`` in milliseconds, or 1,000 if the backoff function raises."""
         try:
-            return min(max(0, round(self.backoff(attempt))), LONGEST_MS)
+            return min(max(0, round(self.backoff(attempt))), MAX_DELAY_MS)
         except Exception:
             log.exception(
                 "the backoff failed for attempt %d; the next one is in %d ms",
                 attempt,
-                SAFE_MS,
+                FALLBACK_DELAY_MS,
                 extra={"event_key": "emq.worker.backoff_failed"},
             )
-            return SAFE_MS
+            return FALLBACK_DELAY_MS
 
     def attempts_of(self, claim: Claim) -> int:
         """Return a job's attempt limit, or 20 if the ``max_attempts`` function fails."""
-        return self._ask("max_attempts", claim) or MAX_ATTEMPTS
+        return self._option_for("max_attempts", claim) or MAX_ATTEMPTS
 
     def timeout_of(self, claims: Sequence[Claim]) -> float:
         """Return the timeout for a call with these jobs in seconds, or ``inf`` if the ``timeout_ms`` function fails."""
         longest = 0.0
         for claim in claims:
-            longest = max(longest, (self._ask("timeout_ms", claim) or math.inf) / 1000)
+            longest = max(longest, (self._option_for("timeout_ms", claim) or math.inf) / 1000)
         return longest
 
-    def _ask(self, name: str, claim: Claim) -> int | None:
+    def _option_for(self, name: str, claim: Claim) -> int | None:
         """Return an option's value for a job. If its function fails, log that and return ``None``."""
         option: int | Callable[[Claim], int | None] | None = getattr(self, name)
         if not callable(option):
             return option
         try:
-            said = option(claim)
-            if (type(said) is not int or said <= 0) and (said is not None or name == "max_attempts"):
-                raise ValueError(f"{name} must return an integer of at least 1, not {said!r:.40}")
+            value = option(claim)
+            if (type(value) is not int or value <= 0) and (value is not None or name == "max_attempts"):
+                raise ValueError(f"{name} must return an integer of at least 1, not {value!r:.40}")
         except Exception:
             log.exception(
                 "%s failed for %s; using the default",
@@ -171,7 +171,7 @@ class WorkerOptions:
                 extra={"event_key": "emq.worker.option_failed"},
             )
             return None
-        return said
+        return value
 
 
 @dataclass(frozen=True, slots=True)

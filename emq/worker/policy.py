@@ -61,11 +61,11 @@ class Policies:
             attempts = [options.max_attempts] * len(claims)
             timeouts = [options.timeout_of(claims[:1])] * len(claims)
         if self._job_policy is not None:
-            for at, policy in enumerate(map(self._policy_of, claims)):
+            for index, policy in enumerate(map(self._policy_of, claims)):
                 if policy.max_attempts is not None:
-                    attempts[at] = policy.max_attempts
+                    attempts[index] = policy.max_attempts
                 if policy.timeout_ms is not None:
-                    timeouts[at] = policy.timeout_ms / 1000
+                    timeouts[index] = policy.timeout_ms / 1000
         return attempts, timeouts
 
     def delay_of(self, job: HeldJob) -> int:

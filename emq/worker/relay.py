@@ -16,7 +16,7 @@ from ..results import Refused
 
 LIMIT = 1_000
 
-PATIENCE_S = 0.25
+DELIVERY_WAIT_S = 0.25
 """How long a pass waits for a parent queue before it leaves that delivery running and moves on."""
 
 _RETRY_S = 0.1
@@ -34,8 +34,8 @@ class Relay:
     """
 
     def __init__(self, queue: Queue, interval_s: Callable[[], float], outage: Outage) -> None:
-        self._results = Outbox(queue.conn, queue.name, PATIENCE_S)
-        self._cancels = CancelOutbox(queue.conn, queue.name, PATIENCE_S)
+        self._results = Outbox(queue.conn, queue.name, DELIVERY_WAIT_S)
+        self._cancels = CancelOutbox(queue.conn, queue.name, DELIVERY_WAIT_S)
         self._interval_s = interval_s
         self._outage = outage
         self._refusals = Outage(f"the worker of {queue.name}", log)

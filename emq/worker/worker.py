@@ -34,7 +34,7 @@ from .options import WorkerOptions, WorkerStats
 from .policy import Policies
 from .relay import Relay
 
-HURRY_S = 0.1
+SHORT_WAIT_S = 0.1
 KEEPER_WITHIN_S = 0.5
 RELEASE_WITHIN_S = 1.0
 """How long a stopping worker waits for the server to confirm its last releases."""
@@ -132,7 +132,7 @@ class Worker:
         )
         # A handler with resources of its own, such as the child processes of tasks, frees them in this attribute.
         self._handler_cleanup = getattr(handler, "__dict__", {}).get("on_worker_stop")
-        self._begun = False
+        self._started = False
         self._uncertain = False
         self._after_suspect = False
         self._claiming: asyncio.Task[tuple[list[Claim], int | None]] | None = None
@@ -179,9 +179,9 @@ class Worker:
             Closed: the connector was closed.
             EmqError: the worker has already run.
         """
-        if self._begun:
+        if self._started:
             raise EmqError("a worker can run only once: create a new one")
-        self._begun = True
+        self._started = True
         try:
             async with (self._options.lifespan or contextlib.nullcontext)() as self._records.state:
                 try:
@@ -207,7 +207,7 @@ class Worker:
             await self._work(until_empty)
         finally:
             try:
-                await self._release_the_rest()
+                await self._release_remaining()
             finally:
                 await self._end_helpers([*helpers, self._claiming] if self._claiming else helpers)
         if self._fault is not None:
@@ -242,7 +242,7 @@ class Worker:
                 self._dispatcher.give_up_suspect(Release.UNSTARTED)
                 await self._dispatcher.idle()
                 await self._completer.drained()
-                await self._publisher.finish(HURRY_S)
+                await self._publisher.finish(SHORT_WAIT_S)
         except TimeoutError:
             if self._grace is None or not self._grace.expired():
                 raise
@@ -268,11 +268,11 @@ class Worker:
                 if idle and not self._dispatcher.slots.free and await self._is_empty():
                     return
                 await self._dispatcher.changed.wait()
-            elif await self._claim(capacity) or (woken and await self._look_for_due_work()):
+            elif await self._claim(capacity) or (woken and await self._promote_due_work()):
                 woken = False
             elif self._free_in_s is not None:
                 if woken:  # by a job that is also rate limited; more such tokens may follow
-                    await self._pause(min(self._free_in_s, HURRY_S))
+                    await self._pause(min(self._free_in_s, SHORT_WAIT_S))
                 woken = await self._wait_for_work(self._free_in_s)
             elif idle and not self._outage.lasts:
                 return
@@ -287,7 +287,7 @@ class Worker:
         except (EmqError, OSError):
             return False
 
-    async def _look_for_due_work(self) -> bool:
+    async def _promote_due_work(self) -> bool:
         """Follow up a wake token that led to no claim. Return whether any job became ready."""
         self._relay.wake()
         return await self._maintenance.promote_now()
@@ -319,13 +319,13 @@ class Worker:
         self._after_suspect = self._dispatcher.suspect is not None  # suspects tend to be adjacent
         return bool(claims)
 
-    async def _wait_for_work(self, most_s: float = math.inf) -> bool:
-        """Wait for a wake token, a tick, ``most_s`` or ``stop()``. Return whether a token arrived."""
+    async def _wait_for_work(self, max_s: float = math.inf) -> bool:
+        """Wait for a wake token, a tick, ``max_s`` or ``stop()``. Return whether a token arrived."""
         if self._stopping.is_set():
             return False
         self._waiting = asyncio.ensure_future(
             self._conn.block_pop(
-                self._keys.own_wake, min(self._maintenance.jittered_s(), most_s), self._keys.wake
+                self._keys.own_wake, min(self._maintenance.jittered_s(), max_s), self._keys.wake
             )
         )
         try:
@@ -346,7 +346,7 @@ class Worker:
             async with asyncio.timeout(self._maintenance.jittered_s()):
                 await self._dispatcher.changed.wait()
 
-    async def _release_the_rest(self) -> None:
+    async def _release_remaining(self) -> None:
         """Interrupt the jobs that are still running, and give the server a moment to confirm their settlement."""
         await self._dispatcher.interrupt()
         if self._fault is None:
@@ -354,7 +354,7 @@ class Worker:
                 async with asyncio.timeout(RELEASE_WITHIN_S):
                     await self._release_interrupted_claim()
                     await self._completer.drained()
-                    await self._publisher.finish(HURRY_S)
+                    await self._publisher.finish(SHORT_WAIT_S)
         if left := len(self._completer):
             log.warning(
                 "%d jobs were left unsettled; they return to the queue when their leases expire",
@@ -386,7 +386,7 @@ class Worker:
         """Sleep, but only briefly once the worker is stopping."""
         with contextlib.suppress(TimeoutError):
             if self._stopping.is_set():
-                await asyncio.sleep(min(seconds, HURRY_S))
+                await asyncio.sleep(min(seconds, SHORT_WAIT_S))
             else:
                 async with asyncio.timeout(seconds):
                     await self._stopping.wait()

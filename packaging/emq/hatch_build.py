@@ -22,8 +22,8 @@ class Parts(BuildHookInterface[Any]):
         top = Path(self.root)
         if not (top / "emq").is_dir():
             top = top.parents[1]
-        places = WHEEL if self.target_name == "wheel" else {part: part for part in (*SOURCES, *_pages(top))}
-        build_data["force_include"].update({str(top / part): place for part, place in places.items()})
+        targets = WHEEL if self.target_name == "wheel" else {part: part for part in (*SOURCES, *_pages(top))}
+        build_data["force_include"].update({str(top / part): target for part, target in targets.items()})
 
 
 def _pages(top: Path) -> list[str]:

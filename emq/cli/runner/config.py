@@ -46,14 +46,14 @@ class Config:
 
     def options(self) -> WorkerOptions:
         """Return the options of each queue's worker, without middleware and lifespan."""
-        first_ms, most_ms = self.backoff_ms
+        first_ms, max_ms = self.backoff_ms
         return WorkerOptions(
             lease_ms=self.lease_ms,
             batch=self.batch or WorkerOptions().batch,
             concurrency=self.concurrency,
             prefetch=self.prefetch,
             max_attempts=self.attempts,
-            backoff=fixed(first_ms) if most_ms is None else exponential(first_ms, most_ms),
+            backoff=fixed(first_ms) if max_ms is None else exponential(first_ms, max_ms),
             timeout_ms=self.timeout_ms,
             grace_ms=max(1, self.grace_ms),
             rerun_interrupted=self.rerun_interrupted,

@@ -62,11 +62,11 @@ class Arguments:
         self._strict = strict
         self._has_warned = False
         self._head = f'{{"task":{dumps(name)},"arguments":{{'
-        self._whole = inspect.signature(function)
+        self._full_signature = inspect.signature(function)
         self._codecs: dict[str, Codec] = {}
         self.job_parameters: list[str] = []
         sent, required = [], set()
-        for one in self._whole.parameters.values():
+        for one in self._full_signature.parameters.values():
             subject = f"argument {one.name!r} of task {name}"
             try:
                 hint = resolve(one.annotation, function)
@@ -85,10 +85,10 @@ class Arguments:
                 required.add(one.name)
             self._codecs[one.name] = self._codec(hint, subject, one.name in required)
             sent.append(one)
-        self._signature = self._whole.replace(parameters=sent)
+        self._signature = self._full_signature.replace(parameters=sent)
         self._by_keyword = all(
             one.kind in (Parameter.POSITIONAL_OR_KEYWORD, Parameter.KEYWORD_ONLY)
-            for one in self._whole.parameters.values()
+            for one in self._full_signature.parameters.values()
         )
         self._positional = [one.name for one in sent if one.kind is Parameter.POSITIONAL_OR_KEYWORD]
         readers = {parameter: codec.reader for parameter, codec in self._codecs.items()}
@@ -148,7 +148,7 @@ class Arguments:
             values = {**values, **dict.fromkeys(self.job_parameters, job)}
         if self._by_keyword:
             return self._function(**values)
-        bound = self._whole.bind_partial()
+        bound = self._full_signature.bind_partial()
         bound.arguments.update(values)
         bound.apply_defaults()
         return self._function(*bound.args, **bound.kwargs)

@@ -19,7 +19,7 @@ from .returns import RefusedResult
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
-_MOST_LOGGED = 100  # distinct problems that one handler logs
+_MAX_LOGGED = 100  # distinct problems that one handler logs
 
 
 def tasks(*known: Task[..., ..., Any] | ModuleType) -> EachHandler:
@@ -45,7 +45,7 @@ def tasks(*known: Task[..., ..., Any] | ModuleType) -> EachHandler:
     logged: set[str] = set()
 
     def log_once(problem: str, consequence: str) -> None:
-        if problem not in logged and len(logged) < _MOST_LOGGED:
+        if problem not in logged and len(logged) < _MAX_LOGGED:
             logged.add(problem)
             log.error("task error: %s. %s", problem, consequence, extra={"event_key": "emq.tasks.error"})
 

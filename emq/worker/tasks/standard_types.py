@@ -217,7 +217,7 @@ def _union(readers: Collection[Reader]) -> Reader:
     return Reader(
         by_type.keys(),
         lambda loaded: by_type[type(loaded)].read(loaded),
-        lambda place: by_type[list if type(place) is int else dict].part(place),
+        lambda key: by_type[list if type(key) is int else dict].part(key),
     )
 
 

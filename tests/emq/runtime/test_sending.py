@@ -69,14 +69,14 @@ async def test_send_until_landed_works_with_lanes(lanes: emq.Lanes) -> None:
 async def test_timeout_raises_not_sent_if_nothing_was_sent() -> None:
     queue = ScriptedQueue(*[emq.NotSent("nobody there")] * 9)
 
-    with pytest.raises(emq.NotSent, match=r"after 0.1 s no byte .* nobody there; send the same"):
+    with pytest.raises(emq.NotSent, match=r"after 0.1 s, nothing .* nobody there; send the same"):
         await emq.send_until_landed(queue, "ab", within_s=0.1)
 
 
 async def test_timeout_raises_uncertain_with_the_known_verdicts() -> None:
     queue = ScriptedQueue([emq.ENQUEUED, FULL], *[emq.NotSent("nobody there")] * 9)
 
-    with pytest.raises(emq.Uncertain, match=r"after 0.3 s 1 of 2 items have not surely landed") as raised:
+    with pytest.raises(emq.Uncertain, match=r"after 0.3 s, 1 of 2 items are unconfirmed") as raised:
         await emq.send_until_landed(queue, "ab", within_s=0.3)
 
     assert raised.value.verdicts == [emq.ENQUEUED, FULL]
