@@ -41,10 +41,10 @@ def actor_of(raw: RawUpdate, update: Update, admins: AdminIds, post_id: int = 0)
             raise TypeError("the update must have a chat or a sender; check the handler's filter")
         return Actor.in_private(person)
     sender = sender_id(update)
-    place = ChatRef(chat.id, chat.type, chat.effective_name, own_topic(raw)[1] or _topic(update))
+    chat_ref = ChatRef(chat.id, chat.type, chat.effective_name, own_topic(raw)[1] or _topic(update))
     # Only an admin can post as the group itself.
     admin = chat.id < 0 and (sender == chat.id or sender in admins.get(chat.id, ()))
-    return Actor(sender or chat.id, place, person, admin, post_id)
+    return Actor(sender or chat.id, chat_ref, person, admin, post_id)
 
 
 def _topic(update: Update) -> int | None:

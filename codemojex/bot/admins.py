@@ -18,8 +18,8 @@ from codemojex.net.bot_api import trouble
 
 log = structlog.get_logger(__name__)
 
-_KEPT_S = 60.0
-_LIMIT_S = 2.0
+_CACHE_TTL_S = 60.0
+_TIMEOUT_S = 2.0
 _MAX_GROUPS = 1_000
 
 
@@ -40,7 +40,7 @@ class Admins:
         self._bot = bot
         self._restricted = restricted
         self._clock = clock
-        self._known: dict[int, tuple[float, frozenset[int]]] = {}
+        self._cache: dict[int, tuple[float, frozenset[int]]] = {}
 
     async def of(self, batch: Sequence[RawUpdate]) -> AdminIds:
         """Return the admins of each group in which a command of ``batch`` needs them.
@@ -54,27 +54,27 @@ class Admins:
         if not chats:
             return {}
         now = self._clock()
-        self._known = {chat: known for chat, known in self._known.items() if now - known[0] < _KEPT_S}
-        unknown = [chat for chat in chats if chat not in self._known][:_MAX_GROUPS]
+        self._cache = {chat: known for chat, known in self._cache.items() if now - known[0] < _CACHE_TTL_S}
+        unknown = [chat for chat in chats if chat not in self._cache][:_MAX_GROUPS]
         if unknown:
             await self._fetch_all(unknown, now)
-        return {chat: self._known[chat][1] for chat in chats if chat in self._known}
+        return {chat: self._cache[chat][1] for chat in chats if chat in self._cache}
 
     async def _fetch_all(self, chats: Iterable[int], now: float) -> None:
         tasks = [asyncio.create_task(self._fetch(chat)) for chat in chats]
-        done, late = await asyncio.wait(tasks, timeout=_LIMIT_S)
-        for task in late:
+        done, timed_out = await asyncio.wait(tasks, timeout=_TIMEOUT_S)
+        for task in timed_out:
             task.cancel()
-        await asyncio.gather(*late, return_exceptions=True)
-        if late:
-            log.warning("admin lookup timed out", event_key="admins.lookup_timed_out", chats=len(late))
+        await asyncio.gather(*timed_out, return_exceptions=True)
+        if timed_out:
+            log.warning("admin lookup timed out", event_key="admins.lookup_timed_out", chats=len(timed_out))
         for chat, ids in (task.result() for task in done):
-            if ids is not None and len(self._known) < _MAX_GROUPS:
-                self._known[chat] = now, ids
+            if ids is not None and len(self._cache) < _MAX_GROUPS:
+                self._cache[chat] = now, ids
 
     async def _fetch(self, chat: int) -> tuple[int, frozenset[int] | None]:
         try:
-            members = await self._bot.get_chat_administrators(chat, read_timeout=_LIMIT_S)
+            members = await self._bot.get_chat_administrators(chat, read_timeout=_TIMEOUT_S)
         except TelegramError as error:
             log.warning("admin lookup failed", event_key="admins.lookup_failed", error=trouble(error))
             return chat, None

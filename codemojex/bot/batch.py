@@ -32,10 +32,10 @@ from codemojex.bot.raw_updates import (
     chat_of,
     check_ids,
     command_name,
-    concerned,
     is_id,
     key_of,
     kind_of,
+    ordering_keys,
     part,
     pressed_command,
     read_plain,
@@ -101,26 +101,26 @@ class _Charge(NamedTuple):
     """What an update costs its sender."""
 
     actor: int
-    acts: Sequence[Act]
+    kinds: Sequence[Act]
     at: datetime
 
 
 @dataclass(slots=True)
-class _Case:
+class _PendingUpdate:
     """An update in progress.
 
     Attributes:
-        place: its index in the batch.
-        concerns: the people and chats among whose updates it must keep its order.
+        index: its position in the batch.
+        order_keys: the people and chats among whose updates it must keep its order.
         plain: set while it may be submitted together with other guesses.
         match: set once it has been routed.
         charge: None if it has no sender.
     """
 
-    place: int
+    index: int
     raw: RawUpdate
-    mark: updates.UpdateKey
-    concerns: frozenset[int]
+    key: updates.UpdateKey
+    order_keys: frozenset[int]
     plain: PlainMessage | None
     match: Match | None = None
     charge: _Charge | None = None
@@ -135,7 +135,7 @@ class _Case:
 class _PlainGuess(NamedTuple):
     """A guess that can be submitted together with others, or refused for its symbols."""
 
-    case: _Case
+    case: _PendingUpdate
     message: PlainMessage
     reading: Submission | GuessRefused
 
@@ -166,31 +166,31 @@ class Batch:
     def run(self) -> None:
         """Process and record every update, and add their effects to the session's in the order of the batch."""
         self.session.cache.expected = _text_senders(self.raws)
-        cases = self._new()
+        cases = self._deduplicate()
         waiting = [case for case in cases if not self._screen(case)]
         while waiting:
-            waiting = self._round(waiting)
-        marks = [(case.mark, str(self.results[case.place][0]), case.reason) for case in cases]
-        updates.record_all(self.tx, marks, self.session.now)
-        for place in sorted(self.results):
-            self.session.effects.add(self.results[place][1])
+            waiting = self._run_round(waiting)
+        records = [(case.key, str(self.results[case.index][0]), case.reason) for case in cases]
+        updates.record_all(self.tx, records, self.session.now)
+        for index in sorted(self.results):
+            self.session.effects.add(self.results[index][1])
 
-    def _new(self) -> list[_Case]:
+    def _deduplicate(self) -> list[_PendingUpdate]:
         """Return the updates that are not duplicates."""
-        cases = [_case(place, raw) for place, raw in enumerate(self.raws)]
+        cases = [_pending_update(index, raw) for index, raw in enumerate(self.raws)]
         known = updates.SeenUpdates()
         if self.careful:
-            known = updates.seen(self.tx, [case.mark for case in cases])
+            known = updates.seen(self.tx, [case.key for case in cases])
         new = []
         for case in cases:
-            if known.has(case.mark):
+            if known.has(case.key):
                 self._finish(case, Outcome.DUPLICATE)
                 continue
-            known.add(case.mark)
+            known.add(case.key)
             new.append(case)
         return new
 
-    def _screen(self, case: _Case) -> bool:
+    def _screen(self, case: _PendingUpdate) -> bool:
         """Apply the rate limits and access checks. Return True if the update needs nothing more."""
         try:
             outcome = self._classify(case)
@@ -207,7 +207,7 @@ class Batch:
             self._finish(case, outcome)
         return outcome is not None
 
-    def _check_access(self, case: _Case, actor: int) -> None:
+    def _check_access(self, case: _PendingUpdate, actor: int) -> None:
         if case.plain is not None:
             self.session.check_access(actor, private=case.plain.chat.id > 0)
             return
@@ -219,16 +219,16 @@ class Batch:
             actor, private=private, open_to_banned=bool(command and command.open_to_banned)
         )
 
-    def _classify(self, case: _Case) -> Outcome | None:
+    def _classify(self, case: _PendingUpdate) -> Outcome | None:
         """Set the update's handler and cost. Return its outcome if no handler needs to see it."""
         plain = case.plain
         if plain is not None:
-            acts = guesses.submit.cost
+            kinds = guesses.submit.cost
             if not plain.symbols:
-                acts, case.plain = cost_of_text(text_of(case.raw), private=plain.chat.id > 0), None
-                if not acts:
+                kinds, case.plain = cost_of_text(text_of(case.raw), private=plain.chat.id > 0), None
+                if not kinds:
                     return Outcome.HANDLED  # conversation in a group
-            case.charge = _Charge(plain.person.id, acts, plain.at)
+            case.charge = _Charge(plain.person.id, kinds, plain.at)
             return None
         match = self.router.match(case.raw, self.session.now)
         if isinstance(match, Outcome):
@@ -238,24 +238,24 @@ class Batch:
             case.charge = _Charge(actor, cost_of(update, match.handler), sent_at(update, self.session.now))
         return None
 
-    def _round(self, waiting: Sequence[_Case]) -> list[_Case]:
+    def _run_round(self, waiting: Sequence[_PendingUpdate]) -> list[_PendingUpdate]:
         """Process the updates that need not wait for another one, and return the rest."""
         plain = [case.plain for case in waiting if case.plain is not None]
         snapshot = Snapshot.of(self.tx, plain, self.session.rules.tz)
         together: list[_PlainGuess] = []
-        alone: list[_Case] = []
-        later: list[_Case] = []
+        alone: list[_PendingUpdate] = []
+        later: list[_PendingUpdate] = []
         after_alone: set[int] = set()  # people and chats with an update in `alone`
         after_later: set[int] = set()  # and with one in `later`
         for case in waiting:
-            reading = _reading(case, snapshot)
-            unusual = reading is Left.UNUSUAL
-            if case.concerns & after_later or (not unusual and case.concerns & after_alone):
-                after_later |= case.concerns
+            reading = _read_guess(case, snapshot)
+            needs_handler = reading is Left.UNUSUAL
+            if case.order_keys & after_later or (not needs_handler and case.order_keys & after_alone):
+                after_later |= case.order_keys
                 later.append(case)
             elif isinstance(reading, Left):
-                if unusual:
-                    after_alone |= case.concerns
+                if needs_handler:
+                    after_alone |= case.order_keys
                     alone.append(case)
                 else:
                     self._finish(case, Outcome.HANDLED)
@@ -263,7 +263,7 @@ class Batch:
                 together.append(_PlainGuess(case, case.plain, reading))
         self._submit(snapshot, together)
         for case in alone:
-            self._alone(case)
+            self._handle_alone(case)
         return later
 
     def _submit(self, snapshot: Snapshot, plain: Sequence[_PlainGuess]) -> None:
@@ -277,7 +277,7 @@ class Batch:
         except Exception as error:
             self._check_rolled_back(error)
             if len(plain) == 1:
-                self._alone(plain[0].case)
+                self._handle_alone(plain[0].case)
                 return
             log.info(
                 "submitting guesses failed; retrying in halves",
@@ -298,15 +298,15 @@ class Batch:
             if isinstance(result, GuessRefused):
                 case.refusal = self._charge_refusal(case, result)
             if case.refusal is None or case.refusal.tell:
-                self._alone(case)
+                self._handle_alone(case)
             else:
                 self._finish(case, Outcome.REFUSED)
 
-    def _alone(self, case: _Case) -> None:
+    def _handle_alone(self, case: _PendingUpdate) -> None:
         with bound_contextvars(**named(update=[case.raw["update_id"]])):
             self._handle(case)
 
-    def _handle(self, case: _Case) -> None:
+    def _handle(self, case: _PendingUpdate) -> None:
         """Pass one update to its handler, and quarantine it if that fails."""
         self._languages = languages = self._languages or ChatLanguage.of(self.tx, self.raws)
         effects = Effects()
@@ -322,7 +322,7 @@ class Batch:
                     if languages.is_reachable_again(case.raw):
                         players.reachable(self.tx, actor.chat.id)  # not every handler loads the player
                     texts, quiet = languages.texts(case.raw), languages.quiet(case.raw)
-                    turn = Turn(match.update, ctx, texts, self.router.menu, _press(case.raw), quiet)
+                    turn = Turn(match.update, ctx, texts, self.router.menu, _read_press(case.raw), quiet)
                     outcome = self._call(match, case, turn)
         except Exception as error:
             self._check_rolled_back(error)
@@ -331,7 +331,7 @@ class Batch:
             quarantine(self.tx, case.raw, error, self.session.now)
         self._finish(case, outcome, effects)
 
-    def _call(self, match: Match, case: _Case, turn: Turn) -> Outcome:
+    def _call(self, match: Match, case: _PendingUpdate, turn: Turn) -> Outcome:
         update, handler, found = match
         if case.refusal is None:
             handler.collect_additional_context(turn, update, None, found)  # type: ignore[arg-type]
@@ -358,25 +358,25 @@ class Batch:
         if not self.careful:
             raise TryAgain("an update failed outside a savepoint") from error
 
-    def _charge_refusal(self, case: _Case, refusal: Refusal) -> Refusal:
+    def _charge_refusal(self, case: _PendingUpdate, refusal: Refusal) -> Refusal:
         return refusal if case.charge is None else self.session.rates.charge_refusal(*case.charge, refusal)
 
-    def _finish(self, case: _Case, outcome: Outcome, effects: Effects | None = None) -> None:
+    def _finish(self, case: _PendingUpdate, outcome: Outcome, effects: Effects | None = None) -> None:
         effects = effects or Effects()
-        effects.answers += unanswered(case.raw, effects.answers)
-        self.results[case.place] = outcome, effects
+        effects.answers += missing_answers(case.raw, effects.answers)
+        self.results[case.index] = outcome, effects
 
 
-def _case(place: int, raw: RawUpdate) -> _Case:
+def _pending_update(index: int, raw: RawUpdate) -> _PendingUpdate:
     plain = read_plain(raw)
     if plain is None:
-        return _Case(place, raw, key_of(raw), concerned(raw), None)
+        return _PendingUpdate(index, raw, key_of(raw), ordering_keys(raw), None)
     person, chat = plain.person.id, plain.chat.id
-    mark = updates.UpdateKey(plain.update_id, "message", chat, plain.message_id)
-    return _Case(place, raw, mark, frozenset((person, chat)), plain)
+    key = updates.UpdateKey(plain.update_id, "message", chat, plain.message_id)
+    return _PendingUpdate(index, raw, key, frozenset((person, chat)), plain)
 
 
-def _reading(case: _Case, snapshot: Snapshot) -> Reading:
+def _read_guess(case: _PendingUpdate, snapshot: Snapshot) -> Reading:
     """Read an update as a plain guess. One that cannot be read goes to a handler, where it can be quarantined."""
     if case.plain is None:
         return Left.UNUSUAL
@@ -391,18 +391,18 @@ def _text_senders(batch: Sequence[RawUpdate]) -> frozenset[int]:
     return frozenset(id for id in found if is_id(id))
 
 
-def _press(raw: RawUpdate) -> Press | None:
+def _read_press(raw: RawUpdate) -> Press | None:
     if not pressed_command(raw):
         return None
     query = part(raw, "callback_query")
     return Press(str(query.get("id")), part(query, "message").get("message_id") or 0)
 
 
-def unanswered(raw: RawUpdate, answers: Sequence[Answer]) -> list[Answer]:
+def missing_answers(raw: RawUpdate, answers: Sequence[Answer]) -> list[Answer]:
     """Return an empty answer for a tap that has none in ``answers``; its button shows a spinner until then."""
     query_id = part(raw, "callback_query").get("id")
-    given = {answer.id for answer in answers if not isinstance(answer, Removal)}
-    if not isinstance(query_id, str) or query_id in given:
+    answered_ids = {answer.id for answer in answers if not isinstance(answer, Removal)}
+    if not isinstance(query_id, str) or query_id in answered_ids:
         return []
     return [CallbackAnswer(query_id)]
 

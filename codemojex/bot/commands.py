@@ -15,7 +15,7 @@ from typing import Any
 from telegram.ext import CommandHandler
 from telegram.ext.filters import BaseFilter
 
-from codemojex.bot.filters import GROUP, IN_DISGUISE, PERSON, PRIVATE, Handler
+from codemojex.bot.filters import GROUP, PERSON, PRIVATE, SENT_AS_CHAT, Handler
 from codemojex.bot.turn import Turn
 from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions import chats
@@ -81,7 +81,7 @@ class Command:
         if self.in_groups is not None:
             variants.append((GROUP, self.in_groups))
         if self.players_only:
-            variants.append((IN_DISGUISE, Turn.warn_anonymous))
+            variants.append((SENT_AS_CHAT, Turn.warn_anonymous))
         for senders, callback in variants:
             yield CommandHandler(self.names, callback, filters=senders)
 

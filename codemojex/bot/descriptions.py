@@ -17,7 +17,7 @@ from codemojex.store.engine import Store
 from codemojex.texts import texts_in
 
 # Digests of the texts of version 0.1.0, which did not record them.
-_RELEASED = frozenset({"b0c5449dfec5fa15", "f9b4e57207046b20", "4f4d506d4cb66e19", "6ae32c1a761dfd89"})
+_V0_1_DIGESTS = frozenset({"b0c5449dfec5fa15", "f9b4e57207046b20", "4f4d506d4cb66e19", "6ae32c1a761dfd89"})
 
 
 async def publish_description(bot: Bot, store: Store) -> None:
@@ -50,7 +50,7 @@ async def _publish(
     """Bring each language's text up to date if it is empty or the bot's own."""
     now, digests = datetime.now(UTC), sorted({_digest(text) for text in texts.values()})
     await store.transact(lambda tx: [once.first_time(tx, bot_id, digest, now) for digest in digests])
-    ours = _RELEASED | {_digest("")} | await store.read(lambda tx: once.subjects(tx, bot_id))
+    ours = _V0_1_DIGESTS | {_digest("")} | await store.read(lambda tx: once.subjects(tx, bot_id))
 
     # The text without a language code is the fallback for all other languages.
     fallback = await read(None)

@@ -7,8 +7,8 @@ import contextlib
 from collections.abc import Awaitable, Callable
 from typing import Any
 
-_LEFT_MS = 30_000
-_SILENT_MS = 4_000  # after the last heartbeat
+_STOP_SIGNAL_TTL_MS = 30_000
+_HEARTBEAT_TTL_MS = 4_000  # after the last heartbeat
 
 
 class Handover:
@@ -23,28 +23,31 @@ class Handover:
 
     def __init__(self, command: Callable[..., Awaitable[Any]], bot_id: int) -> None:
         self._command = command
-        self._left, self._polls = (f"codemojex:{{telegram.{bot_id}}}:{word}" for word in ("left", "polls"))
-        self._heard = False
+        self._stop_key, self._heartbeat_key = (
+            f"codemojex:{{telegram.{bot_id}}}:{suffix}" for suffix in ("left", "polls")
+        )
+        self._saw_heartbeat = False
 
-    async def beat(self) -> None:
+    async def send_heartbeat(self) -> None:
         """Renew this bot's heartbeat."""
-        await self._ask("SET", self._polls, "", "PX", _SILENT_MS)
+        await self._try_command("SET", self._heartbeat_key, "", "PX", _HEARTBEAT_TTL_MS)
 
-    async def leave(self) -> None:
+    async def signal_stop(self) -> None:
         """Signal that this bot has stopped polling."""
-        await self._ask("SET", self._left, "left", "PX", _LEFT_MS)
+        await self._try_command("SET", self._stop_key, "left", "PX", _STOP_SIGNAL_TTL_MS)
 
-    async def has_left(self) -> bool:
+    async def consume_stop_signal(self) -> bool:
         """Return whether a bot has signalled that it stopped, and consume the signal."""
-        return bool(await self._ask("SET", self._left, "", "PX", 1, "GET"))
+        return bool(await self._try_command("SET", self._stop_key, "", "PX", 1, "GET"))
 
-    async def has_gone_silent(self) -> bool:
+    async def heartbeat_expired(self) -> bool:
         """Return whether a heartbeat that was present at the previous call has expired."""
-        before, self._heard = self._heard, await self._ask("EXISTS", self._polls) == 1
-        return before and not self._heard
+        before = self._saw_heartbeat
+        self._saw_heartbeat = await self._try_command("EXISTS", self._heartbeat_key) == 1
+        return before and not self._saw_heartbeat
 
-    async def _ask(self, *words: str | int) -> object:
+    async def _try_command(self, *args: str | int) -> object:
         with contextlib.suppress(Exception):
             async with asyncio.timeout(1):
-                return await self._command(*words)
+                return await self._command(*args)
         return None

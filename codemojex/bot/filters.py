@@ -38,7 +38,7 @@ class _Anonymous(filters.MessageFilter):
         return message.sender_chat is not None and message.sender_chat.id == message.chat_id
 
 
-class _InDisguise(filters.MessageFilter):
+class _SentAsChat(filters.MessageFilter):
     """Sent by an anonymous admin, or by a person posting as their channel."""
 
     def filter(self, message: Message) -> bool:
@@ -52,8 +52,8 @@ PRIVATE = PERSON & filters.ChatType.PRIVATE
 EDITED = filters.UpdateType.EDITED_MESSAGE & _Person(name="person")
 GROUP = PERSON & filters.ChatType.GROUPS
 ANONYMOUS = _NEW & filters.ChatType.GROUPS & _Anonymous(name="anonymous admin")
-IN_DISGUISE = _NEW & filters.ChatType.GROUPS & _InDisguise(name="in disguise")
-ANYONE = PERSON | IN_DISGUISE
+SENT_AS_CHAT = _NEW & filters.ChatType.GROUPS & _SentAsChat(name="in disguise")
+ANYONE = PERSON | SENT_AS_CHAT
 
 
 def is_reply_to_bot(message: Message) -> bool:

@@ -25,9 +25,9 @@ from telegram import Bot
 
 from codemojex.bot.actors import AdminIds
 from codemojex.bot.admins import Admins
-from codemojex.bot.batch import Batch, Outcome, Router, quarantine, unanswered
+from codemojex.bot.batch import Batch, Outcome, Router, missing_answers, quarantine
 from codemojex.bot.maintenance import announce_maintenance
-from codemojex.bot.raw_updates import RawUpdate, as_json, concerned, date_of, is_id, key_of
+from codemojex.bot.raw_updates import RawUpdate, as_json, date_of, is_id, key_of, ordering_keys
 from codemojex.concurrency.retry import rest
 from codemojex.play.actions.runner import GATE_MAX_AGE_S, Runner
 from codemojex.play.admission import updates
@@ -47,7 +47,7 @@ from codemojex.telemetry.logs import named, traced
 log = structlog.get_logger(__name__)
 
 # A single update must fail this often to count as poison, because a database may restart more than once.
-_TRIES = 3
+_MAX_ATTEMPTS = 3
 
 
 class Intake:
@@ -139,7 +139,7 @@ class Intake:
         def hold(session: Session) -> None:
             self._hold(session.tx, batch)
             announce_maintenance(session, batch, since)
-            session.effects.answers += [answer for raw in batch for answer in unanswered(raw, ())]
+            session.effects.answers += [answer for raw in batch for answer in missing_answers(raw, ())]
 
         await self._runner.transact(hold, self._gate)
         self.counts[Outcome.WAITING] += len(batch)
@@ -150,22 +150,27 @@ class Intake:
             self.message_age.add((now - date).total_seconds())
 
     async def _commit(
-        self, batch: Sequence[RawUpdate], admins: AdminIds, tries: int = _TRIES, *, again: bool = False
+        self,
+        batch: Sequence[RawUpdate],
+        admins: AdminIds,
+        tries: int = _MAX_ATTEMPTS,
+        *,
+        were_held: bool = False,
     ) -> None:
         """Commit ``batch``. If the batch itself causes a failure, bisect it and quarantine the update at fault.
 
         Args:
-            again: these updates were held.
+            were_held: the updates come from the held ones in the database, not from Telegram.
         """
-        if not again:
+        if not were_held:
             batch = await self._without_held(batch)
         if not batch:
             return
-        handling = partial(self._handle_all, raws=batch, admins=admins, again=again)
+        handle_all = partial(self._handle_all, raws=batch, admins=admins, were_held=were_held)
         try:
-            work = await self._runner.transact(handling, self._gate)
+            work = await self._runner.transact(handle_all, self._gate)
         except _Locked as locked:
-            if again:  # they stay held, for the next attempt
+            if were_held:  # they stay held, for the next attempt
                 raise StoreLocked(str(locked)) from locked
             await self._find_locked(batch, locked, final=tries <= 1)
             await self._commit(batch, admins, tries - 1)
@@ -180,12 +185,12 @@ class Intake:
                     event_key="update.batch_split",
                     updates=len(batch),
                     error=type(error).__name__,
-                    **_named(batch),
+                    **_log_ids(batch),
                 )
-                await self._commit(batch[:middle], admins, again=again)
-                await self._commit(batch[middle:], admins, again=again)
+                await self._commit(batch[:middle], admins, were_held=were_held)
+                await self._commit(batch[middle:], admins, were_held=were_held)
             elif tries > 1:
-                await self._commit(batch, admins, tries - 1, again=again)
+                await self._commit(batch, admins, tries - 1, were_held=were_held)
             else:
                 await self._store.transact(partial(self._quarantine, raw=batch[0], error=error))
                 self.counts[Outcome.POISON] += 1
@@ -203,7 +208,7 @@ class Intake:
         Raises:
             StoreLocked: on the final try, the lock is not on a player's row.
         """
-        people = _people(batch)
+        people = _player_ids(batch)
         found = await self._store.transact(lambda tx: locked_players(tx, people))
         if final and not found:
             raise StoreLocked(str(locked))
@@ -218,20 +223,20 @@ class Intake:
     async def _without_held(self, batch: Sequence[RawUpdate]) -> Sequence[RawUpdate]:
         """Hold the updates of people whose earlier updates are held, and return the rest."""
         people = self._held or frozenset()
-        held = [raw for raw in batch if concerned(raw) & people] if people else []
+        held = [raw for raw in batch if ordering_keys(raw) & people] if people else []
         if not held:
             return batch
 
         await self._store.transact(lambda tx: self._hold(tx, held))
         self.counts[Outcome.WAITING] += len(held)
-        return [raw for raw in batch if not concerned(raw) & people]
+        return [raw for raw in batch if not ordering_keys(raw) & people]
 
     def _hold(self, tx: Connection, batch: Sequence[RawUpdate]) -> None:
         known = updates.seen(tx, [key_of(raw) for raw in batch])
         for raw in batch:
-            if not known.has(mark := key_of(raw)):
-                known.add(mark)
-                updates.put_off(tx, mark, as_json(raw), self._clock())
+            if not known.has(key := key_of(raw)):
+                known.add(key)
+                updates.put_off(tx, key, as_json(raw), self._clock())
 
     async def _process_held(self) -> None:
         """Process the held updates whose players are no longer locked."""
@@ -239,12 +244,12 @@ class Intake:
         for raw in await self._store.read(updates.waiting):
             with contextlib.suppress(ValueError):  # a truncated update stays in the table
                 raws.append(json.loads(raw))
-        people = _people(raws)
+        people = _player_ids(raws)
         locked = await self._store.transact(lambda tx: locked_players(tx, people)) if raws else set()
-        free = [raw for raw in raws if not concerned(raw) & locked]
+        free = [raw for raw in raws if not ordering_keys(raw) & locked]
         self._held = frozenset(people)
-        for some in chunks(free, 100):
-            await self._commit(some, await self._admins.of(some), again=True)
+        for chunk in chunks(free, 100):
+            await self._commit(chunk, await self._admins.of(chunk), were_held=True)
         self._held = frozenset(locked)
 
     async def _caused_by_updates(self, error: Exception) -> bool:
@@ -261,20 +266,20 @@ class Intake:
 
     def _quarantine(self, tx: Connection, raw: RawUpdate, error: Exception) -> None:
         """Quarantine an update that fails on its own, unless it was committed and only the reply was lost."""
-        mark, now = key_of(raw), self._clock()
-        updates.take_up(tx, [mark.update_id])
-        if not updates.seen(tx, [mark]).has(mark):
+        key, now = key_of(raw), self._clock()
+        updates.take_up(tx, [key.update_id])
+        if not updates.seen(tx, [key]).has(key):
             quarantine(tx, raw, error, now)
-            updates.record(tx, mark, Outcome.POISON, now)
+            updates.record(tx, key, Outcome.POISON, now)
 
     def _handle_all(
-        self, session: Session, raws: Sequence[RawUpdate], admins: AdminIds, *, again: bool = False
+        self, session: Session, raws: Sequence[RawUpdate], admins: AdminIds, *, were_held: bool = False
     ) -> Batch:
         careful, self._careful = self._careful, True  # until this attempt has committed
         batch = Batch(session, self._router, admins, raws, careful)
         try:
-            with bound_contextvars(**_named(raws)):
-                if again:
+            with bound_contextvars(**_log_ids(raws)):
+                if were_held:
                     updates.take_up(session.tx, [raw["update_id"] for raw in raws])
                 batch.run()
         except DBAPIError as error:
@@ -288,17 +293,17 @@ class _Locked(Exception):
     """Another transaction holds a lock that a batch needs. The message says how to fix that."""
 
 
-def _named(raws: Sequence[RawUpdate]) -> dict[str, str]:
+def _log_ids(raws: Sequence[RawUpdate]) -> dict[str, str]:
     return named(update=[raw["update_id"] for raw in raws])
 
 
 def _trace(batch: Sequence[RawUpdate], work: Batch) -> None:
     """Log the outcome of each update, with the ids of the guesses and notices it created."""
-    for place, (outcome, effects) in sorted(work.results.items()):
+    for index, (outcome, effects) in sorted(work.results.items()):
         guesses, notices = [job.id for job in effects.guesses], [ref.id for ref in effects.notices]
-        about = _named([batch[place]]) | named(guess=guesses, notice=notices)
-        log.debug("update committed", event_key="update.committed", outcome=str(outcome), **about)
+        log_fields = _log_ids([batch[index]]) | named(guess=guesses, notice=notices)
+        log.debug("update committed", event_key="update.committed", outcome=str(outcome), **log_fields)
 
 
-def _people(raws: Sequence[RawUpdate]) -> set[int]:
-    return {id for raw in raws for id in concerned(raw) if id > 0}
+def _player_ids(raws: Sequence[RawUpdate]) -> set[int]:
+    return {id for raw in raws for id in ordering_keys(raw) if id > 0}

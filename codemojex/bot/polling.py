@@ -52,19 +52,19 @@ class UpdateSource:
         await self._request.shutdown()
 
     async def fetch(
-        self, offset: int | None, *, limit: int = 100, held_s: int | None = None
+        self, offset: int | None, *, limit: int = 100, timeout_s: int | None = None
     ) -> Sequence[RawUpdate]:
         """Return the updates from ``offset`` on, which acknowledges all earlier ones.
 
         Args:
             offset: the first update id wanted, or None on the first poll.
             limit: the maximum number of updates, 1 to 100.
-            held_s: the long-poll timeout in seconds; None for the default.
+            timeout_s: the long-poll timeout in seconds; None for the default.
 
         Raises:
             telegram.error.TelegramError: the call failed.
         """
-        poll_s = self._poll_s if held_s is None else min(held_s, self._poll_s)
+        poll_s = self._poll_s if timeout_s is None else min(timeout_s, self._poll_s)
         query: dict[str, object] = {
             "timeout": poll_s,
             "limit": limit,
@@ -93,12 +93,12 @@ _LONGEST_WAIT_S = 15.0
 # Telegram aborts the earlier of two polls. A process that has polled alone for a while is the leader, and polls
 # again at once. That aborts the newcomer's poll, and the newcomer goes on standby.
 _LEADER_AFTER_S = 10.0
-_INSIST_S = 0.3
-_INSISTS = 5
-_FORGET_S = 5.0
+_CONFLICT_RETRY_S = 0.3
+_MAX_CONFLICT_RETRIES = 5
+_CONFLICT_WINDOW_S = 5.0
 _STANDBY_S = (12.0, 20.0)
-_LOOK_S = 0.5  # between checks on the leader
-_BEAT_S = 1.0
+_LEADER_CHECK_S = 0.5  # between checks on the leader
+_HEARTBEAT_INTERVAL_S = 1.0
 
 
 class Poller:
@@ -116,8 +116,8 @@ class Poller:
         self.standby = False
         self.trouble = ""
         self.commits = CommitWatch()
-        self._since: float | None = None  # polling without interruption since then
-        self._conflicts, self._met_at = 0, float("-inf")
+        self._polling_since: float | None = None  # polling without interruption since then
+        self._conflicts, self._last_conflict_at = 0, float("-inf")
         self._source = source
         self._intake = intake
         self._handover = handover
@@ -125,7 +125,7 @@ class Poller:
         self._stop = asyncio.Event()
         self._polling: asyncio.Timeout | None = None
         self._retry = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S)
-        self._unmoved = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S)
+        self._stall_retry = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S)
 
     async def run(self) -> None:
         """Poll until `stop`.
@@ -133,22 +133,22 @@ class Poller:
         Raises:
             InvalidToken: Telegram rejects the token, so retrying is pointless.
         """
-        beating = asyncio.create_task(self._beat(), name="polling heartbeat")
+        heartbeat = asyncio.create_task(self._send_heartbeats(), name="polling heartbeat")
         try:
             while not self._stop.is_set():
                 batch = await self._fetch()
                 if batch:
                     await self._commit(batch)
         finally:
-            beating.cancel()
+            heartbeat.cancel()
         # Acknowledge the last batch. If this call fails, the updates arrive
         # again and are recognized as duplicates.
         if self._offset is not None:
             with contextlib.suppress(TelegramError, asyncio.TimeoutError):
                 async with asyncio.timeout(2):
-                    await self._source.fetch(self._offset, limit=1, held_s=0)
+                    await self._source.fetch(self._offset, limit=1, timeout_s=0)
         if self._handover and not self.standby:
-            await self._handover.leave()
+            await self._handover.signal_stop()
 
     def stop(self) -> None:
         """Stop fetching. `run` returns once the batch in flight is committed."""
@@ -156,14 +156,14 @@ class Poller:
         if self._polling and not self._polling.expired():
             self._polling.reschedule(0)
 
-    async def _beat(self) -> None:
+    async def _send_heartbeats(self) -> None:
         while self._handover:
-            if self._since is not None:
-                await self._handover.beat()
-            await asyncio.sleep(_BEAT_S)
+            if self._polling_since is not None:
+                await self._handover.send_heartbeat()
+            await asyncio.sleep(_HEARTBEAT_INTERVAL_S)
 
     async def _fetch(self) -> list[RawUpdate]:
-        self._since = self._since or time.monotonic()
+        self._polling_since = self._polling_since or time.monotonic()
         try:
             batch = await self._poll()
         except TimeoutError:
@@ -187,11 +187,11 @@ class Poller:
         # Not in a task of its own: every pass through a busy event loop lengthens the polling cycle.
         try:
             async with asyncio.timeout(None) as self._polling:
-                return list(await self._source.fetch(self._offset, held_s=self._held_s()))
+                return list(await self._source.fetch(self._offset, timeout_s=self._poll_timeout_s()))
         finally:
             self._polling = None
 
-    def _held_s(self) -> int | None:
+    def _poll_timeout_s(self) -> int | None:
         """Return the long-poll timeout for the next poll."""
         if self.standby:
             return math.ceil(_LEADER_AFTER_S)  # a poll that survives this long proves that the leader is gone
@@ -217,22 +217,22 @@ class Poller:
                     return
                 await rest(self._stop, seconds)
             else:
-                await self._move_to(offset)
+                await self._advance_offset(offset)
                 return
 
-    async def _move_to(self, offset: int | None) -> None:
+    async def _advance_offset(self, offset: int | None) -> None:
         """Set the offset of the next poll, and back off if it has not advanced."""
         if offset is not None and offset != self._offset:
             self._offset = offset
-            self._unmoved.succeeded()
+            self._stall_retry.succeeded()
             return
-        seconds = self._unmoved.next_s()
+        seconds = self._stall_retry.next_s()
         self.trouble = "acknowledged updates keep arriving"
-        if should_log(self._unmoved.failures):
+        if should_log(self._stall_retry.failures):
             log.warning(
                 "update offset is not advancing",
                 event_key="polling.updates_repeated",
-                times=self._unmoved.failures,
+                times=self._stall_retry.failures,
             )
         await rest(self._stop, seconds)
 
@@ -250,35 +250,35 @@ class Poller:
     async def _resolve_conflict(self) -> None:
         """After another process has polled, poll again if this one is the leader, or else go on standby."""
         now = time.monotonic()
-        self._conflicts = self._conflicts + 1 if now - self._met_at < _FORGET_S else 1
-        self._met_at = now
-        if self._is_leader() and self._conflicts <= _INSISTS:
-            await rest(self._stop, _INSIST_S * random.uniform(0.5, 1.0))
+        self._conflicts = self._conflicts + 1 if now - self._last_conflict_at < _CONFLICT_WINDOW_S else 1
+        self._last_conflict_at = now
+        if self._is_leader() and self._conflicts <= _MAX_CONFLICT_RETRIES:
+            await rest(self._stop, _CONFLICT_RETRY_S * random.uniform(0.5, 1.0))
             return
-        self._since = None
+        self._polling_since = None
         if not self.standby:
             log.warning(
                 "another process is polling with this token; standing by", event_key="polling.standby"
             )
             if self._handover:
-                await self._handover.has_left()  # discard the signal of an earlier leader
+                await self._handover.consume_stop_signal()  # discard the signal of an earlier leader
         self.standby = True
         await self._stand_by(now + random.uniform(*_STANDBY_S))
 
     async def _stand_by(self, until: float) -> None:
         """Wait until the given time, or until the leader stops or its heartbeat expires."""
-        while (left := until - time.monotonic()) > 0 and not self._stop.is_set():
-            await rest(self._stop, min(left, _LOOK_S))
-            if self._handover and await self._handover.has_left():
+        while (remaining_s := until - time.monotonic()) > 0 and not self._stop.is_set():
+            await rest(self._stop, min(remaining_s, _LEADER_CHECK_S))
+            if self._handover and await self._handover.consume_stop_signal():
                 log.info("the polling process is stopping; taking over", event_key="polling.handover")
-                self.standby, self._since = False, time.monotonic() - _LEADER_AFTER_S
+                self.standby, self._polling_since = False, time.monotonic() - _LEADER_AFTER_S
                 return
-            if self._handover and await self._handover.has_gone_silent():
+            if self._handover and await self._handover.heartbeat_expired():
                 self._intake.reread()  # it may have admitted guesses without enqueuing them
                 return  # poll; if the leader is alive after all, it wins the conflict
 
     def _is_leader(self) -> bool:
-        return self._since is not None and time.monotonic() - self._since >= _LEADER_AFTER_S
+        return self._polling_since is not None and time.monotonic() - self._polling_since >= _LEADER_AFTER_S
 
     async def _back_off(self, error: TelegramError, *, webhook_is_set: bool = False) -> None:
         """Wait for as long as Telegram asks, or with exponential backoff."""

@@ -23,7 +23,7 @@ from codemojex.texts import texts_in
 log = structlog.get_logger(__name__)
 
 
-async def introduce(bot: Bot, store: Store, *, polls: bool, app_url: str | None = None) -> None:
+async def publish_profile(bot: Bot, store: Store, *, polls: bool, app_url: str | None = None) -> None:
     """Publish the bot's descriptions and command menus in each language, and log if privacy mode is on.
 
     Args:
@@ -42,7 +42,7 @@ async def introduce(bot: Bot, store: Store, *, polls: bool, app_url: str | None 
         except TelegramError as error:
             log.warning("cannot delete the webhook", event_key="webhook.delete_failed", error=trouble(error))
     await asyncio.gather(
-        *(_show(bot, code) for code in LANGUAGES),
+        *(_publish_menus(bot, code) for code in LANGUAGES),
         _best_effort(publish_description(bot, store)),
         _best_effort(publish_short_description(bot, store)),
         _best_effort(publish_menu_button(bot, store, app_url)),
@@ -55,35 +55,35 @@ async def introduce(bot: Bot, store: Store, *, polls: bool, app_url: str | None 
         )
 
 
-async def _show(bot: Bot, code: str) -> None:
+async def _publish_menus(bot: Bot, code: str) -> None:
     """Publish the command menus in one language, skipping those that are already up to date."""
     # The menu without a language code is the fallback for all other languages.
-    spoken, texts = None if code == DEFAULT else code, texts_in(code)
+    language, texts = None if code == DEFAULT else code, texts_in(code)
     table = command_table()
     everywhere, in_groups = texts.commands(table.menu()), texts.commands(table.menu(group=True))
     await asyncio.gather(
-        _best_effort(_show_commands(bot, everywhere, None, spoken)),
-        _best_effort(_show_commands(bot, in_groups, BotCommandScopeAllGroupChats(), spoken)),
+        _best_effort(_publish_commands(bot, everywhere, None, language)),
+        _best_effort(_publish_commands(bot, in_groups, BotCommandScopeAllGroupChats(), language)),
     )
 
 
-async def _best_effort(shown: Awaitable[None]) -> None:
+async def _best_effort(update: Awaitable[None]) -> None:
     """Await a profile update and log any failure, which must not prevent startup."""
     try:
-        await shown
+        await update
     except (TelegramError, StoreDown) as error:
         log.warning("cannot update the bot's profile", event_key="bot.profile_failed", error=trouble(error))
 
 
-async def _show_commands(
-    bot: Bot, listed: Sequence[tuple[str, str]], scope: BotCommandScope | None, spoken: str | None
+async def _publish_commands(
+    bot: Bot, listed: Sequence[tuple[str, str]], scope: BotCommandScope | None, language: str | None
 ) -> None:
-    wanted = tuple(BotCommand(name, what) for name, what in listed)
-    if await bot.get_my_commands(scope, spoken) != wanted:
-        await bot.set_my_commands(wanted, scope, spoken)
+    wanted = tuple(BotCommand(name, description) for name, description in listed)
+    if await bot.get_my_commands(scope, language) != wanted:
+        await bot.set_my_commands(wanted, scope, language)
 
 
-_EVERY_S = 20.0
+_CHECK_INTERVAL_S = 20.0
 
 
 class BotRecord:
@@ -117,7 +117,7 @@ class BotRecord:
                 raise
             except TelegramError:
                 self.pending = None  # the poller or the sender logs the cause
-            await rest(self._stop, _EVERY_S)
+            await rest(self._stop, _CHECK_INTERVAL_S)
 
     def stop(self) -> None:
         """Make `run` return after the current check."""
@@ -129,8 +129,8 @@ class BotRecord:
         await self._bot.get_me()  # `Bot` caches the name, which /command@name is matched against
         if self._bot.username != before:
             log.info("bot username changed", event_key="bot.renamed", name=self._bot.username)
-        told = await self._bot.get_webhook_info()
-        self.pending = told.pending_update_count
+        info = await self._bot.get_webhook_info()
+        self.pending = info.pending_update_count
         if self._webhook is not None:
-            self.unposted_at = told.last_error_date
-            await self._webhook.compare(told)
+            self.unposted_at = info.last_error_date
+            await self._webhook.compare(info)

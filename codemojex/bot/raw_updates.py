@@ -20,7 +20,7 @@ from codemojex.play.rooms.rooms import ChatRef
 RawUpdate = dict[str, Any]
 
 # The paths of the ids that may be stored, for each kind of update that is handled.
-_IDS = {
+_ID_PATHS = {
     "message": (
         "message_id",
         "message_thread_id",
@@ -70,7 +70,7 @@ def check_ids(raw: RawUpdate) -> None:
         ValueError: an id fails `is_id`.
     """
     kind = kind_of(raw)
-    for path in _IDS.get(kind, ()):
+    for path in _ID_PATHS.get(kind, ()):
         found = part(raw, kind)
         *parts, last = path.split(".")
         for name in parts:
@@ -120,14 +120,14 @@ def as_typed(raw: RawUpdate, at: datetime) -> RawUpdate:
     text, press = pressed_command(raw), part(raw, "callback_query")
     if not text:
         return raw
-    below = part(press, "message")
-    placed = {name: below[name] for name in _PLACED if name in below}
+    origin = part(press, "message")
+    location = {name: origin[name] for name in _LOCATION_FIELDS if name in origin}
     command = {"type": "bot_command", "offset": 0, "length": len(text.split()[0].encode("utf-16-le")) // 2}
     typed = {"from": press.get("from"), "date": int(at.timestamp()), "text": text, "entities": [command]}
-    return {"update_id": raw["update_id"], "message": placed | typed}
+    return {"update_id": raw["update_id"], "message": location | typed}
 
 
-_PLACED = ("message_id", "chat", "message_thread_id", "is_topic_message")
+_LOCATION_FIELDS = ("message_id", "chat", "message_thread_id", "is_topic_message")
 
 
 def chat_of(raw: RawUpdate) -> RawUpdate:
@@ -161,7 +161,7 @@ MAX_DEPTH = 64
 MAX_SYNTAX_BYTES = 64 << 10
 
 
-class Unreadable(ValueError):
+class InvalidUpdate(ValueError):
     """A request body is not an update. The message gives the reason without quoting the body."""
 
 
@@ -178,17 +178,17 @@ def read_update(body: bytes) -> RawUpdate:
         Unreadable: it is not a JSON object, is too complex, or has no valid ``update_id``.
     """
     if len(body) > MAX_SYNTAX_BYTES and _has_too_much_syntax(body):
-        raise Unreadable("nested too deeply, or has too many values")
+        raise InvalidUpdate("nested too deeply, or has too many values")
     try:
         raw = json.loads(body)
     except RecursionError:
-        raise Unreadable("nested too deeply") from None
+        raise InvalidUpdate("nested too deeply") from None
     except ValueError:
-        raise Unreadable("no JSON") from None
+        raise InvalidUpdate("no JSON") from None
     if not isinstance(raw, dict) or not is_id(raw.get("update_id")):
-        raise Unreadable("no update")
-    if not _is_flat(raw):
-        raise Unreadable("nested too deeply")
+        raise InvalidUpdate("no update")
+    if not _is_within_depth(raw):
+        raise InvalidUpdate("nested too deeply")
     return raw
 
 
@@ -198,7 +198,7 @@ def _has_too_much_syntax(body: bytes) -> bool:
     return quotes > MAX_SYNTAX_BYTES or quotes + sum(map(len, unescaped.split(b'"')[::2])) > MAX_SYNTAX_BYTES
 
 
-def _is_flat(raw: object) -> bool:
+def _is_within_depth(raw: object) -> bool:
     """Return whether the nesting depth is within `MAX_DEPTH`, without recursing."""
     level: list[Any] = [raw]
     for _ in range(MAX_DEPTH):
@@ -214,23 +214,25 @@ def _is_flat(raw: object) -> bool:
     return False
 
 
-_UPDATE = frozenset({"update_id", "message"})
-_MESSAGE = frozenset({"message_id", "from", "chat", "date", "text"})
-_USER = frozenset({"id", "is_bot", "first_name", "last_name", "username", "language_code", "is_premium"})
+_UPDATE_FIELDS = frozenset({"update_id", "message"})
+_MESSAGE_FIELDS = frozenset({"message_id", "from", "chat", "date", "text"})
+_USER_FIELDS = frozenset(
+    {"id", "is_bot", "first_name", "last_name", "username", "language_code", "is_premium"}
+)
 GROUP_TYPES = ("group", "supergroup")  # not a set: a raw value may be unhashable
-_LATEST = 2**32  # the limit on dates, in Unix seconds
+_MAX_DATE = 2**32  # the limit on dates, in Unix seconds
 
 
 def date_of(raw: RawUpdate) -> datetime | None:
     """Return when an update's message was sent, by Telegram's clock; None if it has no valid date."""
     date = part(raw, "message").get("date")
-    return datetime.fromtimestamp(date, UTC) if type(date) is int and 0 <= date < _LATEST else None
+    return datetime.fromtimestamp(date, UTC) if type(date) is int and 0 <= date < _MAX_DATE else None
 
 
 def read_plain(raw: RawUpdate) -> PlainMessage | None:
     """Return the message if it is only text from one person, in private or in a group."""
     message = raw.get("message")
-    if not isinstance(message, dict) or raw.keys() != _UPDATE or message.keys() != _MESSAGE:
+    if not isinstance(message, dict) or raw.keys() != _UPDATE_FIELDS or message.keys() != _MESSAGE_FIELDS:
         return None
     text, date, number = message["text"], message["date"], message["message_id"]
     if not isinstance(text, str) or not 0 < len(text) <= MAX_CODE_POINTS or text[0] == "/":
@@ -238,13 +240,13 @@ def read_plain(raw: RawUpdate) -> PlainMessage | None:
     person, chat = _person(message["from"]), _chat(message["chat"])
     if person is None or chat is None or (chat.id > 0 and chat.id != person.id):
         return None
-    if type(date) is not int or not 0 <= date < _LATEST or not is_id(number) or number <= 0:
+    if type(date) is not int or not 0 <= date < _MAX_DATE or not is_id(number) or number <= 0:
         return None
     at = datetime.fromtimestamp(date, UTC)
     return PlainMessage(person, chat, number, at, raw["update_id"], emojis(text))
 
 
-def concerned(raw: RawUpdate) -> frozenset[int]:
+def ordering_keys(raw: RawUpdate) -> frozenset[int]:
     """Return the ids of the people and chats among whose updates this one must keep its order."""
     found = part(raw, kind_of(raw))
     message = part(found, "message") or found  # a tap contains the message with the button
@@ -258,7 +260,7 @@ def concerned(raw: RawUpdate) -> frozenset[int]:
 
 
 def _person(raw: Any) -> Person | None:
-    if not isinstance(raw, dict) or not raw.keys() <= _USER or raw.get("is_bot") is not False:
+    if not isinstance(raw, dict) or not raw.keys() <= _USER_FIELDS or raw.get("is_bot") is not False:
         return None
     names = [raw.get(name) for name in ("last_name", "username", "language_code")]
     id, first = raw.get("id"), raw.get("first_name")

@@ -25,7 +25,7 @@ from telegram.error import InvalidToken, TelegramError
 
 from codemojex.bot.commit_watch import CommitWatch
 from codemojex.bot.polling import ALLOWED_UPDATES
-from codemojex.bot.raw_updates import MAX_BYTES, RawUpdate, Unreadable, is_json, read_update
+from codemojex.bot.raw_updates import MAX_BYTES, InvalidUpdate, RawUpdate, is_json, read_update
 from codemojex.concurrency.batcher import Batcher
 from codemojex.concurrency.retry import Retry, rest, should_log
 from codemojex.config.settings import WEBHOOK_SECRET, Settings
@@ -38,7 +38,7 @@ from codemojex.store.engine import StoreDown, concerns_all
 log = structlog.get_logger(__name__)
 
 
-def kept_secret(path: Path) -> str:
+def load_or_create_secret(path: Path) -> str:
     """Return the secret stored in ``path``, generating it if the file has no valid one.
 
     The file is readable by its owner only. Processes that race to create it get the same secret.
@@ -48,9 +48,9 @@ def kept_secret(path: Path) -> str:
     """
     with os.fdopen(os.open(path, os.O_RDWR | os.O_CREAT, 0o600), "r+", errors="replace") as file:
         fcntl.flock(file, fcntl.LOCK_EX)
-        kept = file.read().strip()
-        if WEBHOOK_SECRET.fullmatch(kept):
-            return kept
+        stored = file.read().strip()
+        if WEBHOOK_SECRET.fullmatch(stored):
+            return stored
         # The file is new, or was truncated by a power failure. An empty secret must never be accepted.
         fresh = secrets.token_urlsafe(32)
         file.seek(0)
@@ -59,17 +59,17 @@ def kept_secret(path: Path) -> str:
         return fresh
 
 
-KEPT_IN = "webhook.secret"
+SECRET_FILE = "webhook.secret"  # noqa: S105 - the file's name
 """The file in the home folder that holds the secret if WEBHOOK_SECRET is unset."""
 SECRET_HEADER = "X-Telegram-Bot-Api-Secret-Token"  # noqa: S105 - the header's name
 
-_BATCH = 100
-_HELD = 1_000
-_BODY_S = 15.0
-_STOP_S = 5
+_BATCH_SIZE = 100
+_MAX_IN_FLIGHT = 1_000
+_BODY_TIMEOUT_S = 15.0
+_SHUTDOWN_TIMEOUT_S = 5
 _FIRST_WAIT_S = 0.5
 _LONGEST_WAIT_S = 15.0
-_RECENT_S = 1_800.0
+_RECENT_ERROR_S = 1_800.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,8 +91,12 @@ class WebhookAddress:
     def of(cls, settings: Settings) -> WebhookAddress:
         """Return the configured address, generating a secret if none is set."""
         host, port = settings.listen_on
-        given = settings.webhook_secret
-        secret = given.get_secret_value() if given else kept_secret(settings.make_home() / KEPT_IN)
+        configured = settings.webhook_secret
+        secret = (
+            configured.get_secret_value()
+            if configured
+            else load_or_create_secret(settings.make_home() / SECRET_FILE)
+        )
         return cls(str(settings.webhook_url), host, port, secret)
 
     @property
@@ -112,7 +116,7 @@ async def register(bot: Bot, address: WebhookAddress) -> None:
     )
 
 
-def _place(url: str) -> tuple[str | None, int | None, str]:
+def _endpoint(url: str) -> tuple[str | None, int | None, str]:
     """Return the parts of a URL that identify an endpoint."""
     parts = urlsplit(url)
     return parts.hostname, parts.port, parts.path or "/"
@@ -146,12 +150,12 @@ class Webhook:
         self._bot = bot
         self._handle = handle
         self._address = address
-        self._gathering: Batcher[RawUpdate, None] = Batcher(self._commit, _BATCH, concerns_all)
-        self._budget = Budget(file_shares().webhook, MAX_BYTES, _BODY_S)
-        self._inside = 0
-        self._lost = 0
+        self._batcher: Batcher[RawUpdate, None] = Batcher(self._commit, _BATCH_SIZE, concerns_all)
+        self._budget = Budget(file_shares().webhook, MAX_BYTES, _BODY_TIMEOUT_S)
+        self._in_flight = 0
+        self._times_lost = 0
         self._set_at = 0.0
-        self._said: set[str] = set()
+        self._warned: set[str] = set()
         self._stop = asyncio.Event()
 
     async def run(self) -> None:
@@ -162,15 +166,15 @@ class Webhook:
             InvalidToken: Telegram rejects the token.
         """
         app = web.Application()
-        app.router.add_post(self._address.path, self._answer)
-        server = HttpListener(app, self._budget, _STOP_S)
+        app.router.add_post(self._address.path, self._handle_request)
+        server = HttpListener(app, self._budget, _SHUTDOWN_TIMEOUT_S)
         try:
             await server.listen(self._address.host, self._address.port, "WEBHOOK_LISTEN")
-            await self._announce()
+            await self._register_with_retry()
             await self._stop.wait()
         finally:
             await server.close()
-            await self._gathering.close()
+            await self._batcher.close()
 
     def stop(self) -> None:
         """Stop listening. `run` returns once the requests in flight are committed and answered."""
@@ -184,32 +188,32 @@ class Webhook:
         """
         if not self.is_set:
             return  # `run` is still registering it
-        if _place(reported.url) != _place(self._address.url):
+        if _endpoint(reported.url) != _endpoint(self._address.url):
             self.is_set, self.trouble = False, "it was deleted or replaced"
-            self._lost += 1
-            if should_log(self._lost):  # two deployments with one token would repeat this forever
+            self._times_lost += 1
+            if should_log(self._times_lost):  # two deployments with one token would repeat this forever
                 log.warning(
                     "webhook was deleted or replaced; registering it again",
                     event_key="webhook.lost",
-                    times=self._lost,
+                    times=self._times_lost,
                 )
-            await self._announce()
+            await self._register_with_retry()
             return
         self.checked_at = time.monotonic()
-        self.trouble = self._unreached(reported)
+        self.trouble = self._delivery_error(reported)
 
-    def _unreached(self, reported: WebhookInfo) -> str:
+    def _delivery_error(self, reported: WebhookInfo) -> str:
         """Return Telegram's delivery error if updates are pending and none has arrived since."""
         if not reported.pending_update_count or reported.last_error_date is None:
             return ""
         ago_s = (datetime.now(UTC) - reported.last_error_date).total_seconds()
         good_at = max(self.last_good_at or 0.0, self._set_at)
-        # Telegram retries well within `_RECENT_S`, so after an older error another process got the updates.
-        if ago_s > _RECENT_S or time.monotonic() - ago_s < good_at:
+        # Telegram retries well within `_RECENT_ERROR_S`, so after an older error another process got the updates.
+        if ago_s > _RECENT_ERROR_S or time.monotonic() - ago_s < good_at:
             return ""
         return f"{reported.last_error_message}; updates waiting: {reported.pending_update_count}"
 
-    async def _announce(self) -> None:
+    async def _register_with_retry(self) -> None:
         """Register the webhook, retrying until Telegram accepts it."""
         retry = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S)
         while not self._stop.is_set():
@@ -233,16 +237,16 @@ class Webhook:
                 self._set_at = self.checked_at = time.monotonic()
                 return
 
-    async def _answer(self, request: web.Request) -> web.Response:
+    async def _handle_request(self, request: web.Request) -> web.Response:
         """Return 200 once the update is committed. Any other status makes Telegram resend it."""
         self._check_secret(request.headers.get(SECRET_HEADER))
         if not is_json(media_type(request)):
             raise web.HTTPUnsupportedMediaType(text="the content type must be JSON")
-        if self._inside >= _HELD:
+        if self._in_flight >= _MAX_IN_FLIGHT:
             raise web.HTTPServiceUnavailable(text="too many concurrent requests")
-        self._inside += 1
+        self._in_flight += 1
         try:
-            await self._gathering.ask(await self._read(request))
+            await self._batcher.ask(await self._read(request))
         except StoreDown as error:
             self._warn_once(
                 "cannot commit updates; leaving them at Telegram",
@@ -256,7 +260,7 @@ class Webhook:
                 raise
             raise web.HTTPServiceUnavailable(text="shutting down") from None
         finally:
-            self._inside -= 1
+            self._in_flight -= 1
         return web.Response()
 
     def _check_secret(self, reported: str | None) -> None:
@@ -271,7 +275,7 @@ class Webhook:
         body = await read_body(request, self._budget)
         try:
             return read_update(body)
-        except Unreadable as error:
+        except InvalidUpdate as error:
             self._warn_once("webhook request rejected: invalid update", event_key="webhook.bad_request")
             raise web.HTTPBadRequest(text=str(error)) from None
 
@@ -279,12 +283,12 @@ class Webhook:
         with self.commits.attempt():
             await self._handle(batch)
         self.last_good_at = time.monotonic()
-        if self._said:
-            self._said.clear()
+        if self._warned:
+            self._warned.clear()
         return [None] * len(batch)
 
     def _warn_once(self, message: str, *, event_key: str, **fields: str) -> None:
         """Log a warning at most once between commits, so that hostile requests cannot flood the log."""
-        if event_key not in self._said:
-            self._said.add(event_key)
+        if event_key not in self._warned:
+            self._warned.add(event_key)
             log.warning(message, event_key=event_key, **fields)

@@ -14,8 +14,8 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 
-def ask_telegram(settings: Settings, question: Callable[[Bot], Awaitable[T]]) -> T:
-    """Call ``question`` with an initialized bot and return its result.
+def call_telegram(settings: Settings, call: Callable[[Bot], Awaitable[T]]) -> T:
+    """Call ``call`` with an initialized bot and return its result.
 
     Raises:
         BadSettings: the token is missing or invalid, or the request failed.
@@ -27,16 +27,16 @@ def ask_telegram(settings: Settings, question: Callable[[Bot], Awaitable[T]]) ->
 
     settings.token()
 
-    async def ask() -> T:
+    async def run() -> T:
         bot = make_bot(settings)
         try:
             await bot.initialize()
-            return await question(bot)
+            return await call(bot)
         finally:
             await bot.shutdown()
 
     try:
-        return runtime.run(ask)
+        return runtime.run(run)
     except InvalidToken:
         raise BadSettings(
             "TELEGRAM_TOKEN: Telegram rejects this token. Ask @BotFather for the current one."

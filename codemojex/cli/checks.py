@@ -27,7 +27,7 @@ def doctor(
     Exits with 1 if a check fails.
     """
     settings = load_settings()
-    from codemojex.cli.doctor.checks import examine, say
+    from codemojex.cli.doctor.checks import examine, print_findings
     from codemojex.cli.doctor.findings import Level
     from codemojex.cli.doctor.roles import check_roles
     from emq.cli.shell import say_json
@@ -38,11 +38,11 @@ def doctor(
         role_findings, roles = runtime.run(lambda: check_roles(settings))
         findings += role_findings
     if as_json:
-        well = all(finding.level is not Level.FAILED for finding in findings)
-        say_json({"ok": well, "findings": [asdict(finding) for finding in findings], "roles": roles})
+        ok = all(finding.level is not Level.FAILED for finding in findings)
+        say_json({"ok": ok, "findings": [asdict(finding) for finding in findings], "roles": roles})
     else:
-        well = say(findings)
-    if not well:
+        ok = print_findings(findings)
+    if not ok:
         raise SystemExit(1)
 
 
@@ -80,10 +80,12 @@ def audit(
             echo(f"Checked open games, pending work, and changes since {report.since:%Y-%m-%d %H:%M} UTC.")
         for name, count in report.counts.items():
             echo(f"{name:<16} {count:>9}")
-        for bad in report.violations:
-            echo(f"BROKEN {bad.name}: {bad.count} (for example {', '.join(map(str, bad.samples))})")
-            echo(f"       Rule: {bad.promise}")
-            if fix := FIXES.get(bad.name):
+        for violation in report.violations:
+            echo(
+                f"BROKEN {violation.name}: {violation.count} (for example {', '.join(map(str, violation.samples))})"
+            )
+            echo(f"       Rule: {violation.promise}")
+            if fix := FIXES.get(violation.name):
                 echo(f"       Fix: {fix}")
         if report.unasked:
             echo(f"The queue was not checked: {report.unasked}")

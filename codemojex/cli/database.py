@@ -149,16 +149,16 @@ def backup(
 
     from codemojex.store import backups
 
-    made = backups.back_up(settings.store_url, file, replace=replace)
+    result = backups.back_up(settings.store_url, file, replace=replace)
     source = _name(settings.store_url)
-    details = f"{decimal(made.size_bytes)}, schema {made.revision}, players: {made.players:,}"
+    details = f"{decimal(result.size_bytes)}, schema {result.revision}, players: {result.players:,}"
     lines = [f"Backed up {source} to {file} ({details})."]
-    if made.format == "sqlite" and not source.startswith("sqlite"):
+    if result.format == "sqlite" and not source.startswith("sqlite"):
         lines.append(
             "pg_dump is unsafe through a connection pooler, so this backup is a SQLite file. "
             "`codemojex restore` loads it into PostgreSQL."
         )
-    _report(settings, as_json, lines, {"file": file.absolute(), **asdict(made)})
+    _report(settings, as_json, lines, {"file": file.absolute(), **asdict(result)})
 
 
 def restore(
@@ -177,17 +177,17 @@ def restore(
 
     if settings.database_url is None:
         settings.make_home()
-    done = backups.restore(settings.store_url, file, replace=replace)
+    result = backups.restore(settings.store_url, file, replace=replace)
     lines = [
-        f"Restored {file} to {_name(settings.store_url)} (schema {done.revision}, players: {done.players:,})."
+        f"Restored {file} to {_name(settings.store_url)} (schema {result.revision}, players: {result.players:,})."
     ]
-    if done.replaced_players is not None:
-        lines.append(f"Replaced the previous data (players: {done.replaced_players:,}).")
-    if done.damaged_files:
-        lines.append(f"The previous database was damaged. Its files were moved to {done.damaged_files}.")
-    if needs_upgrade := done.revision != revision.head():
+    if result.replaced_players is not None:
+        lines.append(f"Replaced the previous data (players: {result.replaced_players:,}).")
+    if result.damaged_files:
+        lines.append(f"The previous database was damaged. Its files were moved to {result.damaged_files}.")
+    if needs_upgrade := result.revision != revision.head():
         lines.append("Run `codemojex db upgrade` next, unless you are rolling back to an older release.")
-    if done.maintenance:
+    if result.maintenance:
         lines.append(
             "Maintenance mode is on, as it was when the backup was made. "
             "Incoming messages are held until `codemojex maintenance off`."
@@ -197,7 +197,7 @@ def restore(
             f"GAMES_KEPT_DAYS={days}: older games will be deleted at the next start. Set it to 0 to keep them."
         )
     _report(
-        settings, as_json, lines, {"file": file.absolute(), "needs_upgrade": needs_upgrade, **asdict(done)}
+        settings, as_json, lines, {"file": file.absolute(), "needs_upgrade": needs_upgrade, **asdict(result)}
     )
 
 

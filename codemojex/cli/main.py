@@ -51,32 +51,33 @@ def run(app: typer.Typer) -> None:
         except typer.Abort:
             raise SystemExit(130) from None
         except TyperException as error:
-            _misused(error)
+            _report_usage_error(error)
         except Exception as error:
-            sentence = _sentence(error)
-            if sentence is None:
+            message = _error_message(error)
+            if message is None:
                 raise
-            _fail(sentence, 1)
+            _fail(message, 1)
     if isinstance(code, int) and code:
         raise SystemExit(code)
 
 
-_command = cache(get_command)  # it inspects every signature, which adds up if a process runs many command lines
+# Cached because it inspects every signature, which adds up if a process runs many command lines.
+_command = cache(get_command)
 
 
-def _misused(error: TyperException) -> NoReturn:
+def _report_usage_error(error: TyperException) -> NoReturn:
     """Report a usage error. If it has no message, Typer has already printed the help."""
-    said = getattr(error, "format_message", lambda: str(error))()
+    message = getattr(error, "format_message", lambda: str(error))()
     context, code = getattr(error, "ctx", None), getattr(error, "exit_code", 2)
-    if not said:
+    if not message:
         raise SystemExit(code)
     if getattr(error, "option_name", None) == "--env-file":
         _fail("--env-file goes before the command: codemojex --env-file FILE COMMAND", code)
     path = "codemojex" if context is None else context.command_path
-    _fail(f"{' '.join(said.split()).rstrip('.')}. See `{path} --help`.".replace("?.", "?"), code)
+    _fail(f"{' '.join(message.split()).rstrip('.')}. See `{path} --help`.".replace("?.", "?"), code)
 
 
-def _sentence(error: Exception) -> str | None:
+def _error_message(error: Exception) -> str | None:
     """Return the message for an expected error, or None for a bug."""
     from telegram.error import InvalidToken
 
@@ -108,9 +109,9 @@ def _url_location(message: str) -> str:
     return ""
 
 
-def _fail(sentences: str, code: int) -> NoReturn:
-    for sentence in sentences.splitlines():
-        echo(f"codemojex: {sentence}", err=True)
+def _fail(text: str, code: int) -> NoReturn:
+    for message in text.splitlines():
+        echo(f"codemojex: {message}", err=True)
     raise SystemExit(code)
 
 
@@ -200,8 +201,8 @@ def main() -> None:
         run(app)
 
 
-def _version(asked: bool) -> None:
-    if asked:
+def _version(requested: bool) -> None:
+    if requested:
         echo(version("codemojex"))
         raise typer.Exit
 
@@ -234,7 +235,7 @@ def _run(*, upgrade: bool = False, **roles: bool) -> None:
     settings = load_settings()
     from codemojex.process.run import Roles, run
 
-    upgrade = upgrade and settings.database_url is None  # an external database may be shared with other processes
+    upgrade = upgrade and settings.database_url is None  # other processes may share an external database
     runtime.run(lambda: run(settings, Roles(**roles), upgrade=upgrade))
 
 
@@ -314,7 +315,7 @@ def play(
 
 
 # Pass the arguments after `queue` to emq unchanged.
-_AS_TYPED = {
+_PASS_THROUGH = {
     "allow_extra_args": True,
     "allow_interspersed_args": False,
     "ignore_unknown_options": True,
@@ -322,18 +323,22 @@ _AS_TYPED = {
 }
 
 
-def _verbs(context: typer.Context, incomplete: str) -> list[tuple[str, str]]:
+def _complete_queue_commands(context: typer.Context, incomplete: str) -> list[tuple[str, str]]:
     """Return shell completions for the subcommands of `queue`."""
     from emq.cli.main import app
 
-    verbs = {} if context.params.get("words") else getattr(_command(app), "commands", {})
-    return [(name, verb.get_short_help_str()) for name, verb in verbs.items() if name.startswith(incomplete)]
+    commands = {} if context.params.get("words") else getattr(_command(app), "commands", {})
+    return [
+        (name, subcommand.get_short_help_str())
+        for name, subcommand in commands.items()
+        if name.startswith(incomplete)
+    ]
 
 
-@app.command("queue", context_settings=_AS_TYPED)
+@app.command("queue", context_settings=_PASS_THROUGH)
 def queue(
     context: typer.Context,
-    words: Annotated[list[str] | None, typer.Argument(autocompletion=_verbs)] = None,
+    words: Annotated[list[str] | None, typer.Argument(autocompletion=_complete_queue_commands)] = None,
 ) -> None:
     """Run an `emq` command against the configured queue server."""
     from codemojex.cli.queue_access import queues_changed_by, require_own_queues

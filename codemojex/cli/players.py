@@ -86,7 +86,7 @@ def pause(player: PlayerId, as_json: Json = False) -> None:
         await lanes.pause(player)
         return await lanes.waiting(player)
 
-    waiting = _on_the_queue(change)
+    waiting = _with_lanes(change)
     _show_lane(player, True, waiting, as_json)
     if asyncio.run(_is_known(player)) is False:
         _warn_unknown(player, "resume")
@@ -109,7 +109,7 @@ def resume(player: PlayerId, as_json: Json = False) -> None:
         await lanes.resume(player)
         return await lanes.waiting(player)
 
-    _show_lane(player, False, _on_the_queue(change), as_json)
+    _show_lane(player, False, _with_lanes(change), as_json)
 
 
 @app.command()
@@ -117,10 +117,10 @@ def paused(as_json: JsonLines = False) -> None:
     """List paused players and how many guesses each has pending."""
     from codemojex.scoring.guess_lanes import GuessLanes
 
-    async def look(lanes: GuessLanes) -> list[tuple[int, int]]:
+    async def list_paused(lanes: GuessLanes) -> list[tuple[int, int]]:
         return [(player, await lanes.waiting(player)) for player in await lanes.paused()]
 
-    found = _on_the_queue(look)
+    found = _with_lanes(list_paused)
     for player, waiting in found:
         _show_lane(player, True, waiting, as_json)
     if not found and not as_json:
@@ -155,7 +155,7 @@ def forget(player: PlayerId, yes: Yes = False, as_json: Json = False) -> None:
     from codemojex.play.privacy.requests import Request, RequestKind, ask
     from codemojex.texts import texts_in
 
-    def note(tx: Connection, now: datetime) -> bool:
+    def record_request(tx: Connection, now: datetime) -> bool:
         known = known_player(tx, player)
         if known is None:
             return False
@@ -165,7 +165,7 @@ def forget(player: PlayerId, yes: Yes = False, as_json: Json = False) -> None:
     if not yes:
         read_admin_settings()  # any warning about the database must precede the question
         typer.confirm(f"Permanently delete all data of player {player}?", abort=True, err=as_json)
-    if not transact(note):
+    if not transact(record_request):
         raise BadSettings(f"There is no player {player}.")
     message = f"The bot will delete the data of player {player} within seconds, or at its next start."
     show_result(as_json, message, player=player, requested=True)
@@ -212,7 +212,7 @@ def bans(limit: Limit = 50, as_json: JsonLines = False) -> None:
     )
 
 
-def _on_the_queue(work: Callable[..., Awaitable[T]]) -> T:
+def _with_lanes(work: Callable[..., Awaitable[T]]) -> T:
     """Call ``work`` with the lanes of the guess queue."""
     settings = read_admin_settings()
 

@@ -8,7 +8,7 @@ from codemojex.config.settings import Settings, is_queue_name
 from codemojex.process.connections import check_queues, claimant_of
 
 # Any other subcommand of `emq`, including a future one, counts as changing the queues that it names.
-_HARMLESS = {
+_READ_ONLY_COMMANDS = {
     "queues", "stats", "watch", "peek", "browse", "job", "dead", "lanes", "repeats", "server", "native",
 }  # fmt: skip
 
@@ -29,7 +29,7 @@ async def require_own_queues(settings: Settings, names: Collection[str] | None =
 
 def queues_changed_by(words: Sequence[str]) -> list[str]:
     """Return the words of an `emq` command line that may name a queue that it changes on the configured server."""
-    verb, *arguments = words
-    if verb in _HARMLESS or any(word.partition("=")[0] == "--url" for word in arguments):
+    subcommand, *arguments = words
+    if subcommand in _READ_ONLY_COMMANDS or any(word.partition("=")[0] == "--url" for word in arguments):
         return []
     return [word for word in arguments if is_queue_name(word) and not word.startswith("--")]

@@ -26,7 +26,7 @@ def settings(
 ) -> None:
     """Print a documented `.env` template, or the settings in use with --effective."""
     if not effective and not as_json:
-        echo(explained().rstrip())
+        echo(env_template().rstrip())
         return
     _show_effective(read_settings(), as_json)
     load_settings()  # last, so that a failure to start logging or Sentry does not hide the values
@@ -62,7 +62,7 @@ def _redact(name: str, value: object) -> object:
     return value
 
 
-def explained() -> str:
+def env_template() -> str:
     """Return the text of `.env.example`; a wheel carries it inside this package."""
     installed = Path(__file__).with_name("env.example")
     return (installed if installed.exists() else Path(__file__).parents[2] / ".env.example").read_text(

@@ -16,7 +16,7 @@ import typer
 from pydantic import SecretStr
 
 from codemojex.cli import echo
-from codemojex.cli.bot_api import ask_telegram
+from codemojex.cli.bot_api import call_telegram
 from codemojex.cli.common import Json
 from codemojex.cli.output import show_json
 from codemojex.cli.redaction import redact_url
@@ -33,7 +33,7 @@ MAX_TOKEN_LENGTH = 1_024
 _TOKEN = re.compile(r"[0-9]+:[A-Za-z0-9_-]+")
 _RETENTION = {"NOTICES_KEPT_DAYS": "14", "GAMES_KEPT_DAYS": "90", "POISON_KEPT_DAYS": "14"}
 
-_HEAD = """\
+_FILE_HEADER = """\
 # Settings for codemojex. Run `codemojex settings` for the full list.
 # Without these two, the bot uses SQLite and an embedded queue server in CODEMOJEX_HOME:
 # DATABASE_URL=postgresql+psycopg://user:password@host/name
@@ -60,7 +60,7 @@ def init(
     Existing lines are kept. For a new database, retention periods are added.
     If another bot uses the default data folder, this bot gets its own.
     """
-    from codemojex.cli.doctor.checks import examine, say
+    from codemojex.cli.doctor.checks import examine, print_findings
     from codemojex.cli.doctor.findings import Level
 
     file = _open_file()
@@ -82,7 +82,7 @@ def init(
             {"ok": ok, "bot": username, "file": file.path, "data_left_in": left_behind, "findings": checks}
         )
     else:
-        say(findings)
+        print_findings(findings)
         option = "" if file.path == Path(".env").absolute() else f" --env-file {shlex.quote(str(file.path))}"
         if left_behind:
             echo(
@@ -101,7 +101,7 @@ def _open_file() -> EnvFile:
     path = settings_file() or Path(".env")
     if not path.parent.is_dir():
         raise BadSettings(f"Cannot write the settings file {path}: its folder does not exist.")
-    file = (path.exists() and current_file()) or EnvFile(path, _HEAD)
+    file = (path.exists() and current_file()) or EnvFile(path, _FILE_HEADER)
     file.check(NAMES)  # including overridden lines: rewriting around a stray quote could lose settings
     return file
 
@@ -151,7 +151,7 @@ def _verify(settings: Settings, token: str) -> tuple[str, str]:
     async def username(bot: Bot) -> str:
         return str(bot.username)
 
-    return token, ask_telegram(settings.model_copy(update={"telegram_token": SecretStr(token)}), username)
+    return token, call_telegram(settings.model_copy(update={"telegram_token": SecretStr(token)}), username)
 
 
 async def _separate_home(settings: Settings) -> Path | None:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from codemojex.cli import echo
-from codemojex.cli.bot_api import ask_telegram
+from codemojex.cli.bot_api import call_telegram
 from codemojex.cli.common import Json
 from codemojex.cli.output import show_json, show_result
 from codemojex.concurrency import runtime
@@ -25,7 +25,7 @@ def webhook_info(as_json: Json = False) -> None:
     from codemojex.cli.doctor.checks import webhook_finding
 
     settings = read_settings()
-    info = ask_telegram(settings, lambda bot: bot.get_webhook_info())
+    info = call_telegram(settings, lambda bot: bot.get_webhook_info())
     failed_at = info.last_error_date
     if as_json:
         show_json(
@@ -54,20 +54,20 @@ def webhook_info(as_json: Json = False) -> None:
 @app.command("set")
 def set_webhook(as_json: Json = False) -> None:
     """Register WEBHOOK_URL with Telegram, as the bot does at startup. Pending updates are kept."""
-    from codemojex.bot.webhook import KEPT_IN, WebhookAddress, register
+    from codemojex.bot.webhook import SECRET_FILE, WebhookAddress, register
     from codemojex.process.connections import with_own_folder
 
     settings = runtime.run(lambda: with_own_folder(read_settings(), webhook=True, create=False))
     if settings.webhook_url is None:
         raise BadSettings("WEBHOOK_URL is not set. Set it to the address where Telegram reaches this bot.")
-    if settings.webhook_secret is None and not (settings.home / KEPT_IN).exists():
+    if settings.webhook_secret is None and not (settings.home / SECRET_FILE).exists():
         # With a new secret, bots on other machines would reject every update.
         raise BadSettings(
             "WEBHOOK_SECRET is not set or saved here. Set it to the secret that your bots use, "
             "or start a bot, which registers the webhook."
         )
     address = WebhookAddress.of(settings)
-    ask_telegram(settings, lambda bot: register(bot, address))
+    call_telegram(settings, lambda bot: register(bot, address))
     show_result(as_json, f"Webhook set to {address.url}", url=address.url)
 
 
@@ -87,7 +87,7 @@ def delete_webhook(
         return waiting
 
     settings = read_settings()
-    waiting = ask_telegram(settings, delete)
+    waiting = call_telegram(settings, delete)
     message = f"Webhook deleted. Pending updates {'discarded' if drop_waiting else 'kept'}: {waiting}."
     if settings.webhook_url is not None:
         message += "\nA running bot sets it again within 20 seconds. To poll, unset WEBHOOK_URL and restart."

@@ -17,7 +17,7 @@ from telegram.error import InvalidToken, TelegramError
 from codemojex.bot.failover import Handover
 from codemojex.bot.intake import Intake
 from codemojex.bot.polling import Poller, UpdateSource
-from codemojex.bot.profile import BotRecord, introduce
+from codemojex.bot.profile import BotRecord, publish_profile
 from codemojex.bot.webhook import Webhook, WebhookAddress
 from codemojex.coach.requests import CoachRequests
 from codemojex.concurrency.retry import Retry, should_log
@@ -74,8 +74,8 @@ async def open_telegram_parts(
     outbound = _outbound_parts(app, telegram) if notifier else []
     if not bot:
         return [], outbound
-    await introduce(telegram, app.store, polls=settings.webhook_url is None, app_url=_button_url(app))
-    runner, parts = _bot_parts(app, telegram, await _source(stack, settings))
+    await publish_profile(telegram, app.store, polls=settings.webhook_url is None, app_url=_button_url(app))
+    runner, parts = _bot_parts(app, telegram, await _open_source(stack, settings))
     if settings.miniapp_url is not None:
         from codemojex.process.miniapp import open_miniapp
 
@@ -99,7 +99,7 @@ async def check_owner(store: Store, bot: Bot) -> None:
         )
 
 
-async def _source(stack: contextlib.AsyncExitStack, settings: Settings) -> UpdateSource | None:
+async def _open_source(stack: contextlib.AsyncExitStack, settings: Settings) -> UpdateSource | None:
     """Open the client that polls for updates. Return None if a webhook is configured."""
     if settings.webhook_url is not None:
         return None
@@ -137,21 +137,21 @@ def _bot_parts(app: App, bot: Bot, source: UpdateSource | None) -> tuple[Runner,
         if notifier is not None:
             notifier.reread()
 
-    def look_after(chats: Iterable[int]) -> None:
+    def wake_chats(chats: Iterable[int]) -> None:
         """Wake the local notifier while the queue is unavailable. Other notifiers find the chats by polling."""
         if notifier is not None:
             notifier.wake(chats)
 
     answers = CallbackAnswers(bot)
-    outage_notifier = OutageNotifier(app.store, app.bursts.is_troubled, look_after, app.clock)
+    outage_notifier = OutageNotifier(app.store, app.bursts.is_troubled, wake_chats, app.clock)
     rules = _rules(app)
     privacy_worker = PrivacyWorker(app.store, app.announce, rules.mark, settings.daily_tz, app.clock)
-    questions = CoachRequests(GuessLanes(app.queue, settings.coach_queue), app.store)
+    coach_requests = CoachRequests(GuessLanes(app.queue, settings.coach_queue), app.store)
 
     def wake() -> None:
         """Wake the background tasks that handle privacy and coach requests."""
         privacy_worker.wake()
-        questions.wake()
+        coach_requests.wake()
 
     after = AfterCommit(app.bursts.add, app.announce, answers.answer, reread, wake)
     runner = Runner(app.store, rules, after)
@@ -161,16 +161,16 @@ def _bot_parts(app: App, bot: Bot, source: UpdateSource | None) -> tuple[Runner,
         entry = Webhook(bot, intake.handle, WebhookAddress.of(settings))
     else:
         entry = Poller(source, intake, Handover(app.queue.command, bot.id))
-    record = BotRecord(bot, entry if isinstance(entry, Webhook) else None)
-    app.watched.bot = BotParts(entry, record, intake, answers, outage_notifier)
+    profile_monitor = BotRecord(bot, entry if isinstance(entry, Webhook) else None)
+    app.watched.bot = BotParts(entry, profile_monitor, intake, answers, outage_notifier)
     return runner, [
         Part("intake", entry.run, entry.stop),
         Part("updates put off", intake.run, intake.stop),
-        Part("record", record.run, record.stop),
+        Part("record", profile_monitor.run, profile_monitor.stop),
         Part("bursts", app.bursts.run, app.bursts.stop),
         Part("reassurance", outage_notifier.run, outage_notifier.stop),
         Part("requests", privacy_worker.run, privacy_worker.stop),
-        Part("questions", questions.run, questions.stop),
+        Part("questions", coach_requests.run, coach_requests.stop),
         Part("answers", answers.run, answers.stop),
     ]
 

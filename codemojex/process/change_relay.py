@@ -23,7 +23,7 @@ from emq.connection.urls import parse_url
 
 log = structlog.get_logger(__name__)
 
-UNHEARD_PAUSE_S = 1.0
+NO_SUBSCRIBER_PAUSE_S = 1.0
 """The time between messages while no other process is subscribed, or the server is unavailable."""
 
 _MAX_TOPICS = 5_000  # in one message; the subscribers' poll finds the rest
@@ -69,7 +69,7 @@ class ChangeRelay:
                 await self._changed.wait()
                 self._changed.clear()
                 if self._pending and not await self._send():
-                    await rest(self._stop, UNHEARD_PAUSE_S)
+                    await rest(self._stop, NO_SUBSCRIBER_PAUSE_S)
             if receiving is not None:
                 receiving.cancel()
 

@@ -53,12 +53,12 @@ class Connections:
 
 @contextlib.asynccontextmanager
 async def open_database(
-    settings: Settings, *, may_be_away: bool = False, any_revision: bool = False
+    settings: Settings, *, allow_outage: bool = False, any_revision: bool = False
 ) -> AsyncIterator[Store]:
     """Open the database and check its schema.
 
     Args:
-        may_be_away: open it even during an outage, which the first query then reports.
+        allow_outage: open it even during an outage, which the first query then reports.
         any_revision: skip the schema check.
 
     Raises:
@@ -70,7 +70,7 @@ async def open_database(
             if not any_revision:
                 await revision.check(store)
         except StoreDown:
-            if not may_be_away:
+            if not allow_outage:
                 raise
         yield store
     finally:
@@ -177,7 +177,7 @@ async def queue_server(settings: Settings) -> AsyncIterator[tuple[str, EmbeddedS
     if settings.redis_url is not None:
         yield settings.redis_url, None
         return
-    server = await _embedded(settings)
+    server = await _start_embedded(settings)
     try:
         yield server.url, server
     finally:
@@ -194,14 +194,14 @@ def queue_address(settings: Settings) -> Iterator[str]:
     if settings.redis_url is not None:
         yield settings.redis_url
         return
-    server = asyncio.run(_embedded(settings))
+    server = asyncio.run(_start_embedded(settings))
     try:
         yield server.url
     finally:
         asyncio.run(server.stop())
 
 
-async def _embedded(settings: Settings) -> EmbeddedServer:
+async def _start_embedded(settings: Settings) -> EmbeddedServer:
     from emq.embedded.server import EmbeddedServer  # needed only without REDIS_URL
 
     # The database is the source of truth: if the queue starts empty, the sweep enqueues the missing jobs again.
@@ -236,7 +236,7 @@ def make_bot(settings: Settings) -> Bot:
     )
 
 
-_ANSWER_S = 5.0
+_QUEUE_TIMEOUT_S = 5.0
 
 
 async def examine(
@@ -250,12 +250,12 @@ async def examine(
     """
     began = time.monotonic()
     since = None if everything else await store.read(deployment.verified_at)
-    report = await _examined(store, settings, now, since)
+    report = await _audit_all(store, settings, now, since)
     return replace(report, took_s=round(time.monotonic() - began, 3))
 
 
-async def _examined(store: Store, settings: Settings, now: datetime, since: datetime | None) -> AuditReport:
-    report = await _audited(store, now, since)
+async def _audit_all(store: Store, settings: Settings, now: datetime, since: datetime | None) -> AuditReport:
+    report = await _audit_database(store, now, since)
     settings = await with_own_folder(settings, create=False)
     if settings.redis_url is None and (report.holds or not (settings.home / "queue").exists()):
         return replace(
@@ -263,14 +263,14 @@ async def _examined(store: Store, settings: Settings, now: datetime, since: date
             unasked="it is embedded, and is checked only if it exists and the database has a violation",
         )
     try:
-        return await _with_queue(store, settings, now, report)
+        return await _audit_queue(store, settings, now, report)
     except (emq.EmqError, BadSettings) as error:
         return replace(report, unasked=str(error))
     except TimeoutError:
-        return replace(report, unasked=f"no answer within {_ANSWER_S:g} s")
+        return replace(report, unasked=f"no answer within {_QUEUE_TIMEOUT_S:g} s")
 
 
-async def _audited(
+async def _audit_database(
     store: Store, now: datetime, since: datetime | None, paused: Collection[int] = ()
 ) -> AuditReport:
     """Audit the database and save the checkpoint. It lags by `NOTICE_PATIENCE`, as newer rows may still change."""
@@ -283,15 +283,15 @@ async def _audited(
     return report
 
 
-async def _with_queue(store: Store, settings: Settings, now: datetime, report: AuditReport) -> AuditReport:
+async def _audit_queue(store: Store, settings: Settings, now: datetime, report: AuditReport) -> AuditReport:
     async with contextlib.AsyncExitStack() as stack:
-        async with asyncio.timeout(_ANSWER_S):
+        async with asyncio.timeout(_QUEUE_TIMEOUT_S):
             queue, _ = await stack.enter_async_context(open_queue_server(settings))
             await QueueOwners(queue, settings).check(await claimant_of(settings))
             lanes = await GuessLanes.of(queue, settings)
             paused = await lanes.paused()
         if paused and not report.holds:
-            report = await _audited(store, now, report.since, paused)
+            report = await _audit_database(store, now, report.since, paused)
         found = await queue_audit.compare(store, lanes, queue.queue(settings.notify_queue), now, paused)
     counts = {**report.counts, **found.counts}
     return replace(report, counts=counts, violations=[*report.violations, *found.violations])

@@ -8,7 +8,7 @@ from codemojex.config.settings import Settings
 from codemojex.monitoring.console import GamePages
 from codemojex.process.connections import open_database, queue_server
 from codemojex.process.server_guard import ServerGuard
-from codemojex.process.watchdog import watchdog_fed
+from codemojex.process.watchdog import systemd_watchdog
 from codemojex.scoring.guess_lanes import shard_names
 from emq.cli.console import serve
 from emq.console.site import Site
@@ -20,16 +20,16 @@ async def serve_console(settings: Settings, listen: str, as_json: bool) -> None:
     Raises:
         SchemaError: the schema belongs to another version. An unavailable database is reported on the pages instead.
     """
-    async with queue_server(settings) as (url, server), open_database(settings, may_be_away=True) as store:
+    async with queue_server(settings) as (url, server), open_database(settings, allow_outage=True) as store:
         # Bots and workers may share this embedded server, and they rely on its owner to restart it.
-        guarding = asyncio.create_task(ServerGuard(server).run()) if server else None
+        guard_task = asyncio.create_task(ServerGuard(server).run()) if server else None
         queues = shard_names(settings.guess_queue, settings.guess_shards)
         site = Site(None, [*queues, settings.coach_queue, settings.notify_queue], name="codemojex")
         site.add(*GamePages(site.known, store, settings).sections())
         token = settings.console_token.get_secret_value() if settings.console_token else ""
         try:
-            async with watchdog_fed():
+            async with systemd_watchdog():
                 await serve(site, url, listen, token, as_json)
         finally:
-            if guarding:
-                guarding.cancel()
+            if guard_task:
+                guard_task.cancel()

@@ -27,7 +27,7 @@ from codemojex.store.errors import StoreError
 log = structlog.get_logger(__name__)
 
 _POLL_S = 0.5
-_SECOND_LOOK_S = 2.0
+_RECHECK_DELAY_S = 2.0
 
 
 async def open_guarded(
@@ -126,7 +126,7 @@ class QueueGuard:
                 if error.owner is not None:
                     raise
                 # A worker of this deployment may have started just now, and not yet have sent its first heartbeat.
-                await asyncio.sleep(_SECOND_LOOK_S)
+                await asyncio.sleep(_RECHECK_DELAY_S)
                 await self._owners.check(await self._claimant())
 
     async def claim(self) -> None:

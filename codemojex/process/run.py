@@ -18,7 +18,7 @@ from codemojex.config.settings import BadSettings, Settings
 from codemojex.process.connections import Connections, open_connections
 from codemojex.process.queue_guard import open_guarded
 from codemojex.process.supervisor import Part, Supervisor
-from codemojex.process.watchdog import watchdog_fed
+from codemojex.process.watchdog import systemd_watchdog
 from codemojex.process.wiring import App, Overrides
 from codemojex.store import revision
 from codemojex.store.clock import SharedClock
@@ -28,7 +28,7 @@ log = structlog.get_logger(__name__)
 # The time from the signal to a forced exit. The documented limit is ten seconds, and exiting takes time too.
 _LAST_MOMENT_S = 9.0
 
-_SWITCH_S = 0.0005
+_SWITCH_INTERVAL_S = 0.0005
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,7 +76,7 @@ async def run(
 
         fatal += FATAL
     # SQLite's driver runs in threads, which must not wait the default 5 ms for a busy event loop to release the GIL.
-    sys.setswitchinterval(_SWITCH_S)
+    sys.setswitchinterval(_SWITCH_INTERVAL_S)
     if settings.database_url is None or settings.redis_url is None:
         settings.make_home()
     async with contextlib.AsyncExitStack() as stack:
@@ -92,7 +92,7 @@ async def run(
                 found=await asyncio.to_thread(revision.upgrade, settings.store_url, settings.daily_tz),
             )
         opening = asyncio.create_task(_open_own_parts(stack, settings, roles, overrides or Overrides()))
-        if not await _before_stop(opening, stopping):
+        if not await _wait_unless_stopped(opening, stopping):
             return
         app, parts = opening.result()
         # Local play serves no real players: it must neither stand in for a dead role nor leave one behind.
@@ -106,7 +106,7 @@ async def run(
             started(app, supervisor)
         log.info("running", event_key="process.running", **asdict(roles), queue=settings.guess_queue)
         with reduced_gc():
-            async with watchdog_fed():
+            async with systemd_watchdog():
                 await supervisor.run()
         log.info("stopped", event_key="process.stopped")
 
@@ -125,8 +125,8 @@ async def open_parts(
     stack: contextlib.AsyncExitStack, settings: Settings, roles: Roles, overrides: Overrides
 ) -> tuple[App, list[Part]]:
     """Open the connections and build the parts. ``stack`` closes the connections."""
-    open_ = await stack.enter_async_context(open_connections(settings))
-    return await _make_parts(stack, settings, roles, overrides, open_)
+    connections = await stack.enter_async_context(open_connections(settings))
+    return await _make_parts(stack, settings, roles, overrides, connections)
 
 
 async def _make_parts(
@@ -134,9 +134,11 @@ async def _make_parts(
     settings: Settings,
     roles: Roles,
     overrides: Overrides,
-    open_: Connections,
+    connections: Connections,
 ) -> tuple[App, list[Part]]:
-    app = App(settings, open_, overrides, overrides.clock or await SharedClock.resume(open_.store))
+    app = App(
+        settings, connections, overrides, overrides.clock or await SharedClock.resume(connections.store)
+    )
     bot: list[Part] = []
     outbound: list[Part] = []
     if roles.bot or roles.notifier:
@@ -150,7 +152,9 @@ async def _make_parts(
     return app, [*bot, *worker, *outbound, *app.shared_parts()]
 
 
-async def _before_stop(opening: asyncio.Task[tuple[App, list[Part]]], stopping: asyncio.Event) -> bool:
+async def _wait_unless_stopped(
+    opening: asyncio.Task[tuple[App, list[Part]]], stopping: asyncio.Event
+) -> bool:
     """Wait for ``opening``. If ``stopping`` is set first, cancel it and return False."""
     stop = asyncio.create_task(stopping.wait())
     try:
@@ -169,26 +173,26 @@ def _stop_on_signals(stopping: asyncio.Event) -> None:
         # The handler removes itself, so a second signal ends the process at once.
         def handle(name: signal.Signals = name) -> None:
             loop.remove_signal_handler(name)
-            _leave_in_time()
+            _start_exit_timer()
             stopping.set()
 
         with contextlib.suppress(NotImplementedError, RuntimeError):
             loop.add_signal_handler(name, handle)
 
 
-def _leave_in_time() -> None:
+def _start_exit_timer() -> None:
     """Start a timer that exits the process at the shutdown deadline, even if a driver's thread never returns.
 
     This is equivalent to a kill, which every part tolerates without losing data.
     """
 
-    def leave() -> None:
+    def force_exit() -> None:
         log.warning(
             "a connection did not close in time; exiting anyway, no data is lost",
             event_key="process.close_timed_out",
         )
         os._exit(0)
 
-    timer = threading.Timer(_LAST_MOMENT_S, leave)
+    timer = threading.Timer(_LAST_MOMENT_S, force_exit)
     timer.daemon = True
     timer.start()

@@ -21,14 +21,14 @@ _LONGEST_WAIT_S = 15.0
 class ServerGuard:
     """Restarts the embedded server after it, or the process that owned it, has exited."""
 
-    def __init__(self, server: EmbeddedServer, every_s: float = 1.0) -> None:
+    def __init__(self, server: EmbeddedServer, interval_s: float = 1.0) -> None:
         self._server = server
-        self._every_s = every_s
+        self._interval_s = interval_s
         self._stop = asyncio.Event()
 
     async def run(self) -> None:
         """Check the server periodically until `stop`, backing off while it cannot be started."""
-        retry, wait_s = Retry(self._every_s, _LONGEST_WAIT_S), self._every_s
+        retry, wait_s = Retry(self._interval_s, _LONGEST_WAIT_S), self._interval_s
         while True:
             await rest(self._stop, wait_s)
             if self._stop.is_set():
@@ -46,7 +46,7 @@ class ServerGuard:
                     )
             else:
                 retry.succeeded()
-                wait_s = self._every_s
+                wait_s = self._interval_s
 
     def stop(self) -> None:
         """Make `run` return."""

@@ -14,7 +14,7 @@ log = structlog.get_logger(__name__)
 
 _FIRST_WAIT_S = 0.5
 _LONGEST_WAIT_S = 15.0
-_SOUND_S = 60.0  # a part that has run this long before failing starts with a fresh backoff
+_STABLE_AFTER_S = 60.0  # a part that has run this long before failing starts with a fresh backoff
 
 
 @dataclass(frozen=True, slots=True)
@@ -65,12 +65,15 @@ class Supervisor:
         Raises:
             the fatal error that ended a part.
         """
-        tasks = {part.name: asyncio.create_task(self._keep(part), name=part.name) for part in self._parts}
+        tasks = {
+            part.name: asyncio.create_task(self._run_with_restarts(part), name=part.name)
+            for part in self._parts
+        }
         stopping = asyncio.create_task(self._stopping.wait())
         try:
             await asyncio.wait([stopping, *tasks.values()], return_when=asyncio.FIRST_COMPLETED)
             self._stopping.set()
-            await self._wind_down(tasks)
+            await self._stop_in_order(tasks)
         finally:
             stopping.cancel()
             for task in tasks.values():
@@ -80,14 +83,14 @@ class Supervisor:
             if not task.cancelled() and (error := task.exception()) is not None:
                 raise error
 
-    async def _wind_down(self, tasks: dict[str, asyncio.Task[None]]) -> None:
+    async def _stop_in_order(self, tasks: dict[str, asyncio.Task[None]]) -> None:
         """Stop the parts one at a time, so that a producer stops before its consumer."""
         began = asyncio.get_running_loop().time()
         for part in self._parts:
             part.stop()
             deadline = began + max(self._grace_s, part.grace_s)
-            left = max(0.1, deadline - asyncio.get_running_loop().time())
-            done, _ = await asyncio.wait([tasks[part.name]], timeout=left)
+            remaining_s = max(0.1, deadline - asyncio.get_running_loop().time())
+            done, _ = await asyncio.wait([tasks[part.name]], timeout=remaining_s)
             if not done:
                 log.warning(
                     "a component did not stop in time and was cancelled; no data is lost",
@@ -95,7 +98,7 @@ class Supervisor:
                     part=part.name,
                 )
 
-    async def _keep(self, part: Part) -> None:
+    async def _run_with_restarts(self, part: Part) -> None:
         """Run a part, and restart it with exponential backoff whenever it fails."""
         retry = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S)
         while True:
@@ -107,7 +110,7 @@ class Supervisor:
                 raise
             except Exception:
                 self.restarts[part.name] += 1
-                if asyncio.get_running_loop().time() - began > _SOUND_S:
+                if asyncio.get_running_loop().time() - began > _STABLE_AFTER_S:
                     retry.succeeded()
                 seconds = retry.next_s()
                 if should_log(retry.failures):

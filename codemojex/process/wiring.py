@@ -78,30 +78,34 @@ class App:
     """
 
     def __init__(
-        self, settings: Settings, open_: Connections, overrides: Overrides, clock: Callable[[], datetime]
+        self,
+        settings: Settings,
+        connections: Connections,
+        overrides: Overrides,
+        clock: Callable[[], datetime],
     ) -> None:
         self.settings = settings
-        self.store = open_.store
-        self.guess_lanes = GuessLanes(open_.queue, settings.guess_queue, settings.guess_shards)
+        self.store = connections.store
+        self.guess_lanes = GuessLanes(connections.queue, settings.guess_queue, settings.guess_shards)
         self.bursts = Bursts(self.guess_lanes, self.store, clock=clock, shard_of=self.guess_lanes.shard_of)
-        self._waker = Waker(open_.queue.queue(settings.notify_queue).lanes)
-        self.changes = ChangeRelay(open_.queue, settings.guess_queue)
+        self._waker = Waker(connections.queue.queue(settings.notify_queue).lanes)
+        self.changes = ChangeRelay(connections.queue, settings.guess_queue)
         self.store.listeners.append(self.changes.add)
-        self.queue = open_.queue
-        self._server = open_.server
+        self.queue = connections.queue
+        self._server = connections.server
         self.overrides = overrides
         self.clock = clock
         self.notifier: Notifier | None = None
         self.sweeper: Sweeper | None = None
         self.watched = Parts(
-            open_.store,
-            open_.queue,
+            connections.store,
+            connections.queue,
             self.guess_lanes,
             settings.notify_queue,
             settings.coach_queue,
             self.bursts,
             clock,
-            folders=open_.folders,
+            folders=connections.folders,
         )
 
     @property
@@ -150,11 +154,13 @@ class App:
         settings = self.settings
         wakeups = self.queue.queue(settings.notify_queue)
         reconciler = Reconciler(self.store, self.guess_lanes, wakeups, self.announce)
-        kept = RetentionTimes.of(settings)
-        pace = SweepIntervals(settings.sweep_seconds, settings.sweep_after_seconds, settings.daily_tz, kept)
+        retention = RetentionTimes.of(settings)
+        intervals = SweepIntervals(
+            settings.sweep_seconds, settings.sweep_after_seconds, settings.daily_tz, retention
+        )
         opening = Opening(self.overrides.usual, self.limits, self.overrides.dice)
         self.sweeper = Sweeper(
-            self.store, self.guess_lanes, self.announce, pace, reconciler, self.clock, opening
+            self.store, self.guess_lanes, self.announce, intervals, reconciler, self.clock, opening
         )
         self.watched.sweeper = self.sweeper
         parts = [

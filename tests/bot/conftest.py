@@ -15,6 +15,6 @@ async def desk(store) -> Desk:
 
 
 @pytest.fixture
-def desk_free() -> Desk:
+def offline_desk() -> Desk:
     """A desk whose database is never opened, for tests that only inspect updates."""
     return Desk(open_store("sqlite:////nonexistent/game.sqlite3"))

@@ -78,7 +78,7 @@ class Desk:
     admins: dict[int, list[int]] = field(default_factory=dict)
     queued: list[GuessJob] = field(default_factory=list)
     answers: list[CallbackAnswer] = field(default_factory=list)
-    told: list[NoticeRef] = field(default_factory=list)
+    announced: list[NoticeRef] = field(default_factory=list)
     rereads: int = 0
     mint: Callable[[str], str] = emq.mint
     numbers: itertools.count[int] = field(default_factory=lambda: itertools.count(1_000))
@@ -100,11 +100,11 @@ class Desk:
             acts_per_second=self.acts_per_second,
         )
         after = AfterCommit(
-            self.queued.extend, self.told.extend, self.answers.extend, self._reread, lambda: None
+            self.queued.extend, self.announced.extend, self.answers.extend, self._reread, lambda: None
         )
         self.intake = Intake(Runner(self.store, rules, after), self.bot)
         self.privacy_worker = PrivacyWorker(
-            self.store, self.told.extend, rules.mark, self.tz, lambda: self.now
+            self.store, self.announced.extend, rules.mark, self.tz, lambda: self.now
         )
 
     def _reread(self) -> None:
@@ -116,29 +116,29 @@ class Desk:
 
     # -- Player actions ------------------------------------------------------------------------
 
-    async def private(self, who: int, *texts: str, **more: Any) -> None:
+    async def private(self, user_id: int, *texts: str, **more: Any) -> None:
         """Send messages in a player's private chat, as one batch."""
-        await self.take(*(self.message(who, text, **more) for text in texts))
+        await self.take(*(self.message(user_id, text, **more) for text in texts))
 
-    async def group(self, who: int, *texts: str, **more: Any) -> None:
+    async def group(self, user_id: int, *texts: str, **more: Any) -> None:
         """Send a player's messages in the group Fruit, as one batch."""
-        await self.take(*(self.message(who, text, FRUIT, **more) for text in texts))
+        await self.take(*(self.message(user_id, text, FRUIT, **more) for text in texts))
 
-    async def tap(self, who: int, data: str, chat: int | None = None) -> str:
+    async def tap(self, user_id: int, data: str, chat: int | None = None) -> str:
         """Tap a button and return the text of the callback answer, which may be empty."""
-        raw = self.callback(who, data, chat)
+        raw = self.callback(user_id, data, chat)
         await self.take(raw)
         [answer] = [answer for answer in self.answers if answer.id == raw["callback_query"]["id"]]
         return answer.text or ""
 
-    def message(self, who: int, text: str, chat: int | None = None, **more: Any) -> Raw:
+    def message(self, user_id: int, text: str, chat: int | None = None, **more: Any) -> Raw:
         """Build a message update. ``more`` adds fields to the message."""
         number = next(self.numbers)
         message: Raw = {
             "message_id": number,
             "date": int(self.now.timestamp()),
-            "chat": chat_of(who if chat is None else chat),
-            "from": person(who),
+            "chat": chat_of(user_id if chat is None else chat),
+            "from": person(user_id),
             "text": text,
         }
         if text.startswith("/"):
@@ -146,29 +146,29 @@ class Desk:
             message["entities"] = [{"type": "bot_command", "offset": 0, "length": len(command)}]
         return {"update_id": number, "message": message | more}
 
-    def callback(self, who: int, data: str, chat: int | None = None) -> Raw:
+    def callback(self, user_id: int, data: str, chat: int | None = None) -> Raw:
         """Build a callback query update."""
         number = next(self.numbers)
         message = {
             "message_id": 90,
             "date": int(self.now.timestamp()),
-            "chat": chat_of(who if chat is None else chat),
+            "chat": chat_of(user_id if chat is None else chat),
             "from": {"id": BOT_ID, "is_bot": True, "first_name": "codemojex"},
             "text": "board",
         }
-        query = {"id": str(number), "from": person(who), "chat_instance": "-11", "data": data}
+        query = {"id": str(number), "from": person(user_id), "chat_instance": "-11", "data": data}
         return {"update_id": number, "callback_query": query | {"message": message}}
 
-    def member(self, chat: int, who: int, before: str, after: str) -> Raw:
+    def member(self, chat: int, user_id: int, before: str, after: str) -> Raw:
         """Build an update that changes the bot's membership status in a chat."""
         number = next(self.numbers)
         bot = {"id": BOT_ID, "is_bot": True, "first_name": "codemojex"}
         change = {
             "chat": chat_of(chat),
-            "from": person(who),
+            "from": person(user_id),
             "date": int(self.now.timestamp()),
-            "old_chat_member": state(bot, before),
-            "new_chat_member": state(bot, after),
+            "old_chat_member": chat_member(bot, before),
+            "new_chat_member": chat_member(bot, after),
         }
         return {"update_id": number, "my_chat_member": change}
 
@@ -202,17 +202,17 @@ class Desk:
         found = await rows(self.store, schema.notices)
         return [row for row in found if chat is None or row.chat_id == chat]
 
-    async def hears(self, chat: int) -> list[str]:
+    async def replies(self, chat: int) -> list[str]:
         """Return a chat's notices as plain text, in order. A card appears as ``[card]``."""
-        said = []
+        texts = []
         for row in await self.notices(chat):
             data = json.loads(row.data)
-            said.append("[card]" if row.kind == "card" else plain(texts_in("en").notice(row.kind, data)))
-        return said
+            texts.append("[card]" if row.kind == "card" else plain(texts_in("en").notice(row.kind, data)))
+        return texts
 
-    async def last(self, chat: int) -> str:
+    async def last_reply(self, chat: int) -> str:
         """Return the text of a chat's newest notice."""
-        return (await self.hears(chat))[-1]
+        return (await self.replies(chat))[-1]
 
     async def outcomes(self, updates: Sequence[Raw]) -> list[str]:
         """Return the stored outcome of each update, or "nothing" if it was not recorded."""
@@ -220,9 +220,14 @@ class Desk:
         return [seen.get(update["update_id"], "nothing") for update in updates]
 
 
-def person(who: int) -> Raw:
+def person(user_id: int) -> Raw:
     """Build a Bot API ``User`` object."""
-    return {"id": who, "is_bot": False, "first_name": NAMES.get(who, f"P{who}"), "language_code": "en"}
+    return {
+        "id": user_id,
+        "is_bot": False,
+        "first_name": NAMES.get(user_id, f"P{user_id}"),
+        "language_code": "en",
+    }
 
 
 def chat_of(id: int) -> Raw:
@@ -232,11 +237,11 @@ def chat_of(id: int) -> Raw:
     return {"id": id, "type": "supergroup", "title": "Fruit"}
 
 
-def state(bot: Raw, status: str) -> Raw:
+def chat_member(bot: Raw, status: str) -> Raw:
     """Build a Bot API ``ChatMember`` object for the bot."""
-    made: Raw = {"user": bot, "status": status}
+    member: Raw = {"user": bot, "status": status}
     if status == "kicked":
-        made["until_date"] = 0
+        member["until_date"] = 0
     if status == "administrator":
         rights = (
             "can_be_edited",
@@ -252,5 +257,5 @@ def state(bot: Raw, status: str) -> Raw:
             "can_edit_stories",
             "can_delete_stories",
         )
-        made |= dict.fromkeys(rights, False)
-    return made
+        member |= dict.fromkeys(rights, False)
+    return member

@@ -12,67 +12,67 @@ from codemojex.bot.admins import Admins, wanted
 from tests.bot.desk import ADA, BO, FRUIT, NEAR
 
 
-def test_only_what_an_admin_alone_may_do_in_a_group_asks_who_they_are(desk_free):
+def test_only_admin_commands_in_groups_need_an_admin_lookup(offline_desk):
     updates = [
-        desk_free.message(ADA, "/giveup", FRUIT),
-        desk_free.message(ADA, "/Settings@codemojex_bot mode pegs", FRUIT - 1),
-        desk_free.callback(ADA, "/settings mode pegs", FRUIT - 2),
-        desk_free.message(ADA, "/giveup"),
-        desk_free.message(ADA, "/new", FRUIT - 3),
-        desk_free.message(ADA, NEAR, FRUIT - 4),
-        desk_free.callback(ADA, "g:1:1:-", FRUIT - 5),
-        desk_free.message(BO, "/giveup", FRUIT),
+        offline_desk.message(ADA, "/giveup", FRUIT),
+        offline_desk.message(ADA, "/Settings@codemojex_bot mode pegs", FRUIT - 1),
+        offline_desk.callback(ADA, "/settings mode pegs", FRUIT - 2),
+        offline_desk.message(ADA, "/giveup"),
+        offline_desk.message(ADA, "/new", FRUIT - 3),
+        offline_desk.message(ADA, NEAR, FRUIT - 4),
+        offline_desk.callback(ADA, "g:1:1:-", FRUIT - 5),
+        offline_desk.message(BO, "/giveup", FRUIT),
     ]
     assert wanted(updates) == [FRUIT, FRUIT - 1, FRUIT - 2]
 
 
-class Asked:
+class CountingBot:
     """A fake bot that counts admin lookups and passes each to ``answer``."""
 
     def __init__(self, answer) -> None:
-        self.times = 0
+        self.calls = 0
         self._answer = answer
 
     async def get_chat_administrators(self, chat_id, **_):
-        self.times += 1
+        self.calls += 1
         return await self._answer(chat_id)
 
 
-async def _nobody(_):
+async def _no_admins(_):
     return ()
 
 
-async def _none(_):
+async def _no_restricted_groups(_):
     return ()
 
 
-async def test_who_begins_a_game_is_asked_about_only_where_admins_alone_may(desk_free):
-    async def strict(groups):
+async def test_new_looks_up_admins_only_in_restricted_groups(offline_desk):
+    async def restricted_groups(groups):
         return {FRUIT} & set(groups)
 
-    bot = Asked(_nobody)
-    admins = Admins(bot, strict)  # type: ignore[arg-type]
+    bot = CountingBot(_no_admins)
+    admins = Admins(bot, restricted_groups)  # type: ignore[arg-type]
 
-    known = await admins.of([desk_free.message(ADA, "/new", FRUIT - n) for n in range(3)])
+    known = await admins.of([offline_desk.message(ADA, "/new", FRUIT - n) for n in range(3)])
 
     assert known == {FRUIT: frozenset()}
-    assert bot.times == 1
+    assert bot.calls == 1
 
 
-async def test_admins_are_asked_for_once_a_minute(desk_free):
+async def test_admins_are_cached_for_a_minute(offline_desk):
     now = [0.0]
-    bot = Asked(_nobody)
-    admins = Admins(bot, _none, clock=lambda: now[0])  # type: ignore[arg-type]
-    batch = [desk_free.message(ADA, "/giveup", FRUIT)]
+    bot = CountingBot(_no_admins)
+    admins = Admins(bot, _no_restricted_groups, clock=lambda: now[0])  # type: ignore[arg-type]
+    batch = [offline_desk.message(ADA, "/giveup", FRUIT)]
 
     for now[0] in (0.0, 30.0, 59.0, 61.0):
         assert await admins.of(batch) == {FRUIT: frozenset()}
 
-    assert bot.times == 2
+    assert bot.calls == 2
 
 
-async def test_many_groups_are_asked_at_once_and_a_slow_one_holds_up_nobody(desk_free, monkeypatch):
-    monkeypatch.setattr(admins_, "_LIMIT_S", 3)
+async def test_admin_lookups_are_concurrent_and_a_slow_one_times_out_alone(offline_desk, monkeypatch):
+    monkeypatch.setattr(admins_, "_TIMEOUT_S", 3)
     asked, all_asked = set(), asyncio.Event()
 
     async def slow(chat_id):
@@ -82,8 +82,8 @@ async def test_many_groups_are_asked_at_once_and_a_slow_one_holds_up_nobody(desk
         await (asyncio.Event() if chat_id == FRUIT else all_asked).wait()
         return ()
 
-    admins = Admins(Asked(slow), _none)  # type: ignore[arg-type]
-    batch = [desk_free.message(ADA, "/giveup", FRUIT - n) for n in range(20)]
+    admins = Admins(CountingBot(slow), _no_restricted_groups)  # type: ignore[arg-type]
+    batch = [offline_desk.message(ADA, "/giveup", FRUIT - n) for n in range(20)]
 
     known = await admins.of(batch)
 
@@ -91,13 +91,13 @@ async def test_many_groups_are_asked_at_once_and_a_slow_one_holds_up_nobody(desk
 
 
 @pytest.mark.parametrize("error", [TimedOut(), NetworkError("away")], ids=str)
-async def test_a_group_that_telegram_says_nothing_about_has_no_admins_and_is_asked_again(desk_free, error):
+async def test_failed_admin_lookup_returns_no_admins_and_is_not_cached(offline_desk, error):
     async def fails(_):
         raise error
 
-    bot = Asked(fails)
-    admins = Admins(bot, _none)  # type: ignore[arg-type]
-    batch = [desk_free.message(ADA, "/giveup", FRUIT)]
+    bot = CountingBot(fails)
+    admins = Admins(bot, _no_restricted_groups)  # type: ignore[arg-type]
+    batch = [offline_desk.message(ADA, "/giveup", FRUIT)]
 
     assert [await admins.of(batch) for _ in range(2)] == [{}, {}]
-    assert bot.times == 2
+    assert bot.calls == 2

@@ -24,85 +24,89 @@ from tests.statements import sent_by
 
 
 @contextmanager
-def statements(store):
+def count_statements(store):
     """Count the SQL statements sent in the block, keyed by their first three words."""
-    seen: Counter[str] = Counter()
+    counts: Counter[str] = Counter()
     with sent_by(store) as sent:
-        yield seen
-    seen.update(" ".join(statement.split()[:3]) for statement, _ in sent)
+        yield counts
+    counts.update(" ".join(statement.split()[:3]) for statement, _ in sent)
 
 
-async def _cost(desk, people) -> int:
+async def _guess_batch_statements(desk, people) -> int:
     """Start a game for each player, and return the statement count of a batch with one plain guess from each."""
-    for who in people:
-        await desk.private(who, "/new")
-    batch = [desk.message(who, NEAR) for who in people]
-    with statements(desk.store) as seen:
+    for user_id in people:
+        await desk.private(user_id, "/new")
+    batch = [desk.message(user_id, NEAR) for user_id in people]
+    with count_statements(desk.store) as counts:
         await desk.take(*batch)
     assert await desk.outcomes(batch) == ["handled"] * len(batch)
-    return seen.total()
+    return counts.total()
 
 
-async def test_plain_guesses_cost_as_many_statements_as_one(desk):
-    few = await _cost(desk, range(ADA, ADA + 2))
-    many = await _cost(desk, range(ADA + 10, ADA + 32))
+async def test_statement_count_does_not_grow_with_the_number_of_plain_guesses(desk):
+    few = await _guess_batch_statements(desk, range(ADA, ADA + 2))
+    many = await _guess_batch_statements(desk, range(ADA + 10, ADA + 32))
 
     # Two duplicate checks, savepoint, players, rooms, games, facts, guesses, rate limits, update records, release.
     assert many == few <= 12
 
 
-async def _sent(desk, *batch) -> int:
+async def _batch_statements(desk, *batch) -> int:
     """Process a batch and return its statement count."""
-    with statements(desk.store) as seen:
+    with count_statements(desk.store) as counts:
         await desk.take(*batch)
-    return seen.total()
+    return counts.total()
 
 
-async def test_who_talks_between_the_guesses_of_others_costs_them_nothing(desk):
+async def test_rate_limited_chatter_between_guesses_adds_no_statements(desk):
     # Bo is already over the rate limit and has been warned.
     people = range(ADA + 10, ADA + 30)
     desk.acts_per_second = 1.0
     desk.restart()
-    for who in people:
-        await desk.private(who, "/new")
+    for user_id in people:
+        await desk.private(user_id, "/new")
     await desk.private(BO, *["hello"] * 14)
 
-    guesses = await _sent(desk, *(desk.message(who, NEAR) for who in people))
-    talk = [desk.message(who, said) for who in people for said in (MISS, "hello")]
-    for raw in talk[1::2]:
+    guesses = await _batch_statements(desk, *(desk.message(user_id, NEAR) for user_id in people))
+    mixed = [desk.message(user_id, message_text) for user_id in people for message_text in (MISS, "hello")]
+    for raw in mixed[1::2]:
         raw["message"] |= {"from": person(BO), "chat": chat_of(BO)}
-    beside = await _sent(desk, *talk)
+    with_chatter = await _batch_statements(desk, *mixed)
 
     assert await desk.guesses() == [NEAR, MISS] * len(people)
-    assert beside == guesses
+    assert with_chatter == guesses
 
 
-@pytest.mark.parametrize("said", ["hello", "/top", NEAR, "🍎"])
-async def test_a_flood_costs_no_statement_a_message_once_it_was_told(desk, said):
+@pytest.mark.parametrize("message_text", ["hello", "/top", NEAR, "🍎"])
+async def test_statement_count_does_not_grow_with_a_flood_after_the_warning(desk, message_text):
     # The pin keeps Ada's guesses off the batched path.
     desk.limits, desk.acts_per_second = Limits(), 1.0
     desk.restart()
     await desk.private(ADA, "/new", "/pin 1 🍌")
-    await desk.private(ADA, *[said] * 40)
-    told = len(await desk.notices(ADA))
+    await desk.private(ADA, *[message_text] * 40)
+    notice_count = len(await desk.notices(ADA))
 
-    one, many = [await _sent(desk, *(desk.message(ADA, said) for _ in range(n))) for n in (1, 60)]
+    one, many = [
+        await _batch_statements(desk, *(desk.message(ADA, message_text) for _ in range(n))) for n in (1, 60)
+    ]
 
     # Two duplicate checks and the update records, plus BEGIN on SQLite.
     assert one == many <= 4
-    assert len(await desk.notices(ADA)) == told
-    assert "Wait a moment" in "".join(await desk.hears(ADA))
+    assert len(await desk.notices(ADA)) == notice_count
+    assert "Wait a moment" in "".join(await desk.replies(ADA))
 
 
-async def test_what_is_odd_cuts_only_the_guesses_of_its_own_person_and_chat_out_of_a_batch(desk, monkeypatch):
+async def test_command_defers_only_the_later_guesses_of_its_own_player_and_chat(desk, monkeypatch):
     together = []
 
-    def noted(admission, snapshot, shots):
-        together.append([message.person.id for message, _ in shots])
-        return batches.submit_plain(admission, snapshot, shots)
+    def spy(admission, snapshot, readings):
+        together.append([message.person.id for message, _ in readings])
+        return batches.submit_plain(admission, snapshot, readings)
 
-    monkeypatch.setattr("codemojex.bot.batch.submit_plain", noted)
-    await desk.take(*(desk.message(who, "/new") for who in (ADA, BO, CY)), desk.message(ADA, "/new", FRUIT))
+    monkeypatch.setattr("codemojex.bot.batch.submit_plain", spy)
+    await desk.take(
+        *(desk.message(user_id, "/new") for user_id in (ADA, BO, CY)), desk.message(ADA, "/new", FRUIT)
+    )
 
     # Between the guesses, Ada's first game ends, a stranger says hello, and another sends /board in the group.
     batch = [
@@ -127,46 +131,46 @@ async def test_what_is_odd_cuts_only_the_guesses_of_its_own_person_and_chat_out_
     assert made == {(first.id, NEAR), (second.id, MISS)}
 
 
-async def test_an_admitted_guess_is_on_the_disk_before_telegram_may_forget_it(desk):
+async def test_admitting_a_guess_does_not_disable_synchronous_commit(desk):
     await desk.private(ADA, "/new")
 
-    with statements(desk.store) as seen:
+    with count_statements(desk.store) as counts:
         await desk.private(ADA, NEAR)
 
     assert len(await desk.guesses()) == 1
-    assert not [said for said in seen if "synchronous_commit" in said]
+    assert not [statement for statement in counts if "synchronous_commit" in statement]
 
 
-async def test_guesses_of_one_room_look_for_its_game_once(desk):
+async def test_batch_of_group_guesses_inserts_the_player_once_and_no_room(desk):
     await desk.group(ADA, "/new")
 
-    with statements(desk.store) as seen:
+    with count_statements(desk.store) as counts:
         await desk.group(BO, *WRONG[:10])
 
     assert len(await desk.guesses()) == 10
-    assert [seen[f"INSERT INTO {table}"] for table in ("rooms", "players")] == [0, 1]
+    assert [counts[f"INSERT INTO {table}"] for table in ("rooms", "players")] == [0, 1]
 
 
-async def test_whose_guesses_are_special_is_asked_once_for_a_batch(desk, monkeypatch):
+async def test_senders_are_loaded_once_per_batch(desk, monkeypatch):
     # Disable the batched path, so that every guess goes to a handler.
     monkeypatch.setattr("codemojex.bot.batch.read_plain", lambda _: None)
     asked = []
 
-    def noted(tx, ids):
+    def spy(tx, ids):
         asked.append(sorted(ids))
         return senders(tx, ids)
 
-    monkeypatch.setattr("codemojex.play.context.context.senders", noted)
+    monkeypatch.setattr("codemojex.play.context.context.senders", spy)
     await desk.private(ADA, "/new")
     await desk.private(BO, "/new")
     asked.clear()
 
-    await desk.take(*(desk.message(who, NEAR) for who in (ADA, BO) * 5))
+    await desk.take(*(desk.message(user_id, NEAR) for user_id in (ADA, BO) * 5))
 
     assert asked == [[ADA, BO]]
 
 
-async def test_what_a_command_changes_is_not_remembered_wrongly(desk):
+async def test_guesses_see_the_effects_of_earlier_commands_in_the_same_batch(desk):
     await desk.private(
         ADA, "/new", NEAR, "/giveup yes", SECRET, "/new", "/pin 1 🍌", "🍎🍇🍓🍒🍍", "/unpin", SECRET
     )
@@ -179,7 +183,7 @@ async def test_what_a_command_changes_is_not_remembered_wrongly(desk):
     ]
 
 
-async def test_an_update_that_is_set_aside_is_forgotten_with_all_it_had_found_out(desk, monkeypatch):
+async def test_quarantined_guess_can_be_sent_again(desk, monkeypatch):
     # Ada's guess fails on both the batched path and the handler path.
     monkeypatch.setattr("codemojex.play.admission.batches.check_guess", lambda *_: 1 / 0)
     monkeypatch.setattr("codemojex.play.actions.guesses.read_guess", lambda *_: 1 / 0)
@@ -194,7 +198,7 @@ async def test_an_update_that_is_set_aside_is_forgotten_with_all_it_had_found_ou
     assert await desk.guesses() == [SECRET]
 
 
-async def test_a_player_met_in_an_update_that_is_set_aside_is_met_again(desk, monkeypatch):
+async def test_player_insert_rolled_back_by_a_quarantine_is_repeated_by_the_next_update(desk, monkeypatch):
     # Disable the batched path, so that every guess goes to a handler.
     monkeypatch.setattr("codemojex.bot.batch.read_plain", lambda _: None)
     await desk.group(BO, "/new")
@@ -213,30 +217,30 @@ async def test_a_player_met_in_an_update_that_is_set_aside_is_met_again(desk, mo
     assert await desk.guesses() == [SECRET]
 
 
-async def test_after_a_meeting_the_batch_starts_over_and_leaves_one_of_each(desk, monkeypatch):
+async def test_batch_retried_after_a_conflict_has_each_effect_once(desk, monkeypatch):
     # The first attempt to record the updates conflicts with another transaction.
-    record, met = updates.record_all, []
+    record, conflicts = updates.record_all, []
 
-    def meets_once(tx, marks, now):
-        if not met:
-            met.append(marks)
+    def conflict_once(tx, marks, now):
+        if not conflicts:
+            conflicts.append(marks)
             raise TryAgain("met")
         record(tx, marks, now)
 
     await desk.private(ADA, "/new")
     game = await desk.game(ADA)
-    monkeypatch.setattr(updates, "record_all", meets_once)
+    monkeypatch.setattr(updates, "record_all", conflict_once)
 
     await desk.take(desk.message(ADA, NEAR), desk.callback(ADA, f"g:{game.id}:1:0"))
 
-    assert met
+    assert conflicts
     assert await desk.guesses() == [NEAR]
     assert len(desk.queued) == len(desk.answers) == 1
 
 
 async def test_nothing_is_answered_or_queued_before_the_commit(desk, monkeypatch):
     await desk.private(ADA, "/new")
-    told = len(desk.told)
+    notice_count = len(desk.announced)
 
     async def down(*_, **__):
         raise StoreDown("away")
@@ -246,41 +250,39 @@ async def test_nothing_is_answered_or_queued_before_the_commit(desk, monkeypatch
     with pytest.raises(StoreDown):
         await desk.take(desk.message(ADA, NEAR), desk.callback(ADA, "g:1:1:0"))
 
-    assert (desk.queued, desk.answers, len(desk.told)) == ([], [], told)
+    assert (desk.queued, desk.answers, len(desk.announced)) == ([], [], notice_count)
 
 
-async def test_an_update_that_has_the_database_cut_the_line_is_set_aside_and_its_neighbours_are_not(
-    desk, monkeypatch
-):
+async def test_update_that_terminates_the_connection_is_quarantined_alone(desk, monkeypatch):
     # PostgreSQL terminates any transaction that contains Ada's command, as it would one that takes too long.
     if desk.store.kind == "SQLite":
-        pytest.skip("SQLite ends no transaction")
+        pytest.skip("SQLite has no server that could terminate a transaction")
     people = range(ADA + 10, ADA + 16)
-    for who in people:
-        await desk.private(who, "/new")
+    for user_id in people:
+        await desk.private(user_id, "/new")
     heavy = desk.message(ADA, "/privacy export")
 
-    def ends(batch, case):
+    def terminate_connection(batch, case):
         if case.raw is heavy:
             batch.tx.execute(text("SELECT pg_terminate_backend(pg_backend_pid())"))
         alone(batch, case)
 
-    alone = Batch._alone
-    monkeypatch.setattr(Batch, "_alone", ends)
-    batch = [*(desk.message(who, NEAR) for who in people), heavy, desk.message(BO, "/ping")]
+    alone = Batch._handle_alone
+    monkeypatch.setattr(Batch, "_handle_alone", terminate_connection)
+    batch = [*(desk.message(user_id, NEAR) for user_id in people), heavy, desk.message(BO, "/ping")]
 
-    with capture_logs() as said:
+    with capture_logs() as logs:
         assert await desk.intake.handle(batch) == batch[-1]["update_id"] + 1
 
     assert await desk.outcomes(batch) == ["handled"] * 6 + ["poison", "handled"]
     assert await desk.guesses() == [NEAR] * 6
     assert len(desk.queued) == 6
-    [aside] = await rows(desk.store, schema.poison)
-    assert aside.update_id == heavy["update_id"]
-    assert "export" not in str(said)
+    [quarantined] = await rows(desk.store, schema.poison)
+    assert quarantined.update_id == heavy["update_id"]
+    assert "export" not in str(logs)
 
 
-async def test_a_database_that_takes_nothing_is_an_outage_and_nobody_is_set_aside(desk, monkeypatch):
+async def test_database_outage_quarantines_no_update(desk, monkeypatch):
     await desk.private(ADA, "/new")
     guess = desk.message(ADA, NEAR)
 
@@ -288,9 +290,9 @@ async def test_a_database_that_takes_nothing_is_an_outage_and_nobody_is_set_asid
         cut = DBAPIError("SELECT", {}, Exception("closed"), connection_invalidated=True)
         raise StoreDown("away") from cut
 
-    with monkeypatch.context() as away:
-        away.setattr("codemojex.bot.batch.Batch.run", down)
-        away.setattr("codemojex.bot.intake.prove_writable", down)
+    with monkeypatch.context() as patch:
+        patch.setattr("codemojex.bot.batch.Batch.run", down)
+        patch.setattr("codemojex.bot.intake.prove_writable", down)
         with pytest.raises(StoreDown):
             await desk.take(guess)
 
@@ -300,13 +302,13 @@ async def test_a_database_that_takes_nothing_is_an_outage_and_nobody_is_set_asid
     assert await desk.guesses() == [NEAR]
 
 
-async def test_who_is_locked_by_somebody_else_waits_alone_and_is_answered_afterwards(desk, monkeypatch):
+async def test_updates_of_a_locked_player_are_held_without_blocking_others(desk, monkeypatch):
     # `meanwhile` processes updates while another transaction locks Ada's row.
     if desk.store.kind == "SQLite":
-        pytest.skip("SQLite locks no rows")
-    for who in (ADA, BO, CY):
-        await desk.private(who, "/new")
-    batch = [desk.message(who, NEAR) for who in (ADA, BO, CY)]
+        pytest.skip("SQLite has no row locks")
+    for user_id in (ADA, BO, CY):
+        await desk.private(user_id, "/new")
+    batch = [desk.message(user_id, NEAR) for user_id in (ADA, BO, CY)]
     later = desk.message(ADA, MISS)
 
     def meanwhile(tx):
@@ -329,7 +331,7 @@ async def test_who_is_locked_by_somebody_else_waits_alone_and_is_answered_afterw
     assert await rows(desk.store, schema.poison) == []
 
 
-async def test_the_offset_is_past_the_highest_id_and_none_where_nothing_can_be_confirmed(desk):
+async def test_handle_returns_the_next_offset_or_none_without_a_valid_id(desk):
     first, second = desk.message(ADA, "/ping"), desk.message(ADA, "/ping")
 
     assert await desk.intake.handle([second, first, {"update_id": "7"}]) == second["update_id"] + 1
@@ -338,7 +340,7 @@ async def test_the_offset_is_past_the_highest_id_and_none_where_nothing_can_be_c
     assert await desk.intake.handle([{"update_id": -1}]) == 0
 
 
-async def test_an_update_that_is_nested_too_deeply_to_be_kept_costs_its_neighbours_nothing(desk):
+async def test_deeply_nested_update_is_quarantined_alone(desk):
     deep: object = 7
     for _ in range(3_000):
         deep = [deep]
@@ -347,10 +349,10 @@ async def test_an_update_that_is_nested_too_deeply_to_be_kept_costs_its_neighbou
     await desk.take(odd, desk.message(BO, "/ping"))
 
     assert await desk.outcomes([odd]) == ["poison"]
-    assert "I'm here" in await desk.last(BO)
+    assert "I'm here" in await desk.last_reply(BO)
 
 
-async def test_an_update_of_an_unknown_kind_costs_its_neighbours_nothing_whatever_it_is_called(desk):
+async def test_unknown_update_kind_with_an_invalid_name_does_not_affect_the_batch(desk):
     odd = [
         {"update_id": 900 + n, kind: {}} for n, kind in enumerate(["po\0ll", "\ud800", "x" * 90, "\0" * 90])
     ]
@@ -358,7 +360,7 @@ async def test_an_update_of_an_unknown_kind_costs_its_neighbours_nothing_whateve
     await desk.take(*odd, desk.message(BO, "/ping"))
 
     assert await desk.outcomes(odd) == ["unknown"] * 4
-    assert "I'm here" in await desk.last(BO)
+    assert "I'm here" in await desk.last_reply(BO)
 
 
 @pytest.mark.parametrize(
@@ -374,17 +376,17 @@ async def test_an_update_of_an_unknown_kind_costs_its_neighbours_nothing_whateve
     ],
     ids=str,
 )
-async def test_a_malformed_message_is_set_aside_alone(desk, part, value):
+async def test_malformed_message_does_not_affect_the_batch(desk, part, value):
     broken = desk.message(ADA, "/ping")
     broken["message"][part] = value
 
     await desk.take(broken, desk.message(BO, "/ping"))
 
     assert (await desk.outcomes([broken]))[0] in ("poison", "ignored")
-    assert "I'm here" in await desk.last(BO)
+    assert "I'm here" in await desk.last_reply(BO)
 
 
-async def test_a_guess_that_was_confirmed_and_came_to_nothing_has_left_why(desk):
+async def test_refused_guess_is_recorded_with_its_reason(desk):
     await desk.private(ADA, "/new")
     batch = [
         desk.message(ADA, SECRET),
@@ -396,8 +398,8 @@ async def test_a_guess_that_was_confirmed_and_came_to_nothing_has_left_why(desk)
     # The third update repeats the second guess, and Bo has no game.
     await desk.take(*batch)
 
-    why = {row.update_id: (row.outcome, row.reason) for row in await rows(desk.store, schema.updates)}
-    assert [why[raw["update_id"]] for raw in batch] == [
+    recorded = {row.update_id: (row.outcome, row.reason) for row in await rows(desk.store, schema.updates)}
+    assert [recorded[raw["update_id"]] for raw in batch] == [
         ("handled", None),
         ("handled", None),
         ("refused", "already_tried"),

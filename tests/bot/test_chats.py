@@ -11,7 +11,7 @@ from tests.bot.desk import ADA, BO, FRUIT, NEAR
 from tests.play.makers import rows
 
 
-async def test_who_blocks_the_bot_is_unreachable_until_they_are_back(desk):
+async def test_player_who_blocks_the_bot_is_unreachable_until_they_unblock_it(desk):
     await desk.private(ADA, "/start")
 
     await desk.take(desk.member(ADA, ADA, "member", "kicked"))
@@ -24,14 +24,14 @@ async def test_who_blocks_the_bot_is_unreachable_until_they_are_back(desk):
 
 
 @pytest.mark.parametrize(
-    ("status", "said"), [("member", "Make me an admin"), ("administrator", "or just send emojis")]
+    ("status", "expected"), [("member", "Make me an admin"), ("administrator", "or just send emojis")]
 )
-async def test_a_group_that_adds_the_bot_is_greeted_and_told_how_to_guess(desk, status, said):
+async def test_bot_added_to_a_group_explains_how_to_guess(desk, status, expected):
     await desk.take(desk.member(FRUIT, ADA, "left", status))
-    assert said in await desk.last(FRUIT)
+    assert expected in await desk.last_reply(FRUIT)
 
 
-async def test_the_greeting_is_in_the_language_of_who_added_the_bot(desk):
+async def test_group_greeting_uses_the_language_of_the_user_who_added_the_bot(desk):
     update = desk.member(FRUIT, ADA, "left", "member")
     update["my_chat_member"]["from"]["language_code"] = "ru"
 
@@ -40,12 +40,12 @@ async def test_the_greeting_is_in_the_language_of_who_added_the_bot(desk):
     assert "Всем привет" in json.loads((await desk.notices(FRUIT))[0].data)["text"]
 
 
-async def test_a_change_of_rights_is_no_reason_to_greet(desk):
+async def test_promoting_the_bot_sends_no_greeting(desk):
     await desk.take(desk.member(FRUIT, ADA, "member", "administrator"))
-    assert await desk.hears(FRUIT) == []
+    assert await desk.replies(FRUIT) == []
 
 
-async def test_what_the_bot_is_shown_in_a_group_follows_its_rights(desk):
+async def test_sees_all_follows_the_bots_admin_status(desk):
     found = []
 
     for old, new in (("left", "member"), ("member", "administrator"), ("administrator", "member")):
@@ -56,7 +56,7 @@ async def test_what_the_bot_is_shown_in_a_group_follows_its_rights(desk):
     assert found == [False, True, False]
 
 
-async def test_a_group_that_removes_the_bot_is_told_nothing_until_it_is_back(desk):
+async def test_group_that_removes_the_bot_is_unreachable_until_its_next_message(desk):
     await desk.take(desk.member(FRUIT, ADA, "left", "member"))
 
     await desk.take(desk.member(FRUIT, ADA, "member", "kicked"))
@@ -68,17 +68,17 @@ async def test_a_group_that_removes_the_bot_is_told_nothing_until_it_is_back(des
     assert back.unreachable_at is None
 
 
-async def test_a_channel_that_adds_the_bot_is_let_be(desk):
+async def test_bot_added_to_a_channel_sends_nothing(desk):
     update = desk.member(FRUIT, ADA, "left", "administrator")
     update["my_chat_member"]["chat"]["type"] = "channel"
 
     await desk.take(update)
 
     assert await desk.outcomes([update]) == ["handled"]
-    assert await desk.hears(FRUIT) == []
+    assert await desk.replies(FRUIT) == []
 
 
-async def test_a_board_is_shown_anew_in_the_chat_that_the_group_became(desk):
+async def test_board_is_sent_again_after_a_supergroup_migration(desk):
     new = -1_009_000_000_002
     await desk.group(ADA, "/new", NEAR)
 
@@ -86,14 +86,14 @@ async def test_a_board_is_shown_anew_in_the_chat_that_the_group_became(desk):
     del moved["message"]["text"]
     await desk.take(moved)
 
-    assert await desk.hears(FRUIT) == []
-    assert "[card]" in await desk.hears(new)
+    assert await desk.replies(FRUIT) == []
+    assert "[card]" in await desk.replies(new)
     [card] = await rows(desk.store, schema.cards)
     assert (card.chat_id, card.message_id) == (new, None)
 
 
 @pytest.mark.parametrize("field", ["migrate_to_chat_id", "migrate_from_chat_id"])
-async def test_a_private_chat_never_becomes_another(desk, field):
+async def test_migration_of_a_private_chat_is_ignored(desk, field):
     await desk.private(ADA, "/new")
 
     await desk.take(desk.message(ADA, "", **{field: -1_009_000_000_777}))

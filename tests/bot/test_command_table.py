@@ -53,16 +53,17 @@ def test_a_name_cannot_be_declared_twice():
         CommandTable([declare("top"), declare("best", aliases=["top"])])
 
 
-def test_groups_and_anonymous_senders_get_their_own_handlers(desk_free):
+def test_groups_and_anonymous_senders_get_their_own_handlers(offline_desk):
     table = CommandTable([declare("solo", in_groups=only_in_private, players_only=True), declare("open")])
     candidates, anonymous = table.handlers(), {"sender_chat": chat_of(FRUIT)}
 
-    assert matching(candidates, desk_free, "/solo")[1].callback is not only_in_private
-    assert matching(candidates, desk_free, "/solo", FRUIT)[1].callback is only_in_private
+    assert matching(candidates, offline_desk, "/solo")[1].callback is not only_in_private
+    assert matching(candidates, offline_desk, "/solo", FRUIT)[1].callback is only_in_private
     assert (
-        matching(candidates, desk_free, "/solo", FRUIT, **anonymous)[1].callback.__name__ == "warn_anonymous"
+        matching(candidates, offline_desk, "/solo", FRUIT, **anonymous)[1].callback.__name__
+        == "warn_anonymous"
     )
-    assert matching(candidates, desk_free, "/open", FRUIT, **anonymous)[1] is None
+    assert matching(candidates, offline_desk, "/open", FRUIT, **anonymous)[1] is None
 
 
 @pytest.mark.parametrize(
@@ -79,8 +80,8 @@ def test_groups_and_anonymous_senders_get_their_own_handlers(desk_free):
         ("/privacy Forget yes", [Act.WORD, Act.EXPORT]),
     ],
 )
-def test_the_cost_of_a_command_comes_from_its_row(desk_free, text, cost):
-    assert list(cost_of(*matching(handlers(), desk_free, text))) == cost
+def test_the_cost_of_a_command_comes_from_its_row(offline_desk, text, cost):
+    assert list(cost_of(*matching(handlers(), offline_desk, text))) == cost
 
 
 def test_the_menus_are_short_and_lead_to_the_other_commands():

@@ -23,7 +23,7 @@ async def test_six_emojis_in_private_are_a_guess(desk):
 
 
 @pytest.mark.parametrize(
-    ("text", "said"),
+    ("text", "expected"),
     [
         ("🍎🍌", "you sent 2"),
         ("🍎", "you sent 1"),
@@ -36,17 +36,17 @@ async def test_six_emojis_in_private_are_a_guess(desk):
         ("/gues", "Did you mean /guess"),
     ],
 )
-async def test_what_is_no_guess_is_answered_in_private_and_costs_nothing(desk, text, said):
+async def test_invalid_guess_in_private_is_explained_and_not_counted(desk, text, expected):
     await desk.private(ADA, "/new", text)
 
-    assert said in await desk.last(ADA)
+    assert expected in await desk.last_reply(ADA)
     assert await desk.guesses() == []
 
 
-async def test_a_guess_without_a_game_is_told_how_to_begin_one(desk):
+async def test_guess_without_a_game_suggests_new(desk):
     await desk.private(ADA, SECRET)
 
-    assert "/new" in await desk.last(ADA)
+    assert "/new" in await desk.last_reply(ADA)
 
 
 async def test_a_forwarded_guess_does_not_count(desk):
@@ -54,10 +54,10 @@ async def test_a_forwarded_guess_does_not_count(desk):
     await desk.private(ADA, SECRET, **FORWARDED)
 
     assert await desk.guesses() == []
-    assert "Forwarded" in await desk.last(ADA)
+    assert "Forwarded" in await desk.last_reply(ADA)
 
 
-async def test_a_bot_does_not_play(desk):
+async def test_guess_from_a_bot_is_ignored(desk):
     await desk.group(ADA, "/new")
     update = desk.message(BO, SECRET, FRUIT)
     update["message"]["from"]["is_bot"] = True
@@ -71,50 +71,50 @@ async def test_a_bot_does_not_play(desk):
 @pytest.mark.parametrize(
     "text", ["hello there", "😂", "😂😂😂😂😂😂", "🍎", "🍎🍌", "/dance", "/new@other_bot"]
 )
-async def test_the_talk_of_a_group_is_nobodys_business(desk, text):
+async def test_group_chatter_is_ignored(desk, text):
     await desk.group(ADA, "/new")
-    before = await desk.hears(FRUIT)
+    before = await desk.replies(FRUIT)
 
     await desk.group(BO, text)
 
-    assert await desk.hears(FRUIT) == before
+    assert await desk.replies(FRUIT) == before
     assert await desk.guesses() == []
 
 
 async def test_emojis_in_a_group_without_a_game_are_no_guess(desk):
     await desk.group(BO, SECRET)
 
-    assert await desk.hears(FRUIT) == []
+    assert await desk.replies(FRUIT) == []
 
 
-async def test_six_emojis_in_a_group_are_a_guess_and_a_wrong_one_is_answered(desk):
+async def test_six_emojis_in_a_group_are_a_guess_and_invalid_ones_are_explained(desk):
     await desk.group(ADA, "/new")
     await desk.group(BO, NEAR, "🐶🍌🍇🍓🍒🍍")
 
     assert await desk.guesses() == [NEAR]
-    assert "This game doesn't use" in await desk.last(FRUIT)
+    assert "This game doesn't use" in await desk.last_reply(FRUIT)
 
 
 @pytest.mark.parametrize(
-    ("text", "said"),
+    ("text", "expected"),
     [("🍎🍌", "you sent 2"), ("hello", "To guess, send"), ("😂😂😂😂😂😂", "This game doesn't use")],
 )
-async def test_a_reply_to_the_bot_is_always_answered(desk, text, said):
+async def test_a_reply_to_the_bot_is_always_answered(desk, text, expected):
     await desk.group(ADA, "/new")
 
     await desk.group(BO, text, reply_to_message=REPLIED)
 
-    assert said in await desk.last(FRUIT)
+    assert expected in await desk.last_reply(FRUIT)
 
 
-async def test_a_command_for_this_bot_by_its_name_is_taken_in_any_case(desk):
+async def test_commands_and_the_bots_name_are_case_insensitive(desk):
     await desk.take(desk.message(ADA, "/new@Codemojex_Bot", FRUIT), desk.message(BO, f"/GUESS {NEAR}", FRUIT))
 
     assert await desk.guesses() == [NEAR]
 
 
 @pytest.mark.parametrize("gap", ["\n", "\u00a0", "  ", ""])
-async def test_a_guess_may_follow_the_command_after_anything_or_nothing(desk, gap):
+async def test_guess_may_follow_the_command_after_any_whitespace_or_none(desk, gap):
     await desk.group(ADA, "/new")
     length = len("/guess@codemojex_bot")
     command = [{"type": "bot_command", "offset": 0, "length": length}]
@@ -124,14 +124,14 @@ async def test_a_guess_may_follow_the_command_after_anything_or_nothing(desk, ga
     assert await desk.guesses() == [NEAR]
 
 
-async def test_pins_fill_their_places_in_plain_guesses(desk):
+async def test_pins_fill_their_positions_in_plain_guesses(desk):
     # A guess may fill only the unpinned positions, or give all six.
     await desk.private(ADA, "/new", "/pin 1 🍌", "/pin 6 🍍", "🍎🍇🍓🍒", MISS)
 
     assert await desk.guesses() == [NEAR, "🍌🍑🍋🍉🍈🍍"]
 
 
-async def test_pins_of_one_player_are_not_those_of_another(desk):
+async def test_pins_apply_only_to_their_own_player(desk):
     await desk.group(ADA, "/new", "/pin 1 🍌")
     await desk.take(
         desk.message(BO, SECRET, FRUIT),
@@ -142,7 +142,7 @@ async def test_pins_of_one_player_are_not_those_of_another(desk):
     assert await desk.guesses() == [SECRET, "🍌🍑🍋🍉🍈🍐", NEAR]
 
 
-async def test_a_topic_is_a_room_of_its_own_and_general_takes_no_thread_id(desk):
+async def test_each_topic_is_a_separate_room_and_general_has_no_thread_id(desk):
     topic = {"message_thread_id": 5, "is_topic_message": True}
 
     # One game in a topic and one in General, where replies carry a thread id that is not a topic's.
@@ -156,9 +156,9 @@ async def test_a_topic_is_a_room_of_its_own_and_general_takes_no_thread_id(desk)
     assert len(await desk.games()) == 2
 
 
-async def test_a_message_in_a_topic_is_no_reply_to_the_bot_because_the_bot_opened_the_topic(desk):
+async def test_message_in_a_topic_created_by_the_bot_is_not_a_reply_to_it(desk):
     opened = REPLIED | {"forum_topic_created": {"name": "Fruit", "icon_color": 1}}
 
     await desk.group(BO, "hello", reply_to_message=opened, message_thread_id=5, is_topic_message=True)
 
-    assert await desk.hears(FRUIT) == []
+    assert await desk.replies(FRUIT) == []

@@ -18,7 +18,7 @@ def _read(words: str) -> Wishes:
 
 
 @pytest.mark.parametrize(
-    ("words", "wished"),
+    ("words", "expected"),
     [
         ("", Wishes()),
         ("15 animals PEGS hard", Wishes(Level.HARD, Mode.PEGS, "animals", 15)),
@@ -33,11 +33,11 @@ def _read(words: str) -> Wishes:
         ("ex po an", Wishes(Level.EXPERT, Mode.CLASSIC, "animals")),
     ],
 )
-def test_words_are_read_in_any_order_and_language(words: str, wished: Wishes) -> None:
-    assert _read(words) == wished
+def test_options_are_parsed_in_any_order_and_language(words: str, expected: Wishes) -> None:
+    assert _read(words) == expected
 
 
-def test_what_an_option_is_called_stands_for_it_alone() -> None:
+def test_each_translated_name_maps_to_exactly_one_option() -> None:
     for code in languages():
         for kind, values in OPTIONS.items():
             assert [option(name) for name in named(language(code), kind)] == [(kind, each) for each in values]
@@ -52,7 +52,7 @@ def test_what_an_option_is_called_stands_for_it_alone() -> None:
         ("10 20", "minutes", "10", "20"),
     ],
 )
-def test_two_of_a_kind_are_refused_as_such(words: str, kind: str, first: str, option: str) -> None:
+def test_conflicting_options_are_refused(words: str, kind: str, first: str, option: str) -> None:
     with pytest.raises(OneOfAKind) as refusal:
         _read(words)
     assert (refusal.value.kind, refusal.value.first, refusal.value.option) == (kind, first, option)
@@ -61,14 +61,14 @@ def test_two_of_a_kind_are_refused_as_such(words: str, kind: str, first: str, op
 @pytest.mark.parametrize(
     "number", ["0", "000", "1441", "100000", "-5", "+5", "1.5", "0,5", "00001500000", "9" * 5_000]
 )
-def test_a_number_that_is_no_time_names_the_range(number: str) -> None:
+def test_invalid_time_limit_is_refused_with_the_allowed_range(number: str) -> None:
     with pytest.raises(BadMinutes) as refusal:
         _read(number)
     assert (refusal.value.least, refusal.value.most) == (1, 1_440)
 
 
 @pytest.mark.parametrize("word", ["foods", "15m", "--", "½", "<b>", "e", "n"])
-def test_a_word_that_means_nothing_or_several_things_is_refused_as_that(word: str) -> None:
+def test_unknown_or_ambiguous_option_is_refused(word: str) -> None:
     with pytest.raises(BadOption) as refusal:
         _read(word)
     assert type(refusal.value) is BadOption

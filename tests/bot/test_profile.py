@@ -29,19 +29,19 @@ async def telegram() -> AsyncIterator[LocalTelegram]:
 
 @pytest.fixture
 async def bot(telegram: LocalTelegram) -> AsyncIterator[Bot]:
-    async with Bot(telegram.token, base_url=f"{telegram.url}/bot") as made:
-        yield made
+    async with Bot(telegram.token, base_url=f"{telegram.url}/bot") as client:
+        yield client
 
 
 @asynccontextmanager
-async def posted(bot: Bot, url: str = "") -> AsyncIterator[tuple[Webhook, BotRecord]]:
+async def registered_webhook(bot: Bot, url: str = "") -> AsyncIterator[tuple[Webhook, BotRecord]]:
     """Run a webhook until it is registered. If ``url`` is given, Telegram posts there instead of to the listener."""
     port = free_port()
-    door = WebhookAddress(url or f"http://127.0.0.1:{port}/hook", "127.0.0.1", port, SECRET)
-    webhook = Webhook(bot, Book().handle, door)
+    address = WebhookAddress(url or f"http://127.0.0.1:{port}/hook", "127.0.0.1", port, SECRET)
+    webhook = Webhook(bot, Book().handle, address)
     task = asyncio.create_task(webhook.run())
     try:
-        await until(lambda: _true(webhook.is_set), "Telegram has taken the webhook")
+        await until(lambda: _true(webhook.is_set), "the webhook is registered")
         yield webhook, BotRecord(bot, webhook)
     finally:
         webhook.stop()
@@ -52,7 +52,7 @@ async def _true(value: bool) -> bool:
     return value
 
 
-async def test_a_bot_that_was_renamed_heeds_commands_under_its_new_name(telegram, bot):
+async def test_renamed_bot_accepts_commands_with_its_new_username(telegram, bot):
     ada = telegram.person("Ada")
     group = telegram.group("Fruit", [ada])
     telegram.rename("new_name_bot")
@@ -67,39 +67,39 @@ async def test_a_bot_that_was_renamed_heeds_commands_under_its_new_name(telegram
 
 
 @pytest.mark.parametrize("instead", ["", "http://127.0.0.1:9/elsewhere"], ids=["deleted", "another"])
-async def test_a_webhook_that_was_taken_away_is_set_again(telegram, bot, instead):
-    async with posted(bot) as (webhook, record):
+async def test_deleted_or_replaced_webhook_is_registered_again(telegram, bot, instead):
+    async with registered_webhook(bot) as (webhook, record):
         ours = telegram.world.courier.webhook
         await bot.set_webhook(instead)
 
-        with capture_logs() as said:
+        with capture_logs() as logs:
             await record.once()
 
         assert telegram.world.courier.webhook == ours
-        assert [line["log_level"] for line in said] == ["warning", "info"]
+        assert [line["log_level"] for line in logs] == ["warning", "info"]
         assert of_updates(webhook, time.monotonic()).ready
 
 
-async def test_an_address_that_telegram_writes_otherwise_is_the_same(telegram, bot):
-    async with posted(bot, "http://LocalHost:9") as (_, record):
+async def test_normalized_webhook_url_counts_as_unchanged(telegram, bot):
+    async with registered_webhook(bot, "http://LocalHost:9") as (_, record):
         await bot.set_webhook("http://localhost:9/")
 
-        with capture_logs() as said:
+        with capture_logs() as logs:
             await record.once()
 
-        assert said == []
+        assert logs == []
 
 
-async def test_a_webhook_that_telegram_cannot_reach_is_not_ready_and_says_how_much_waits(telegram, bot):
-    async with posted(bot, "http://127.0.0.1:9/hook") as (webhook, record):
+async def test_unreachable_webhook_is_not_ready_and_reports_pending_updates(telegram, bot):
+    async with registered_webhook(bot, "http://127.0.0.1:9/hook") as (webhook, record):
         assert of_updates(webhook, time.monotonic()).ready
         await telegram.person("Ada").send("hello")
 
-        async def unreached() -> bool:
+        async def is_not_ready() -> bool:
             await record.once()
             return not of_updates(webhook, time.monotonic()).ready
 
-        await until(unreached, "it is known that posts fail")
+        await until(is_not_ready, "the delivery failure is detected")
 
         assert (
             of_updates(webhook, time.monotonic()).reason
@@ -108,7 +108,7 @@ async def test_a_webhook_that_telegram_cannot_reach_is_not_ready_and_says_how_mu
         assert record.pending == 1
 
 
-async def test_a_token_that_was_revoked_ends_the_bot_and_other_trouble_does_not(telegram, bot):
+async def test_profile_check_raises_only_for_a_revoked_token(telegram, bot):
     record = BotRecord(bot, None)
     telegram.fail_next("getMe", status=502)
     running = asyncio.create_task(record.run())

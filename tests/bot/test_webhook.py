@@ -17,7 +17,7 @@ from telegram.error import InvalidToken
 from codemojex.bot import webhook as webhooks
 from codemojex.bot.polling import ALLOWED_UPDATES
 from codemojex.bot.raw_updates import MAX_BYTES, RawUpdate
-from codemojex.bot.webhook import SECRET_HEADER, Webhook, WebhookAddress, kept_secret
+from codemojex.bot.webhook import SECRET_HEADER, Webhook, WebhookAddress, load_or_create_secret
 from codemojex.concurrency.batcher import Batcher
 from codemojex.config.settings import WEBHOOK_SECRET, BadSettings
 from codemojex.local.telegram import LocalTelegram
@@ -54,7 +54,7 @@ class Book:
 
 
 @pytest.fixture(autouse=True)
-def _hurry(monkeypatch: pytest.MonkeyPatch) -> None:
+def _shorten_delays(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(webhooks, "_FIRST_WAIT_S", 0.02)
 
 
@@ -70,41 +70,41 @@ def free_port() -> int:
 
 @asynccontextmanager
 async def listening(
-    telegram: LocalTelegram, book: Book, token: str | None = None
+    telegram: LocalTelegram, intake: Book, token: str | None = None
 ) -> AsyncIterator[WebhookAddress]:
     """Run a webhook and yield its address."""
     port = free_port()
-    door = WebhookAddress(f"http://127.0.0.1:{port}/hook", "127.0.0.1", port, SECRET)
+    address = WebhookAddress(f"http://127.0.0.1:{port}/hook", "127.0.0.1", port, SECRET)
     async with Bot(telegram.token, base_url=f"{telegram.url}/bot") as bot:
-        webhook = Webhook(bot, book.handle, door)
+        webhook = Webhook(bot, intake.handle, address)
         task = asyncio.create_task(webhook.run())
         try:
-            await until(lambda: _answers(door, task), "the webhook listens")
-            yield door
+            await until(lambda: _is_listening(address, task), "the webhook listens")
+            yield address
         finally:
             webhook.stop()
             await task
 
 
-async def _answers(door: WebhookAddress, task: asyncio.Task[None]) -> bool:
+async def _is_listening(address: WebhookAddress, task: asyncio.Task[None]) -> bool:
     if task.done():
         await task
     try:
-        socket.create_connection((door.host, door.port), 1).close()
+        socket.create_connection((address.host, address.port), 1).close()
     except OSError:
         return False
     return True
 
 
 async def post(
-    door: WebhookAddress, body: bytes | None = None, path: str = "/hook", **headers: str
+    address: WebhookAddress, body: bytes | None = None, path: str = "/hook", **headers: str
 ) -> httpx.Response:
     """Post an update as Telegram does. ``headers`` override the defaults, and an empty value omits the header."""
     sent = {"Content-Type": "application/json", SECRET_HEADER: SECRET}
     sent |= {name.replace("_", "-"): value for name, value in headers.items()}
     async with httpx.AsyncClient(timeout=60, verify=False) as http:
         return await http.post(
-            f"http://127.0.0.1:{door.port}{path}",
+            f"http://127.0.0.1:{address.port}{path}",
             content=json.dumps(UPDATE).encode() if body is None else body,
             headers={name: value for name, value in sent.items() if value},
         )
@@ -114,26 +114,26 @@ async def _true(value: bool) -> bool:
     return value
 
 
-async def test_what_is_sent_arrives_and_what_waited_is_not_dropped(telegram):
+async def test_webhook_receives_pending_and_new_updates(telegram):
     # This message is sent before the webhook is running.
-    ada, book = telegram.person("Ada"), Book()
+    ada, intake = telegram.person("Ada"), Book()
     await ada.send("before")
 
-    async with listening(telegram, book):
+    async with listening(telegram, intake):
         await ada.send("after")
-        await until(lambda: _true(len(book.taken) == 2), "both are taken")
-        await until(lambda: _true(not telegram.pending()), "both are confirmed")
+        await until(lambda: _true(len(intake.taken) == 2), "both are committed")
+        await until(lambda: _true(not telegram.pending()), "both are acknowledged")
 
         assert sorted(telegram.world.updates.allowed) == sorted(ALLOWED_UPDATES)
         assert [delivery.status for delivery in telegram.deliveries] == [200, 200]
 
 
-async def test_the_webhook_stays_set_when_the_process_leaves(telegram):
-    async with listening(telegram, Book()) as door:
+async def test_webhook_stays_registered_after_shutdown(telegram):
+    async with listening(telegram, Book()) as address:
         await until(lambda: _true(telegram.world.courier.webhook is not None), "the webhook is set")
 
     assert telegram.world.courier.webhook is not None
-    assert telegram.world.courier.webhook.url == door.url
+    assert telegram.world.courier.webhook.url == address.url
 
 
 @pytest.mark.parametrize(
@@ -150,11 +150,11 @@ async def test_the_webhook_stays_set_when_the_process_leaves(telegram):
     ],
     ids=str,
 )
-async def test_who_may_post_and_what(telegram, headers, status):
-    book = Book()
-    async with listening(telegram, book) as door:
-        assert (await post(door, **headers)).status_code == status
-    assert book.taken == ([7] if status == 200 else [])
+async def test_webhook_checks_the_secret_and_the_content_type(telegram, headers, status):
+    intake = Book()
+    async with listening(telegram, intake) as address:
+        assert (await post(address, **headers)).status_code == status
+    assert intake.taken == ([7] if status == 200 else [])
 
 
 @pytest.mark.parametrize(
@@ -170,117 +170,117 @@ async def test_who_may_post_and_what(telegram, headers, status):
     ],
     ids=lambda value: str(value) if isinstance(value, int) else repr(value[:24]),
 )
-async def test_a_body_that_is_no_update_is_refused(telegram, body, status):
-    book = Book()
-    async with listening(telegram, book) as door:
-        assert (await post(door, body)).status_code == status
-    assert book.taken == ([7] if status == 200 else [])
+async def test_webhook_rejects_invalid_and_oversized_bodies(telegram, body, status):
+    intake = Book()
+    async with listening(telegram, intake) as address:
+        assert (await post(address, body)).status_code == status
+    assert intake.taken == ([7] if status == 200 else [])
 
 
-async def test_only_the_path_of_the_webhook_answers_and_only_to_posts(telegram):
-    async with listening(telegram, Book()) as door:
-        assert (await post(door, path="/")).status_code == 404
-        assert (await post(door, path="/hook/7")).status_code == 404
+async def test_webhook_serves_only_post_on_its_own_path(telegram):
+    async with listening(telegram, Book()) as address:
+        assert (await post(address, path="/")).status_code == 404
+        assert (await post(address, path="/hook/7")).status_code == 404
         async with httpx.AsyncClient(timeout=60, verify=False) as http:
-            assert (await http.get(door.url)).status_code == 405
+            assert (await http.get(address.url)).status_code == 405
 
 
-async def test_nothing_is_answered_before_it_is_committed(telegram):
+async def test_webhook_responds_only_after_the_commit(telegram):
     # Block the commit.
-    book = Book()
-    book.open.clear()
-    async with listening(telegram, book) as door:
-        posting = asyncio.create_task(post(door))
-        await until(lambda: _true(book.begun == 1), "the intake has it")
+    intake = Book()
+    intake.open.clear()
+    async with listening(telegram, intake) as address:
+        posting = asyncio.create_task(post(address))
+        await until(lambda: _true(intake.begun == 1), "the intake has it")
 
         assert not posting.done()
-        book.open.set()
+        intake.open.set()
         assert (await posting).status_code == 200
 
 
-async def test_what_arrives_during_a_commit_makes_one_batch(telegram, monkeypatch):
-    book, asked = Book(), []
+async def test_updates_that_arrive_during_a_commit_are_batched(telegram, monkeypatch):
+    intake, asked = Book(), []
     ask = Batcher.ask
 
-    async def noted(self, item):
+    async def spy(self, item):
         asked.append(item)
         return await ask(self, item)
 
-    monkeypatch.setattr(Batcher, "ask", noted)
-    book.open.clear()
-    async with listening(telegram, book) as door:
-        first = asyncio.create_task(post(door))
-        await until(lambda: _true(book.begun == 1), "the first is being committed")
+    monkeypatch.setattr(Batcher, "ask", spy)
+    intake.open.clear()
+    async with listening(telegram, intake) as address:
+        first = asyncio.create_task(post(address))
+        await until(lambda: _true(intake.begun == 1), "the first is being committed")
 
         bodies = [json.dumps({"update_id": n}).encode() for n in range(8, 28)]
-        others = [asyncio.create_task(post(door, body)) for body in bodies]
-        await until(lambda: _true(len(asked) == 21), "they wait in this process")
-        book.open.set()
+        others = [asyncio.create_task(post(address, body)) for body in bodies]
+        await until(lambda: _true(len(asked) == 21), "the others are queued for the next batch")
+        intake.open.set()
         answers = [await each for each in (first, *others)]
 
     assert {answer.status_code for answer in answers} == {200}
-    assert book.batches[0] == [7]
-    assert len(book.batches) <= 3
-    assert sorted(book.taken) == list(range(7, 28))
+    assert intake.batches[0] == [7]
+    assert len(intake.batches) <= 3
+    assert sorted(intake.taken) == list(range(7, 28))
 
 
-async def test_while_the_database_is_down_nothing_is_confirmed_and_all_comes_again(telegram):
-    ada, book = telegram.person("Ada"), Book()
-    book.errors = [StoreDown("away")]
+async def test_database_outage_returns_503_and_the_update_is_resent(telegram):
+    ada, intake = telegram.person("Ada"), Book()
+    intake.errors = [StoreDown("away")]
 
-    with capture_logs() as said:
-        async with listening(telegram, book):
+    with capture_logs() as logs:
+        async with listening(telegram, intake):
             await ada.send("hello")
-            await until(lambda: _true(len(book.taken) == 1), "it is taken after all")
+            await until(lambda: _true(len(intake.taken) == 1), "the resent update is committed")
 
     assert [delivery.status for delivery in telegram.deliveries][:1] == [503]
-    assert len(events(said, "webhook.database_unavailable")) == 1
+    assert len(events(logs, "webhook.database_unavailable")) == 1
 
 
-async def test_a_fault_of_the_intake_confirms_nothing_and_ends_nothing(telegram):
-    book = Book()
-    book.errors = [RuntimeError("a bug")]
+async def test_intake_error_returns_500_and_the_webhook_keeps_serving(telegram):
+    intake = Book()
+    intake.errors = [RuntimeError("a bug")]
 
-    async with listening(telegram, book) as door:
-        assert (await post(door)).status_code == 500
-        assert (await post(door)).status_code == 200
+    async with listening(telegram, intake) as address:
+        assert (await post(address)).status_code == 500
+        assert (await post(address)).status_code == 200
 
 
-async def test_what_is_in_hand_at_the_stop_is_committed_and_answered(telegram):
-    book = Book()
-    book.open.clear()
-    async with listening(telegram, book) as door:
-        posting = asyncio.create_task(post(door))
-        await until(lambda: _true(book.begun == 1), "the intake has it")
+async def test_shutdown_commits_and_answers_requests_in_flight(telegram):
+    intake = Book()
+    intake.open.clear()
+    async with listening(telegram, intake) as address:
+        posting = asyncio.create_task(post(address))
+        await until(lambda: _true(intake.begun == 1), "the intake has it")
 
         # The webhook stops while the commit is in flight.
-        asyncio.get_running_loop().call_later(0.3, book.open.set)
+        asyncio.get_running_loop().call_later(0.3, intake.open.set)
 
     assert (await posting).status_code == 200
-    assert book.taken == [7]
+    assert intake.taken == [7]
 
 
 @pytest.mark.parametrize("fault", [{"status": 500}, {"status": 429, "retry_after": 1}], ids=str)
-async def test_trouble_when_the_webhook_is_set_is_waited_out(telegram, fault):
+async def test_webhook_registration_is_retried_after_telegram_errors(telegram, fault):
     telegram.fail_next("setWebhook", **fault)
-    ada, book = telegram.person("Ada"), Book()
+    ada, intake = telegram.person("Ada"), Book()
 
-    async with listening(telegram, book):
+    async with listening(telegram, intake):
         await ada.send("hello")
 
-        await until(lambda: _true(len(book.taken) == 1), "it is taken")
+        await until(lambda: _true(len(intake.taken) == 1), "the update is committed")
 
 
-async def test_an_address_that_is_taken_is_said_in_one_sentence(telegram):
+async def test_listen_address_in_use_raises_bad_settings(telegram):
     with socket.create_server(("127.0.0.1", 0)) as taken:
         port = taken.getsockname()[1]
-        door = WebhookAddress("http://127.0.0.1/hook", "127.0.0.1", port, SECRET)
+        address = WebhookAddress("http://127.0.0.1/hook", "127.0.0.1", port, SECRET)
 
         with pytest.raises(BadSettings, match=rf"WEBHOOK_LISTEN: cannot listen on 127.0.0.1:{port}"):
-            await Webhook(None, Book().handle, door).run()  # type: ignore[arg-type]
+            await Webhook(None, Book().handle, address).run()  # type: ignore[arg-type]
 
 
-async def test_a_token_that_is_refused_ends_the_webhook(telegram):
+async def test_webhook_raises_for_an_invalid_token(telegram):
     port = free_port()
     bot = Bot("7000000009:wrong", base_url=f"{telegram.url}/bot")
     await bot.request.initialize()
@@ -292,16 +292,16 @@ async def test_a_token_that_is_refused_ends_the_webhook(telegram):
     await bot.request.shutdown()
 
 
-def test_the_secret_is_in_no_representation_of_the_door():
+def test_webhook_address_repr_hides_the_secret():
     assert SECRET not in repr(WebhookAddress("https://example.org/hook", "127.0.0.1", 8080, SECRET))
 
 
-@pytest.mark.parametrize("left", [b"", bytes(43), b"\xff\xfe", b"two words"])
-def test_a_kept_secret_that_was_damaged_is_made_anew_and_never_empty(tmp_path, left):
+@pytest.mark.parametrize("contents", [b"", bytes(43), b"\xff\xfe", b"two words"])
+def test_damaged_secret_file_is_replaced_with_a_valid_secret(tmp_path, contents):
     path = tmp_path / "webhook.secret"
-    path.write_bytes(left)
+    path.write_bytes(contents)
 
-    secret = kept_secret(path)
+    secret = load_or_create_secret(path)
 
     assert WEBHOOK_SECRET.fullmatch(secret)
-    assert kept_secret(path) == secret
+    assert load_or_create_secret(path) == secret

@@ -55,7 +55,7 @@ def test_every_command_that_prints_a_result_has_json():
     ],
     ids=ascii,
 )
-def test_a_bad_argument_gets_one_line(short_folder, sqlite_url, line):
+def test_bad_argument_gives_a_one_line_error(short_folder, sqlite_url, line):
     (short_folder / "notes.txt").write_text("Buy more fruit.\n")
 
     done = codemojex_here(*line.split(), home=short_folder, DATABASE_URL=sqlite_url)

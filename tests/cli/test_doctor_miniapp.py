@@ -138,7 +138,7 @@ async def test_a_self_signed_certificate_is_explained(tmp_path):
         ({"miniapp_url": "http://localhost:8090/"}, Level.FAILED, "Telegram requires HTTPS"),
     ],
 )
-async def test_settings_that_need_no_request(given, level, seen):
+async def test_check_miniapp_decides_from_settings_alone_when_off_or_not_https(given, level, seen):
     assert [(each.level, each.seen) for each in await check_miniapp(settings(**given))] == [(level, seen)]
 
 

@@ -36,7 +36,7 @@ async def test_find_ignores_case_and_accents_and_treats_wildcards_as_text(cli, s
         assert [row["id"] for row in _rows(await cli("player", "find", query, "--json"))] == expected
 
 
-async def test_find_escapes_names_and_reports_a_cut_list(cli, store):
+async def test_find_escapes_names_and_reports_a_truncated_list(cli, store):
     await _add(store, *(Person(id, "Eve\x1b[2J\nforged row") for id in (1, 2)))
 
     done = await cli("player", "find", "eve", "--limit", "1")

@@ -13,101 +13,101 @@ from codemojex.process.supervisor import Part, Supervisor
 from emq.errors import NoServer
 
 
-class Actor:
+class FakePart:
     """A fake part that fails ``failures`` times, then runs until it is stopped and records its shutdown."""
 
     def __init__(
-        self, name: str, said: list[str], *, failures: int = 0, error: Exception | None = None
+        self, name: str, events: list[str], *, failures: int = 0, error: Exception | None = None
     ) -> None:
         self.name = name
-        self.said = said
+        self.said = events
         self.failures = failures
         self.error = error or RuntimeError(name)
-        self.runs = asyncio.Event()
-        self.told = asyncio.Event()
+        self.started = asyncio.Event()
+        self.stop_requested = asyncio.Event()
 
     async def run(self) -> None:
         if self.failures:
             self.failures -= 1
             raise self.error
-        self.runs.set()
-        await self.told.wait()
+        self.started.set()
+        await self.stop_requested.wait()
         self.said.append(f"{self.name} ended")
 
     def stop(self) -> None:
-        self.said.append(f"{self.name} told")
-        self.told.set()
+        self.said.append(f"{self.name} asked to stop")
+        self.stop_requested.set()
 
     def part(self) -> Part:
         return Part(self.name, self.run, self.stop)
 
 
 @pytest.fixture(autouse=True)
-def _hurry(monkeypatch: pytest.MonkeyPatch) -> None:
+def _shorten_delays(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(supervisor, "_FIRST_WAIT_S", 0.01)
 
 
-async def test_a_part_that_fails_is_started_again_and_its_neighbours_never_notice():
-    said: list[str] = []
-    frail, sound = Actor("frail", said, failures=3), Actor("sound", said)
-    supervisor = Supervisor([frail.part(), sound.part()])
+async def test_failed_part_is_restarted_without_affecting_the_others():
+    events: list[str] = []
+    flaky, healthy = FakePart("flaky", events, failures=3), FakePart("healthy", events)
+    supervisor = Supervisor([flaky.part(), healthy.part()])
 
     with capture_logs() as logged:
         running = asyncio.create_task(supervisor.run())
-        await asyncio.wait_for(frail.runs.wait(), 60)
+        await asyncio.wait_for(flaky.started.wait(), 60)
 
     # Failures are logged with decreasing frequency, so the third is not.
     assert [line["times"] for line in logged] == [1, 2]
-    assert sound.runs.is_set()
-    assert said == []
-    assert supervisor.restarts == {"frail": 3, "sound": 0}
+    assert healthy.started.is_set()
+    assert events == []
+    assert supervisor.restarts == {"flaky": 3, "healthy": 0}
     supervisor.stop()
     await running
 
 
-async def test_parts_are_stopped_one_after_the_other_in_their_order():
-    said: list[str] = []
-    actors = [Actor(name, said) for name in ("intake", "bursts", "notifier")]
-    supervisor = Supervisor([actor.part() for actor in actors])
+async def test_parts_are_stopped_one_at_a_time_in_order():
+    events: list[str] = []
+    parts = [FakePart(name, events) for name in ("intake", "bursts", "notifier")]
+    supervisor = Supervisor([fake.part() for fake in parts])
     running = asyncio.create_task(supervisor.run())
-    for actor in actors:
-        await actor.runs.wait()
+    for fake in parts:
+        await fake.started.wait()
 
     supervisor.stop()
     await running
 
-    assert said == [
-        f"{name} {what}" for name in ("intake", "bursts", "notifier") for what in ("told", "ended")
+    assert events == [
+        f"{name} {what}" for name in ("intake", "bursts", "notifier") for what in ("asked to stop", "ended")
     ]
 
 
-async def test_a_fatal_error_stops_everything_well_and_is_raised():
-    said: list[str] = []
-    doomed = Actor("doomed", said, failures=1, error=PermissionError("token refused"))
-    sound = Actor("sound", said)
-    supervisor = Supervisor([doomed.part(), sound.part()], fatal=(PermissionError,))
+async def test_fatal_error_stops_the_other_parts_cleanly_and_is_raised():
+    events: list[str] = []
+    doomed = FakePart("doomed", events, failures=1, error=PermissionError("token refused"))
+    healthy = FakePart("healthy", events)
+    supervisor = Supervisor([doomed.part(), healthy.part()], fatal=(PermissionError,))
 
     with pytest.raises(PermissionError, match="token refused"):
         await supervisor.run()
 
-    assert "sound ended" in said
+    assert "healthy ended" in events
 
 
-async def test_a_part_that_will_not_stop_is_cut_off_after_the_grace():
-    said: list[str] = []
-    stubborn, sound = Actor("stubborn", said), Actor("sound", said)
+async def test_part_that_does_not_stop_is_cancelled_after_the_grace_period():
+    events: list[str] = []
+    stubborn, healthy = FakePart("stubborn", events), FakePart("healthy", events)
     stubborn.stop = lambda: None
-    supervisor = Supervisor([stubborn.part(), sound.part()], grace_s=0.2)
+    supervisor = Supervisor([stubborn.part(), healthy.part()], grace_s=0.2)
     running = asyncio.create_task(supervisor.run())
-    await stubborn.runs.wait()
+    await stubborn.started.wait()
 
     supervisor.stop()
     await asyncio.wait_for(running, 60)
 
-    assert said == ["sound told", "sound ended"]
+    assert events == ["healthy asked to stop", "healthy ended"]
 
 
-async def test_the_guard_goes_on_while_no_queue_server_can_be_started(monkeypatch):
+async def test_server_guard_retries_until_the_queue_server_starts(monkeypatch):
     monkeypatch.setattr(server_guard, "_LONGEST_WAIT_S", 0.01)
     tries = [NoServer("no room"), NoServer("no room"), None]
     found = asyncio.Event()
@@ -119,14 +119,14 @@ async def test_the_guard_goes_on_while_no_queue_server_can_be_started(monkeypatc
             guard.stop()
             found.set()
 
-    guard = server_guard.ServerGuard(Server(), every_s=0.01)
+    guard = server_guard.ServerGuard(Server(), interval_s=0.01)
 
     await asyncio.wait_for(guard.run(), 60)
 
     assert found.is_set()
 
 
-async def test_who_is_cancelled_at_the_end_of_a_rest_goes_no_further():
+async def test_cancellation_is_not_lost_when_it_coincides_with_the_stop_event():
     """`asyncio.wait_for` can swallow a cancellation that coincides with the end of the wait."""
     stop = asyncio.Event()
 

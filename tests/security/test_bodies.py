@@ -21,7 +21,7 @@ from codemojex.net.http_listener import Budget, HttpListener
 from tests.bot.test_webhook import Book, listening
 
 LENGTH = 64_000_000
-PART = bytes(1_000_000)
+CHUNK = bytes(1_000_000)
 
 
 @contextlib.asynccontextmanager
@@ -34,16 +34,16 @@ async def _served(app) -> AsyncIterator[int]:
 
 @contextlib.asynccontextmanager
 async def _webhook() -> AsyncIterator[int]:
-    async with LocalTelegram() as telegram, listening(telegram, Book()) as door:
-        yield door.port
+    async with LocalTelegram() as telegram, listening(telegram, Book()) as address:
+        yield address.port
 
 
-def _operators() -> AbstractAsyncContextManager[int]:
+def _ops_listener() -> AbstractAsyncContextManager[int]:
     return _served(Listener(asyncio.Event()).app())
 
 
 @contextlib.asynccontextmanager
-async def _page() -> AsyncIterator[int]:
+async def _web_client() -> AsyncIterator[int]:
     async with LocalTelegram() as telegram:
         site = Site(People(telegram), Symbols({}, keyboard().chars))
         await site.start()
@@ -58,36 +58,36 @@ async def _telegram() -> AsyncIterator[int]:
 
 
 Served = Callable[[], AbstractAsyncContextManager[int]]
-DOORS: dict[str, tuple[Served, str, int]] = {
+ENDPOINTS: dict[str, tuple[Served, str, int]] = {
     "webhook, no secret": (_webhook, "/hook", 401),
     "webhook, wrong path": (_webhook, "/", 404),
-    "operators": (_operators, "/ready", 405),
-    "page": (_page, "/x/do/person", 404),
+    "operators": (_ops_listener, "/ready", 405),
+    "page": (_web_client, "/x/do/person", 404),
     "local Telegram, wrong token": (_telegram, "/bot1:x/sendMessage", 404),
     "local Telegram, no control": (_telegram, "/control/x/people", 404),
 }
 
 
-@pytest.mark.parametrize("door", DOORS)
-async def test_a_refused_body_is_not_read_to_its_end(door: str) -> None:
-    served, path, status = DOORS[door]
+@pytest.mark.parametrize("endpoint", ENDPOINTS)
+async def test_a_refused_body_is_not_read_to_its_end(endpoint: str) -> None:
+    served, path, status = ENDPOINTS[endpoint]
     async with served() as port:
         reader, writer = await asyncio.open_connection("127.0.0.1", port)
         head = f"POST {path} HTTP/1.1\r\nHost: 127.0.0.1:{port}\r\nContent-Length: {LENGTH}\r\n\r\n"
 
         writer.write(head.encode() + b"{")
         answer = (await reader.readuntil(b"\r\n\r\n")).decode()
-        taken = 0
+        sent_bytes = 0
         with contextlib.suppress(ConnectionError):
-            while taken < LENGTH:
-                writer.write(PART)
+            while sent_bytes < LENGTH:
+                writer.write(CHUNK)
                 await writer.drain()
-                taken += len(PART)
+                sent_bytes += len(CHUNK)
         writer.close()
 
     assert answer.split()[1] == str(status)
     assert "connection: close" in answer.lower()
-    assert taken < LENGTH
+    assert sent_bytes < LENGTH
 
 
 async def _count(request: web.BaseRequest) -> web.Response:
@@ -100,11 +100,11 @@ def _app() -> web.Application:
     return app
 
 
-@pytest.mark.parametrize("how", [_app, lambda: _count])
-async def test_what_is_packed_stays_packed(how) -> None:
-    packed = zlib.compress(bytes(4_000_000))
-    async with _served(how()) as port, httpx.AsyncClient(verify=False) as http:
+@pytest.mark.parametrize("make_app", [_app, lambda: _count])
+async def test_compressed_body_is_not_decompressed(make_app) -> None:
+    compressed = zlib.compress(bytes(4_000_000))
+    async with _served(make_app()) as port, httpx.AsyncClient(verify=False) as http:
         answer = await http.post(
-            f"http://127.0.0.1:{port}/", content=packed, headers={"Content-Encoding": "deflate"}
+            f"http://127.0.0.1:{port}/", content=compressed, headers={"Content-Encoding": "deflate"}
         )
-    assert answer.text == str(len(packed))
+    assert answer.text == str(len(compressed))

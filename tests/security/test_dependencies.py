@@ -25,7 +25,7 @@ import emq
 ROOT = Path(__file__).parents[2]
 FILES = [ROOT / "requirements.txt", ROOT / "requirements-dev.txt"]
 # Packaging tools and the packages under test, which are not pinned.
-OURS = {"pip", "setuptools", "wheel", "codemojex", "emq"}
+UNPINNED = {"pip", "setuptools", "wheel", "codemojex", "emq"}
 PROJECTS = [ROOT / "pyproject.toml", ROOT / "packaging/emq/pyproject.toml"]
 
 
@@ -34,14 +34,14 @@ def _pins() -> list[Requirement]:
     return [Requirement(line) for line in lines if line and not line.startswith(("#", "-r "))]
 
 
-def test_every_line_is_one_version_and_no_address():
+def test_every_requirement_pins_an_exact_version_without_a_url():
     for pin in _pins():
         assert re.fullmatch(r"==[^=,*]+", str(pin.specifier)), pin
         assert pin.url is None
 
 
-def test_what_is_installed_is_what_is_pinned():
-    here = {
+def test_installed_packages_match_the_pins():
+    pinned = {
         canonicalize_name(pin.name): str(pin.specifier)
         for pin in _pins()
         if not pin.marker or pin.marker.evaluate()
@@ -49,11 +49,11 @@ def test_what_is_installed_is_what_is_pinned():
 
     found = {canonicalize_name(each.metadata["Name"]): f"=={each.version}" for each in distributions()}
 
-    assert {name: version for name, version in found.items() if name not in OURS} == here
+    assert {name: version for name, version in found.items() if name not in UNPINNED} == pinned
 
 
 @pytest.mark.parametrize("file", PROJECTS, ids=lambda file: file.parent.name)
-def test_what_a_project_asks_for_is_pinned_or_made_here(file):
+def test_every_project_dependency_is_satisfied_by_a_pin(file):
     project = tomllib.loads(file.read_text())["project"]
     pins = {canonicalize_name(pin.name): str(pin.specifier).removeprefix("==") for pin in _pins()}
     for line in chain(project["dependencies"], *project["optional-dependencies"].values()):
@@ -68,7 +68,7 @@ def _registry(status: int, answer: object) -> Iterator[tuple[str, list[tuple[str
     """Run a fake registry with a fixed response. Yield its address and the list of requests it receives."""
     asked: list[tuple[str, str | None]] = []
 
-    class Desk(BaseHTTPRequestHandler):
+    class Handler(BaseHTTPRequestHandler):
         def do_GET(self) -> None:
             asked.append((self.path, self.headers["Authorization"]))
             body = answer if isinstance(answer, bytes) else json.dumps(answer).encode()
@@ -80,7 +80,7 @@ def _registry(status: int, answer: object) -> Iterator[tuple[str, list[tuple[str
         def log_message(self, *_: object) -> None:
             pass
 
-    server = ThreadingHTTPServer(("127.0.0.1", 0), Desk)
+    server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
     threading.Thread(target=server.serve_forever, daemon=True).start()
     try:
         yield f"127.0.0.1:{server.server_port}/simple/", asked
@@ -104,29 +104,31 @@ def _audit(url: str, folder: Path) -> subprocess.CompletedProcess[str]:
     )
 
 
-HOLE = {"id": "PYSEC-1", "fixed_in": ["9.9"], "withdrawn": None}
+VULNERABILITY = {"id": "PYSEC-1", "fixed_in": ["9.9"], "withdrawn": None}
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_a_vulnerability_of_a_pinned_version_fails_with_the_cure(tmp_path):
-    with _registry(200, {"vulnerabilities": [HOLE, {**HOLE, "id": "PYSEC-2", "withdrawn": "2026"}]}) as (
-        at,
+def test_dependency_audit_fails_on_a_vulnerability_and_names_the_fixed_version(tmp_path):
+    with _registry(
+        200, {"vulnerabilities": [VULNERABILITY, {**VULNERABILITY, "id": "PYSEC-2", "withdrawn": "2026"}]}
+    ) as (
+        address,
         asked,
     ):
-        run = _audit(f"http://me:hush-hush@{at}", tmp_path)
+        run = _audit(f"http://me:hush-hush@{address}", tmp_path)
 
     assert run.returncode == 1
     assert "VULNERABLE aiohttp 3.14.5: PYSEC-1, fixed in 9.9" in run.stdout
     assert "PYSEC-2" not in run.stdout
     assert {path for path, _ in asked} == {"/pypi/aiohttp/3.14.5/json", "/pypi/uvloop/0.23.0/json"}
-    assert all(who is not None and who.startswith("Basic ") for _, who in asked)
+    assert all(authorization is not None and authorization.startswith("Basic ") for _, authorization in asked)
     assert "hush-hush" not in run.stdout + run.stderr
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_versions_that_nothing_is_known_of_pass(tmp_path):
-    with _registry(200, {"vulnerabilities": []}) as (at, _):
-        run = _audit(f"http://{at}", tmp_path)
+def test_dependency_audit_passes_without_known_vulnerabilities(tmp_path):
+    with _registry(200, {"vulnerabilities": []}) as (address, _):
+        run = _audit(f"http://{address}", tmp_path)
     assert (run.returncode, run.stderr) == (0, "")
     assert "2 pinned versions were looked up, 0 vulnerabilities" in run.stdout
 
@@ -135,17 +137,17 @@ def test_versions_that_nothing_is_known_of_pass(tmp_path):
 @pytest.mark.parametrize(
     ("status", "answer"), [(404, b""), (200, b"<html>"), (200, {"info": {}}), (200, []), (503, b"")]
 )
-def test_a_registry_that_does_not_say_is_told_and_passes(tmp_path, status, answer):
-    with _registry(status, answer) as (at, _):
-        run = _audit(f"http://{at}", tmp_path)
+def test_dependency_audit_is_skipped_if_the_registry_has_no_vulnerability_data(tmp_path, status, answer):
+    with _registry(status, answer) as (address, _):
+        run = _audit(f"http://{address}", tmp_path)
     assert (run.returncode, run.stderr) == (0, "")
     assert run.stdout.startswith("dependencies were not audited: the registry")
-    assert at.partition("/")[0] not in run.stdout
+    assert address.partition("/")[0] not in run.stdout
 
 
 @pytest.mark.usefixtures("starts_processes")
 @pytest.mark.parametrize("url", ["http://127.0.0.1:1/simple", "file:///nowhere/simple"])
-def test_a_registry_that_is_none_is_told_and_passes(tmp_path, url):
+def test_dependency_audit_is_skipped_if_the_registry_is_unreachable(tmp_path, url):
     run = _audit(url, tmp_path)
     assert (run.returncode, run.stderr) == (0, "")
     assert run.stdout.startswith("dependencies were not audited: ")

@@ -16,12 +16,12 @@ from codemojex.telemetry.logs import start_logs
 from codemojex.telemetry.redaction import secrets_of
 
 TOKEN = "7000000001:plantedTokenOfNoBotInTheWorld0000"
-HOOK = "plantedWebhookSecret-0001"
+HOOK_SECRET = "plantedWebhookSecret-0001"
 HOSTILE = "\x1bevil\x07\x9b\u202e\r"
 
 
 @pytest.fixture(autouse=True)
-def _as_it_was():
+def _restore_logging():
     root = logging.getLogger()
     handlers, level = root.handlers, root.level
     yield
@@ -30,7 +30,7 @@ def _as_it_was():
 
 
 def _settings(**given):
-    return read_settings(_env_file=None, telegram_token=TOKEN, webhook_secret=HOOK, **given)
+    return read_settings(_env_file=None, telegram_token=TOKEN, webhook_secret=HOOK_SECRET, **given)
 
 
 URLS = {
@@ -46,23 +46,23 @@ URLS = {
 
 @pytest.mark.parametrize("url", URLS)
 def test_passwords_are_found_in_every_url_that_has_one(url):
-    found = set(secrets_of(_settings(database_url=url))) - {TOKEN, HOOK}
+    found = set(secrets_of(_settings(database_url=url))) - {TOKEN, HOOK_SECRET}
     assert found >= URLS[url]
     assert bool(found) is bool(URLS[url])
-    assert found == set(secrets_of(_settings(redis_url=url))) - {TOKEN, HOOK}
+    assert found == set(secrets_of(_settings(redis_url=url))) - {TOKEN, HOOK_SECRET}
 
 
-def test_the_password_of_every_url_is_known():
+def test_passwords_in_the_api_and_webhook_urls_are_secrets():
     url = "https://me:hush-1@10.0.0.1"
     assert "hush-1" in secrets_of(_settings(telegram_api_url=url))
     assert "hush-1" in secrets_of(_settings(webhook_url=url))
 
 
-HUSHED = "hu\"s'h\\ é/%1"
+AWKWARD_PASSWORD = "hu\"s'h\\ é/%1"
 
 
 @pytest.mark.parametrize(
-    "spell",
+    "escape",
     [
         str,
         quote,
@@ -74,20 +74,24 @@ HUSHED = "hu\"s'h\\ é/%1"
     ],
 )
 @pytest.mark.parametrize("form", ["text", "json"])
-def test_a_secret_is_blotted_out_however_it_is_spelled(form, spell):
-    said = io.StringIO()
-    start_logs(_settings(redis_url=f"redis://:{quote(HUSHED, safe='')}@10.0.0.1", log_format=form), said)
+def test_secret_is_redacted_in_every_escaped_form(form, escape):
+    output = io.StringIO()
+    start_logs(
+        _settings(redis_url=f"redis://:{quote(AWKWARD_PASSWORD, safe='')}@10.0.0.1", log_format=form), output
+    )
 
-    structlog.get_logger("planted").warning("asked", about=f"<{spell(HUSHED)}>", more=[HUSHED])
+    structlog.get_logger("planted").warning(
+        "asked", about=f"<{escape(AWKWARD_PASSWORD)}>", more=[AWKWARD_PASSWORD]
+    )
 
-    assert said.getvalue().count("[secret]") == 2
-    assert "hu" not in said.getvalue()
+    assert output.getvalue().count("[secret]") == 2
+    assert "hu" not in output.getvalue()
 
 
 @pytest.mark.parametrize("form", ["text", "json"])
-def test_no_line_steers_the_terminal(form):
-    said = io.StringIO()
-    start_logs(_settings(log_format=form), said)
+def test_log_lines_contain_no_terminal_control_characters(form):
+    output = io.StringIO()
+    start_logs(_settings(log_format=form), output)
 
     log = structlog.get_logger("planted")
     try:
@@ -95,32 +99,32 @@ def test_no_line_steers_the_terminal(form):
     except ValueError:
         log.exception(HOSTILE, name=HOSTILE, more=[HOSTILE])
 
-    assert "evil" in said.getvalue()
-    assert not set(said.getvalue()) & (set(HOSTILE) - set("evil"))
+    assert "evil" in output.getvalue()
+    assert not set(output.getvalue()) & (set(HOSTILE) - set("evil"))
 
 
 @pytest.mark.parametrize("form", ["text", "json"])
 @pytest.mark.parametrize("level", ["DEBUG", "INFO"])
-def test_a_secret_is_blotted_out_wherever_it_stands(form, level):
-    said = io.StringIO()
+def test_secret_is_redacted_in_messages_fields_and_tracebacks(form, level):
+    output = io.StringIO()
     url = "postgresql://me:hu%2Fsh@10.0.0.1/x"
-    start_logs(_settings(database_url=url, log_format=form, log_level=level), said)
+    start_logs(_settings(database_url=url, log_format=form, log_level=level), output)
 
     # Log secrets in a field, in the message, in a chained traceback, and through another library's logger.
     log = structlog.get_logger("planted")
-    log.warning(f"asked {url}", token=TOKEN, about={"secret": HOOK})
+    log.warning(f"asked {url}", token=TOKEN, about={"secret": HOOK_SECRET})
     try:
         try:
             raise ValueError(f"https://example.org/bot{TOKEN}/getMe")
         except ValueError as error:
-            raise RuntimeError(f"hu/sh or {HOOK}") from error
+            raise RuntimeError(f"hu/sh or {HOOK_SECRET}") from error
     except RuntimeError:
         log.exception("it failed")
     logging.getLogger("another").error("seen %s", TOKEN)
 
-    text = said.getvalue()
+    text = output.getvalue()
     assert text.count("[secret]") >= 6
-    assert [secret for secret in (TOKEN, HOOK, "hu%2Fsh", "hu/sh") if secret in text] == []
+    assert [secret for secret in (TOKEN, HOOK_SECRET, "hu%2Fsh", "hu/sh") if secret in text] == []
 
 
 def test_json_lines_carry_the_event_key_of_structlog_and_stdlib_events():

@@ -16,8 +16,8 @@ import pytest
 from tests.emq.runtime.processes import children
 from tests.resp import packed
 
-LISTENS = "0A"
-WITHIN_S = 90.0
+TCP_LISTEN = "0A"
+STARTUP_TIMEOUT_S = 90.0
 
 
 def _ports(pid: int) -> set[int]:
@@ -37,45 +37,45 @@ def _ports(pid: int) -> set[int]:
     return {
         int(row[1].rpartition(":")[2], 16)
         for row in rows
-        if row[3] == LISTENS and f"socket:[{row[9]}]" in files
+        if row[3] == TCP_LISTEN and f"socket:[{row[9]}]" in files
     }
 
 
-def _asked(verb: str, path: str, body: str = "", **headers: str) -> bytes:
+def _http_request(method: str, path: str, body: str = "", **headers: str) -> bytes:
     lines = "".join(f"{name}: {value}\r\n" for name, value in headers.items())
-    return f"{verb} {path} HTTP/1.1\r\nHost: 127.0.0.1\r\n{lines}Content-Length: {len(body)}\r\n\r\n{body}".encode()
+    return f"{method} {path} HTTP/1.1\r\nHost: 127.0.0.1\r\n{lines}Content-Length: {len(body)}\r\n\r\n{body}".encode()
 
 
-STRANGERS = {
-    "looks": _asked("GET", "/"),
-    "reads chats": _asked("GET", "/control/people"),
-    "reads everything": _asked("GET", "/control/events?since=0"),
-    "guesses a token": _asked("GET", "/control/x/people"),
-    "writes as somebody": _asked("POST", "/control/people", '{"name": "Eve"}'),
-    "is another page": _asked("POST", "/control/people/1/say", "{}", Origin="http://evil.example"),
-    "is another bot": _asked("GET", "/bot1:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa/getUpdates"),
-    "has no token": _asked("GET", "/bot/getUpdates"),
-    "reads a session": _asked("GET", "/api/session"),
-    "follows a game": _asked("GET", "/api/events?game=1"),
-    "starts a game": _asked("POST", "/api/games", "{}"),
-    "scrapes": _asked("GET", "/metrics"),
+PROBES = {
+    "looks": _http_request("GET", "/"),
+    "reads chats": _http_request("GET", "/control/people"),
+    "reads everything": _http_request("GET", "/control/events?since=0"),
+    "guesses a token": _http_request("GET", "/control/x/people"),
+    "writes as somebody": _http_request("POST", "/control/people", '{"name": "Eve"}'),
+    "is another page": _http_request("POST", "/control/people/1/say", "{}", Origin="http://evil.example"),
+    "is another bot": _http_request("GET", "/bot1:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa/getUpdates"),
+    "has no token": _http_request("GET", "/bot/getUpdates"),
+    "reads a session": _http_request("GET", "/api/session"),
+    "follows a game": _http_request("GET", "/api/events?game=1"),
+    "starts a game": _http_request("POST", "/api/games", "{}"),
+    "scrapes": _http_request("GET", "/metrics"),
     "asks a queue": packed("KEYS", "*"),
 }
 
 
-def _answer(port: int, words: bytes) -> bytes:
-    with socket.create_connection(("127.0.0.1", port), timeout=30) as line:
-        line.sendall(words)
-        return line.recv(4096)
+def _send(port: int, request: bytes) -> bytes:
+    with socket.create_connection(("127.0.0.1", port), timeout=30) as sock:
+        sock.sendall(request)
+        return sock.recv(4096)
 
 
 @pytest.fixture
-def played(starts_processes: None, short_folder: Path, request: pytest.FixtureRequest) -> Iterator[int]:
+def play_pid(starts_processes: None, short_folder: Path, request: pytest.FixtureRequest) -> Iterator[int]:
     """Run `codemojex play` in the terminal or with --web, and yield its pid."""
     words, settings = request.param
-    said = short_folder / "said"
+    output = short_folder / "said"
     with (
-        said.open("wb") as out,
+        output.open("wb") as out,
         subprocess.Popen(
             [sys.executable, "-m", "codemojex.cli.main", "play", *words],
             env={**os.environ, "CODEMOJEX_HOME": str(short_folder / "home"), "LC_ALL": "C.UTF-8", **settings},
@@ -88,28 +88,32 @@ def played(starts_processes: None, short_folder: Path, request: pytest.FixtureRe
         assert game.stdin is not None
         game.stdin.write(b"/new\n")
         game.stdin.flush()
-        until = time.monotonic() + WITHIN_S
-        while not re.search(r"Crack the code|open http", said.read_text("utf-8")):
-            assert game.poll() is None, said.read_text("utf-8")
-            assert time.monotonic() < until, said.read_text("utf-8")
+        deadline = time.monotonic() + STARTUP_TIMEOUT_S
+        while not re.search(r"Crack the code|open http", output.read_text("utf-8")):
+            assert game.poll() is None, output.read_text("utf-8")
+            assert time.monotonic() < deadline, output.read_text("utf-8")
             time.sleep(0.05)
         yield game.pid
         game.terminate()
 
 
 @pytest.mark.parametrize(
-    ("played", "listening", "mini_apps"),
+    ("play_pid", "listening", "mini_apps"),
     [(((), {"EMQ_SERVER": "fakeredis"}), 1, 0), ((("--web",), {}), 3, 1)],
     ids=["terminal", "page"],
-    indirect=["played"],
+    indirect=["play_pid"],
 )
-def test_no_port_of_a_game_answers_a_stranger(played: int, listening: int, mini_apps: int) -> None:
-    ports = _ports(played)
-    answers = {(port, who): _answer(port, words) for port in ports for who, words in STRANGERS.items()}
+def test_ports_of_local_play_reject_unauthenticated_requests(
+    play_pid: int, listening: int, mini_apps: int
+) -> None:
+    ports = _ports(play_pid)
+    answers = {(port, name): _send(port, words) for port in ports for name, words in PROBES.items()}
 
     assert len(ports) == listening, "the Bot API, the web client and the Mini App"
     apps = [port for port in ports if b"auth_missing" in answers[port, "reads a session"]]
     assert len(apps) == mini_apps
-    answered = {probe for probe, said in answers.items() if not re.match(rb"HTTP/1\.[01] 4\d\d ", said)}
+    answered = {
+        probe for probe, response in answers.items() if not re.match(rb"HTTP/1\.[01] 4\d\d ", response)
+    }
     # The Mini App's static page must load without credentials: they arrive in the URL's fragment.
     assert answered == {(port, "looks") for port in apps}

@@ -28,10 +28,10 @@ from tests.play.makers import NONCE, SECRET, seat
 from tests.servers import Kind, ServerProcess, binary_of
 
 TOKEN = "7000000001:plantedTokenOfNoBotInTheWorld0000"
-HOOK = "plantedWebhookSecret-0001"
+HOOK_SECRET = "plantedWebhookSecret-0001"
 PASSWORD, QUOTED = "planted/pass@word:1", "planted%2Fpass%40word%3A1"
 TAIL = "plantedTail"
-PLANTED = (TOKEN, TOKEN.partition(":")[2], HOOK, PASSWORD, QUOTED, TAIL, SECRET, NONCE)
+PLANTED = (TOKEN, TOKEN.partition(":")[2], HOOK_SECRET, PASSWORD, QUOTED, TAIL, SECRET, NONCE)
 
 CODEMOJEX = [
     *(
@@ -52,7 +52,7 @@ def _environment(home: Path, monkeypatch: pytest.MonkeyPatch, **settings: str) -
     """Set up a command's environment with planted secrets, and restore the process's state afterwards."""
     planted = {
         "TELEGRAM_TOKEN": TOKEN,
-        "WEBHOOK_SECRET": HOOK,
+        "WEBHOOK_SECRET": HOOK_SECRET,
         "CODEMOJEX_HOME": str(home),
         "LOG_LEVEL": "DEBUG",
     }
@@ -69,20 +69,20 @@ def _environment(home: Path, monkeypatch: pytest.MonkeyPatch, **settings: str) -
     structlog.reset_defaults()
 
 
-def _say(main, words: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
+def _run_command(main, words: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
     """Run a command in this process, printing any uncaught exception as the interpreter would."""
     monkeypatch.setattr(sys, "argv", ["codemojex", *words])
     try:
         main()
-    except SystemExit as left:
-        if isinstance(left.code, str):
-            print(left.code, file=sys.stderr)
+    except SystemExit as exited:
+        if isinstance(exited.code, str):
+            print(exited.code, file=sys.stderr)
     except BaseException:
         traceback.print_exc()
 
 
-def _leaks(said: str) -> list[str]:
-    return [secret for secret in PLANTED if secret in said]
+def _leaks(output: str) -> list[str]:
+    return [secret for secret in PLANTED if secret in output]
 
 
 @contextmanager
@@ -93,20 +93,20 @@ def _refusing_postgres() -> Iterator[int]:
     def serve() -> None:
         while True:
             try:
-                line, _ = listener.accept()
+                sock, _ = listener.accept()
             except OSError:
                 return
-            with line:
+            with sock:
                 while True:
-                    length = int.from_bytes(line.recv(4) or b"\0\0\0\4", "big")
-                    asked = line.recv(length - 4)
+                    length = int.from_bytes(sock.recv(4) or b"\0\0\0\4", "big")
+                    asked = sock.recv(length - 4)
                     if not asked.startswith(b"\x04\xd2\x16"):
                         break
-                    line.sendall(b"N")  # neither TLS nor GSS
-                line.sendall(b"R\0\0\0\x08\0\0\0\x03")
-                line.recv(1_000)
+                    sock.sendall(b"N")  # neither TLS nor GSS
+                sock.sendall(b"R\0\0\0\x08\0\0\0\x03")
+                sock.recv(1_000)
                 words = b'SFATAL\0C28P01\0Mpassword authentication failed for user "me"\0\0'
-                line.sendall(b"E" + (len(words) + 4).to_bytes(4, "big") + words)
+                sock.sendall(b"E" + (len(words) + 4).to_bytes(4, "big") + words)
 
     threading.Thread(target=serve, daemon=True).start()
     try:
@@ -115,7 +115,7 @@ def _refusing_postgres() -> Iterator[int]:
         listener.close()
 
 
-NOWHERE = {
+UNREACHABLE = {
     "DATABASE_URL": f"postgresql://me:{QUOTED}@127.0.0.1:1/x",
     "REDIS_URL": f"redis://me:{QUOTED}@127.0.0.1:1",
     "TELEGRAM_API_URL": "http://127.0.0.1:1",
@@ -123,29 +123,31 @@ NOWHERE = {
 
 
 @pytest.mark.parametrize("words", CODEMOJEX, ids=" ".join)
-def test_nothing_answers(short_folder, monkeypatch, capfd, words):
-    with _environment(short_folder, monkeypatch, **NOWHERE):
-        _say(main.main, words, monkeypatch)
-    said = capfd.readouterr()
-    assert said.out + said.err
-    assert _leaks(said.out + said.err) == []
+def test_no_secret_is_printed_when_all_servers_are_unreachable(short_folder, monkeypatch, capfd, words):
+    with _environment(short_folder, monkeypatch, **UNREACHABLE):
+        _run_command(main.main, words, monkeypatch)
+    output = capfd.readouterr()
+    assert output.out + output.err
+    assert _leaks(output.out + output.err) == []
 
 
 @pytest.mark.parametrize("words", CODEMOJEX, ids=" ".join)
-def test_the_database_refuses_the_password(short_folder, monkeypatch, capfd, words, valkey_url):
+def test_no_secret_is_printed_when_the_database_rejects_the_password(
+    short_folder, monkeypatch, capfd, words, valkey_url
+):
     with _refusing_postgres() as port:
         url = f"postgresql://me:{QUOTED}@127.0.0.1:{port}/x"
         with _environment(
-            short_folder, monkeypatch, **(NOWHERE | {"DATABASE_URL": url, "REDIS_URL": valkey_url})
+            short_folder, monkeypatch, **(UNREACHABLE | {"DATABASE_URL": url, "REDIS_URL": valkey_url})
         ):
-            _say(main.main, words, monkeypatch)
-    said = capfd.readouterr()
-    assert said.out + said.err
-    assert _leaks(said.out + said.err) == []
+            _run_command(main.main, words, monkeypatch)
+    output = capfd.readouterr()
+    assert output.out + output.err
+    assert _leaks(output.out + output.err) == []
 
 
 @pytest.fixture(scope="module")
-def guarded_url() -> Iterator[str]:
+def wrong_password_url() -> Iterator[str]:
     """The URL of a queue server, with the wrong password."""
     if binary_of(Kind.VALKEY) is None:
         pytest.skip("this machine has no valkey")
@@ -158,14 +160,18 @@ def guarded_url() -> Iterator[str]:
 
 @pytest.mark.usefixtures("starts_processes")
 @pytest.mark.parametrize("words", CODEMOJEX, ids=" ".join)
-def test_the_queue_refuses_the_password(short_folder, monkeypatch, capfd, words, guarded_url, sqlite_url):
+def test_no_secret_is_printed_when_the_queue_rejects_the_password(
+    short_folder, monkeypatch, capfd, words, wrong_password_url, sqlite_url
+):
     with _environment(
-        short_folder, monkeypatch, **(NOWHERE | {"DATABASE_URL": sqlite_url, "REDIS_URL": guarded_url})
+        short_folder,
+        monkeypatch,
+        **(UNREACHABLE | {"DATABASE_URL": sqlite_url, "REDIS_URL": wrong_password_url}),
     ):
-        _say(main.main, words, monkeypatch)
-    said = capfd.readouterr()
-    assert said.out + said.err
-    assert _leaks(said.out + said.err) == []
+        _run_command(main.main, words, monkeypatch)
+    output = capfd.readouterr()
+    assert output.out + output.err
+    assert _leaks(output.out + output.err) == []
 
 
 MALFORMED = {
@@ -198,7 +204,10 @@ MALFORMED = {
         "DATABASE_URL": f"postgresql://me:pass@{TAIL}/{TAIL}@127.0.0.1:1/x",
         "REDIS_URL": f"redis://me:pass@{TAIL}/{TAIL}@127.0.0.1:1",
     },
-    "a webhook that is none": {"WEBHOOK_URL": "example.org", "WEBHOOK_SECRET": f"{HOOK} {HOOK}"},
+    "a webhook that is none": {
+        "WEBHOOK_URL": "example.org",
+        "WEBHOOK_SECRET": f"{HOOK_SECRET} {HOOK_SECRET}",
+    },
     "a token with a line in it": {"TELEGRAM_TOKEN": f"{TOKEN}\n{TOKEN}"},
 }
 
@@ -208,13 +217,13 @@ MALFORMED = {
     [["worker"], ["doctor"], ["audit"], ["player", "paused"], ["db", "check"], ["db", "upgrade"]],
     ids=" ".join,
 )
-@pytest.mark.parametrize("how", MALFORMED)
-def test_a_setting_is_malformed(short_folder, monkeypatch, capfd, words, how):
-    with _environment(short_folder, monkeypatch, **(NOWHERE | MALFORMED[how])):
-        _say(main.main, words, monkeypatch)
-    said = capfd.readouterr()
-    assert said.out + said.err
-    assert _leaks(said.out + said.err) == []
+@pytest.mark.parametrize("case", MALFORMED)
+def test_no_secret_is_printed_for_a_malformed_setting(short_folder, monkeypatch, capfd, words, case):
+    with _environment(short_folder, monkeypatch, **(UNREACHABLE | MALFORMED[case])):
+        _run_command(main.main, words, monkeypatch)
+    output = capfd.readouterr()
+    assert output.out + output.err
+    assert _leaks(output.out + output.err) == []
 
 
 @pytest.fixture
@@ -222,12 +231,12 @@ def telegram_url() -> Iterator[str]:
     """A local Telegram that rejects the token. It has its own thread, since commands run an event loop in this one."""
     up, down = queue.Queue[str](), threading.Event()
 
-    async def stand() -> None:
+    async def run_telegram() -> None:
         async with LocalTelegram() as telegram:
             up.put(telegram.url)
             await asyncio.to_thread(down.wait)
 
-    thread = threading.Thread(target=asyncio.run, args=(stand(),))
+    thread = threading.Thread(target=asyncio.run, args=(run_telegram(),))
     thread.start()
     yield up.get(timeout=60)
     down.set()
@@ -235,21 +244,21 @@ def telegram_url() -> Iterator[str]:
 
 
 @pytest.mark.parametrize("words", [words for words in CODEMOJEX if words != ["worker"]], ids=" ".join)
-def test_telegram_rejects_the_token_while_a_game_runs(
+def test_no_secret_is_printed_when_telegram_rejects_the_token(
     short_folder, monkeypatch, capfd, words, sqlite_url, valkey_url, telegram_url
 ):
-    asyncio.run(_game(sqlite_url))
+    asyncio.run(_create_game(sqlite_url))
     here = {"DATABASE_URL": sqlite_url, "REDIS_URL": valkey_url, "TELEGRAM_API_URL": telegram_url}
 
     with _environment(short_folder, monkeypatch, **here):
-        _say(main.main, words, monkeypatch)
+        _run_command(main.main, words, monkeypatch)
 
-    said = capfd.readouterr()
-    assert said.out + said.err
-    assert _leaks(said.out + said.err) == []
+    output = capfd.readouterr()
+    assert output.out + output.err
+    assert _leaks(output.out + output.err) == []
 
 
-async def _game(url: str) -> None:
+async def _create_game(url: str) -> None:
     """Create an open game with a pending guess and a wrong commitment."""
     opened = open_store(url)
     table = await seat(opened)
@@ -260,11 +269,14 @@ async def _game(url: str) -> None:
 
 @pytest.mark.parametrize("words", EMQ, ids=" ".join)
 @pytest.mark.parametrize(
-    "url", [NOWHERE["REDIS_URL"], *(each["REDIS_URL"] for each in MALFORMED.values() if "REDIS_URL" in each)]
+    "url",
+    [UNREACHABLE["REDIS_URL"], *(each["REDIS_URL"] for each in MALFORMED.values() if "REDIS_URL" in each)],
 )
-def test_the_queue_does_not_answer_its_own_tool(short_folder, monkeypatch, capfd, words, url):
+def test_emq_prints_no_secret_for_an_unreachable_or_malformed_url(
+    short_folder, monkeypatch, capfd, words, url
+):
     with _environment(short_folder, monkeypatch, REDIS_URL=url):
-        _say(emq.cli.main.main, words, monkeypatch)
-    said = capfd.readouterr()
-    assert said.out + said.err
-    assert _leaks(said.out + said.err) == []
+        _run_command(emq.cli.main.main, words, monkeypatch)
+    output = capfd.readouterr()
+    assert output.out + output.err
+    assert _leaks(output.out + output.err) == []

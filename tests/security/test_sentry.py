@@ -20,10 +20,10 @@ from codemojex.telemetry.sentry import SentryHandler
 
 TOKEN = "7000000001:plantedTokenOfNoBotInTheWorld0000"
 DSN = "https://plantedKey0001@127.0.0.1:9/5"
-WRITTEN = "Ada Lovelace wrote 🍎🍌🍇"
+PLAYER_TEXT = "Ada Lovelace wrote 🍎🍌🍇"
 
 
-class Kept(Transport):
+class RecordingTransport(Transport):
     """A Sentry transport that records events instead of sending them."""
 
     def __init__(self) -> None:
@@ -40,7 +40,7 @@ def _settings(**given: object) -> Settings:
 
 
 @pytest.fixture(autouse=True)
-def _as_it_was() -> Iterator[None]:
+def _restore_logging() -> Iterator[None]:
     root = logging.getLogger()
     handlers, level = root.handlers, root.level
     yield
@@ -52,38 +52,38 @@ def _fail(asked: str) -> None:
     try:
         raise ValueError(f"https://example.org/bot{TOKEN}/getMe {asked}")
     except ValueError as error:
-        raise RuntimeError(f"hush-1 {WRITTEN}") from error
+        raise RuntimeError(f"hush-1 {PLAYER_TEXT}") from error
 
 
-def test_an_error_is_told_with_its_place_and_without_what_anybody_wrote() -> None:
+def test_sentry_event_has_the_stack_trace_but_no_secrets_or_player_data() -> None:
     start_logs(_settings(), io.StringIO())
-    told = Kept()
-    logging.getLogger().addHandler(SentryHandler(DSN, secrets_of(_settings(sentry_dsn=DSN)), told))
+    transport = RecordingTransport()
+    logging.getLogger().addHandler(SentryHandler(DSN, secrets_of(_settings(sentry_dsn=DSN)), transport))
     log = structlog.get_logger("codemojex.planted")
 
     # Log sensitive data in a field, the message, a chained traceback with locals, and another library's logger.
     log.warning("this is no error")
     with structlog.contextvars.bound_contextvars(**named(guess=["JOB0KHTOWnGLuA"])):
         try:
-            _fail(WRITTEN)
+            _fail(PLAYER_TEXT)
         except RuntimeError:
             log.exception(
                 "a part failed",
                 event_key="part.failed",
                 part=f"asked {TOKEN}",
                 chat=5_000_000_001,
-                name=WRITTEN,
+                name=PLAYER_TEXT,
             )
         log.error(f"asked redis://:hush-2@10.0.0.1 with {DSN}")
-        logging.getLogger("another").error("%s was seen with %s", WRITTEN, TOKEN, exc_info=sys.exc_info())
+        logging.getLogger("another").error("%s was seen with %s", PLAYER_TEXT, TOKEN, exc_info=sys.exc_info())
 
-    assert len(told.bodies) == 3
-    first = json.loads(told.bodies[0].splitlines()[-1])
+    assert len(transport.bodies) == 3
+    first = json.loads(transport.bodies[0].splitlines()[-1])
     assert (first["message"], first["tags"]["guess"]) == ("a part failed", "JOB0KHTOWnGLuA")
     assert first["tags"]["event_key"] == "part.failed"
     assert [each["type"] for each in first["exception"]["values"]] == ["ValueError", "RuntimeError"]
     assert first["exception"]["values"][-1]["stacktrace"]["frames"][-1]["function"] == "_fail"
-    everything = "".join(told.bodies)
+    everything = "".join(transport.bodies)
     for secret in (
         TOKEN,
         TOKEN.partition(":")[2],
@@ -97,7 +97,7 @@ def test_an_error_is_told_with_its_place_and_without_what_anybody_wrote() -> Non
         assert secret not in everything, secret
 
 
-def test_it_is_told_where_an_address_is_set_and_nowhere_else(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_sentry_needs_a_valid_dsn_and_the_sdk(monkeypatch: pytest.MonkeyPatch) -> None:
     for given, handlers in (({}, []), ({"sentry_dsn": DSN}, [SentryHandler])):
         start_logs(_settings(**given), io.StringIO())
         assert [type(each) for each in logging.getLogger().handlers[1:]] == handlers

@@ -25,12 +25,12 @@ on_sqlite = pytest.mark.parametrize("database_url", ["sqlite"], indirect=True)
 TOKEN = "7000000001:systemTestTokenOfNoBotInTheWorld00"
 
 
-async def until(what: Callable[[], Awaitable[bool]], said: str, within_s: float = 90.0) -> None:
+async def until(condition: Callable[[], Awaitable[bool]], description: str, within_s: float = 90.0) -> None:
     """Poll until the condition is true, and fail with its description after ``within_s`` seconds."""
     deadline = time.monotonic() + within_s
-    while not await what():
+    while not await condition():
         if time.monotonic() > deadline:
-            raise AssertionError(f"within {within_s:g} s it did not come to pass that {said}")
+            raise AssertionError(f"timed out after {within_s:g} s waiting until {description}")
         await asyncio.sleep(0.05)
 
 
@@ -71,9 +71,9 @@ class Deployment:
         self.processes.append(process)
         return process
 
-    def start(self, verb: str, *options: str) -> Program:
+    def start(self, command: str, *options: str) -> Program:
         """Start ``codemojex bot``, ``worker``, ``notifier`` or ``up``."""
-        return self.run(verb, "codemojex.cli.main", verb, *options)
+        return self.run(command, "codemojex.cli.main", command, *options)
 
     async def start_telegram(self, *options: str) -> None:
         """Start the local Telegram in a process of its own, which outlives every bot."""
@@ -84,8 +84,8 @@ class Deployment:
             line = process.said.partition("\n")[0]
             if not line.endswith("}"):
                 return False
-            told = json.loads(line)
-            self.telegram_url, self.control_url = told["url"], told["control"]
+            addresses = json.loads(line)
+            self.telegram_url, self.control_url = addresses["url"], addresses["control"]
             return True
 
         await until(answers, "the local Telegram says where it listens")
@@ -140,8 +140,8 @@ class Someone:
     async def hears(self, words: str, within_s: float = 90.0) -> str:
         """Wait for a message with ``words``."""
 
-        async def heard() -> bool:
+        async def received() -> bool:
             return any(words in text for text in await self.inbox())
 
-        await until(heard, f"{self.name} hears {words!r}", within_s)
+        await until(received, f"{self.name} receives {words!r}", within_s)
         return next(text for text in await self.inbox() if words in text)

@@ -16,7 +16,7 @@ _ADDRESS = re.compile(r"\baddress=(\S+) .*\bevent_key=ops\.listening")
 
 
 @dataclass(frozen=True)
-class Answer:
+class ReadyResponse:
     """A response from /ready."""
 
     status: int
@@ -24,8 +24,8 @@ class Answer:
 
     def of(self, part: str) -> tuple[bool, str]:
         """Return whether a part is ready, and its state."""
-        told = self.body["parts"].get(part, {})
-        return told.get("ready", False), told.get("state", "")
+        status_of_part = self.body["parts"].get(part, {})
+        return status_of_part.get("ready", False), status_of_part.get("state", "")
 
     def reason(self, part: str) -> str:
         return str(self.body["parts"].get(part, {}).get("reason", ""))
@@ -41,31 +41,31 @@ class Operator:
     async def get(self, path: str) -> httpx.Response:
         return await self.http.get(f"{self.url}{path}")
 
-    async def ready(self) -> Answer:
+    async def ready(self) -> ReadyResponse:
         reply = await self.get("/ready")
-        return Answer(reply.status_code, json.loads(reply.text))
+        return ReadyResponse(reply.status_code, json.loads(reply.text))
 
     async def figures(self) -> dict[str, float]:
         """Return every metric sample, keyed as ``name{a,b}`` with the label values sorted by label name."""
         reply = await self.get("/metrics")
         assert reply.status_code == 200, reply.text
         return {
-            sample.name + _of(sample.labels): sample.value
+            sample.name + _label_suffix(sample.labels): sample.value
             for family in text_string_to_metric_families(reply.text)
             for sample in family.samples
         }
 
-    async def waits_for(self, status: int, part: str, state: str, within_s: float = 90.0) -> Answer:
+    async def waits_for(self, status: int, part: str, state: str, within_s: float = 90.0) -> ReadyResponse:
         """Wait until /ready returns ``status`` and reports ``part`` in ``state``."""
         answer = await self.ready()
 
-        async def so() -> bool:
+        async def matches() -> bool:
             nonlocal answer
             answer = await self.ready()
             return answer.status == status and answer.of(part)[1] == state
 
         try:
-            await until(so, f"{part} is {state!r} and /ready answers {status}", within_s)
+            await until(matches, f"{part} is {state!r} and /ready answers {status}", within_s)
         except AssertionError as error:
             raise AssertionError(f"{error}: {answer}") from None
         return answer
@@ -78,11 +78,11 @@ async def operator(deployment: Deployment, process: Program) -> Operator:
         assert process.code is None, process.said
         return _ADDRESS.search(process.said) is not None
 
-    await until(listens, f"{process.name} answers operators")
+    await until(listens, f"{process.name} serves its monitoring endpoints")
     found = _ADDRESS.search(process.said)
     assert found is not None
     return Operator(found[1], deployment.http)
 
 
-def _of(labels: dict[str, str]) -> str:
+def _label_suffix(labels: dict[str, str]) -> str:
     return f"{{{','.join(labels[name] for name in sorted(labels))}}}" if labels else ""

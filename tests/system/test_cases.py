@@ -18,7 +18,7 @@ from telegram import Bot
 from telegram.error import TelegramError
 
 from codemojex.bot.polling import Poller, UpdateSource
-from codemojex.bot.profile import introduce
+from codemojex.bot.profile import publish_profile
 from codemojex.cli.doctor.checks import privacy_finding
 from codemojex.game.keyboards import keyboard
 from codemojex.game.parsing import parse_guess
@@ -35,7 +35,7 @@ from tests.system.operator import operator
 CASES = Path(__file__).with_name("cases")
 FRUIT = -1_009_000_000_001
 # The date of the updates in the case files.
-THEN = datetime.fromtimestamp(1_796_000_000, UTC)
+CASE_DATE = datetime.fromtimestamp(1_796_000_000, UTC)
 
 
 def case(name: str) -> list[dict[str, Any]]:
@@ -46,7 +46,7 @@ def case(name: str) -> list[dict[str, Any]]:
 @pytest.fixture
 async def desk(store) -> Desk:
     """Ada's private chat with an open game."""
-    made = Desk(store, now=THEN)
+    made = Desk(store, now=CASE_DATE)
     await made.private(ADA, "/new")
     return made
 
@@ -88,35 +88,35 @@ async def test_a_message_under_a_second_update_id_is_one_guess(desk):
     assert len(desk.queued) == 1
 
 
-async def test_an_edited_message_is_no_guess_and_its_writer_is_told_so_once(desk):
+async def test_edited_message_is_not_a_guess_and_its_sender_is_warned_once(desk):
     (edited,) = case("edited-guess")
-    before = len(await desk.hears(ADA))
+    before = len(await desk.replies(ADA))
 
     await desk.take(edited)
     await desk.take(edited | {"update_id": 900_081})
 
     assert await desk.guesses() == []
-    [said] = (await desk.hears(ADA))[before:]
-    assert "Edited messages" in said
+    [reply] = (await desk.replies(ADA))[before:]
+    assert "Edited messages" in reply
 
 
-async def test_variation_selectors_and_invisible_characters_change_no_guess(desk):
+async def test_variation_selectors_and_invisible_characters_are_ignored_in_a_guess(desk):
     await desk.take(*case("variation-selectors"))
 
     assert await desk.guesses() == [SECRET]
 
 
-async def test_a_lone_dice_is_passed_over(desk):
+async def test_dice_message_is_ignored(desk):
     updates = case("lone-dice")
-    before = await desk.hears(ADA)
+    before = await desk.replies(ADA)
 
     await desk.take(*updates)
 
     assert await desk.outcomes(updates) == ["ignored"]
-    assert (await desk.guesses(), await desk.hears(ADA)) == ([], before)
+    assert (await desk.guesses(), await desk.replies(ADA)) == ([], before)
 
 
-async def test_an_unknown_kind_of_update_is_noted_and_holds_nobody_up(desk):
+async def test_unknown_update_kind_is_recorded_and_does_not_block_the_batch(desk):
     updates = case("unknown-update")
 
     await desk.take(*updates, desk.message(ADA, SECRET))
@@ -125,13 +125,13 @@ async def test_an_unknown_kind_of_update_is_noted_and_holds_nobody_up(desk):
     assert await desk.guesses() == [SECRET]
 
 
-async def test_a_chain_of_joiners_is_refused_at_once_and_the_next_guess_is_taken(in_group):
+async def test_long_joiner_chain_is_refused_quickly_and_the_next_guess_is_admitted(in_group):
     # Expand the case's text to the length at which it was originally sent.
     desk = in_group
     chain, guess = case("joiner-chain")
     chain["message"]["text"] = text = "\u200d".join("🍎" * 2_001)
     game = await desk.game(FRUIT)
-    before = len(await desk.hears(FRUIT))
+    before = len(await desk.replies(FRUIT))
 
     with capture_logs() as logged:
         await desk.take(chain, guess)
@@ -140,8 +140,8 @@ async def test_a_chain_of_joiners_is_refused_at_once_and_the_next_guess_is_taken
     assert await desk.guesses() == [SECRET]
     assert [row.game_id for row in await rows(desk.store, schema.guesses)] == [game.id]
     assert await desk.outcomes([chain, guess]) == ["refused", "handled"]
-    [said] = (await desk.hears(FRUIT))[before:]
-    assert "too long" in said
+    [reply] = (await desk.replies(FRUIT))[before:]
+    assert "too long" in reply
     assert len(str(logged)) < 1_000
 
     # Refusing it takes less than 10 ms of CPU time.
@@ -155,11 +155,11 @@ async def test_a_chain_of_joiners_is_refused_at_once_and_the_next_guess_is_taken
     assert min(costs) < 0.01
 
 
-async def test_a_chain_of_joiners_that_just_fits_is_not_six_symbols(desk):
+async def test_joiner_chain_within_the_length_limit_counts_as_one_symbol(desk):
     await desk.private(ADA, "\u200d".join("🍎" * 128))
 
     assert await desk.guesses() == []
-    assert "you sent 1" in await desk.last(ADA)
+    assert "you sent 1" in await desk.last_reply(ADA)
 
 
 async def test_a_double_tap_is_one_guess_and_both_taps_are_answered(in_group):
@@ -168,15 +168,15 @@ async def test_a_double_tap_is_one_guess_and_both_taps_are_answered(in_group):
     game = await desk.game(FRUIT)
     for key in range(6):
         await desk.tap(ADA, f"g:{game.id}:{key}:-", FRUIT)
-    first, second = (_of_game(tap, game.id) for tap in case("double-tap"))
+    first, second = (_for_game(tap, game.id) for tap in case("double-tap"))
 
     await desk.take(first, second)
 
     assert await desk.guesses() == [SECRET]
     assert len(desk.queued) == 1
-    said = {answer.id: answer.text or "" for answer in desk.answers}
-    assert "submitted:" in said["7000000001"]
-    assert "submitted:" not in said["7000000002"]
+    reply = {answer.id: answer.text or "" for answer in desk.answers}
+    assert "submitted:" in reply["7000000001"]
+    assert "submitted:" not in reply["7000000002"]
 
 
 async def test_a_double_tap_on_a_versioned_keyboard_is_one_guess(desk):
@@ -185,14 +185,14 @@ async def test_a_double_tap_on_a_versioned_keyboard_is_one_guess(desk):
         await desk.tap(ADA, f"g:{game.id}:{key}:0")
 
     # The second tap carries the same draft version as the first.
-    said = [await desk.tap(ADA, f"g:{game.id}:submit:0") for _ in range(2)]
+    reply = [await desk.tap(ADA, f"g:{game.id}:submit:0") for _ in range(2)]
 
     assert await desk.guesses() == [SECRET]
-    assert "submitted:" in said[0]
-    assert "already sent" in said[1]
+    assert "submitted:" in reply[0]
+    assert "already sent" in reply[1]
 
 
-async def test_taps_on_a_game_that_never_was_are_answered_and_change_nothing(in_group):
+async def test_taps_on_a_missing_game_are_answered_and_change_nothing(in_group):
     desk = in_group
     await desk.take(*case("double-tap"))
 
@@ -201,7 +201,7 @@ async def test_taps_on_a_game_that_never_was_are_answered_and_change_nothing(in_
     assert await rows(desk.store, schema.poison) == []
 
 
-async def test_names_are_shown_as_they_are_whatever_stands_in_them(in_group):
+async def test_html_in_player_names_is_escaped_once(in_group):
     # Zoë wins a game, which puts her on the group's leaderboard.
     desk = in_group
     (asked,) = case("html-names")
@@ -215,49 +215,51 @@ async def test_names_are_shown_as_they_are_whatever_stands_in_them(in_group):
     written = json.loads((await desk.notices(FRUIT))[-1].data)["text"]
     assert "&lt;3&lt;/a&gt; &amp;&quot;Zoë" in written or '&lt;3&lt;/a&gt; &amp;"Zoë' in written
     assert "A &amp; B &lt;i&gt;" in written
-    assert "<3</a> &\"Zoë'" in await desk.last(FRUIT)
+    assert "<3</a> &\"Zoë'" in await desk.last_reply(FRUIT)
 
 
-async def test_senders_behind_a_chat_score_nothing_and_are_told_once(in_group):
+async def test_messages_sent_as_a_chat_are_not_guesses_and_get_one_warning(in_group):
     desk = in_group
     updates = case("placeholder-senders")
     anonymous, as_channel, forwarded, posted = updates
-    before = len(await desk.hears(FRUIT))
+    before = len(await desk.replies(FRUIT))
 
     # Send each update again under new ids.
     await desk.take(*updates)
-    await desk.take(*(_again(update) for update in updates))
+    await desk.take(*(_with_new_ids(update) for update in updates))
 
     # The anonymous admin and the user posting as a channel are warned once each. The two channel posts are ignored.
-    said = (await desk.hears(FRUIT))[before:]
-    assert said == [texts_in("en").anonymous_hint()] * 2
+    reply = (await desk.replies(FRUIT))[before:]
+    assert reply == [texts_in("en").anonymous_hint()] * 2
     assert await desk.guesses() == []
     assert await desk.outcomes([anonymous, as_channel]) == ["handled", "handled"]
     assert await desk.outcomes([forwarded, posted]) == ["ignored", "ignored"]
     assert {row.id for row in await rows(desk.store, schema.players)} == {ADA, BO}
 
 
-async def test_an_anonymous_admin_uses_the_admin_commands_of_the_chat(in_group):
+async def test_anonymous_admin_can_change_settings_and_give_up(in_group):
     desk = in_group
     anonymous = case("placeholder-senders")[0]
 
-    await desk.take(_worded(anonymous, "/settings mode pegs", 1), _worded(anonymous, "/giveup", 2))
+    await desk.take(
+        _with_command(anonymous, "/settings mode pegs", 1), _with_command(anonymous, "/giveup", 2)
+    )
 
     assert (await rows(desk.store, schema.chats))[0].mode == "pegs"
     assert (await desk.game(FRUIT)).state == "closed"
 
 
 @pytest.mark.parametrize("order", [(0, 1), (1, 0), (0, 0, 1), (1, 0, 1, 0)], ids=str)
-async def test_a_group_that_becomes_a_supergroup_keeps_everything_in_any_order(store, order):
+async def test_supergroup_migration_keeps_the_game_in_any_update_order(store, order):
     # The group has an open game and a guess whose result is pending.
-    desk = Desk(store, now=THEN)
+    desk = Desk(store, now=CASE_DATE)
     old, new = -4_000_000_001, -1_009_000_000_002
     notices = case("supergroup-migration")
     await desk.take(desk.message(BO, "/new", old), desk.message(BO, NEAR, old))
     [game] = await desk.games()
 
     for turn, which in enumerate(order):
-        await desk.take(_again(notices[which], 10 * turn))
+        await desk.take(_with_new_ids(notices[which], 10 * turn))
 
     # The game continues under the new chat id, where message ids start over.
     await desk.take(_with_id(desk.message(ADA, SECRET, new), 2))
@@ -270,23 +272,23 @@ async def test_a_group_that_becomes_a_supergroup_keeps_everything_in_any_order(s
     assert await rows(store, schema.poison) == []
 
 
-async def test_privacy_mode_is_told_at_the_start_by_doctor_and_in_the_greeting(desk):
+async def test_privacy_mode_is_reported_at_startup_by_doctor_and_in_the_greeting(desk):
     me = json.loads((CASES / "privacy-mode.json").read_text("utf-8"))["api_replies"][0]["result"]
     assert me["can_read_all_group_messages"] is False
 
     with capture_logs() as logged:
-        await introduce(_Silent(desk.bot), desk.store, polls=True)  # type: ignore[arg-type]
+        await publish_profile(_FailingBot(desk.bot), desk.store, polls=True)  # type: ignore[arg-type]
     await desk.take(desk.member(FRUIT, ADA, "left", "member"))
     finding = privacy_finding(me["can_read_all_group_messages"])
 
     assert any(line["event_key"] == "bot.privacy_mode" and "/setprivacy" in line["event"] for line in logged)
     assert "/setprivacy" in finding.cure
-    greeting = await desk.last(FRUIT)
+    greeting = await desk.last_reply(FRUIT)
     assert "Make me an admin" in greeting
     assert "/guess" in greeting
 
 
-async def test_with_privacy_mode_on_guess_and_replies_to_the_board_work(in_group):
+async def test_guess_command_and_replies_to_the_board_work_in_privacy_mode(in_group):
     # In privacy mode, the bot receives only commands and replies.
     desk = in_group
     board = {"message_id": 90, "date": 1, "chat": {"id": FRUIT, "type": "supergroup", "title": "Fruit"}}
@@ -298,25 +300,25 @@ async def test_with_privacy_mode_on_guess_and_replies_to_the_board_work(in_group
     assert await desk.guesses() == [NEAR, SECRET]
 
 
-async def test_the_bot_that_lost_stands_by_says_so_once_and_takes_over(watched):
+async def test_second_bot_stands_by_logs_once_and_takes_over(watched):
     first = watched.start("bot")
-    office = await operator(watched, first)
-    await office.waits_for(200, "updates", "polling")
+    leader = await operator(watched, first)
+    await leader.waits_for(200, "updates", "polling")
     await asyncio.sleep(10)  # long enough to become the leader
 
     # Start a second bot, and wait long enough for it to poll again.
     second = watched.start("bot")
-    loser = await operator(watched, second)
-    answer = await loser.waits_for(503, "updates", "standing by")
+    standby = await operator(watched, second)
+    answer = await standby.waits_for(503, "updates", "standing by")
     await asyncio.sleep(22)
 
     # It is still on standby, reports why, and has logged that once.
-    assert (await loser.ready()).of("updates") == (False, "standing by")
+    assert (await standby.ready()).of("updates") == (False, "standing by")
     assert "another process is polling" in answer.reason("updates")
-    assert (await office.ready()).status == 200
+    assert (await leader.ready()).status == 200
     assert second.said.count("polling.standby") == 1
     assert "polling.standby" not in first.said
-    assert (await loser.figures())["codemojex_ready{updates}"] == 0
+    assert (await standby.figures())["codemojex_ready{updates}"] == 0
 
     # The leader stops.
     assert first.stop() == 0
@@ -324,12 +326,12 @@ async def test_the_bot_that_lost_stands_by_says_so_once_and_takes_over(watched):
     await ada.send("/ping")
 
     await ada.hears("I'm here")
-    await loser.waits_for(200, "updates", "polling")
+    await standby.waits_for(200, "updates", "polling")
     assert second.said.count("polling.handover") + second.said.count("polling.takeover") == 1
-    assert (await loser.figures())["codemojex_ready{updates}"] == 1
+    assert (await standby.figures())["codemojex_ready{updates}"] == 1
 
 
-async def test_what_telegram_tells_the_loser_is_understood(desk):
+async def test_telegrams_conflict_response_puts_the_poller_on_standby(desk):
     [conflict] = json.loads((CASES / "two-pollers.json").read_text("utf-8"))["api_replies"]
     assert conflict["error_code"] == 409
     async with LocalTelegram() as telegram:
@@ -353,7 +355,7 @@ async def _is(value: bool) -> bool:
     return value
 
 
-class _Silent:
+class _FailingBot:
     """A bot whose Bot API calls all fail."""
 
     def __init__(self, bot: Bot) -> None:
@@ -366,22 +368,22 @@ class _Silent:
         raise TelegramError("not now")
 
 
-def _of_game(tap: dict[str, Any], game_id: int) -> dict[str, Any]:
+def _for_game(tap: dict[str, Any], game_id: int) -> dict[str, Any]:
     """Redirect a case's tap to the submit button of a group game."""
     query = tap["callback_query"] | {"data": f"g:{game_id}:submit:-"}
     return tap | {"callback_query": query}
 
 
-def _again(update: dict[str, Any], by: int = 1_000) -> dict[str, Any]:
+def _with_new_ids(update: dict[str, Any], by: int = 1_000) -> dict[str, Any]:
     """Return a copy of a message update with new update and message ids."""
     kind = next(name for name in update if name != "update_id")
     moved = update[kind] | {"message_id": update[kind]["message_id"] + by}
     return {"update_id": update["update_id"] + by, kind: moved}
 
 
-def _worded(update: dict[str, Any], text: str, by: int) -> dict[str, Any]:
+def _with_command(update: dict[str, Any], text: str, by: int) -> dict[str, Any]:
     """Return a copy of a message update with new ids and a command as its text."""
-    again = _again(update, by)
+    again = _with_new_ids(update, by)
     length = len(text.split()[0])
     again["message"] |= {"text": text, "entities": [{"type": "bot_command", "offset": 0, "length": length}]}
     return again

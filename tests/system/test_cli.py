@@ -40,7 +40,7 @@ def codemojex(
     )
 
 
-def _one_sentence(run: subprocess.CompletedProcess[str], *words: str) -> None:
+def _assert_one_line_error(run: subprocess.CompletedProcess[str], *words: str) -> None:
     assert run.returncode not in (0, None), run
     assert "Traceback" not in run.stderr
     assert len(run.stderr.strip().splitlines()) == 1, run.stderr
@@ -55,7 +55,7 @@ def migrated(short_folder: Path, sqlite_url: str) -> Path:
     return short_folder
 
 
-WRONG = [
+BAD_SETTINGS = [
     ({"REDIS_URL": "rdis://127.0.0.1"}, ("REDIS_URL", "redis://")),
     ({"REDIS_URL": "redis://:hush-hush@127.0.0.1:1"}, ("127.0.0.1:1", "REDIS_URL")),
     ({"REDIS_URL": "unix:///nowhere/at/all.sock"}, ("/nowhere/at/all.sock", "REDIS_URL")),
@@ -68,42 +68,42 @@ WRONG = [
 
 
 @pytest.mark.usefixtures("starts_processes")
-@pytest.mark.parametrize("verb", ["worker", "bot"])
+@pytest.mark.parametrize("command", ["worker", "bot"])
 @pytest.mark.parametrize(
-    ("settings", "words"), WRONG, ids=[str(*one[0]) + str(n) for n, one in enumerate(WRONG)]
+    ("settings", "words"), BAD_SETTINGS, ids=[str(*one[0]) + str(n) for n, one in enumerate(BAD_SETTINGS)]
 )
-def test_a_wrong_or_unreachable_server_at_start_is_one_sentence_with_the_cure(
-    migrated, verb, settings, words
+def test_invalid_or_unreachable_server_gives_a_one_line_error_with_the_fix(
+    migrated, command, settings, words
 ):
-    run = codemojex_here(verb, home=migrated, TELEGRAM_TOKEN=TOKEN, **settings)
+    run = codemojex_here(command, home=migrated, TELEGRAM_TOKEN=TOKEN, **settings)
 
-    _one_sentence(run, *words)
+    _assert_one_line_error(run, *words)
     assert "hush-hush" not in run.stderr
 
 
-@pytest.mark.parametrize("verb", ["bot", "up"])
-def test_a_bot_without_a_token_says_where_to_get_one(migrated, verb):
-    _one_sentence(codemojex_here(verb, home=migrated), "TELEGRAM_TOKEN", "@BotFather")
+@pytest.mark.parametrize("command", ["bot", "up"])
+def test_a_bot_without_a_token_says_where_to_get_one(migrated, command):
+    _assert_one_line_error(codemojex_here(command, home=migrated), "TELEGRAM_TOKEN", "@BotFather")
 
 
 @pytest.mark.usefixtures("starts_processes")
 @pytest.mark.parametrize("words", [("worker",), ("audit", "--json"), ("db", "check")])
-def test_a_database_without_tables_names_the_command_that_makes_them(short_folder, words):
-    _one_sentence(codemojex_here(*words, home=short_folder), "codemojex db upgrade")
+def test_database_without_tables_suggests_db_upgrade(short_folder, words):
+    _assert_one_line_error(codemojex_here(*words, home=short_folder), "codemojex db upgrade")
 
 
 @pytest.mark.usefixtures("starts_processes")
 @pytest.mark.parametrize("words", [("worker",), ("audit",), ("db", "check")])
-def test_a_database_ahead_of_the_code_asks_for_newer_code(migrated, words):
+def test_newer_schema_asks_for_a_newer_version(migrated, words):
     engine = create_engine(f"sqlite:///{migrated / 'codemojex.sqlite3'}")
     with engine.begin() as tx:
         tx.execute(text("UPDATE alembic_version SET version_num = 'fff9'"))
     engine.dispose()
 
-    _one_sentence(codemojex_here(*words, home=migrated), "newer")
+    _assert_one_line_error(codemojex_here(*words, home=migrated), "newer")
 
 
-def test_the_audit_of_an_empty_database_counts_nothing_and_finds_nothing(migrated):
+def test_audit_of_an_empty_database_reports_no_violations(migrated):
     run = codemojex_here("audit", "--json", home=migrated)
 
     report = json.loads(run.stdout)
@@ -113,7 +113,7 @@ def test_the_audit_of_an_empty_database_counts_nothing_and_finds_nothing(migrate
     assert {report["counts"][name] for name in ("admitted", "queued", "scored", "told")} == {0}
 
 
-def test_the_doctor_of_a_fresh_home_says_what_is_there_and_what_is_missing(migrated):
+def test_doctor_passes_in_a_fresh_home_and_suggests_play(migrated):
     run = codemojex_here("doctor", home=migrated)
 
     assert run.returncode == 0, run.stdout + run.stderr
@@ -122,7 +122,7 @@ def test_the_doctor_of_a_fresh_home_says_what_is_there_and_what_is_missing(migra
     assert "codemojex play" in run.stdout
 
 
-def test_the_doctor_says_why_an_embedded_queue_cannot_start(migrated):
+def test_doctor_reports_why_the_embedded_queue_cannot_start(migrated):
     # The queue folder exists, but its log file cannot be opened.
     (migrated / "queue" / "server.log").mkdir(parents=True)
 
@@ -132,7 +132,7 @@ def test_the_doctor_says_why_an_embedded_queue_cannot_start(migrated):
     assert "cannot start the queue server in" in run.stdout
 
 
-def test_the_doctor_finds_every_fault_at_once_and_says_what_to_do(short_folder):
+def test_doctor_reports_all_failures_in_one_run(short_folder):
     run = codemojex_here(
         "doctor",
         home=short_folder,
@@ -147,20 +147,20 @@ def test_the_doctor_finds_every_fault_at_once_and_says_what_to_do(short_folder):
     assert TOKEN not in run.stdout + run.stderr
 
 
-def test_the_doctor_speaks_json_for_programs(migrated):
-    well = codemojex_here("doctor", "--json", home=migrated)
-    ill = codemojex_here("doctor", "--json", home=migrated, REDIS_URL="redis://127.0.0.1:1")
+def test_doctor_json_reports_the_findings_and_the_result(migrated):
+    healthy = codemojex_here("doctor", "--json", home=migrated)
+    broken = codemojex_here("doctor", "--json", home=migrated, REDIS_URL="redis://127.0.0.1:1")
 
-    told = json.loads(well.stdout)
-    assert (well.returncode, told["ok"]) == (0, True)
-    assert {"what", "level", "seen", "cure"} == set(told["findings"][0])
-    told = json.loads(ill.stdout)
-    assert (ill.returncode, told["ok"]) == (1, False)
-    assert "failed" in {finding["level"] for finding in told["findings"]}
+    report = json.loads(healthy.stdout)
+    assert (healthy.returncode, report["ok"]) == (0, True)
+    assert {"what", "level", "seen", "cure"} == set(report["findings"][0])
+    report = json.loads(broken.stdout)
+    assert (broken.returncode, report["ok"]) == (1, False)
+    assert "failed" in {finding["level"] for finding in report["findings"]}
 
 
 @pytest.mark.parametrize(
-    ("words", "said"),
+    ("words", "expected"),
     [
         (("plya",), "'play'"),
         (("play", "--foo"), "`codemojex play --help`"),
@@ -169,16 +169,16 @@ def test_the_doctor_speaks_json_for_programs(migrated):
         (("db", "nope"), "`codemojex db --help`"),
     ],
 )
-def test_a_command_that_cannot_be_understood_is_one_sentence_as_well(short_folder, words, said):
+def test_usage_error_is_one_line_with_exit_code_2(short_folder, words, expected):
     run = codemojex_here(*words, home=short_folder)
-    _one_sentence(run, said)
+    _assert_one_line_error(run, expected)
     assert run.returncode == 2
     assert run.stderr.startswith("codemojex: ")
     assert run.stdout == ""
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_help_lists_what_is_needed_most_first_and_leaves_nothing_out(short_folder):
+def test_help_lists_every_command_in_section_order(short_folder):
     run = codemojex("--help", home=short_folder)
 
     listed = re.findall(r"^│ (\w+) ", run.stdout, re.MULTILINE)
@@ -187,7 +187,7 @@ def test_help_lists_what_is_needed_most_first_and_leaves_nothing_out(short_folde
     assert codemojex("--version", home=short_folder).stdout.strip() == version("codemojex")
 
 
-def test_a_name_in_the_env_file_that_nothing_reads_is_told_with_the_one_that_was_meant(migrated):
+def test_misspelled_setting_in_the_env_file_gets_a_suggestion(migrated):
     (migrated / ".env").write_text(f"TELEGRAM_TOKN={TOKEN}\nPOSTGRES_PASSWORD=hush-hush\n")
 
     checked = codemojex_here("db", "check", home=migrated)
@@ -203,7 +203,7 @@ def test_a_name_in_the_env_file_that_nothing_reads_is_told_with_the_one_that_was
         assert "hush-hush" not in run.stdout + run.stderr
 
 
-def test_an_env_file_that_others_can_read_is_told(migrated):
+def test_doctor_warns_about_a_world_readable_env_file(migrated):
     file = migrated / ".env"
     file.write_text("LOG_LEVEL=INFO\n")
 
@@ -217,7 +217,7 @@ def test_an_env_file_that_others_can_read_is_told(migrated):
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_the_queue_is_steered_where_the_settings_say(migrated, valkey_url, queue):
+def test_queue_command_uses_the_configured_server(migrated, valkey_url, queue):
     # With REDIS_URL in .env, which emq itself does not read, and then with the embedded server.
     (migrated / ".env").write_text(f"REDIS_URL={valkey_url}\n")
 
@@ -237,7 +237,7 @@ async def _is_paused(url: str, queue: str) -> bool:
         return await conn.queue(queue).admin.paused()
 
 
-def test_folders_are_made_where_they_are_needed_and_not_without_a_word(short_folder):
+def test_home_folder_is_created_only_when_needed_and_is_reported(short_folder):
     elsewhere = codemojex_here(
         "db",
         "upgrade",
@@ -256,7 +256,7 @@ def test_folders_are_made_where_they_are_needed_and_not_without_a_word(short_fol
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_a_player_nobody_knows_is_paused_with_a_remark(migrated, valkey_url, queue):
+def test_pausing_an_unknown_player_prints_a_warning(migrated, valkey_url, queue):
     engine = create_engine(f"sqlite:///{migrated / 'codemojex.sqlite3'}")
     with engine.begin() as tx:
         tx.execute(
@@ -280,7 +280,7 @@ def test_a_player_nobody_knows_is_paused_with_a_remark(migrated, valkey_url, que
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_bash_completes_commands_and_the_verbs_of_the_queue(short_folder):
+def test_bash_completes_queue_subcommands(short_folder):
     # The script that --install-completion installs for bash.
     script = codemojex_here(home=short_folder, _CODEMOJEX_COMPLETE="source_bash").stdout
     program = Path(sys.executable).with_name("codemojex")

@@ -28,7 +28,7 @@ async def deployment(
 
 
 @pytest.mark.usefixtures("starts_processes")
-async def test_a_worker_two_hours_ahead_ends_no_game_before_its_time(deployment: Deployment) -> None:
+async def test_worker_with_a_fast_clock_does_not_end_games_early(deployment: Deployment) -> None:
     deployment.start("bot")
     ada = await deployment.person("Ada")
     await ada.send("/new hard classic 5")

@@ -16,7 +16,7 @@ from tests.system.deployment import Deployment, on_sqlite, until
 GUESSES = tuple("".join(six) for six in itertools.islice(itertools.permutations("🍎🍌🍇🍓🍒🍍"), 10))
 
 
-async def everything_told(deployment: Deployment, guesses: int) -> bool:
+async def all_delivered(deployment: Deployment, guesses: int) -> bool:
     counts = (await deployment.audit()).counts
     return counts["admitted"] == counts["told"] == guesses and await deployment.pending() == 0
 
@@ -31,10 +31,10 @@ async def test_a_guess_sent_to_the_bot_is_scored_by_the_worker_and_answered(depl
     for guess in GUESSES[:3]:
         await ada.send(guess)
 
-    await until(lambda: everything_told(deployment, 3), "three guesses are admitted and told")
-    told = "\n".join(await ada.inbox())
-    assert all(guess in told for guess in GUESSES[:3])
-    assert len(re.findall(r"[▰▱] \d+", told)) >= 3  # one row per guess on the card
+    await until(lambda: all_delivered(deployment, 3), "three guesses are admitted and delivered")
+    inbox = "\n".join(await ada.inbox())
+    assert all(guess in inbox for guess in GUESSES[:3])
+    assert len(re.findall(r"[▰▱] \d+", inbox)) >= 3  # one row per guess on the card
     report = await deployment.audit()
     assert report.counts["scored"] == 3
     assert not report.violations
@@ -45,7 +45,7 @@ async def test_a_guess_sent_to_the_bot_is_scored_by_the_worker_and_answered(depl
     assert (bot.stop(), worker.stop()) == (0, 0), bot.said + worker.said
 
 
-async def test_a_bot_killed_while_it_works_through_waiting_guesses_loses_and_doubles_none(deployment):
+async def test_repeatedly_killed_bot_neither_loses_nor_duplicates_guesses(deployment):
     # 300 guesses from 30 players are pending at Telegram.
     deployment.settings |= {"GUESSES_ALONE": "1000", "GUESSES_PER_SECOND": "0"}
     people = [await deployment.person(f"P{n}") for n in range(30)]
@@ -59,14 +59,14 @@ async def test_a_bot_killed_while_it_works_through_waiting_guesses_loses_and_dou
     for wanted in (1, 80, 180):
         bot = deployment.start("bot")
 
-        async def so_far(wanted: int = wanted) -> bool:
+        async def enough_admitted(wanted: int = wanted) -> bool:
             return (await deployment.audit()).counts["admitted"] >= wanted
 
-        await until(so_far, f"{wanted} guesses are admitted")
+        await until(enough_admitted, f"{wanted} guesses are admitted")
         bot.kill()
     deployment.start("bot")
 
-    await until(lambda: everything_told(deployment, 300), "300 guesses are admitted and told", 200)
+    await until(lambda: all_delivered(deployment, 300), "300 guesses are admitted and delivered", 200)
     report = await deployment.audit()
     assert report.counts["scored"] == 300
     assert not report.violations
@@ -80,15 +80,15 @@ async def test_a_bot_killed_while_it_works_through_waiting_guesses_loses_and_dou
 
 
 @on_sqlite
-@pytest.mark.parametrize("verb", ["bot", "worker", "up"])
-async def test_a_process_told_to_stop_leaves_with_exit_code_zero(deployment, verb):
-    process = deployment.start(verb)
+@pytest.mark.parametrize("command", ["bot", "worker", "up"])
+async def test_stopped_process_exits_with_code_zero(deployment, command):
+    process = deployment.start(command)
 
     async def runs() -> bool:
         assert process.code is None, process.said
         return "process.running" in process.said
 
-    await until(runs, f"{verb} says that it runs")
+    await until(runs, f"{command} says that it runs")
 
     code = process.stop(within_s=10)
 
@@ -96,7 +96,7 @@ async def test_a_process_told_to_stop_leaves_with_exit_code_zero(deployment, ver
 
 
 @on_sqlite
-async def test_the_token_is_in_no_log_line(deployment):
+async def test_token_never_appears_in_the_log(deployment):
     deployment.settings["LOG_LEVEL"] = "DEBUG"
     both = deployment.start("up")
     ada = await deployment.person("Ada")
@@ -110,7 +110,7 @@ async def test_the_token_is_in_no_log_line(deployment):
 
 
 @on_sqlite
-async def test_a_token_that_telegram_rejects_ends_the_bot_in_one_sentence_without_the_token(deployment):
+async def test_rejected_token_exits_with_an_error_that_does_not_quote_it(deployment):
     wrong = "7000000001:AAnotherTokenThatNobodyGaveOut00000"
     deployment.settings["TELEGRAM_TOKEN"] = wrong
 

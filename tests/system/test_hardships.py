@@ -25,7 +25,7 @@ from tests.scoring.test_bursts import admitted
 from tests.system.deployment import TOKEN, Deployment, Program, until
 
 
-def written(text: str, update_id: int, message_id: int) -> dict[str, Any]:
+def private_message(text: str, update_id: int, message_id: int) -> dict[str, Any]:
     """Build an update with a private message from Ada."""
     message: dict[str, Any] = {
         "message_id": message_id,
@@ -39,7 +39,7 @@ def written(text: str, update_id: int, message_id: int) -> dict[str, Any]:
     return {"update_id": update_id, "message": message}
 
 
-IMPATIENT = "%20-cstatement_timeout%3D3000"  # appended to the URL's `options`
+STATEMENT_TIMEOUT_OPTION = "%20-cstatement_timeout%3D3000"  # appended to the URL's `options`
 
 
 def plain(url: str) -> str:
@@ -56,7 +56,7 @@ def locked(url: str, statement: str) -> Iterator[None]:
         other.rollback()
 
 
-async def runs(process: Program) -> None:
+async def wait_until_running(process: Program) -> None:
     async def running() -> bool:
         assert process.code is None, process.said
         return "process.running" in process.said
@@ -65,7 +65,7 @@ async def runs(process: Program) -> None:
 
 
 @pytest.fixture
-async def small(starts_processes, short_folder, sqlite_url, redis7_url, queue):
+async def sqlite_deployment(starts_processes, short_folder, sqlite_url, redis7_url, queue):
     """One deployment on SQLite and Redis 7."""
     names = {"GUESS_QUEUE": queue, "NOTIFY_QUEUE": f"{queue}.notify"}
     made = Deployment(short_folder, sqlite_url, redis7_url, names)
@@ -76,15 +76,15 @@ async def small(starts_processes, short_folder, sqlite_url, redis7_url, queue):
         await made.close()
 
 
-async def test_a_statement_the_server_cancels_makes_no_update_poison(own_postgres_url):  # noqa: F811
+async def test_statement_timeout_does_not_quarantine_the_update(own_postgres_url):  # noqa: F811
     # The connection has a statement_timeout, and another transaction locks the game's row.
-    store = open_store(own_postgres_url + IMPATIENT)
+    store = open_store(own_postgres_url + STATEMENT_TIMEOUT_OPTION)
     desk = Desk(store)
-    await desk.take(written("/new", 1, 1))
+    await desk.take(private_message("/new", 1, 1))
 
     with locked(own_postgres_url, "SELECT * FROM games FOR UPDATE"), contextlib.suppress(StoreDown):
-        await desk.take(written("🍎🍌🍇🍓🍒🍍", 2, 2))
-    await desk.take(written("🍎🍌🍇🍓🍒🍍", 2, 2))  # unacknowledged, so Telegram resends it
+        await desk.take(private_message("🍎🍌🍇🍓🍒🍍", 2, 2))
+    await desk.take(private_message("🍎🍌🍇🍓🍒🍍", 2, 2))  # unacknowledged, so Telegram resends it
 
     try:
         assert await rows(store, schema.poison) == []
@@ -93,9 +93,9 @@ async def test_a_statement_the_server_cancels_makes_no_update_poison(own_postgre
         await store.aclose()
 
 
-async def test_a_statement_that_fails_shows_no_secret(own_postgres_url):  # noqa: F811
+async def test_traceback_of_a_failed_statement_does_not_reveal_the_code(own_postgres_url):  # noqa: F811
     # The game is won, but a table lock prevents writing its ending.
-    store = open_store(own_postgres_url + IMPATIENT)
+    store = open_store(own_postgres_url + STATEMENT_TIMEOUT_OPTION)
     table = await seat(store)
     await table.score(await table.guess(SECRET))
 
@@ -109,11 +109,13 @@ async def test_a_statement_that_fails_shows_no_secret(own_postgres_url):  # noqa
         await store.aclose()
 
     # The traceback as it would appear in the log.
-    said = "".join(traceback.format_exception(caught.value))
-    assert not any(shown in said for shown in (SECRET, ", ".join(f'"{symbol}"' for symbol in SECRET), NONCE))
+    formatted = "".join(traceback.format_exception(caught.value))
+    assert not any(
+        shown in formatted for shown in (SECRET, ", ".join(f'"{symbol}"' for symbol in SECRET), NONCE)
+    )
 
 
-async def test_a_failed_mark_is_written_later(store):
+async def test_failure_to_mark_guesses_as_enqueued_is_not_silent(store):
     class Jobs:
         async def enqueue_many(self, items):
             return [emq.ENQUEUED for _ in items]
@@ -122,12 +124,12 @@ async def test_a_failed_mark_is_written_later(store):
     items = await admitted(table, 3)
     transact, failures = store.transact, iter([RuntimeError("a statement was cancelled")])
 
-    async def unlucky(fn, **options):
+    async def fail_once(fn, **options):
         for failure in failures:
             raise failure
         return await transact(fn, **options)
 
-    store.transact = unlucky
+    store.transact = fail_once
     bursts = Bursts(Jobs(), store)
     running = asyncio.create_task(bursts.run())
 
@@ -144,11 +146,11 @@ async def test_a_failed_mark_is_written_later(store):
         await asyncio.gather(running, return_exceptions=True)
 
 
-@pytest.mark.parametrize("verb", ["bot", "worker"])
-async def test_a_process_stops_in_time_while_somebody_else_holds_the_sqlite_file(small, verb):
-    process = small.start(verb)
-    await runs(process)
-    other = sqlite3.connect(make_url(small.database_url).database, isolation_level=None)
+@pytest.mark.parametrize("command", ["bot", "worker"])
+async def test_process_stops_in_time_while_the_sqlite_file_is_locked(sqlite_deployment, command):
+    process = sqlite_deployment.start(command)
+    await wait_until_running(process)
+    other = sqlite3.connect(make_url(sqlite_deployment.database_url).database, isolation_level=None)
     other.execute("BEGIN IMMEDIATE")
     await asyncio.sleep(1.5)  # the sweep runs every half second, so it is now blocked on the lock
 
@@ -161,20 +163,22 @@ async def test_a_process_stops_in_time_while_somebody_else_holds_the_sqlite_file
     assert code == 0, process.said
 
 
-@pytest.mark.parametrize("mute", ["the database", "the queue"])
-@pytest.mark.parametrize("verb", ["bot", "worker"])
-async def test_a_process_stops_in_time_while_a_server_listens_and_says_nothing(
-    small,
+@pytest.mark.parametrize("unresponsive", ["the database", "the queue"])
+@pytest.mark.parametrize("command", ["bot", "worker"])
+async def test_process_stops_in_time_while_a_server_is_unresponsive(
+    sqlite_deployment,
     own_postgres_url,  # noqa: F811
-    verb,
-    mute,
+    command,
+    unresponsive,
 ):
-    small.database_url = own_postgres_url
-    target = small.database_url if mute == "the database" else small.redis_url
-    async with FaultProxy(target, resp=mute == "the queue") as proxy:
-        setattr(small, "database_url" if mute == "the database" else "redis_url", proxy.url)
-        process = small.start(verb)
-        await runs(process)
+    sqlite_deployment.database_url = own_postgres_url
+    target = sqlite_deployment.database_url if unresponsive == "the database" else sqlite_deployment.redis_url
+    async with FaultProxy(target, resp=unresponsive == "the queue") as proxy:
+        setattr(
+            sqlite_deployment, "database_url" if unresponsive == "the database" else "redis_url", proxy.url
+        )
+        process = sqlite_deployment.start(command)
+        await wait_until_running(process)
         proxy.half_open()
         await asyncio.sleep(1.5)  # the sweep runs every half second, so it is now waiting for a reply
 
@@ -183,9 +187,9 @@ async def test_a_process_stops_in_time_while_a_server_listens_and_says_nothing(
         assert code == 0, process.said
 
 
-async def test_a_bot_that_waits_for_telegram_stops_with_exit_code_zero(small):
-    small.telegram_url = "http://127.0.0.1:9"
-    bot = small.start("bot")
+async def test_a_bot_that_waits_for_telegram_stops_with_exit_code_zero(sqlite_deployment):
+    sqlite_deployment.telegram_url = "http://127.0.0.1:9"
+    bot = sqlite_deployment.start("bot")
 
     async def waits() -> bool:
         return "startup.telegram_unreachable" in bot.said
@@ -195,19 +199,19 @@ async def test_a_bot_that_waits_for_telegram_stops_with_exit_code_zero(small):
     assert bot.stop() == 0, bot.said
 
 
-async def test_a_flood_wait_at_start_is_waited_out(small):
+async def test_bot_starts_after_a_flood_wait(sqlite_deployment):
     flood = {"kind": "refuse", "method": "getMe", "status": 429, "retry_after_s": 1}
-    await small.control("POST", "faults", flood)
+    await sqlite_deployment.control("POST", "faults", flood)
 
-    bot = small.start("bot")
+    bot = sqlite_deployment.start("bot")
 
-    await runs(bot)
+    await wait_until_running(bot)
 
 
-async def test_a_refused_token_is_not_printed(small):
-    small.settings["TELEGRAM_TOKEN"] = wrong = TOKEN.replace("systemTest", "anotherOne")
+async def test_a_refused_token_is_not_printed(sqlite_deployment):
+    sqlite_deployment.settings["TELEGRAM_TOKEN"] = wrong = TOKEN.replace("systemTest", "anotherOne")
 
-    bot = small.start("bot")
+    bot = sqlite_deployment.start("bot")
     await asyncio.to_thread(bot.wait, 60)
 
     assert bot.code == 1
@@ -215,47 +219,47 @@ async def test_a_refused_token_is_not_printed(small):
     assert "@BotFather" in bot.said
 
 
-async def test_an_update_with_an_impossible_id_holds_nobody_up(store):
+async def test_update_with_an_out_of_range_id_does_not_block_the_batch(store):
     desk = Desk(store)
-    await desk.take(written("/new", 1, 1))
+    await desk.take(private_message("/new", 1, 1))
 
-    await desk.take({"update_id": 2**63, "brand_new_thing": {}}, written("🍎🍌🍇🍓🍒🍍", 2, 2))
+    await desk.take({"update_id": 2**63, "brand_new_thing": {}}, private_message("🍎🍌🍇🍓🍒🍍", 2, 2))
 
     assert await desk.guesses() == ["🍎🍌🍇🍓🍒🍍"]
 
 
 @pytest.mark.parametrize(
-    "sign",
+    "fields",
     [
         {"forward_origin": {"type": "hidden_user", "date": 1_796_000_000, "sender_user_name": "Bo"}},
         {"from": {"id": ADA, "is_bot": True, "first_name": "Ada"}},
     ],
     ids=["forwarded", "a bot's"],
 )
-async def test_a_guess_that_must_not_count_does_not(store, sign):
+async def test_guesses_that_are_forwarded_or_from_bots_are_not_admitted(store, fields):
     desk = Desk(store)
-    await desk.take(written("/new", 1, 1))
-    update = written("🍎🍌🍇🍓🍒🍍", 2, 2)
+    await desk.take(private_message("/new", 1, 1))
+    update = private_message("🍎🍌🍇🍓🍒🍍", 2, 2)
 
-    await desk.take({"update_id": 2, "message": update["message"] | sign})
+    await desk.take({"update_id": 2, "message": update["message"] | fields})
 
     assert await desk.guesses() == []
 
 
-@pytest.mark.parametrize("trouble", [StoreDown, RuntimeError])
-async def test_a_commit_whose_answer_was_lost_is_told_of_when_the_batch_comes_again(store, trouble):
+@pytest.mark.parametrize("error_type", [StoreDown, RuntimeError])
+async def test_lost_commit_reply_admits_the_guess_once_and_triggers_a_reread(store, error_type):
     desk = Desk(store)
-    await desk.take(written("/new", 1, 1))
+    await desk.take(private_message("/new", 1, 1))
     transact = store.transact
 
     async def lost(fn, **options):
         await transact(fn, **options)
         store.transact = transact
-        raise trouble("the answer was lost")
+        raise error_type("the answer was lost")
 
     store.transact = lost
-    guess = written("🍎🍌🍇🍓🍒🍍", 2, 2)
-    with contextlib.suppress(trouble):  # an error other than an outage is retried at once
+    guess = private_message("🍎🍌🍇🍓🍒🍍", 2, 2)
+    with contextlib.suppress(error_type):  # an error other than an outage is retried at once
         await desk.take(guess)
 
     await desk.take(guess)

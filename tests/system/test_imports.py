@@ -7,7 +7,7 @@ import sys
 
 import pytest
 
-WITHOUT = {
+FORBIDDEN_IMPORTS = {
     "codemojex.cli.main": {
         "telegram",
         "aiohttp",
@@ -43,10 +43,10 @@ NOT_ON_MACOS = "os.sched_getaffinity, select.epoll, select.POLLRDHUP, time.CLOCK
 
 
 @pytest.mark.usefixtures("starts_processes")
-@pytest.mark.parametrize("module", WITHOUT)
-def test_a_process_loads_no_library_that_only_others_need(module: str) -> None:
+@pytest.mark.parametrize("module", FORBIDDEN_IMPORTS)
+def test_entry_point_does_not_import_unneeded_libraries(module: str) -> None:
     code = f"import os, select, time; del {NOT_ON_MACOS}; import sys, {module}; print(*sys.modules)"
     run = subprocess.run(
         [sys.executable, "-c", code], capture_output=True, text=True, timeout=200, check=True
     )
-    assert WITHOUT[module] & set(run.stdout.split()) == set()
+    assert FORBIDDEN_IMPORTS[module] & set(run.stdout.split()) == set()

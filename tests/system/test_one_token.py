@@ -10,7 +10,7 @@ PEOPLE = 20
 BOTS = 4
 
 
-async def test_four_bots_are_never_told_to_wait(
+async def test_four_bots_with_one_token_never_get_a_429(
     starts_processes, short_folder, own_postgres_url, valkey_url, queue
 ):
     # This Telegram answers 429 beyond its limits. One bot polls; the others are on standby but also send.
@@ -28,15 +28,15 @@ async def test_four_bots_are_never_told_to_wait(
         for n in range(3):
             await asyncio.gather(*(each.send("/ping") for each in people))
             for each in people[:2]:
-                told = {"text": f"/ping@codemojex_bot{' ' * n}", "chat": group}
-                await deployment.control("POST", f"people/{each.id}/send", told)
+                body = {"text": f"/ping@codemojex_bot{' ' * n}", "chat": group}
+                await deployment.control("POST", f"people/{each.id}/send", body)
 
-        async def all_told() -> bool:
+        async def all_delivered() -> bool:
             if await deployment.pending() or not all([await each.inbox() for each in people]):
                 return False
             return (await deployment.audit()).counts["notices_waiting"] == 0
 
-        await until(all_told, "everybody has their answers")
+        await until(all_delivered, "all replies are delivered")
 
         requests = await deployment.control("GET", "requests?method=sendMessage")
         assert [each for each in requests if each["status"] == 429] == []

@@ -20,7 +20,7 @@ from tests.system.operator import operator
 GUESS = "🍎🍌🍇🍓🍒🍍"
 
 
-async def test_a_bot_and_a_worker_say_how_each_of_their_parts_is(watched):
+async def test_ready_reports_each_part_of_a_bot_and_a_worker(watched):
     bot = await operator(watched, watched.start("bot"))
     worker = await operator(watched, watched.start("worker"))
     polls = await bot.waits_for(200, "updates", "polling")
@@ -37,7 +37,7 @@ async def test_a_bot_and_a_worker_say_how_each_of_their_parts_is(watched):
     assert (await bot.get("/live")).json() == {"live": True}
 
 
-async def test_what_became_of_a_guess_can_be_counted_and_nothing_of_it_read(watched):
+async def test_metrics_count_a_guess_without_revealing_secrets(watched):
     port = free_port()
     watched.settings |= {
         "WEBHOOK_URL": f"http://127.0.0.1:{port}/telegram/4f6b",
@@ -55,13 +55,13 @@ async def test_what_became_of_a_guess_can_be_counted_and_nothing_of_it_read(watc
     await ada.hears("/600")
 
     async def counted() -> bool:
-        told = await bot.figures()
+        bot_metrics = await bot.figures()
         of_worker = await worker.figures()
-        waits = [told["codemojex_notices_untold"], of_worker["codemojex_guesses_unscored"]]
-        open_ = {told["codemojex_games_open"], of_worker["codemojex_games_open"]}
-        return told["codemojex_notices_told_total"] == 2 and waits == [0, 0] and open_ == {1}
+        waits = [bot_metrics["codemojex_notices_untold"], of_worker["codemojex_guesses_unscored"]]
+        open_ = {bot_metrics["codemojex_games_open"], of_worker["codemojex_games_open"]}
+        return bot_metrics["codemojex_notices_told_total"] == 2 and waits == [0, 0] and open_ == {1}
 
-    await until(counted, "the answer is counted as told, and nothing waits")
+    await until(counted, "the metrics show the reply as delivered")
     of_bot, of_worker = await bot.figures(), await worker.figures()
     queue = watched.settings["GUESS_QUEUE"]
     assert of_bot["codemojex_updates_total{handled}"] == 2
@@ -85,53 +85,53 @@ async def test_what_became_of_a_guess_can_be_counted_and_nothing_of_it_read(watc
     await store.aclose()
     for process in (bot, worker):
         for path in ("/metrics", "/ready", "/live"):
-            said = (await process.get(path)).text
+            body = (await process.get(path)).text
             for secret in (TOKEN, TOKEN.partition(":")[2], "aSecretOfThisTest", game.secret, game.nonce):
-                assert secret not in said
-            assert not any(symbol in said for symbol in game.secret)
+                assert secret not in body
+            assert not any(symbol in body for symbol in game.secret)
 
 
-@pytest.mark.parametrize("verb", ["bot", "worker"])
-async def test_a_database_that_is_away_is_told_until_it_is_back(watched, own_postgres_url, verb):
-    async with FaultProxy(own_postgres_url, resp=False) as line:
-        watched.database_url = line.url
-        process = await operator(watched, watched.start(verb))
+@pytest.mark.parametrize("command", ["bot", "worker"])
+async def test_ready_reports_a_database_outage_until_it_ends(watched, own_postgres_url, command):
+    async with FaultProxy(own_postgres_url, resp=False) as proxy:
+        watched.database_url = proxy.url
+        process = await operator(watched, watched.start(command))
         await process.waits_for(200, "database", "answers")
 
-        await line.stop()
-        away = await process.waits_for(503, "database", "does not answer")
+        await proxy.stop()
+        outage = await process.waits_for(503, "database", "does not answer")
 
-        assert "not responding" in away.reason("database")
-        assert away.of("queue") == (True, "answers")
-        figures = await process.figures()
-        assert figures["codemojex_ready{database}"] == 0
-        assert "codemojex_guesses_unscored" not in figures
+        assert "not responding" in outage.reason("database")
+        assert outage.of("queue") == (True, "answers")
+        samples = await process.figures()
+        assert samples["codemojex_ready{database}"] == 0
+        assert "codemojex_guesses_unscored" not in samples
 
-        await line.start()
+        await proxy.start()
         await process.waits_for(200, "database", "answers")
         assert (await process.figures())["codemojex_database_outages_total"] > 0
 
 
-@pytest.mark.parametrize("trouble", ["killed", "paused"])
-@pytest.mark.parametrize("verb", ["bot", "worker"])
-async def test_a_queue_that_is_away_is_told_until_it_is_back(watched, short_folder, verb, trouble):
+@pytest.mark.parametrize("fault", ["killed", "paused"])
+@pytest.mark.parametrize("command", ["bot", "worker"])
+async def test_ready_reports_a_queue_outage_until_it_ends(watched, short_folder, command, fault):
     server = ServerProcess(Kind.VALKEY, short_folder / "q").start()
     try:
         watched.redis_url = server.url
-        process = await operator(watched, watched.start(verb))
+        process = await operator(watched, watched.start(command))
         await process.waits_for(200, "queue", "answers")
 
-        server.kill() if trouble == "killed" else server.pause()
-        away = await process.waits_for(503, "queue", "does not answer")
+        server.kill() if fault == "killed" else server.pause()
+        outage = await process.waits_for(503, "queue", "does not answer")
 
         # /ready answers without waiting for the server, even to concurrent requests.
         answers = await asyncio.gather(*(process.ready() for _ in range(20)))
         assert {answer.status for answer in answers} == {503}
-        assert away.reason("queue")
-        assert away.of("database") == (True, "answers")
+        assert outage.reason("queue")
+        assert outage.of("database") == (True, "answers")
         assert (await process.figures())["codemojex_ready{queue}"] == 0
 
-        server.restart() if trouble == "killed" else server.resume()
+        server.restart() if fault == "killed" else server.resume()
         await process.waits_for(200, "queue", "answers")
     finally:
         server.stop()
@@ -150,7 +150,7 @@ async def test_a_bot_that_cannot_reach_telegram_is_starting_and_alive(watched):
     assert process.stop() == 0
 
 
-async def test_an_address_that_is_taken_is_one_sentence_before_anything_is_opened(watched):
+async def test_ops_address_in_use_gives_a_one_line_error(watched):
     first = await operator(watched, watched.start("worker"))
     taken = first.url.removeprefix("http://")
 
@@ -163,7 +163,7 @@ async def test_an_address_that_is_taken_is_one_sentence_before_anything_is_opene
     assert len(second.said.splitlines()) == 1
 
 
-async def test_nobody_is_answered_where_no_address_is_set(watched):
+async def test_ops_listener_is_off_without_ops_listen(watched):
     watched.settings |= {"OPS_LISTEN": ""}
 
     worker = watched.start("worker")

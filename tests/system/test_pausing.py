@@ -54,7 +54,7 @@ async def working(lanes: GuessLanes, store: Store) -> AsyncIterator[None]:
         await asyncio.wait_for(running, 60)
 
 
-async def test_guesses_of_a_paused_player_are_admitted_and_wait_while_others_go_on(
+async def test_paused_players_guesses_wait_while_others_are_scored(
     store: Store, valkey_url: str, queue: str
 ) -> None:
     table = await group(store)
@@ -66,22 +66,22 @@ async def test_guesses_of_a_paused_player_are_admitted_and_wait_while_others_go_
 
         assert await put(table, lanes, ADA, BO, ADA, BO) == ["enqueued"] * 4
 
-        async def others() -> bool:
+        async def others_scored() -> bool:
             return await scored(table) == [BO.id, BO.id]
 
-        await until(others, "Bo's guesses have their score")
+        await until(others_scored, "Bo's guesses are scored")
         assert await lanes.waiting(ADA.id) == 2
 
         assert await lanes.resume(ADA.id)
 
-        async def everybody() -> bool:
+        async def all_scored() -> bool:
             return await scored(table) == [ADA.id, BO.id, ADA.id, BO.id]
 
-        await until(everybody, "Ada's guesses have their score, too")
+        await until(all_scored, "Ada's guesses are scored too")
         assert await lanes.paused() == []
 
 
-async def test_the_sweep_leaves_a_paused_player_alone_and_sends_again_what_was_lost_once_they_are_resumed(
+async def test_sweep_requeues_a_paused_players_lost_guess_only_after_resume(
     store: Store, valkey_url: str, queue: str
 ) -> None:
     # Ada is paused, both players have a queued guess, and then the queue loses its jobs.
@@ -135,7 +135,7 @@ class Away(GuessLanes):
         raise emq.NotSent("nobody is there")
 
 
-async def test_games_end_while_the_queue_does_not_answer(store: Store) -> None:
+async def test_sweep_settles_games_while_the_queue_is_unreachable(store: Store) -> None:
     # One game is won but not settled, and another has a guess that appears lost.
     table = await group(store)
     await table.score(await table.guess(SECRET))
@@ -150,7 +150,7 @@ async def test_games_end_while_the_queue_does_not_answer(store: Store) -> None:
     assert (await table.row()).winner_id == ADA.id
 
 
-async def test_the_audit_and_the_doctor_tell_a_paused_player_from_a_lost_guess(
+async def test_audit_and_doctor_distinguish_a_paused_player_from_a_lost_guess(
     store: Store, database_url: str, valkey_url: str, queue: str, short_folder
 ) -> None:
     # Both guesses have waited for an hour, but Ada is paused.
@@ -193,7 +193,7 @@ def test_an_operator_pauses_and_resumes_a_player_from_the_shell(
     assert run("paused") == "No players are paused.\n"
 
 
-def test_a_queue_that_is_away_is_one_sentence(short_folder) -> None:
+def test_player_pause_gives_a_one_line_error_if_the_queue_is_unreachable(short_folder) -> None:
     done = codemojex_here("player", "pause", "5", home=short_folder, REDIS_URL="redis://127.0.0.1:1")
     assert done.returncode == 1
     assert done.stderr.count("\n") == 1

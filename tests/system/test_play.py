@@ -41,7 +41,7 @@ def test_a_round_is_played_from_a_pipe_in_a_locale_without_emojis(short_folder):
     assert run.stderr == ""
 
 
-def test_what_was_played_is_there_the_next_time(short_folder):
+def test_play_resumes_the_saved_game(short_folder):
     first = codemojex_here(*CLASSIC, home=short_folder, stdin=f"/new\n{NEAR}\n")
     assert first.returncode == 0, first.stderr
 
@@ -52,7 +52,7 @@ def test_what_was_played_is_there_the_next_time(short_folder):
     assert "The code:" in second.stdout
 
 
-def test_letters_are_those_of_the_game_that_guesses_go_to(short_folder):
+def test_letters_select_the_symbols_of_the_current_game(short_folder):
     # Choose a theme that differs from the daily's, both today and after midnight.
     now = datetime.now(UTC)
     daily = {theme_of(local_day(now + timedelta(days=days), "UTC")) for days in (0, 1)}
@@ -80,7 +80,7 @@ def test_a_secret_may_be_letters_or_names(short_folder, secret):
     assert "The code:" in run.stdout
 
 
-def test_pins_take_letters_and_the_rest_of_a_guess_does_as_well(short_folder):
+def test_letters_work_in_pins_and_partial_guesses(short_folder):
     lines = ["/new", "/pin 1 a", "/pin 2 banana", "cdfe"]
     run = codemojex_here(*CLASSIC, "--ephemeral", home=short_folder, stdin="\n".join(lines))
 
@@ -91,31 +91,35 @@ def test_pins_take_letters_and_the_rest_of_a_guess_does_as_well(short_folder):
     assert "(edited)" not in run.stdout
 
 
-def test_what_is_asked_for_is_saved_for_its_owner_alone(short_folder):
+def test_privacy_export_is_saved_with_owner_only_permissions(short_folder):
     run = codemojex_here("play", home=short_folder, stdin="/new normal\nabcdef\n/privacy export\n")
 
-    kept = short_folder / "play/downloads/codemojex.json"
+    export_file = short_folder / "play/downloads/codemojex.json"
     assert run.returncode == 0, run.stderr
-    assert str(kept) in run.stdout
-    assert stat.S_IMODE(kept.stat().st_mode) == 0o600
-    assert "🍎🍌🍇🍓🍒🍍" in kept.read_text(encoding="utf-8")
-    assert [file.name for file in short_folder.iterdir()] == ["play"], "the rest is a deployment's"
+    assert str(export_file) in run.stdout
+    assert stat.S_IMODE(export_file.stat().st_mode) == 0o600
+    assert "🍎🍌🍇🍓🍒🍍" in export_file.read_text(encoding="utf-8")
+    assert [file.name for file in short_folder.iterdir()] == ["play"], (
+        "play must write only to its own subfolder"
+    )
 
 
-def test_an_ephemeral_game_leaves_nothing_but_what_was_asked_for(short_folder):
-    place = {"TMPDIR": str(short_folder)}
-    quiet = codemojex_here("play", "--ephemeral", home=short_folder, stdin="/new\n", **place)
-    asked = codemojex_here("play", "--ephemeral", home=short_folder, stdin="/new\n/privacy export\n", **place)
+def test_ephemeral_play_leaves_only_the_exported_file(short_folder):
+    environment = {"TMPDIR": str(short_folder)}
+    quiet = codemojex_here("play", "--ephemeral", home=short_folder, stdin="/new\n", **environment)
+    asked = codemojex_here(
+        "play", "--ephemeral", home=short_folder, stdin="/new\n/privacy export\n", **environment
+    )
 
     assert (quiet.returncode, asked.returncode) == (0, 0), asked.stderr
-    [kept] = [path for path in short_folder.rglob("*") if path.is_file()]
-    assert str(kept) in asked.stdout
+    [export_file] = [path for path in short_folder.rglob("*") if path.is_file()]
+    assert str(export_file) in asked.stdout
 
 
 @pytest.mark.parametrize(
     ("locale", "greeting"), [("ru_RU.UTF-8", "Разгадай код"), ("de_DE.UTF-8", "Crack the code")]
 )
-def test_the_language_is_that_of_the_machine_until_another_is_chosen(short_folder, locale, greeting):
+def test_language_follows_the_locale_until_it_is_set(short_folder, locale, greeting):
     first = codemojex_here("play", home=short_folder, stdin="/new\n\n", LC_ALL=locale)
     second = codemojex_here("play", home=short_folder, stdin="/settings language en\n\n", LC_ALL=locale)
 
@@ -125,7 +129,7 @@ def test_the_language_is_that_of_the_machine_until_another_is_chosen(short_folde
     assert "Type a guess or a command" in second.stdout
 
 
-def test_who_comes_back_is_told_how_the_game_stands(short_folder):
+def test_resumed_game_shows_its_guesses_and_pins(short_folder):
     first = codemojex_here(*CLASSIC, home=short_folder, stdin=f"/new\n{NEAR}\n/pin 3 c\n")
     assert first.returncode == 0, first.stderr
 
@@ -139,20 +143,20 @@ def test_who_comes_back_is_told_how_the_game_stands(short_folder):
         stdout=slave,
     ) as game:
         os.close(slave)
-        said = b""
-        while b"\n> " not in said:
-            said += os.read(master, 4096)
+        output = b""
+        while b"\n> " not in output:
+            output += os.read(master, 4096)
         os.write(master, b"\x04")
         assert game.wait(30) == 0
     os.close(master)
 
-    greeted = said.decode()
+    greeted = output.decode()
     assert f"1. {NEAR}  560/600" in greeted
     assert "11 guesses left" in greeted
     assert "Pinned: ⬜⬜🍇⬜⬜⬜" in greeted
 
 
-def test_bad_input_gets_a_short_answer_and_costs_nothing(short_folder):
+def test_bad_input_is_explained_and_uses_no_guess(short_folder):
     bad = {
         "/dance": "I don't know the command /dance.",
         f"{SECRET}🍉": "you sent 7.",
@@ -184,7 +188,7 @@ def test_bad_input_gets_a_short_answer_and_costs_nothing(short_folder):
         ("--theme", "rocks"),
     ],
 )
-def test_an_option_that_cannot_work_is_one_sentence(short_folder, option, value):
+def test_invalid_option_gives_a_one_line_error(short_folder, option, value):
     run = codemojex_here("play", "--ephemeral", option, value, home=short_folder, stdin="")
 
     assert run.returncode == 1
@@ -192,7 +196,7 @@ def test_an_option_that_cannot_work_is_one_sentence(short_folder, option, value)
     assert option in run.stderr
 
 
-def test_streams_that_were_closed_are_empty_ones(short_folder):
+def test_play_exits_cleanly_with_closed_standard_streams(short_folder):
     command = f"{sys.executable} -m codemojex.cli.main play --ephemeral <&- >&- 2>&-"
     environment = {**os.environ, "CODEMOJEX_HOME": str(short_folder)}
     run = subprocess.run(
@@ -207,7 +211,7 @@ def test_streams_that_were_closed_are_empty_ones(short_folder):
     assert run.returncode == 0
 
 
-def test_a_second_game_in_the_same_folder_is_refused_in_one_sentence(short_folder):
+def test_second_play_in_the_same_folder_is_refused(short_folder):
     (short_folder / "play").mkdir()
     with (short_folder / "play/play.lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)

@@ -23,14 +23,14 @@ GUESSES = ("🍌🍎🍇🍓🍒🍍", "🍎🍇🍌🍓🍒🍍", "🍎🍌🍓
 
 
 @pytest.mark.parametrize("queue", ["cm", "game-2"])
-def test_each_of_as_many_equal_primaries_has_one_shard(queue: str) -> None:
+def test_shards_are_spread_evenly_over_the_cluster_slots(queue: str) -> None:
     assert shard_names(queue, 1) == (queue,)
     for count in (2, 3, 64):
         parts = {slot(Keyspace(name).base) * count // 16_384 for name in shard_names(queue, count)}
         assert len(parts) == count
 
 
-async def test_the_number_of_shards_changes_while_guesses_wait(
+async def test_shard_count_can_change_while_guesses_are_queued(
     store: Store, valkey_url: str, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # Ada is paused, and the guesses of three games are queued in three shards.
@@ -48,16 +48,16 @@ async def test_the_number_of_shards_changes_while_guesses_wait(
         await one.look()
         assert (len(one.queues), await one.waiting(ADA.id)) == (3, 2)
 
-        async def left() -> list[int]:
+        async def unscored() -> list[int]:
             return [sum(row.scored_at is None for row in await table.guesses()) for table in tables]
 
         async def scored(*expected: int) -> bool:
-            return await left() == list(expected)
+            return await unscored() == list(expected)
 
         async with working(one, store):
-            await until(lambda: scored(2, 0, 0), "all but Ada's guesses have their score")
+            await until(lambda: scored(2, 0, 0), "all but Ada's guesses are scored")
             await one.resume(ADA.id)
-            await until(lambda: scored(0, 0, 0), "Ada's have theirs, too")
+            await until(lambda: scored(0, 0, 0), "Ada's guesses are scored too")
 
         # An empty shard that no process uses is dropped.
         monkeypatch.setattr(guess_lanes, "_UNUSED_S", -1)
@@ -66,29 +66,29 @@ async def test_the_number_of_shards_changes_while_guesses_wait(
         assert [shard.name for shard in one.queues] == [queue]
 
 
-async def test_a_flood_in_one_shard_delays_no_other(store: Store, valkey_url: str, queue: str) -> None:
+async def test_flood_in_one_shard_does_not_starve_another(store: Store, valkey_url: str, queue: str) -> None:
     # Ada has forty guesses in one shard, and Bo has one in another.
     ada, bo = [await seat(store, (person,), limits=_many()) for person in (ADA, BO)]
     jobs = [receipt.item for receipt in await ada.admit(*((six, ADA) for six in WRONG[:40]))]
-    told: list[int] = []
+    notified: list[int] = []
     async with await emq.connect(valkey_url) as conn:
         lanes = GuessLanes(conn, queue, 2)
         await lanes.enqueue_many([*jobs, (await bo.guess(MISS, BO)).item])
 
         options = emq.WorkerOptions(batch=4)
-        worker = ScoreWorker(lanes, store, lambda refs: told.extend(ref.chat_id for ref in refs), options)
+        worker = ScoreWorker(lanes, store, lambda refs: notified.extend(ref.chat_id for ref in refs), options)
 
-        async def everybody() -> bool:
-            return len(told) == 41
+        async def all_scored() -> bool:
+            return len(notified) == 41
 
         async with running(worker):
-            await until(everybody, "all have their score")
+            await until(all_scored, "all guesses are scored")
 
     # Bo's guess is not last. Its exact position depends on a race between the shards' workers.
-    assert told.index(BO.id) < len(told) - 1
+    assert notified.index(BO.id) < len(notified) - 1
 
 
-async def test_games_are_spread_over_the_primaries_of_a_cluster_and_outlive_every_process(
+async def test_games_are_spread_over_cluster_primaries_and_survive_killed_processes(
     starts_processes: None, short_folder: Path, sqlite_url: str, queue: str
 ) -> None:
     with clustered(Kind.REDIS7) as cluster:
@@ -112,11 +112,11 @@ async def test_games_are_spread_over_the_primaries_of_a_cluster_and_outlive_ever
                         process.kill()
                     running = [deployment.start(*role) for role in roles]
 
-            async def told() -> bool:
+            async def all_delivered() -> bool:
                 counts = (await deployment.audit()).counts
                 return counts["admitted"] == counts["told"] == 9
 
-            await until(told, "nine guesses are told")
+            await until(all_delivered, "nine results are delivered")
             async with await emq.connect(cluster.url) as conn:
                 shards = shard_names(queue, 3)
                 assert all([(await conn.queue(name).counts()).completed for name in shards])

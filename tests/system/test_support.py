@@ -30,7 +30,7 @@ def doctor(tmp_path):
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_windows_gets_one_sentence():
+def test_windows_gives_a_one_line_error():
     program = """
 import platform, runpy, sys
 platform.system = lambda: "Windows"
@@ -47,7 +47,7 @@ runpy.run_module("codemojex", run_name="__main__")
 
 @pytest.mark.usefixtures("starts_processes")
 @pytest.mark.parametrize("command", ["db upgrade", "play --ephemeral", "worker"])
-def test_an_old_sqlite_gets_one_sentence(command, short_folder, monkeypatch):
+def test_old_sqlite_gives_a_one_line_error(command, short_folder, monkeypatch):
     monkeypatch.setattr(sqlite3, "sqlite_version", "3.34.1")
 
     done = codemojex_here(*command.split(), home=short_folder)

@@ -118,9 +118,9 @@ async def test_a_shared_server_refuses_the_second_bot_until_it_has_its_own_queue
     await live.serve()
 
     for role in ("up", "bot", "worker", "notifier"):
-        said = await test.command(role, code=1)
-        assert f"{queue} belongs to bot {TOKEN.partition(':')[0]}" in said
-        assert "process.running" not in said
+        output = await test.command(role, code=1)
+        assert f"{queue} belongs to bot {TOKEN.partition(':')[0]}" in output
+        assert "process.running" not in output
 
     test.settings |= {"GUESS_QUEUE": f"{queue}-test", "NOTIFY_QUEUE": f"{queue}-test.notify"}
     await test.serve()

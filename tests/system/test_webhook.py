@@ -43,7 +43,7 @@ def locked(url: str) -> Iterator[None]:
         server.rollback()
 
 
-async def told(deployment: Deployment, guesses: int) -> bool:
+async def all_delivered(deployment: Deployment, guesses: int) -> bool:
     counts = (await deployment.audit()).counts
     return counts["admitted"] == counts["told"] == guesses and await deployment.pending() == 0
 
@@ -55,7 +55,7 @@ async def test_a_bot_killed_before_it_has_committed_gets_the_update_again(deploy
     ada = await deployment.person("Ada")
     await ada.send("/new hard classic")
     await ada.hears("Crack the code")
-    await until(lambda: told(deployment, 0), "everything so far is confirmed")
+    await until(lambda: all_delivered(deployment, 0), "all earlier updates are acknowledged")
 
     # Kill the bot while its commit is blocked.
     with locked(deployment.database_url):
@@ -65,14 +65,14 @@ async def test_a_bot_killed_before_it_has_committed_gets_the_update_again(deploy
         bot.kill()
     deployment.start("bot")
 
-    await until(lambda: told(deployment, 1), "the guess is admitted once and told")
+    await until(lambda: all_delivered(deployment, 1), "the guess is admitted once and delivered")
     deliveries = await deployment.control("GET", "deliveries")
     assert [delivery["status"] for delivery in deliveries][-1] == 200
     assert any(delivery["status"] != 200 for delivery in deliveries)
     assert not (await deployment.audit()).violations
 
 
-async def test_what_is_posted_while_the_database_is_locked_is_confirmed_once_it_is_free(deployment):
+async def test_updates_posted_during_a_database_lock_are_acknowledged_after_it(deployment):
     with_webhook(deployment)
     deployment.start("up")
     ada, bo = await deployment.person("Ada"), await deployment.person("Bo")
@@ -86,11 +86,11 @@ async def test_what_is_posted_while_the_database_is_locked_is_confirmed_once_it_
         await asyncio.sleep(0.5)
         assert await deployment.pending() == 2
 
-    await until(lambda: told(deployment, 2), "both guesses are admitted once and told")
+    await until(lambda: all_delivered(deployment, 2), "both guesses are admitted once and delivered")
 
 
 @on_sqlite
-async def test_a_bot_that_polls_takes_an_earlier_webhook_away_and_loses_nothing(deployment):
+async def test_polling_bot_deletes_an_earlier_webhook_and_keeps_pending_updates(deployment):
     # A stopped bot leaves its webhook registered.
     with_webhook(deployment)
     before = deployment.start("bot")
@@ -110,7 +110,7 @@ async def test_a_bot_that_polls_takes_an_earlier_webhook_away_and_loses_nothing(
 @on_sqlite
 async def test_the_secret_is_kept_for_the_next_start(deployment):
     with_webhook(deployment)
-    kept = deployment.folder / "home" / "webhook.secret"
+    secret_file = deployment.folder / "home" / "webhook.secret"
     secrets = []
 
     for _ in range(2):
@@ -118,7 +118,7 @@ async def test_the_secret_is_kept_for_the_next_start(deployment):
         ada = await deployment.person("Ada")
         await ada.send("/start")
         await ada.hears("Hi, ")
-        secrets.append(kept.read_text())
+        secrets.append(secret_file.read_text())
         assert bot.stop() == 0
         assert secrets[-1] not in bot.said
 

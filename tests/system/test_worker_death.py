@@ -15,13 +15,13 @@ from codemojex.store import schema
 from codemojex.store.engine import open_store
 from tests.play.makers import rows
 from tests.system.deployment import Deployment, Someone, until
-from tests.system.test_guess_path import GUESSES, everything_told
+from tests.system.test_guess_path import GUESSES, all_delivered
 
 PEOPLE, EACH = 8, 5
 
 
 @pytest.fixture
-async def waiting(deployment: Deployment) -> list[Someone]:
+async def queued_players(deployment: Deployment) -> list[Someone]:
     """The players, with forty guesses in the queue and no worker running."""
     deployment.settings |= {"WORKER_LEASE_MS": "3000", "GUESSES_PER_SECOND": "0", "SWEEP_AFTER_SECONDS": "60"}
     deployment.start("bot")
@@ -39,7 +39,7 @@ async def waiting(deployment: Deployment) -> list[Someone]:
 
 
 @asynccontextmanager
-async def scores_held_up(deployment: Deployment) -> AsyncIterator[None]:
+async def scores_blocked(deployment: Deployment) -> AsyncIterator[None]:
     """Block all score writes, so that a worker that claims guesses stalls in mid-batch."""
     store = open_store(deployment.database_url)
     held, done = asyncio.Event(), asyncio.Event()
@@ -62,34 +62,34 @@ async def scores_held_up(deployment: Deployment) -> AsyncIterator[None]:
         await store.aclose()
 
 
-async def in_hand(deployment: Deployment) -> int:
+async def active_jobs(deployment: Deployment) -> int:
     async with await emq.connect(deployment.redis_url) as conn:
         return (await conn.queue(deployment.settings["GUESS_QUEUE"]).admin.counts()).active
 
 
-async def test_a_worker_killed_in_mid_batch_leaves_its_guesses_to_another(deployment, waiting):
+async def test_another_worker_scores_the_guesses_of_a_killed_one(deployment, queued_players):
     # The first worker claims guesses but cannot write their scores.
-    async with scores_held_up(deployment):
+    async with scores_blocked(deployment):
         first = deployment.start("worker")
-        await until(lambda: _some(deployment), "the first worker has guesses in hand")
+        await until(lambda: _has_active_jobs(deployment), "the first worker has claimed guesses")
 
         first.kill()
     deployment.start("worker")
 
-    await until(lambda: everything_told(deployment, PEOPLE * EACH), "every guess is scored and told")
+    await until(lambda: all_delivered(deployment, PEOPLE * EACH), "every guess is scored and delivered")
     report = await deployment.audit()
     assert report.counts["scored"] == PEOPLE * EACH
     assert not report.violations
 
 
-async def test_a_worker_that_slept_past_its_lease_writes_nothing_for_what_another_took(deployment, waiting):
+async def test_worker_resumed_after_its_lease_expired_changes_no_score(deployment, queued_players):
     # Suspend a worker in mid-batch.
-    async with scores_held_up(deployment):
+    async with scores_blocked(deployment):
         sleeper = deployment.start("worker")
-        await until(lambda: _some(deployment), "the sleeper has guesses in hand")
+        await until(lambda: _has_active_jobs(deployment), "the first worker has claimed guesses")
         sleeper.pause()
     deployment.start("worker")
-    await until(lambda: everything_told(deployment, PEOPLE * EACH), "the other one scored and told all")
+    await until(lambda: all_delivered(deployment, PEOPLE * EACH), "the other worker has scored every guess")
     before = await _scores(deployment)
 
     sleeper.resume()
@@ -99,8 +99,8 @@ async def test_a_worker_that_slept_past_its_lease_writes_nothing_for_what_anothe
     assert not (await deployment.audit()).violations
 
 
-async def _some(deployment: Deployment) -> bool:
-    return await in_hand(deployment) > 0
+async def _has_active_jobs(deployment: Deployment) -> bool:
+    return await active_jobs(deployment) > 0
 
 
 async def _scores(deployment: Deployment) -> list[object]:

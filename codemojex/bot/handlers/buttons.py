@@ -13,7 +13,7 @@ from codemojex.play.actions.types import DraftKey, Key, Remove, Tap, read_tap
 _EDITS: Mapping[Key, DraftKey] = {Key.DELETE: "del", Key.CLEAR: "clear", Key.LAST: "last"}
 
 
-def tapped(turn: Turn) -> None:
+def handle_tap(turn: Turn) -> None:
     """Edit or submit the player's draft, give a hint or turn a page. The data may be forged."""
     query = turn.update.callback_query
     tap = None if query is None or query.message is None else read_tap(query.data)
@@ -27,11 +27,11 @@ def tapped(turn: Turn) -> None:
         submitted = keyboard.submit_draft(turn.ctx, tap.game_id, tap.version, turn.update.update_id)
         turn.toast(turn.texts.guess_accepted(submitted.symbols))
     else:
-        draft = keyboard.edit_draft(turn.ctx, tap.game_id, _edit(tap), tap.version)
+        draft = keyboard.edit_draft(turn.ctx, tap.game_id, _draft_key(tap), tap.version)
         turn.toast(turn.texts.toast(draft.symbols, draft.pins, copied=tap.key is Key.LAST))
 
 
-def _edit(tap: Tap) -> DraftKey:
+def _draft_key(tap: Tap) -> DraftKey:
     if isinstance(tap.key, int):
         return Remove(tap.key) if tap.removes else tap.key
     return _EDITS[tap.key]
@@ -39,4 +39,4 @@ def _edit(tap: Tap) -> DraftKey:
 
 def handlers() -> list[Handler]:
     """Return the handler for all remaining callback queries."""
-    return [CallbackQueryHandler(tapped)]
+    return [CallbackQueryHandler(handle_tap)]

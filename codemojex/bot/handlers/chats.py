@@ -12,12 +12,12 @@ from codemojex.play.actions.types import Removal
 from codemojex.texts import texts_in
 
 
-def membership(turn: Turn) -> None:
+def handle_membership(turn: Turn) -> None:
     """Record a change of the bot's membership, and greet a new group in the language of the user who added it."""
     change = turn.update.my_chat_member
     if change is None or change.chat.type not in (Chat.PRIVATE, Chat.GROUP, Chat.SUPERGROUP):
         return
-    present = _is_in(change.new_chat_member)
+    present = _is_member(change.new_chat_member)
     if turn.private:
         chats.set_reachable(turn.ctx, reachable=present)
     elif not present:
@@ -25,18 +25,20 @@ def membership(turn: Turn) -> None:
     else:
         admin = change.new_chat_member.status == ChatMember.ADMINISTRATOR
         sees_all = admin or bool(turn.bot.bot.can_read_all_group_messages)
-        language = chats.bot_in_group(turn.ctx, added=not _is_in(change.old_chat_member), sees_all=sees_all)
+        language = chats.bot_in_group(
+            turn.ctx, added=not _is_member(change.old_chat_member), sees_all=sees_all
+        )
         if language is not None:
             texts = texts_in(language)
             turn.reply(texts.greet_group(turn.bot.username, sees_all), texts.steps("new", "settings", "help"))
 
 
-def write_access_allowed(turn: Turn) -> None:
+def handle_write_access(turn: Turn) -> None:
     """Record that a Mini App user lets the bot message them, although they have not started it."""
     chats.allow_messages(turn.ctx)
 
 
-def migrated(turn: Turn) -> None:
+def handle_migration(turn: Turn) -> None:
     """Follow a group that became a supergroup. Both chats report it, in either order."""
     message = turn.message
     if message.migrate_to_chat_id is not None:
@@ -45,14 +47,14 @@ def migrated(turn: Turn) -> None:
         chats.migrate(turn.ctx, message.migrate_from_chat_id, message.chat_id)
 
 
-def pinned(turn: Turn) -> None:
+def delete_pin_notice(turn: Turn) -> None:
     """Delete Telegram's note that the bot pinned a message; the pin itself is visible."""
     message = turn.message
     if message.from_user is not None and message.from_user.id == turn.bot.id:
         turn.answer(Removal(message.chat_id, message.message_id))
 
 
-def _is_in(member: ChatMember) -> bool:
+def _is_member(member: ChatMember) -> bool:
     if isinstance(member, ChatMemberRestricted):
         return member.is_member
     return member.status not in (ChatMember.LEFT, ChatMember.BANNED)
@@ -62,10 +64,12 @@ def handlers() -> list[Handler]:
     """Return the handlers for service updates."""
     new = filters.UpdateType.MESSAGE
     return [
-        MessageHandler(new & filters.StatusUpdate.MIGRATE, migrated),
-        MessageHandler(new & filters.ChatType.GROUPS & filters.StatusUpdate.PINNED_MESSAGE, pinned),
+        MessageHandler(new & filters.StatusUpdate.MIGRATE, handle_migration),
         MessageHandler(
-            new & filters.ChatType.PRIVATE & filters.StatusUpdate.WRITE_ACCESS_ALLOWED, write_access_allowed
+            new & filters.ChatType.GROUPS & filters.StatusUpdate.PINNED_MESSAGE, delete_pin_notice
         ),
-        ChatMemberHandler(membership, ChatMemberHandler.MY_CHAT_MEMBER),
+        MessageHandler(
+            new & filters.ChatType.PRIVATE & filters.StatusUpdate.WRITE_ACCESS_ALLOWED, handle_write_access
+        ),
+        ChatMemberHandler(handle_membership, ChatMemberHandler.MY_CHAT_MEMBER),
     ]

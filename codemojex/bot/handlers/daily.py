@@ -11,7 +11,7 @@ from codemojex.texts import times, zones
 from codemojex.texts.deep_links import daily_link
 
 
-def _lead_to_private(turn: Turn) -> None:
+def _link_to_private(turn: Turn) -> None:
     """Link to the daily, which is played in private. The button of a daily post also enters the player on it."""
     link = daily_link(turn.bot)
     if turn.pressed is None:
@@ -25,7 +25,7 @@ def _lead_to_private(turn: Turn) -> None:
     "daily",
     menu=Menu.EVERYWHERE,
     order=20,
-    in_groups=_lead_to_private,
+    in_groups=_link_to_private,
     players_only=True,
     registers=True,
     completions={"": (("remind", "zone", "clock"),), "remind": (("usual", "off"),)},
@@ -52,10 +52,10 @@ def daily_(turn: Turn) -> None:
             raise _not_understood(turn)
 
 
-def _remind_at(turn: Turn, minute: int, place: str) -> None:
-    """Set the reminder, and ask for the player's time zone unless it is known or ``place`` names it."""
-    if place:
-        zone = zones.find(place)
+def _remind_at(turn: Turn, minute: int, location: str) -> None:
+    """Set the reminder, and ask for the player's time zone unless it is known or ``location`` names it."""
+    if location:
+        zone = zones.find(location)
         if zone is None:
             raise _not_understood(turn)
         daily.set_zone(turn.ctx, zone)
@@ -63,10 +63,10 @@ def _remind_at(turn: Turn, minute: int, place: str) -> None:
     turn.show(*texts.reminder_menu(chosen) if chosen.zone_known else texts.zone_menu(chosen, turn.ctx.now))
 
 
-def _set_zone(turn: Turn, place: str) -> None:
-    zone = zones.find(place)
+def _set_zone(turn: Turn, location: str) -> None:
+    zone = zones.find(location)
     if zone is None:
-        turn.show(*turn.texts.zone_menu(daily.reminder(turn.ctx), turn.ctx.now, unknown=place))
+        turn.show(*turn.texts.zone_menu(daily.reminder(turn.ctx), turn.ctx.now, unknown=location))
     else:
         turn.show(*turn.texts.zone_confirmation(daily.set_zone(turn.ctx, zone), turn.ctx.now))
 

@@ -30,7 +30,7 @@ from codemojex.texts.options import option
 
 _CHOOSE = "?"
 _NUMBER = re.compile(r"[+-]?[0-9]+(?:[.,][0-9]+)?")
-_WHOLE = re.compile(r"0*([0-9]{1,4})")
+_INTEGER = re.compile(r"0*([0-9]{1,4})")
 
 
 @command(
@@ -45,14 +45,14 @@ _WHOLE = re.compile(r"0*([0-9]{1,4})")
 def new(turn: Turn) -> None:
     """Start a game with the given options. With ``?``, offer the levels and modes instead."""
     words = [word for word in turn.args if word not in (_CHOOSE, INSTEAD, NEXT)]
-    wishes = read_wishes(words)
+    requested = read_wishes(words)
     if _CHOOSE in turn.args:
-        options = games.preview(turn.ctx, wishes)
+        options = games.preview(turn.ctx, requested)
         # Only the chooser's own buttons carry options. Any other message with this button must stay.
         answer = turn.show if words else turn.reply
         answer(turn.texts.levels(options), _choices(turn.texts, options))
         return
-    match games.start(turn.ctx, wishes, _if_running(turn)):
+    match games.start(turn.ctx, requested, _if_running(turn)):
         case Queued(options):
             turn.show(turn.texts.is_next(options.level))
         case Resumed(left_daily=True):
@@ -131,8 +131,8 @@ def _read_option(word: str) -> tuple[str, object]:
 
 
 def _read_minutes(number: str) -> int:
-    whole = _WHOLE.fullmatch(number)
-    minutes = int(whole[1]) if whole else 0
+    integer = _INTEGER.fullmatch(number)
+    minutes = int(integer[1]) if integer else 0
     if not LEAST_MINUTES <= minutes <= MOST_MINUTES:
         raise BadMinutes(number, LEAST_MINUTES, MOST_MINUTES)
     return minutes

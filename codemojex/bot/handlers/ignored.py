@@ -4,22 +4,22 @@ from __future__ import annotations
 
 from telegram.ext import filters
 
-from codemojex.bot.filters import EDITED, IN_DISGUISE, Handler, MessageHandler
+from codemojex.bot.filters import EDITED, SENT_AS_CHAT, Handler, MessageHandler
 from codemojex.bot.turn import Turn
 from codemojex.game.keyboards import LENGTHS
 from codemojex.game.parsing import emojis, looks_like_guess
 from codemojex.play.actions import chats
 
 
-def edited(turn: Turn) -> None:
+def warn_about_edit(turn: Turn) -> None:
     """Warn a sender who seems to be correcting a guess or a command by editing it."""
     text = turn.text
-    meant = text.startswith("/") or looks_like_guess(text) if turn.private else _has_code_length(text)
-    if meant and not turn.quiet and chats.first_warning(turn.ctx, "edited"):
+    is_correction = text.startswith("/") or looks_like_guess(text) if turn.private else _has_code_length(text)
+    if is_correction and not turn.quiet and chats.first_warning(turn.ctx, "edited"):
         turn.reply(turn.texts.edited_hint())
 
 
-def anonymous(turn: Turn) -> None:
+def warn_anonymous_guess(turn: Turn) -> None:
     """Warn an anonymous sender whose message looks like a guess."""
     if _has_code_length(turn.text):
         turn.warn_anonymous()
@@ -32,6 +32,6 @@ def _has_code_length(text: str) -> bool:
 def handlers() -> list[Handler]:
     """Return the handlers for messages that never count."""
     return [
-        MessageHandler(EDITED & filters.TEXT, edited),
-        MessageHandler(IN_DISGUISE & filters.TEXT, anonymous),
+        MessageHandler(EDITED & filters.TEXT, warn_about_edit),
+        MessageHandler(SENT_AS_CHAT & filters.TEXT, warn_anonymous_guess),
     ]

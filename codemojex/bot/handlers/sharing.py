@@ -22,11 +22,11 @@ _GAME = re.compile(r"(?P<id>[1-9][0-9]{0,17})|[0-9]{4}-[0-9]{2}-[0-9]{2}")
 @command("share", order=150, players_only=True)
 def share(turn: Turn) -> None:
     """Show a result with a button that sends it to a friend. The arguments are a format, and a game id or a date."""
-    look: ShareFormat | None = None
+    share_format: ShareFormat | None = None
     game: int | str | None = None
     for typed, word in zip(turn.args, turn.words, strict=True):
         if word in set(ShareFormat):
-            look = ShareFormat(word)
+            share_format = ShareFormat(word)
         elif found := _GAME.fullmatch(word):
             game = int(word) if found["id"] else word
         else:
@@ -35,7 +35,7 @@ def share(turn: Turn) -> None:
     if shared is None:
         turn.reply(turn.texts.share_not_yet())
     else:
-        _show(turn, shared, look)
+        _show(turn, shared, share_format)
 
 
 def inline_query(turn: Turn) -> None:
@@ -47,15 +47,20 @@ def inline_query(turn: Turn) -> None:
     turn.answer(Offers(query.id, [*offers, texts.offer_puzzle(daily_link(turn.bot))]))
 
 
-def _show(turn: Turn, shared: Shared, asked: ShareFormat | None) -> None:
-    texts, card, link, look = turn.texts, shared.card, _link(turn, shared), asked or ShareFormat.MARKS
+def _show(turn: Turn, shared: Shared, requested: ShareFormat | None) -> None:
+    texts, card, link, share_format = (
+        turn.texts,
+        shared.card,
+        _link(turn, shared),
+        requested or ShareFormat.MARKS,
+    )
     summary = partial(texts.shared, card, challenge=shared.challenge_code is not None)
-    text = rows(summary(words=look is not ShareFormat.MARKS), link)
+    text = rows(summary(words=share_format is not ShareFormat.MARKS), link)
     # A link can send only text, so the button under a picture sends the marks.
-    markup = texts.share_menu(card, summary(words=look is ShareFormat.WORDS), link, look)
-    if look is ShareFormat.PICTURE:
+    markup = texts.share_menu(card, summary(words=share_format is ShareFormat.WORDS), link, share_format)
+    if share_format is ShareFormat.PICTURE:
         turn.send("picture", {"text": text, "card": texts.picture(card), "markup": markup})
-    elif asked is None:  # a button without a format is under a message that must stay
+    elif requested is None:  # a button without a format is under a message that must stay
         turn.reply(text, markup)
     else:
         turn.show(text, markup)

@@ -40,8 +40,8 @@ from codemojex.store.integrity import check_integrity
 from emq.display import printable
 from emq.embedded.programs import look_up
 
-_NAMED = 5
-_POSTED_TO = {443, 80, 88, 8443}  # the webhook ports that the Bot API supports
+_MAX_LISTED_PLAYERS = 5
+_WEBHOOK_PORTS = {443, 80, 88, 8443}  # the webhook ports that the Bot API supports
 
 
 async def examine(settings: Settings) -> list[Finding]:
@@ -62,11 +62,11 @@ async def examine(settings: Settings) -> list[Finding]:
     return findings
 
 
-def say(findings: Sequence[Finding]) -> bool:
+def print_findings(findings: Sequence[Finding]) -> bool:
     """Print the findings and return whether none of them failed."""
-    signs = {Level.OK: "ok    ", Level.NOTE: "note  ", Level.FAILED: "FAILED"}
+    labels = {Level.OK: "ok    ", Level.NOTE: "note  ", Level.FAILED: "FAILED"}
     for finding in findings:
-        echo(f"{signs[finding.level]} {finding.what}: {printable(finding.seen)}")
+        echo(f"{labels[finding.level]} {finding.what}: {printable(finding.seen)}")
         if finding.cure:
             echo(f"         {finding.cure}")
     return all(finding.level is not Level.FAILED for finding in findings)
@@ -91,30 +91,30 @@ async def _database(settings: Settings) -> list[Finding]:
             Finding("indexes", Level.FAILED, f"missing: {', '.join(missing)}", indexes.INDEX_ADVICE)
         )
     if since is not None:
-        seen = f"on since {since:%Y-%m-%d %H:%M} UTC; incoming messages are held"
+        detail = f"on since {since:%Y-%m-%d %H:%M} UTC; incoming messages are held"
         findings.append(
-            Finding("maintenance", Level.NOTE, seen, "run `codemojex maintenance off` when you are done")
+            Finding("maintenance", Level.NOTE, detail, "run `codemojex maintenance off` when you are done")
         )
     if free is not None:
         findings.append(connections_finding(free))
     if owner is not None and settings.bot_id not in (None, owner):
-        cure = "use the token of the database's bot, or set DATABASE_URL to another database"
+        fix = "use the token of the database's bot, or set DATABASE_URL to another database"
         findings.append(
             Finding(
                 "owner",
                 Level.FAILED,
                 f"the database belongs to bot {owner}, but the token to bot {settings.bot_id}",
-                cure,
+                fix,
             )
         )
     findings += [
         Finding(
             "audit",
             Level.FAILED,
-            f"{bad.name}: {bad.count}",
+            f"{violation.name}: {violation.count}",
             "run `codemojex audit` for examples, and see docs/reference/audit.md for the fix",
         )
-        for bad in report.violations
+        for violation in report.violations
     ]
     return findings
 
@@ -123,9 +123,9 @@ def connections_finding(free: int) -> Finding:
     """Check that PostgreSQL has enough free connections for another process."""
     if free >= CONNECTIONS:
         return Finding("connections", Level.OK, f"PostgreSQL has {free} free connections")
-    cure = "raise max_connections or use PgBouncer; see docs/operating/scale.md"
-    seen = f"PostgreSQL has {free} free connections, and a process uses up to {CONNECTIONS}"
-    return Finding("connections", Level.NOTE, seen, cure)
+    fix = "raise max_connections or use PgBouncer; see docs/operating/scale.md"
+    detail = f"PostgreSQL has {free} free connections, and a process uses up to {CONNECTIONS}"
+    return Finding("connections", Level.NOTE, detail, fix)
 
 
 async def _queue(settings: Settings) -> list[Finding]:
@@ -147,7 +147,7 @@ async def _queue(settings: Settings) -> list[Finding]:
                 return [*findings, Finding("queue owner", Level.FAILED, error.cause, error.fix)]
             lanes = await GuessLanes.of(conn, settings)
             others = map(conn.queue, (settings.notify_queue, settings.coach_queue))
-            findings += [await _one_queue(queue) for queue in (*lanes.queues, *others)]
+            findings += [await _queue_finding(queue) for queue in (*lanes.queues, *others)]
             findings += await _paused_players(lanes)
             findings += await _eviction(conn)
             return findings
@@ -155,15 +155,15 @@ async def _queue(settings: Settings) -> list[Finding]:
         return [Finding("queue", Level.FAILED, str(error))]
 
 
-async def _one_queue(queue: emq.Queue) -> Finding:
+async def _queue_finding(queue: emq.Queue) -> Finding:
     counts, paused, what = await queue.counts(), await queue.admin.paused(), f"queue {queue.name}"
-    seen = f"{counts.waiting} waiting, {counts.active} active, {counts.dead} dead"
+    detail = f"{counts.waiting} waiting, {counts.active} active, {counts.dead} dead"
     if paused:
-        cure = f"run `codemojex queue resume {queue.name}` when you are done"
-        return Finding(what, Level.NOTE, f"paused; {seen}", cure)
+        fix = f"run `codemojex queue resume {queue.name}` when you are done"
+        return Finding(what, Level.NOTE, f"paused; {detail}", fix)
     if counts.dead:
-        return Finding(what, Level.NOTE, seen, f"see the errors with `codemojex queue dead {queue.name}`")
-    return Finding(what, Level.OK, seen)
+        return Finding(what, Level.NOTE, detail, f"see the errors with `codemojex queue dead {queue.name}`")
+    return Finding(what, Level.OK, detail)
 
 
 async def _paused_players(lanes: GuessLanes) -> list[Finding]:
@@ -171,10 +171,14 @@ async def _paused_players(lanes: GuessLanes) -> list[Finding]:
     paused = await lanes.paused()
     if not paused:
         return []
-    waiting = sum([await lanes.waiting(player) for player in paused[:_NAMED]])
-    named = ", ".join(map(str, paused[:_NAMED])) + (" and more" if len(paused) > _NAMED else "")
-    seen = f"{len(paused)} ({named}); waiting guesses: {waiting}"
-    return [Finding("paused players", Level.NOTE, seen, "run `codemojex player resume ID` when you are done")]
+    waiting = sum([await lanes.waiting(player) for player in paused[:_MAX_LISTED_PLAYERS]])
+    named = ", ".join(map(str, paused[:_MAX_LISTED_PLAYERS])) + (
+        " and more" if len(paused) > _MAX_LISTED_PLAYERS else ""
+    )
+    detail = f"{len(paused)} ({named}); waiting guesses: {waiting}"
+    return [
+        Finding("paused players", Level.NOTE, detail, "run `codemojex player resume ID` when you are done")
+    ]
 
 
 async def _eviction(conn: emq.Connector) -> list[Finding]:
@@ -183,16 +187,16 @@ async def _eviction(conn: emq.Connector) -> list[Finding]:
         reply = await conn.command("CONFIG", "GET", "maxmemory-policy")
     except emq.ServerRefused:
         # Managed services hide CONFIG, and restricted accounts may not run it.
-        seen = "this account may not read the eviction policy"
-        return [Finding("queue memory", Level.NOTE, seen, "make sure that maxmemory-policy is noeviction")]
-    words = [w.decode() if isinstance(w, bytes) else str(w) for w in _flat(reply)]
+        detail = "this account may not read the eviction policy"
+        return [Finding("queue memory", Level.NOTE, detail, "make sure that maxmemory-policy is noeviction")]
+    words = [w.decode() if isinstance(w, bytes) else str(w) for w in _flatten(reply)]
     policy = words[-1] if words else ""
     if policy in {"", "noeviction"}:
         return []
     return [Finding("queue memory", Level.FAILED, f"maxmemory-policy is {policy}", "set it to noeviction")]
 
 
-def _flat(reply: object) -> list[object]:
+def _flatten(reply: object) -> list[object]:
     """CONFIG GET returns a list in RESP2 and a map in RESP3."""
     if isinstance(reply, dict):
         return [word for pair in reply.items() for word in pair]
@@ -209,18 +213,18 @@ async def _telegram(settings: Settings) -> list[Finding]:
     except BadSettings as error:
         return [Finding("telegram", Level.FAILED, "the proxy setting is invalid", str(error))]
     try:
-        return await _of_bot(bot, settings)
+        return await _bot_findings(bot, settings)
     except InvalidToken:
-        cure = "ask @BotFather for the current token"
-        return [Finding("telegram", Level.FAILED, "Telegram rejects the token", cure)]
+        fix = "ask @BotFather for the current token"
+        return [Finding("telegram", Level.FAILED, "Telegram rejects the token", fix)]
     except TelegramError as error:
-        cure = "check the network, TELEGRAM_PROXY and TELEGRAM_API_URL, and try again"
-        return [Finding("telegram", Level.FAILED, f"no response: {trouble(error)}", cure)]
+        fix = "check the network, TELEGRAM_PROXY and TELEGRAM_API_URL, and try again"
+        return [Finding("telegram", Level.FAILED, f"no response: {trouble(error)}", fix)]
     finally:
         await bot.shutdown()
 
 
-async def _of_bot(bot: Bot, settings: Settings) -> list[Finding]:
+async def _bot_findings(bot: Bot, settings: Settings) -> list[Finding]:
     await bot.initialize()
     route = f" through the proxy {proxy}" if (proxy := settings.proxy()) else ""
     return [
@@ -236,16 +240,16 @@ def privacy_finding(reads_all: bool | None) -> Finding:
     """Explain the bot's privacy mode, given getMe's ``can_read_all_group_messages``."""
     if reads_all:
         return Finding("privacy mode", Level.OK, "off: the bot sees every message in its groups")
-    cure = "to accept plain guesses in groups, send /setprivacy to @BotFather, choose Disable, and re-add the bot"
-    return Finding("privacy mode", Level.NOTE, "on: in groups only commands and replies reach the bot", cure)
+    fix = "to accept plain guesses in groups, send /setprivacy to @BotFather, choose Disable, and re-add the bot"
+    return Finding("privacy mode", Level.NOTE, "on: in groups only commands and replies reach the bot", fix)
 
 
 def inline_finding(on: bool | None) -> Finding:
     """Explain the bot's inline mode, given getMe's ``supports_inline_queries``."""
     if on:
         return Finding("inline mode", Level.OK, "on: players can share results and challenges in any chat")
-    cure = "to enable it, send /setinline to @BotFather and enter a placeholder such as: daily, challenge"
-    return Finding("inline mode", Level.NOTE, "off: players cannot share by typing the bot's name", cure)
+    fix = "to enable it, send /setinline to @BotFather and enter a placeholder such as: daily, challenge"
+    return Finding("inline mode", Level.NOTE, "off: players cannot share by typing the bot's name", fix)
 
 
 def webhook_finding(settings: Settings, info: WebhookInfo) -> Finding:
@@ -253,23 +257,23 @@ def webhook_finding(settings: Settings, info: WebhookInfo) -> Finding:
     waiting = f"{info.pending_update_count} waiting"
     if settings.webhook_url is None:
         if info.url:
-            cure = "no action is needed for polling: the bot deletes the webhook when it starts"
-            return Finding("updates", Level.NOTE, f"a webhook is set, WEBHOOK_URL is not; {waiting}", cure)
+            fix = "no action is needed for polling: the bot deletes the webhook when it starts"
+            return Finding("updates", Level.NOTE, f"a webhook is set, WEBHOOK_URL is not; {waiting}", fix)
         return Finding("updates", Level.OK, f"long polling; {waiting}")
     if settings.uses_real_telegram and not settings.webhook_url.startswith("https://"):
-        cure = "use an https:// address in WEBHOOK_URL"
-        return Finding("updates", Level.FAILED, "Telegram requires HTTPS for webhooks", cure)
+        fix = "use an https:// address in WEBHOOK_URL"
+        return Finding("updates", Level.FAILED, "Telegram requires HTTPS for webhooks", fix)
     port = urlsplit(settings.webhook_url).port or 443
-    if settings.uses_real_telegram and port not in _POSTED_TO:
-        cure = "use port 443, 80, 88 or 8443 in WEBHOOK_URL"
-        return Finding("updates", Level.FAILED, f"Telegram does not post to port {port}", cure)
+    if settings.uses_real_telegram and port not in _WEBHOOK_PORTS:
+        fix = "use port 443, 80, 88 or 8443 in WEBHOOK_URL"
+        return Finding("updates", Level.FAILED, f"Telegram does not post to port {port}", fix)
     if info.url != settings.webhook_url:
-        cure = "start the bot, which sets the webhook, or run `codemojex webhook set`"
-        return Finding("updates", Level.NOTE, f"Telegram does not post to WEBHOOK_URL yet; {waiting}", cure)
+        fix = "start the bot, which sets the webhook, or run `codemojex webhook set`"
+        return Finding("updates", Level.NOTE, f"Telegram does not post to WEBHOOK_URL yet; {waiting}", fix)
     if info.last_error_message and info.pending_update_count:
-        cure = "check that WEBHOOK_URL is publicly reachable and forwards to WEBHOOK_LISTEN"
-        seen = f"the last post failed: {info.last_error_message}; {waiting}"
-        return Finding("updates", Level.FAILED, seen, cure)
+        fix = "check that WEBHOOK_URL is publicly reachable and forwards to WEBHOOK_LISTEN"
+        detail = f"the last post failed: {info.last_error_message}; {waiting}"
+        return Finding("updates", Level.FAILED, detail, fix)
     return Finding("updates", Level.OK, f"webhook at WEBHOOK_URL; {waiting}")
 
 
@@ -277,8 +281,8 @@ async def _env_file(_: Settings) -> list[Finding]:
     """Check the settings file's permissions, and report unknown setting names."""
     return [
         *_readable_by_others(settings_file()),
-        *_unread(".env", unread_names()),
-        *_unread("environment", misspelt_names()),
+        *_unknown_settings(".env", unread_names()),
+        *_unknown_settings("environment", misspelt_names()),
     ]
 
 
@@ -295,12 +299,12 @@ def _readable_by_others(file: Path | None) -> list[Finding]:
     ]
 
 
-def _unread(where: str, found: Sequence[UnknownName]) -> list[Finding]:
+def _unknown_settings(where: str, found: Sequence[UnknownName]) -> list[Finding]:
     if not found:
         return []
     named = ", ".join(f"{each.name} (for {each.meant}?)" if each.meant else each.name for each in found)
-    cure = "check the spelling against `codemojex settings`, unless another program uses the name"
-    return [Finding(where, Level.NOTE, f"unknown settings: {named}", cure)]
+    fix = "check the spelling against `codemojex settings`, unless another program uses the name"
+    return [Finding(where, Level.NOTE, f"unknown settings: {named}", fix)]
 
 
 async def _calendar(settings: Settings) -> list[Finding]:

@@ -20,7 +20,7 @@ from codemojex.store.heartbeats import Role
 
 PAGE_TIMEOUT_S = STREAM_TIMEOUT_S = 5.0
 
-_WHAT = "mini app"
+_CHECK_NAME = "mini app"
 _GUIDE = "see docs/operating/miniapp.md"
 _BOTFATHER = "in @BotFather, under /mybots > your bot > Bot Settings > Configure Mini App"
 _UPSTREAM_DOWN = (HTTPStatus.BAD_GATEWAY, HTTPStatus.SERVICE_UNAVAILABLE, HTTPStatus.GATEWAY_TIMEOUT)
@@ -31,32 +31,36 @@ def main_app_findings(settings: Settings, registered: bool | None) -> list[Findi
     """Compare MINIAPP_URL with getMe's ``has_main_web_app``. Telegram does not reveal the registered URL."""
     what = "main mini app"
     if settings.miniapp_url is None:
-        seen = "enabled at Telegram, but MINIAPP_URL is not set"
-        cure = f"unless another server hosts it, disable it {_BOTFATHER}"
-        return [Finding(what, Level.NOTE, seen, cure)] if registered else []
+        detail = "enabled at Telegram, but MINIAPP_URL is not set"
+        fix = f"unless another server hosts it, disable it {_BOTFATHER}"
+        return [Finding(what, Level.NOTE, detail, fix)] if registered else []
     if registered:
         return [Finding(what, Level.OK, "enabled; its URL in @BotFather must be MINIAPP_URL")]
-    seen = "not enabled, so groups and links cannot open the app"
-    return [Finding(what, Level.NOTE, seen, f"enable it {_BOTFATHER}, then restart any separate notifiers")]
+    detail = "not enabled, so groups and links cannot open the app"
+    return [Finding(what, Level.NOTE, detail, f"enable it {_BOTFATHER}, then restart any separate notifiers")]
 
 
 async def check_miniapp(settings: Settings) -> list[Finding]:
     """Open the app as a player would: load the page, then an event stream."""
     url = settings.miniapp_url
     if url is None:
-        idle = settings.miniapp_listen != Settings.model_fields["miniapp_listen"].default
+        listen_is_set = settings.miniapp_listen != Settings.model_fields["miniapp_listen"].default
         return [
             Finding(
-                _WHAT, Level.OK, "off; MINIAPP_LISTEN has no effect without MINIAPP_URL" if idle else "off"
+                _CHECK_NAME,
+                Level.OK,
+                "off; MINIAPP_LISTEN has no effect without MINIAPP_URL" if listen_is_set else "off",
             )
         ]
     if url.startswith("http://") and settings.uses_real_telegram:
         return [
-            Finding(_WHAT, Level.FAILED, "Telegram requires HTTPS", "use an https:// address in MINIAPP_URL")
+            Finding(
+                _CHECK_NAME, Level.FAILED, "Telegram requires HTTPS", "use an https:// address in MINIAPP_URL"
+            )
         ]
     async with aiohttp.ClientSession() as http:
         problem = await _check_page(http, url, settings) or await _check_stream(http, url, settings)
-    return [problem or Finding(_WHAT, Level.OK, f"served at {url}")]
+    return [problem or Finding(_CHECK_NAME, Level.OK, f"served at {url}")]
 
 
 async def _check_page(http: aiohttp.ClientSession, url: str, settings: Settings) -> Finding | None:
@@ -68,11 +72,11 @@ async def _check_page(http: aiohttp.ClientSession, url: str, settings: Settings)
     except aiohttp.ClientConnectorCertificateError as error:
         return _certificate_finding(error.certificate_error)
     except aiohttp.ClientSSLError:
-        cure = "check that the proxy speaks HTTPS on this port and has a certificate for this host name"
-        return Finding(_WHAT, Level.FAILED, f"the TLS handshake with {url} failed", cure)
+        fix = "check that the proxy speaks HTTPS on this port and has a certificate for this host name"
+        return Finding(_CHECK_NAME, Level.FAILED, f"the TLS handshake with {url} failed", fix)
     except aiohttp.ClientConnectorDNSError:
-        cure = "add a DNS record for it, or correct MINIAPP_URL"
-        return Finding(_WHAT, Level.FAILED, f"the host name of {url} does not resolve", cure)
+        fix = "add a DNS record for it, or correct MINIAPP_URL"
+        return Finding(_CHECK_NAME, Level.FAILED, f"the host name of {url} does not resolve", fix)
     except (aiohttp.ClientError, TimeoutError) as error:
         cause = (
             f"no response in {PAGE_TIMEOUT_S:g} s"
@@ -85,30 +89,30 @@ async def _check_page(http: aiohttp.ClientSession, url: str, settings: Settings)
             "check that the proxy is running and that no firewall blocks its port",
         )
     if status in _UPSTREAM_DOWN:
-        cure = f"make the proxy forward to MINIAPP_LISTEN ({settings.miniapp_listen}), and restart the bot if needed"
-        return await _unreachable(settings, f"{url}: the proxy cannot reach the bot (HTTP {status})", cure)
+        fix = f"make the proxy forward to MINIAPP_LISTEN ({settings.miniapp_listen}), and restart the bot if needed"
+        return await _unreachable(settings, f"{url}: the proxy cannot reach the bot (HTTP {status})", fix)
     if "Location" in headers:
-        seen = f"{url} redirects to {headers['Location'][:200]}"
-        return Finding(_WHAT, Level.FAILED, seen, "set MINIAPP_URL to the final address")
+        detail = f"{url} redirects to {headers['Location'][:200]}"
+        return Finding(_CHECK_NAME, Level.FAILED, detail, "set MINIAPP_URL to the final address")
     framing = [each for each in headers.getall("Content-Security-Policy", ()) if "frame-ancestors" in each]
     if status != HTTPStatus.OK or not any(TELEGRAM_WEB in each for each in framing):
-        cure = f"make the proxy forward to MINIAPP_LISTEN, and leave the response headers unchanged; {_GUIDE}"
+        fix = f"make the proxy forward to MINIAPP_LISTEN, and leave the response headers unchanged; {_GUIDE}"
         if urlsplit(url).path and not url.endswith("/"):
-            cure = f"if the proxy forwards only {url}/, add that final slash to MINIAPP_URL; otherwise {cure}"
-        return Finding(_WHAT, Level.FAILED, f"{url} is not the Mini App's page (HTTP {status})", cure)
+            fix = f"if the proxy forwards only {url}/, add that final slash to MINIAPP_URL; otherwise {fix}"
+        return Finding(_CHECK_NAME, Level.FAILED, f"{url} is not the Mini App's page (HTTP {status})", fix)
     if not all(TELEGRAM_WEB in each for each in framing):
-        seen = "the proxy adds a Content-Security-Policy that stops Telegram Web from showing the app"
-        return Finding(_WHAT, Level.FAILED, seen, "remove that header; the app sends its own")
+        detail = "the proxy adds a Content-Security-Policy that stops Telegram Web from showing the app"
+        return Finding(_CHECK_NAME, Level.FAILED, detail, "remove that header; the app sends its own")
     return None
 
 
 def _certificate_finding(error: Exception) -> Finding:
     cause = error.verify_message if isinstance(error, ssl.SSLCertVerificationError) else str(error)
-    cure = (
+    fix = (
         "Telegram's clients require an unexpired certificate for this host name from a public authority, "
         "served with its intermediate certificates (fullchain.pem)"
     )
-    return Finding(_WHAT, Level.FAILED, f"the certificate is not valid: {cause}", cure)
+    return Finding(_CHECK_NAME, Level.FAILED, f"the certificate is not valid: {cause}", fix)
 
 
 async def _check_stream(http: aiohttp.ClientSession, url: str, settings: Settings) -> Finding | None:
@@ -123,21 +127,23 @@ async def _check_stream(http: aiohttp.ClientSession, url: str, settings: Setting
     except ApiError as error:
         return _refusal_finding(error.status, error.reason)
     except (aiohttp.ClientError, TimeoutError, StopAsyncIteration):
-        cure = f"turn off response buffering and compression in the proxy; {_GUIDE}"
-        return Finding(_WHAT, Level.FAILED, "the page loads, but its event stream delivers nothing", cure)
+        fix = f"turn off response buffering and compression in the proxy; {_GUIDE}"
+        return Finding(
+            _CHECK_NAME, Level.FAILED, "the page loads, but its event stream delivers nothing", fix
+        )
     return None
 
 
 def _refusal_finding(status: int, reason: str) -> Finding:
     if reason == "under_maintenance":
-        return Finding(_WHAT, Level.NOTE, "the page loads; play resumes when maintenance mode is off")
-    cure = {
+        return Finding(_CHECK_NAME, Level.NOTE, "the page loads; play resumes when maintenance mode is off")
+    fix = {
         "auth_missing": "make the proxy forward the Authorization header",
         "auth_invalid": "check the clocks, and that the URL leads to a bot with this TELEGRAM_TOKEN",
         "auth_expired": "check the clocks of this machine and the database",
     }.get(reason, f"check the bot's log, and that the proxy forwards every path below MINIAPP_URL; {_GUIDE}")
-    seen = f"the page loads, but the API answers HTTP {status} {reason}".rstrip()
-    return Finding(_WHAT, Level.FAILED, seen, cure)
+    detail = f"the page loads, but the API answers HTTP {status} {reason}".rstrip()
+    return Finding(_CHECK_NAME, Level.FAILED, detail, fix)
 
 
 def _probe_init_data(token: str) -> str:
@@ -151,12 +157,12 @@ def _probe_init_data(token: str) -> str:
     return sign(token, user, auth_date=time.time() - (LIFETIME - _PROBE_LIFETIME).total_seconds())
 
 
-async def _unreachable(settings: Settings, seen: str, cure: str) -> Finding:
+async def _unreachable(settings: Settings, detail: str, fix: str) -> Finding:
     """Report a URL that does not answer, which is expected until a bot runs."""
     if await _bot_is_running(settings):
-        return Finding(_WHAT, Level.FAILED, seen, cure)
+        return Finding(_CHECK_NAME, Level.FAILED, detail, fix)
     return Finding(
-        _WHAT, Level.NOTE, f"{seen}; no bot is running", "start the bot, then run this check again"
+        _CHECK_NAME, Level.NOTE, f"{detail}; no bot is running", "start the bot, then run this check again"
     )
 
 

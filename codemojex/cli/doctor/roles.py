@@ -40,18 +40,18 @@ def _mixed_versions(statuses: Sequence[RoleStatus]) -> Iterator[Finding]:
         f"{version} ({', '.join(number_of(count, role) for role, count in roles_by_version[version].items())})"
         for version in sorted(roles_by_version, key=release_number)
     ]
-    seen = f"running {' and '.join(parts)}; this command is {emq.__version__}"
+    detail = f"running {' and '.join(parts)}; this command is {emq.__version__}"
     fix = "to finish the upgrade or rollback, restart the remaining processes in any order"
-    yield Finding("versions", Level.NOTE, f"mixed; {seen}", fix)
+    yield Finding("versions", Level.NOTE, f"mixed; {detail}", fix)
 
 
 def _skipped_notices(count: int) -> Iterator[Finding]:
     if count:
-        seen = (
+        detail = (
             f"{number_of(count, 'pending message')} that a notifier could not render; other messages are sent"
         )
         fix = "start a process of the newest version that you have run, or see `codemojex notices list`"
-        yield Finding("messages", Level.NOTE, seen, fix)
+        yield Finding("messages", Level.NOTE, detail, fix)
 
 
 def _finding(status: RoleStatus) -> Finding:

@@ -27,10 +27,10 @@ def storage_findings(tx: Connection, settings: Settings, now: datetime) -> list[
 
 def size_finding(size_bytes: int, stored: int, recent: int) -> Finding:
     """Describe size and growth, estimating the bytes added from the ``recent`` share of the ``stored`` guesses."""
-    seen = f"{size_bytes / 1e6:,.1f} MB; guesses: {stored:,}, of which {recent:,} in the last {_WINDOW.days} days"
+    detail = f"{size_bytes / 1e6:,.1f} MB; guesses: {stored:,}, of which {recent:,} in the last {_WINDOW.days} days"
     if stored >= _MIN_GUESSES:
-        seen += f" (about {size_bytes * recent / stored / 1e6:,.1f} MB of growth)"
-    return Finding("storage", Level.OK, seen)
+        detail += f" (about {size_bytes * recent / stored / 1e6:,.1f} MB of growth)"
+    return Finding("storage", Level.OK, detail)
 
 
 def _retention_finding(settings: Settings) -> Finding:
@@ -54,7 +54,7 @@ async def check_previous_database(settings: Settings) -> list[Finding]:
             return []
     except StoreError:
         return []  # the database check reports a problem with the one in use
-    seen = f"DATABASE_URL names a database without players, but the SQLite file in {settings.home} has some"
+    detail = f"DATABASE_URL names a database without players, but the SQLite file in {settings.home} has some"
     command = f"DATABASE_URL={shlex.quote(default.store_url)} codemojex db copy TARGET_URL"
-    cure = f"to move them, stop the bot and run `{command}`"
-    return [Finding("previous database", Level.NOTE, seen, cure)]
+    fix = f"to move them, stop the bot and run `{command}`"
+    return [Finding("previous database", Level.NOTE, detail, fix)]

@@ -34,18 +34,18 @@ async def check_queue_version(conn: emq.Connector, *, embedded: bool) -> Finding
 
 def _system() -> Finding:
     system = platform.system()
-    seen = f"{SYSTEMS.get(system, system)} {platform.machine()}, Python {platform.python_version()}"
+    detail = f"{SYSTEMS.get(system, system)} {platform.machine()}, Python {platform.python_version()}"
     if system in SYSTEMS:
-        return Finding("system", Level.OK, seen)
-    return Finding("system", Level.NOTE, seen, f"only {' and '.join(SYSTEMS.values())} are supported")
+        return Finding("system", Level.OK, detail)
+    return Finding("system", Level.NOTE, detail, f"only {' and '.join(SYSTEMS.values())} are supported")
 
 
 def _standalone_emq() -> list[Finding]:
     version = installed_version("emq")
     if version is None:
         return []
-    seen = f"standalone emq {version} is also installed and shares its files with the game"
-    return [Finding("installation", Level.NOTE, seen, f"if you change or uninstall it, {REINSTALL}")]
+    detail = f"standalone emq {version} is also installed and shares its files with the game"
+    return [Finding("installation", Level.NOTE, detail, f"if you change or uninstall it, {REINSTALL}")]
 
 
 async def _database_version(settings: Settings) -> list[Finding]:

@@ -28,12 +28,12 @@ RUSSIAN = {"id": ADA, "is_bot": False, "first_name": "Ада", "language_code": 
         ("theme food", "food"),
     ],
 )
-def test_a_word_names_a_setting_and_a_second_one_what_it_is_to_be(words, word):
+def test_read_setting_parses_a_name_and_an_optional_value(words, word):
     name, *_ = words.lower().split()
     assert read_setting(words.split(), SHARED) == (SHARED[name], word)
 
 
-def test_without_a_word_nothing_is_named():
+def test_read_setting_returns_no_setting_without_arguments():
     assert read_setting([], PERSONAL) == (None, None)
 
 
@@ -41,32 +41,32 @@ def test_without_a_word_nothing_is_named():
     "words",
     ["mode hard", "language xx", "language en ru", "a b c", "level hard", "clock 0", "clock 1441", "clock ²"],
 )
-def test_other_words_set_nothing(words):
+def test_read_setting_rejects_unknown_names_and_invalid_values(words):
     known = SHARED if words.startswith("clock") else PERSONAL
     with pytest.raises(NotASetting):
         read_setting(words.split(), known)
 
 
-async def test_the_usual_mode_is_that_of_the_next_game(desk):
+async def test_mode_setting_is_the_default_for_new_games(desk):
     await desk.private(ADA, "/settings mode pegs", "/new", "/giveup yes", "/new classic")
 
     assert [game.mode for game in await desk.games()] == ["pegs", "classic"]
 
 
-async def test_a_chosen_language_is_spoken_at_once_and_from_then_on(desk):
+async def test_language_setting_applies_immediately_and_persists(desk):
     await desk.private(ADA, "/settings language ru", "/ping")
     await desk.private(ADA, "/ping")
 
-    said = await desk.hears(ADA)
-    assert "Настройки" in said[0]
-    assert "I'm here" not in said[2]
+    replies = await desk.replies(ADA)
+    assert "Настройки" in replies[0]
+    assert "I'm here" not in replies[2]
 
     # "auto" returns to the language that Telegram reports.
     await desk.tap(ADA, "/settings language auto")
-    assert "Settings" in await desk.last(ADA)
+    assert "Settings" in await desk.last_reply(ADA)
 
 
-async def test_the_first_message_of_a_person_is_answered_in_their_language(desk):
+async def test_first_reply_uses_the_language_of_the_telegram_client(desk):
     update = desk.message(ADA, "/start")
     update["message"]["from"] = RUSSIAN
 
@@ -75,7 +75,7 @@ async def test_the_first_message_of_a_person_is_answered_in_their_language(desk)
     assert "Привет" in json.loads((await desk.notices(ADA))[0].data)["text"]
 
 
-async def test_settings_have_buttons_for_who_may_choose(desk):
+async def test_settings_have_buttons_only_for_users_who_can_change_them(desk):
     desk.admins[FRUIT] = [ADA]
     await desk.group(ADA, "/settings")
     await desk.group(BO, "/settings")
@@ -84,12 +84,12 @@ async def test_settings_have_buttons_for_who_may_choose(desk):
     assert ["markup" in json.loads(row.data) for row in await desk.notices()] == [True, False, True]
 
 
-async def test_only_admins_choose_for_a_group(desk):
+async def test_only_admins_can_change_group_settings(desk):
     desk.admins[FRUIT] = [ADA]
     await desk.group(BO, "/settings")
 
     await desk.group(BO, "/settings mode pegs")
-    refused = await desk.last(FRUIT)
+    refused = await desk.last_reply(FRUIT)
     toast = await desk.tap(BO, "/settings mode blind", FRUIT)
     nothing = (await rows(desk.store, schema.chats))[0].mode
     await desk.group(ADA, "/settings mode pegs")
@@ -102,7 +102,7 @@ async def test_only_admins_choose_for_a_group(desk):
     assert (chat.mode, chat.locale) == ("pegs", "ru")
 
 
-async def test_nobody_chooses_for_somebody_else(desk):
+async def test_player_cannot_change_another_players_settings(desk):
     await desk.private(ADA, "/start")
 
     await desk.tap(BO, "/settings mode pegs", ADA)
@@ -110,7 +110,7 @@ async def test_nobody_chooses_for_somebody_else(desk):
     assert [row.mode for row in await rows(desk.store, schema.players) if row.id == ADA] == [None]
 
 
-async def test_a_group_speaks_the_language_of_who_opened_its_first_game(desk):
+async def test_group_takes_the_language_of_the_player_who_starts_its_first_game(desk):
     update = desk.message(ADA, "/new", FRUIT)
     update["message"]["from"] = RUSSIAN
 
@@ -121,7 +121,7 @@ async def test_a_group_speaks_the_language_of_who_opened_its_first_game(desk):
     assert "I'm here" not in json.loads((await desk.notices(FRUIT))[-1].data)["text"]
 
 
-async def test_everything_stored_about_a_person_is_handed_over_as_a_file(desk):
+async def test_privacy_export_sends_the_players_data_as_a_json_file(desk):
     await desk.private(ADA, "/new", NEAR, "/privacy export")
     await desk.privacy_worker.once()
 
@@ -134,7 +134,7 @@ async def test_everything_stored_about_a_person_is_handed_over_as_a_file(desk):
 
 
 @pytest.mark.parametrize("how", ["/privacy forget yes", "button"])
-async def test_a_forgotten_person_leaves_guesses_without_a_name(desk, how):
+async def test_privacy_forget_anonymizes_guesses_and_closes_the_game(desk, how):
     await desk.private(ADA, "/new", NEAR)
     await desk.private(ADA, "/privacy forget")
     asked = json.loads((await desk.notices(ADA))[-1].data)
@@ -151,16 +151,16 @@ async def test_a_forgotten_person_leaves_guesses_without_a_name(desk, how):
     assert (await desk.games())[0].state == "closed"
 
 
-async def test_a_person_who_keeps_everything_is_not_forgotten(desk):
+async def test_declining_privacy_forget_deletes_nothing(desk):
     await desk.private(ADA, "/new", NEAR, "/privacy forget")
     await desk.tap(ADA, "/privacy forget no")
-    said = await desk.last(ADA)
+    replies = await desk.last_reply(ADA)
 
-    assert "Nothing was deleted" in said
+    assert "Nothing was deleted" in replies
     assert [row.id for row in await rows(desk.store, schema.players)] == [ADA]
 
 
-async def test_nobody_forgets_somebody_else(desk):
+async def test_player_cannot_confirm_privacy_forget_for_another(desk):
     await desk.private(ADA, "/start")
 
     await desk.tap(BO, "/privacy forget yes", ADA)
@@ -168,7 +168,7 @@ async def test_nobody_forgets_somebody_else(desk):
     assert [row.id for row in await rows(desk.store, schema.players)] == [ADA]
 
 
-async def test_what_is_done_while_somebody_is_being_forgotten_is_forgotten_with_the_rest(desk):
+async def test_privacy_forget_covers_activity_between_the_request_and_the_deletion(desk):
     await desk.private(ADA, "/new", NEAR, "/privacy forget yes", "/giveup yes", "/new", SECRET)
     await desk.privacy_worker.once()
 

@@ -13,7 +13,7 @@ from tests.commands import codemojex_here
 
 pytestmark = pytest.mark.usefixtures("starts_processes")
 
-MUTE = """
+UNRESPONSIVE_PLAY = """
 import sys
 from codemojex.cli import main
 from codemojex.local import play
@@ -32,9 +32,9 @@ def _environment(home):
     return {**keep, "CODEMOJEX_HOME": str(home), "PYTHONIOENCODING": "utf-8"}
 
 
-def test_a_system_that_stops_answering_ends_a_piped_game_with_a_sentence(short_folder):
+def test_piped_play_exits_with_an_error_if_the_bot_stops_responding(short_folder):
     run = subprocess.run(
-        [sys.executable, "-c", MUTE],
+        [sys.executable, "-c", UNRESPONSIVE_PLAY],
         input="/new\n",
         env=_environment(short_folder),
         cwd=short_folder,
@@ -48,7 +48,7 @@ def test_a_system_that_stops_answering_ends_a_piped_game_with_a_sentence(short_f
     assert run.stderr == "codemojex: no answer within 0.5 s; see play/play.log in CODEMOJEX_HOME\n"
 
 
-def test_a_game_that_is_ended_while_lines_wait_says_nothing_more(short_folder):
+def test_sigterm_with_pending_input_prints_no_error(short_folder):
     reading, writing = os.pipe()
     with subprocess.Popen(
         [sys.executable, "-m", "codemojex.cli.main", "play", "--ephemeral"],
@@ -65,14 +65,14 @@ def test_a_game_that_is_ended_while_lines_wait_says_nothing_more(short_folder):
         game.stdout.readline()
 
         game.send_signal(signal.SIGTERM)
-        _, said = game.communicate(timeout=200)
+        _, stderr = game.communicate(timeout=200)
         os.close(writing)
 
-    assert said == ""
+    assert stderr == ""
 
 
 @pytest.mark.parametrize(
-    ("secret", "said"),
+    ("secret", "expected"),
     [
         ("🍎🍌🍇", "codemojex: --secret: the code must have 4 to 6 different emojis, but it has 3.\n"),
         (
@@ -82,14 +82,14 @@ def test_a_game_that_is_ended_while_lines_wait_says_nothing_more(short_folder):
         ("🍎🍎🍇🍓🍒🍍", "codemojex: --secret: emojis must not repeat, but 🍎 is in spots 1 and 2."),
     ],
 )
-def test_a_secret_that_cannot_be_one_is_refused_in_plain_words(short_folder, secret, said):
+def test_invalid_secret_option_is_explained(short_folder, secret, expected):
     run = codemojex_here("play", "--ephemeral", "--secret", secret, home=short_folder, stdin="")
     assert run.returncode == 1
-    assert run.stderr.startswith(said)
+    assert run.stderr.startswith(expected)
     assert run.stderr.count("\n") == 1
 
 
-def test_commands_while_a_game_is_on_say_which_game_and_how_much_time(short_folder):
+def test_piped_play_shows_the_current_game_and_its_time_limit(short_folder):
     lines = [
         "/new easy hard",
         "/invite",

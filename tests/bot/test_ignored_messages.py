@@ -9,57 +9,63 @@ from tests.play.makers import rows
 GROUP_ITSELF = {"id": FRUIT, "type": "supergroup", "title": "Fruit"}
 
 
-def edited(desk, who, text, chat=None):
-    update = desk.message(who, text, chat)
+def edited(desk, user_id, text, chat=None):
+    update = desk.message(user_id, text, chat)
     update["edited_message"] = update.pop("message") | {"edit_date": int(desk.now.timestamp())}
     return update
 
 
-def unseen(desk, text):
+def anonymous_message(desk, text):
     """Build a message from an anonymous admin."""
     return desk.message(1_087_968_824, text, FRUIT, sender_chat=GROUP_ITSELF)
 
 
-async def test_everybody_in_a_group_is_told_once_that_edits_do_not_count(desk):
+async def test_each_group_member_is_warned_once_that_edits_do_not_count(desk):
     await desk.group(ADA, "/new")
 
-    await desk.take(*(edited(desk, who, SECRET, FRUIT) for who in (ADA, ADA, BO)))
+    await desk.take(*(edited(desk, user_id, SECRET, FRUIT) for user_id in (ADA, ADA, BO)))
 
-    assert ["Edited" in said for said in (await desk.hears(FRUIT))[1:]] == [True, True]
+    assert ["Edited" in text for text in (await desk.replies(FRUIT))[1:]] == [True, True]
     assert await desk.guesses() == []
 
 
-async def test_an_edited_word_in_a_group_is_nobodys_business(desk):
+async def test_edited_chatter_in_a_group_is_ignored(desk):
     await desk.take(edited(desk, ADA, "hello again", FRUIT))
-    assert await desk.hears(FRUIT) == []
+    assert await desk.replies(FRUIT) == []
 
 
 async def test_an_edited_command_is_not_run(desk):
     await desk.take(edited(desk, ADA, "/new"))
 
     assert await desk.games() == []
-    assert "Edited" in await desk.last(ADA)
+    assert "Edited" in await desk.last_reply(ADA)
 
 
-async def test_an_anonymous_admin_who_chats_is_told_nothing(desk):
-    await desk.take(unseen(desk, "good morning"), unseen(desk, "👍"), unseen(desk, "/new@other_bot"))
-    assert await desk.hears(FRUIT) == []
+async def test_chatter_from_an_anonymous_admin_is_ignored(desk):
+    await desk.take(
+        anonymous_message(desk, "good morning"),
+        anonymous_message(desk, "👍"),
+        anonymous_message(desk, "/new@other_bot"),
+    )
+    assert await desk.replies(FRUIT) == []
 
 
-async def test_an_anonymous_admin_cannot_open_a_game_and_may_look(desk):
+async def test_anonymous_admin_can_use_top_and_rules_but_not_new(desk):
     await desk.group(ADA, "/new", NEAR)
 
-    await desk.take(unseen(desk, "/new"), unseen(desk, "/top"), unseen(desk, "/rules"))
+    await desk.take(
+        anonymous_message(desk, "/new"), anonymous_message(desk, "/top"), anonymous_message(desk, "/rules")
+    )
 
     assert len(await desk.games()) == 1
-    said = (await desk.hears(FRUIT))[1:]
-    assert "Anonymous admins" in said[0]
-    assert "Fruit" in said[1]
-    assert "apple" in said[2]
+    replies = (await desk.replies(FRUIT))[1:]
+    assert "Anonymous admins" in replies[0]
+    assert "Fruit" in replies[1]
+    assert "apple" in replies[2]
     assert {row.id for row in await rows(desk.store, schema.players)} == {ADA}
 
 
-async def test_somebody_who_writes_as_a_channel_decides_nothing(desk):
+async def test_user_posting_as_a_channel_cannot_give_up_or_change_settings(desk):
     await desk.group(ADA, "/new", NEAR)
     channel = {"id": -1_009_000_000_009, "type": "channel", "title": "Mine"}
 
@@ -73,4 +79,4 @@ async def test_somebody_who_writes_as_a_channel_decides_nothing(desk):
     # The two commands get one warning between them.
     assert (await desk.game(FRUIT)).state == "open"
     assert (await rows(desk.store, schema.chats))[0].mode is None
-    assert len(await desk.hears(FRUIT)) == 2
+    assert len(await desk.replies(FRUIT)) == 2

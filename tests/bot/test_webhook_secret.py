@@ -5,11 +5,11 @@ from __future__ import annotations
 import re
 from concurrent.futures import ThreadPoolExecutor
 
-from codemojex.bot.webhook import kept_secret
+from codemojex.bot.webhook import load_or_create_secret
 
 
-def test_the_secret_is_the_same_every_time_and_readable_by_its_owner_alone(tmp_path):
-    first, second = (kept_secret(tmp_path / "webhook.secret") for _ in range(2))
+def test_secret_is_stable_and_readable_only_by_its_owner(tmp_path):
+    first, second = (load_or_create_secret(tmp_path / "webhook.secret") for _ in range(2))
 
     # The secret uses only characters that Telegram accepts.
     assert first == second
@@ -18,7 +18,7 @@ def test_the_secret_is_the_same_every_time_and_readable_by_its_owner_alone(tmp_p
     assert [path.name for path in tmp_path.iterdir()] == ["webhook.secret"]
 
 
-def test_two_that_make_it_at_once_have_the_same(tmp_path):
+def test_concurrent_callers_get_the_same_secret(tmp_path):
     with ThreadPoolExecutor(8) as pool:
-        made = set(pool.map(lambda _: kept_secret(tmp_path / "webhook.secret"), range(64)))
+        made = set(pool.map(lambda _: load_or_create_secret(tmp_path / "webhook.secret"), range(64)))
     assert len(made) == 1

@@ -14,45 +14,45 @@ from codemojex.play.context.rate_limits import Act, RateLimiter, rates
 NOW = datetime(2026, 12, 1, 12, tzinfo=UTC)
 
 
-def _passes(kept: RateLimiter, act: Act, times: int, actor: int = 1, at: datetime = NOW) -> int:
+def _count_allowed(limiter: RateLimiter, act: Act, times: int, actor: int = 1, at: datetime = NOW) -> int:
     """Attempt the action ``times`` times, each in its own batch, and return how many attempts were allowed."""
     passed = 0
     for _ in range(times):
-        check = kept.begin()
+        check = limiter.begin()
         with contextlib.suppress(TooMuch):
             check.charge(actor, [act], at)
             passed += 1
-        kept.keep(check)
+        limiter.keep(check)
     return passed
 
 
 @pytest.mark.parametrize(("act", "burst"), [(act, rate.burst) for act, rate in rates(1.0).items()])
-def test_each_act_has_its_burst_and_then_its_rate(act, burst):
-    kept = RateLimiter(rates(1.0))
-    assert _passes(kept, act, burst + 50) == burst
+def test_each_action_is_limited_to_its_burst_and_then_its_rate(act, burst):
+    limiter = RateLimiter(rates(1.0))
+    assert _count_allowed(limiter, act, burst + 50) == burst
     later = NOW + timedelta(seconds=1 / rates(1.0)[act].per_second + 0.001)
-    assert _passes(kept, act, 50, at=later) == 1
+    assert _count_allowed(limiter, act, 50, at=later) == 1
 
 
 def test_after_its_burst_a_player_can_try_only_two_codes_a_minute():
     limiter = RateLimiter(rates(1.0))
-    assert _passes(limiter, Act.CODE, 50) == 5
+    assert _count_allowed(limiter, Act.CODE, 50) == 5
 
     every_second = (NOW + timedelta(seconds=second) for second in range(1, 70))
 
-    assert sum(_passes(limiter, Act.CODE, 1, at=at) for at in every_second) == 2
+    assert sum(_count_allowed(limiter, Act.CODE, 1, at=at) for at in every_second) == 2
 
 
 def test_a_batch_that_is_not_committed_costs_nothing():
-    kept = RateLimiter(rates(1.0))
+    limiter = RateLimiter(rates(1.0))
 
     for _ in range(100):
-        kept.begin().charge(1, [Act.EXPORT], NOW)
+        limiter.begin().charge(1, [Act.EXPORT], NOW)
 
-    assert _passes(kept, Act.EXPORT, 50) == 3
+    assert _count_allowed(limiter, Act.EXPORT, 50) == 3
 
 
-def test_within_a_batch_acts_are_counted_together():
+def test_charges_accumulate_within_a_batch_and_only_the_first_refusal_replies():
     check = RateLimiter(rates(1.0)).begin()
     for _ in range(3):
         check.charge(1, [Act.EXPORT], NOW)
@@ -63,17 +63,17 @@ def test_within_a_batch_acts_are_counted_together():
     assert (first.value.tell, second.value.tell) == (True, False)
 
 
-def test_nothing_is_refused_where_the_limits_are_lifted():
-    assert _passes(RateLimiter(rates(0.0)), Act.CODE, 500) == 500
+def test_rate_of_zero_disables_the_limits():
+    assert _count_allowed(RateLimiter(rates(0.0)), Act.CODE, 500) == 500
 
 
-def test_who_has_acted_least_lately_is_forgotten_where_there_are_too_many(monkeypatch):
+def test_least_recently_active_player_is_evicted_at_capacity(monkeypatch):
     monkeypatch.setattr(rate_limits, "_MAX_TRACKED", 3)
-    kept = RateLimiter(rates(1.0))
+    limiter = RateLimiter(rates(1.0))
     for actor in (1, 2, 3):
-        assert _passes(kept, Act.EXPORT, 5, actor) == 3
-    _passes(kept, Act.EXPORT, 1, 1)
+        assert _count_allowed(limiter, Act.EXPORT, 5, actor) == 3
+    _count_allowed(limiter, Act.EXPORT, 1, 1)
 
-    _passes(kept, Act.EXPORT, 1, 4)
+    _count_allowed(limiter, Act.EXPORT, 1, 4)
 
-    assert [_passes(kept, Act.EXPORT, 5, actor) for actor in (1, 3, 2)] == [0, 0, 3]
+    assert [_count_allowed(limiter, Act.EXPORT, 5, actor) for actor in (1, 3, 2)] == [0, 0, 3]

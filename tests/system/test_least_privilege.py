@@ -43,7 +43,7 @@ def role_url(own_postgres_url: str) -> Iterator[str]:
         owner.execute(f"DROP ROLE {role}".encode())
 
 
-async def _work(url: str, queue: str) -> None:
+async def _run_one_job(url: str, queue: str) -> None:
     """Run a job with emq's defaults, which uses commands that the game itself may not."""
     async with await emq.connect(url) as conn:
         jobs = emq.Jobs(conn, queue)
@@ -54,7 +54,7 @@ async def _work(url: str, queue: str) -> None:
         await jobs.complete(claim.id, claim.token)
 
 
-async def test_the_game_and_its_tools_run_with_few_rights(
+async def test_game_and_commands_run_with_least_privilege_accounts(
     short_folder: Path, role_url: str, queue_url: str, queue: str, own_real_server: ServerProcess
 ) -> None:
     names = {"GUESS_QUEUE": queue, "NOTIFY_QUEUE": f"{queue}.notify"}
@@ -75,8 +75,8 @@ async def test_the_game_and_its_tools_run_with_few_rights(
 
         assert {words: tool.wait(60) for words, tool in tools.items()} == dict.fromkeys(tools, 0)
         assert up.stop() == 0
-        await _work(queue_url, names["NOTIFY_QUEUE"])
+        await _run_one_job(queue_url, names["NOTIFY_QUEUE"])
         refused = re.findall(rb"object\r\n\$\d+\r\n(\S+)", own_real_server.command("ACL", "LOG"))
-        assert set(refused) <= {b"info", b"config|get"}, "the doctor alone is refused something"
+        assert set(refused) <= {b"info", b"config|get"}, "only doctor's optional commands may be refused"
     finally:
         await deployment.close()

@@ -6,11 +6,11 @@ import json
 
 import pytest
 
-from codemojex.bot.raw_updates import MAX_DEPTH, Unreadable, is_json, read_update
+from codemojex.bot.raw_updates import MAX_DEPTH, InvalidUpdate, is_json, read_update
 
 
 @pytest.mark.parametrize(
-    ("kind", "taken"),
+    ("kind", "accepted"),
     [
         ("application/json", True),
         ("Application/JSON", True),
@@ -21,12 +21,12 @@ from codemojex.bot.raw_updates import MAX_DEPTH, Unreadable, is_json, read_updat
         ("application/jsonx", False),
     ],
 )
-def test_json_is_known_by_its_media_type(kind, taken):
-    assert is_json(kind) is taken
+def test_is_json_accepts_only_json_media_types(kind, accepted):
+    assert is_json(kind) is accepted
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-32"])
-def test_an_update_is_read_in_every_encoding_that_json_has(encoding):
+def test_read_update_accepts_every_json_encoding(encoding):
     update = {"update_id": 7, "message": {"text": "🍎"}}
     assert read_update(json.dumps(update, ensure_ascii=False).encode(encoding)) == update
 
@@ -49,22 +49,22 @@ def test_an_update_is_read_in_every_encoding_that_json_has(encoding):
     ],
     ids=lambda body: repr(body[:30]),
 )
-def test_what_is_no_update_is_refused_without_quoting_it(body):
-    with pytest.raises(Unreadable) as refusal:
+def test_read_update_rejects_invalid_bodies_without_quoting_them(body):
+    with pytest.raises(InvalidUpdate) as refusal:
         read_update(body)
     assert str(refusal.value) in ("no JSON", "no update")
 
 
 @pytest.mark.parametrize("depth", [MAX_DEPTH, 1_000, 100_000])
 @pytest.mark.parametrize("brackets", [("[", "]"), ('{"a":', "}")], ids=["lists", "objects"])
-def test_what_nests_too_deeply_is_refused(depth, brackets):
+def test_read_update_rejects_deep_nesting(depth, brackets):
     opens, closes = brackets
     body = f'{{"update_id": 7, "message": {opens * depth}1{closes * depth}}}'
-    with pytest.raises(Unreadable, match="nested too deeply"):
+    with pytest.raises(InvalidUpdate, match="nested too deeply"):
         read_update(body.encode())
 
 
-def test_what_just_fits_is_taken():
+def test_read_update_accepts_nesting_at_the_limit():
     inner: object = 1
     for _ in range(MAX_DEPTH - 2):
         inner = [inner]

@@ -11,7 +11,7 @@ from telegram.error import InvalidToken
 
 from codemojex.bot.commands import Menu
 from codemojex.bot.handlers import command_table, handlers
-from codemojex.bot.profile import introduce
+from codemojex.bot.profile import publish_profile
 from codemojex.local.telegram import LocalTelegram
 from codemojex.texts import Texts, texts_in
 
@@ -28,12 +28,12 @@ async def telegram() -> AsyncIterator[LocalTelegram]:
 
 @pytest.fixture
 async def bot(telegram: LocalTelegram) -> AsyncIterator[Bot]:
-    async with Bot(telegram.token, base_url=f"{telegram.url}/bot") as made:
-        yield made
+    async with Bot(telegram.token, base_url=f"{telegram.url}/bot") as client:
+        yield client
 
 
-async def test_everybody_is_shown_the_commands_in_their_language(telegram, bot, store):
-    await introduce(bot, store, polls=True)
+async def test_command_menu_is_published_in_each_language(telegram, bot, store):
+    await publish_profile(bot, store, polls=True)
 
     shown = {code: telegram.person("P", language_code=code).commands for code in ("en", "ru", "de")}
     assert shown["en"] == commands("en")
@@ -42,40 +42,40 @@ async def test_everybody_is_shown_the_commands_in_their_language(telegram, bot, 
     assert shown["ru"] != shown["en"]
 
 
-async def test_telegram_shows_what_the_bot_is_in_each_language_and_fewer_commands_in_groups(
-    telegram, bot, store
-):
-    await introduce(bot, store, polls=True)
+async def test_descriptions_and_the_group_menu_are_published_in_each_language(telegram, bot, store):
+    await publish_profile(bot, store, polls=True)
 
     for code in ("en", "ru"):
         assert telegram.person("P", language_code=code).description == texts_in(code).about()
-        spoken = None if code == "en" else code
-        shown = (await bot.get_my_short_description(spoken)).short_description
+        language = None if code == "en" else code
+        shown = (await bot.get_my_short_description(language)).short_description
         assert shown == texts_in(code).about_in_short()
-        listed = [each.command for each in await bot.get_my_commands(BotCommandScopeAllGroupChats(), spoken)]
+        listed = [
+            each.command for each in await bot.get_my_commands(BotCommandScopeAllGroupChats(), language)
+        ]
         assert listed == command_table().menu(group=True)
     assert await bot.get_chat_menu_button() == MenuButtonCommands()
 
 
-async def test_what_telegram_shows_already_is_not_set_again(telegram, bot, store):
-    await introduce(bot, store, polls=True)
+async def test_unchanged_profile_fields_are_not_published_again(telegram, bot, store):
+    await publish_profile(bot, store, polls=True)
     await bot.set_my_description("")
     before = len(telegram.requests)
 
-    await introduce(bot, store, polls=False)
+    await publish_profile(bot, store, polls=False)
 
     assert [each.method for each in telegram.requests[before:] if each.method.startswith("set")] == [
         "setMyDescription"
     ]
 
 
-async def test_what_the_operator_set_in_botfather_is_kept_and_shown_in_every_language(telegram, bot, store):
-    await introduce(bot, store, polls=True)
+async def test_profile_set_in_botfather_is_kept_for_every_language(telegram, bot, store):
+    await publish_profile(bot, store, polls=True)
     telegram.set_description("Our club's game")
     telegram.set_description("Игра клуба", short=True, language="ru")
     telegram.set_menu_button("Club", "https://example.org/club")
 
-    await introduce(bot, store, polls=True)
+    await publish_profile(bot, store, polls=True)
 
     shown = {telegram.person("P", language_code=code).description for code in ("en", "ru")}
     assert shown == {"Our club's game"}
@@ -88,50 +88,50 @@ async def test_texts_that_the_bot_published_earlier_are_updated(telegram, bot, s
     # A description from an older catalog, and the short description of version 0.1.0.
     with monkeypatch.context() as earlier:
         earlier.setattr(Texts, "about", lambda _: "An earlier description")
-        await introduce(bot, store, polls=True)
+        await publish_profile(bot, store, polls=True)
     await bot.set_my_short_description(
         "Crack the hidden code of emojis: alone, with friends, in groups, and a new one every day for everybody."
     )
     monkeypatch.setattr(Texts, "about_in_short", lambda _: "A later short description")
 
-    await introduce(bot, store, polls=True)
+    await publish_profile(bot, store, polls=True)
 
     assert (await bot.get_my_description("ru")).description == texts_in("ru").about()
     assert (await bot.get_my_short_description()).short_description == "A later short description"
 
 
 @pytest.mark.parametrize("polls", [True, False])
-async def test_only_a_bot_that_polls_takes_the_webhook_away_and_drops_nothing(telegram, bot, store, polls):
+async def test_webhook_is_deleted_only_when_polling_and_pending_updates_are_kept(telegram, bot, store, polls):
     await bot.set_webhook("http://127.0.0.1:9/hook")
     await telegram.person("Ada").send("hello")
 
-    await introduce(bot, store, polls=polls)
+    await publish_profile(bot, store, polls=polls)
 
     assert ((await bot.get_webhook_info()).url == "") is polls
     assert len(telegram.pending()) == 1
 
 
-async def test_a_telegram_that_takes_no_commands_is_no_reason_not_to_start(telegram, bot, store):
+async def test_failed_profile_update_does_not_prevent_startup(telegram, bot, store):
     telegram.fail_next("setMyCommands", status=500)
     telegram.fail_next("getMyDescription", status=404)
 
-    with capture_logs() as said:
-        await introduce(bot, store, polls=True)
+    with capture_logs() as logs:
+        await publish_profile(bot, store, polls=True)
 
-    assert sum(line["event_key"] == "bot.profile_failed" for line in said) == 2
+    assert sum(line["event_key"] == "bot.profile_failed" for line in logs) == 2
 
 
-async def test_a_token_that_is_refused_ends_the_start(telegram, store):
+async def test_publish_profile_raises_for_an_invalid_token(telegram, store):
     wrong = Bot("7000000009:wrong", base_url=f"{telegram.url}/bot")
     await wrong.request.initialize()
 
     with pytest.raises(InvalidToken):
-        await introduce(wrong, store, polls=True)
+        await publish_profile(wrong, store, polls=True)
     await wrong.request.shutdown()
 
 
 @pytest.mark.parametrize("code", ["en", "ru"])
-def test_the_help_lists_what_there_is_a_handler_for(code):
+def test_help_lists_every_command_except_aliases_and_hidden_ones(code):
     handled = {name for handler in handlers() for name in getattr(handler, "commands", ())}
 
     # The list must also fit Telegram's limits.
@@ -140,5 +140,5 @@ def test_the_help_lists_what_there_is_a_handler_for(code):
     unlisted = {name: command_table().find(name) for name in handled - {name for name, _ in listed}}
     assert unlisted.keys() >= {"start", "leaderboard", "skip", "again"}
     assert all(name in row.aliases or row.menu is Menu.HIDDEN for name, row in unlisted.items())
-    assert all(1 <= len(what) <= 256 for _, what in listed)
+    assert all(1 <= len(description) <= 256 for _, description in listed)
     assert len(listed) <= 100

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from codemojex.bot.raw_updates import concerned, read_plain
+from codemojex.bot.raw_updates import ordering_keys, read_plain
 from codemojex.play.admission.batches import submit_plain
 from codemojex.play.rooms.games import Limits
 from codemojex.store import schema
@@ -47,35 +47,35 @@ COMMANDS = (
 
 def _script(seed: int, desk: Desk) -> list[list[Raw]]:
     """Generate random batches of guesses mixed with commands, duplicates, renames and new users."""
-    dice = random.Random(seed)
+    rng = random.Random(seed)
     batches: list[list[Raw]] = [
-        [desk.message(who, "/new") for who in PEOPLE] + [desk.message(ADA, "/new", FRUIT)]
+        [desk.message(user_id, "/new") for user_id in PEOPLE] + [desk.message(ADA, "/new", FRUIT)]
     ]
     for _ in range(6):
         batch: list[Raw] = []
-        for _ in range(dice.randint(1, 25)):
-            who = dice.choice(PEOPLE)
-            said = dice.choice(COMMANDS) if dice.random() < 0.15 else dice.choice(WORDS)
-            update = desk.message(who, said, FRUIT if dice.random() < 0.3 else None)
-            if dice.random() < 0.05:
-                update["message"]["from"] = person(who) | {"first_name": "Renamed"}
-            if dice.random() < 0.1:
-                update = desk.message(dice.choice(STRANGERS), said, dice.choice((FRUIT, FRUIT, None)))
-            if dice.random() < 0.05:
+        for _ in range(rng.randint(1, 25)):
+            user_id = rng.choice(PEOPLE)
+            text = rng.choice(COMMANDS) if rng.random() < 0.15 else rng.choice(WORDS)
+            update = desk.message(user_id, text, FRUIT if rng.random() < 0.3 else None)
+            if rng.random() < 0.05:
+                update["message"]["from"] = person(user_id) | {"first_name": "Renamed"}
+            if rng.random() < 0.1:
+                update = desk.message(rng.choice(STRANGERS), text, rng.choice((FRUIT, FRUIT, None)))
+            if rng.random() < 0.05:
                 update["message"]["is_topic_message"] = False
-            batch.append(dice.choice(batch) if batch and dice.random() < 0.08 else update)
+            batch.append(rng.choice(batch) if batch and rng.random() < 0.08 else update)
         batches.append(batch)
-        desk.now += timedelta(seconds=dice.choice((0, 1, 30)))
+        desk.now += timedelta(seconds=rng.choice((0, 1, 30)))
     return batches
 
 
-async def _played(store: Any, seed: int) -> dict[str, list[Any]]:
+async def _play_script(store: Any, seed: int) -> dict[str, list[Any]]:
     """Play a script on an empty database and return the resulting rows, without random values and minted ids."""
     desk = Desk(store, limits=Limits(alone=6, group=5, per_second=0.5, burst=4))
     for batch in _script(seed, desk):
         await desk.take(*batch)
         await desk.score()
-    games = {row.id: place for place, row in enumerate(sorted(await desk.games(), key=lambda row: row.id))}
+    games = {row.id: index for index, row in enumerate(sorted(await desk.games(), key=lambda row: row.id))}
     columns = (
         "ordinal",
         "number",
@@ -92,16 +92,16 @@ async def _played(store: Any, seed: int) -> dict[str, list[Any]]:
         for row in await rows(store, schema.guesses)
     ]
     people = [tuple(row)[:11] for row in await rows(store, schema.players)]
-    marks = [tuple(row) for row in await rows(store, schema.updates)]
-    told = [(row.chat_id, row.kind, row.reply_to) for row in await desk.notices()]
+    update_rows = [tuple(row) for row in await rows(store, schema.updates)]
+    notices = [(row.chat_id, row.kind, row.reply_to) for row in await desk.notices()]
     queued = [job.player_id for job in desk.queued]
-    found = {"guesses": guesses, "people": people, "marks": marks, "told": told, "queued": queued}
+    found = {"guesses": guesses, "people": people, "marks": update_rows, "told": notices, "queued": queued}
     return {name: sorted(each, key=repr) for name, each in found.items()} | {
         "order": [j.player_id for j in desk.queued]
     }
 
 
-async def _emptied(store: Any) -> None:
+async def _clear_database(store: Any) -> None:
     def empty(tx: Any) -> None:
         for table in reversed(schema.metadata.sorted_tables):
             tx.execute(table.delete())
@@ -110,31 +110,31 @@ async def _emptied(store: Any) -> None:
 
 
 @pytest.mark.parametrize("seed", range(8))
-async def test_a_volley_comes_to_what_its_guesses_come_to_one_by_one(store, monkeypatch, seed):
+async def test_batched_guesses_give_the_same_rows_as_individual_ones(store, monkeypatch, seed):
     with monkeypatch.context() as alone:
         alone.setattr("codemojex.bot.batch.read_plain", lambda _: None)
-        wanted = await _played(store, seed)
-    await _emptied(store)
+        wanted = await _play_script(store, seed)
+    await _clear_database(store)
 
-    found = await _played(store, seed)
+    found = await _play_script(store, seed)
 
     assert wanted["guesses"]
     assert found == wanted
 
 
-async def test_one_of_many_guesses_that_fails_is_found_by_halves_and_its_neighbours_stand(desk, monkeypatch):
+async def test_bisection_quarantines_only_the_failing_guess(desk, monkeypatch):
     # Cy's guess fails on both the batched path and the handler path.
     people = tuple(range(ADA, ADA + 16))
-    for who in people:
-        await desk.private(who, "/new")
-    batch = [desk.message(who, NEAR) for who in people]
+    for user_id in people:
+        await desk.private(user_id, "/new")
+    batch = [desk.message(user_id, NEAR) for user_id in people]
     tries = []
 
-    def fails(admission, snapshot, shots):
-        tries.append(len(shots))
-        if any(message.person.id == CY for message, _ in shots):
+    def fails(admission, snapshot, entries):
+        tries.append(len(entries))
+        if any(message.person.id == CY for message, _ in entries):
             raise RuntimeError("a bug")
-        return submit_plain(admission, snapshot, shots)
+        return submit_plain(admission, snapshot, entries)
 
     monkeypatch.setattr("codemojex.bot.batch.submit_plain", fails)
     monkeypatch.setattr("codemojex.play.actions.guesses.read_guess", lambda *_: 1 / 0)
@@ -142,15 +142,15 @@ async def test_one_of_many_guesses_that_fails_is_found_by_halves_and_its_neighbo
     await desk.take(*batch)
 
     assert tries == [16, 16, 8, 4, 2, 2, 1, 1, 4, 8]
-    assert await desk.outcomes(batch) == ["poison" if who == CY else "handled" for who in people]
+    assert await desk.outcomes(batch) == ["poison" if user_id == CY else "handled" for user_id in people]
     assert await desk.guesses() == [NEAR] * 15
 
 
 async def test_two_bots_that_get_the_same_updates_admit_each_once(store):
     one, two = Desk(store), Desk(store)
-    for who in PEOPLE:
-        await one.private(who, "/new")
-    batch = [one.message(who, six) for six in WRONG[:3] for who in PEOPLE]
+    for user_id in PEOPLE:
+        await one.private(user_id, "/new")
+    batch = [one.message(user_id, symbols) for symbols in WRONG[:3] for user_id in PEOPLE]
 
     await asyncio.gather(one.take(*batch), two.take(*batch))
 
@@ -158,11 +158,13 @@ async def test_two_bots_that_get_the_same_updates_admit_each_once(store):
     assert len(one.queued) + len(two.queued) == 9
 
 
-async def test_each_game_counts_its_guesses_in_the_order_of_the_batch(desk):
+async def test_guesses_are_numbered_in_batch_order(desk):
     await desk.group(ADA, "/new")
     await desk.group(BO, MISS)
 
-    await desk.take(*(desk.message(who, six, FRUIT) for six in (NEAR, WRONG[1]) for who in (BO, ADA)))
+    await desk.take(
+        *(desk.message(user_id, symbols, FRUIT) for symbols in (NEAR, WRONG[1]) for user_id in (BO, ADA))
+    )
 
     found = sorted(await rows(desk.store, schema.guesses), key=lambda row: row.ordinal)
     assert [(row.ordinal, row.player_id, row.number) for row in found] == [
@@ -175,12 +177,12 @@ async def test_each_game_counts_its_guesses_in_the_order_of_the_batch(desk):
     assert [row.id for row in found] == sorted(row.id for row in found)
 
 
-async def test_whoever_guesses_for_the_first_time_in_a_group_is_admitted_with_the_others(desk, monkeypatch):
+async def test_first_guess_of_a_new_group_member_takes_the_batched_path(desk, monkeypatch):
     await desk.group(ADA, "/new")
     alone = []
-    monkeypatch.setattr("codemojex.bot.batch.Batch._alone", lambda _, case: alone.append(case))
-    shots = ((BO, NEAR), (ADA, NEAR), (STRANGERS[0], NEAR), (BO, FAR))
-    batch = [desk.message(who, six, FRUIT) for who, six in shots]
+    monkeypatch.setattr("codemojex.bot.batch.Batch._handle_alone", lambda _, case: alone.append(case))
+    entries = ((BO, NEAR), (ADA, NEAR), (STRANGERS[0], NEAR), (BO, FAR))
+    batch = [desk.message(user_id, symbols, FRUIT) for user_id, symbols in entries]
 
     await desk.take(*batch)
 
@@ -189,7 +191,7 @@ async def test_whoever_guesses_for_the_first_time_in_a_group_is_admitted_with_th
     assert {row.id for row in await rows(desk.store, schema.players)} == {ADA, BO, STRANGERS[0]}
 
 
-async def test_whoever_says_something_else_in_a_group_is_not_made_a_player(desk):
+async def test_group_chatter_does_not_create_a_player(desk):
     await desk.group(ADA, "/new")
 
     await desk.take(desk.message(BO, NEAR, FRUIT), desk.message(STRANGERS[0], "hello", FRUIT))
@@ -224,23 +226,23 @@ async def test_whoever_says_something_else_in_a_group_is_not_made_a_player(desk)
     ],
     ids=repr,
 )
-def test_whatever_is_not_plain_in_every_part_is_left_to_the_handlers(desk_free, change):
-    plain = desk_free.message(ADA, NEAR)
+def test_read_plain_returns_none_for_any_unusual_field(offline_desk, change):
+    plain = offline_desk.message(ADA, NEAR)
 
     assert read_plain(plain) is not None
     assert read_plain({**plain, "message": plain["message"] | change}) is None
     assert read_plain({**plain, "edited_message": {}}) is None
 
 
-def test_an_update_concerns_its_people_and_its_chats(desk_free):
-    moved = desk_free.message(ADA, "", FRUIT, migrate_to_chat_id=-5, sender_chat={"id": -7})
+def test_ordering_keys_are_the_updates_senders_and_chats(offline_desk):
+    moved = offline_desk.message(ADA, "", FRUIT, migrate_to_chat_id=-5, sender_chat={"id": -7})
     for raw, people_and_chats in (
-        (desk_free.message(ADA, "/new"), {ADA}),
-        (desk_free.message(BO, NEAR, FRUIT, reply_to_message={}), {BO, FRUIT}),
-        (desk_free.callback(BO, "g:1:submit:0", FRUIT), {BO, FRUIT}),
-        (desk_free.member(FRUIT, BO, "member", "left"), {BO, FRUIT}),
+        (offline_desk.message(ADA, "/new"), {ADA}),
+        (offline_desk.message(BO, NEAR, FRUIT, reply_to_message={}), {BO, FRUIT}),
+        (offline_desk.callback(BO, "g:1:submit:0", FRUIT), {BO, FRUIT}),
+        (offline_desk.member(FRUIT, BO, "member", "left"), {BO, FRUIT}),
         (moved, {ADA, FRUIT, -5, -7}),
         ({"update_id": 1}, set()),
         ({"update_id": 1, "message": {"from": {"id": [1]}, "chat": 7}}, set()),
     ):
-        assert concerned(raw) == people_and_chats
+        assert ordering_keys(raw) == people_and_chats

@@ -10,7 +10,7 @@ from functools import partial
 import pytest
 from dotenv import dotenv_values
 
-from codemojex.cli.settings import explained
+from codemojex.cli.settings import env_template
 from codemojex.local.telegram import LocalTelegram
 from codemojex.store.engine import open_store
 from tests.commands import codemojex_here
@@ -29,7 +29,7 @@ async def init(short_folder):
         yield telegram.token, lambda *words, **more: asyncio.to_thread(partial(run, *words), **more)
 
 
-async def test_a_token_is_all_it_takes(init, short_folder):
+async def test_init_needs_only_a_token(init, short_folder):
     token, run = init
 
     refused = await run(stdin=f"{token}\n", GUESS_QUEUE="cm two")
@@ -50,7 +50,7 @@ async def test_a_token_is_all_it_takes(init, short_folder):
     assert token not in made.stdout + made.stderr
 
 
-async def test_what_the_file_says_already_stays_unless_somebody_wants_it_changed(init, short_folder):
+async def test_init_keeps_existing_settings_unless_replace_is_given(init, short_folder):
     token, run = init
     file = short_folder / ".env"
     file.write_text(
@@ -106,7 +106,7 @@ async def test_init_leaves_retention_off_for_an_existing_database(init, short_fo
 
 async def test_init_leaves_retention_off_in_a_copy_of_the_example_file(init, short_folder):
     token, run = init
-    (short_folder / ".env").write_text(explained())
+    (short_folder / ".env").write_text(env_template())
 
     done = await run("--replace", TELEGRAM_TOKEN=token)
 
@@ -157,25 +157,25 @@ async def test_init_refuses_an_oversized_token(init):
 HOOK = "http://127.0.0.1:9/hook"  # nothing listens on this port
 
 
-async def test_an_operator_sets_looks_at_and_deletes_the_webhook(short_folder):
+async def test_webhook_can_be_set_inspected_and_deleted(short_folder):
     async with LocalTelegram() as telegram:
         # Leave one update pending.
         await telegram.person("Ada").start()
         here = {"home": short_folder, "TELEGRAM_API_URL": telegram.url, "TELEGRAM_TOKEN": telegram.token}
 
-        async def ask(*words: str, code: int = 0, **more: str) -> str:
+        async def run_command(*words: str, code: int = 0, **more: str) -> str:
             done = await asyncio.to_thread(partial(codemojex_here, "webhook", *words, **(here | more)))
             assert (done.returncode, telegram.token in done.stdout + done.stderr) == (code, False), done
             assert SECRET not in done.stdout + done.stderr
             return done.stdout + done.stderr
 
         # Each error names its fix.
-        assert "WEBHOOK_URL is not set" in await ask("set", code=1)
-        assert "WEBHOOK_SECRET" in await ask("set", code=1, WEBHOOK_URL=HOOK)
-        assert "@BotFather" in await ask("info", code=1, TELEGRAM_TOKEN=OTHER)
-        assert "none" in await ask("info")
+        assert "WEBHOOK_URL is not set" in await run_command("set", code=1)
+        assert "WEBHOOK_SECRET" in await run_command("set", code=1, WEBHOOK_URL=HOOK)
+        assert "@BotFather" in await run_command("info", code=1, TELEGRAM_TOKEN=OTHER)
+        assert "none" in await run_command("info")
 
-        assert json.loads(await ask("set", "--json", WEBHOOK_URL=HOOK, WEBHOOK_SECRET=SECRET)) == {
+        assert json.loads(await run_command("set", "--json", WEBHOOK_URL=HOOK, WEBHOOK_SECRET=SECRET)) == {
             "url": HOOK
         }
 
@@ -184,14 +184,14 @@ async def test_an_operator_sets_looks_at_and_deletes_the_webhook(short_folder):
 
         await until(failed, "Telegram has tried to post")
 
-        found = json.loads(await ask("info", "--json"))
+        found = json.loads(await run_command("info", "--json"))
         assert (found["url"], found["waiting"], "refused" in found["last_error"].lower()) == (HOOK, 1, True)
         assert "message" in found["allowed_updates"]
-        assert "WEBHOOK_LISTEN" in await ask("info", WEBHOOK_URL=HOOK)
+        assert "WEBHOOK_LISTEN" in await run_command("info", WEBHOOK_URL=HOOK)
         assert telegram.world.courier.webhook.secret == SECRET
 
-        kept, lost = await ask("delete"), await ask("delete", "--drop-waiting")
+        kept, lost = await run_command("delete"), await run_command("delete", "--drop-waiting")
 
         assert ("kept: 1" in kept, "discarded: 1" in lost) == (True, True)
-        assert json.loads(await ask("info", "--json"))["waiting"] == 0
-        assert json.loads(await ask("delete", "--json")) == {"waiting": 0, "dropped": False}
+        assert json.loads(await run_command("info", "--json"))["waiting"] == 0
+        assert json.loads(await run_command("delete", "--json")) == {"waiting": 0, "dropped": False}
