@@ -14,16 +14,16 @@ from typing import Any
 
 from sqlalchemy import ColumnElement, Connection, Table, func, select, text
 
-from codemojex.audit.admission import NOT_QUEUED, admission
-from codemojex.audit.aids import aids
-from codemojex.audit.check import PATIENCE, Check, changed, of_changed, parameters
-from codemojex.audit.daily import finishing
-from codemojex.audit.members import company
-from codemojex.audit.notices import NOTICE_PATIENCE, telling
+from codemojex.audit.admission import NOT_QUEUED, admission_checks
+from codemojex.audit.aids import aid_checks
+from codemojex.audit.check import PATIENCE, Check, find_changes, only_changed, parameters
+from codemojex.audit.daily import daily_checks
+from codemojex.audit.members import room_checks
+from codemojex.audit.notices import NOTICE_PATIENCE, notice_checks
 from codemojex.audit.points import points_checks
-from codemojex.audit.rules import by_the_rules
-from codemojex.audit.settlement import NOT_SCORED, scoring, settlement
-from codemojex.audit.standings import gathering
+from codemojex.audit.rules import check_rules
+from codemojex.audit.settlement import NOT_SCORED, scoring_checks, settlement_checks
+from codemojex.audit.standings import standings_checks
 from codemojex.play.outbox.outbox import DROPPED, WAITS
 from codemojex.store.predicates import IS_CLOSED, IS_OPEN
 from codemojex.store.schema import (
@@ -39,11 +39,11 @@ from codemojex.store.schema import (
 )
 
 __all__ = [
+    "MAX_SAMPLES",
     "NOTICE_PATIENCE",
     "NOT_QUEUED",
     "NOT_SCORED",
     "PATIENCE",
-    "SAMPLE",
     "AuditReport",
     "Violation",
     "audit",
@@ -53,7 +53,7 @@ __all__ = [
     "violation",
 ]
 
-SAMPLE = 5
+MAX_SAMPLES = 5
 
 
 @dataclass(frozen=True, slots=True)
@@ -111,19 +111,19 @@ def audit(
         since: the checkpoint of an earlier clean audit. Older rows are skipped unless they may have changed. None
             checks everything.
     """
-    _take_time(tx)
+    _configure_transaction(tx)
     violations = []
-    news = None if since is None else changed(tx, since)
-    given = {**parameters(now, paused), **(news or {})}
-    for check, query, count in _counted_checks(whole=news is None):
-        total = tx.execute(count, given).scalar_one()
+    changes = None if since is None else find_changes(tx, since)
+    bound = {**parameters(now, paused), **(changes or {})}
+    for check, query, count in _counted_checks(full=changes is None):
+        total = tx.execute(count, bound).scalar_one()
         if total:
-            ids = sorted(tx.execute(query.limit(SAMPLE), given).scalars())
+            ids = sorted(tx.execute(query.limit(MAX_SAMPLES), bound).scalars())
             violations.append(Violation(check.name, check.promise, total, [str(id) for id in ids]))
-    violations += [violation(*finding) for finding in by_the_rules(tx, news)]
-    counts = _counts(tx, news)
+    violations += [violation(*finding) for finding in check_rules(tx, changes)]
+    counts = _counts(tx, changes)
     if paused:
-        counts["waiting_paused"] = _waiting(tx, paused)
+        counts["waiting_paused"] = _count_unscored(tx, paused)
     return AuditReport(now, counts, violations, since)
 
 
@@ -135,29 +135,39 @@ def broken(tx: Connection, name: str, now: datetime, paused: Collection[int] = (
 
 def violation(name: str, promise: str, ids: Sequence[str]) -> Violation:
     """Build a violation from the ids of all offending rows."""
-    return Violation(name, promise, len(ids), list(ids[:SAMPLE]))
+    return Violation(name, promise, len(ids), list(ids[:MAX_SAMPLES]))
 
 
 @cache
 def checks() -> Sequence[Check]:
     """Return all checks that consist of a single query."""
-    parts = (admission, scoring, settlement, telling, company, aids, gathering, points_checks, finishing)
+    parts = (
+        admission_checks,
+        scoring_checks,
+        settlement_checks,
+        notice_checks,
+        room_checks,
+        aid_checks,
+        standings_checks,
+        points_checks,
+        daily_checks,
+    )
     return [check for part in parts for check in part()]
 
 
 @cache
-def _counted_checks(*, whole: bool) -> Sequence[tuple[Check, AnySelect, AnySelect]]:
+def _counted_checks(*, full: bool) -> Sequence[tuple[Check, AnySelect, AnySelect]]:
     """Return each check with its id query and its count query.
 
     The result is cached, because building the queries takes longer than running them on a small database.
     """
-    asked = [
-        (check, check.query if whole else of_changed(check.query, _selected(check))) for check in checks()
+    queries = [
+        (check, check.query if full else only_changed(check.query, _id_column(check))) for check in checks()
     ]
-    return [(check, query, select(func.count()).select_from(query.subquery())) for check, query in asked]
+    return [(check, query, select(func.count()).select_from(query.subquery())) for check, query in queries]
 
 
-def _take_time(tx: Connection) -> None:
+def _configure_transaction(tx: Connection) -> None:
     """On PostgreSQL, turn off the idle timeout and JIT compilation for this transaction.
 
     The audit computes for long periods between statements, and compiling most of its queries takes longer than running
@@ -168,51 +178,56 @@ def _take_time(tx: Connection) -> None:
         tx.execute(text("SET LOCAL idle_in_transaction_session_timeout = 0"))
 
 
-def _waiting(tx: Connection, players_: Collection[int]) -> int:
+def _count_unscored(tx: Connection, players_: Collection[int]) -> int:
     """Return the number of unscored guesses of these players."""
     query = select(func.count()).where(guesses.c.scored_at.is_(None), guesses.c.player_id.in_(players_))
     return tx.execute(query).scalar_one()
 
 
-def _selected(check: Check) -> ColumnElement[Any]:
+def _id_column(check: Check) -> ColumnElement[Any]:
     (column,) = check.query.selected_columns
     return column
 
 
-def _counts(tx: Connection, news: Mapping[str, Any] | None) -> dict[str, int]:
-    found = [tx.execute(query, news).one()._mapping for query in _totals(whole=news is None)]
+def _counts(tx: Connection, changes: Mapping[str, Any] | None) -> dict[str, int]:
+    found = [tx.execute(query, changes).one()._mapping for query in _count_queries(full=changes is None)]
     return {name: count for row in found for name, count in row.items()}
 
 
 @cache
-def _totals(*, whole: bool) -> Sequence[AnySelect]:
+def _count_queries(*, full: bool) -> Sequence[AnySelect]:
     """Return the queries that count rows, with one pass over each table."""
 
-    def among(table: Table, *columns: Any) -> AnySelect:
+    def scoped(table: Table, *columns: Any) -> AnySelect:
         query = select(*columns).select_from(table)
-        return query if whole else of_changed(query, table.c.id)
+        return query if full else only_changed(query, table.c.id)
 
-    def counted(**which: ColumnElement[bool]) -> list[Any]:
-        return [func.count().filter(condition).label(name) for name, condition in which.items()]
+    def filtered_counts(**conditions: ColumnElement[bool]) -> list[Any]:
+        return [func.count().filter(condition).label(name) for name, condition in conditions.items()]
 
     return [
         select(func.count().label("players")).select_from(players),
         select(func.count().label("rooms")).select_from(rooms),
-        among(games, *counted(games_open=games.c.state == IS_OPEN, games_closed=games.c.state == IS_CLOSED)),
+        scoped(
+            games,
+            *filtered_counts(games_open=games.c.state == IS_OPEN, games_closed=games.c.state == IS_CLOSED),
+        ),
         select(
             func.coalesce(func.max(deployment.c.games_folded), 0).label("games_folded"),
             func.coalesce(func.max(deployment.c.guesses_folded), 0).label("guesses_folded"),
         ),
-        among(
+        scoped(
             guesses,
             func.count().label("admitted"),
             func.count(guesses.c.enqueued_at).label("queued"),
             func.count(guesses.c.scored_at).label("scored"),
             func.count(guesses.c.told_at).label("told"),
-            *counted(late=guesses.c.late),
+            *filtered_counts(late=guesses.c.late),
         ),
-        among(
-            notices, func.count().label("notices"), *counted(notices_waiting=WAITS, notices_failed=DROPPED)
+        scoped(
+            notices,
+            func.count().label("notices"),
+            *filtered_counts(notices_waiting=WAITS, notices_failed=DROPPED),
         ),
         select(func.count().label("updates")).select_from(updates),
         select(func.count().label("poison")).select_from(poison),

@@ -10,10 +10,10 @@ from sqlalchemy import exists, select
 from codemojex.audit.check import (
     Check,
     ago,
-    another,
     guesses_of_games_where,
     guesses_where,
-    old,
+    has_duplicate,
+    is_overdue,
 )
 from codemojex.store.predicates import is_waiting
 from codemojex.store.schema import (
@@ -26,24 +26,24 @@ from codemojex.store.schema import (
 NOT_QUEUED = "not_queued_in_time"
 
 # The sweep always keeps the records of updates for longer than this.
-_MARKED = ago(timedelta(hours=24))
+_UPDATES_KEPT_SINCE = ago(timedelta(hours=24))
 
 
-def admission() -> Iterator[Check]:
+def admission_checks() -> Iterator[Check]:
     yield Check(
         "message_admitted_twice",
         "A message produces at most one guess.",
-        guesses_where(another(guesses.c.chat_id, guesses.c.message_id)),
+        guesses_where(has_duplicate(guesses.c.chat_id, guesses.c.message_id)),
     )
     yield Check(
         "number_given_twice",
         "A player's guesses in a game have distinct numbers.",
-        guesses_where(another(guesses.c.game_id, guesses.c.player_id, guesses.c.number)),
+        guesses_where(has_duplicate(guesses.c.game_id, guesses.c.player_id, guesses.c.number)),
     )
     yield Check(
         "order_unclear",
         "A game's guesses have distinct positions in the admission order.",
-        guesses_where(another(guesses.c.game_id, guesses.c.ordinal)),
+        guesses_where(has_duplicate(guesses.c.game_id, guesses.c.ordinal)),
     )
     yield Check(
         "over_the_limit",
@@ -60,7 +60,7 @@ def admission() -> Iterator[Check]:
         "Every guess has a record of the update that delivered it.",
         guesses_where(
             guesses.c.update_id.is_not(None),
-            guesses.c.admitted_at > _MARKED,
+            guesses.c.admitted_at > _UPDATES_KEPT_SINCE,
             ~exists().where(updates.c.update_id == guesses.c.update_id),
         ),
     )
@@ -78,6 +78,6 @@ def admission() -> Iterator[Check]:
             is_waiting(),
             guesses.c.enqueued_at.is_(None),
             guesses.c.scored_at.is_(None),
-            old(guesses.c.admitted_at),
+            is_overdue(guesses.c.admitted_at),
         ),
     )

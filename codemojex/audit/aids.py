@@ -23,7 +23,7 @@ from codemojex.store.schema import (
 _pin, _hint = pins.alias("pin"), hints.alias("hint")
 
 
-def aids() -> Iterator[Check]:
+def aid_checks() -> Iterator[Check]:
     yield Check(
         "pin_impossible",
         "A symbol that a player pinned is valid, has a valid position, and is pinned only once.",
@@ -83,11 +83,11 @@ def aids() -> Iterator[Check]:
     )
 
 
-def _games_of_pins(broken: ColumnElement[bool]) -> AnySelect:
-    query = select(pins.c.game_id).join(games, games.c.id == pins.c.game_id).where(broken)
+def _games_of_pins(condition: ColumnElement[bool]) -> AnySelect:
+    query = select(pins.c.game_id).join(games, games.c.id == pins.c.game_id).where(condition)
     return query.distinct()
 
 
-def _games_of_hints(broken: ColumnElement[bool]) -> AnySelect:
-    query = select(hints.c.game_id).join(games, games.c.id == hints.c.game_id).where(broken)
+def _games_of_hints(condition: ColumnElement[bool]) -> AnySelect:
+    query = select(hints.c.game_id).join(games, games.c.id == hints.c.game_id).where(condition)
     return query.distinct()

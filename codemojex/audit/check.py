@@ -50,7 +50,7 @@ from codemojex.store.statements import listed
 PATIENCE = timedelta(minutes=10)
 
 # Longer than a day in any time zone plus the grace period, because the audit does not know DAILY_TZ.
-_A_LONG_DAY = timedelta(hours=50)
+_MAX_DAY_LENGTH = timedelta(hours=50)
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,7 +69,7 @@ SINCE_DAY: BindParameter[str] = bindparam("since_day")
 SINCE_GUESS: BindParameter[str] = bindparam("since_guess")
 """The first day whose puzzle is checked, and the id of the last guess before the checkpoint."""
 
-_EVERYTHING = {"since_day": "", "since_guess": ""}
+_FULL_AUDIT = {"since_day": "", "since_guess": ""}
 
 _SPANS: dict[str, timedelta] = {}
 
@@ -84,21 +84,26 @@ def ago(span: timedelta) -> BindParameter[datetime]:
     return bindparam(name)
 
 
-_LONG_AGO = ago(PATIENCE)
+_OVERDUE_BEFORE = ago(PATIENCE)
 
 
 def parameters(now: datetime, paused: Collection[int] = ()) -> dict[str, Any]:
     """Return the bind parameters of the checks: times relative to ``now``, and the paused players."""
     times = {name: now - span for name, span in _SPANS.items()}
-    return {**_EVERYTHING, **times, "long_over": (now - _A_LONG_DAY).date().isoformat(), "paused": paused}
+    return {
+        **_FULL_AUDIT,
+        **times,
+        "overdue_day": (now - _MAX_DAY_LENGTH).date().isoformat(),
+        "paused": paused,
+    }
 
 
-def old(time: ColumnElement[datetime | None]) -> ColumnElement[bool]:
+def is_overdue(time: ColumnElement[datetime | None]) -> ColumnElement[bool]:
     """Return SQL that is true if ``time`` is so old that the sweep should have handled the row."""
-    return time < _LONG_AGO
+    return time < _OVERDUE_BEFORE
 
 
-def another(*same: ColumnElement[object]) -> ColumnElement[bool]:
+def has_duplicate(*same: ColumnElement[object]) -> ColumnElement[bool]:
     """Return SQL that is true if another guess has the same values in these columns."""
     other = guesses.alias("other")
     return exists().where(
@@ -106,7 +111,7 @@ def another(*same: ColumnElement[object]) -> ColumnElement[bool]:
     )
 
 
-def another_open_game() -> ColumnElement[bool]:
+def has_other_open_game() -> ColumnElement[bool]:
     """Return SQL that is true if another game is open in the same room."""
     other = games.alias("other")
     return exists().where(
@@ -114,7 +119,7 @@ def another_open_game() -> ColumnElement[bool]:
     )
 
 
-def of_a_day() -> ColumnElement[bool]:
+def is_daily() -> ColumnElement[bool]:
     """Return SQL that is true if the game is a daily puzzle."""
     return exists().where(rooms.c.id == games.c.room_id, rooms.c.kind == RoomKind.DAILY)
 
@@ -139,60 +144,60 @@ def notices_where(*conditions: ColumnElement[bool]) -> AnySelect:
     return select(notices.c.id).where(*conditions)
 
 
-def is_kept_day(day: ColumnElement[Any]) -> ColumnElement[bool]:
+def is_day_retained(day: ColumnElement[Any]) -> ColumnElement[bool]:
     """Return SQL that is true if retention has deleted no games of this day; see upkeep/queries/retention.py."""
     return ~exists().where(deployment.c.days_since > day)
 
 
-def is_kept_told() -> ColumnElement[bool]:
+def is_notice_retained() -> ColumnElement[bool]:
     """Return SQL that is true if retention cannot have deleted the guess's notice yet."""
     return ~exists().where(deployment.c.notices_since > guesses.c.scored_at)
 
 
 _SINCE: BindParameter[datetime] = bindparam("since")
-_played = select(guesses.c.player_id).where(listed(guesses.c.game_id, "games"))
+_changed_players = select(guesses.c.player_id).where(listed(guesses.c.game_id, "games"))
 # The filters of an incremental audit, keyed by the column that a check selects. Other checks run unfiltered, because
 # they cover small tables or only pending rows. Retention does not record when it summarized a game, so players with a
 # row in `sums` are checked every time.
-_AMONG: dict[ColumnElement[Any], ColumnElement[bool]] = {
+_CHANGE_FILTERS: dict[ColumnElement[Any], ColumnElement[bool]] = {
     guesses.c.id: listed(guesses.c.game_id, "games"),
     games.c.id: listed(games.c.id, "games"),
     notices.c.id: listed(notices.c.id, "notices"),
     updates.c.update_id: updates.c.seen_at >= _SINCE,
     finishes.c.player_id: listed(finishes.c.game_id, "games"),
-    seasons.c.player_id: seasons.c.player_id.in_(union(_played, select(sums.c.player_id))),
-    **{table.c.player_id: table.c.player_id.in_(_played) for table in (points, totals)},
+    seasons.c.player_id: seasons.c.player_id.in_(union(_changed_players, select(sums.c.player_id))),
+    **{table.c.player_id: table.c.player_id.in_(_changed_players) for table in (points, totals)},
     **{table.c.game_id: listed(table.c.game_id, "games") for table in (finishes, pins, hints)},
 }
 
 
-def of_changed(query: AnySelect, column: ColumnElement[Any]) -> AnySelect:
+def only_changed(query: AnySelect, column: ColumnElement[Any]) -> AnySelect:
     """Restrict a query to rows that may have changed since the last clean audit.
 
-    The result also needs the parameters from `changed`.
+    The result also needs the parameters from `find_changes`.
 
     Args:
         column: the column that the query selects or counts.
     """
-    among = _AMONG.get(column)
-    return query if among is None else query.where(among)
+    condition = _CHANGE_FILTERS.get(column)
+    return query if condition is None else query.where(condition)
 
 
-def changed(tx: Connection, since: datetime) -> dict[str, Any]:
+def find_changes(tx: Connection, since: datetime) -> dict[str, Any]:
     """Return the bind parameters of an incremental audit. ``games`` and ``notices`` are the ids to check.
 
     A closed game normally stops changing once all its notices are delivered. It is checked again if it gets a new guess
     or notice, or if one of its players is forgotten.
     """
-    given: dict[str, Any] = {"since": since}
-    given["since_guess"] = tx.execute(_LAST_GUESS, given).scalar() or ""
-    given["since_notice"] = tx.execute(_LAST_NOTICE, given).scalar() or ""
-    told = tx.execute(_NOTICES, given).all()
-    given["notices"] = [row.id for row in told]
-    of_notices = {row.game_id for row in told if row.game_id is not None}
-    given["games"] = sorted(of_notices.union(tx.execute(_GAMES, given).scalars()))
-    given["since_day"] = tx.execute(_FIRST_DAY, given).scalar_one()
-    return given
+    bound: dict[str, Any] = {"since": since}
+    bound["since_guess"] = tx.execute(_LAST_GUESS, bound).scalar() or ""
+    bound["since_notice"] = tx.execute(_LAST_NOTICE, bound).scalar() or ""
+    changed_notices = tx.execute(_CHANGED_NOTICES, bound).all()
+    bound["notices"] = [row.id for row in changed_notices]
+    notice_games = {row.game_id for row in changed_notices if row.game_id is not None}
+    bound["games"] = sorted(notice_games.union(tx.execute(_CHANGED_GAMES, bound).scalars()))
+    bound["since_day"] = tx.execute(_FIRST_DAY, bound).scalar_one()
+    return bound
 
 
 _since_notice: BindParameter[str] = bindparam("since_notice")
@@ -203,9 +208,9 @@ _LAST_GUESS = (
 _LAST_NOTICE = (
     select(notices.c.id).where(notices.c.created_at < _SINCE).order_by(notices.c.id.desc()).limit(1)
 )
-_of_notice = select(notices.c.id, notices.c.game_id)
-_NOTICES = union(_of_notice.where(notices.c.id > _since_notice), _of_notice.where(WAITS))
-_GAMES = union(
+_notice_ids = select(notices.c.id, notices.c.game_id)
+_CHANGED_NOTICES = union(_notice_ids.where(notices.c.id > _since_notice), _notice_ids.where(WAITS))
+_CHANGED_GAMES = union(
     select(games.c.id).where(
         or_(games.c.state == IS_OPEN, games.c.closed_at.is_(None), games.c.closed_at >= _SINCE)
     ),

@@ -9,7 +9,7 @@ from sqlalchemy import ColumnElement, case, exists, func, or_, select
 from codemojex.audit.check import (
     SINCE_DAY,
     Check,
-    is_kept_day,
+    is_day_retained,
 )
 from codemojex.play.privacy.requests import RequestKind
 from codemojex.play.rooms.rooms import RoomKind
@@ -41,7 +41,7 @@ _finished = (
 )
 
 
-def finishing() -> Iterator[Check]:
+def daily_checks() -> Iterator[Check]:
     """Yield the checks. They need no grace period, because a finish is recorded along with its last score.
 
     A forgotten player has no finished days, even after their guesses are restored. While a player is being forgotten,
@@ -56,12 +56,14 @@ def finishing() -> Iterator[Check]:
         .where(players.c.id > 0, players.c.created_at <= _finished.c.began_at)
         .where(~exists().where(same, days.c.guesses == _finished.c.guesses)),
     )
-    leaving = exists().where(requests.c.player_id == days.c.player_id, requests.c.kind == RequestKind.FORGET)
+    being_forgotten = exists().where(
+        requests.c.player_id == days.c.player_id, requests.c.kind == RequestKind.FORGET
+    )
     yield Check(
         "day_not_finished",
         "A day counts toward a streak only if its puzzle was finished.",
         select(days.c.player_id).where(
-            days.c.day >= SINCE_DAY, ~exists().where(same), ~leaving, is_kept_day(days.c.day)
+            days.c.day >= SINCE_DAY, ~exists().where(same), ~being_forgotten, is_day_retained(days.c.day)
         ),
     )
     yield Check(
@@ -69,21 +71,23 @@ def finishing() -> Iterator[Check]:
         "A daily puzzle's statistics match its guesses.",
         select(rooms.c.id).where(
             rooms.c.day >= SINCE_DAY,
-            is_kept_day(rooms.c.day),
+            is_day_retained(rooms.c.day),
             or_(
-                _tallied(tallies.c.players) != _of_day(func.count()),
-                _tallied(tallies.c.players * tallies.c.guesses)
-                != _of_day(func.coalesce(func.sum(_finished.c.guesses), 0)),
+                _tally_sum(tallies.c.players) != _over_finishers(func.count()),
+                _tally_sum(tallies.c.players * tallies.c.guesses)
+                != _over_finishers(func.coalesce(func.sum(_finished.c.guesses), 0)),
             ),
         ),
     )
 
 
-def _tallied(what: ColumnElement[int]) -> ColumnElement[int]:
+def _tally_sum(expression: ColumnElement[int]) -> ColumnElement[int]:
     """Return SQL that sums an expression over the tallies of a room's day."""
-    return select(func.coalesce(func.sum(what), 0)).where(tallies.c.day == rooms.c.day).scalar_subquery()
+    return (
+        select(func.coalesce(func.sum(expression), 0)).where(tallies.c.day == rooms.c.day).scalar_subquery()
+    )
 
 
-def _of_day(what: ColumnElement[int]) -> ColumnElement[int]:
+def _over_finishers(expression: ColumnElement[int]) -> ColumnElement[int]:
     """Return SQL for an aggregate over the players who finished a room's daily."""
-    return select(what).select_from(_finished).where(_finished.c.day == rooms.c.day).scalar_subquery()
+    return select(expression).select_from(_finished).where(_finished.c.day == rooms.c.day).scalar_subquery()

@@ -10,7 +10,7 @@ from codemojex.audit.check import (
     Check,
     games_where,
     guesses_of_games_where,
-    of_a_day,
+    is_daily,
 )
 from codemojex.play.people.pseudonyms import LOWEST_CHAT
 from codemojex.play.rooms.rooms import RoomKind
@@ -27,11 +27,11 @@ from codemojex.store.schema import (
 _other = members.alias("other")
 
 
-def company() -> Iterator[Check]:
+def room_checks() -> Iterator[Check]:
     yield Check(
         "room_misshapen",
         "A room has one identifier: a join code (link rooms), a date (daily puzzles) or a chat (all others).",
-        select(rooms.c.id).where(~or_(*_shapes())),
+        select(rooms.c.id).where(~or_(*_valid_shapes())),
     )
     yield Check(
         "in_two_rooms",
@@ -83,11 +83,11 @@ def company() -> Iterator[Check]:
         .join(games, games.c.id == pseudonyms.c.game_id)
         .where(games.c.state != IS_OPEN),
     )
-    over = exists().where(rooms.c.id == games.c.room_id, rooms.c.day < bindparam("long_over"))
+    day_is_over = exists().where(rooms.c.id == games.c.room_id, rooms.c.day < bindparam("overdue_day"))
     yield Check(
         "day_not_closed_in_time",
         "A daily puzzle is closed after its day ends.",
-        games_where(games.c.state == IS_OPEN, over),
+        games_where(games.c.state == IS_OPEN, day_is_over),
     )
     crack = guesses.alias("crack")
     solved = exists().where(
@@ -99,11 +99,11 @@ def company() -> Iterator[Check]:
     yield Check(
         "guessed_on_after_solving",
         "A player makes no more guesses after cracking a daily puzzle.",
-        guesses_of_games_where(solved, of_a_day()),
+        guesses_of_games_where(solved, is_daily()),
     )
 
 
-def _shapes() -> Iterator[ColumnElement[bool]]:
+def _valid_shapes() -> Iterator[ColumnElement[bool]]:
     chat, code, day = rooms.c.chat_id.is_not(None), rooms.c.code.is_not(None), rooms.c.day.is_not(None)
     yield rooms.c.kind.in_([RoomKind.PRIVATE, RoomKind.GROUP, RoomKind.TOPIC]) & chat & ~code & ~day
     yield (rooms.c.kind == RoomKind.LINK) & ~chat & code & ~day

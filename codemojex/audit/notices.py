@@ -12,10 +12,10 @@ from codemojex.audit.check import (
     Check,
     ago,
     guesses_where,
-    is_kept_told,
+    is_daily,
+    is_notice_retained,
+    is_overdue,
     notices_where,
-    of_a_day,
-    old,
 )
 from codemojex.play.outbox.outbox import MOST_SENDS, WAITS
 from codemojex.play.people.pseudonyms import LOWEST_CHAT
@@ -26,18 +26,18 @@ from codemojex.store.schema import AnySelect, games, guesses, notices
 NOTICE_PATIENCE = timedelta(hours=1)
 _OVERDUE_SINCE, _FUTURE = ago(NOTICE_PATIENCE), ago(-PATIENCE)
 
-_twin = notices.alias("twin")
+_other = notices.alias("other")
 
 
-def telling() -> Iterator[Check]:
-    tells = notices.c.guess_id == guesses.c.id
+def notice_checks() -> Iterator[Check]:
+    is_its_notice = notices.c.guess_id == guesses.c.id
     yield Check(
         "scored_without_a_notice",
         "Every scored guess has a notice within ten minutes.",
         guesses_where(
             is_waiting(),
-            old(guesses.c.scored_at),
-            ~exists().where(tells),
+            is_overdue(guesses.c.scored_at),
+            ~exists().where(is_its_notice),
         ),
     )
     yield Check(
@@ -45,14 +45,16 @@ def telling() -> Iterator[Check]:
         "A guess is marked as delivered only if its notice was sent.",
         guesses_where(
             guesses.c.told_at.is_not(None),
-            ~exists().where(tells, notices.c.sent_at.is_not(None)),
-            is_kept_told(),
+            ~exists().where(is_its_notice, notices.c.sent_at.is_not(None)),
+            is_notice_retained(),
         ),
     )
     yield Check(
         "sent_but_not_told",
         "A guess whose notice was sent is marked as delivered.",
-        guesses_where(guesses.c.told_at.is_(None), exists().where(tells, notices.c.sent_at.is_not(None))),
+        guesses_where(
+            guesses.c.told_at.is_(None), exists().where(is_its_notice, notices.c.sent_at.is_not(None))
+        ),
     )
     yield Check(
         "dropped_without_a_reason",
@@ -60,8 +62,8 @@ def telling() -> Iterator[Check]:
         guesses_where(
             guesses.c.dropped_at.is_not(None),
             guesses.c.told_at.is_(None),
-            ~exists().where(tells, notices.c.failure.is_not(None)),
-            is_kept_told(),
+            ~exists().where(is_its_notice, notices.c.failure.is_not(None)),
+            is_notice_retained(),
         ),
     )
     yield Check(
@@ -69,7 +71,7 @@ def telling() -> Iterator[Check]:
         "A guess has at most one result notice.",
         notices_where(
             notices.c.guess_id.is_not(None),
-            exists().where(_twin.c.guess_id == notices.c.guess_id, _twin.c.id != notices.c.id),
+            exists().where(_other.c.guess_id == notices.c.guess_id, _other.c.id != notices.c.id),
         ),
     )
     yield Check(
@@ -95,10 +97,10 @@ def telling() -> Iterator[Check]:
         "No message is pending for a player whose data was deleted.",
         notices_where(WAITS, notices.c.chat_id < LOWEST_CHAT),
     )
-    yield Check("told_too_early", "No notice reveals an open game's secret.", _early())
+    yield Check("told_too_early", "No notice reveals an open game's secret.", _premature_notices())
 
 
-def _early() -> AnySelect:
+def _premature_notices() -> AnySelect:
     """Select notices of open games that announce the ending, contain the nonce, or report a correct guess.
 
     A correct guess in a daily is exempt: it is reported at once, and only to its player.
@@ -109,6 +111,6 @@ def _early() -> AnySelect:
         .join(games, games.c.id == notices.c.game_id)
         .where(
             games.c.state == IS_OPEN,
-            or_(notices.c.kind == "ended", notices.c.data.contains(games.c.nonce), crack & ~of_a_day()),
+            or_(notices.c.kind == "ended", notices.c.data.contains(games.c.nonce), crack & ~is_daily()),
         )
     )

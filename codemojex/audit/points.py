@@ -8,7 +8,7 @@ from typing import Any
 from sqlalchemy import ColumnElement, Table, and_, case, exists, func, or_, select
 
 from codemojex.audit.check import Check
-from codemojex.audit.standings import is_leaving
+from codemojex.audit.standings import is_being_forgotten
 from codemojex.play.results.periods import EVER, EVERYBODY, SHARED
 from codemojex.play.rooms.games import EndReason
 from codemojex.store.deployment import HAS_DELETED_GAMES
@@ -64,7 +64,7 @@ def points_checks() -> Iterator[Check]:
 
 def _players(table: Table, *conditions: ColumnElement[bool]) -> AnySelect:
     player_id = table.c.player_id
-    return select(player_id).where(player_id > 0, ~is_leaving(player_id), *conditions).distinct()
+    return select(player_id).where(player_id > 0, ~is_being_forgotten(player_id), *conditions).distinct()
 
 
 def _on_board(

@@ -24,7 +24,7 @@ from codemojex.store.schema import (
 )
 from codemojex.store.statements import chunks, listed
 
-_BATCH = 2_000
+_BATCH_SIZE = 2_000
 
 RULES = {
     "secret_does_not_match": "A game's commitment matches its secret and nonce.",
@@ -36,82 +36,84 @@ RULES = {
 Finding = tuple[str, str, list[str]]
 
 
-def by_the_rules(tx: Connection, since: Mapping[str, Any] | None = None) -> list[Finding]:
+def check_rules(tx: Connection, since: Mapping[str, Any] | None = None) -> list[Finding]:
     """Run the checks in `RULES` and return (name, promise, ids) for each one that fails.
 
     Args:
-        since: the result of `changed`, or None to check everything.
+        since: the result of `find_changes`, or None to check everything.
     """
-    found = [_broken(tx, since), *_guesses(tx, since), _streaks(tx, since)]
+    found = [_invalid_games(tx, since), *_invalid_guesses(tx, since), _invalid_streaks(tx, since)]
     return [(name, promise, ids) for (name, promise), ids in zip(RULES.items(), found, strict=True) if ids]
 
 
-def _broken(tx: Connection, since: Mapping[str, Any] | None) -> list[str]:
+def _invalid_games(tx: Connection, since: Mapping[str, Any] | None) -> list[str]:
     query = select(
         games.c.id, games.c.secret, games.c.nonce, games.c.commitment, games.c.keyboard, games.c.level
     )
     if since is not None:
         query = query.where(listed(games.c.id, "games"))
-    broken: list[str] = []
-    page = query = query.order_by(games.c.id).limit(_BATCH)
+    invalid: list[str] = []
+    page = query = query.order_by(games.c.id).limit(_BATCH_SIZE)
     while True:
         rows = tx.execute(page, since).all()
-        broken += [str(row.id) for row in rows if not _intact(row)]
-        if len(rows) < _BATCH:
-            return broken
+        invalid += [str(row.id) for row in rows if not _is_intact(row)]
+        if len(rows) < _BATCH_SIZE:
+            return invalid
         page = query.where(games.c.id > rows[-1].id)
 
 
-def _intact(row: AnyRow) -> bool:
-    return _fits(row.secret, row) and verify(row.secret, row.nonce, row.commitment)
+def _is_intact(row: AnyRow) -> bool:
+    return _is_well_formed(row.secret, row) and verify(row.secret, row.nonce, row.commitment)
 
 
-def _guesses(tx: Connection, since: Mapping[str, Any] | None) -> tuple[list[str], list[str]]:
+def _invalid_guesses(tx: Connection, since: Mapping[str, Any] | None) -> tuple[list[str], list[str]]:
     """Return the sorted ids of malformed guesses, and those of valid guesses with a wrong score."""
     malformed: list[str] = []
     wrong: list[str] = []
     for row in _every_guess(tx) if since is None else _guesses_of(tx, since["games"]):
-        if not _fits(row.symbols, row):
+        if not _is_well_formed(row.symbols, row):
             malformed.append(row.id)
-        elif row.points is not None and not _right(row):
+        elif row.points is not None and not _is_scored_correctly(row):
             wrong.append(row.id)
     return sorted(malformed), sorted(wrong)
 
 
 def _every_guess(tx: Connection) -> Iterator[AnyRow]:
     after = ""
-    while rows := tx.execute(_GUESSES.where(guesses.c.id > after).order_by(guesses.c.id).limit(_BATCH)).all():
+    while rows := tx.execute(
+        _GUESSES.where(guesses.c.id > after).order_by(guesses.c.id).limit(_BATCH_SIZE)
+    ).all():
         yield from rows
         after = rows[-1].id
 
 
 def _guesses_of(tx: Connection, game_ids: Sequence[int]) -> Iterator[AnyRow]:
-    for some in chunks(game_ids, _BATCH // 10):
-        yield from tx.execute(_GUESSES.where(listed(guesses.c.game_id, "games")), {"games": some})
+    for batch in chunks(game_ids, _BATCH_SIZE // 10):
+        yield from tx.execute(_GUESSES.where(listed(guesses.c.game_id, "games")), {"games": batch})
 
 
-def _streaks(tx: Connection, since: Mapping[str, Any] | None) -> list[str]:
+def _invalid_streaks(tx: Connection, since: Mapping[str, Any] | None) -> list[str]:
     """Return the ids of players who have a day whose streak does not follow from the previous one."""
     wrong: dict[int, None] = {}
-    before: AnyRow | None = None
+    previous: AnyRow | None = None
     after = (0, "")
     query = select(days)
     if since is not None:
-        theirs = days.alias("theirs")
+        recent = days.alias("theirs")
         query = query.where(
-            exists().where(theirs.c.player_id == days.c.player_id, theirs.c.day >= since["since_day"])
+            exists().where(recent.c.player_id == days.c.player_id, recent.c.day >= since["since_day"])
         )
     while True:
         page = query.where(tuple_(days.c.player_id, days.c.day) > tuple_(*after))
-        rows = tx.execute(page.order_by(days.c.player_id, days.c.day).limit(_BATCH)).all()
+        rows = tx.execute(page.order_by(days.c.player_id, days.c.day).limit(_BATCH_SIZE)).all()
         for row in rows:
-            known = before is not None and before.player_id == row.player_id
+            same_player = previous is not None and previous.player_id == row.player_id
             if as_run(row) != follow(
-                as_run(before) if known and before is not None else None, as_run(row).day
+                as_run(previous) if same_player and previous is not None else None, as_run(row).day
             ):
                 wrong[row.player_id] = None
-            before = row
-        if len(rows) < _BATCH:
+            previous = row
+        if len(rows) < _BATCH_SIZE:
             return [str(id) for id in wrong]
         after = rows[-1].player_id, rows[-1].day
 
@@ -123,17 +125,19 @@ _GUESSES = (
 )
 
 
-def _fits(symbols: str, game: AnyRow) -> bool:
+def _is_well_formed(symbols: str, game: AnyRow) -> bool:
     distinct = frozenset(symbols)
-    return len(symbols) == Level(game.level).places == len(distinct) and distinct <= _keys(game.keyboard)
+    return len(symbols) == Level(game.level).places == len(distinct) and distinct <= _symbol_set(
+        game.keyboard
+    )
 
 
 # Worth caching, because a deployment has few distinct keyboards.
-_keys: Callable[[str], frozenset[str]] = lru_cache(maxsize=1_024)(frozenset)
+_symbol_set: Callable[[str], frozenset[str]] = lru_cache(maxsize=1_024)(frozenset)
 
 
-def _right(row: AnyRow) -> bool:
+def _is_scored_correctly(row: AnyRow) -> bool:
     if len(row.secret) != len(row.symbols):
         return False
-    real = score(row.secret, row.symbols)
-    return (row.points, row.exact, row.misplaced) == (real.total, real.exact, real.misplaced)
+    expected = score(row.secret, row.symbols)
+    return (row.points, row.exact, row.misplaced) == (expected.total, expected.exact, expected.misplaced)

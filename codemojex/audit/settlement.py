@@ -11,12 +11,12 @@ from codemojex.audit.check import (
     SINCE_GUESS,
     Check,
     ago,
-    another_open_game,
     games_where,
     guesses_of_games_where,
     guesses_where,
-    of_a_day,
-    old,
+    has_other_open_game,
+    is_daily,
+    is_overdue,
 )
 from codemojex.play.rooms.games import EndReason
 from codemojex.store.predicates import IS_CLOSED, IS_OPEN, is_crack, is_waiting
@@ -29,13 +29,13 @@ from codemojex.store.statements import listed
 NOT_SCORED = "not_scored_in_time"
 
 # A lane's turn comes within moments. Recovery from a dead worker, by lease expiry or the sweep, takes under a minute.
-_A_WHILE_AGO = ago(timedelta(minutes=3))
-_LATELY = ago(timedelta(minutes=1))
+_STARVED_BEFORE = ago(timedelta(minutes=3))
+_RECENT_SINCE = ago(timedelta(minutes=1))
 
 _served = guesses.alias("served")
 
 
-def scoring() -> Iterator[Check]:
+def scoring_checks() -> Iterator[Check]:
     yield Check(
         "half_scored",
         "A guess has both a score and a scoring time, or neither.",
@@ -47,7 +47,7 @@ def scoring() -> Iterator[Check]:
         guesses_where(
             is_waiting(),
             guesses.c.scored_at.is_(None),
-            old(guesses.c.admitted_at),
+            is_overdue(guesses.c.admitted_at),
             ~listed(guesses.c.player_id, "paused"),
         ),
     )
@@ -57,11 +57,13 @@ def scoring() -> Iterator[Check]:
         guesses_where(
             is_waiting(),
             guesses.c.scored_at.is_(None),
-            guesses.c.admitted_at < _A_WHILE_AGO,
+            guesses.c.admitted_at < _STARVED_BEFORE,
             ~listed(guesses.c.player_id, "paused"),
-            ~exists().where(_served.c.player_id == guesses.c.player_id, _served.c.scored_at > _LATELY),
+            ~exists().where(_served.c.player_id == guesses.c.player_id, _served.c.scored_at > _RECENT_SINCE),
             exists().where(
-                _served.c.id > SINCE_GUESS, _served.c.admitted_at > _LATELY, _served.c.scored_at.is_not(None)
+                _served.c.id > SINCE_GUESS,
+                _served.c.admitted_at > _RECENT_SINCE,
+                _served.c.scored_at.is_not(None),
             ),
         ),
     )
@@ -72,14 +74,14 @@ def scoring() -> Iterator[Check]:
     )
 
 
-def settlement() -> Iterator[Check]:
+def settlement_checks() -> Iterator[Check]:
     crack, won = guesses.alias("crack"), guesses.alias("won")
     cracked = exists().where(crack.c.game_id == games.c.id, is_crack(crack))
     closed = games.c.state == IS_CLOSED
     yield Check(
         "two_games_in_a_room",
         "A room has at most one open game.",
-        games_where(games.c.state == IS_OPEN, another_open_game()),
+        games_where(games.c.state == IS_OPEN, has_other_open_game()),
     )
     yield Check(
         "crack_without_a_winner",
@@ -111,7 +113,7 @@ def settlement() -> Iterator[Check]:
     yield Check(
         "late_flag_wrong",
         "A guess is marked late if and only if it was admitted after the winning guess, except in daily puzzles.",
-        guesses_of_games_where(closed, guesses.c.late != and_(~of_a_day(), after_the_winner)),
+        guesses_of_games_where(closed, guesses.c.late != and_(~is_daily(), after_the_winner)),
     )
     yield Check(
         "half_closed",
@@ -129,10 +131,12 @@ def settlement() -> Iterator[Check]:
         games_where(
             games.c.state == IS_OPEN,
             or_(
-                old(games.c.closes_at),
-                ~of_a_day()
+                is_overdue(games.c.closes_at),
+                ~is_daily()
                 & games.c.id.in_(
-                    select(crack.c.game_id).where(is_waiting(crack), is_crack(crack), old(crack.c.scored_at))
+                    select(crack.c.game_id).where(
+                        is_waiting(crack), is_crack(crack), is_overdue(crack.c.scored_at)
+                    )
                 ),
             ),
         ),

@@ -40,7 +40,7 @@ _counted = (
 )
 
 
-def gathering() -> Iterator[Check]:
+def standings_checks() -> Iterator[Check]:
     """Yield the checks. They need no grace period, because settlement updates results and leaderboards atomically."""
     yield Check(
         "finish_missing",
@@ -50,12 +50,17 @@ def gathering() -> Iterator[Check]:
     yield Check(
         "finish_wrong",
         "A result matches its game's guesses, hints and winner.",
-        select(finishes.c.game_id).join(games, games.c.id == finishes.c.game_id).where(_differs()).distinct(),
+        select(finishes.c.game_id)
+        .join(games, games.c.id == finishes.c.game_id)
+        .where(_finish_differs())
+        .distinct(),
     )
     yield Check(
         "season_not_the_sum",
         "All-time ratings, games and wins match the finished games, including deleted ones.",
-        _seasons(or_(*(seasons.c[name] != _gathered(name) + _folded(name) for name in _SUMMED))),
+        _all_time_players(
+            or_(*(seasons.c[name] != _from_finishes(name) + _from_sums(name) for name in _SUMMED))
+        ),
     )
     yield Check(
         "season_missing",
@@ -65,7 +70,7 @@ def gathering() -> Iterator[Check]:
     yield Check(
         "season_not_its_parts",
         "A leaderboard's monthly values add up to its all-time values.",
-        _apart(),
+        _months_mismatch(),
     )
 
 
@@ -73,56 +78,56 @@ def _without_a_finish() -> AnySelect:
     finished = exists().where(
         finishes.c.game_id == guesses.c.game_id, finishes.c.player_id == guesses.c.player_id
     )
-    theirs = exists().where(
+    unrecorded = exists().where(
         guesses.c.game_id == games.c.id, guesses.c.player_id > 0, guesses.c.late.is_(False), ~finished
     )
-    return games_where(games.c.state == IS_CLOSED, theirs)
+    return games_where(games.c.state == IS_CLOSED, unrecorded)
 
 
-def _differs() -> ColumnElement[bool]:
+def _finish_differs() -> ColumnElement[bool]:
     number = select(func.count()).select_from(guesses).where(_counted).scalar_subquery()
     # Accept results scored under older rules: 0 for a game given up, and the hidden points of a pegs game.
     given_up = (games.c.closed_reason == EndReason.GAVE_UP) & (finishes.c.points == 0)
-    hidden = finishes.c.points == _brings(guesses.c.points)
-    asked = hints.c.game_id == finishes.c.game_id, hints.c.player_id == finishes.c.player_id
+    hidden = finishes.c.points == _net_points(guesses.c.points)
+    own_hints = hints.c.game_id == finishes.c.game_id, hints.c.player_id == finishes.c.player_id
     won = func.coalesce(games.c.winner_id == finishes.c.player_id, False)
     return or_(
         games.c.state != IS_CLOSED,
-        (finishes.c.points != _brings(WORTH)) & ~given_up & ~hidden,
+        (finishes.c.points != _net_points(WORTH)) & ~given_up & ~hidden,
         finishes.c.guesses != number,
-        finishes.c.hints != select(func.count()).select_from(hints).where(*asked).scalar_subquery(),
+        finishes.c.hints != select(func.count()).select_from(hints).where(*own_hints).scalar_subquery(),
         finishes.c.won != won,
         finishes.c.cracked != exists().where(_counted, is_crack()),
         (finishes.c.points > 0) != finishes.c.rank.is_not(None),
     )
 
 
-def _brings(worth: ColumnElement[int]) -> ColumnElement[int]:
+def _net_points(value: ColumnElement[int]) -> ColumnElement[int]:
     """Return SQL for the value of a player's best guess minus the cost of their hints, but at least 0."""
-    best = select(func.coalesce(func.max(worth), 0)).where(_counted).scalar_subquery()
-    paid = best - HINT_COST * finishes.c.hints
-    return case((paid > 0, paid), else_=0)
+    best = select(func.coalesce(func.max(value), 0)).where(_counted).scalar_subquery()
+    net = best - HINT_COST * finishes.c.hints
+    return case((net > 0, net), else_=0)
 
 
-def _seasons(broken: ColumnElement[bool]) -> AnySelect:
+def _all_time_players(condition: ColumnElement[bool]) -> AnySelect:
     """Select the ids of players whose all-time leaderboard row matches a condition."""
-    query = select(seasons.c.player_id).where(seasons.c.period == EVER, broken)
-    return query.where(~is_leaving(seasons.c.player_id)).distinct()
+    query = select(seasons.c.player_id).where(seasons.c.period == EVER, condition)
+    return query.where(~is_being_forgotten(seasons.c.player_id)).distinct()
 
 
-def is_leaving(player_id: ColumnElement[int]) -> ColumnElement[bool]:
+def is_being_forgotten(player_id: ColumnElement[int]) -> ColumnElement[bool]:
     """Return SQL that is true while a player's data is being deleted, which proceeds game by game."""
     return exists().where(requests.c.player_id == player_id, requests.c.kind == RequestKind.FORGET)
 
 
-def _gathered(name: str) -> Any:
+def _from_finishes(name: str) -> Any:
     """Return SQL that recomputes a column of `seasons` from `finishes`."""
-    among_all = seasons.c.scope == EVERYBODY
-    first = case((among_all, finishes.c.cracked), else_=finishes.c.won)
+    is_global = seasons.c.scope == EVERYBODY
+    is_win = case((is_global, finishes.c.cracked), else_=finishes.c.won)
     value: ColumnElement[Any] = {
-        "rating": case((among_all, START + func.coalesce(func.sum(finishes.c.moved), 0))),
+        "rating": case((is_global, START + func.coalesce(func.sum(finishes.c.moved), 0))),
         "games": func.count(),
-        "wins": func.coalesce(func.sum(case((first, 1), else_=0)), 0),
+        "wins": func.coalesce(func.sum(case((is_win, 1), else_=0)), 0),
     }[name]
     return (
         select(value)
@@ -130,7 +135,7 @@ def _gathered(name: str) -> Any:
         .join(games, games.c.id == finishes.c.game_id)
         .join(rooms, rooms.c.id == games.c.room_id)
         .where(finishes.c.player_id == seasons.c.player_id)
-        .where(or_(among_all & finishes.c.moved.is_not(None), seasons.c.scope == _group()))
+        .where(or_(is_global & finishes.c.moved.is_not(None), seasons.c.scope == _group_scope()))
         .correlate(seasons)
         .scalar_subquery()
     )
@@ -140,13 +145,13 @@ def _gathered(name: str) -> Any:
 _SUMMED = {"rating": "moved", "games": "games", "wins": "wins"}
 
 
-def _folded(name: str) -> Any:
+def _from_sums(name: str) -> Any:
     """Return SQL for the share of deleted games in a column of `seasons`."""
-    theirs = sums.c.scope == seasons.c.scope, sums.c.player_id == seasons.c.player_id
-    return select(func.coalesce(func.sum(sums.c[_SUMMED[name]]), 0)).where(*theirs).scalar_subquery()
+    same_row = sums.c.scope == seasons.c.scope, sums.c.player_id == seasons.c.player_id
+    return select(func.coalesce(func.sum(sums.c[_SUMMED[name]]), 0)).where(*same_row).scalar_subquery()
 
 
-def _group() -> ColumnElement[Any]:
+def _group_scope() -> ColumnElement[Any]:
     """Return SQL for the chat id of the group whose leaderboard counts a game, or null if there is none."""
     return case((rooms.c.kind.in_(SHARED), rooms.c.chat_id))
 
@@ -165,18 +170,18 @@ def _without_a_season() -> AnySelect:
         select(finishes.c.player_id)
         .join(games, games.c.id == finishes.c.game_id)
         .join(rooms, rooms.c.id == games.c.room_id)
-        .where(finishes.c.player_id > 0, ~is_leaving(finishes.c.player_id))
+        .where(finishes.c.player_id > 0, ~is_being_forgotten(finishes.c.player_id))
         .where(
             or_(
                 finishes.c.moved.is_not(None) & ~on_board(EVERYBODY),
-                _group().is_not(None) & ~on_board(_group()),
+                _group_scope().is_not(None) & ~on_board(_group_scope()),
             )
         )
     )
     return query.distinct()
 
 
-def _apart() -> AnySelect:
+def _months_mismatch() -> AnySelect:
     """Select the ids of players whose monthly game counts do not add up to their all-time count.
 
     This is one grouped pass. With a correlated subquery, the planner might scan the leaderboard once per player.

@@ -42,7 +42,7 @@ _ALL_INTERFACES = ("0.0.0.0", "::")  # noqa: S104
 _QUEUE_NAME = re.compile(r"[A-Za-z0-9._-]{1,128}")
 WEBHOOK_SECRET = re.compile(r"[A-Za-z0-9_-]{1,256}")
 _BOT_ID = re.compile(r"\s*([0-9]{1,18}):")
-_WITH_USER = re.compile(r"https?://[^/?#@\[\]\s]*@[^/?#@\s]+([/?#][^@\s]*)?")
+_URL_WITH_USER = re.compile(r"https?://[^/?#@\[\]\s]*@[^/?#@\s]+([/?#][^@\s]*)?")
 _WINDOWS_PATH = re.compile(r"[A-Za-z]:[\\/]|\.{0,2}\\")
 _SQLITE_URL = re.compile(r"sqlite[+\w]*:///(?P<path>[^?]+)")
 _QUOTES = "\"'`«„“”\u2018\u2019"
@@ -75,13 +75,13 @@ def _refuse_windows_path(path: str) -> None:
         raise ValueError("must not be a Windows path; use one like /var/lib/codemojex")
 
 
-def _has_usable_path(url: str | None) -> str | None:
+def _check_database_path(url: str | None) -> str | None:
     if found := _SQLITE_URL.match(url or ""):
         _refuse_windows_path(found["path"])
     return url
 
 
-def _is_folder_name(value: Path) -> Path:
+def _check_folder(value: Path) -> Path:
     _refuse_windows_path(str(value))
     try:
         value.expanduser()
@@ -90,14 +90,14 @@ def _is_folder_name(value: Path) -> Path:
     return value
 
 
-def _no_slash(value: object) -> object:
+def _strip_trailing_slash(value: object) -> object:
     return value.rstrip("/") if isinstance(value, str) else value
 
 
-def _is_web_root(value: str) -> str:
+def _check_http_url(value: str) -> str:
     if not value.startswith(("http://", "https://")):
         raise ValueError("must start with http:// or https://")
-    if "@" in value and not _WITH_USER.fullmatch(value):
+    if "@" in value and not _URL_WITH_USER.fullmatch(value):
         # The end of a password would be taken for the host, and error messages name the host.
         raise ValueError(
             "@ / ? # [ and ] in a user name or password must be percent-encoded, as in %40 for @"
@@ -105,7 +105,7 @@ def _is_web_root(value: str) -> str:
     return value
 
 
-def _is_proxy(value: str | None) -> str | None:
+def _check_proxy(value: str | None) -> str | None:
     if value is not None:
         Proxy.parse(value)
     return value
@@ -116,17 +116,17 @@ def is_queue_name(value: str) -> bool:
     return bool(_QUEUE_NAME.fullmatch(value)) and value != "emq"
 
 
-def _is_queue_name(value: str) -> str:
+def _check_queue_name(value: str) -> str:
     if not is_queue_name(value):
         raise ValueError("must be 1 to 128 characters from A-Z a-z 0-9 . _ - and must not be emq")
     return value
 
 
-def _is_public(value: str | None) -> str | None:
+def _check_webhook_url(value: str | None) -> str | None:
     """Validate the URL to which Telegram posts updates."""
     if value is None:
         return None
-    _is_web_root(value)
+    _check_http_url(value)
     with contextlib.suppress(ValueError):  # its message may quote a password
         parts = urlsplit(value)
         if parts.hostname and parts.port != 0 and not parts.query and not parts.fragment:
@@ -134,7 +134,7 @@ def _is_public(value: str | None) -> str | None:
     raise ValueError("must be a URL like https://example.org/telegram, without ? or #")
 
 
-def _is_miniapp_url(value: str | None) -> str | None:
+def _check_miniapp_url(value: str | None) -> str | None:
     if value is None:
         return None
     if "@" in value.partition("://")[2].partition("/")[0]:
@@ -152,7 +152,7 @@ def _is_miniapp_url(value: str | None) -> str | None:
     )
 
 
-def _is_address(value: str) -> str:
+def _check_address(value: str) -> str:
     if value.startswith(":"):
         value = f"0.0.0.0{value}"  # noqa: S104
     found = _LISTEN.fullmatch(value)
@@ -161,23 +161,23 @@ def _is_address(value: str) -> str:
     return value
 
 
-def _is_address_if_any(value: str | None) -> str | None:
-    return None if value is None else _is_address(value)
+def _check_optional_address(value: str | None) -> str | None:
+    return None if value is None else _check_address(value)
 
 
-def _is_secret(value: SecretStr | None) -> SecretStr | None:
+def _check_webhook_secret(value: SecretStr | None) -> SecretStr | None:
     if value is not None and not WEBHOOK_SECRET.fullmatch(value.get_secret_value()):
         raise ValueError("must be 1 to 256 characters from A-Z a-z 0-9 _ -")
     return value
 
 
-def _is_long_enough(value: SecretStr | None) -> SecretStr | None:
+def _check_console_token(value: SecretStr | None) -> SecretStr | None:
     if value is not None and len(value.get_secret_value()) < 16:
         raise ValueError("must be at least 16 characters long")
     return value
 
 
-def _is_zone(value: str) -> str:
+def _check_time_zone(value: str) -> str:
     try:
         ZoneInfo(value)
     except (ZoneInfoNotFoundError, ValueError, OSError):
@@ -185,7 +185,7 @@ def _is_zone(value: str) -> str:
     return value
 
 
-QueueName = Annotated[str, AfterValidator(_is_queue_name)]
+QueueName = Annotated[str, AfterValidator(_check_queue_name)]
 
 
 class Settings(BaseSettings):
@@ -234,12 +234,14 @@ class Settings(BaseSettings):
     _proxy_variables: dict[str, str] = PrivateAttr(default_factory=dict)
 
     telegram_token: SecretStr | None = None
-    telegram_api_url: Annotated[str, BeforeValidator(_no_slash), AfterValidator(_is_web_root)] = _TELEGRAM_API
-    telegram_proxy: Annotated[str | None, AfterValidator(_is_proxy)] = None
+    telegram_api_url: Annotated[
+        str, BeforeValidator(_strip_trailing_slash), AfterValidator(_check_http_url)
+    ] = _TELEGRAM_API
+    telegram_proxy: Annotated[str | None, AfterValidator(_check_proxy)] = None
     telegram_max_rate: float | None = Field(None, ge=1, le=100_000)
-    database_url: Annotated[str | None, AfterValidator(_has_usable_path)] = None
+    database_url: Annotated[str | None, AfterValidator(_check_database_path)] = None
     redis_url: str | None = None
-    codemojex_home: Annotated[Path, AfterValidator(_is_folder_name)] = Path("~/.local/share/codemojex")
+    codemojex_home: Annotated[Path, AfterValidator(_check_folder)] = Path("~/.local/share/codemojex")
 
     guess_queue: QueueName = "cm"
     notify_queue: QueueName = "cm.notify"
@@ -247,14 +249,14 @@ class Settings(BaseSettings):
     worker_lease_ms: int = Field(30_000, ge=1_000, le=3_600_000)
     worker_batch: int = Field(100, ge=1, le=500)
 
-    webhook_url: Annotated[str | None, AfterValidator(_is_public)] = None
-    webhook_listen: Annotated[str, AfterValidator(_is_address)] = "127.0.0.1:8080"
-    webhook_secret: Annotated[SecretStr | None, AfterValidator(_is_secret)] = None
+    webhook_url: Annotated[str | None, AfterValidator(_check_webhook_url)] = None
+    webhook_listen: Annotated[str, AfterValidator(_check_address)] = "127.0.0.1:8080"
+    webhook_secret: Annotated[SecretStr | None, AfterValidator(_check_webhook_secret)] = None
 
-    miniapp_url: Annotated[str | None, AfterValidator(_is_miniapp_url)] = None
-    miniapp_listen: Annotated[str, AfterValidator(_is_address)] = "127.0.0.1:8090"
+    miniapp_url: Annotated[str | None, AfterValidator(_check_miniapp_url)] = None
+    miniapp_listen: Annotated[str, AfterValidator(_check_address)] = "127.0.0.1:8090"
 
-    daily_tz: Annotated[str, AfterValidator(_is_zone)] = "UTC"
+    daily_tz: Annotated[str, AfterValidator(_check_time_zone)] = "UTC"
     guesses_alone: int | None = Field(None, ge=1, le=1_000)
     guesses_group: int = Field(30, ge=1, le=1_000)
     guesses_per_second: float = Field(1.0, ge=0)
@@ -266,8 +268,8 @@ class Settings(BaseSettings):
     games_kept_days: int = Field(0, ge=0, le=36_500)
     poison_kept_days: int = Field(0, ge=0, le=36_500)
 
-    ops_listen: Annotated[str | None, AfterValidator(_is_address_if_any)] = None
-    console_token: Annotated[SecretStr | None, AfterValidator(_is_long_enough)] = None
+    ops_listen: Annotated[str | None, AfterValidator(_check_optional_address)] = None
+    console_token: Annotated[SecretStr | None, AfterValidator(_check_console_token)] = None
     sentry_dsn: SecretStr | None = None
 
     log_level: Annotated[Literal["DEBUG", "INFO", "WARNING", "ERROR"], BeforeValidator(_log_level)] = "INFO"
@@ -287,17 +289,17 @@ class Settings(BaseSettings):
         return value
 
     @model_validator(mode="after")
-    def _two_queues(self) -> Settings:
+    def _check_distinct_queues(self) -> Settings:
         """Require distinct queue names, or each kind of worker would dead-letter the other's jobs."""
         if self.guess_queue == self.notify_queue:
             raise ValueError("GUESS_QUEUE and NOTIFY_QUEUE are the same; give each its own name")
-        added = re.compile(rf"{re.escape(self.guess_queue)}\.\d+")
-        if self.guess_shards > 1 and added.fullmatch(self.notify_queue):
+        shard_name = re.compile(rf"{re.escape(self.guess_queue)}\.\d+")
+        if self.guess_shards > 1 and shard_name.fullmatch(self.notify_queue):
             raise ValueError("NOTIFY_QUEUE clashes with the name of a guess shard; give it another name")
         return self
 
     @model_validator(mode="after")
-    def _own_miniapp_port(self) -> Settings:
+    def _check_miniapp_port(self) -> Settings:
         others = {"WEBHOOK_LISTEN": self.listen_on if self.webhook_url else None, "OPS_LISTEN": self.ops_on}
         for name, other in others.items():
             if self.miniapp_on and other and _overlap(self.miniapp_on, other):
@@ -334,8 +336,12 @@ class Settings(BaseSettings):
     def overlooked_home(self) -> Path | None:
         """The default folder, if it has a database and XDG_DATA_HOME, which early 0.1.0 ignored, has none."""
         default = self.codemojex_home.expanduser()
-        there, here = (os.path.exists(folder / "codemojex.sqlite3") for folder in (default, self.home))
-        return default if self.database_url is None and there and not here else None
+        default_has_database, home_has_database = (
+            os.path.exists(folder / "codemojex.sqlite3") for folder in (default, self.home)
+        )
+        return (
+            default if self.database_url is None and default_has_database and not home_has_database else None
+        )
 
     @property
     def listen_on(self) -> tuple[str, int]:
@@ -438,12 +444,12 @@ def _describe(error: ErrorDetails, lines: Mapping[str, str]) -> str:
     message = error["msg"].removeprefix("Value error, ").replace("Input should", "must")
     if error["loc"]:
         message = f"{str(error['loc'][0]).upper()}: {message}"
-    place = next((f"{lines[name]}: " for name in re.findall(r"\w+", message) if name in lines), "")
-    return f"{place}{message} (see `codemojex settings`)"
+    location = next((f"{lines[name]}: " for name in re.findall(r"\w+", message) if name in lines), "")
+    return f"{location}{message} (see `codemojex settings`)"
 
 
-_ALIKE = 0.75
-_ALMOST_THE_SAME = 0.85  # the environment is full of other programs' names
+_FILE_SIMILARITY = 0.75
+_ENVIRONMENT_SIMILARITY = 0.85  # the environment is full of other programs' names
 
 
 @dataclass(frozen=True, slots=True)
@@ -460,7 +466,9 @@ def unread_names() -> list[UnknownName]:
     entries = file.entries.items() if file else ()
     known = {*NAMES, *STANDARD_NAMES}
     return [
-        UnknownName(entry.name, _meant(name)) for name, entry in entries if name not in known and entry.value
+        UnknownName(entry.name, _closest_setting(name))
+        for name, entry in entries
+        if name not in known and entry.value
     ]
 
 
@@ -470,14 +478,16 @@ def misspelt_names(environment: Mapping[str, str] = os.environ) -> list[UnknownN
     absent = sorted(known - {name.upper() for name in environment})
     found = []
     for name in environment:
-        if name.upper() not in known and (close := get_close_matches(name, absent, 1, _ALMOST_THE_SAME)):
+        if name.upper() not in known and (
+            close := get_close_matches(name, absent, 1, _ENVIRONMENT_SIMILARITY)
+        ):
             found.append(UnknownName(name, close[0]))
     return found
 
 
-def _meant(name: str) -> str | None:
+def _closest_setting(name: str) -> str | None:
     """Return the setting that ``name`` resembles: TELEGRAM_TOKEN for TELEGRAM_TOKN or TOKEN, else None."""
-    close = get_close_matches(name, NAMES, 1, _ALIKE)
+    close = get_close_matches(name, NAMES, 1, _FILE_SIMILARITY)
     words = set(name.split("_"))
     within = [each for each in NAMES if words < set(each.split("_"))]
     return next(iter([*close, *within]), None)

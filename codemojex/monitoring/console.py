@@ -35,19 +35,19 @@ from emq.console.site import Answer, Page, Request, Section, away
 from emq.display import age, number_of
 from emq.ids import is_valid
 
-_CHARTED = 2_000
-"""The charts cover this many of the newest guesses, or `_CHARTED_S` if that is shorter."""
-_CHARTED_S = 1_800.0
-_SHORTEST_S = 120.0
-_PARTS = 60
-_SHOWN = 50
-_FETCHED = _SHOWN + 1  # the extra row shows that a list is longer
-_BURSTS = 5
-_PROBE_S = 2.0
+_MAX_CHART_GUESSES = 2_000
+"""The charts cover this many of the newest guesses, or `_MAX_CHART_SPAN_S` if that is shorter."""
+_MAX_CHART_SPAN_S = 1_800.0
+_MIN_CHART_SPAN_S = 120.0
+_CHART_BUCKETS = 60
+_MAX_ROWS = 50
+_FETCH_LIMIT = _MAX_ROWS + 1  # the extra row shows that a list is longer
+_MAX_BURSTS = 5
+_PROBE_TIMEOUT_S = 2.0
 _VERDICT = re.compile(r'^codemojex_guesses_enqueued_total\{verdict="(\w+)"\} (\S+)', re.MULTILINE)
 _SLOW_MS = 10_000
 
-Pages = Callable[[Request], Awaitable[Answer]]
+PageHandler = Callable[[Request], Awaitable[Answer]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -65,9 +65,9 @@ class Snapshot:
         """Read the snapshot."""
         return cls(
             Health.read(tx),
-            reports.latest_guesses(tx, _CHARTED),
-            reports.waiting_chats(tx, _FETCHED),
-            reports.poisoned_updates(tx, _FETCHED),
+            reports.latest_guesses(tx, _MAX_CHART_GUESSES),
+            reports.waiting_chats(tx, _FETCH_LIMIT),
+            reports.poisoned_updates(tx, _FETCH_LIMIT),
             reports.last_seen(tx),
         )
 
@@ -89,11 +89,11 @@ async def ask_process(host: str, port: int) -> ProcessReport:
     """Query a process's `/ready` and `/metrics`. The report is empty if it does not respond."""
     address = f"http://[{host}]:{port}" if ":" in host else f"http://{host}:{port}"
     try:
-        async with aiohttp.ClientSession(timeout=aiohttp.ClientTimeout(total=_PROBE_S)) as http:
-            async with http.get(f"{address}/ready") as answer:
-                parts = (await answer.json())["parts"]
-            async with http.get(f"{address}/metrics") as answer:
-                verdicts = _VERDICT.findall(await answer.text())
+        async with aiohttp.ClientSession(timeout=aiohttp.ClientTimeout(total=_PROBE_TIMEOUT_S)) as http:
+            async with http.get(f"{address}/ready") as response:
+                parts = (await response.json())["parts"]
+            async with http.get(f"{address}/metrics") as response:
+                verdicts = _VERDICT.findall(await response.text())
     except (aiohttp.ClientError, TimeoutError, ValueError, KeyError):
         return ProcessReport((), ())
     return ProcessReport(
@@ -106,34 +106,39 @@ class GamePages:
     """The pages that the game adds to emq's console.
 
     Args:
-        known: the queues' recent history and their connection.
+        history: the queues' recent history and their connection.
     """
 
-    def __init__(self, known: History, store: Store, settings: Settings) -> None:
-        self._known, self._store, self._settings = known, store, settings
+    def __init__(self, history: History, store: Store, settings: Settings) -> None:
+        self._history, self._store, self._settings = history, store, settings
 
     def sections(self) -> list[Section]:
         """Return the pages in menu order."""
-        pages: dict[str, Pages] = {
+        pages: dict[str, PageHandler] = {
             "Health": self._health,
             "Games": self._games,
             "Guesses": self._guesses,
             "Players": self._players,
         }
-        return [Section(title.lower(), title, partial(_served, answer)) for title, answer in pages.items()]
+        return [
+            Section(title.lower(), title, partial(_handle_page, handler)) for title, handler in pages.items()
+        ]
 
     async def _health(self, request: Request) -> Answer:
         if request.form is not None:
             return await self._health_action(request)
-        seen = await self._store.read(Snapshot.read)
+        snapshot = await self._store.read(Snapshot.read)
         process = await ask_process(*self._settings.ops_on) if self._settings.ops_on else None
-        return Page("Health", health(seen, self._known, self._depths(), process))
+        return Page("Health", health(snapshot, self._history, self._depths(), process))
 
     def _depths(self) -> Points:
         """Return the guess queue's depth over time, summed across shards."""
         names = shard_names(self._settings.guess_queue, self._settings.guess_shards)
-        looks = [found for name in names if (found := self._known.looks.get(name))]
-        return [(some[0].at, sum(look.counts.waiting for look in some)) for some in zip(*looks, strict=False)]
+        series = [found for name in names if (found := self._history.looks.get(name))]
+        return [
+            (samples[0].at, sum(sample.counts.waiting for sample in samples))
+            for samples in zip(*series, strict=False)
+        ]
 
     async def _health_action(self, request: Request) -> str:
         if request.one("do") == "replay":
@@ -145,7 +150,9 @@ class GamePages:
 
     async def _games(self, request: Request) -> Answer:
         if "id" not in request.query:
-            return Page("Games", games(await self._store.read(lambda tx: reports.open_games(tx, _FETCHED))))
+            return Page(
+                "Games", games(await self._store.read(lambda tx: reports.open_games(tx, _FETCH_LIMIT)))
+            )
         number = int(request.query["id"]) if request.query["id"].isdecimal() else 0
         if request.form is not None:
             now, tz = (await SharedClock.of(self._store))(), self._settings.daily_tz
@@ -155,10 +162,10 @@ class GamePages:
                 if ended is None
                 else "The game is over. Its players will be notified."
             )
-        found, those = await self._store.read(
-            lambda tx: (reports.open_games(tx, 1, number), reports.latest_guesses(tx, _FETCHED, number))
+        found, times = await self._store.read(
+            lambda tx: (reports.open_games(tx, 1, number), reports.latest_guesses(tx, _FETCH_LIMIT, number))
         )
-        return Page(f"Game {number}", game(number, found[0] if found else None, those))
+        return Page(f"Game {number}", game(number, found[0] if found else None, times))
 
     async def _guesses(self, request: Request) -> Answer:
         id = request.query.get("id", "").strip()
@@ -167,13 +174,13 @@ class GamePages:
             return Page(
                 id, trace(id, steps, self._settings.guess_queue if self._settings.guess_shards == 1 else "")
             )
-        newest = await self._store.read(lambda tx: reports.latest_guesses(tx, _FETCHED))
+        newest = await self._store.read(lambda tx: reports.latest_guesses(tx, _FETCH_LIMIT))
         return Page("Guesses", guesses(newest))
 
     async def _players(self, request: Request) -> Answer:
-        if self._known.conn is None:
-            return away("The queue server is unavailable", self._known.trouble)
-        lanes = await GuessLanes.of(self._known.conn, self._settings)
+        if self._history.conn is None:
+            return away("The queue server is unavailable", self._history.trouble)
+        lanes = await GuessLanes.of(self._history.conn, self._settings)
         if request.form is not None:
             player = int(request.one("player"))
             if request.one("do") == "resume":
@@ -184,102 +191,104 @@ class GamePages:
         return Page("Players", players([(each, await lanes.waiting(each)) for each in await lanes.paused()]))
 
 
-async def _served(answer: Pages, request: Request) -> Answer:
+async def _handle_page(handler: PageHandler, request: Request) -> Answer:
     """Render a page, or explain a database outage or an invalid ID."""
     try:
-        return await answer(request)
+        return await handler(request)
     except StoreError as error:
         page = away("The database is unavailable", str(error))
         return page if request.form is None else f"The action failed: {error}"
     except (ValueError, OverflowError):
-        said = "That is not a valid ID."
-        return Page("Not found", tag("p", said, class_="empty"), 404) if request.form is None else said
+        message = "That is not a valid ID."
+        return Page("Not found", tag("p", message, class_="empty"), 404) if request.form is None else message
 
 
-def health(seen: Snapshot, queues: History, depths: Points, process: ProcessReport | None = None) -> Html:
+def health(snapshot: Snapshot, queues: History, depths: Points, process: ProcessReport | None = None) -> Html:
     """Render the Health page."""
-    waits, now = seen.health.backlog, seen.health.now
-    unscored, untold = _ms(waits.unscored_since, now), _ms(waits.untold_since, now)
+    backlog, now = snapshot.health.backlog, snapshot.health.now
+    unscored, pending = _age_ms(backlog.unscored_since, now), _age_ms(backlog.pending_since, now)
     facts: list[tuple[str, Inner]] = [
-        ("Open games", f"{waits.games_open:,}"),
+        ("Open games", f"{backlog.games_open:,}"),
         (
             "Unscored guesses",
-            [f"{waits.unscored:,}", tag("small", f" oldest {age(unscored)}") if unscored else None],
+            [f"{backlog.unscored:,}", tag("small", f" oldest {age(unscored)}") if unscored else None],
         ),
         (
             "Pending messages",
-            [f"{waits.untold:,}", tag("small", f" oldest {age(untold)}") if untold else None],
+            [f"{backlog.untold:,}", tag("small", f" oldest {age(pending)}") if pending else None],
         ),
-        ("Last update received", ago(_unix_ms(seen.seen_at)) or "none yet"),
+        ("Last update received", ago(_unix_ms(snapshot.seen_at)) or "none yet"),
     ]
     return join(
         [
             live(
                 "health",
-                banners(seen.health, queues, seen.failed_updates),
-                processes(seen.health.roles),
-                tag("div", charts(seen.guesses, depths, now), class_="charts"),
+                banners(snapshot.health, queues, snapshot.failed_updates),
+                processes(snapshot.health.roles),
+                tag("div", charts(snapshot.guesses, depths, now), class_="charts"),
                 listed(facts),
                 _process(process) if process else None,
-                _bursts(seen.guesses),
+                _bursts(snapshot.guesses),
             ),
-            _chats([chat for chat in seen.chats if (_ms(chat.since, now) or 0) > _SLOW_MS]),
-            _failed_updates(seen.failed_updates),
+            _chats([chat for chat in snapshot.chats if (_age_ms(chat.since, now) or 0) > _SLOW_MS]),
+            _failed_updates(snapshot.failed_updates),
         ]
     )
 
 
 def charts(newest: Sequence[GuessTimes], depths: Points, now: datetime) -> list[Html]:
     """Chart the guess rate, the queue depth and the 90th percentile latency of each stage."""
-    ends = now.timestamp()
-    lately = [guess for guess in newest if ends - guess.admitted_at.timestamp() < _CHARTED_S]
-    began = min(lately[-1].admitted_at.timestamp() if lately else 0.0, ends - _SHORTEST_S)
-    began = max(began, ends - _CHARTED_S)
-    width = max(1.0, (ends - began) / _PARTS)
-    parts: list[list[GuessTimes]] = [[] for _ in range(_PARTS)]
-    for guess in lately:
-        parts[min(_PARTS - 1, max(0, int((guess.admitted_at.timestamp() - began) / width)))].append(guess)
-    at = [began + (part + 1) * width for part in range(_PARTS)]
-    pace: Points = [(when, len(part) * 60 / width) for when, part in zip(at, parts, strict=True)]
-    made = [
-        chart("Guesses per minute", f"{pace[-1][1] or 0:,.0f}", [pace]),
+    end_s = now.timestamp()
+    recent = [guess for guess in newest if end_s - guess.admitted_at.timestamp() < _MAX_CHART_SPAN_S]
+    start_s = min(recent[-1].admitted_at.timestamp() if recent else 0.0, end_s - _MIN_CHART_SPAN_S)
+    start_s = max(start_s, end_s - _MAX_CHART_SPAN_S)
+    width = max(1.0, (end_s - start_s) / _CHART_BUCKETS)
+    buckets: list[list[GuessTimes]] = [[] for _ in range(_CHART_BUCKETS)]
+    for guess in recent:
+        buckets[
+            min(_CHART_BUCKETS - 1, max(0, int((guess.admitted_at.timestamp() - start_s) / width)))
+        ].append(guess)
+    at = [start_s + (bucket + 1) * width for bucket in range(_CHART_BUCKETS)]
+    rate: Points = [(when, len(bucket) * 60 / width) for when, bucket in zip(at, buckets, strict=True)]
+    rendered = [
+        chart("Guesses per minute", f"{rate[-1][1] or 0:,.0f}", [rate]),
         chart("Queue depth", f"{depths[-1][1] or 0:,.0f}" if depths else "-", [depths]),
     ]
-    for title, stage, counted in (("Scoring", "scored_at", list), ("Reply", "told_at", _in_chat)):
+    for title, stage, relevant in (("Scoring", "scored_at", list), ("Reply", "told_at", _in_chat)):
         line = [
-            (when, slow)
-            for when, part in zip(at, parts, strict=True)
-            if (slow := _p90(counted(part), stage)) is not None
+            (when, latency)
+            for when, bucket in zip(at, buckets, strict=True)
+            if (latency := _p90(relevant(bucket), stage)) is not None
         ]
-        newest_s = _p90(counted(lately)[:100], stage)
-        made.append(
+        newest_s = _p90(relevant(recent)[:100], stage)
+        rendered.append(
             chart(
                 f"{title} latency, p90",
-                "-" if newest_s is None else _span(newest_s),
-                [[(began, None), *line, (ends, None)]],
-                _span,
+                "-" if newest_s is None else _format_duration(newest_s),
+                [[(start_s, None), *line, (end_s, None)]],
+                _format_duration,
                 "90th percentile, measured from the admission of a guess.",
             )
         )
-    return made
+    return rendered
 
 
-def _in_chat(some: Sequence[GuessTimes]) -> list[GuessTimes]:
+def _in_chat(times: Sequence[GuessTimes]) -> list[GuessTimes]:
     """Leave out Mini App guesses, which get no reply and would hide slow replies in chats."""
-    return [guess for guess in some if not guess.in_app]
+    return [guess for guess in times if not guess.in_app]
 
 
-def _p90(some: Sequence[GuessTimes], stage: str) -> float | None:
+def _p90(times: Sequence[GuessTimes], stage: str) -> float | None:
     """Return the 90th percentile of the seconds from admission to a stage."""
-    took = sorted(
+    latencies = sorted(
         (reached - guess.admitted_at).total_seconds()
-        for guess in some
+        for guess in times
         if (reached := getattr(guess, stage)) is not None
     )
-    return max(0.0, took[len(took) * 9 // 10]) if took else None
+    return max(0.0, latencies[len(latencies) * 9 // 10]) if latencies else None
 
 
-def _span(seconds: float) -> str:
+def _format_duration(seconds: float) -> str:
     return age(round(seconds * 1_000))
 
 
@@ -287,13 +296,13 @@ def _unix_ms(at: datetime | None) -> int | None:
     return None if at is None else round(at.timestamp() * 1_000)
 
 
-def _ms(since: datetime | None, now: datetime) -> int | None:
+def _age_ms(since: datetime | None, now: datetime) -> int | None:
     return None if since is None else max(0, round((now - since).total_seconds() * 1_000))
 
 
 def _capped_table(columns: Sequence[str], rows: Sequence[Sequence[Inner]], empty: str = "") -> Html:
-    more = tag("p", f"Showing the first {_SHOWN}.", class_="empty") if len(rows) > _SHOWN else None
-    return join([table(columns, rows[:_SHOWN], empty), more])
+    more = tag("p", f"Showing the first {_MAX_ROWS}.", class_="empty") if len(rows) > _MAX_ROWS else None
+    return join([table(columns, rows[:_MAX_ROWS], empty), more])
 
 
 def _chats(waiting: Sequence[WaitingChat]) -> Html | None:
@@ -325,13 +334,13 @@ def _failed_updates(found: Sequence[PoisonedUpdate]) -> Html | None:
         (f"{each.update_id}", ago(_unix_ms(each.at)), str(each.player_id or ""), tag("code", each.error))
         for each in found
     ]
-    again = button("Replay", "replay", sure="Replay these updates when a bot next starts?")
+    replay_button = button("Replay", "replay", sure="Replay these updates when a bot next starts?")
     return (
         tag(
             "section",
             tag("h2", "Failed updates"),
             _capped_table(("Update", "When", "Player", "Error"), rows),
-            tag("form", again, method="post", class_="bar"),
+            tag("form", replay_button, method="post", class_="bar"),
         )
         if rows
         else None
@@ -356,9 +365,9 @@ def games(found: Sequence[OpenGame]) -> Html:
     return live("games", _capped_table(columns, rows, "No games in progress."))
 
 
-def game(number: int, found: OpenGame | None, those: Sequence[GuessTimes]) -> Html:
+def game(number: int, found: OpenGame | None, times: Sequence[GuessTimes]) -> Html:
     """Render one game and the timing of its guesses."""
-    over = "End this game? Its players will see the code, as if they had given up."
+    confirmation = "End this game? Its players will see the code, as if they had given up."
     facts: list[tuple[str, Inner]] = (
         [
             ("Room", found.room),
@@ -374,11 +383,11 @@ def game(number: int, found: OpenGame | None, those: Sequence[GuessTimes]) -> Ht
     return join(
         [
             tag("h1", f"Game {number}"),
-            tag("form", button("End", "end", sure=over, class_="bad"), method="post", class_="bar")
+            tag("form", button("End", "end", sure=confirmation, class_="bad"), method="post", class_="bar")
             if found
             else None,
             listed(facts),
-            live("guesses", _guess_table(those)),
+            live("guesses", _guess_table(times)),
         ]
     )
 
@@ -388,10 +397,10 @@ def _game_link(number: int) -> Html:
 
 
 def _delay(guess: GuessTimes, at: datetime | None) -> Inner:
-    return tag("em", "pending") if at is None else age(_ms(guess.admitted_at, at))
+    return tag("em", "pending") if at is None else age(_age_ms(guess.admitted_at, at))
 
 
-def _guess_table(those: Sequence[GuessTimes]) -> Html:
+def _guess_table(times: Sequence[GuessTimes]) -> Html:
     """Render guesses with their latency from admission to each stage."""
     rows = [
         (
@@ -402,7 +411,7 @@ def _guess_table(those: Sequence[GuessTimes]) -> Html:
             _delay(guess, guess.scored_at),
             tag("em", "in the app") if guess.in_app else _delay(guess, guess.told_at),
         )
-        for guess in those
+        for guess in times
     ]
     columns = ("Guess", "Player", "Game", "Admitted", "Scored after", "Replied after")
     return _capped_table(columns, rows, "There are no guesses.")
@@ -410,10 +419,10 @@ def _guess_table(those: Sequence[GuessTimes]) -> Html:
 
 def guesses(newest: Sequence[GuessTimes]) -> Html:
     """Render the newest guesses and a search form."""
-    find = tag(
+    id_input = tag(
         "input", name="id", placeholder="JOB…", aria_label="Find a guess by ID", required=True, size=16
     )
-    form = tag("form", find, tag("button", "Trace"), class_="find")
+    form = tag("form", id_input, tag("button", "Trace"), class_="find")
     return join(
         [tag("header", tag("h1", "Guesses"), form, class_="title"), live("guesses", _guess_table(newest))]
     )
@@ -438,10 +447,10 @@ def _bursts(newest: Sequence[GuessTimes]) -> Html | None:
     scored = sorted(
         ((guess.scored_at, guess.admitted_at) for guess in newest if guess.scored_at), reverse=True
     )
-    bursts = [(at, [*some]) for at, some in groupby(scored, lambda times: times[0])][:_BURSTS]
+    bursts = [(at, [*batch]) for at, batch in groupby(scored, lambda times: times[0])][:_MAX_BURSTS]
     rows = [
-        (ago(_unix_ms(at)), len(some), age(max(_ms(since, at) or 0 for _, since in some)))
-        for at, some in bursts
+        (ago(_unix_ms(at)), len(batch), age(max(_age_ms(since, at) or 0 for _, since in batch)))
+        for at, batch in bursts
     ]
     columns = ("Scored", "Guesses", "Longest wait")
     return tag("section", tag("h2", "Recent scoring batches"), table(columns, rows)) if rows else None
@@ -459,7 +468,7 @@ def trace(id: str, steps: Sequence[Step], queue: str) -> Html:
             tag("time", f"{step.at:%H:%M:%S.%f}"[:-3], title=f"{step.at:%Y-%m-%d} UTC")
             if step.at
             else tag("em", "not yet"),
-            f"+{age(_ms(first, step.at))}" if step.at else None,
+            f"+{age(_age_ms(first, step.at))}" if step.at else None,
             tag("p", step.about) if step.about else None,
         )
         for step in steps
@@ -490,7 +499,7 @@ def players(paused: Sequence[tuple[int, int]]) -> Html:
         )
         for player, waiting in paused
     ]
-    which = tag(
+    id_input = tag(
         "input", name="player", placeholder="Telegram ID", aria_label="Player ID", required=True, size=14
     )
     return join(
@@ -498,7 +507,7 @@ def players(paused: Sequence[tuple[int, int]]) -> Html:
             tag(
                 "header",
                 tag("h1", "Paused players"),
-                tag("form", which, button("Pause", "pause"), method="post", class_="find"),
+                tag("form", id_input, button("Pause", "pause"), method="post", class_="find"),
                 class_="title",
             ),
             table(("Player", "Guesses", ""), rows, "No players are paused."),

@@ -43,7 +43,7 @@ def _failures(health: Health, queues: History) -> Iterator[str]:
         yield f"Database indexes are missing: {', '.join(health.missing_indexes)}. Run `codemojex db upgrade`."
     if waited := _overdue(health.backlog.unscored_since, health.now):
         yield f"A guess has waited for its score for {waited}. Check the workers, and for a paused player or queue."
-    if waited := _overdue(health.backlog.untold_since, health.now):
+    if waited := _overdue(health.backlog.pending_since, health.now):
         yield f"A message has been pending for {waited}. Check the notifier and its connection to Telegram."
 
 

@@ -25,9 +25,9 @@ from emq.prometheus import registry, usable_accept
 
 log = structlog.get_logger(__name__)
 
-_INSIDE = 32
-_STOP_S = 1.0
-_UNSTORED = {"Cache-Control": "no-store"}
+_MAX_IN_FLIGHT = 32
+_SHUTDOWN_TIMEOUT_S = 1.0
+_NO_STORE = {"Cache-Control": "no-store"}
 
 
 @contextlib.asynccontextmanager
@@ -43,12 +43,14 @@ async def listening(
         BadSettings: the address is unavailable.
     """
     listener = Listener(stopping, secrets_of(settings))
-    server = HttpListener(listener.app(), Budget(file_shares().ops), _STOP_S)
+    server = HttpListener(listener.app(), Budget(file_shares().ops), _SHUTDOWN_TIMEOUT_S)
     try:
         host, port = await server.listen(*address, "OPS_LISTEN")
-        shown = f"[{host}]" if ":" in host else host
+        url_host = f"[{host}]" if ":" in host else host
         log.info(
-            "health and metrics server listening", event_key="ops.listening", address=f"http://{shown}:{port}"
+            "health and metrics server listening",
+            event_key="ops.listening",
+            address=f"http://{url_host}:{port}",
         )
         yield listener
     finally:
@@ -67,11 +69,11 @@ class Listener:
         self._stopping = stopping
         self._secrets = tuple(secrets)
         self._prober: Prober | None = None
-        self._inside = 0
+        self._in_flight = 0
 
     def app(self) -> web.Application:
         """Return the aiohttp application."""
-        app = web.Application(middlewares=[self._bounded])
+        app = web.Application(middlewares=[self._limit_concurrency])
         app.router.add_get("/live", self._live)
         app.router.add_get("/ready", self._ready)
         app.router.add_get("/metrics", self._metrics)
@@ -88,16 +90,16 @@ class Listener:
             await prober.close()
 
     @web.middleware
-    async def _bounded(self, request: web.Request, handler: Handler) -> web.StreamResponse:
+    async def _limit_concurrency(self, request: web.Request, handler: Handler) -> web.StreamResponse:
         """Reject excess concurrent requests with 503, so that they cannot pile up."""
-        if self._inside >= _INSIDE:
+        if self._in_flight >= _MAX_IN_FLIGHT:
             raise web.HTTPServiceUnavailable(text="too many concurrent requests")
-        self._inside += 1
+        self._in_flight += 1
         try:
             response: web.StreamResponse = await handler(request)
             return response
         finally:
-            self._inside -= 1
+            self._in_flight -= 1
 
     async def _live(self, _: web.Request) -> web.Response:
         """Return 200, which shows that the event loop is running."""
@@ -114,20 +116,20 @@ class Listener:
 
     async def _metrics(self, request: web.Request) -> web.Response:
         prober = self._prober
-        figures = [] if prober is None else await prober.figures()
-        told = registry(lambda: figures)
+        collected = [] if prober is None else await prober.metrics()
+        exported = registry(lambda: collected)
         if prober is not None:
-            told.register(prober.durations)
+            exported.register(prober.durations)
         encode, kind = choose_encoder(usable_accept(request.headers.get("Accept", "")))
-        return web.Response(body=encode(told), headers={"Content-Type": kind, **_UNSTORED})
+        return web.Response(body=encode(exported), headers={"Content-Type": kind, **_NO_STORE})
 
     def _state(self) -> str:
         if self._stopping.is_set():
             return "stopping"
         return "starting" if self._prober is None else "running"
 
-    def _json(self, told: dict[str, Any], status: int) -> web.Response:
-        text = redacted(json.dumps(told, ensure_ascii=False, indent=1), self._secrets)
+    def _json(self, body: dict[str, Any], status: int) -> web.Response:
+        text = redacted(json.dumps(body, ensure_ascii=False, indent=1), self._secrets)
         return web.Response(
-            text=text + "\n", status=status, content_type="application/json", headers=_UNSTORED
+            text=text + "\n", status=status, content_type="application/json", headers=_NO_STORE
         )

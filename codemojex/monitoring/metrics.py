@@ -37,35 +37,35 @@ _MINIAPP_ERRORS = (
     "unavailable",
     "server_full",
 )
-_SENDS = ("unknown", "unsent", "rejected", "blocked", "moved", "vanished")
+_FAILED_SEND_OUTCOMES = ("unknown", "unsent", "rejected", "blocked", "moved", "vanished")
 
 
-def of_process(watched: Parts, states: Sequence[PartState]) -> Iterator[Metric]:
+def of_process(parts: Parts, states: Sequence[PartState]) -> Iterator[Metric]:
     """Yield this process's own metrics, without contacting any server."""
     yield _metric("codemojex_build_info", {emq.__version__: 1})
     yield _metric("codemojex_ready", _ready(states))
-    restarts = dict(watched.restarts)
+    restarts = dict(parts.restarts)
     yield _metric("codemojex_part_restarts", restarts)
-    yield from _of_store(watched)
-    yield from _of_sweep(watched)
-    free = dict(_free(watched.folders))
+    yield from _of_store(parts)
+    yield from _of_sweep(parts)
+    free = dict(_free_disk_bytes(parts.folders))
     yield _metric("codemojex_disk_free_bytes", free)
-    if watched.bot is not None:
-        yield from _of_entry(watched.bot, watched.clock())
-        yield from _of_intake(watched.bot, watched.miniapp)
-        yield from _of_bursts(watched)
-        yield from _of_answers(watched.bot)
-    if watched.miniapp is not None:
-        yield from _of_miniapp(watched.miniapp)
-    if watched.outbound is not None:
-        yield from _of_notifier(watched.outbound.notifier)
-        yield from metrics.of_worker(watched.notify_queue, watched.outbound.wakeups.worker.stats)
-    if watched.worker is not None:
-        yield from _of_scoring(watched)
-        for queue, stats in watched.worker.stats.items():
+    if parts.bot is not None:
+        yield from _of_entry(parts.bot, parts.clock())
+        yield from _of_intake(parts.bot, parts.miniapp)
+        yield from _of_bursts(parts)
+        yield from _of_answers(parts.bot)
+    if parts.miniapp is not None:
+        yield from _of_miniapp(parts.miniapp)
+    if parts.outbound is not None:
+        yield from _of_notifier(parts.outbound.notifier)
+        yield from metrics.of_worker(parts.notify_queue, parts.outbound.wakeups.worker.stats)
+    if parts.worker is not None:
+        yield from _of_scoring(parts)
+        for queue, stats in parts.worker.stats.items():
             yield from metrics.of_worker(queue, stats)
-    if watched.coach is not None:
-        yield from metrics.of_worker(watched.coach_queue, watched.coach.worker.stats)
+    if parts.coach is not None:
+        yield from metrics.of_worker(parts.coach_queue, parts.coach.worker.stats)
 
 
 def of_database(health: Health, now: datetime) -> Iterator[Metric]:
@@ -79,7 +79,7 @@ def of_database(health: Health, now: datetime) -> Iterator[Metric]:
     yield _metric("codemojex_guesses_unscored", found.unscored)
     yield _metric("codemojex_oldest_unscored_guess_seconds", _age_s(found.unscored_since, now))
     yield _metric("codemojex_notices_untold", found.untold)
-    yield _metric("codemojex_oldest_untold_notice_seconds", _age_s(found.untold_since, now))
+    yield _metric("codemojex_oldest_untold_notice_seconds", _age_s(found.pending_since, now))
 
 
 def _of_roles(roles: Sequence[RoleStatus]) -> Iterator[Metric]:
@@ -91,25 +91,25 @@ def _of_roles(roles: Sequence[RoleStatus]) -> Iterator[Metric]:
     yield _metric("codemojex_heartbeat_age_seconds", ages)
 
 
-def _of_store(watched: Parts) -> Iterator[Metric]:
-    counts = watched.store.counts
+def _of_store(parts: Parts) -> Iterator[Metric]:
+    counts = parts.store.counts
     yield _metric("codemojex_database_transactions", counts.begun)
     yield _metric("codemojex_database_wait_seconds", counts.waited_s)
     yield _metric("codemojex_database_repeats", counts.repeated)
     yield _metric("codemojex_database_outages", counts.down)
 
 
-def _of_sweep(watched: Parts) -> Iterator[Metric]:
-    if watched.sweeper is None:
+def _of_sweep(parts: Parts) -> Iterator[Metric]:
+    if parts.sweeper is None:
         return
-    counts, at = watched.sweeper.counts, watched.sweeper.last_good_at
+    counts, at = parts.sweeper.counts, parts.sweeper.last_good_at
     found = {"guess": counts.requeued, "game": counts.settled, "notice": counts.noticed}
     yield _metric("codemojex_sweep_mended", found)
     age = {} if at is None else {"": time.monotonic() - at}
     yield _metric("codemojex_sweep_age_seconds", age)
 
 
-def _free(folders: Mapping[str, Path]) -> Iterator[tuple[str, float]]:
+def _free_disk_bytes(folders: Mapping[str, Path]) -> Iterator[tuple[str, float]]:
     for part, folder in folders.items():
         with contextlib.suppress(OSError):  # the server that writes there reports the error
             yield part, shutil.disk_usage(folder).free
@@ -126,8 +126,8 @@ def _of_entry(bot: BotParts, now: datetime) -> Iterator[Metric]:
     yield _metric("codemojex_intake_age_seconds", age)
     pending = {} if bot.record.pending is None else {"": bot.record.pending}
     yield _metric("codemojex_updates_pending", pending)
-    unposted = {} if bot.record.unposted_at is None else {"": _age_s(bot.record.unposted_at, now)}
-    yield _metric("codemojex_webhook_failure_age_seconds", unposted)
+    failure_age = {} if bot.record.unposted_at is None else {"": _age_s(bot.record.unposted_at, now)}
+    yield _metric("codemojex_webhook_failure_age_seconds", failure_age)
 
 
 def _of_intake(bot: BotParts, miniapp: MiniAppServer | None) -> Iterator[Metric]:
@@ -137,8 +137,8 @@ def _of_intake(bot: BotParts, miniapp: MiniAppServer | None) -> Iterator[Metric]
     yield _metric("codemojex_guesses_admitted", bot.intake.admitted + in_app)
 
 
-def _of_bursts(watched: Parts) -> Iterator[Metric]:
-    bursts = watched.bursts
+def _of_bursts(parts: Parts) -> Iterator[Metric]:
+    bursts = parts.bursts
     counts = bursts.counts
     verdicts = {"enqueued": counts.enqueued, "duplicate": counts.duplicate, "refused": counts.refused}
     yield _metric("codemojex_bursts", counts.flushes)
@@ -179,17 +179,17 @@ def _of_notifier(notifier: Notifier) -> Iterator[Metric]:
     yield _metric("codemojex_chats_waiting", notifier.waiting())
 
 
-def _of_scoring(watched: Parts) -> Iterator[Metric]:
-    assert watched.worker is not None  # noqa: S101  checked by the caller
-    counts = watched.worker.counts
+def _of_scoring(parts: Parts) -> Iterator[Metric]:
+    assert parts.worker is not None  # noqa: S101  checked by the caller
+    counts = parts.worker.counts
     scored = {"scored": counts.scored, "already": counts.already, "missing": counts.missing}
     yield _metric("codemojex_guesses_scored", scored)
     yield _metric("codemojex_games_settled", counts.settled)
 
 
 def _sends(counts: NoticeCounts) -> dict[str, float]:
-    told = {"sent": counts.messages - counts.edits, "edited": counts.edits}
-    return {**told, **{outcome: getattr(counts, outcome) for outcome in _SENDS}}
+    delivered = {"sent": counts.messages - counts.edits, "edited": counts.edits}
+    return {**delivered, **{outcome: getattr(counts, outcome) for outcome in _FAILED_SEND_OUTCOMES}}
 
 
 def _ready(states: Sequence[PartState]) -> dict[str, float]:
@@ -214,19 +214,19 @@ def _labelled(name: str, samples: Mapping[Any, float]) -> Metric:
     return Metric(name, kind, definition.help, definition.labels, samples)
 
 
-_LABELS = [*map(str, BOUNDS_S), "+Inf"]
+_BUCKET_LABELS = [*map(str, BOUNDS_S), "+Inf"]
 
 
 class Durations(Collector):
     """Collects a process's latency histograms."""
 
-    def __init__(self, watched: Parts) -> None:
-        self._watched = watched
+    def __init__(self, parts: Parts) -> None:
+        self._parts = parts
 
     def collect(self) -> Iterator[HistogramMetricFamily]:
         """Yield the histograms of the roles that this process runs."""
-        bot, outbound, worker = self._watched.bot, self._watched.outbound, self._watched.worker
-        miniapp = self._watched.miniapp
+        bot, outbound, worker = self._parts.bot, self._parts.outbound, self._parts.worker
+        miniapp = self._parts.miniapp
         if bot is not None:
             yield _family("codemojex_message_age_seconds", bot.intake.message_age)
             in_app = [] if miniapp is None else [miniapp.stats.admission]
@@ -244,7 +244,10 @@ class Durations(Collector):
 def _family(name: str, *histograms: Histogram) -> HistogramMetricFamily:
     """Build a defined histogram from the sum of ``histograms``."""
     counts = map(sum, zip(*(each.counts for each in histograms), strict=True))
-    upto = zip(_LABELS, map(float, accumulate(counts)), strict=True)
+    buckets = zip(_BUCKET_LABELS, map(float, accumulate(counts)), strict=True)
     return HistogramMetricFamily(
-        name, DEFINITIONS[name].help, buckets=list(upto), sum_value=sum(each.total_s for each in histograms)
+        name,
+        DEFINITIONS[name].help,
+        buckets=list(buckets),
+        sum_value=sum(each.total_s for each in histograms),
     )

@@ -19,8 +19,8 @@ from emq.queue.metrics import Metric, of_queue
 
 T = TypeVar("T")
 
-FRESH_S = 1.0
-PATIENCE_S = 2.0
+CACHE_S = 1.0
+TIMEOUT_S = 2.0
 
 
 class Probe(Generic[T]):
@@ -29,53 +29,53 @@ class Probe(Generic[T]):
     Concurrent callers share one check and wait at most two seconds, so checks cannot pile up behind a hung server.
 
     Args:
-        ask: performs the check and raises if it fails.
+        check: performs the check and raises if it fails.
         explain: turns that exception into a message for operators.
 
     Attributes:
-        found: the last result, or None if the last check failed.
-        trouble: why the last check failed, or empty.
+        result: the last result, or None if the last check failed.
+        error: why the last check failed, or empty.
         good_at: the monotonic time of the last success, if any.
     """
 
-    def __init__(self, ask: Callable[[], Awaitable[T]], explain: Callable[[Exception], str]) -> None:
-        self.found: T | None = None
-        self.trouble = ""
+    def __init__(self, check: Callable[[], Awaitable[T]], explain: Callable[[Exception], str]) -> None:
+        self.result: T | None = None
+        self.error = ""
         self.good_at: float | None = None
-        self._ask = ask
+        self._check = check
         self._explain = explain
-        self._asked_at = float("-inf")
-        self._asking: asyncio.Task[None] | None = None
+        self._started_at = float("-inf")
+        self._task: asyncio.Task[None] | None = None
 
     async def refresh(self) -> None:
-        """Update ``found`` and ``trouble`` unless they are fresh. A check that takes two seconds counts as failed."""
-        if self._asking is None:
-            if time.monotonic() - self._asked_at < FRESH_S:
+        """Update ``result`` and ``error`` unless they are fresh. A check that takes two seconds counts as failed."""
+        if self._task is None:
+            if time.monotonic() - self._started_at < CACHE_S:
                 return
-            self._asked_at = time.monotonic()
-            self._asking = asyncio.create_task(self._once(), name="ops: look")
-        asking = self._asking
+            self._started_at = time.monotonic()
+            self._task = asyncio.create_task(self._run_check(), name="ops: probe")
+        task = self._task
         # Do not cancel a slow check: that would drop the driver's connection, and the next would be no faster.
-        await asyncio.wait([asking], timeout=max(0.0, self._asked_at + PATIENCE_S - time.monotonic()))
-        if not asking.done():
-            self.found = None
-            self.trouble = f"no response for {time.monotonic() - self._asked_at:.0f} s"
+        await asyncio.wait([task], timeout=max(0.0, self._started_at + TIMEOUT_S - time.monotonic()))
+        if not task.done():
+            self.result = None
+            self.error = f"no response for {time.monotonic() - self._started_at:.0f} s"
 
     async def close(self) -> None:
         """Cancel the running check."""
-        if self._asking is not None:
-            self._asking.cancel()
-            await asyncio.gather(self._asking, return_exceptions=True)
+        if self._task is not None:
+            self._task.cancel()
+            await asyncio.gather(self._task, return_exceptions=True)
 
-    async def _once(self) -> None:
+    async def _run_check(self) -> None:
         try:
-            self.found = await self._ask()
+            self.result = await self._check()
         except Exception as error:
-            self.found, self.trouble = None, self._explain(error)
+            self.result, self.error = None, self._explain(error)
         else:
-            self.trouble, self.good_at = "", time.monotonic()
+            self.error, self.good_at = "", time.monotonic()
         finally:
-            self._asking = None
+            self._task = None
 
 
 class Prober:
@@ -85,66 +85,66 @@ class Prober:
         durations: the collector of its latency histograms.
     """
 
-    def __init__(self, watched: Parts) -> None:
-        self.durations = Durations(watched)
-        self._watched = watched
-        self._database: Probe[Health] = Probe(self._ask_database, _explain)
-        self._queue: Probe[list[Metric]] = Probe(self._ask_queue, _explain)
+    def __init__(self, parts: Parts) -> None:
+        self.durations = Durations(parts)
+        self._parts = parts
+        self._database: Probe[Health] = Probe(self._check_database, _explain)
+        self._queue: Probe[list[Metric]] = Probe(self._check_queue, _explain)
 
     async def states(self) -> list[PartState]:
         """Return the current state of each part."""
         await asyncio.gather(self._database.refresh(), self._queue.refresh())
-        watched, now = self._watched, time.monotonic()
+        parts, now = self._parts, time.monotonic()
         states = [self._of_database(), self._of_queue()]
-        if watched.bot is not None:
-            states.insert(0, readiness.of_updates(watched.bot.entry, now))
-        elif watched.outbound is not None:
-            states.insert(0, readiness.of_messages(watched.outbound.notifier.away_s()))
-        if (app := watched.miniapp) is not None:
+        if parts.bot is not None:
+            states.insert(0, readiness.of_updates(parts.bot.entry, now))
+        elif parts.outbound is not None:
+            states.insert(0, readiness.of_messages(parts.outbound.notifier.away_s()))
+        if (app := parts.miniapp) is not None:
             states.append(readiness.of_miniapp(app.stats.streams, app.services.hub.capacity))
-        if watched.worker is not None:
-            states.append(readiness.of_worker(list(watched.worker.stats.values()), now))
+        if parts.worker is not None:
+            states.append(readiness.of_worker(list(parts.worker.stats.values()), now))
         return states
 
-    async def figures(self) -> list[Metric]:
+    async def metrics(self) -> list[Metric]:
         """Return the current metrics, omitting those of an unavailable server."""
         states = await self.states()
-        found = list(metrics.of_process(self._watched, states))
-        if self._database.found is not None:
-            found += metrics.of_database(self._database.found, self._watched.clock())
-        return found + (self._queue.found or [])
+        found = list(metrics.of_process(self._parts, states))
+        if self._database.result is not None:
+            found += metrics.of_database(self._database.result, self._parts.clock())
+        return found + (self._queue.result or [])
 
     async def close(self) -> None:
         """Cancel the running checks."""
         await asyncio.gather(self._database.close(), self._queue.close())
 
-    async def _ask_database(self) -> Health:
+    async def _check_database(self) -> Health:
         """Check that the database accepts writes, then read its health."""
-        store, now = self._watched.store, self._watched.clock()
+        store, now = self._parts.store, self._parts.clock()
         await store.transact(lambda tx: deployment.prove_writable(tx, now))
         return await store.read(Health.read)
 
-    async def _ask_queue(self) -> list[Metric]:
-        watched = self._watched
-        others = map(watched.queue.queue, (watched.notify_queue, watched.coach_queue))
-        found = [await of_queue(queue) for queue in (*watched.guess_lanes.queues, *others)]
-        return [metric for of_one in found for metric in of_one]
+    async def _check_queue(self) -> list[Metric]:
+        parts = self._parts
+        others = map(parts.queue.queue, (parts.notify_queue, parts.coach_queue))
+        found = [await of_queue(queue) for queue in (*parts.guess_lanes.queues, *others)]
+        return [metric for queue_metrics in found for metric in queue_metrics]
 
     def _of_database(self) -> PartState:
-        server = readiness.of_server("database", self._database.trouble, self._database.good_at)
+        server = readiness.of_server("database", self._database.error, self._database.good_at)
         return readiness.of_indexes(
-            server, self._database.found.missing_indexes if self._database.found else {}
+            server, self._database.result.missing_indexes if self._database.result else {}
         )
 
     def _of_queue(self) -> PartState:
-        server = readiness.of_server("queue", self._queue.trouble, self._queue.good_at)
+        server = readiness.of_server("queue", self._queue.error, self._queue.good_at)
         paused = [
             queue.name
-            for queue in self._watched.guess_lanes.queues
-            for metric in self._queue.found or ()
+            for queue in self._parts.guess_lanes.queues
+            for metric in self._queue.result or ()
             if metric.name == "emq_paused" and metric.samples.get((queue.name,))
         ]
-        return readiness.of_queue(server, paused, self._watched.bursts.failing_s())
+        return readiness.of_queue(server, paused, self._parts.bursts.failing_s())
 
 
 def _explain(error: Exception) -> str:

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 # An idle long poll returns after 25 s, and a hung one times out after 35 s.
 SILENT_S = 60.0
 # A claim returns within two seconds, unless all jobs in flight are waiting for the database.
-UNCLAIMED_S = 15.0
+MAX_CLAIM_GAP_S = 15.0
 
 STANDING_BY = "another process is polling with this token; this one takes over when it stops"
 
@@ -45,14 +45,14 @@ class PartState:
 
     def as_dict(self, now: float) -> dict[str, Any]:
         """Return the part as `/ready` reports it. ``now`` is in monotonic seconds."""
-        good = None if self.good_at is None else max(0.0, now - self.good_at)
-        at = None if good is None else datetime.now(UTC) - timedelta(seconds=good)
+        age_s = None if self.good_at is None else max(0.0, now - self.good_at)
+        at = None if age_s is None else datetime.now(UTC) - timedelta(seconds=age_s)
         return {
             "ready": self.ready,
             "state": self.state,
             "reason": self.reason,
             "last_good_at": None if at is None else at.isoformat(timespec="milliseconds"),
-            "last_good_s": None if good is None else round(good, 3),
+            "last_good_s": None if age_s is None else round(age_s, 3),
         }
 
 
@@ -70,21 +70,21 @@ def _of_poller(poller: Poller, now: float) -> PartState:
     good_at = poller.last_good_at
     if poller.standby:
         return PartState("updates", False, "standing by", STANDING_BY, good_at)
-    because = f" ({poller.trouble})" if poller.trouble else ""
+    detail = f" ({poller.trouble})" if poller.trouble else ""
     if good_at is None:
-        return PartState("updates", False, "starting", f"Telegram has not answered yet{because}")
+        return PartState("updates", False, "starting", f"Telegram has not answered yet{detail}")
     # The bot does not poll while it commits, so that time does not count against Telegram.
     if now - max(good_at, poller.commits.committed_at) > SILENT_S:
-        reason = f"Telegram has not answered getUpdates for {now - good_at:.0f} s{because}"
+        reason = f"Telegram has not answered getUpdates for {now - good_at:.0f} s{detail}"
         return PartState("updates", False, "silent", reason, good_at)
-    reason = f"the last getUpdates failed, retrying{because}" if poller.trouble else ""
+    reason = f"the last getUpdates failed, retrying{detail}" if poller.trouble else ""
     return PartState("updates", True, "polling", reason, good_at)
 
 
 def _of_webhook(webhook: Webhook, now: float) -> PartState:
     if not webhook.is_set:
-        because = f" ({webhook.trouble})" if webhook.trouble else ""
-        reason = f"Telegram has not accepted the webhook yet{because}"
+        detail = f" ({webhook.trouble})" if webhook.trouble else ""
+        reason = f"Telegram has not accepted the webhook yet{detail}"
         return PartState("updates", False, "starting", reason, webhook.last_good_at)
     if webhook.checked_at is not None and now - webhook.checked_at > SILENT_S:
         reason = f"Telegram has not confirmed the webhook for {now - webhook.checked_at:.0f} s"
@@ -100,18 +100,18 @@ def _of_webhook(webhook: Webhook, now: float) -> PartState:
     return PartState("updates", True, "webhook set", "", webhook.last_good_at)
 
 
-def of_server(name: str, trouble: str, good_at: float | None) -> PartState:
-    """Return a server's readiness. ``trouble`` is the error of its last check, if any."""
-    if trouble:
-        return PartState(name, False, "does not answer", trouble, good_at)
+def of_server(name: str, error: str, good_at: float | None) -> PartState:
+    """Return a server's readiness. ``error`` is the error of its last check, if any."""
+    if error:
+        return PartState(name, False, "does not answer", error, good_at)
     return PartState(name, True, "answers", "", good_at)
 
 
-def of_messages(away_s: float) -> PartState:
-    """Return the notifier's readiness. ``away_s`` is how long Telegram has not responded to a send."""
-    if away_s <= SILENT_S:
+def of_messages(outage_s: float) -> PartState:
+    """Return the notifier's readiness. ``outage_s`` is how long Telegram has not responded to a send."""
+    if outage_s <= SILENT_S:
         return PartState("messages", True, "sends")
-    return PartState("messages", False, "silent", f"Telegram has accepted no message for {away_s:.0f} s")
+    return PartState("messages", False, "silent", f"Telegram has accepted no message for {outage_s:.0f} s")
 
 
 def of_miniapp(streams: int, capacity: int) -> PartState:
@@ -160,7 +160,7 @@ def of_worker(shards: Sequence[WorkerStats], now: float) -> PartState:
     at = stats.claimed_at
     if at is None:
         return PartState("worker", False, "starting", "the queue server has not answered a claim yet")
-    if now - at <= UNCLAIMED_S:
+    if now - at <= MAX_CLAIM_GAP_S:
         return PartState("worker", True, "claims", "", at)
     if stats.held:
         reason = (

@@ -33,7 +33,7 @@ NO_CONNECTION = (
 RESPONSE_BYTES = 64 << 20
 """One Bot API response, decompressed. A hundred updates of the longest messages are a fraction of this."""
 
-_LONGEST = 200
+_MAX_ERROR_LENGTH = 200
 
 
 class NotTelegram(NetworkError):
@@ -44,14 +44,14 @@ class GatewayError(NotTelegram):
     """A 5xx response from a gateway, which may have passed the request on to Telegram."""
 
 
-_KEPT_S = 5.0  # how long an idle connection stays open; see `outbound.notifier`
+_KEEPALIVE_S = 5.0  # how long an idle connection stays open; see `outbound.notifier`
 _JSON = {"Content-Type": "application/json"}
 
 
-class _Answer(bytes):
+class _ParsedBody(bytes):
     """A response body that carries its parsed JSON, so that it is parsed only once."""
 
-    said: dict[str, Any]
+    parsed: dict[str, Any]
 
 
 async def _bounded_body(response: aiohttp.ClientResponse, url: str) -> bytes:
@@ -92,7 +92,7 @@ class Calls(BaseRequest):
         """Create the session. Connections are opened on demand."""
         if self._session is None:
             self._session = aiohttp.ClientSession(
-                connector=_connector(self._proxy, limit=self._connections, keepalive_timeout=_KEPT_S),
+                connector=_connector(self._proxy, limit=self._connections, keepalive_timeout=_KEEPALIVE_S),
                 proxy=_http_proxy_url(self._proxy),
                 headers={"User-Agent": self.USER_AGENT},
                 cookie_jar=aiohttp.DummyCookieJar(),
@@ -126,13 +126,13 @@ class Calls(BaseRequest):
         """
         if self._session is None:
             raise RuntimeError("the client is not open: call initialize() before making requests")
-        connect_s = _seconds(connect_timeout, self._connect_s)
+        connect_s = _timeout_s(connect_timeout, self._connect_s)
         timeout = aiohttp.ClientTimeout(
             total=None,
             # This one includes the name lookup, and leaves time to try a second name server and a second address.
             connect=connect_s and 3 * connect_s,
             sock_connect=connect_s,
-            sock_read=_seconds(read_timeout, self._read_s),
+            sock_read=_timeout_s(read_timeout, self._read_s),
         )
         body, headers = _body(request_data)
         try:
@@ -143,23 +143,23 @@ class Calls(BaseRequest):
                 headers=headers,
                 timeout=timeout,
                 allow_redirects=False,
-            ) as answer:
-                status, payload = answer.status, await _bounded_body(answer, url)
+            ) as response:
+                status, payload = response.status, await _bounded_body(response, url)
         except TimeoutError as error:
             raise TimedOut(f"{_cause(error)} at {self._route(url)}") from error
         except (aiohttp.ClientError, OSError) as error:
             if self._proxy is not None and _is_proxy_unreachable(error):
                 raise NetworkError(f"cannot connect to the proxy {self._proxy}: {_cause(error)}") from error
             raise NetworkError(f"{_cause(error)} at {self._route(url)}") from error
-        found = _Answer(payload)
+        result = _ParsedBody(payload)
         try:
-            found.said = _read(payload)
+            result.parsed = _parse_json(payload)
         except (ValueError, RecursionError):
-            found.said = {}
-        if not _is_of_telegram(status, found.said):
+            result.parsed = {}
+        if not _is_bot_api_response(status, result.parsed):
             kind = GatewayError if status >= 500 else NotTelegram
             raise kind(f"HTTP {status} from {self._route(url)} is not a Bot API response")
-        return status, found
+        return status, result
 
     def _route(self, url: str) -> str:
         """Name the host and the proxy for an error message, without the token or any password."""
@@ -168,23 +168,23 @@ class Calls(BaseRequest):
     @staticmethod
     def parse_json_payload(payload: bytes) -> dict[str, Any]:
         """Return a response's JSON, reusing the result that `do_request` has parsed."""
-        return payload.said if isinstance(payload, _Answer) else BaseRequest.parse_json_payload(payload)
+        return payload.parsed if isinstance(payload, _ParsedBody) else BaseRequest.parse_json_payload(payload)
 
 
-def _read(payload: bytes) -> Any:
+def _parse_json(payload: bytes) -> Any:
     try:
         return orjson.loads(payload)
     except ValueError:  # a UTF-8 sequence may be truncated
         return json.loads(payload.decode(errors="replace"))
 
 
-def _is_of_telegram(status: int, said: object) -> bool:
+def _is_bot_api_response(status: int, parsed: object) -> bool:
     """Return whether a response has the Bot API's format."""
-    if not isinstance(said, dict):
+    if not isinstance(parsed, dict):
         return False
     if 200 <= status <= 299:
-        return said.get("ok") is True and "result" in said
-    return said.get("ok") is False and "error_code" in said and isinstance(said.get("description"), str)
+        return parsed.get("ok") is True and "result" in parsed
+    return parsed.get("ok") is False and "error_code" in parsed and isinstance(parsed.get("description"), str)
 
 
 def trouble(error: Exception) -> str:
@@ -193,8 +193,14 @@ def trouble(error: Exception) -> str:
     if isinstance(error, RetryAfter):
         return f"Telegram asks to wait {wait_s(error):.0f} s"
     # The library's message for an invalid token quotes the token.
-    said = "" if isinstance(error, InvalidToken) or not isinstance(error, TelegramError) else error.message
-    return said[:_LONGEST] if said.startswith(kind) else f"{kind}: {said[:_LONGEST]}" if said else kind
+    message = "" if isinstance(error, InvalidToken) or not isinstance(error, TelegramError) else error.message
+    return (
+        message[:_MAX_ERROR_LENGTH]
+        if message.startswith(kind)
+        else f"{kind}: {message[:_MAX_ERROR_LENGTH]}"
+        if message
+        else kind
+    )
 
 
 def _host(url: str) -> str:
@@ -216,13 +222,13 @@ def _cause(error: Exception) -> str:
         return f"the proxy answered HTTP {error.status}"
     if isinstance(error, aiohttp.ClientResponseError):
         return "invalid HTTP response"
-    system = error.os_error if isinstance(error, aiohttp.ClientConnectorError) else error
-    if isinstance(system, ssl.SSLError):
-        return f"TLS: {system.reason or type(system).__name__}"
-    if isinstance(system, socket.gaierror):
-        return str(system.strerror)
-    if isinstance(system, OSError) and system.errno:
-        return os.strerror(system.errno)
+    cause = error.os_error if isinstance(error, aiohttp.ClientConnectorError) else error
+    if isinstance(cause, ssl.SSLError):
+        return f"TLS: {cause.reason or type(cause).__name__}"
+    if isinstance(cause, socket.gaierror):
+        return str(cause.strerror)
+    if isinstance(cause, OSError) and cause.errno:
+        return os.strerror(cause.errno)
     if isinstance(error, aiohttp.ClientProxyConnectionError) and error.strerror:
         return error.strerror
     return type(error).__name__
@@ -245,10 +251,10 @@ def _http_proxy_url(proxy: Proxy | None) -> str | None:
     return str(proxy).replace("://", f"://{credentials}@")
 
 
-def _seconds(given: Any, default: float) -> float | None:
-    if isinstance(given, type(BaseRequest.DEFAULT_NONE)):
+def _timeout_s(timeout: Any, default: float) -> float | None:
+    if isinstance(timeout, type(BaseRequest.DEFAULT_NONE)):
         return default
-    return None if given is None else float(given)
+    return None if timeout is None else float(timeout)
 
 
 def _body(data: RequestData | None) -> tuple[bytes | aiohttp.FormData | None, dict[str, str]]:
@@ -279,10 +285,10 @@ def wait_s(error: RetryAfter) -> float:
 
 
 # Telegram may lift a long flood wait early, so try again after this long at the latest.
-_LONGEST_WAIT_S = 300.0
+_MAX_FLOOD_WAIT_S = 300.0
 
 
 def pause_s(error: TelegramError, retry: Retry) -> float:
     """Return the seconds to wait before a retry: Telegram's flood wait up to five minutes, otherwise the backoff."""
-    own = retry.next_s()
-    return min(wait_s(error), _LONGEST_WAIT_S) if isinstance(error, RetryAfter) else own
+    backoff_s = retry.next_s()
+    return min(wait_s(error), _MAX_FLOOD_WAIT_S) if isinstance(error, RetryAfter) else backoff_s

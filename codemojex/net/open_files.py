@@ -26,11 +26,11 @@ class FileShares:
     @classmethod
     def of(cls, files: int) -> FileShares:
         """Return the shares of a process that may open this many files."""
-        most = cls()
-        reserved, telegram = min(most.reserved, files // 4), min(most.telegram, files // 4)
-        webhook, ops = min(most.webhook, files // 8), min(most.ops, files // 16)
+        maximum = cls()
+        reserved, telegram = min(maximum.reserved, files // 4), min(maximum.telegram, files // 4)
+        webhook, ops = min(maximum.webhook, files // 8), min(maximum.ops, files // 16)
         rest = files - reserved - telegram - webhook - ops
-        return cls(reserved, telegram, webhook, ops, min(most.miniapp, rest))
+        return cls(reserved, telegram, webhook, ops, min(maximum.miniapp, rest))
 
 
 def file_shares() -> FileShares:

@@ -68,7 +68,7 @@ class SharedClock:
             StoreDown: the database is unavailable.
         """
         clock = cls(store)
-        await clock.look()
+        await clock.refresh()
         return clock
 
     @classmethod
@@ -92,7 +92,7 @@ class SharedClock:
         if self._time is not None:
             self._time.confirm(self._system_time(), past_event)
 
-    async def look(self) -> None:
+    async def refresh(self) -> None:
         """Read the database server's clock and follow it.
 
         Raises:
@@ -109,7 +109,7 @@ class SharedClock:
         Raises:
             StoreError: the database is unavailable. The clock keeps running.
         """
-        await self.look()
+        await self.refresh()
         if self._in_doubt and (recorded := await self._store.read(self._recorded_time)):
             self.confirm(recorded)
         await self._store.transact(lambda tx: prove_writable(tx, self()), durable=False)

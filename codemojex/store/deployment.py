@@ -9,7 +9,7 @@ from sqlalchemy import Connection, case, exists, func, select, text
 from codemojex.store.schema import deployment
 from codemojex.store.statements import upsert
 
-_ONLY = 1
+_ROW_ID = 1
 
 
 def owner(tx: Connection, bot_id: int) -> int:
@@ -17,7 +17,7 @@ def owner(tx: Connection, bot_id: int) -> int:
 
     Telegram numbers messages and updates separately for each bot, so a second bot's would be skipped as duplicates.
     """
-    insert = upsert(tx.dialect.name, deployment).values(id=_ONLY, bot_id=bot_id)
+    insert = upsert(tx.dialect.name, deployment).values(id=_ROW_ID, bot_id=bot_id)
     claimed = {"bot_id": func.coalesce(deployment.c.bot_id, insert.excluded.bot_id)}
     query = insert.on_conflict_do_update(index_elements=["id"], set_=claimed).returning(deployment.c.bot_id)
     return int(tx.execute(query).scalar_one())
@@ -30,15 +30,15 @@ def known_owner(tx: Connection) -> int | None:
 
 def prove_writable(tx: Connection, now: datetime) -> None:
     """Update the deployment row, which fails like any other write if the disk is full or the server is read-only."""
-    _put(tx, "written_at", now)
+    _set_column(tx, "written_at", now)
 
 
 def free_connections(tx: Connection) -> int | None:
     """Return how many more connections the server accepts, or None for SQLite, which has no limit."""
-    return None if tx.dialect.name == "sqlite" else int(tx.execute(_FREE).scalar_one())
+    return None if tx.dialect.name == "sqlite" else int(tx.execute(_FREE_CONNECTIONS).scalar_one())
 
 
-_FREE = text("""
+_FREE_CONNECTIONS = text("""
 SELECT current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int - count(*)
 FROM pg_stat_activity WHERE backend_type = 'client backend'
 """)
@@ -59,17 +59,17 @@ def note_gone(
         days_since: games from before this day may have been deleted.
         games, guesses: how many were summarized and deleted.
     """
-    told = {"notices_since": notices_since, "days_since": days_since}
+    cutoffs = {"notices_since": notices_since, "days_since": days_since}
     insert = upsert(tx.dialect.name, deployment).values(
-        id=_ONLY, games_folded=games, guesses_folded=guesses, **told
+        id=_ROW_ID, games_folded=games, guesses_folded=guesses, **cutoffs
     )
     new, old = insert.excluded, deployment.c
-    later = {
+    latest_cutoffs = {
         name: case((old[name] > new[name], old[name]), else_=func.coalesce(new[name], old[name]))
-        for name in told
+        for name in cutoffs
     }
-    more = {name: old[name] + new[name] for name in ("games_folded", "guesses_folded")}
-    tx.execute(insert.on_conflict_do_update(index_elements=["id"], set_={**later, **more}))
+    new_totals = {name: old[name] + new[name] for name in ("games_folded", "guesses_folded")}
+    tx.execute(insert.on_conflict_do_update(index_elements=["id"], set_={**latest_cutoffs, **new_totals}))
 
 
 HAS_DELETED_GAMES = exists().where(deployment.c.days_since.is_not(None))
@@ -87,7 +87,7 @@ def maintenance_at(tx: Connection) -> datetime | None:
 
 def set_maintenance(tx: Connection, since: datetime | None) -> None:
     """Turn maintenance mode on, or off if ``since`` is None."""
-    _put(tx, "maintenance_at", since)
+    _set_column(tx, "maintenance_at", since)
 
 
 def verified_at(tx: Connection) -> datetime | None:
@@ -97,11 +97,11 @@ def verified_at(tx: Connection) -> datetime | None:
 
 def set_verified(tx: Connection, at: datetime | None) -> None:
     """Store the audit checkpoint. Pass None to make the next audit a full one."""
-    _put(tx, "verified_at", at)
+    _set_column(tx, "verified_at", at)
 
 
-def _put(tx: Connection, column: str, value: datetime | None) -> None:
-    insert = upsert(tx.dialect.name, deployment).values({"id": _ONLY, column: value})
+def _set_column(tx: Connection, column: str, value: datetime | None) -> None:
+    insert = upsert(tx.dialect.name, deployment).values({"id": _ROW_ID, column: value})
     tx.execute(insert.on_conflict_do_update(index_elements=["id"], set_={column: insert.excluded[column]}))
 
 

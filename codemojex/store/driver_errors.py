@@ -22,7 +22,7 @@ class Fault(Enum):
     """
 
     OUTAGE = auto()
-    MEETING = auto()  # a conflict with another transaction; retrying helps
+    CONFLICT = auto()  # a conflict with another transaction; retrying helps
     LOCKED = auto()  # another transaction holds a lock; work that does not need it can continue
     OPTION = auto()
     STATEMENT = auto()
@@ -31,8 +31,8 @@ class Fault(Enum):
 class _Outage(NamedTuple):
     """The end of the sentence "The database at URL ...", and the fix."""
 
-    what: str
-    cure: str
+    problem: str
+    fix: str
 
 
 # By SQLSTATE, or by its class (the first two characters).
@@ -75,12 +75,12 @@ _POSTGRES = {
         "cancelled a statement", "Raise its statement_timeout, if it has one, or try again later"
     ),
 }
-_POSTGRES_ILL = _Outage("reported a server error", "Check its log")
-_POSTGRES_AWAY = _Outage("is not responding", "Start it, or check DATABASE_URL")
+_POSTGRES_SERVER_ERROR = _Outage("reported a server error", "Check its log")
+_POSTGRES_UNAVAILABLE = _Outage("is not responding", "Start it, or check DATABASE_URL")
 
 # A failed connection has no SQLSTATE, only the server's message, which is in English
 # unless its lc_messages says otherwise.
-_UNNUMBERED = (
+_SQLSTATE_BY_MESSAGE = (
     (re.compile(r'database "[^"]*" does not exist'), "3D000"),
     (re.compile(r"authentication failed|pg_hba\.conf|no password supplied|role .*(exist|log in)"), "28"),
     (re.compile(r"too many (clients|connections)|connection slots are reserved"), "53300"),
@@ -89,7 +89,7 @@ _UNNUMBERED = (
 )
 
 # The driver reports these about the URL before it contacts a server.
-_OPTION = re.compile(
+_INVALID_OPTION = re.compile(
     r"invalid connection option|bad value for connect|connection is bad: .*\binvalid \w+ (value|number)"
 )
 
@@ -115,10 +115,12 @@ _SQLITE = {
         "is read-only", "Give this user write access to the file, its -wal and -shm files, and the folder"
     ),
 }
-_SQLITE_AWAY = _Outage("cannot be read or written", "Check its disk, or set DATABASE_URL to another file")
+_SQLITE_UNAVAILABLE = _Outage(
+    "cannot be read or written", "Check its disk, or set DATABASE_URL to another file"
+)
 _OUT_OF_FILES = _Outage("cannot be used while this process is out of files", "Raise its limit (`ulimit -n`)")
 
-_MEETINGS = {
+_CONFLICT_STATES = {
     "40001",  # serialization failure
     "40P01",  # deadlock
     "57014",  # cancelled: a statement_timeout, or an operator
@@ -126,23 +128,23 @@ _MEETINGS = {
     "26000",  # a prepared statement that a connection pooler lost
     "42P05",  # or one that it has already
 }
-_STATEMENTS = ("22", "23", "42")  # data exception, integrity violation, syntax or access
-_MISSING = {
+_STATEMENT_CLASSES = ("22", "23", "42")  # data exception, integrity violation, syntax or access
+_DEPLOYMENT_STATES = {
     "42501",
     "42P01",
     "42703",
     "42P10",
 }  # privilege, table, column, unique index: a deployment problem, not one statement's
 
-_LACKING = ("no such table", "no such column", "ON CONFLICT clause does not match any")
-_LOCKED = {
+_SQLITE_SCHEMA_MESSAGES = ("no such table", "no such column", "ON CONFLICT clause does not match any")
+_SQLITE_CONFLICT_CODES = {
     sqlite3.SQLITE_BUSY,
     sqlite3.SQLITE_LOCKED,
     sqlite3.SQLITE_INTERRUPT,
     sqlite3.SQLITE_PROTOCOL,
     sqlite3.SQLITE_SCHEMA,
 }
-_WRONG = {
+_SQLITE_STATEMENT_CODES = {
     sqlite3.SQLITE_ERROR,
     sqlite3.SQLITE_CONSTRAINT,
     sqlite3.SQLITE_MISMATCH,
@@ -179,30 +181,30 @@ def explained(error: DBAPIError | OSError, url: URL) -> str:
     if is_out_of_files(error):
         found = _OUT_OF_FILES
     elif url.get_backend_name() == "sqlite":
-        found = _SQLITE.get(_primary(getattr(error, "orig", None)), _SQLITE_AWAY)
+        found = _SQLITE.get(_primary_code(getattr(error, "orig", None)), _SQLITE_UNAVAILABLE)
     else:
-        state = getattr(getattr(error, "orig", None), "sqlstate", None) or _unnumbered(reason)
-        away = _POSTGRES_ILL if state else _POSTGRES_AWAY
-        found = _POSTGRES.get(state) or _POSTGRES.get(state[:2]) or away
-    cure = found.cure.replace("{database}", url.database or "")
-    return f"The database at {shown(url)} {found.what}. {cure} ({reason})."
+        state = getattr(getattr(error, "orig", None), "sqlstate", None) or _infer_sqlstate(reason)
+        fallback = _POSTGRES_SERVER_ERROR if state else _POSTGRES_UNAVAILABLE
+        found = _POSTGRES.get(state) or _POSTGRES.get(state[:2]) or fallback
+    fix = found.fix.replace("{database}", url.database or "")
+    return f"The database at {shown(url)} {found.problem}. {fix} ({reason})."
 
 
-def _unnumbered(reason: str) -> str:
-    return next((state for words, state in _UNNUMBERED if words.search(reason)), "")
+def _infer_sqlstate(reason: str) -> str:
+    return next((state for pattern, state in _SQLSTATE_BY_MESSAGE if pattern.search(reason)), "")
 
 
-def _primary(cause: object) -> int:
+def _primary_code(cause: object) -> int:
     return int(getattr(cause, "sqlite_errorcode", 0)) & 0xFF
 
 
 def _of_sqlite(cause: sqlite3.Error) -> Fault:
-    code = _primary(cause)
-    if code in _LOCKED:
-        return Fault.MEETING  # SQLite has a single lock for all writers
+    code = _primary_code(cause)
+    if code in _SQLITE_CONFLICT_CODES:
+        return Fault.CONFLICT  # SQLite has a single lock for all writers
     # The driver raises some errors itself, without a code: for values it cannot bind.
-    if code in _WRONG or not code:
-        return Fault.OUTAGE if str(cause).startswith(_LACKING) else Fault.STATEMENT
+    if code in _SQLITE_STATEMENT_CODES or not code:
+        return Fault.OUTAGE if str(cause).startswith(_SQLITE_SCHEMA_MESSAGES) else Fault.STATEMENT
     return Fault.OUTAGE
 
 
@@ -214,11 +216,15 @@ def _of_postgres(cause: BaseException | None) -> Fault:
     state = cause.sqlstate
     if state == "55P03":
         return Fault.LOCKED
-    if state in _MEETINGS:
-        return Fault.MEETING
+    if state in _CONFLICT_STATES:
+        return Fault.CONFLICT
     if state is not None:
-        return Fault.STATEMENT if state.startswith(_STATEMENTS) and state not in _MISSING else Fault.OUTAGE
-    if _OPTION.search(str(cause)):
+        return (
+            Fault.STATEMENT
+            if state.startswith(_STATEMENT_CLASSES) and state not in _DEPLOYMENT_STATES
+            else Fault.OUTAGE
+        )
+    if _INVALID_OPTION.search(str(cause)):
         return Fault.OPTION
     if isinstance(cause, psycopg.ProgrammingError):
         return Fault.STATEMENT

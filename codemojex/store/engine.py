@@ -52,12 +52,12 @@ __all__ = [
 ]
 
 T = TypeVar("T")
-Use = Callable[[Connection], T]
+Work = Callable[[Connection], T]
 
-_FIRST_WAIT_S = 0.01
-_LONGEST_WAIT_S = 0.5
+_MIN_BACKOFF_S = 0.01
+_MAX_BACKOFF_S = 0.5
 # Together, these waits outlast the idle timeout that releases a stalled process's locks; see `postgres`.
-_LOCK_WAITS = 3
+_MAX_LOCK_TIMEOUTS = 3
 
 
 CONNECTIONS = 8
@@ -153,10 +153,10 @@ class Store:
         self._sqlite = url.get_backend_name() == "sqlite"
         # This process's SQLite writers queue here in order. The file lock, which arbitrates between processes, is not
         # fair.
-        self._turn: asyncio.Lock | None = asyncio.Lock() if self._sqlite else None
+        self._write_lock: asyncio.Lock | None = asyncio.Lock() if self._sqlite else None
         self._engine = _engine(url, connections)
         self._files = OpenFiles(url.database or "") if self._sqlite else None
-        self._log = WriteAheadLog(self.file, self._turn) if self.file and self._turn else None
+        self._log = WriteAheadLog(self.file, self._write_lock) if self.file and self._write_lock else None
         if self._files:
             event.listen(self._engine, "connect", self._files.opened)
 
@@ -175,7 +175,9 @@ class Store:
         """The name of the database product: "SQLite" or "PostgreSQL"."""
         return "SQLite" if self._sqlite else "PostgreSQL"
 
-    async def transact(self, fn: Use[T], *, attempts: int = 8, long: bool = False, durable: bool = True) -> T:
+    async def transact(
+        self, fn: Work[T], *, attempts: int = 8, long: bool = False, durable: bool = True
+    ) -> T:
         """Run ``fn(tx)`` in one transaction and commit it. An exception rolls everything back.
 
         Args:
@@ -196,7 +198,7 @@ class Store:
             self._log.check()
         changed: set[changes.Topic] = set()
         try:
-            result = await self._until_alone(fn, attempts, _Mode(True, long, durable, changed))
+            result = await self._run_with_retries(fn, attempts, _Mode(True, long, durable, changed))
             if self._log:
                 await _finish_commit(self._log, durable=durable)
         finally:
@@ -205,7 +207,7 @@ class Store:
                     listener(changed)
         return result
 
-    async def read(self, fn: Use[T], *, attempts: int = 8, long: bool = False, durable: bool = False) -> T:
+    async def read(self, fn: Work[T], *, attempts: int = 8, long: bool = False, durable: bool = False) -> T:
         """Run ``fn(tx)`` on one snapshot of the database; writing is an error.
 
         Args:
@@ -217,7 +219,7 @@ class Store:
             StoreDown: the database is unavailable, or every attempt had a conflict.
             StoreLocked: another transaction holds a required lock.
         """
-        result = await self._until_alone(fn, attempts, _Mode(writes=False, long=long))
+        result = await self._run_with_retries(fn, attempts, _Mode(writes=False, long=long))
         if durable and self._log:
             await self._log.sync()
         return result
@@ -230,41 +232,41 @@ class Store:
         if self._log:
             self._log.closed()
 
-    async def _until_alone(self, fn: Use[T], attempts: int, mode: _Mode) -> T:
-        retry, locked = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S), 0
-        turn = self._turn if mode.writes else None
-        for left in reversed(range(attempts)):
-            asked = time.monotonic()
+    async def _run_with_retries(self, fn: Work[T], attempts: int, mode: _Mode) -> T:
+        retry, lock_timeouts = Retry(_MIN_BACKOFF_S, _MAX_BACKOFF_S), 0
+        lock = self._write_lock if mode.writes else None
+        for remaining in reversed(range(attempts)):
+            requested_at = time.monotonic()
             try:
-                async with turn or nullcontext():
-                    with nullcontext() if self._sqlite else postgres.answers_within(long=mode.long):
-                        return await greenlet_spawn(self._once, fn, mode, asked)
+                async with lock or nullcontext():
+                    with nullcontext() if self._sqlite else postgres.response_timeout(long=mode.long):
+                        return await greenlet_spawn(self._attempt, fn, mode, requested_at)
             except StoreDown:
                 self.counts.down += 1
                 raise
-            except TryAgain as meeting:
+            except TryAgain as conflict:
                 self.counts.repeated += 1
-                locked += meeting.__cause__ is not None and is_locked(meeting.__cause__)
-                if not left or locked == _LOCK_WAITS:
+                lock_timeouts += conflict.__cause__ is not None and is_locked(conflict.__cause__)
+                if not remaining or lock_timeouts == _MAX_LOCK_TIMEOUTS:
                     self.counts.down += 1
-                    raise self._given_up(meeting) from meeting
+                    raise self._final_error(conflict) from conflict
             await retry.pause()
         raise AssertionError("unreachable")
 
-    def _once(self, fn: Use[T], mode: _Mode, asked: float) -> T:
+    def _attempt(self, fn: Work[T], mode: _Mode, requested_at: float) -> T:
         pool = self._engine.pool  # read first, because the store may be closed while this connects
         try:
             with self._engine.connect() as tx:
                 try:
-                    return self._commit(fn, tx, mode, asked)
+                    return self._commit(fn, tx, mode, requested_at)
                 finally:
                     if self._engine.pool is not pool:
                         tx.invalidate()  # the store was closed, so the old pool would leak this connection
         except DBAPIError as error:
-            known = outage(error, self.url)
-            if known is None:
+            translated = translate_error(error, self.url)
+            if translated is None:
                 raise
-            raise known from error
+            raise translated from error
         except PoolTimeout as error:
             raise TryAgain("every connection is in use") from error
         except OSError as error:
@@ -289,10 +291,10 @@ class Store:
             postgres.begin(tx, writes=mode.writes, long=mode.long, durable=mode.durable)
         return transaction
 
-    def _commit(self, fn: Use[T], tx: Connection, mode: _Mode, asked: float) -> T:
+    def _commit(self, fn: Work[T], tx: Connection, mode: _Mode, requested_at: float) -> T:
         with self._begin(tx, mode) as transaction:
             self.counts.begun += 1
-            self.counts.waited_s += time.monotonic() - asked
+            self.counts.waited_s += time.monotonic() - requested_at
             if mode.changed is not None:
                 changes.collect(tx, mode.changed)
             result = in_thread(fn, tx) if mode.long and self._sqlite else fn(tx)
@@ -300,7 +302,7 @@ class Store:
                 result = run_async(fn, tx, result)
             if mode.writes:
                 self._send_commit(transaction)
-        if self._files and mode.writes and not self._files.are_there(tx.info):
+        if self._files and mode.writes and not self._files.are_unchanged(tx.info):
             raise StoreDown(
                 f"The database at {self.name} is not the file that was opened: it was replaced, "
                 "or it or its write-ahead log (-wal) was deleted. Updates are not being acknowledged. Stop all "
@@ -317,10 +319,10 @@ class Store:
                 raise UncertainCommit(explained(error, self.url)) from error
             raise
 
-    def _given_up(self, meeting: TryAgain) -> StoreDown:
-        cause = meeting.__cause__
+    def _final_error(self, conflict: TryAgain) -> StoreDown:
+        cause = conflict.__cause__
         if not isinstance(cause, DBAPIError):
-            return StoreDown(f"The database at {self.name} is too busy: {meeting}.")
+            return StoreDown(f"The database at {self.name} is too busy: {conflict}.")
         return (StoreLocked if is_locked(cause) else StoreDown)(explained(cause, self.url))
 
 
@@ -333,10 +335,10 @@ async def _finish_commit(log: WriteAheadLog, *, durable: bool) -> None:
         raise UncertainCommit(reason) from error
 
 
-def outage(error: DBAPIError, url: URL) -> StoreError | TryAgain | None:
+def translate_error(error: DBAPIError, url: URL) -> StoreError | TryAgain | None:
     """Translate a driver error into the store's exception, or return None if the statement is at fault."""
     fault = fault_of(error)
-    if fault in (Fault.MEETING, Fault.LOCKED):
+    if fault in (Fault.CONFLICT, Fault.LOCKED):
         return TryAgain(reason_of(error))
     if fault is Fault.OUTAGE:
         return StoreDown(explained(error, url))

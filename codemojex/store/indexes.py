@@ -33,7 +33,7 @@ OUTLIVED_INDEXES = {
 }
 """Indexes that only older versions need, with the statements that drop them once those have stopped."""
 
-_THERE = {
+_EXISTING_INDEXES = {
     "sqlite": text("SELECT name FROM sqlite_master WHERE type = 'index'"),
     # An index whose build failed exists but is invalid.
     "postgresql": text(
@@ -45,8 +45,10 @@ _THERE = {
 
 def missing_indexes(tx: Connection) -> dict[str, bool]:
     """Map the name of each missing index to whether it is unique."""
-    there = set(tx.execute(_THERE[tx.dialect.name]).scalars())
-    return {name: _is_unique(part) for name, part in _described(tx.dialect.name) if name not in there}
+    existing = set(tx.execute(_EXISTING_INDEXES[tx.dialect.name]).scalars())
+    return {
+        name: _is_unique(part) for name, part in _declared_indexes(tx.dialect.name) if name not in existing
+    }
 
 
 def repair_indexes(connection: Connection) -> list[str]:
@@ -56,10 +58,10 @@ def repair_indexes(connection: Connection) -> list[str]:
         SchemaError: duplicate rows prevent a unique index.
     """
     dialect = connection.dialect.name
-    there = set(connection.execute(_THERE[dialect]).scalars())
-    made = []
-    for name, part in _described(dialect):
-        if name in there:
+    existing = set(connection.execute(_EXISTING_INDEXES[dialect]).scalars())
+    created = []
+    for name, part in _declared_indexes(dialect):
+        if name in existing:
             continue
         try:
             connection.execute(
@@ -74,22 +76,24 @@ def repair_indexes(connection: Connection) -> list[str]:
                 f"Cannot recreate the index {name}, because duplicate rows were written without it. Remove the "
                 "duplicates, and run `codemojex db upgrade` again."
             ) from error
-        made.append(name)
-    return made
+        created.append(name)
+    return created
 
 
-def drop_outlived_indexes(connection: Connection) -> None:
+def drop_obsolete_indexes(connection: Connection) -> None:
     """Drop the indexes that only older versions need."""
     for drop in OUTLIVED_INDEXES.values():
         connection.execute(drop)
 
 
-def has_outlived_indexes(connection: Connection) -> bool:
+def has_obsolete_indexes(connection: Connection) -> bool:
     """Return whether any index exists that only older versions need."""
-    return not set(OUTLIVED_INDEXES).isdisjoint(connection.execute(_THERE[connection.dialect.name]).scalars())
+    return not set(OUTLIVED_INDEXES).isdisjoint(
+        connection.execute(_EXISTING_INDEXES[connection.dialect.name]).scalars()
+    )
 
 
-def _described(dialect: str) -> Iterator[tuple[str, Index | Constraint]]:
+def _declared_indexes(dialect: str) -> Iterator[tuple[str, Index | Constraint]]:
     for each in metadata.sorted_tables:
         for index in each.indexes:
             yield str(index.name), index

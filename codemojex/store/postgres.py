@@ -11,7 +11,7 @@ from typing import Any
 from sqlalchemy import Connection
 
 # How long a transaction may be idle. Ours wait only for the database, and any sensible job lease is longer.
-_ASLEEP_MS = 5_000
+_IDLE_TIMEOUT_MS = 5_000
 
 # How long a statement waits for a lock before its transaction is retried. This is longer than PostgreSQL's deadlock
 # detection, but short enough that a forgotten psql session delays only the work that needs its locks.
@@ -19,7 +19,7 @@ LOCK_S = 2.0
 
 ANSWER_S = 30.0
 # For transactions that read many rows.
-LONG_ANSWER_S = 900.0
+LONG_RESPONSE_TIMEOUT_S = 900.0
 
 # These options detect a failed connection attempt or a dead peer within seconds.
 OPTIONS: dict[str, Any] = {
@@ -31,29 +31,29 @@ OPTIONS: dict[str, Any] = {
     "application_name": "codemojex",
 }
 
-_patience: ContextVar[float | None] = ContextVar("patience", default=None)
+_timeout_s: ContextVar[float | None] = ContextVar("timeout_s", default=None)
 
 
-def answer_s() -> float:
+def response_timeout_s() -> float:
     """Return the response timeout for the current context, in seconds."""
-    return _patience.get() or ANSWER_S
+    return _timeout_s.get() or ANSWER_S
 
 
 @contextlib.contextmanager
-def answers_within(*, long: bool) -> Iterator[None]:
+def response_timeout(*, long: bool) -> Iterator[None]:
     """Select the normal or the long response timeout for the statements inside the block."""
-    before = _patience.set(LONG_ANSWER_S if long else None)
+    token = _timeout_s.set(LONG_RESPONSE_TIMEOUT_S if long else None)
     try:
         yield
     finally:
-        _patience.reset(before)
+        _timeout_s.reset(token)
 
 
 # The timeouts bound how long locks are waited for and kept. Without them, a paused or disconnected process would
 # block every worker that needs its rows. Commits wait for the disk even if the server's default says otherwise, because
 # Telegram forgets an update once it is acknowledged. Only DATABASE_URL can turn that off, as the tests do.
 _SETTINGS = f"""
-SELECT set_config('idle_in_transaction_session_timeout', '{_ASLEEP_MS}', {{local}}),
+SELECT set_config('idle_in_transaction_session_timeout', '{_IDLE_TIMEOUT_MS}', {{local}}),
        set_config('lock_timeout', '{round(LOCK_S * 1_000)}', {{local}}),
        (SELECT set_config(name, 'on', {{local}}) FROM pg_settings
         WHERE name = 'synchronous_commit' AND setting = 'off' AND source <> 'client')

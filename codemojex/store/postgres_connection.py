@@ -56,7 +56,7 @@ async def _with_deadline(connection: psycopg.AsyncConnection[Any], request: Awai
     Raises:
         psycopg.OperationalError: No answer came in time. The server may or may not have carried out the request.
     """
-    seconds = postgres.answer_s()
+    seconds = postgres.response_timeout_s()
     aborting: list[asyncio.Task[None]] = []
     loop = asyncio.get_running_loop()
     timer = loop.call_later(seconds, lambda: aborting.append(loop.create_task(_abort(connection))))

@@ -17,13 +17,13 @@ from sqlalchemy.exc import DBAPIError
 
 from codemojex.store import version_table
 from codemojex.store.deployment import has_deleted_games
-from codemojex.store.engine import Store, outage
+from codemojex.store.engine import Store, translate_error
 from codemojex.store.errors import SchemaAhead, SchemaBehind, SchemaError, SchemaMissing, StoreDown, TryAgain
 from codemojex.store.indexes import (
     INDEX_ADVICE,
     OUTLIVED_INDEXES,
-    drop_outlived_indexes,
-    has_outlived_indexes,
+    drop_obsolete_indexes,
+    has_obsolete_indexes,
     missing_indexes,
     repair_indexes,
 )
@@ -55,8 +55,8 @@ __all__ = [
     "head",
     "is_missing",
     "is_new",
-    "must_know",
     "of",
+    "require_known",
     "upgrade",
 ]
 
@@ -67,14 +67,17 @@ RELEASE_REVISIONS = {"0.1.0": "0024", "0.2.0": "0030"}
 """The versions that `downgrade` can return to, with their revisions."""
 _FIRST_WITH_POINTS = "0025"
 
-_CURE = "Run `codemojex db upgrade`"
+_UPGRADE_ADVICE = "Run `codemojex db upgrade`"
 _CREATE_OR_RESTORE = (
-    f"{_CURE} for a new installation, or `codemojex restore FILE` to recover lost data from a backup"
+    f"{_UPGRADE_ADVICE} for a new installation, "
+    "or `codemojex restore FILE` to recover lost data from a backup"
 )
-_AGAIN = " Run it again after all older processes have stopped, to drop the indexes that only they need."
+_RERUN_ADVICE = (
+    " Run it again after all older processes have stopped, to drop the indexes that only they need."
+)
 
 # An arbitrary advisory lock key that other programs are unlikely to use.
-_MIGRATING = 0x636F_6465_6D6F_6A78
+_MIGRATION_LOCK_KEY = 0x636F_6465_6D6F_6A78
 
 
 def head() -> str:
@@ -109,11 +112,11 @@ async def check(store: Store) -> None:
     found = stamp.revision
     if found == wanted or _is_newer_but_compatible(stamp):
         return
-    if found in _known():
+    if found in _known_revisions():
         raise SchemaBehind(
-            f"The database at {store.name} is at revision {found}, but this version needs {wanted}. {_CURE}."
+            f"The database at {store.name} is at revision {found}, but this version needs {wanted}. {_UPGRADE_ADVICE}."
         )
-    raise _ahead(store.url, found)
+    raise _ahead_error(store.url, found)
 
 
 def _is_newer_but_compatible(stamp: Stamp | None) -> bool:
@@ -165,24 +168,24 @@ def differences(connection: Connection) -> list[str]:
     changes = [each[0] if isinstance(each, list) else each for each in found]
     if _is_newer_but_compatible(version_table.read(connection)):
         changes = [each for each in changes if not each[0].startswith("remove")]
-    return [_told(each) for each in changes]
+    return [_describe_difference(each) for each in changes]
 
 
-_DIFFERS = {"add": "is missing", "remove": "is unexpected", "modify": "was modified"}
+_DIFFERENCE_TEXTS = {"add": "is missing", "remove": "is unexpected", "modify": "was modified"}
 
 
-def _told(difference: tuple[Any, ...]) -> str:
+def _describe_difference(difference: tuple[Any, ...]) -> str:
     """Describe one difference from Alembic's comparison."""
-    deed, *about = difference
-    verb, _, what = deed.partition("_")
+    operation, *details = difference
+    verb, _, what = operation.partition("_")
     if what in ("table", "index", "constraint", "fk"):
-        (part,) = about
+        (part,) = details
         name = part.name or ", ".join(column.name for column in part.columns)
         where = "" if what == "table" else f" of {part.table.name}"
     else:  # a column, or something about one
-        _, where, column, *_ = about
+        _, where, column, *_ = details
         name, where = getattr(column, "name", column), f" of {where}"
-    return f"{what.replace('fk', 'foreign key')} {name}{where} {_DIFFERS[verb]}"
+    return f"{what.replace('fk', 'foreign key')} {name}{where} {_DIFFERENCE_TEXTS[verb]}"
 
 
 def is_missing(url: URL) -> bool:
@@ -257,40 +260,40 @@ def _downgrade(connection: Connection, target: URL, to: str, force: bool) -> str
             "Downgrading drops points and totals. Retention has deleted games, so a later upgrade could only estimate "
             "them. Run `codemojex backup FILE`, then add --force."
         )
-    kept = _keep(target, found)
+    copy_note = _copy_before_change(target, found)
     with version_table.as_alembic_expects(connection):
         command.downgrade(_config(connection=connection), to)
-    return f"The database at {shown(target)} went from {found} to revision {to}.{kept}"
+    return f"The database at {shown(target)} went from {found} to revision {to}.{copy_note}"
 
 
 def _exclusively(target: URL, work: Callable[[Connection], T]) -> T:
     """Run ``work`` in one transaction under the migration lock, retrying while other locks are in the way."""
     engine = _engine(target)
-    until = time.monotonic() + _WAIT_MS / 1_000
+    deadline = time.monotonic() + _MAX_WAIT_MS / 1_000
     try:
         while True:
             try:
                 with engine.begin() as connection:
-                    _alone(connection)
+                    _lock_migrations(connection)
                     return work(connection)
             except DBAPIError as error:
-                known = outage(error, target)
-                if isinstance(known, TryAgain):
-                    if time.monotonic() < until:
-                        time.sleep(_REST_S)  # let the transactions that queued behind this attempt run
+                translated = translate_error(error, target)
+                if isinstance(translated, TryAgain):
+                    if time.monotonic() < deadline:
+                        time.sleep(_RETRY_DELAY_S)  # let the transactions that queued behind this attempt run
                         continue
-                    known = StoreDown(
-                        f"Another program has locked {shown(target)} ({known}). Stop it, or try again later."
+                    translated = StoreDown(
+                        f"Another program has locked {shown(target)} ({translated}). Stop it, or try again later."
                     )
-                if known is None:
+                if translated is None:
                     raise
-                raise known from error
+                raise translated from error
     finally:
         engine.dispose()
 
 
 def _upgrade(connection: Connection, target: URL, tz: str) -> str:
-    found, kept = read_revision(connection), ""
+    found, copy_note = read_revision(connection), ""
     if _is_newer_but_compatible(version_table.read(connection)):
         return (
             f"The database at {shown(target)} is at the newer revision {found}, which this version can use."
@@ -299,23 +302,23 @@ def _upgrade(connection: Connection, target: URL, tz: str) -> str:
         _make_tables(connection)
     elif found != head():
         if found is not None:
-            must_know(target, found)
-            kept = _keep(target, found)
+            require_known(target, found)
+            copy_note = _copy_before_change(target, found)
         _run_migrations(connection, tz)
     is_current = read_revision(connection) == head()
-    made = repair_indexes(connection) if is_current else []
-    dropped = " Dropped obsolete indexes." if found == head() and has_outlived_indexes(connection) else ""
+    repaired = repair_indexes(connection) if is_current else []
+    dropped = " Dropped obsolete indexes." if found == head() and has_obsolete_indexes(connection) else ""
     if is_current and (found is None or found >= OLDEST_COMPATIBLE):
-        drop_outlived_indexes(connection)
-    again = _AGAIN if has_outlived_indexes(connection) else ""
-    more = f"{kept}{again}"
-    created = f" Created missing indexes: {', '.join(made)}." if made else ""
+        drop_obsolete_indexes(connection)
+    rerun_note = _RERUN_ADVICE if has_obsolete_indexes(connection) else ""
+    notes = f"{copy_note}{rerun_note}"
+    created = f" Created missing indexes: {', '.join(repaired)}." if repaired else ""
     if found == head():
         return f"The database at {shown(target)} is at revision {found} already.{created}{dropped}"
-    return f"The database at {shown(target)} went from {found or 'no tables'} to revision {head()}.{created}{more}"
+    return f"The database at {shown(target)} went from {found or 'no tables'} to revision {head()}.{created}{notes}"
 
 
-def _keep(target: URL, found: str) -> str:
+def _copy_before_change(target: URL, found: str) -> str:
     """Copy a SQLite file before its schema changes, and return a sentence that names the copy."""
     if target.get_backend_name() != "sqlite":
         return ""
@@ -331,7 +334,7 @@ def create_schema(connection: Connection, wanted: str) -> None:
     else:
         _migrate(connection, wanted)
     if wanted >= OLDEST_COMPATIBLE:
-        drop_outlived_indexes(connection)
+        drop_obsolete_indexes(connection)
 
 
 def _make_tables(connection: Connection) -> None:
@@ -355,35 +358,35 @@ def _migrate(connection: Connection, wanted: str, tz: str = "UTC") -> None:
         command.upgrade(_config(connection=connection, tz=tz), wanted)
 
 
-def must_know(url: URL, found: str) -> None:
+def require_known(url: URL, found: str) -> None:
     """Check that this version can migrate from the revision ``found``.
 
     Raises:
         SchemaAhead: the revision is from a newer version.
     """
-    if found not in _known():
-        raise _ahead(url, found)
+    if found not in _known_revisions():
+        raise _ahead_error(url, found)
 
 
-def _ahead(url: URL, found: str) -> SchemaAhead:
+def _ahead_error(url: URL, found: str) -> SchemaAhead:
     return SchemaAhead(
         f"The database at {shown(url)} is at revision {found}, which this version of codemojex does not "
         "know: a newer one has migrated it. Install that version or a newer one, or use another database."
     )
 
 
-def _known() -> set[str]:
+def _known_revisions() -> set[str]:
     return {script.revision for script in _scripts().walk_revisions()}
 
 
-def _alone(connection: Connection) -> None:
+def _lock_migrations(connection: Connection) -> None:
     """Lock out other migrations until this transaction ends. SQLite's write lock already does.
 
     Players' transactions queue behind any lock that this one waits for, so the lock timeout is short.
     """
     if connection.dialect.name == "postgresql":
-        connection.execute(text("SELECT pg_advisory_xact_lock(:key)"), {"key": _MIGRATING})
-        connection.exec_driver_sql(f"SET LOCAL lock_timeout = {_LOCK_MS}")
+        connection.execute(text("SELECT pg_advisory_xact_lock(:key)"), {"key": _MIGRATION_LOCK_KEY})
+        connection.exec_driver_sql(f"SET LOCAL lock_timeout = {_LOCK_TIMEOUT_MS}")
 
 
 def _engine(url: URL) -> Engine:
@@ -397,9 +400,9 @@ def _engine(url: URL) -> Engine:
     return engine
 
 
-_WAIT_MS = 30_000
-_LOCK_MS = 1_000
-_REST_S = 1.0
+_MAX_WAIT_MS = 30_000
+_LOCK_TIMEOUT_MS = 1_000
+_RETRY_DELAY_S = 1.0
 
 
 def _prepare(connection: Any, record: object) -> None:
@@ -408,7 +411,7 @@ def _prepare(connection: Any, record: object) -> None:
     The setting cannot change inside a transaction. `_check_references` checks the keys before the commit.
     """
     # Another migration may take a long time on a large file, so wait for it patiently.
-    prepare(connection, record, busy_ms=_WAIT_MS)
+    prepare(connection, record, busy_ms=_MAX_WAIT_MS)
     connection.execute("PRAGMA foreign_keys = OFF")
     connection.execute("PRAGMA temp_store = FILE")  # a table may be larger than memory
 

@@ -31,7 +31,7 @@ BUSY_MS = 1_000  # then `Store` tries again, and counts it
 WAL_BYTES = 8 * 1024 * 1024  # a larger write-ahead log is checkpointed
 
 _BUSY = frozenset({sqlite3.SQLITE_BUSY, sqlite3.SQLITE_BUSY_RECOVERY})
-_LOOK_S = 0.001
+_POLL_INTERVAL_S = 0.001
 
 
 class Dialect(SQLiteDialect_pysqlite):
@@ -46,18 +46,18 @@ registry.register("sqlite.codemojex", __name__, "Dialect")
 
 def retry_while_busy(statement: Callable[[], T], wait_ms: int) -> T:
     """Run a statement, retrying for up to ``wait_ms`` while the file is locked."""
-    until = time.monotonic() + wait_ms / 1_000
+    deadline = time.monotonic() + wait_ms / 1_000
     while True:
         try:
             return statement()
         except sqlite3.OperationalError as error:
             # Retrying would never clear SQLITE_BUSY_SNAPSHOT.
-            if error.sqlite_errorcode not in _BUSY or time.monotonic() >= until:
+            if error.sqlite_errorcode not in _BUSY or time.monotonic() >= deadline:
                 raise
         if in_greenlet():
-            await_(asyncio.sleep(_LOOK_S))
+            await_(asyncio.sleep(_POLL_INTERVAL_S))
         else:
-            time.sleep(_LOOK_S)
+            time.sleep(_POLL_INTERVAL_S)
 
 
 def in_thread(fn: Callable[[Connection], T], tx: Connection) -> T:
@@ -72,7 +72,7 @@ def in_thread(fn: Callable[[Connection], T], tx: Connection) -> T:
             while not running.done():  # repeat, because an interrupt between statements has no effect
                 driver.interrupt()
                 with contextlib.suppress(asyncio.CancelledError):
-                    await asyncio.wait({running}, timeout=_LOOK_S)
+                    await asyncio.wait({running}, timeout=_POLL_INTERVAL_S)
             running.exception()
             raise
 
@@ -115,11 +115,11 @@ def prepare(connection: Any, _record: object, *, busy_ms: int = 0) -> None:
 def copy(source: str, target: str) -> None:
     """Copy the database at ``source``, which may be in use, to a plain file at ``target``."""
     with (
-        contextlib.closing(sqlite3.connect(source)) as there,
-        contextlib.closing(sqlite3.connect(target)) as made,
+        contextlib.closing(sqlite3.connect(source)) as original,
+        contextlib.closing(sqlite3.connect(target)) as duplicate,
     ):
-        there.backup(made)  # in one step, because an incremental backup restarts after every write
-        made.execute("PRAGMA journal_mode = DELETE")
+        original.backup(duplicate)  # in one step, because an incremental backup restarts after every write
+        duplicate.execute("PRAGMA journal_mode = DELETE")
 
 
 class OpenFiles:
@@ -135,14 +135,14 @@ class OpenFiles:
         self._path = path
         self._log = f"{os.path.realpath(path)}-wal"
         self._file = 0
-        self._gone = False
+        self._changed = False
 
     def opened(self, _connection: Any, record: Any) -> None:
         """Record the inodes that a new connection has open; a listener for SQLAlchemy's "connect"."""
         self._file = self._file or _inode(self._path)
         record.info[_FILE], record.info[_LOG] = self._file, _inode(self._log)
 
-    def are_there(self, info: dict[Any, Any]) -> bool:
+    def are_unchanged(self, info: dict[Any, Any]) -> bool:
         """Return whether the files are unchanged. After one mismatch, return False until `closed` is called.
 
         Call this after a commit and before acknowledging the update to Telegram.
@@ -153,12 +153,12 @@ class OpenFiles:
         """
         log = _inode(self._log)
         info[_LOG] = info.get(_LOG) or log  # there is none before the first write
-        self._gone = self._gone or (info[_FILE], info[_LOG]) != (_inode(self._path), log)
-        return not self._gone
+        self._changed = self._changed or (info[_FILE], info[_LOG]) != (_inode(self._path), log)
+        return not self._changed
 
     def closed(self) -> None:
         """Reset the state after all connections have been closed."""
-        self._file, self._gone = 0, False
+        self._file, self._changed = 0, False
 
 
 _FILE, _LOG = "codemojex_file", "codemojex_log"

@@ -34,12 +34,12 @@ from sqlalchemy.types import TypeDecorator, TypeEngine
 
 def listed(column: ColumnElement[Any], name: str) -> ColumnElement[bool]:
     """Return SQL that is true if ``column`` is in the list bound to the parameter ``name``."""
-    return _Among(column, bindparam(name, type_=_Members(column.type)))
+    return _InList(column, bindparam(name, type_=_Members(column.type)))
 
 
 def pair_listed(first: ColumnElement[int], second: ColumnElement[int], name: str) -> ColumnElement[bool]:
     """Return SQL that is true if two integer columns match a pair in the list bound to the parameter ``name``."""
-    return _PairAmong(first, second, bindparam(name, type_=_Pairs()))
+    return _PairInList(first, second, bindparam(name, type_=_Pairs()))
 
 
 def pair_looked_up(first: Column[int], second: Column[int], name: str) -> ColumnElement[bool]:
@@ -49,7 +49,7 @@ def pair_looked_up(first: Column[int], second: Column[int], name: str) -> Column
     plan until the table is analyzed. The table must have a primary key of one column.
     """
     [key] = first.table.primary_key.columns
-    return _PairLookedUp(first, second, bindparam(name, type_=_Pairs()), key)
+    return _PairByIndex(first, second, bindparam(name, type_=_Pairs()), key)
 
 
 class _Members(TypeDecorator[Collection[Any]]):
@@ -94,48 +94,48 @@ class _Membership(FunctionElement[bool]):
         return self
 
 
-class _Among(_Membership):
+class _InList(_Membership):
     inherit_cache = True
 
 
-class _PairAmong(_Membership):
+class _PairInList(_Membership):
     inherit_cache = True
 
 
-class _PairLookedUp(_PairAmong):
+class _PairByIndex(_PairInList):
     inherit_cache = True
 
 
-@compiles(_Among, "sqlite")
-def _among_sqlite(element: _Among, compiler: Any, **how: Any) -> str:
-    column, members = (compiler.process(each, **how) for each in element.clauses)
+@compiles(_InList, "sqlite")
+def _in_list_sqlite(element: _InList, compiler: Any, **options: Any) -> str:
+    column, members = (compiler.process(each, **options) for each in element.clauses)
     return f"{column} IN (SELECT value FROM json_each({members}))"  # noqa: S608 (these are compiled SQL)
 
 
-@compiles(_Among, "postgresql")
-def _among_postgresql(element: _Among, compiler: Any, **how: Any) -> str:
-    column, members = (compiler.process(each, **how) for each in element.clauses)
+@compiles(_InList, "postgresql")
+def _in_list_postgresql(element: _InList, compiler: Any, **options: Any) -> str:
+    column, members = (compiler.process(each, **options) for each in element.clauses)
     return f"{column} = ANY ({members})"
 
 
-@compiles(_PairAmong, "sqlite")
-@compiles(_PairLookedUp, "sqlite")
-def _pair_among_sqlite(element: _PairAmong, compiler: Any, **how: Any) -> str:
-    first, second, pairs, *_ = (compiler.process(each, **how) for each in element.clauses)
+@compiles(_PairInList, "sqlite")
+@compiles(_PairByIndex, "sqlite")
+def _pair_in_list_sqlite(element: _PairInList, compiler: Any, **options: Any) -> str:
+    first, second, pairs, *_ = (compiler.process(each, **options) for each in element.clauses)
     one, other = "json_extract(value, '$[0]')", "json_extract(value, '$[1]')"
     return f"({first}, {second}) IN (SELECT {one}, {other} FROM json_each({pairs}))"  # noqa: S608
 
 
-@compiles(_PairAmong, "postgresql")
-def _pair_among_postgresql(element: _PairAmong, compiler: Any, **how: Any) -> str:
-    first, second, pairs = (compiler.process(each, **how) for each in element.clauses)
+@compiles(_PairInList, "postgresql")
+def _pair_in_list_postgresql(element: _PairInList, compiler: Any, **options: Any) -> str:
+    first, second, pairs = (compiler.process(each, **options) for each in element.clauses)
     one, other = "(pair ->> 0)::bigint", "(pair ->> 1)::bigint"
     return f"({first}, {second}) IN (SELECT {one}, {other} FROM jsonb_array_elements({pairs}) AS pair)"  # noqa: S608
 
 
-@compiles(_PairLookedUp, "postgresql")
-def _pair_looked_up_postgresql(element: _PairLookedUp, compiler: Any, **how: Any) -> str:
-    first, second, pairs, key = (compiler.process(each, **how) for each in element.clauses)
+@compiles(_PairByIndex, "postgresql")
+def _pair_by_index_postgresql(element: _PairByIndex, compiler: Any, **options: Any) -> str:
+    first, second, pairs, key = (compiler.process(each, **options) for each in element.clauses)
     table = key.partition(".")[0]
     # OFFSET 0 keeps the planner from turning the lateral subquery into a join.
     found = (
@@ -186,8 +186,8 @@ class _Rows(TypeDecorator[Collection[Row]]):
 
     def process_bind_param(self, value: Collection[Row] | None, dialect: Dialect) -> str:
         if dialect.name == "sqlite":
-            return _of_sqlite([[row[name] for name in self.names] for row in value or ()])
-        return _of_postgres([{name: row[name] for name in self.names} for row in value or ()])
+            return _dump_for_sqlite([[row[name] for name in self.names] for row in value or ()])
+        return _dump_for_postgres([{name: row[name] for name in self.names} for row in value or ()])
 
 
 def _utc(value: object) -> datetime:
@@ -197,22 +197,22 @@ def _utc(value: object) -> datetime:
         TypeError, ValueError: the value is not a datetime, or is naive.
     """
     if not isinstance(value, datetime):
-        raise TypeError(f"{type(value).__name__} cannot be given")
+        raise TypeError(f"a row value must be JSON-serializable or a datetime, not {type(value).__name__}")
     if value.tzinfo is None:
         raise ValueError("a datetime must have a time zone, as datetime.now(UTC) does")
     return value.astimezone(UTC)
 
 
-def _of_sqlite(rows: Any) -> str:
+def _dump_for_sqlite(rows: Any) -> str:
     """Serialize rows, with datetimes in the format that `UtcDateTime` stores."""
-    return _dumped(rows, lambda v: _utc(v).replace(tzinfo=None).isoformat(" ", "microseconds"))
+    return _dump_json(rows, lambda v: _utc(v).replace(tzinfo=None).isoformat(" ", "microseconds"))
 
 
-def _of_postgres(rows: Any) -> str:
-    return _dumped(rows, lambda v: _utc(v).isoformat())
+def _dump_for_postgres(rows: Any) -> str:
+    return _dump_json(rows, lambda v: _utc(v).isoformat())
 
 
-def _dumped(rows: Any, default: Callable[[Any], str]) -> str:
+def _dump_json(rows: Any, default: Callable[[Any], str]) -> str:
     return orjson.dumps(rows, default, orjson.OPT_PASSTHROUGH_DATETIME).decode()
 
 

@@ -13,7 +13,7 @@ from codemojex.store.errors import MalformedDatabaseUrl, StoreError
 _FORMS = "sqlite:///path/to/file or postgresql+psycopg://user:password@host/database"
 _POSTGRES_NAMES = {"postgres", "postgresql"}
 # Arguments of the driver's connect function, whose values cannot be written in a URL.
-_FOR_PROGRAMS = {"autocommit", "context", "cursor_factory", "prepare_threshold", "row_factory"}
+_PYTHON_ONLY_OPTIONS = {"autocommit", "context", "cursor_factory", "prepare_threshold", "row_factory"}
 # Hosting providers add these for the connection pools of other drivers. Poolers are detected on connect.
 _FOR_OTHER_DRIVERS = ("pgbouncer", "connection_limit", "pool_timeout", "statement_cache_size", "supa")
 
@@ -27,8 +27,8 @@ def database_url(text: str) -> URL:
         MalformedDatabaseUrl: the URL is invalid. The message gives the fix and omits the password.
         StoreError: the SQLite library is too old.
     """
-    _, _, place = text.partition("://")
-    if place.count("@") > 1 and not place.startswith("/"):
+    _, _, location = text.partition("://")
+    if location.count("@") > 1 and not location.startswith("/"):
         # The end of a password would be parsed as the host, and error messages show the host.
         raise MalformedDatabaseUrl(
             "DATABASE_URL must have only one @, before the host. Percent-encode any other as %40."
@@ -88,10 +88,10 @@ def _postgres(url: URL) -> URL:
             "DATABASE_URL has no database name. Add it after the host, "
             "like postgresql+psycopg://host/codemojex."
         )
-    if unfit := sorted(_FOR_PROGRAMS & set(url.query)):
+    if unsupported := sorted(_PYTHON_ONLY_OPTIONS & set(url.query)):
         raise MalformedDatabaseUrl(
-            f"DATABASE_URL has the option {unfit[0]}, which cannot be set in a URL. Remove it; prepared statements "
-            "are disabled automatically behind a connection pooler."
+            f"DATABASE_URL has the option {unsupported[0]}, which cannot be set in a URL. Remove it; "
+            "prepared statements are disabled automatically behind a connection pooler."
         )
     return _for_libpq(url).set(drivername="postgresql+psycopg")
 

@@ -18,7 +18,7 @@ from codemojex.telemetry.redaction import Redactor, secrets_of
 from emq.display import printable
 
 # These print request URLs, and a Bot API URL carries the token; alembic logs routine messages at INFO.
-_TALKATIVE = ("alembic", "httpx", "httpcore", "telegram", "aiohttp.access", "asyncio")
+_NOISY_LOGGERS = ("alembic", "httpx", "httpcore", "telegram", "aiohttp.access", "asyncio")
 
 
 def named(**ids: Iterable[str | int]) -> dict[str, str]:
@@ -36,11 +36,11 @@ def traced() -> bool:
     return logging.getLogger().isEnabledFor(logging.DEBUG)
 
 
-def _escape_controls(_: Any, __: str, said: Any) -> Any:
+def _escape_controls(_: Any, __: str, event: Any) -> Any:
     """Escape terminal control characters in a rendered line or in an event's values."""
-    if isinstance(said, str):
-        return printable(said)
-    return {name: printable(value) if isinstance(value, str) else value for name, value in said.items()}
+    if isinstance(event, str):
+        return printable(event)
+    return {name: printable(value) if isinstance(value, str) else value for name, value in event.items()}
 
 
 def _sentry(settings: Settings, secrets: Iterable[str]) -> list[logging.Handler]:
@@ -96,7 +96,7 @@ def start_logs(settings: Settings, stream: TextIO | None = None, *, secrets: Ite
     root = logging.getLogger()
     root.handlers = [handler, *_sentry(settings, hidden)]
     root.setLevel(settings.log_level)
-    for name in _TALKATIVE:
+    for name in _NOISY_LOGGERS:
         logging.getLogger(name).setLevel(logging.WARNING)
     structlog.configure(
         processors=[

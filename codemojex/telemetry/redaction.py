@@ -33,18 +33,18 @@ class Redactor(logging.Formatter):
 
 def redacted(text: str, secrets: Iterable[str]) -> str:
     """Return ``text`` with the secrets redacted, including their URL-encoded, JSON-escaped and repr forms."""
-    for spelling in _spellings(tuple(secrets)):
-        text = text.replace(spelling, "[secret]")
+    for encoded in _encoded_forms(tuple(secrets)):
+        text = text.replace(encoded, "[secret]")
     return text
 
 
 @cache
-def _spellings(secrets: tuple[str, ...]) -> list[str]:
+def _encoded_forms(secrets: tuple[str, ...]) -> list[str]:
     """Return every encoded form of the secrets, longest first, so that no replacement leaves part of a longer one."""
     plain = {form for secret in secrets for form in (secret, unquote(secret)) if form}
-    found = {way(form) for form in plain for way in (str, quote, quote_plus, partial(quote, safe=""))}
+    found = {encode(form) for form in plain for encode in (str, quote, quote_plus, partial(quote, safe=""))}
     for _ in range(2):  # twice, because a repr may be nested inside a JSON string
-        found |= {way(form) for form in found for way in _ESCAPES}
+        found |= {encode(form) for form in found for encode in _ESCAPES}
     return sorted(found, key=len, reverse=True)
 
 
@@ -61,13 +61,13 @@ def secrets_of(settings: Settings) -> list[str]:
 
     Passwords are extracted from invalid URLs too, because those end up in error messages.
     """
-    given = (
+    configured = (
         settings.telegram_token,
         settings.webhook_secret,
         settings.sentry_dsn,
         settings.console_token,
     )
-    found = [secret.get_secret_value().strip() for secret in given if secret is not None]
+    found = [secret.get_secret_value().strip() for secret in configured if secret is not None]
     urls = [settings.database_url, settings.redis_url, settings.telegram_api_url, settings.webhook_url]
     urls += [url if "://" in url else f"http://{url}" for url in settings.proxy_urls]
     for url in urls:

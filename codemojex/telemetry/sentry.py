@@ -25,10 +25,10 @@ import emq
 from codemojex.config.settings import BadSettings
 from codemojex.telemetry.redaction import redacted
 
-_ABOUT = ("event_key", "update", "guess", "job", "notice", "part", "kind", "error")
-_OURS = ("codemojex", "emq")
-_ITS_OWN = ("sentry_sdk", "urllib3")
-_LAST_S = 2.0
+_TAG_FIELDS = ("event_key", "update", "guess", "job", "notice", "part", "kind", "error")
+_APP_PACKAGES = ("codemojex", "emq")
+_SDK_LOGGERS = ("sentry_sdk", "urllib3")
+_FLUSH_TIMEOUT_S = 2.0
 
 
 class SentryHandler(logging.Handler):
@@ -64,29 +64,29 @@ class SentryHandler(logging.Handler):
             raise BadSettings(
                 "SENTRY_DSN is not a valid DSN. Copy it from Sentry: Settings, Projects, Client Keys."
             ) from None
-        atexit.register(self._client.close, timeout=_LAST_S)
+        atexit.register(self._client.close, timeout=_FLUSH_TIMEOUT_S)
 
     def emit(self, record: logging.LogRecord) -> None:
         """Report one record."""
-        if record.name.startswith(_ITS_OWN):
+        if record.name.startswith(_SDK_LOGGERS):
             return
         with contextlib.suppress(Exception):  # the record is in the log even if reporting fails
-            told = json.dumps(_event(record), ensure_ascii=False)
-            self._client.capture_event(json.loads(redacted(told, self._secrets)))
+            payload = json.dumps(_event(record), ensure_ascii=False)
+            self._client.capture_event(json.loads(redacted(payload, self._secrets)))
 
 
 def _event(record: logging.LogRecord) -> dict[str, Any]:
     """Build a Sentry event. For a standard-library record, only the format string is sent, not its arguments."""
-    said = record.msg if isinstance(record.msg, dict) else {"event": record.msg, **get_contextvars()}
+    fields = record.msg if isinstance(record.msg, dict) else {"event": record.msg, **get_contextvars()}
     if event_key := getattr(record, "event_key", None):
-        said = {**said, "event_key": event_key}
+        fields = {**fields, "event_key": event_key}
     event: dict[str, Any] = {
         "level": record.levelname.lower(),
         "logger": record.name,
-        "message": str(said.get("event")),
-        "tags": {name: str(said[name]) for name in _ABOUT if name in said},
+        "message": str(fields.get("event")),
+        "tags": {name: str(fields[name]) for name in _TAG_FIELDS if name in fields},
     }
-    error = sys.exception() if said.get("exc_info") is True else (record.exc_info or (None, None))[1]
+    error = sys.exception() if fields.get("exc_info") is True else (record.exc_info or (None, None))[1]
     if error is not None:
         event["exception"] = {"values": [_exception(each) for each in reversed(list(_chain(error)))]}
     return event
@@ -95,11 +95,11 @@ def _event(record: logging.LogRecord) -> dict[str, Any]:
 def _chain(error: BaseException) -> Iterator[BaseException]:
     """Yield an error and its chain of causes."""
     seen: set[int] = set()
-    at: BaseException | None = error
-    while at is not None and id(at) not in seen:
-        seen.add(id(at))
-        yield at
-        at = at.__cause__ or (None if at.__suppress_context__ else at.__context__)
+    current: BaseException | None = error
+    while current is not None and id(current) not in seen:
+        seen.add(id(current))
+        yield current
+        current = current.__cause__ or (None if current.__suppress_context__ else current.__context__)
 
 
 def _exception(error: BaseException) -> dict[str, Any]:
@@ -113,7 +113,7 @@ def _exception(error: BaseException) -> dict[str, Any]:
                 "function": code.co_qualname,
                 "lineno": line,
                 "context_line": linecache.getline(code.co_filename, line).strip(),
-                "in_app": module.split(".")[0] in _OURS,
+                "in_app": module.split(".")[0] in _APP_PACKAGES,
             }
         )
     return {

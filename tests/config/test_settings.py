@@ -12,18 +12,18 @@ ROOT = Path(__file__).parents[2]
 LINE = re.compile(r"^([A-Z_]+)=(.*)$", re.MULTILINE)
 
 
-def test_every_variable_and_its_default_stand_in_the_example_file():
-    written = dict(LINE.findall((ROOT / ".env.example").read_text()))
+def test_example_file_lists_every_setting_with_its_default():
+    documented = dict(LINE.findall((ROOT / ".env.example").read_text()))
 
-    read = {}
+    defaults = {}
     for name, field in Settings.model_fields.items():
         default = field.default
-        read[name.upper()] = "" if default is None else str(getattr(default, "value", default))
+        defaults[name.upper()] = "" if default is None else str(getattr(default, "value", default))
 
-    assert written == read
+    assert documented == defaults
 
 
-def test_the_example_file_is_itself_a_working_configuration(monkeypatch):
+def test_example_file_is_a_valid_configuration(monkeypatch):
     for name in Settings.model_fields:
         monkeypatch.delenv(name.upper(), raising=False)
 
@@ -68,17 +68,17 @@ def test_the_example_file_is_itself_a_working_configuration(monkeypatch):
         ("DAILY_TZ", "../../etc/passwd"),
     ],
 )
-def test_a_value_that_cannot_work_is_named_in_one_line(monkeypatch, name, value):
+def test_invalid_value_is_reported_with_the_name_of_its_setting(monkeypatch, name, value):
     monkeypatch.setenv(name, value)
 
-    with pytest.raises(BadSettings) as refusal:
+    with pytest.raises(BadSettings) as raised:
         read_settings(_env_file=None)
 
-    assert str(refusal.value).startswith(f"{name}: ")
-    assert "codemojex settings" in str(refusal.value)
+    assert str(raised.value).startswith(f"{name}: ")
+    assert "codemojex settings" in str(raised.value)
 
 
-def test_a_variable_that_is_set_to_nothing_takes_back_the_line_of_the_file(monkeypatch, tmp_path):
+def test_empty_environment_variable_overrides_the_file_with_the_default(monkeypatch, tmp_path):
     file = tmp_path / ".env"
     file.write_text("REDIS_URL=redis://elsewhere\nWORKER_BATCH=7\nGUESS_QUEUE=theirs\n")
     monkeypatch.delenv("GUESS_QUEUE", raising=False)
@@ -90,7 +90,7 @@ def test_a_variable_that_is_set_to_nothing_takes_back_the_line_of_the_file(monke
     assert (settings.redis_url, settings.worker_batch, settings.guess_queue) == (None, 100, "theirs")
 
 
-def test_a_slip_of_the_pen_in_the_environment_is_found_among_other_programs_names():
+def test_misspelt_names_finds_typos_and_ignores_unrelated_variables():
     environment = [
         "TELEGRAM_TOKN",
         "TELEGRAM_BOT_TOKEN",
@@ -107,7 +107,7 @@ def test_a_slip_of_the_pen_in_the_environment_is_found_among_other_programs_name
     ]
 
 
-def test_an_unknown_time_zone_is_told_what_a_name_looks_like(monkeypatch):
+def test_unknown_time_zone_error_gives_an_example(monkeypatch):
     monkeypatch.setenv("DAILY_TZ", "CEST")
 
     with pytest.raises(
@@ -124,7 +124,7 @@ def test_an_unknown_time_zone_is_told_what_a_name_looks_like(monkeypatch):
         ("bot.internal:0", ("bot.internal", 0)),
     ],
 )
-def test_where_the_webhook_listens_is_a_host_and_a_port(monkeypatch, value, where):
+def test_webhook_listen_is_parsed_into_host_and_port(monkeypatch, value, where):
     monkeypatch.setenv("WEBHOOK_LISTEN", value)
     assert read_settings(_env_file=None).listen_on == where
 
@@ -132,7 +132,7 @@ def test_where_the_webhook_listens_is_a_host_and_a_port(monkeypatch, value, wher
 @pytest.mark.parametrize(
     ("value", "where"), [("", None), ("127.0.0.1:9090", ("127.0.0.1", 9090)), ("[::1]:0", ("::1", 0))]
 )
-def test_operators_are_answered_where_an_address_is_set(monkeypatch, value, where):
+def test_ops_listen_is_parsed_into_host_and_port_or_none(monkeypatch, value, where):
     monkeypatch.setenv("OPS_LISTEN", value)
     assert read_settings(_env_file=None).ops_on == where
 
@@ -176,7 +176,7 @@ def test_listeners_that_can_coexist_are_accepted(given):
     assert read_settings(_env_file=None, **_APP, **given).miniapp_on is not None
 
 
-def test_the_secret_of_the_webhook_is_in_no_representation_and_no_log_line(monkeypatch):
+def test_webhook_secret_is_hidden_from_repr_and_logs(monkeypatch):
     monkeypatch.setenv("WEBHOOK_SECRET", "aSecretOfThisTest")
     settings = read_settings(_env_file=None)
 
@@ -184,12 +184,12 @@ def test_the_secret_of_the_webhook_is_in_no_representation_and_no_log_line(monke
     assert "aSecretOfThisTest" in secrets_of(settings)
 
 
-def test_a_missing_token_says_where_to_get_one():
+def test_missing_token_error_says_where_to_get_one():
     with pytest.raises(BadSettings, match="@BotFather"):
         read_settings(_env_file=None).token()
 
 
-def test_one_name_for_both_queues_is_refused(monkeypatch):
+def test_same_name_for_both_queues_is_rejected(monkeypatch):
     monkeypatch.setenv("GUESS_QUEUE", "x")
     monkeypatch.setenv("NOTIFY_QUEUE", "x")
 
@@ -197,7 +197,7 @@ def test_one_name_for_both_queues_is_refused(monkeypatch):
         read_settings(_env_file=None)
 
 
-def test_the_home_folder_is_made_for_its_owner_alone(monkeypatch, tmp_path):
+def test_make_home_creates_a_folder_only_its_owner_can_access(monkeypatch, tmp_path):
     monkeypatch.setenv("CODEMOJEX_HOME", str(tmp_path / "new" / "home"))
 
     home = read_settings(_env_file=None).make_home()
@@ -205,7 +205,7 @@ def test_the_home_folder_is_made_for_its_owner_alone(monkeypatch, tmp_path):
     assert home.stat().st_mode & 0o777 == 0o700
 
 
-def test_a_home_that_cannot_be_made_is_one_sentence(monkeypatch, tmp_path):
+def test_make_home_raises_bad_settings_if_the_folder_cannot_be_created(monkeypatch, tmp_path):
     (tmp_path / "file").write_text("")
     monkeypatch.setenv("CODEMOJEX_HOME", str(tmp_path / "file" / "home"))
 
@@ -213,7 +213,7 @@ def test_a_home_that_cannot_be_made_is_one_sentence(monkeypatch, tmp_path):
         read_settings(_env_file=None).make_home()
 
 
-def test_the_home_folder_is_where_the_machine_keeps_data(monkeypatch, tmp_path):
+def test_home_defaults_to_xdg_data_home(monkeypatch, tmp_path):
     monkeypatch.delenv("CODEMOJEX_HOME", raising=False)
     monkeypatch.setenv("XDG_DATA_HOME", str(tmp_path))
     assert read_settings(_env_file=None).home == tmp_path / "codemojex"

@@ -29,7 +29,7 @@ _COMPARE = {
     ">=": operator.ge,
     "<=": operator.le,
 }
-_COUNT: dict[str, Callable[[float, float], float]] = {
+_ARITHMETIC: dict[str, Callable[[float, float], float]] = {
     "+": operator.add,
     "-": operator.sub,
     "*": operator.mul,
@@ -57,11 +57,11 @@ def selectors(expression: str) -> list[Any]:
     return list({str(each): each for each in found}.values())
 
 
-def fits(labels: Labels, selector: Any) -> bool:
+def matches(labels: Labels, selector: Any) -> bool:
     """Return whether the selector matches a sample with these labels."""
-    has = dict(labels)
+    values = dict(labels)
     for each in selector.matchers.matchers:
-        value = has.get(each.name, "")
+        value = values.get(each.name, "")
         pattern = each.value if each.op in (ast.MatchOp.Re, ast.MatchOp.NotRe) else re.escape(each.value)
         if (re.fullmatch(pattern, value) is None) == (each.op in (ast.MatchOp.Equal, ast.MatchOp.Re)):
             return False
@@ -112,16 +112,16 @@ class _Evaluation:
         if op == "unless":
             return {labels: value for labels, value in left.items() if labels not in right}
         if isinstance(left, float) and isinstance(right, float):
-            return _COUNT[op](left, right)
+            return _ARITHMETIC[op](left, right)
         pairs = _paired(left, right)
         if op in _COMPARE:
             return {labels: a for labels, (a, b) in pairs.items() if _COMPARE[op](a, b)}
-        return {labels: _COUNT[op](a, b) for labels, (a, b) in pairs.items()}
+        return {labels: _ARITHMETIC[op](a, b) for labels, (a, b) in pairs.items()}
 
 
 def _select(samples: Samples, selector: Any) -> Vector:
     return {
-        labels: value for labels, value in samples.get(selector.name, {}).items() if fits(labels, selector)
+        labels: value for labels, value in samples.get(selector.name, {}).items() if matches(labels, selector)
     }
 
 
@@ -134,21 +134,21 @@ def _paired(left: Vector | float, right: Vector | float) -> dict[Labels, tuple[f
     return {labels: (left[labels], right[labels]) for labels in left.keys() & right}
 
 
-def _quantiles(share: float, buckets: Vector) -> Vector:
+def _quantiles(quantile: float, buckets: Vector) -> Vector:
     """Return the quantile of each histogram, interpolating linearly within a bucket."""
     histograms: dict[Labels, list[tuple[float, float]]] = defaultdict(list)
-    for labels, upto in buckets.items():
+    for labels, cumulative in buckets.items():
         histograms[frozenset(pair for pair in labels if pair[0] != "le")].append(
-            (float(dict(labels)["le"]), upto)
+            (float(dict(labels)["le"]), cumulative)
         )
-    return {labels: _quantile(share, sorted(each)) for labels, each in histograms.items()}
+    return {labels: _quantile(quantile, sorted(each)) for labels, each in histograms.items()}
 
 
-def _quantile(share: float, buckets: list[tuple[float, float]]) -> float:
-    rank = share * buckets[-1][1]
+def _quantile(quantile: float, buckets: list[tuple[float, float]]) -> float:
+    rank = quantile * buckets[-1][1]
     if not rank:
         return math.nan
-    for (low, below), (high, upto) in pairwise([(0.0, 0.0), *buckets]):
-        if upto >= rank:
-            return low if math.isinf(high) else low + (high - low) * (rank - below) / (upto - below)
+    for (low, below), (high, cumulative) in pairwise([(0.0, 0.0), *buckets]):
+        if cumulative >= rank:
+            return low if math.isinf(high) else low + (high - low) * (rank - below) / (cumulative - below)
     return math.nan

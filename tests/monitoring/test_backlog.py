@@ -15,7 +15,7 @@ async def test_an_empty_database_has_no_backlog(store):
     assert await store.read(backlog) == Backlog(0, 0, 0, None, 0, None)
 
 
-async def test_what_waits_is_counted_and_the_oldest_of_it_dated(store):
+async def test_backlog_counts_pending_work_and_dates_the_oldest(store):
     # Of three guesses, the first is enqueued, the second is also scored, and the third is only admitted.
     table = await seat(store)
     first, second, third = await table.admit(*((wrong, ADA) for wrong in WRONG[:3]))
@@ -29,16 +29,16 @@ async def test_what_waits_is_counted_and_the_oldest_of_it_dated(store):
     assert (found.games_open, found.unqueued, found.unscored) == (1, 1, 2)
     assert found.unscored_since == min(admitted[first.id], admitted[third.id])
     assert found.untold == len(waiting) > 0
-    assert found.untold_since == min(row.created_at for row in waiting)
+    assert found.pending_since == min(row.created_at for row in waiting)
 
 
-async def test_no_query_of_it_walks_the_history(own_postgres_url):
+async def test_backlog_queries_do_not_scan_the_history(own_postgres_url):
     """With many delivered guesses and few pending ones, the planner must choose the partial indexes."""
     store = open_store(own_postgres_url)
     table = await seat(store)
     [receipt] = await table.admit((NEAR, ADA))
     await table.score(receipt)
-    await store.transact(_with_history, long=True)
+    await store.transact(_add_history, long=True)
 
     with sent_by(store) as sent:
         await store.read(backlog)
@@ -53,11 +53,11 @@ async def test_no_query_of_it_walks_the_history(own_postgres_url):
     plans = await store.read(explain)
     await store.aclose()
     assert len(plans) == 4
-    walked = ("Seq Scan on guesses", "Seq Scan on notices", "pk_guesses", "pk_notices")
-    assert not [plan for plan in plans if any(words in plan for words in walked)]
+    full_scans = ("Seq Scan on guesses", "Seq Scan on notices", "pk_guesses", "pk_notices")
+    assert not [plan for plan in plans if any(scan in plan for scan in full_scans)]
 
 
-def _with_history(tx):
+def _add_history(tx):
     """Insert 5,000 delivered notices and as many guesses, and update the planner's statistics."""
     tx.exec_driver_sql(
         "INSERT INTO notices (id, chat_id, thread_id, kind, data, created_at, sends, sent_at) "

@@ -23,7 +23,7 @@ from tests.forks import Program
 from tests.play.makers import ADA, NEAR, SECRET, T0, seat
 
 
-async def test_an_operator_sees_who_waits_follows_a_guess_and_puts_single_things_right(
+async def test_console_shows_pending_work_traces_a_guess_and_runs_operator_actions(
     sqlite_url: str, valkey_url: str, queue: str
 ) -> None:
     # One guess is scored, one is not enqueued yet, and one update is quarantined.
@@ -50,8 +50,8 @@ async def test_an_operator_sees_who_waits_follows_a_guess_and_puts_single_things
         assert all(guess.id in page.body for guess in (scored, waiting) for page in (guesses, one_game))
         steps = [trace.body.find(f">{step}<") for step in ("Admitted", "Queued", "Scored", "Delivered")]
         assert 0 < steps[0] < steps[1] < steps[2] < steps[3]
-        shown = "".join(page.body for page in (health, games, guesses, one_game, trace))
-        assert not {*SECRET, *NEAR} & {*shown}
+        html = "".join(page.body for page in (health, games, guesses, one_game, trace))
+        assert not {*SECRET, *NEAR} & {*html}
 
         assert "is paused" in await press(site, "players", "pause", player=str(ADA.id))
         assert str(ADA.id) in (await get(site, "players")).body
@@ -72,23 +72,25 @@ def test_a_truncated_list_says_so(count: int) -> None:
     assert ("Showing the first 50" in page) is (count > 50)
 
 
-def test_charts_say_how_long_nine_of_ten_take() -> None:
+def test_charts_show_rate_depth_and_p90_latency() -> None:
     def guess(second: int) -> reports.GuessTimes:
         at = T0 + timedelta(seconds=second)
         return reports.GuessTimes("", 1, 1, at, at, at + timedelta(seconds=second % 10), None)
 
-    those = [guess(second) for second in range(119, 0, -1)]
-    pace, waits, scored, told = charts(those, [(0.0, 7.0)], T0 + timedelta(seconds=120))
-    assert ">60<" in pace
-    assert ">7<" in waits
+    times = [guess(second) for second in range(119, 0, -1)]
+    rate, depth, scored, reply = charts(times, [(0.0, 7.0)], T0 + timedelta(seconds=120))
+    assert ">60<" in rate
+    assert ">7<" in depth
     assert ">9 s<" in scored
-    assert ">-<" in told
+    assert ">-<" in reply
 
 
 @pytest.mark.usefixtures("starts_processes")
-async def test_the_command_serves_it_while_the_database_is_away(valkey_url, short_folder) -> None:
-    away = "postgresql://nobody@127.0.0.1:1/nothing"
-    settings = {"DATABASE_URL": away, "REDIS_URL": valkey_url, "CODEMOJEX_HOME": str(short_folder)}
+async def test_console_command_serves_pages_while_the_database_is_unavailable(
+    valkey_url, short_folder
+) -> None:
+    unreachable_url = "postgresql://nobody@127.0.0.1:1/nothing"
+    settings = {"DATABASE_URL": unreachable_url, "REDIS_URL": valkey_url, "CODEMOJEX_HOME": str(short_folder)}
     systemd = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
     systemd.bind(settings.setdefault("NOTIFY_SOCKET", str(short_folder / "notify")))
     words, log = ("codemojex.cli.main", "console", "--listen", "0", "--json"), short_folder / "log"

@@ -15,7 +15,7 @@ from tests.play.makers import NEAR
 from tests.system.deployment import until
 
 
-async def test_a_guess_leaves_a_line_and_its_time_at_every_stage(game: Game) -> None:
+async def test_guess_is_logged_and_timed_at_every_stage(game: Game) -> None:
     ada = await game.person("Ada")
     await ada.says("/new")
     await ada.guesses(NEAR)
@@ -28,27 +28,27 @@ async def test_a_guess_leaves_a_line_and_its_time_at_every_stage(game: Game) -> 
     # The guess's id appears in the log at each stage.
     [guess] = await game.guesses_of(ada.chat.played)
     lines = [line for line in game.log.lines if f"guess={guess.id}" in line]
-    way = ("update.committed", "burst.enqueued", "scoring.scored", "send.delivered")
-    committed, _, scored, told_line = (next(line for line in lines if said in line) for said in way)
-    assert len(lines) == len(way)
+    event_keys = ("update.committed", "burst.enqueued", "scoring.scored", "send.delivered")
+    committed, _, scored, delivered = (next(line for line in lines if key in line) for key in event_keys)
+    assert len(lines) == len(event_keys)
     assert re.search(r"\bupdate=\d+", committed)
     [notice] = re.findall(r"\bnotice=(\w+)", scored)
-    assert notice in told_line
+    assert notice in delivered
     assert not any(secret in line for line in lines for secret in ("Ada", *NEAR))
 
     # Each stage has recorded its latency.
-    told = CollectorRegistry()
-    told.register(Durations(game.app.watched))
+    registry = CollectorRegistry()
+    registry.register(Durations(game.app.watched))
     for stage in ("admission", "queue_wait", "scoring", "answer"):
         name = f"codemojex_{stage}_seconds"
-        assert told.get_sample_value(f"{name}_count") == 1, stage
-        assert told.get_sample_value(f"{name}_bucket", {"le": "60.0"}) == 1, stage
+        assert registry.get_sample_value(f"{name}_count") == 1, stage
+        assert registry.get_sample_value(f"{name}_bucket", {"le": "60.0"}) == 1, stage
     answer, scoring = (
-        told.get_sample_value(f"codemojex_{stage}_seconds_sum") for stage in ("answer", "scoring")
+        registry.get_sample_value(f"codemojex_{stage}_seconds_sum") for stage in ("answer", "scoring")
     )
     assert answer > scoring > 0  # type: ignore[operator]
-    assert told.get_sample_value("codemojex_message_age_seconds_count") == 2  # includes the /new command
-    assert told.get_sample_value("codemojex_send_seconds_count") == 2
+    assert registry.get_sample_value("codemojex_message_age_seconds_count") == 2  # includes the /new command
+    assert registry.get_sample_value("codemojex_send_seconds_count") == 2
 
 
 async def test_a_flow_step_waits_for_the_notifier_to_finish_after_its_commit(game, monkeypatch):
@@ -60,7 +60,7 @@ async def test_a_flow_step_waits_for_the_notifier_to_finish_after_its_commit(gam
     assert game.app.notifier.counts.messages == 1
 
 
-def test_a_duration_is_counted_in_the_bucket_that_it_just_fits_into():
+def test_histogram_counts_a_duration_in_the_smallest_bucket_that_fits():
     histogram = Histogram()
 
     histogram.add(BOUNDS_S[0])

@@ -12,7 +12,7 @@ from codemojex.monitoring.listener import Listener, listening
 from codemojex.monitoring.readiness import PartState
 
 
-class Slow:
+class BlockingProber:
     """A fake prober that blocks until `free` is set."""
 
     def __init__(self, *states: PartState) -> None:
@@ -35,46 +35,48 @@ async def client(listener):
         yield client
 
 
-async def test_whoever_asks_faster_than_is_answered_is_turned_away(listener, client):
-    slow = listener._prober = Slow(PartState("database", True, "answers"))
-    asking = [asyncio.create_task(client.get("/ready")) for _ in range(100)]
-    await asyncio.wait(asking, return_when=asyncio.FIRST_COMPLETED)
+async def test_excess_concurrent_requests_get_503(listener, client):
+    prober = listener._prober = BlockingProber(PartState("database", True, "answers"))
+    requests = [asyncio.create_task(client.get("/ready")) for _ in range(100)]
+    await asyncio.wait(requests, return_when=asyncio.FIRST_COMPLETED)
 
-    slow.free.set()
-    answers = await asyncio.gather(*asking)
+    prober.free.set()
+    responses = await asyncio.gather(*requests)
 
-    statuses = sorted(answer.status for answer in answers)
+    statuses = sorted(response.status for response in responses)
     assert (statuses.count(200), statuses.count(503)) == (32, 68)
     assert (await client.get("/ready")).status == 200
 
 
-async def test_a_secret_that_an_error_quotes_is_blotted_out(listener, client):
-    listener._prober = slow = Slow(PartState("database", False, "does not answer", "no login with aSecret"))
-    slow.free.set()
+async def test_ready_redacts_a_secret_in_a_reason(listener, client):
+    listener._prober = prober = BlockingProber(
+        PartState("database", False, "does not answer", "no login with aSecret")
+    )
+    prober.free.set()
 
-    told = await (await client.get("/ready")).json()
+    body = await (await client.get("/ready")).json()
 
-    assert told["parts"]["database"]["reason"] == "no login with [secret]"
+    assert body["parts"]["database"]["reason"] == "no login with [secret]"
 
 
-async def test_a_process_that_is_leaving_is_not_ready(client, listener):
-    listener._prober = slow = Slow(PartState("database", True, "answers"))
-    slow.free.set()
+async def test_stopping_process_is_live_but_not_ready(client, listener):
+    listener._prober = prober = BlockingProber(PartState("database", True, "answers"))
+    prober.free.set()
 
     listener._stopping.set()
-    answer = await client.get("/ready")
+    response = await client.get("/ready")
 
-    assert answer.status == 503
-    assert (await answer.json())["state"] == "stopping"
+    assert response.status == 503
+    assert (await response.json())["state"] == "stopping"
     assert (await client.get("/live")).status == 200
 
 
 @pytest.mark.parametrize(("method", "path", "status"), [("POST", "/ready", 405), ("GET", "/", 404)])
-async def test_other_questions_are_refused(client, method, path, status):
+async def test_other_methods_and_paths_are_rejected(client, method, path, status):
     assert (await client.request(method, path)).status == status
 
 
-async def test_a_scraper_gets_the_format_it_asks_for(client):
+async def test_metrics_format_follows_the_accept_header(client):
     plain = await client.get("/metrics")
     open_ = await client.get("/metrics", headers={"Accept": "application/openmetrics-text; version=1.0.0"})
 
@@ -83,14 +85,14 @@ async def test_a_scraper_gets_the_format_it_asks_for(client):
     assert (await open_.text()).endswith("# EOF\n")
 
 
-async def test_it_listens_on_ipv6_as_well(monkeypatch):
+async def test_listening_accepts_an_ipv6_address(monkeypatch):
     monkeypatch.setenv("OPS_LISTEN", "[::1]:0")
     settings = read_settings(_env_file=None)
     assert settings.ops_on == ("::1", 0)
-    async with listening(settings, settings.ops_on, asyncio.Event()) as made:
-        assert made is not None
+    async with listening(settings, settings.ops_on, asyncio.Event()) as listener:
+        assert listener is not None
 
 
-def test_without_an_address_there_is_nowhere_to_listen(monkeypatch):
+def test_ops_listener_has_no_address_by_default(monkeypatch):
     monkeypatch.delenv("OPS_LISTEN", raising=False)
     assert read_settings(_env_file=None).ops_on is None

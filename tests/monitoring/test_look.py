@@ -8,7 +8,7 @@ import time
 
 import pytest
 
-from codemojex.monitoring import prober as looking
+from codemojex.monitoring import prober
 from codemojex.monitoring.prober import Probe
 
 
@@ -16,96 +16,96 @@ class Server:
     """A fake server that returns its request count, and hangs or fails on demand."""
 
     def __init__(self) -> None:
-        self.asked = 0
+        self.requests = 0
         self.free = asyncio.Event()
         self.free.set()
         self.broken = False
 
-    async def ask(self) -> int:
-        self.asked += 1
+    async def check(self) -> int:
+        self.requests += 1
         await self.free.wait()
         if self.broken:
-            raise OSError("it is away")
-        return self.asked
+            raise OSError("it is down")
+        return self.requests
 
 
 @pytest.fixture(autouse=True)
-def _hurry(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(looking, "FRESH_S", 0.2)
-    monkeypatch.setattr(looking, "PATIENCE_S", 0.3)
+def _short_timeouts(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(prober, "CACHE_S", 0.2)
+    monkeypatch.setattr(prober, "TIMEOUT_S", 0.3)
 
 
-async def test_many_askers_are_one_question(monkeypatch):
+async def test_concurrent_refreshes_share_one_check(monkeypatch):
     # Keep the result fresh for the whole test.
-    monkeypatch.setattr(looking, "FRESH_S", 600)
+    monkeypatch.setattr(prober, "CACHE_S", 600)
     server = Server()
-    look = Probe(server.ask, str)
+    probe = Probe(server.check, str)
 
-    await asyncio.gather(*(look.refresh() for _ in range(100)))
-    await look.refresh()
+    await asyncio.gather(*(probe.refresh() for _ in range(100)))
+    await probe.refresh()
 
-    assert (look.found, look.trouble, server.asked) == (1, "", 1)
+    assert (probe.result, probe.error, server.requests) == (1, "", 1)
 
 
-async def test_an_answer_that_is_not_fresh_any_more_is_asked_for_again():
+async def test_refresh_checks_again_once_the_result_is_stale():
     server = Server()
-    look = Probe(server.ask, str)
-    await look.refresh()
+    probe = Probe(server.check, str)
+    await probe.refresh()
 
     await asyncio.sleep(0.25)
-    await look.refresh()
+    await probe.refresh()
 
-    assert (look.found, server.asked) == (2, 2)
+    assert (probe.result, server.requests) == (2, 2)
 
 
-async def test_a_server_that_hangs_is_asked_once_however_many_want_to_know():
+async def test_hung_server_is_checked_once_and_all_callers_time_out_together():
     server = Server()
-    look = Probe(server.ask, str)
-    await look.refresh()
+    probe = Probe(server.check, str)
+    await probe.refresh()
     server.free.clear()
     await asyncio.sleep(0.25)
 
     began = time.monotonic()
-    await asyncio.gather(*(look.refresh() for _ in range(50)))
+    await asyncio.gather(*(probe.refresh() for _ in range(50)))
     for _ in range(50):
-        await look.refresh()
+        await probe.refresh()
 
     # All callers share one timeout instead of each waiting for its own.
     assert time.monotonic() - began < 10
-    assert server.asked == 2
-    assert look.found is None
-    assert re.fullmatch(r"no response for \d+ s", look.trouble)
-    assert look.good_at is not None
+    assert server.requests == 2
+    assert probe.result is None
+    assert re.fullmatch(r"no response for \d+ s", probe.error)
+    assert probe.good_at is not None
 
     # A late response still updates the result.
     server.free.set()
     await asyncio.sleep(0.01)
 
-    assert (look.found, look.trouble) == (2, "")
-    await look.close()
+    assert (probe.result, probe.error) == (2, "")
+    await probe.close()
 
 
-async def test_an_error_is_explained_until_there_is_an_answer():
+async def test_error_is_reported_until_a_check_succeeds():
     server = Server()
-    look = Probe(server.ask, lambda error: f"explained: {error}")
+    probe = Probe(server.check, lambda error: f"explained: {error}")
     server.broken = True
 
-    await look.refresh()
-    assert (look.found, look.trouble, look.good_at) == (None, "explained: it is away", None)
+    await probe.refresh()
+    assert (probe.result, probe.error, probe.good_at) == (None, "explained: it is down", None)
     server.broken = False
     await asyncio.sleep(0.25)
-    await look.refresh()
-    assert (look.found, look.trouble) == (2, "")
+    await probe.refresh()
+    assert (probe.result, probe.error) == (2, "")
 
 
-async def test_closing_gives_up_the_question_on_its_way():
+async def test_close_cancels_the_running_check():
     server = Server()
     server.free.clear()
-    look = Probe(server.ask, str)
-    asking = asyncio.create_task(look.refresh())
+    probe = Probe(server.check, str)
+    refresh = asyncio.create_task(probe.refresh())
     await asyncio.sleep(0.01)
 
-    await look.close()
+    await probe.close()
 
-    await asking
-    assert look.found is None
+    await refresh
+    assert probe.result is None

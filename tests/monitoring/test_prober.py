@@ -14,25 +14,25 @@ from tests.databases import own_postgres_url, postgres_url  # noqa: F401  fixtur
 from tests.play.makers import T0
 
 
-def prober(store: Any) -> Prober:
+def make_prober(store: Any) -> Prober:
     return Prober(SimpleNamespace(store=store, clock=lambda: T0))  # type: ignore[arg-type]
 
 
-async def database(store: Any) -> Any:
-    looking = prober(store)
-    await looking._database.refresh()
-    return looking._of_database()
+async def database_state(store: Any) -> Any:
+    prober = make_prober(store)
+    await prober._database.refresh()
+    return prober._of_database()
 
 
 @pytest.mark.parametrize("writes", [True, False])
-async def test_a_database_that_can_only_be_read_is_not_ready(postgres_url, writes):  # noqa: F811
+async def test_read_only_database_is_not_ready(postgres_url, writes):  # noqa: F811
     # A read-only session behaves like a replica after a failover.
     url = make_url(postgres_url)
     if not writes:
         url = url.update_query_dict({"options": "-c default_transaction_read_only=on"})
     store = open_store(url.render_as_string(hide_password=False))
 
-    state = await database(store)
+    state = await database_state(store)
     assert state.ready is writes, state
     assert ("read-only" in state.reason) is not writes
     await store.aclose()
@@ -41,6 +41,6 @@ async def test_a_database_that_can_only_be_read_is_not_ready(postgres_url, write
 async def test_a_database_that_lacks_a_unique_index_is_not_ready(own_postgres_url):  # noqa: F811
     store = open_store(own_postgres_url)
     await store.transact(lambda tx: tx.execute(text("DROP INDEX uq_games_open_room")))
-    state = await database(store)
+    state = await database_state(store)
     assert (state.ready, state.state) == (False, "lacks indexes")
     await store.aclose()

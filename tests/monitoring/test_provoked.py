@@ -28,64 +28,62 @@ from tests.play.makers import ADA, T0
 from tests.system import test_doctor
 
 
-def _sites(module: ModuleType, made: type) -> set[int]:
+def _constructor_lines(module: ModuleType, cls: type) -> set[int]:
     """Return the lines of a module that construct this type."""
     calls = (node for node in ast.walk(ast.parse(inspect.getsource(module))) if isinstance(node, ast.Call))
-    return {
-        call.lineno for call in calls if isinstance(call.func, ast.Name) and call.func.id == made.__name__
-    }
+    return {call.lineno for call in calls if isinstance(call.func, ast.Name) and call.func.id == cls.__name__}
 
 
 @pytest.fixture
-def unprovoked(monkeypatch: pytest.MonkeyPatch) -> Callable[[ModuleType, type], set[int]]:
+def uncovered_lines(monkeypatch: pytest.MonkeyPatch) -> Callable[[ModuleType, type], set[int]]:
     """A function that returns the lines of a module that construct a type. Each line is removed once it has run."""
 
-    def watch(module: ModuleType, made: type) -> set[int]:
-        left, make = _sites(module, made), made.__init__
+    def watch(module: ModuleType, cls: type) -> set[int]:
+        uncovered, original_init = _constructor_lines(module, cls), cls.__init__
 
-        def noted(self: object, *args: Any, **more: Any) -> None:
+        def recording_init(self: object, *args: Any, **kwargs: Any) -> None:
             caller = sys._getframe(1)
             if caller.f_code.co_filename == module.__file__:
-                left.discard(caller.f_lineno)
-            make(self, *args, **more)
+                uncovered.discard(caller.f_lineno)
+            original_init(self, *args, **kwargs)
 
-        monkeypatch.setattr(made, "__init__", noted)
-        return left
+        monkeypatch.setattr(cls, "__init__", recording_init)
+        return uncovered
 
     return watch
 
 
 def _run_all(module: ModuleType) -> list[str]:
     """Run every case of a module's tests that need no fixture, and return the names of the other tests."""
-    left = []
+    skipped = []
     for name, test in list(vars(module).items()):
         if not name.startswith("test_"):
             continue
         marks = [mark.args for mark in getattr(test, "pytestmark", ()) if mark.name == "parametrize"]
-        given = {each for names, _ in marks for each in _names(names)}
-        if inspect.iscoroutinefunction(test) or set(inspect.signature(test).parameters) != given:
-            left.append(name)
+        parameters = {each for names, _ in marks for each in _names(names)}
+        if inspect.iscoroutinefunction(test) or set(inspect.signature(test).parameters) != parameters:
+            skipped.append(name)
             continue
         for values in itertools.product(*(cases for _, cases in marks)):
-            words: dict[str, Any] = {}
+            arguments: dict[str, Any] = {}
             for (names, _), value in zip(marks, values, strict=True):
-                words |= zip(_names(names), [value] if isinstance(names, str) else value, strict=True)
-            test(**words)
-    return left
+                arguments |= zip(_names(names), [value] if isinstance(names, str) else value, strict=True)
+            test(**arguments)
+    return skipped
 
 
 def _names(given: str | tuple[str, ...]) -> tuple[str, ...]:
     return (given,) if isinstance(given, str) else given
 
 
-def test_every_state_of_a_part_is_provoked(unprovoked):
-    left = unprovoked(readiness, readiness.PartState)
-    assert left
+def test_every_readiness_state_is_covered(uncovered_lines):
+    uncovered = uncovered_lines(readiness, readiness.PartState)
+    assert uncovered
     assert _run_all(test_readiness) == []
-    assert left == set(), "lines of codemojex/monitoring/readiness.py"
+    assert uncovered == set(), "lines of codemojex/monitoring/readiness.py"
 
 
-async def _look(**settings: Any) -> dict[str, list[doctor.Finding]]:
+async def _run_doctor(**settings: Any) -> dict[str, list[doctor.Finding]]:
     """Run `doctor` and return its findings by subject."""
     found: dict[str, list[doctor.Finding]] = {}
     for finding in await doctor.examine(read_settings(_env_file=None, **settings)):
@@ -93,7 +91,7 @@ async def _look(**settings: Any) -> dict[str, list[doctor.Finding]]:
     return found
 
 
-async def _break(store: Store) -> None:
+async def _corrupt(store: Store) -> None:
     """Give the database another owner, turn on maintenance mode, drop an index and add an invalid room."""
 
     def write(tx: Connection) -> None:
@@ -105,16 +103,16 @@ async def _break(store: Store) -> None:
     await store.transact(write)
 
 
-async def test_every_finding_of_the_doctor_is_provoked(
-    unprovoked,
+async def test_every_doctor_finding_is_covered(
+    uncovered_lines,
     valkey_url,
     queue,
     sqlite_url,
     tmp_path,
     monkeypatch,
 ):
-    left = unprovoked(doctor, doctor.Finding)
-    assert left
+    uncovered = uncovered_lines(doctor, doctor.Finding)
+    assert uncovered
     _run_all(test_doctor)
     for free in (0, doctor.CONNECTIONS):
         doctor.connections_finding(free)
@@ -124,7 +122,7 @@ async def test_every_finding_of_the_doctor_is_provoked(
     env = tmp_path / ".env"
     env.write_text("GUES_QUEUE=x\n")
     env.chmod(0o644)
-    fresh = await _look(codemojex_home=tmp_path)
+    fresh = await _run_doctor(codemojex_home=tmp_path)
     assert [len(fresh[what]) for what in (".env", "database", "queue", "telegram")] == [2, 1, 1, 1]
 
     # No queue server is installed, and Telegram does not respond.
@@ -136,17 +134,17 @@ async def test_every_finding_of_the_doctor_is_provoked(
 
     with monkeypatch.context() as patch:
         patch.setattr(doctor, "look_up", no_program)
-        away = {"telegram_token": "8:notOfThisDatabase", "telegram_api_url": "http://127.0.0.1:9"}
-        bare = await _look(codemojex_home=tmp_path, **away)
+        unreachable = {"telegram_token": "8:notOfThisDatabase", "telegram_api_url": "http://127.0.0.1:9"}
+        bare = await _run_doctor(codemojex_home=tmp_path, **unreachable)
         patch.setattr(doctor.connections, "make_bot", invalid_proxy)
-        misrouted = await _look(codemojex_home=tmp_path, **away)
+        misrouted = await _run_doctor(codemojex_home=tmp_path, **unreachable)
     assert misrouted["telegram"][0].seen == "the proxy setting is invalid"
     assert bare["queue"][0].seen == "no server is installed"
     assert bare["telegram"][0].seen.startswith("no response")
 
     # The database and the queue respond, but have every problem that `doctor` can find.
     store = open_store(sqlite_url)
-    await _break(store)
+    await _corrupt(store)
     await store.aclose()
     async with await emq.connect(valkey_url) as conn:
         lanes = GuessLanes(conn, queue)
@@ -162,24 +160,24 @@ async def test_every_finding_of_the_doctor_is_provoked(
         given = {**servers, "telegram_api_url": telegram.url}
         with monkeypatch.context() as patch:
             patch.setattr(emq.Connector, "command", _evicting)
-            found = await _look(**given, telegram_token=telegram.token)
+            found = await _run_doctor(**given, telegram_token=telegram.token)
         assert {"indexes", "owner", "audit", "paused players", "queue memory", "telegram"} <= set(found)
         assert found["audit"][0].seen == "room_misshapen: 1"
         with monkeypatch.context() as patch:
-            patch.setattr(emq.Connector, "command", _of_few_rights)
-            found = await _look(**given, telegram_token="9:notKnownHere")
+            patch.setattr(emq.Connector, "command", _without_config_permission)
+            found = await _run_doctor(**given, telegram_token="9:notKnownHere")
         assert found["telegram"][0].seen == "Telegram rejects the token"
         assert found["queue memory"][0].level is doctor.Level.NOTE
 
     # The queue belongs to another bot.
     async with await emq.connect(valkey_url) as conn:
         await QueueOwners(conn, read_settings(_env_file=None, **servers)).claim(99)
-    assert (await _look(**servers))["queue owner"][0].level is doctor.Level.FAILED
+    assert (await _run_doctor(**servers))["queue owner"][0].level is doctor.Level.FAILED
 
     # The queue server is unavailable.
-    found = await _look(**{**servers, "redis_url": "redis://127.0.0.1:1"})
+    found = await _run_doctor(**{**servers, "redis_url": "redis://127.0.0.1:1"})
     assert found["queue"][0].level is doctor.Level.FAILED
-    assert left == set(), "lines of codemojex/cli/doctor/checks.py"
+    assert uncovered == set(), "lines of codemojex/cli/doctor/checks.py"
 
 
 _command = emq.Connector.command
@@ -189,7 +187,7 @@ async def _evicting(conn: emq.Connector, *words: Any) -> object:
     return {"maxmemory-policy": "allkeys-lru"} if words[0] == "CONFIG" else await _command(conn, *words)
 
 
-async def _of_few_rights(conn: emq.Connector, *words: Any) -> object:
+async def _without_config_permission(conn: emq.Connector, *words: Any) -> object:
     if words[0] == "CONFIG":
         raise emq.ServerRefused("NOPERM", "no")
     return await _command(conn, *words)

@@ -22,13 +22,13 @@ from codemojex.monitoring.readiness import (
 from emq.worker.options import WorkerStats
 
 NOW = 1_000.0
-ANSWERS = of_server("queue", "", NOW - 1)
+HEALTHY = of_server("queue", "", NOW - 1)
 
 
 def poller(last_good_at: float | None, trouble: str = "", *, standby: bool = False) -> Poller:
-    made = Poller(None, None)  # type: ignore[arg-type]  # it does not run
-    made.last_good_at, made.trouble, made.standby = last_good_at, trouble, standby
-    return made
+    result = Poller(None, None)  # type: ignore[arg-type]  # it does not run
+    result.last_good_at, result.trouble, result.standby = last_good_at, trouble, standby
+    return result
 
 
 @dataclass(frozen=True)
@@ -36,7 +36,7 @@ class Case:
     poller: Poller
     ready: bool
     state: str
-    words: str
+    reason: str
 
 
 @pytest.mark.parametrize(
@@ -50,17 +50,17 @@ class Case:
         Case(poller(NOW - 1, standby=True), False, "standing by", "takes over"),
         Case(poller(None, standby=True), False, "standing by", "another process"),
     ],
-    ids=lambda case: f"{case.state} {case.words}",
+    ids=lambda case: f"{case.state} {case.reason}",
 )
-def test_a_poller_is_ready_while_telegram_answers_it_and_nobody_else_polls(case):
+def test_poller_is_ready_while_telegram_responds_and_it_is_not_on_standby(case):
     state = of_updates(case.poller, NOW)
 
     assert (state.name, state.ready, state.state) == ("updates", case.ready, case.state)
-    assert case.words in state.reason
-    assert bool(case.words) == bool(state.reason)
+    assert case.reason in state.reason
+    assert bool(case.reason) == bool(state.reason)
 
 
-def test_a_webhook_is_ready_once_telegram_has_taken_it():
+def test_webhook_is_ready_once_telegram_has_accepted_it():
     webhook = Webhook(None, None, WebhookAddress("https://example.org/x", "127.0.0.1", 0, "s"))  # type: ignore[arg-type]
 
     assert of_updates(webhook, NOW).state == "starting"
@@ -92,35 +92,35 @@ def test_a_worker_is_ready_while_its_claims_are_answered(stats, ready, state):
     assert bool(found.reason) is not ready
 
 
-def test_a_queue_that_takes_no_guesses_is_not_ready_and_a_paused_one_says_so():
-    refuses = of_queue(ANSWERS, [], 4.2)
+def test_queue_is_not_ready_while_enqueues_fail_but_is_ready_when_paused():
+    refuses = of_queue(HEALTHY, [], 4.2)
     assert (refuses.ready, refuses.state) == (False, "refuses")
     assert "4 s" in refuses.reason
 
-    paused = of_queue(ANSWERS, ["cm"], 0.0)
+    paused = of_queue(HEALTHY, ["cm"], 0.0)
     assert (paused.ready, paused.state) == (True, "paused")
     assert "codemojex queue resume cm" in paused.reason
 
-    away = of_server("queue", "it is away", None)
-    assert of_queue(away, ["cm"], 9.0) == away
-    assert of_queue(ANSWERS, [], 0.0) == ANSWERS
+    unavailable = of_server("queue", "it is away", None)
+    assert of_queue(unavailable, ["cm"], 9.0) == unavailable
+    assert of_queue(HEALTHY, [], 0.0) == HEALTHY
 
 
-def test_a_notifier_is_not_ready_while_telegram_takes_nothing_for_a_minute():
+def test_notifier_is_not_ready_after_a_minute_of_failed_sends():
     assert (of_messages(0.0).ready, of_messages(59.0).ready, of_messages(61.0).ready) == (True, True, False)
     assert "61 s" in of_messages(61.0).reason
 
 
-def test_a_database_without_an_index_is_ready_only_where_statements_still_work():
-    slow = of_indexes(ANSWERS, {"ix_a": False})
+def test_database_is_not_ready_only_if_a_missing_index_is_unique():
+    slow = of_indexes(HEALTHY, {"ix_a": False})
     assert (slow.ready, slow.state) == (True, "lacks indexes")
-    broken = of_indexes(ANSWERS, {"ix_a": False, "uq_b": True})
+    broken = of_indexes(HEALTHY, {"ix_a": False, "uq_b": True})
     assert not broken.ready
     assert "ix_a, uq_b; run `codemojex db upgrade`" in broken.reason
-    assert of_indexes(ANSWERS, {}) == ANSWERS
+    assert of_indexes(HEALTHY, {}) == HEALTHY
 
 
-def test_a_state_is_written_with_the_time_when_it_was_good_last():
+def test_as_dict_includes_the_time_of_the_last_success():
     good = of_server("database", "", NOW - 1.5).as_dict(NOW)
     never = of_server("database", "away", None).as_dict(NOW)
 
@@ -133,8 +133,8 @@ def test_a_state_is_written_with_the_time_when_it_was_good_last():
         "last_good_at": None,
         "last_good_s": None,
     }
-    assert not readiness.ready([ANSWERS, of_server("database", "away", None)])
-    assert readiness.ready([ANSWERS])
+    assert not readiness.ready([HEALTHY, of_server("database", "away", None)])
+    assert readiness.ready([HEALTHY])
 
 
 def test_poller_stuck_in_a_commit_does_not_blame_telegram():

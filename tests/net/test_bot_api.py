@@ -12,7 +12,7 @@ from telegram import Bot
 from telegram.error import BadRequest, InvalidToken, NetworkError, TimedOut
 
 from codemojex.local.telegram import Fault, FaultKind, LocalTelegram
-from codemojex.net import bot_api as telegram_http
+from codemojex.net import bot_api
 from codemojex.net.bot_api import NO_CONNECTION, Calls, NotTelegram
 from codemojex.process import bot
 from tests.log_events import events
@@ -27,8 +27,8 @@ async def telegram():
 
 
 @contextlib.asynccontextmanager
-async def bot_at(url: str, token: str = TOKEN, **how: float) -> AsyncIterator[Bot]:
-    bot = Bot(token, base_url=f"{url}/bot", request=Calls(**how), get_updates_request=Calls())
+async def bot_at(url: str, token: str = TOKEN, **options: float) -> AsyncIterator[Bot]:
+    bot = Bot(token, base_url=f"{url}/bot", request=Calls(**options), get_updates_request=Calls())
     try:
         await bot.initialize()
         yield bot
@@ -36,7 +36,7 @@ async def bot_at(url: str, token: str = TOKEN, **how: float) -> AsyncIterator[Bo
         await bot.shutdown()
 
 
-async def test_texts_and_files_arrive(telegram):
+async def test_transport_sends_texts_and_files(telegram):
     ada = telegram.person("Ada", known=True)
 
     async with bot_at(telegram.url) as bot:
@@ -49,7 +49,7 @@ async def test_texts_and_files_arrive(telegram):
     assert (telegram.document(file).name, telegram.document(file).content) == ("ada.json", b"{}")
 
 
-async def test_what_telegram_says_is_raised_as_the_library_does(telegram):
+async def test_api_errors_raise_the_librarys_exceptions(telegram):
     async with bot_at(telegram.url) as bot:
         with pytest.raises(BadRequest, match="Chat not found"):
             await bot.send_message(1, "hello")
@@ -58,7 +58,7 @@ async def test_what_telegram_says_is_raised_as_the_library_does(telegram):
             pass
 
 
-async def test_a_connection_that_is_cut_is_no_reason_to_send_again(telegram):
+async def test_request_is_not_resent_after_a_lost_connection(telegram):
     # Telegram accepts the second message, then closes the connection without responding.
     ada = telegram.person("Ada", known=True)
     async with bot_at(telegram.url) as bot:
@@ -72,7 +72,7 @@ async def test_a_connection_that_is_cut_is_no_reason_to_send_again(telegram):
     assert [message.text for message in ada.messages] == ["first", "second"]
 
 
-async def test_an_answer_that_does_not_come_is_a_timeout(telegram):
+async def test_missing_response_raises_timed_out(telegram):
     telegram.faults.add(Fault(FaultKind.HANG, method="getMe"))
     with pytest.raises(TimedOut) as late:
         async with bot_at(telegram.url, read_s=0.2):
@@ -80,7 +80,7 @@ async def test_an_answer_that_does_not_come_is_a_timeout(telegram):
     assert not isinstance(late.value.__cause__, NO_CONNECTION)
 
 
-async def test_a_name_lookup_that_hangs_proves_that_nothing_was_sent(monkeypatch):
+async def test_name_lookup_timeout_counts_as_not_sent(monkeypatch):
     async def hang(*_, **__):
         await asyncio.Event().wait()
 
@@ -93,7 +93,7 @@ async def test_a_name_lookup_that_hangs_proves_that_nothing_was_sent(monkeypatch
     assert isinstance(raised.value.__cause__, NO_CONNECTION)
 
 
-async def test_a_server_that_cannot_be_reached_proves_that_nothing_was_sent_and_the_token_stays_secret():
+async def test_refused_connection_counts_as_not_sent_and_hides_the_token():
     # Find a port on which nothing listens.
     server = await asyncio.start_server(lambda *_: None, "127.0.0.1", 0)
     port = server.sockets[0].getsockname()[1]
@@ -106,11 +106,11 @@ async def test_a_server_that_cannot_be_reached_proves_that_nothing_was_sent_and_
 
     assert isinstance(refused.value.__cause__, NO_CONNECTION)
     assert TOKEN not in f"{refused.value} {refused.value.__cause__}"
-    assert telegram_http.trouble(refused.value) == f"NetworkError: Connection refused at 127.0.0.1:{port}"
+    assert bot_api.trouble(refused.value) == f"NetworkError: Connection refused at 127.0.0.1:{port}"
 
 
 @pytest.mark.parametrize(
-    ("error", "told"),
+    ("error", "expected"),
     [
         (NetworkError("Bad Gateway"), "NetworkError: Bad Gateway"),
         (InvalidToken(f"The token `{TOKEN}` was rejected by the server."), "InvalidToken"),
@@ -118,27 +118,27 @@ async def test_a_server_that_cannot_be_reached_proves_that_nothing_was_sent_and_
         (BadRequest("x" * 999), f"BadRequest: {'x' * 200}"),
     ],
 )
-def test_a_log_line_tells_the_kind_and_the_cause_of_a_failure_and_no_token(error, told):
-    assert telegram_http.trouble(error) == told
+def test_error_description_has_the_type_and_cause_but_no_token(error, expected):
+    assert bot_api.trouble(error) == expected
 
 
-async def test_a_host_nobody_knows_and_a_line_that_is_not_secured_are_told_apart(telegram):
-    told = []
+async def test_dns_and_tls_failures_have_distinct_messages(telegram):
+    messages = []
     for url in ("http://no.such.host.invalid", telegram.url.replace("http:", "https:")):
         with pytest.raises(NetworkError) as failed:
             async with bot_at(url):
                 pass
-        told.append(str(failed.value))
-    assert told[0].endswith("at no.such.host.invalid")
-    assert told[1].startswith("TLS: ")
-    assert TOKEN not in "".join(told)
+        messages.append(str(failed.value))
+    assert messages[0].endswith("at no.such.host.invalid")
+    assert messages[1].startswith("TLS: ")
+    assert TOKEN not in "".join(messages)
 
 
-async def test_a_server_that_stays_away_at_the_start_is_told_of_ever_more_rarely(monkeypatch):
+async def test_unreachable_telegram_at_startup_is_logged_less_and_less_often(monkeypatch):
     # The twentieth attempt succeeds.
     tries = []
 
-    class Away:
+    class UnreachableBot:
         async def initialize(self):
             tries.append(1)
             if len(tries) < 20:
@@ -148,7 +148,7 @@ async def test_a_server_that_stays_away_at_the_start_is_told_of_ever_more_rarely
     monkeypatch.setattr(bot, "_LONGEST_WAIT_S", 0.0)
 
     with structlog.testing.capture_logs() as lines:
-        await bot._introduced(Away())
+        await bot._introduced(UnreachableBot())
 
     assert [line["tries"] for line in events(lines, "startup.telegram_unreachable")] == [1, 2, 4, 8, 16]
     assert lines[0]["error"] == "NetworkError: Connection refused at 127.0.0.1:1"
@@ -167,7 +167,7 @@ async def test_a_server_that_stays_away_at_the_start_is_told_of_ever_more_rarely
         (502, "[" * 50_000),
     ],
 )
-async def test_whoever_answers_in_telegrams_place_says_nothing_of_chats_and_tokens(telegram, status, body):
+async def test_response_in_another_format_raises_not_telegram(telegram, status, body):
     async with bot_at(telegram.url) as bot:
         telegram.intercept(body, status=status)
 

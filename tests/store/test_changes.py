@@ -9,13 +9,13 @@ from codemojex.store.errors import StoreDown
 
 
 async def test_listeners_get_each_transactions_own_topics_after_it_ends(store):
-    heard = []
-    store.listeners.append(lambda topics: heard.append(set(topics)))
+    received = []
+    store.listeners.append(lambda topics: received.append(set(topics)))
 
     def write(tx):
         changes.note(tx, changes.player(1), changes.game(1))
         changes.note(tx, changes.room(1), changes.game(1))
-        assert heard == []
+        assert received == []
 
     def fail(tx):
         changes.note(tx, changes.player(2))
@@ -26,4 +26,4 @@ async def test_listeners_get_each_transactions_own_topics_after_it_ends(store):
     with pytest.raises(StoreDown):
         await store.transact(fail)
 
-    assert heard == [{changes.player(1), changes.game(1), changes.room(1)}, {changes.player(2)}]
+    assert received == [{changes.player(1), changes.game(1), changes.room(1)}, {changes.player(2)}]

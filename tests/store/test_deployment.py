@@ -20,7 +20,7 @@ def bot(id: int) -> SimpleNamespace:
     return SimpleNamespace(id=id, username=f"the_{id}_bot")
 
 
-async def test_a_database_belongs_to_the_first_bot_and_another_is_refused_in_a_sentence(store):
+async def test_check_owner_accepts_the_first_bot_and_rejects_another(store):
     await store.transact(lambda tx: deployment.prove_writable(tx, T0))
     await check_owner(store, bot(7))
 
@@ -31,45 +31,45 @@ async def test_a_database_belongs_to_the_first_bot_and_another_is_refused_in_a_s
     assert [(row.bot_id, row.written_at) for row in await rows(store, schema.deployment)] == [(7, T0)]
 
 
-async def test_of_two_bots_that_start_at_once_one_has_the_database(store):
+async def test_concurrent_claims_agree_on_one_owner(store):
     owners = await asyncio.gather(
         *(store.transact(lambda tx, id=id: deployment.owner(tx, id)) for id in (7, 8, 7, 8))
     )
     assert len(set(owners)) == 1
 
 
-COUNTS_ON_IT = (
+UPSERT_THAT_NEEDS_INDEX = (
     "INSERT INTO games (id, room_id) VALUES (1, 1) ON CONFLICT (room_id) WHERE state = 'open' DO NOTHING"
 )
-LOST = {"ix_notices_waiting": False, "uq_games_open_room": True}
+DROPPED_INDEXES = {"ix_notices_waiting": False, "uq_games_open_room": True}
 
 
-async def test_indexes_that_are_gone_are_named_and_an_upgrade_makes_them(own_database_url):
+async def test_missing_indexes_are_reported_and_upgrade_recreates_them(own_database_url):
     store = open_store(own_database_url)
     await revision.check_indexes(store)
-    for name in LOST:
+    for name in DROPPED_INDEXES:
         await store.transact(lambda tx, name=name: tx.execute(text(f"DROP INDEX {name}")))
-    lost = dict(LOST)
+    missing = dict(DROPPED_INDEXES)
     if store.kind == "PostgreSQL":
         drop = text("ALTER TABLE guesses DROP CONSTRAINT uq_guesses_chat_id_message_id")
         await store.transact(lambda tx: tx.execute(drop))
-        lost["uq_guesses_chat_id_message_id"] = True
+        missing["uq_guesses_chat_id_message_id"] = True
 
     # A statement that needs a missing index is an outage, so its update is not quarantined.
     with pytest.raises(StoreDown, match=r"lacks .*index.*codemojex db upgrade"):
-        await store.transact(lambda tx: tx.execute(text(COUNTS_ON_IT)))
-    assert await store.read(indexes.missing_indexes) == lost
+        await store.transact(lambda tx: tx.execute(text(UPSERT_THAT_NEEDS_INDEX)))
+    assert await store.read(indexes.missing_indexes) == missing
     with pytest.raises(SchemaError, match=r"lacks indexes: .*uq_games_open_room.*codemojex db upgrade"):
         await revision.check_indexes(store)
 
-    said = await asyncio.to_thread(revision.upgrade, own_database_url)
+    message = await asyncio.to_thread(revision.upgrade, own_database_url)
 
-    assert all(name in said for name in lost)
+    assert all(name in message for name in missing)
     await revision.check_indexes(store)
     await store.aclose()
 
 
-async def test_an_index_that_cannot_be_made_again_says_why(own_database_url):
+async def test_upgrade_reports_duplicates_that_prevent_a_unique_index(own_database_url):
     # Insert the duplicates that the index would have prevented.
     store = open_store(own_database_url)
     await store.transact(lambda tx: tx.execute(text("DROP INDEX uq_members_present")))

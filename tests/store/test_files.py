@@ -21,7 +21,7 @@ def path(sqlite_url: str) -> Path:
     return Path(str(make_url(sqlite_url).database))
 
 
-def _meet(store, person):
+def _add_player(store, person):
     return store.transact(lambda tx: players.seen(tx, person, T0))
 
 
@@ -35,26 +35,26 @@ def _delete_the_log(path: Path) -> None:
     Path(f"{path}-wal").unlink()
 
 
-@pytest.mark.parametrize("harm", [_move_a_copy_over, _delete_the_log, Path.unlink])
-async def test_nothing_is_confirmed_once_a_file_is_not_the_one_that_is_open(sqlite_url, path, harm):
+@pytest.mark.parametrize("damage", [_move_a_copy_over, _delete_the_log, Path.unlink])
+async def test_transact_raises_after_a_file_is_replaced_or_deleted(sqlite_url, path, damage):
     store = open_store(sqlite_url)
-    await _meet(store, ADA)
+    await _add_player(store, ADA)
 
-    harm(path)
+    damage(path)
 
     # Retries fail too, even on other connections.
     for _ in range(3):
         with pytest.raises(StoreDown, match="not the file that was opened"):
-            await _meet(store, BO)
+            await _add_player(store, BO)
     await store.aclose()
 
 
-async def test_a_log_that_was_deleted_costs_nothing_where_the_program_is_stopped_well(sqlite_url, path):
+async def test_clean_shutdown_keeps_the_commits_of_a_deleted_log(sqlite_url, path):
     store = open_store(sqlite_url)
-    await _meet(store, ADA)
+    await _add_player(store, ADA)
     _delete_the_log(path)
     with pytest.raises(StoreDown):
-        await _meet(store, BO)
+        await _add_player(store, BO)
 
     await store.aclose()
 
@@ -63,19 +63,19 @@ async def test_a_log_that_was_deleted_costs_nothing_where_the_program_is_stopped
     found.close()
 
 
-async def test_a_file_that_others_open_and_close_meanwhile_is_still_the_same(sqlite_url):
+async def test_other_stores_opening_and_closing_the_file_cause_no_error(sqlite_url):
     first, second = open_store(sqlite_url), open_store(sqlite_url)
     for person in (ADA, BO, ADA):
-        await _meet(first, person)
-        await _meet(second, person)
+        await _add_player(first, person)
+        await _add_player(second, person)
         await second.aclose()
     assert len(await rows(first, schema.players)) == 2
     await first.aclose()
-    await _meet(first, ADA)
+    await _add_player(first, ADA)
     await first.aclose()
 
 
-async def test_what_is_written_while_the_store_closes_is_confirmed(sqlite_url):
+async def test_transaction_commits_if_the_store_is_closed_meanwhile(sqlite_url):
     store = open_store(sqlite_url)
 
     def write(tx):

@@ -23,7 +23,7 @@ from codemojex.upkeep.queries import sweep
 from tests.play.makers import NONCE, SECRET, mint, rows
 
 MONDAY = datetime(2026, 11, 30, 12, tzinfo=UTC)
-OF_0001 = (
+ROWS_AT_0001 = (
     "INSERT INTO players (id, first_name, created_at, seen_at) VALUES (1, 'Ada', '{t}', '{t}')",
     "INSERT INTO rooms (id, kind, chat_id, title, created_at) VALUES (7, 'private', 1, '', '{t}')",
     "INSERT INTO games (id, room_id, mode, level, theme, keyboard, secret, nonce, commitment, guess_limit,"
@@ -35,7 +35,7 @@ OF_0001 = (
     " VALUES ('JOB00000000002', 1, 'result', 3, 'JOB00000000001', '{{}}', '{t}')",
 )
 # Two closed games: one was won with the second guess, and one was given up.
-OVER = (
+CLOSED_GAMES = (
     "INSERT INTO games (id, room_id, mode, level, theme, keyboard, secret, nonce, commitment, guess_limit, state,"
     " opened_by, opened_at, closed_at, closed_reason, winner_id, winning_guess_id) VALUES"
     " (4, 7, 'classic', 'normal', 'fruit', 'abcdefghijkl', 'abcdef', 'n', 'c', 12, 'closed', 1, '{t}',"
@@ -48,7 +48,7 @@ OVER = (
     " ('JOB00000000004', 4, 1, 1, 13, 2, 2, 'abcdef', 600, 6, 0, '{t}', '{t}', '{t}', '{t}'),"
     " ('JOB00000000005', 5, 1, 1, 14, 1, 1, 'ghijkl', 0, 0, 0, '{t}', '{t}', '{t}', '{t}')",
 )
-COUNTED = (
+COUNT_LINKED_ROWS = (
     "SELECT count(*) FROM notices JOIN guesses ON guesses.id = notices.guess_id"
     " JOIN games ON games.id = guesses.game_id JOIN rooms ON rooms.id = games.room_id"
     " JOIN players ON players.id = guesses.player_id WHERE rooms.chat_id = 1"
@@ -62,7 +62,7 @@ def version():
 
 
 @pytest.fixture
-async def of_0001(empty_database_url, monkeypatch, version):
+async def old_database(empty_database_url, monkeypatch, version):
     """A store at the revision `version`, and a function that runs SQL statements on it."""
     to_head = command.upgrade
     monkeypatch.setattr(command, "upgrade", lambda config, _: to_head(config, version))
@@ -81,20 +81,20 @@ async def of_0001(empty_database_url, monkeypatch, version):
     await store.aclose()
 
 
-async def test_a_database_of_the_first_version_keeps_its_games(of_0001, empty_database_url):
-    store, run = of_0001
-    await run(OF_0001)
+async def test_upgrade_from_0001_keeps_games(old_database, empty_database_url):
+    store, run = old_database
+    await run(ROWS_AT_0001)
 
-    said = await asyncio.to_thread(revision.upgrade, empty_database_url)
+    message = await asyncio.to_thread(revision.upgrade, empty_database_url)
 
-    assert f"from 0001 to revision {revision.head()}." in said
+    assert f"from 0001 to revision {revision.head()}." in message
     await revision.check(store)
-    assert (await store.read(lambda tx: tx.execute(text(COUNTED)))).scalar_one() == 1
+    assert (await store.read(lambda tx: tx.execute(text(COUNT_LINKED_ROWS)))).scalar_one() == 1
 
 
-async def test_games_of_the_first_version_count_in_statistics_and_on_the_boards(of_0001, empty_database_url):
-    store, run = of_0001
-    await run([*OF_0001, *OVER])
+async def test_upgrade_from_0001_backfills_results_and_leaderboards(old_database, empty_database_url):
+    store, run = old_database
+    await run([*ROWS_AT_0001, *CLOSED_GAMES])
 
     await asyncio.to_thread(revision.upgrade, empty_database_url)
 
@@ -109,19 +109,17 @@ async def test_games_of_the_first_version_count_in_statistics_and_on_the_boards(
     assert not [found.name for found in report.violations if found.name.startswith(("finish", "season"))]
 
 
-async def test_games_that_were_open_keep_their_rules_under_the_new_name_of_their_level(
-    of_0001, empty_database_url
-):
+async def test_open_games_keep_their_rules_when_levels_are_renamed(old_database, empty_database_url):
     # One open game at each old level, all with six-symbol codes.
-    store, run = of_0001
-    await run(OF_0001[:1])
+    store, run = old_database
+    await run(ROWS_AT_0001[:1])
     old = {"easy": 8, "normal": 12, "hard": 18}
     fruit = "".join(symbol.char for symbol in THEMES["fruit"].symbols)
-    seats = [
+    private_rooms = [
         {"id": id, "kind": "private", "chat_id": id, "title": "", "created_at": MONDAY} for id in (1, 2, 3)
     ]
-    sealed = {"secret": SECRET, "nonce": NONCE, "commitment": commitment(SECRET, NONCE)}
-    begun = {"mode": "classic", "theme": "fruit", "guess_limit": 12, "state": "open", "opened_by": 1}
+    secret_columns = {"secret": SECRET, "nonce": NONCE, "commitment": commitment(SECRET, NONCE)}
+    common_columns = {"mode": "classic", "theme": "fruit", "guess_limit": 12, "state": "open", "opened_by": 1}
     open_ = [
         {
             "id": id,
@@ -129,12 +127,12 @@ async def test_games_that_were_open_keep_their_rules_under_the_new_name_of_their
             "level": level,
             "keyboard": fruit[:size],
             "opened_at": MONDAY,
-            **sealed,
-            **begun,
+            **secret_columns,
+            **common_columns,
         }
         for id, (level, size) in enumerate(old.items(), 1)
     ]
-    await store.transact(lambda tx: tx.execute(schema.rooms.insert(), seats))
+    await store.transact(lambda tx: tx.execute(schema.rooms.insert(), private_rooms))
     await store.transact(lambda tx: tx.execute(schema.games.insert(), open_))
 
     await asyncio.to_thread(revision.upgrade, empty_database_url)
@@ -153,12 +151,10 @@ async def test_games_that_were_open_keep_their_rules_under_the_new_name_of_their
     assert (await store.read(lambda tx: audit(tx, MONDAY))).holds
 
 
-async def test_notices_that_ended_before_are_what_the_program_would_have_made_of_them(
-    of_0001, empty_database_url
-):
+async def test_upgrade_marks_dropped_guesses_and_erases_sent_replies(old_database, empty_database_url):
     # A dropped result, a delivered reply and a pending reply.
-    store, run = of_0001
-    await run(OF_0001)
+    store, run = old_database
+    await run(ROWS_AT_0001)
     await run(
         [
             "UPDATE guesses SET points = 0, exact = 0, misplaced = 0, scored_at = '{t}'",
@@ -177,7 +173,7 @@ async def test_notices_that_ended_before_are_what_the_program_would_have_made_of
     assert [row.data for row in await rows(store, schema.notices)] == ["{}", "{}", '"Ada"']
 
 
-async def test_a_migration_that_orphans_rows_is_undone(tmp_path, monkeypatch):
+async def test_migration_that_orphans_rows_is_rolled_back(tmp_path, monkeypatch):
     url = f"sqlite:///{tmp_path / 'game.sqlite3'}"
     await asyncio.to_thread(revision.upgrade, url)
     store = open_store(url)
@@ -200,13 +196,13 @@ async def test_a_migration_that_orphans_rows_is_undone(tmp_path, monkeypatch):
 
 
 # Ada's daily on day DD of November, followed by either one correct guess or two wrong ones.
-OF_A_DAY = (
+DAILY_GAME = (
     "INSERT INTO rooms (id, kind, title, day, created_at) VALUES (DD, 'daily', '', '2026-11-DD', '{t}')",
     "INSERT INTO games (id, room_id, mode, level, theme, keyboard, secret, nonce, commitment, guess_limit, state,"
     " opened_by, opened_at) VALUES"
     " (DD, DD, 'pegs', 'normal', 'fruit', 'k', 's', 'n', 'c', 2, 'open', 1, '{t}')",
 )
-CRACK, IN_VAIN = (
+CRACK, WRONG_GUESSES = (
     "INSERT INTO guesses (id, game_id, player_id, chat_id, message_id, ordinal, number, symbols, points, exact,"
     " misplaced, admitted_at, scored_at) VALUES"
     " ('JOB000000DD001', DD, 1, 1, DD1, 1, 1, 'abcdef', 600, 6, 0, '{t}', '{t}')",
@@ -218,12 +214,12 @@ CRACK, IN_VAIN = (
 
 
 @pytest.mark.parametrize("version", ["0014"])
-async def test_streaks_are_counted_anew_with_a_missed_day_forgiven(of_0001, empty_database_url):
+async def test_upgrade_recounts_streaks_and_forgives_one_missed_day(old_database, empty_database_url):
     # Ada misses the 22nd.
-    store, run = of_0001
-    await run(OF_0001[:1])
-    for day, guesses in (("20", CRACK), ("21", IN_VAIN), ("23", CRACK)):
-        await run([line.replace("DD", day) for line in (*OF_A_DAY, guesses)])
+    store, run = old_database
+    await run(ROWS_AT_0001[:1])
+    for day, guesses in (("20", CRACK), ("21", WRONG_GUESSES), ("23", CRACK)):
+        await run([line.replace("DD", day) for line in (*DAILY_GAME, guesses)])
 
     await asyncio.to_thread(revision.upgrade, empty_database_url)
 
@@ -235,15 +231,15 @@ async def test_streaks_are_counted_anew_with_a_missed_day_forgiven(of_0001, empt
 
 
 @pytest.mark.parametrize("version", ["0005"])
-async def test_points_and_the_blind_preference_are_kept(of_0001, empty_database_url):
+async def test_points_and_the_blind_preference_are_kept(old_database, empty_database_url):
     # These rows have no games, so the migration cannot pass by rebuilding them.
-    store, run = of_0001
+    store, run = old_database
     boards = {
         (scope, period, 1, 1_160, 1, 2)
         for scope in (0, -7)
         for period in ("2026-11-30", "2026-W49", "2026-11", "all")
     }
-    await run([OF_0001[0], "UPDATE players SET mode = 'blind'"])
+    await run([ROWS_AT_0001[0], "UPDATE players SET mode = 'blind'"])
     await run(f"INSERT INTO seasons VALUES {row}" for row in boards)  # noqa: S608
 
     await asyncio.to_thread(revision.upgrade, empty_database_url)

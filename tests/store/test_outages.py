@@ -20,7 +20,7 @@ def _one(tx):
     return tx.execute(text("SELECT 1")).scalar_one()
 
 
-def _players(tx):
+def _add_players(tx):
     people = [{"id": n, "first_name": f"P{n}", "created_at": T0, "seen_at": T0} for n in (1, 2)]
     return tx.execute(schema.players.insert(), people)
 
@@ -29,22 +29,22 @@ def _rename(number: int):
     return update(schema.players).where(schema.players.c.id == number).values(first_name="new")
 
 
-async def _trouble(url: str, statement: str = "SELECT 1", **options: int) -> str:
+async def _outage_message(url: str, statement: str = "SELECT 1", **options: int) -> str:
     store = open_store(url)
     try:
-        with pytest.raises(StoreDown) as down:
+        with pytest.raises(StoreDown) as raised:
             await store.transact(lambda tx: tx.execute(text(statement)), **options)
     finally:
         await store.aclose()
-    assert "s3cret" not in str(down.value)
-    return str(down.value)
+    assert "s3cret" not in str(raised.value)
+    return str(raised.value)
 
 
 @pytest.fixture
-def held(postgres_url: str, monkeypatch: pytest.MonkeyPatch) -> Iterator[str]:
+def locked_url(postgres_url: str, monkeypatch: pytest.MonkeyPatch) -> Iterator[str]:
     """The URL of a database in which another session holds a lock on player 1."""
     monkeypatch.setattr(postgres, "LOCK_S", 0.2)
-    with psycopg.connect(_plain(postgres_url)) as other:
+    with psycopg.connect(_libpq_url(postgres_url)) as other:
         people = "INSERT INTO players (id, first_name, created_at, seen_at) VALUES (%s, 'P', now(), now())"
         other.cursor().executemany(people, [(1,), (2,)])
         other.commit()
@@ -53,18 +53,18 @@ def held(postgres_url: str, monkeypatch: pytest.MonkeyPatch) -> Iterator[str]:
         other.rollback()
 
 
-def _plain(url: str) -> str:
+def _libpq_url(url: str) -> str:
     return make_url(url).set(drivername="postgresql").render_as_string(hide_password=False)
 
 
-async def test_a_transaction_goes_on_without_the_row_that_somebody_keeps(held):
-    store = open_store(held)
+async def test_transaction_continues_after_a_lock_timeout_in_a_savepoint(locked_url):
+    store = open_store(locked_url)
 
     def both(tx):
-        with pytest.raises(Exception) as kept, tx.begin_nested():  # noqa: PT011  classified below
+        with pytest.raises(Exception) as raised, tx.begin_nested():  # noqa: PT011  classified below
             tx.execute(_rename(1))
-        assert is_locked(kept.value)
-        assert is_outage(kept.value)
+        assert is_locked(raised.value)
+        assert is_outage(raised.value)
         tx.execute(_rename(2))
 
     await store.transact(both)
@@ -74,8 +74,8 @@ async def test_a_transaction_goes_on_without_the_row_that_somebody_keeps(held):
     await store.aclose()
 
 
-async def test_a_lock_that_is_never_had_is_said_to_be_one_and_how_its_holder_is_found(held):
-    store = open_store(held)
+async def test_lock_timeout_raises_store_locked_and_says_how_to_find_the_holder(locked_url):
+    store = open_store(locked_url)
     with pytest.raises(StoreLocked) as locked:
         await store.transact(lambda tx: tx.execute(_rename(1)), attempts=2)
     await store.aclose()
@@ -86,10 +86,10 @@ async def test_a_lock_that_is_never_had_is_said_to_be_one_and_how_its_holder_is_
 
 
 @pytest.fixture
-def stranger(own_postgres_url: str) -> Iterator[str]:
+def unprivileged_url(own_postgres_url: str) -> Iterator[str]:
     """A database URL for a role that has no privileges except login."""
     url, name = make_url(own_postgres_url), f"t{uuid.uuid4().hex[:16]}"
-    with psycopg.connect(_plain(own_postgres_url), autocommit=True) as owner:
+    with psycopg.connect(_libpq_url(own_postgres_url), autocommit=True) as owner:
         owner.execute(f"CREATE ROLE {name} LOGIN PASSWORD 's3cret'")
         try:
             yield url.set(username=name, password="s3cret").render_as_string(hide_password=False)
@@ -97,38 +97,38 @@ def stranger(own_postgres_url: str) -> Iterator[str]:
             owner.execute(f"DROP ROLE {name}")
 
 
-async def test_a_user_without_rights_is_told_which_to_grant(stranger):
-    said = await _trouble(stranger, "SELECT * FROM players")
-    assert "Grant SELECT" in said
-    assert "permission denied" in said
+async def test_permission_error_says_which_privileges_to_grant(unprivileged_url):
+    message = await _outage_message(unprivileged_url, "SELECT * FROM players")
+    assert "Grant SELECT" in message
+    assert "permission denied" in message
 
 
-async def test_a_user_for_whom_no_connection_is_left_is_told_so(stranger, own_postgres_url):
-    with psycopg.connect(_plain(own_postgres_url), autocommit=True) as owner:
-        owner.execute(f"ALTER ROLE {make_url(stranger).username} CONNECTION LIMIT 0")
-    assert "has no free connections. Find" in await _trouble(stranger)
+async def test_connection_limit_is_reported(unprivileged_url, own_postgres_url):
+    with psycopg.connect(_libpq_url(own_postgres_url), autocommit=True) as owner:
+        owner.execute(f"ALTER ROLE {make_url(unprivileged_url).username} CONNECTION LIMIT 0")
+    assert "has no free connections. Find" in await _outage_message(unprivileged_url)
 
 
 @pytest.mark.parametrize(
-    ("part", "said"),
+    ("part", "expected"),
     [
         ({"username": "nobody_of_that_name"}, "rejected the login. Check"),
         ({"database": "no_such_game"}, "does not exist. Create it (`createdb no_such_game`)"),
     ],
 )
-async def test_a_connection_that_is_refused_names_what_is_wrong_in_the_url(postgres_url, part, said):
+async def test_rejected_connection_names_the_wrong_part_of_the_url(postgres_url, part, expected):
     url = make_url(postgres_url).set(**part)
-    assert said in await _trouble(url.render_as_string(hide_password=False))
+    assert expected in await _outage_message(url.render_as_string(hide_password=False))
 
 
-async def test_a_database_that_takes_no_writes_is_called_a_standby(postgres_url):
+async def test_read_only_database_error_points_to_the_primary(postgres_url):
     url = make_url(postgres_url).update_query_dict({"options": "-c default_transaction_read_only=on"})
-    said = await _trouble(url.render_as_string(hide_password=False), "DELETE FROM players")
-    assert "at the primary" in said
+    message = await _outage_message(url.render_as_string(hide_password=False), "DELETE FROM players")
+    assert "at the primary" in message
 
 
 @pytest.mark.parametrize(
-    ("state", "said"),
+    ("state", "expected"),
     [
         ("53100", "out of disk space. Free"),
         ("53200", "out of memory"),
@@ -138,14 +138,14 @@ async def test_a_database_that_takes_no_writes_is_called_a_standby(postgres_url)
         ("XX000", "server error. Check its log"),
     ],
 )
-async def test_what_the_server_says_of_itself_decides_the_cure(postgres_url, state, said):
+async def test_sqlstate_selects_the_suggested_fix(postgres_url, state, expected):
     raised = f"DO $$ BEGIN RAISE EXCEPTION 'in its own words' USING ERRCODE = '{state}'; END $$"
-    sentence = await _trouble(postgres_url, raised, attempts=1)
-    assert said in sentence
-    assert "(in its own words)" in sentence
+    message = await _outage_message(postgres_url, raised, attempts=1)
+    assert expected in message
+    assert "(in its own words)" in message
 
 
-async def test_a_full_disk_under_a_sqlite_file_is_named(sqlite_url):
+async def test_full_sqlite_disk_is_reported(sqlite_url):
     store = open_store(sqlite_url)
 
     def fill(tx):
@@ -158,23 +158,23 @@ async def test_a_full_disk_under_a_sqlite_file_is_named(sqlite_url):
     await store.aclose()
 
 
-async def test_a_sqlite_file_that_can_only_be_read_is_named(sqlite_url):
+async def test_read_only_sqlite_file_is_reported(sqlite_url):
     store = open_store(sqlite_url)
 
     def write(tx):
         tx.execute(text("PRAGMA query_only = on"))
-        _players(tx)
+        _add_players(tx)
 
     with pytest.raises(StoreDown, match=r"read-only\. Give this user write access"):
         await store.transact(write)
     await store.aclose()
 
 
-async def test_a_sqlite_file_that_another_program_holds_names_how_to_find_it(sqlite_url, monkeypatch):
+async def test_locked_sqlite_file_error_says_how_to_find_the_holder(sqlite_url, monkeypatch):
     monkeypatch.setattr("codemojex.store.sqlite.BUSY_MS", 20)
     path = make_url(sqlite_url).database
     other = await asyncio.to_thread(sqlite3.connect, path, isolation_level=None, check_same_thread=False)
     other.execute("BEGIN IMMEDIATE")
-    said = await _trouble(sqlite_url, attempts=2)
+    message = await _outage_message(sqlite_url, attempts=2)
     other.close()
-    assert f"is locked by another program. Find it with `fuser {path}`" in said
+    assert f"is locked by another program. Find it with `fuser {path}`" in message

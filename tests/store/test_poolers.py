@@ -16,35 +16,35 @@ def pooler(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(psycopg.ConnectionInfo, "backend_pid", property(lambda _: 1))
 
 
-def _look(tx):
+def _session_state(tx):
     """Return the lock timeout and the number of prepared statements."""
     prepared = "(SELECT count(*) FROM pg_prepared_statements)"
     return tuple(tx.execute(text(f"SELECT current_setting('lock_timeout'), {prepared}")).one())
 
 
-async def _left(store) -> str:
+async def _idle_lock_timeout(store) -> str:
     """Return the session's lock timeout between transactions."""
 
-    def ask() -> str:
+    def read_setting() -> str:
         with store._engine.connect() as connection:
             found = connection.execution_options(isolation_level="AUTOCOMMIT")
             return found.scalar(text("SHOW lock_timeout"))
 
-    return await greenlet_spawn(ask)
+    return await greenlet_spawn(read_setting)
 
 
-async def test_each_transaction_brings_its_settings_and_leaves_nothing(pooler, postgres_url):
+async def test_pooled_transactions_apply_their_settings_and_leave_no_state(pooler, postgres_url):
     store = open_store(postgres_url, connections=1)
-    assert [await store.transact(_look) for _ in range(8)] == [("2s", 0)] * 8
-    assert await store.read(_look) == ("2s", 0)
-    assert await _left(store) == "0"
+    assert [await store.transact(_session_state) for _ in range(8)] == [("2s", 0)] * 8
+    assert await store.read(_session_state) == ("2s", 0)
+    assert await _idle_lock_timeout(store) == "0"
     await store.aclose()
 
 
-async def test_a_connection_of_our_own_is_set_up_once_and_prepares_what_comes_often(postgres_url):
+async def test_direct_connection_is_configured_once_and_prepares_frequent_statements(postgres_url):
     store = open_store(postgres_url, connections=1)
-    found = [await store.transact(_look) for _ in range(8)]
+    found = [await store.transact(_session_state) for _ in range(8)]
     assert {timeout for timeout, _ in found} == {"2s"}
     assert found[-1][1] > 0
-    assert await _left(store) == "2s"
+    assert await _idle_lock_timeout(store) == "2s"
     await store.aclose()

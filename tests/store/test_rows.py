@@ -75,7 +75,7 @@ async def test_rows_are_stored_as_if_each_were_inserted_alone(store: Store) -> N
     assert together == alone
 
 
-async def test_a_time_of_another_zone_is_stored_in_utc(store: Store) -> None:
+async def test_datetime_in_another_zone_is_stored_in_utc(store: Store) -> None:
     east = _NOON.astimezone(timezone(timedelta(hours=3)))
 
     await store.transact(lambda tx: _insert(tx, [{**_ROWS[0], "at": east}]))
@@ -85,20 +85,20 @@ async def test_a_time_of_another_zone_is_stored_in_utc(store: Store) -> None:
     assert row["at"].utcoffset() == timedelta(0)
 
 
-async def test_a_naive_time_and_what_is_no_value_are_refused(store: Store) -> None:
+async def test_naive_datetime_and_unsupported_type_are_rejected(store: Store) -> None:
     for value in (datetime(2026, 11, 29, 12, 0), b"bytes"):
         with pytest.raises((StatementError, TypeError, ValueError)):
             await store.transact(lambda tx, value=value: _insert(tx, [{**_ROWS[0], "at": value}]))  # type: ignore[misc]
     assert await store.read(_all) == []
 
 
-async def test_half_a_surrogate_pair_is_refused_before_it_is_stored(store: Store) -> None:
+async def test_lone_surrogate_is_rejected(store: Store) -> None:
     with pytest.raises((UnicodeEncodeError, StatementError)):
         await store.transact(lambda tx: _insert(tx, [{**_ROWS[0], "words": "\ud83c"}]))
     assert await store.read(_all) == []
 
 
-async def test_each_row_changes_its_own(store: Store) -> None:
+async def test_bulk_update_applies_each_row_to_its_own_target(store: Store) -> None:
     await store.transact(lambda tx: _insert(tx, _ROWS))
 
     def change(tx: Any) -> None:

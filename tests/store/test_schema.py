@@ -19,7 +19,7 @@ from codemojex.store.revision import SchemaAhead, SchemaBehind, SchemaMissing
 from codemojex.testing.servers import conninfo
 from tests.play.makers import ADA, T0, rows
 
-FIXED = {
+PUBLIC_COLUMNS = {
     "guesses": "id game_id player_id chat_id message_id symbols points admitted_at enqueued_at scored_at told_at",
     "games": "id room_id mode secret nonce commitment state winner_id opened_at closes_at closed_at",
     "players": "id",
@@ -51,12 +51,12 @@ async def _stamp(store, number):
     await store.transact(lambda tx: tx.execute(stamp, {"number": number}))
 
 
-async def test_the_migrations_make_what_the_program_describes(migrated):
+async def test_migrations_create_the_declared_schema(migrated):
     assert await migrated.read(revision.differences) == []
     assert await migrated.read(indexes.missing_indexes) == {}
 
 
-async def test_what_was_changed_by_hand_is_named(own_database_url):
+async def test_check_tables_reports_manual_changes(own_database_url):
     # Another program's table is not a difference.
     store = open_store(own_database_url)
     await store.transact(lambda tx: tx.execute(text("CREATE TABLE theirs (id integer)")))
@@ -73,7 +73,7 @@ async def test_what_was_changed_by_hand_is_named(own_database_url):
     await store.aclose()
 
 
-async def test_partial_indexes_have_the_conditions_the_program_describes(migrated):
+async def test_partial_indexes_have_the_declared_conditions(migrated):
     """Alembic's schema comparison ignores these conditions."""
 
     def conditions(connection):
@@ -86,7 +86,7 @@ async def test_partial_indexes_have_the_conditions_the_program_describes(migrate
         }
 
     found = await migrated.read(conditions)
-    described = {
+    declared = {
         index.name: str(index.dialect_options["sqlite"]["where"])
         for table in schema.metadata.tables.values()
         for index in table.indexes
@@ -97,7 +97,7 @@ async def test_partial_indexes_have_the_conditions_the_program_describes(migrate
         return str(condition).replace("(", "").replace(")", "").replace("::text", "").lower()
 
     assert {name: plain(where).replace("::character varying", "") for name, where in found.items()} == {
-        name: plain(where) for name, where in described.items()
+        name: plain(where) for name, where in declared.items()
     }
 
 
@@ -115,28 +115,28 @@ def _first_columns(table):
     return found
 
 
-def test_what_belongs_to_a_person_or_shows_on_a_card_is_found_by_an_index():
+def test_foreign_keys_to_players_and_cards_are_indexed():
     """The database searches for referencing rows whenever a player or card is deleted."""
-    of_them = {
+    references = {
         (table, column.name)
         for table in schema.metadata.tables.values()
         for column in table.columns
         for key in column.foreign_keys
         if key.column.table in (schema.players, schema.cards)
     }
-    assert len(of_them) > 10
-    assert {(table.name, name) for table, name in of_them if name not in _first_columns(table)} == set()
+    assert len(references) > 10
+    assert {(table.name, name) for table, name in references if name not in _first_columns(table)} == set()
 
 
-@pytest.mark.parametrize("table", FIXED)
-async def test_the_columns_that_operators_query_are_there(store, table):
+@pytest.mark.parametrize("table", PUBLIC_COLUMNS)
+async def test_columns_that_operators_query_exist(store, table):
     def columns(connection):
         return {column["name"] for column in inspect(connection).get_columns(table)}
 
-    assert set(FIXED[table].split()) <= await store.read(columns)
+    assert set(PUBLIC_COLUMNS[table].split()) <= await store.read(columns)
 
 
-async def test_ids_sort_by_bytes_as_they_were_minted(store):
+async def test_ids_sort_in_byte_order(store):
     """A database with a locale would put `a` before `B`."""
     drafts = [f"JOB0000000000{last}" for last in ("a", "B", "z", "0", "Z", "9")]
 
@@ -153,7 +153,7 @@ async def test_ids_sort_by_bytes_as_they_were_minted(store):
     assert after == {"a", "z"}
 
 
-async def test_times_come_back_aware_and_in_utc_to_the_microsecond(store):
+async def test_datetimes_are_read_back_in_utc_with_microseconds(store):
     east = timezone(timedelta(hours=5, minutes=30))
     moment = datetime(2026, 3, 29, 2, 30, 0, 123_456, tzinfo=east)
 
@@ -165,23 +165,23 @@ async def test_times_come_back_aware_and_in_utc_to_the_microsecond(store):
     assert row.created_at.isoformat() == "2026-03-28T21:00:00.123456+00:00"
 
 
-async def test_times_compare_as_times_whatever_their_fraction(store):
+async def test_datetimes_compare_correctly_with_and_without_microseconds(store):
     await store.transact(lambda tx: players.seen(tx, ADA, T0))
     later = update(schema.players).where(schema.players.c.seen_at < T0 + timedelta(microseconds=1))
     changed = await store.transact(lambda tx: tx.execute(later.values(username="x")))
     assert changed.rowcount == 1
 
 
-async def test_a_database_without_tables_is_missing_and_the_cure_is_named(empty):
+async def test_check_raises_schema_missing_for_an_empty_database(empty):
     with pytest.raises(SchemaMissing, match=r"(no tables|not exist) yet.*codemojex db upgrade"):
         await revision.check(empty)
     assert await revision.current(empty) is None
 
 
-async def test_an_upgrade_makes_the_tables_and_the_check_passes(empty):
-    said = await asyncio.to_thread(revision.upgrade, _url(empty))
+async def test_upgrade_creates_the_tables_and_check_passes(empty):
+    message = await asyncio.to_thread(revision.upgrade, _url(empty))
 
-    assert f"from no tables to revision {revision.head()}" in said
+    assert f"from no tables to revision {revision.head()}" in message
     await revision.check(empty)
     assert await revision.current(empty) == revision.head()
 
@@ -197,14 +197,14 @@ async def test_a_second_upgrade_changes_nothing_and_says_so(store):
     assert len(await rows(store, schema.players)) == 1
 
 
-async def test_upgrades_at_once_wait_for_each_other(empty):
-    said = await asyncio.gather(*(asyncio.to_thread(revision.upgrade, _url(empty)) for _ in range(4)))
-    assert sum("from no tables" in sentence for sentence in said) == 1
-    assert sum("already" in sentence for sentence in said) == 3
+async def test_concurrent_upgrades_wait_for_each_other(empty):
+    messages = await asyncio.gather(*(asyncio.to_thread(revision.upgrade, _url(empty)) for _ in range(4)))
+    assert sum("from no tables" in message for message in messages) == 1
+    assert sum("already" in message for message in messages) == 3
     await revision.check(empty)
 
 
-async def test_an_upgrade_waits_for_whoever_writes_to_a_new_file(tmp_path):
+async def test_upgrade_waits_for_a_writer_of_a_new_sqlite_file(tmp_path):
     # Another connection is writing to a file that is not in WAL mode yet.
     path = tmp_path / "new.sqlite3"
     other = sqlite3.connect(path, isolation_level=None, check_same_thread=False)
@@ -218,7 +218,7 @@ async def test_an_upgrade_waits_for_whoever_writes_to_a_new_file(tmp_path):
     other.close()
 
 
-async def test_nobody_waits_for_long_behind_an_upgrade_that_waits_itself(own_postgres_url):
+async def test_blocked_upgrade_does_not_block_other_writers_for_long(own_postgres_url):
     # The upgrade must create an index on a table that an open transaction has locked.
     server = conninfo(make_url(own_postgres_url))
     write = "LOCK TABLE guesses IN ROW EXCLUSIVE MODE"
@@ -240,7 +240,7 @@ async def test_nobody_waits_for_long_behind_an_upgrade_that_waits_itself(own_pos
         assert "ix_guesses_waiting" in await upgrade
 
 
-async def test_an_upgrade_that_fails_leaves_nothing_behind(empty, monkeypatch):
+async def test_failed_upgrade_is_rolled_back(empty, monkeypatch):
     # Another program's table has a name that the migration needs.
     await empty.transact(lambda tx: tx.execute(text("CREATE TABLE notices (id INTEGER)")))
 
@@ -251,11 +251,11 @@ async def test_an_upgrade_that_fails_leaves_nothing_behind(empty, monkeypatch):
     assert tables == {"notices"}
 
 
-def test_the_revision_that_is_looked_for_is_the_newest_migration():
+def test_head_is_the_newest_migration():
     assert revision.head() == revision._scripts().get_current_head()
 
 
-async def test_a_database_behind_names_both_revisions_and_the_cure(own_database_url, monkeypatch):
+async def test_schema_behind_error_names_both_revisions_and_the_fix(own_database_url, monkeypatch):
     store = open_store(own_database_url)
     present = revision.head()
     monkeypatch.setattr(revision, "head", lambda: "0099")
@@ -267,7 +267,7 @@ async def test_a_database_behind_names_both_revisions_and_the_cure(own_database_
     await store.aclose()
 
 
-async def test_a_database_ahead_asks_for_newer_code_and_is_not_touched(own_database_url):
+async def test_newer_schema_raises_schema_ahead_and_is_left_unchanged(own_database_url):
     store = open_store(own_database_url)
     await _stamp(store, "9999")
 
@@ -280,22 +280,22 @@ async def test_a_database_ahead_asks_for_newer_code_and_is_not_touched(own_datab
     await store.aclose()
 
 
-def test_the_three_are_one_kind_of_error():
+def test_revision_errors_are_subclasses_of_schema_error():
     assert {SchemaMissing.__base__, SchemaBehind.__base__, SchemaAhead.__base__} == {SchemaError}
 
 
 @pytest.mark.parametrize(
-    ("url", "said"),
+    ("url", "expected"),
     [
         ("postgresql://u:s3cret@127.0.0.1:9/game", "not responding"),
         ("sqlite:////no/such/folder/game.db", "cannot be opened"),
     ],
 )
-def test_an_upgrade_of_a_database_that_does_not_answer_is_an_outage(url, said):
-    with pytest.raises(StoreDown) as down:
+def test_upgrade_of_an_unreachable_database_raises_store_down(url, expected):
+    with pytest.raises(StoreDown) as raised:
         revision.upgrade(url)
-    assert said in str(down.value)
-    assert "s3cret" not in str(down.value)
+    assert expected in str(raised.value)
+    assert "s3cret" not in str(raised.value)
 
 
 def test_an_upgrade_prints_nothing_and_leaves_logging_alone(tmp_path, capfd):

@@ -19,20 +19,20 @@ pytestmark = pytest.mark.timeout(120)
 
 
 @pytest.fixture(autouse=True)
-def impatient(monkeypatch: pytest.MonkeyPatch) -> None:
+def short_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(postgres, "ANSWER_S", 2.0)
 
 
 @pytest.fixture
-async def line(postgres_url: str) -> AsyncIterator[FaultProxy]:
-    async with FaultProxy(postgres_url, resp=False) as proxy:
-        yield proxy
+async def proxy(postgres_url: str) -> AsyncIterator[FaultProxy]:
+    async with FaultProxy(postgres_url, resp=False) as running:
+        yield running
 
 
 @pytest.fixture
-async def far(line: FaultProxy) -> AsyncIterator[Store]:
+async def proxied_store(proxy: FaultProxy) -> AsyncIterator[Store]:
     """A store that connects through the proxy."""
-    store = open_store(line.url)
+    store = open_store(proxy.url)
     yield store
     await store.aclose()
 
@@ -45,70 +45,70 @@ def one(tx):
     return tx.execute(text("SELECT 1")).scalar_one()
 
 
-async def test_a_line_that_dies_in_a_pause_costs_nobody_a_transaction(far, line):
+async def test_transact_reconnects_if_an_idle_connection_is_frozen(proxied_store, proxy):
     # Fill the pool first.
-    await asyncio.gather(*(far.transact(one) for _ in range(3)))
+    await asyncio.gather(*(proxied_store.transact(one) for _ in range(3)))
 
-    line.freeze()
+    proxy.freeze()
 
-    assert await asyncio.gather(*(far.transact(one) for _ in range(8))) == [1] * 8
+    assert await asyncio.gather(*(proxied_store.transact(one) for _ in range(8))) == [1] * 8
 
 
-@pytest.mark.parametrize("many", [1, 3], ids=["a statement", "a pipeline"])
-async def test_a_line_that_dies_inside_a_transaction_is_an_outage_and_nothing_is_kept(far, line, many):
-    def break_off(tx):
+@pytest.mark.parametrize("count", [1, 3], ids=["a statement", "a pipeline"])
+async def test_freeze_during_a_transaction_raises_store_down_and_rolls_back(proxied_store, proxy, count):
+    def freeze_midway(tx):
         tx.execute(insert(schema.players), [player(1)])
-        line.freeze()
-        tx.execute(insert(schema.players), [player(2 + n) for n in range(many)])
+        proxy.freeze()
+        tx.execute(insert(schema.players), [player(2 + n) for n in range(count)])
 
     with pytest.raises(StoreDown, match="no answer within 2 s"):
-        await far.transact(break_off)
-    assert await rows(far, schema.players) == []
+        await proxied_store.transact(freeze_midway)
+    assert await rows(proxied_store, schema.players) == []
 
 
-async def test_a_line_that_dies_before_the_commit_is_an_outage(far, line):
-    def break_off(tx):
+async def test_freeze_before_the_commit_raises_store_down(proxied_store, proxy):
+    def freeze_midway(tx):
         tx.execute(insert(schema.players), [player(1)])
-        line.freeze()
+        proxy.freeze()
 
     with pytest.raises(StoreDown):
-        await far.transact(break_off)
-    assert await rows(far, schema.players) == []
+        await proxied_store.transact(freeze_midway)
+    assert await rows(proxied_store, schema.players) == []
 
 
-async def test_a_refusal_behind_a_dead_line_is_still_that_refusal_and_holds_no_connection(line):
-    store = open_store(line.url, connections=1)
+async def test_rollback_on_a_frozen_connection_frees_its_pool_slot(proxy):
+    store = open_store(proxy.url, connections=1)
 
-    def refuse(tx):
+    def fail(tx):
         one(tx)
-        line.freeze()
+        proxy.freeze()
         raise KeyError("mine")
 
     # The rollback is what times out here.
     with pytest.raises((KeyError, StoreDown)):
-        await store.transact(refuse)
+        await store.transact(fail)
 
     assert await store.transact(one) == 1
     await store.aclose()
 
 
-async def test_a_server_that_answers_nobody_is_an_outage_until_it_answers(far, line):
-    await far.transact(one)
+async def test_unresponsive_server_raises_store_down_until_it_recovers(proxied_store, proxy):
+    await proxied_store.transact(one)
 
-    line.half_open()
+    proxy.half_open()
     with pytest.raises(StoreDown):
-        await far.transact(one)
-    line.heal()
+        await proxied_store.transact(one)
+    proxy.heal()
 
-    assert await far.transact(one) == 1
+    assert await proxied_store.transact(one) == 1
 
 
-async def test_a_statement_that_takes_too_long_is_ended_at_the_server(far, postgres_url):
+async def test_timed_out_statement_is_cancelled_on_the_server(proxied_store, postgres_url):
     def slow(tx):
         tx.execute(text("SELECT pg_sleep(600)"))
 
     with pytest.raises(StoreDown):
-        await far.transact(slow)
+        await proxied_store.transact(slow)
 
     conninfo = make_url(postgres_url).set(drivername="postgresql").render_as_string(hide_password=False)
     async with await psycopg.AsyncConnection.connect(conninfo, autocommit=True) as connection:
@@ -121,14 +121,14 @@ async def test_a_statement_that_takes_too_long_is_ended_at_the_server(far, postg
             )
             return await found.fetchone() is None
 
-        await until(ended, "nobody sleeps")
+        await until(ended, "the statement has been cancelled")
 
 
-@pytest.mark.parametrize("verb", ["transact", "read"])
-async def test_what_looks_at_many_rows_is_waited_for(far, verb):
+@pytest.mark.parametrize("method", ["transact", "read"])
+async def test_long_transaction_gets_a_longer_timeout(proxied_store, method):
     def slow(tx):
         return tx.execute(text("SELECT 1 FROM pg_sleep(4)")).scalar_one()
 
-    assert await getattr(far, verb)(slow, long=True) == 1
+    assert await getattr(proxied_store, method)(slow, long=True) == 1
     with pytest.raises(StoreDown):
-        await getattr(far, verb)(slow)
+        await getattr(proxied_store, method)(slow)

@@ -9,7 +9,7 @@ from codemojex.store.urls import database_url, shown
 
 
 @pytest.mark.parametrize(
-    ("text", "meant"),
+    ("text", "expected"),
     [
         ("sqlite:///game.sqlite3", "sqlite:///game.sqlite3"),
         ("sqlite+aiosqlite:////var/game.sqlite3", "sqlite:////var/game.sqlite3"),
@@ -21,12 +21,12 @@ from codemojex.store.urls import database_url, shown
         (" postgresql://host/game\n", "postgresql+psycopg://host/game"),
     ],
 )
-def test_a_url_becomes_the_one_the_program_works_with(text, meant):
-    assert database_url(text).render_as_string(hide_password=False) == meant
+def test_database_url_normalizes_the_driver_name(text, expected):
+    assert database_url(text).render_as_string(hide_password=False) == expected
 
 
 @pytest.mark.parametrize(
-    ("text", "cure"),
+    ("text", "fix"),
     [
         ("", "sqlite:///"),
         ("not a url", "sqlite:///"),
@@ -46,15 +46,15 @@ def test_a_url_becomes_the_one_the_program_works_with(text, meant):
         ("postgresql://u:s3cret@host/game?prepare_threshold=0", "prepare_threshold, which cannot be set"),
     ],
 )
-def test_a_url_that_cannot_work_is_answered_with_the_cure(text, cure):
-    with pytest.raises(MalformedDatabaseUrl) as refusal:
+def test_invalid_url_error_has_the_fix_but_no_password(text, fix):
+    with pytest.raises(MalformedDatabaseUrl) as raised:
         open_store(text)
-    said = str(refusal.value)
-    assert "DATABASE_URL" in said
-    assert cure in said
-    assert "s3cret" not in said
-    assert refusal.value.__cause__ is None
-    assert refusal.value.__suppress_context__ or refusal.value.__context__ is None
+    message = str(raised.value)
+    assert "DATABASE_URL" in message
+    assert fix in message
+    assert "s3cret" not in message
+    assert raised.value.__cause__ is None
+    assert raised.value.__suppress_context__ or raised.value.__context__ is None
 
 
 def test_a_url_is_shown_without_its_password_and_options():

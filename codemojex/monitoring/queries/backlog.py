@@ -34,7 +34,7 @@ class Backlog:
         unscored: the number of unscored guesses, including those of paused players.
         unscored_since: when the oldest unscored guess was admitted, or None.
         untold: the number of pending notices.
-        untold_since: when the oldest pending notice was written, or None.
+        pending_since: when the oldest pending notice was written, or None.
     """
 
     games_open: int
@@ -42,7 +42,7 @@ class Backlog:
     unscored: int
     unscored_since: datetime | None
     untold: int
-    untold_since: datetime | None
+    pending_since: datetime | None
 
 
 def backlog(tx: Connection) -> Backlog:
@@ -51,12 +51,12 @@ def backlog(tx: Connection) -> Backlog:
     unscored = select(func.count(), func.min(guesses.c.admitted_at)).where(
         is_waiting(), guesses.c.scored_at.is_(None)
     )
-    untold = select(func.count(), func.min(notices.c.created_at)).where(WAITS)
+    pending = select(func.count(), func.min(notices.c.created_at)).where(WAITS)
     return Backlog(
         tx.execute(select(func.count()).where(games.c.state == IS_OPEN)).scalar_one(),
         tx.execute(select(func.count()).where(is_waiting(), guesses.c.enqueued_at.is_(None))).scalar_one(),
         *tx.execute(unscored).one(),
-        *tx.execute(untold).one(),
+        *tx.execute(pending).one(),
     )
 
 

@@ -140,18 +140,18 @@ def totals(tx: Connection, now: datetime) -> dict[str, int]:
         for part, query in zip(names, (people, played, guessed), strict=True)
         for name, value in zip(part, tx.execute(query).one(), strict=True)
     }
-    older = tx.execute(folded).one()
-    found["games"] += older[0]
-    found["guesses"] += older[1]
+    deleted = tx.execute(folded).one()
+    found["games"] += deleted[0]
+    found["guesses"] += deleted[1]
     return found | {"database_bytes": size(tx)}
 
 
 def open_games(tx: Connection, limit: int, game_id: int | None = None) -> list[OpenGame]:
     """Return the open games, newest first. With ``game_id``, return only that game, if it is open."""
     count = select(func.count()).where(guesses.c.game_id == games.c.id).scalar_subquery()
-    of_game = games.c.level, games.c.mode, count, games.c.opened_at, games.c.closes_at
+    columns = games.c.level, games.c.mode, count, games.c.opened_at, games.c.closes_at
     query = (
-        select(games.c.id, rooms.c.kind, rooms.c.chat_id, *of_game)
+        select(games.c.id, rooms.c.kind, rooms.c.chat_id, *columns)
         .join(rooms)
         .where(games.c.state == IS_OPEN)
     )
@@ -170,18 +170,18 @@ def waiting_chats(tx: Connection, limit: int) -> list[WaitingChat]:
 def dropped_notices(tx: Connection, limit: int) -> list[DroppedNotice]:
     """Return the dropped notices, newest first, except those of forgotten players."""
     query = select(*(notices.c[name] for name in ("id", "chat_id", "kind", "failed_at", "failure")))
-    there = DROPPED & (notices.c.chat_id >= LOWEST_CHAT)
+    condition = DROPPED & (notices.c.chat_id >= LOWEST_CHAT)
     return [
         DroppedNotice(*row)
-        for row in tx.execute(query.where(there).order_by(notices.c.id.desc()).limit(limit))
+        for row in tx.execute(query.where(condition).order_by(notices.c.id.desc()).limit(limit))
     ]
 
 
 def poisoned_updates(tx: Connection, limit: int) -> list[PoisonedUpdate]:
     """Return the quarantined updates, newest first."""
     query = select(poison.c.update_id, poison.c.player_id, poison.c.at, poison.c.error)
-    these = query.where(poison.c.error != PUT_OFF).order_by(poison.c.id.desc()).limit(limit)
-    return [PoisonedUpdate(*row) for row in tx.execute(these)]
+    quarantined = query.where(poison.c.error != PUT_OFF).order_by(poison.c.id.desc()).limit(limit)
+    return [PoisonedUpdate(*row) for row in tx.execute(quarantined)]
 
 
 def latest_guesses(tx: Connection, limit: int, game_id: int | None = None) -> list[GuessTimes]:
@@ -242,5 +242,5 @@ def steps_of(tx: Connection, guess_id: str) -> list[Step]:
         return [*steps, Step("dropped", notice.failed_at, notice.failure)]
     if guess.in_app and notice.sent_at is not None and not notice.sends:
         return [*steps, Step("told", notice.sent_at, "shown by the Mini App; no message is sent")]
-    said = f"message {notice.message_id} in chat {notice.chat_id}, " if notice.message_id else ""
-    return [*steps, Step("told", notice.sent_at, f"{said}send attempts: {notice.sends}")]
+    location = f"message {notice.message_id} in chat {notice.chat_id}, " if notice.message_id else ""
+    return [*steps, Step("told", notice.sent_at, f"{location}send attempts: {notice.sends}")]

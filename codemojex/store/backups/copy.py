@@ -113,7 +113,7 @@ def _frozen(url: URL) -> Iterator[Connection]:
     if found is None:
         raise SchemaMissing(f"The database at {shown(url)} has no tables to copy.")
     if found != revision.head():
-        revision.must_know(url, found)
+        revision.require_known(url, found)
         raise SchemaBehind(
             f"The database at {shown(url)} is at revision {found}; run `codemojex db upgrade` first."
         )
@@ -126,7 +126,7 @@ def _frozen(url: URL) -> Iterator[Connection]:
 def _require_empty(target: Connection) -> None:
     names, found = set(tables.existing(target)), read_revision(target)
     if found is not None:
-        revision.must_know(target.engine.url, found)
+        revision.require_known(target.engine.url, found)
     # Without a revision, the tables belong to another application.
     if (names and found is None) or any(tables.count_rows(target, name) for name in names - _BOOKKEEPING):
         raise NotEmpty(target.engine.url)

@@ -130,7 +130,7 @@ def _known_revision(target: URL, file: Path, found: str | None) -> str:
     if found is None:
         raise NotABackup(file)
     try:
-        revision.must_know(target, found)
+        revision.require_known(target, found)
     except SchemaAhead:
         raise SchemaAhead(
             f"{file} has the unknown schema revision {found}; restore it with the version that wrote it."

@@ -116,7 +116,7 @@ def test_source_takes_no_writes_during_the_copy(own_database_url, new_url):
 
 
 def test_command_audits_every_page_of_games(sqlite_url, new_url, tmp_path, monkeypatch):
-    monkeypatch.setattr(rules, "_BATCH", 2)
+    monkeypatch.setattr(rules, "_BATCH_SIZE", 2)
     add_history(sqlite_url)
     execute(sqlite_url, "UPDATE games SET nonce = 'changed'")
 

@@ -36,21 +36,21 @@ from tests.play.makers import (
 
 NOW = T0 + timedelta(minutes=1)
 DAY = "2026-12-01"
-NOBODY = pseudonym()
+PSEUDONYM_ID = pseudonym()
 finishes, seasons = schema.finishes, schema.seasons
 
 
 async def _violations(store, now=NOW):
     report = await store.read(lambda tx: audit(tx, now))
-    since = await store.read(lambda tx: audit(tx, now, since=T0))
-    assert since.violations == report.violations
+    incremental = await store.read(lambda tx: audit(tx, now, since=T0))
+    assert incremental.violations == report.violations
     # These tests run no queue or notifier, so ignore the checks for overdue work.
     return [
         found for found in report.violations if not found.name.endswith("_in_time") or "day" in found.name
     ]
 
 
-async def _do(store, *statements):
+async def _execute(store, *statements):
     def do(tx):
         for statement in statements:
             tx.execute(text(statement) if isinstance(statement, str) else statement)
@@ -58,26 +58,26 @@ async def _do(store, *statements):
     await store.transact(do)
 
 
-async def _lived(store):
+async def _play_games(store):
     """Create a group game with pins and hints that Ada wins, a link room with Ada and Bo, and a daily Ada solves."""
     table = await group(store, (ADA, BO))
     bo = table.people[BO.id]
 
-    def help_them(tx):
+    def use_aids(tx):
         drafts.pin(tx, table.game, bo, 3, "🍇", T0)
         for _ in range(2):
             hints.ask(tx, table.game, bo, T0, random.Random(1))
 
-    await store.transact(help_them)
+    await store.transact(use_aids)
     await table.score(*await table.admit((NEAR, BO), (SECRET, ADA)))
     await table.settle()
 
-    def gather(tx):
+    def open_room_and_daily(tx):
         room = members.open_link(tx, table.ada, T0, random.Random(1))
         members.join(tx, bo, room.code, T0)
         return daily.today(tx, T0, "UTC", T0, random.Random(1), NONCE, table.ada)
 
-    puzzle = await store.transact(gather)
+    puzzle = await store.transact(open_room_and_daily)
     [row] = await rows(store, schema.games, id=puzzle.id)
     await _guess(store, puzzle, row.secret, 1)
     return table, puzzle
@@ -93,13 +93,13 @@ async def _guess(store, game, symbols, message_id):
     await store.transact(guess)
 
 
-async def test_a_lively_evening_breaks_no_promise(store):
-    await _lived(store)
+async def test_games_with_aids_rooms_and_a_daily_have_no_violations(store):
+    await _play_games(store)
     assert await _violations(store) == []
 
 
-async def test_a_puzzle_that_is_over_breaks_no_promise(store):
-    _, puzzle = await _lived(store)
+async def test_settled_daily_has_no_violations(store):
+    _, puzzle = await _play_games(store)
     due = T0 + timedelta(days=1)
 
     await store.transact(lambda tx: settlement.settle(tx, puzzle.id, due, mint))
@@ -116,7 +116,7 @@ def _first(table, **values):
     return update(table).where(table.c.game_id == 1).values(**values)
 
 
-# For each check, the statements that violate it in the data from `_lived`.
+# For each check, the statements that violate it in the data from `_play_games`.
 PLANTED = {
     "room_misshapen": lambda game, puzzle: [
         update(schema.rooms).where(schema.rooms.c.day == DAY).values(code="X")
@@ -185,8 +185,8 @@ PLANTED = {
         update(schema.points).filter_by(period=DAY[:7], player_id=ADA.id).values(points=2)
     ],
     "forgotten_anew": lambda game, puzzle: [
-        insert(schema.players).values(id=NOBODY, first_name="", created_at=T0, seen_at=T0),
-        update(schema.guesses).where(schema.guesses.c.game_id == puzzle.id).values(player_id=NOBODY),
+        insert(schema.players).values(id=PSEUDONYM_ID, first_name="", created_at=T0, seen_at=T0),
+        update(schema.guesses).where(schema.guesses.c.game_id == puzzle.id).values(player_id=PSEUDONYM_ID),
     ],
     "marked_too_long": lambda game, puzzle: [
         insert(schema.pseudonyms).values(game_id=game.id, player_id=ADA.id, mark="")
@@ -199,7 +199,7 @@ PLANTED = {
 }
 
 # Other checks that a planted violation unavoidably fails too.
-_FOLLOW = {
+_SIDE_EFFECTS = {
     "coached_gain": {"season_missing"},
     "finish_missing": {"season_not_the_sum", "totals_wrong", "points_wrong"},
     "finish_wrong": {"totals_wrong"},
@@ -209,13 +209,13 @@ _FOLLOW = {
 
 
 @pytest.mark.parametrize("name", PLANTED)
-async def test_a_broken_promise_is_named_alone(store, name):
-    table, puzzle = await _lived(store)
-    await _do(store, *PLANTED[name](table.game, puzzle))
+async def test_planted_violation_fails_only_its_check(store, name):
+    table, puzzle = await _play_games(store)
+    await _execute(store, *PLANTED[name](table.game, puzzle))
 
     violations = await _violations(store)
 
-    assert {found.name for found in violations} - _FOLLOW.get(name, set()) == {name}
+    assert {found.name for found in violations} - _SIDE_EFFECTS.get(name, set()) == {name}
     [found] = [found for found in violations if found.name == name]
     assert (found.count, len(found.samples)) == (1, 1)
     assert found.promise.endswith(".")
@@ -232,22 +232,22 @@ async def test_a_broken_promise_is_named_alone(store, name):
         ({"rank": None}, ADA),
     ],
 )
-async def test_whatever_is_wrong_about_a_finish_is_found(store, values, who):
-    await _lived(store)
-    await _do(store, update(finishes).where(finishes.c.player_id == who.id).values(**values))
+async def test_wrong_value_in_a_finish_is_reported(store, values, who):
+    await _play_games(store)
+    await _execute(store, update(finishes).where(finishes.c.player_id == who.id).values(**values))
     assert "finish_wrong" in {found.name for found in await _violations(store)}
 
 
-async def test_a_finish_in_an_open_game_is_found(store):
+async def test_finish_in_an_open_game_is_reported(store):
     table = await group(store)
     await table.score(*await table.admit((NEAR, ADA)))
     early = {"game_id": table.game.id, "player_id": ADA.id, "points": 560, "rank": 1, "guesses": 1}
-    await _do(store, insert(finishes).values(**early, hints=0, won=False, closed_at=T0))
+    await _execute(store, insert(finishes).values(**early, hints=0, won=False, closed_at=T0))
     assert "finish_wrong" in {found.name for found in await _violations(store)}
 
 
-async def test_a_puzzle_that_stays_open_long_after_its_day_is_named(store):
-    _, puzzle = await _lived(store)
+async def test_daily_left_open_long_after_its_day_is_reported(store):
+    _, puzzle = await _play_games(store)
 
     late = [found.name for found in await _violations(store, T0 + timedelta(days=2))]
     assert late == []
@@ -255,14 +255,14 @@ async def test_a_puzzle_that_stays_open_long_after_its_day_is_named(store):
     assert (found.name, found.samples) == ("day_not_closed_in_time", [str(puzzle.id)])
 
 
-async def test_a_person_in_two_rooms_is_named_where_the_rule_is_gone(own_database_url):
+async def test_player_in_two_rooms_is_reported_if_the_index_is_missing(own_database_url):
     # Simulate a database that was restored without its index.
     store = open_store(own_database_url)
-    await _lived(store)
+    await _play_games(store)
     other = await store.transact(_second_room)
-    await _do(store, "DROP INDEX uq_members_present")
+    await _execute(store, "DROP INDEX uq_members_present")
 
-    await _do(store, _member(other.id, ADA.id))
+    await _execute(store, _member(other.id, ADA.id))
 
     [found] = await _violations(store)
     assert (found.name, found.samples) == ("in_two_rooms", [str(ADA.id)])
@@ -273,38 +273,38 @@ def _second_room(tx):
     return members.open_link(tx, seen(tx, CY, T0), T0, random.Random(2))
 
 
-async def test_a_symbol_hinted_or_pinned_twice_is_named_where_the_rule_is_gone(own_database_url):
+async def test_duplicate_hint_or_pin_is_reported_if_the_constraint_is_missing(own_database_url):
     store = open_store(own_database_url)
-    table, _ = await _lived(store)
+    table, _ = await _play_games(store)
     if store.kind == "PostgreSQL":
         for name in ("pins", "hints"):
-            await _do(store, f"ALTER TABLE {name} DROP CONSTRAINT uq_{name}_game_id_player_id_symbol")
+            await _execute(store, f"ALTER TABLE {name} DROP CONSTRAINT uq_{name}_game_id_player_id_symbol")
     else:
         for name in ("pins", "hints"):
-            await _do(store, f"CREATE TABLE loose AS SELECT * FROM {name}", f"DROP TABLE {name}")  # noqa: S608
-            await _do(store, f"ALTER TABLE loose RENAME TO {name}")
+            await _execute(store, f"CREATE TABLE loose AS SELECT * FROM {name}", f"DROP TABLE {name}")  # noqa: S608
+            await _execute(store, f"ALTER TABLE loose RENAME TO {name}")
 
     [first, _] = await rows(store, schema.hints)
     pin = {"game_id": table.game.id, "player_id": BO.id, "position": 4, "symbol": "🍇", "pinned_at": T0}
-    await _do(store, update(schema.hints).values(symbol=first.symbol), insert(schema.pins).values(**pin))
+    await _execute(store, update(schema.hints).values(symbol=first.symbol), insert(schema.pins).values(**pin))
 
     assert {found.name for found in await _violations(store)} == {"pin_impossible", "hint_untrue"}
     await store.aclose()
 
 
-async def test_nothing_that_is_found_tells_a_secret_or_a_name(store):
+async def test_report_contains_no_secret_or_player_name(store):
     # Plant every violation, including those in open games.
-    table, puzzle = await _lived(store)
+    table, puzzle = await _play_games(store)
     [row] = await rows(store, schema.games, id=puzzle.id)
     for plant in PLANTED.values():
-        await _do(store, *plant(table.game, puzzle))
+        await _execute(store, *plant(table.game, puzzle))
 
     report = await store.read(lambda tx: audit(tx, NOW))
 
-    told = json.dumps(report.as_dict(), ensure_ascii=False)
+    output = json.dumps(report.as_dict(), ensure_ascii=False)
     assert len(report.violations) >= len(PLANTED) - 1  # the unscored extra guess hides finished_day_missing
     for word in (*SECRET, *row.secret, NONCE, "Ada", "Lovelace"):
-        assert word not in told
+        assert word not in output
 
 
-NAMED = set(PLANTED) | {"day_not_closed_in_time", "in_two_rooms"}
+TESTED_CHECKS = set(PLANTED) | {"day_not_closed_in_time", "in_two_rooms"}
