@@ -20,7 +20,7 @@ import pdoc
 import emq
 from emq.results import KeyVerdict
 
-ALSO = [
+EXTRA_NAMES = [
     ("emq.errors", "Cancelled"),
     ("emq.errors", "Died"),
     ("emq.errors", "ProcessDied"),
@@ -36,36 +36,38 @@ ALSO = [
     ("emq.worker.tasks.sender", "Sender"),
 ]
 """Types that public names return, expose or inherit from."""
-WHOLE = ("emq.queue.metrics", "emq.testing", "emq.prometheus", "emq.opentelemetry")
+WHOLE_MODULES = ("emq.queue.metrics", "emq.testing", "emq.prometheus", "emq.opentelemetry")
 
 
 def main(folder: Path) -> None:
     """Write the pages, beginning with index.html."""
     for name in emq.__all__:
         getattr(emq, name)  # some are imported lazily
-    _tell_types()
-    names = {*emq.__all__, *(name for _, name in ALSO)}
-    modules = sorted({module for module, _ in ALSO} - set(WHOLE))
+    _resolve_types()
+    names = {*emq.__all__, *(name for _, name in EXTRA_NAMES)}
+    modules = sorted({module for module, _ in EXTRA_NAMES} - set(WHOLE_MODULES))
     for module in map(import_module, modules):
-        vars(module)["__all__"] = [name for name in vars(module) if name in names and _made_in(module, name)]
+        vars(module)["__all__"] = [
+            name for name in vars(module) if name in names and _defined_in(module, name)
+        ]
     pdoc.render.configure(docformat="google", show_source=False, footer_text=f"emq {emq.__version__}")
-    pdoc.pdoc("emq", r"!emq\.", *modules, *WHOLE, output_directory=folder)
+    pdoc.pdoc("emq", r"!emq\.", *modules, *WHOLE_MODULES, output_directory=folder)
 
 
-def _tell_types() -> None:
+def _resolve_types() -> None:
     """Resolve the annotations that pdoc would look up in the wrong module."""
     for values in (emq.HeldJob, KeyVerdict):
         values.__new__.__annotations__ = get_type_hints(values)
     for side in (emq.sync.Queue, emq.sync.Lanes, emq.sync.Repeats):
-        for verb in [one for one in vars(side).values() if hasattr(one, "__wrapped__")]:
-            vars(verb)["__signature__"] = inspect.signature(verb, eval_str=True)
-            del vars(verb)["__wrapped__"]  # the wrapped method is async, but this one is not
+        for method in [one for one in vars(side).values() if hasattr(one, "__wrapped__")]:
+            vars(method)["__signature__"] = inspect.signature(method, eval_str=True)
+            del vars(method)["__wrapped__"]  # the wrapped method is async, but this one is not
 
 
-def _made_in(module: ModuleType, name: str) -> bool:
+def _defined_in(module: ModuleType, name: str) -> bool:
     """Return whether a module defines a name, rather than importing it."""
-    made = rf"^(class |def |async def )?{name}\b"
-    return re.search(made, inspect.getsource(module), re.MULTILINE) is not None
+    definition = rf"^(class |def |async def )?{name}\b"
+    return re.search(definition, inspect.getsource(module), re.MULTILINE) is not None
 
 
 if __name__ == "__main__":

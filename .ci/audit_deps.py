@@ -24,8 +24,8 @@ from typing import Any
 from urllib.parse import unquote, urlsplit
 
 _PIN = re.compile(r"(?P<name>[A-Za-z0-9][A-Za-z0-9._-]*)==(?P<version>[^\s;#]+)")
-_WAIT_S = 15
-_AT_ONCE = 4
+_TIMEOUT_S = 15
+_CONCURRENCY = 4
 
 Pin = tuple[str, str]
 
@@ -38,22 +38,24 @@ def main(files: Iterable[str]) -> int:
     """Return 1 if a pinned version is known to be vulnerable, else 0."""
     pins = sorted({pin for file in files for pin in pins_of(Path(file).read_text())})
     try:
-        ask = asker(registry())
-        ask(*pins[0])
+        lookup = make_lookup(registry())
+        lookup(*pins[0])
     except NoAnswer as error:
         print(f"dependencies were not audited: {error}")
         return 0
-    with ThreadPoolExecutor(_AT_ONCE) as pool:
-        answers = list(pool.map(lambda pin: _asked(ask, pin), pins))
-    silent = [
+    with ThreadPoolExecutor(_CONCURRENCY) as pool:
+        answers = list(pool.map(lambda pin: _try_lookup(lookup, pin), pins))
+    unanswered = [
         f"{name} {version}" for (name, version), answer in zip(pins, answers, strict=True) if answer is None
     ]
     bad = [line for pin, answer in zip(pins, answers, strict=True) for line in _lines(pin, answer or [])]
     for line in bad:
         print(line)
-    if silent:
-        print(f"no answer about {', '.join(silent)}")
-    print(f"{len(pins) - len(silent)} pinned versions were looked up, {len(bad)} vulnerabilities are known")
+    if unanswered:
+        print(f"no answer about {', '.join(unanswered)}")
+    print(
+        f"{len(pins) - len(unanswered)} pinned versions were looked up, {len(bad)} vulnerabilities are known"
+    )
     return 1 if bad else 0
 
 
@@ -69,13 +71,13 @@ def registry() -> str:
     Raises:
         NoAnswer: it is not an HTTP index.
     """
-    given = os.environ.get("PIP_INDEX_URL") or _configured() or _default()
-    if urlsplit(given).scheme not in ("http", "https") or not urlsplit(given).hostname:
+    url = os.environ.get("PIP_INDEX_URL") or _configured() or _default()
+    if urlsplit(url).scheme not in ("http", "https") or not urlsplit(url).hostname:
         raise NoAnswer("pip installs from a folder here")
-    return given
+    return url
 
 
-def asker(index_url: str) -> Any:
+def make_lookup(index_url: str) -> Any:
     """Return a function that looks up the known vulnerabilities of a name and version.
 
     Raises (the function):
@@ -85,14 +87,14 @@ def asker(index_url: str) -> Any:
     root = f"{parts.scheme}://{parts.netloc.rpartition('@')[2]}"
     headers = {"Accept": "application/json"}
     if parts.username is not None:
-        words = f"{unquote(parts.username)}:{unquote(parts.password or '')}"
-        headers["Authorization"] = f"Basic {b64encode(words.encode()).decode()}"
+        credentials = f"{unquote(parts.username)}:{unquote(parts.password or '')}"
+        headers["Authorization"] = f"Basic {b64encode(credentials.encode()).decode()}"
     context = ssl.create_default_context(cafile=os.environ.get("PIP_CERT") or None)
 
-    def ask(name: str, version: str) -> list[dict[str, Any]]:
+    def lookup(name: str, version: str) -> list[dict[str, Any]]:
         request = urllib.request.Request(f"{root}/pypi/{name}/{version}/json", headers=headers)  # noqa: S310
         try:
-            with urllib.request.urlopen(request, timeout=_WAIT_S, context=context) as answer:  # noqa: S310
+            with urllib.request.urlopen(request, timeout=_TIMEOUT_S, context=context) as answer:  # noqa: S310
                 known = json.load(answer).get("vulnerabilities")
         except urllib.error.HTTPError as error:
             error.close()
@@ -103,12 +105,12 @@ def asker(index_url: str) -> Any:
             raise NoAnswer("the registry does not say which versions are vulnerable")
         return known
 
-    return ask
+    return lookup
 
 
-def _asked(ask: Any, pin: Pin) -> list[dict[str, Any]] | None:
+def _try_lookup(lookup: Any, pin: Pin) -> list[dict[str, Any]] | None:
     try:
-        return list(ask(*pin))
+        return list(lookup(*pin))
     except NoAnswer:
         return None
 
@@ -121,8 +123,8 @@ def _lines(pin: Pin, known: Iterable[dict[str, Any]]) -> Iterator[str]:
 
 
 def _configured() -> str:
-    asked = [sys.executable, "-m", "pip", "config", "get", "global.index-url"]
-    return subprocess.run(asked, capture_output=True, text=True, check=False).stdout.strip()
+    command = [sys.executable, "-m", "pip", "config", "get", "global.index-url"]
+    return subprocess.run(command, capture_output=True, text=True, check=False).stdout.strip()
 
 
 def _default() -> str:

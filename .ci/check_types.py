@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import Any
 
 PYRIGHT = "pyright@1.1.414"
-KNOWN = 0.99
+MIN_COMPLETENESS = 0.99
 """The share of importable names that must have a fully known type."""
 
 ROOT = Path(__file__).parents[1]
@@ -37,13 +37,13 @@ def main() -> int:
     with tempfile.TemporaryDirectory() as elsewhere:
         types = _report(npx, "--verifytypes", "emq", "--ignoreexternal", folder=Path(elsewhere))
     known = types["typeCompleteness"]["completenessScore"]
-    if known < KNOWN:
+    if known < MIN_COMPLETENESS:
         for symbol in types["typeCompleteness"]["symbols"]:
             print(*(f"{symbol['name']}: {found['message']}" for found in symbol["diagnostics"]), sep="\n")
     print(
         f"pyright: {user['summary']['filesAnalyzed']} files of user code, {len(errors)} errors; {known:.1%} typed"
     )
-    return int(bool(errors) or not user["summary"]["filesAnalyzed"] or known < KNOWN)
+    return int(bool(errors) or not user["summary"]["filesAnalyzed"] or known < MIN_COMPLETENESS)
 
 
 def _report(npx: str, *arguments: str, folder: Path) -> dict[str, Any]:

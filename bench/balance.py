@@ -27,8 +27,8 @@ from codemojex.game.keyboards import Level
 from codemojex.game.modes import MODES, Mode
 from codemojex.game.scoring import distances, points
 
-MOST = 16  # more than any level allows
-TOLD: dict[Mode, type[Answer]] = {mode: spec.coach for mode, spec in MODES.items() if spec.coach}
+MAX_GUESSES = 16  # more than any level allows
+ANSWER_TYPES: dict[Mode, type[Answer]] = {mode: spec.coach for mode, spec in MODES.items() if spec.coach}
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,11 +41,11 @@ class Puzzle:
 
     def answer(self, secret: Code, guess: Code) -> Answer:
         """Return the feedback on a guess."""
-        off = distances(secret, guess)  # type: ignore[arg-type]  # it only compares them
-        if TOLD[self.mode] is Total:
-            return Total(sum(points(each) for each in off))
-        exact = off.count(0)
-        return Pegs(exact, len(off) - off.count(None) - exact)
+        offsets = distances(secret, guess)  # type: ignore[arg-type]  # it only compares them
+        if ANSWER_TYPES[self.mode] is Total:
+            return Total(sum(points(each) for each in offsets))
+        exact = offsets.count(0)
+        return Pegs(exact, len(offsets) - offsets.count(None) - exact)
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,7 +57,7 @@ class Player:
     """
 
     name: str
-    keeps: int | None
+    memory: int | None
 
 
 PLAYERS = CARELESS, CAREFUL, PERFECT = Player("last 2", 2), Player("last 3", 3), Player("all", None)
@@ -69,67 +69,67 @@ class Crowd:
     With a sample, a guess is the secret with the same probability as in the full set.
     """
 
-    ALL, SOME = 700_000, 200_000
-    FEW = 20  # with fewer matches, the sample cannot estimate the true count
+    MAX_EXHAUSTIVE, SAMPLED_CODES = 700_000, 200_000
+    MIN_MATCHES = 20  # with fewer matches, the sample cannot estimate the true count
 
     def __init__(self, puzzle: Puzzle, seed: int = 1) -> None:
-        self.puzzle, self.dice = puzzle, random.Random(f"{seed} {puzzle}")
+        self.puzzle, self.rng = puzzle, random.Random(f"{seed} {puzzle}")
         symbols, count = range(puzzle.symbols), perm(puzzle.symbols, puzzle.places)
-        if count <= self.ALL:
+        if count <= self.MAX_EXHAUSTIVE:
             self.codes = list(permutations(symbols, puzzle.places))
-            self.dice.shuffle(self.codes)
+            self.rng.shuffle(self.codes)
         else:
-            self.codes = [tuple(self.dice.sample(symbols, puzzle.places)) for _ in range(self.SOME)]
+            self.codes = [tuple(self.rng.sample(symbols, puzzle.places)) for _ in range(self.SAMPLED_CODES)]
         self.table, self.each = table_of(self.codes, puzzle.symbols), count / len(self.codes)
 
-    def draw(self, told: Sequence[tuple[Code, Answer]], secret: Code) -> Code:
+    def draw(self, history: Sequence[tuple[Code, Answer]], secret: Code) -> Code:
         """Return a random code that is consistent with these answers. It may be the secret."""
         left = self.table.every
-        for guess, answer in told:
+        for guess, answer in history:
             left = matching(self.table, left, guess, answer)
         if self.each > 1:
             count = left.bit_count()
-            if count < self.FEW:
-                return _exact(self.puzzle, told).sample(1, self.dice)[0]
-            if self.dice.random() * count * self.each < 1:
+            if count < self.MIN_MATCHES:
+                return _exact(self.puzzle, history).sample(1, self.rng)[0]
+            if self.rng.random() * count * self.each < 1:
                 return secret
-        written = f"{left:b}"[::-1]
-        place = written.find("1", self.dice.randrange(len(written)))
-        return self.codes[place if place >= 0 else written.find("1")]
+        bits = f"{left:b}"[::-1]
+        index = bits.find("1", self.rng.randrange(len(bits)))
+        return self.codes[index if index >= 0 else bits.find("1")]
 
 
-def _exact(puzzle: Puzzle, told: Sequence[tuple[Code, Answer]]) -> Candidates:
+def _exact(puzzle: Puzzle, history: Sequence[tuple[Code, Answer]]) -> Candidates:
     left = everything(puzzle.symbols, puzzle.places)
-    for guess, answer in told:
+    for guess, answer in history:
         left = left.after(guess, answer)
     return left
 
 
-def play(player: Player, crowd: Crowd, most: int = MOST) -> int | None:
+def play(player: Player, crowd: Crowd, limit: int = MAX_GUESSES) -> int | None:
     """Play one game and return the number of guesses needed, or None if that exceeds ``limit``."""
-    puzzle, dice = crowd.puzzle, crowd.dice
-    secret = tuple(dice.sample(range(puzzle.symbols), puzzle.places))
-    told: dict[Code, Answer] = {}
+    puzzle, rng = crowd.puzzle, crowd.rng
+    secret = tuple(rng.sample(range(puzzle.symbols), puzzle.places))
+    history: dict[Code, Answer] = {}
     left = everything(puzzle.symbols, puzzle.places)
-    for number in range(1, most + 1):
+    for number in range(1, limit + 1):
         guess = None
-        while guess is None or guess in told:
-            if player.keeps is None:
-                guess = left.sample(1, dice)[0]
+        while guess is None or guess in history:
+            if player.memory is None:
+                guess = left.sample(1, rng)[0]
             else:
-                guess = crowd.draw([*told.items()][-player.keeps :], secret)
+                guess = crowd.draw([*history.items()][-player.memory :], secret)
         if guess == secret:
             return number
-        told[guess] = puzzle.answer(secret, guess)
-        if player.keeps is None:
-            left = left.after(guess, told[guess])
+        history[guess] = puzzle.answer(secret, guess)
+        if player.memory is None:
+            left = left.after(guess, history[guess])
     return None
 
 
-def cracked(player: Player, crowd: Crowd, games: int, most: int = MOST) -> list[int]:
+def cracked(player: Player, crowd: Crowd, games: int, limit: int = MAX_GUESSES) -> list[int]:
     """Play ``games`` games and count those won on the first guess, the second, and so on up to ``limit``."""
-    needed = [play(player, crowd, most) for _ in range(games)]
-    return [needed.count(number) for number in range(1, most + 1)]
+    needed = [play(player, crowd, limit) for _ in range(games)]
+    return [needed.count(number) for number in range(1, limit + 1)]
 
 
 @dataclass(frozen=True, slots=True)
@@ -187,7 +187,7 @@ from collections.abc import Mapping, Sequence
 from types import MappingProxyType
 from typing import Final
 
-from codemojex.game.keyboards import Mode
+from codemojex.game.modes import Mode
 
 OF: Final = {of}
 
@@ -196,9 +196,9 @@ MEASURED: Mapping[tuple[int, int, Mode], tuple[Sequence[int], Sequence[int]]] = 
 {rows}
     }}
 )
-"""By places, symbols and mode: of `OF` codes, how many are cracked with the first guess, the second, and so on.
+"""For each (places, symbols, mode): how many of `OF` codes are cracked on the first guess, the second, and so on.
 
-First by a careful player, who keeps the last three answers in mind, then by one who has noted all.
+The first row is for a careful player, who remembers the last three results. The second is for one who remembers all.
 """
 '''
 
@@ -212,7 +212,9 @@ def _table(mode: Mode, measured: Mapping[Puzzle, Measured]) -> Iterator[str]:
     for level in Level:
         found = measured[Puzzle(level.places, level.size, mode)]
         shares = " | ".join(f"{found.won(player, level.guesses):.0%}" for player in PLAYERS)
-        half = next((n for n in range(1, MOST + 1) if found.won(CAREFUL, n) >= 0.5), f"over {MOST}")
+        half = next(
+            (n for n in range(1, MAX_GUESSES + 1) if found.won(CAREFUL, n) >= 0.5), f"over {MAX_GUESSES}"
+        )
         yield f"| `{level}` | {level.places} of {level.size} | {level.guesses} | {shares} | {half} |"
     yield ""
 
@@ -230,12 +232,12 @@ def _row(found: Measured) -> str:
 def main() -> None:
     """Measure, and write the page and the module."""
     measured = {}
-    for mode in TOLD:
+    for mode in ANSWER_TYPES:
         for level in Level:
             puzzle = Puzzle(level.places, level.size, mode)
             measured[puzzle] = measure(puzzle, _GAMES[level.size])
             print(_row(measured[puzzle]), flush=True)
-    tables = "\n".join(line for mode in TOLD for line in _table(mode, measured)).rstrip()
+    tables = "\n".join(line for mode in ANSWER_TYPES for line in _table(mode, measured)).rstrip()
     (_ROOT / "docs/design/balance.md").write_text(_PAGE.format(tables=tables), encoding="utf-8")
     rows = "\n".join(map(_row, measured.values()))
     module = _ROOT / "codemojex/game/difficulty.py"

@@ -27,12 +27,12 @@ from codemojex.swarm.report import Report, Snapshot
 from codemojex.swarm.running import swarm
 
 ROOT = Path(__file__).parents[1]
-_EVERY_S = 0.005
+_INTERVAL_S = 0.005
 _ROLES = ("bot", "worker", "notifier")
-_LEAST = 0.02  # smaller shares of a process are merged into one row
+_MIN_SHARE = 0.02  # smaller shares of a process are merged into one row
 _TRANSACTIONS = ("codemojex/store/engine.py", "codemojex/store/sqlite.py", "codemojex/store/postgres")
 # Infrastructure that calls everything else, so it never names a step.
-_FRAMES = (*_TRANSACTIONS, "codemojex/concurrency", "codemojex/process/", "codemojex/swarm/")
+_INFRASTRUCTURE = (*_TRANSACTIONS, "codemojex/concurrency", "codemojex/process/", "codemojex/swarm/")
 _DRIVER = ("do_execute", "do_executemany", "do_commit", "fetchone", "fetchall", "fetchmany")
 
 Stack = tuple[str, ...]
@@ -50,14 +50,14 @@ class Sampler:
         self._until = time.process_time()
 
     def __enter__(self) -> Sampler:
-        signal.signal(signal.SIGPROF, self._note)
-        signal.setitimer(signal.ITIMER_PROF, _EVERY_S, _EVERY_S)
+        signal.signal(signal.SIGPROF, self._sample)
+        signal.setitimer(signal.ITIMER_PROF, _INTERVAL_S, _INTERVAL_S)
         return self
 
     def __exit__(self, *_: object) -> None:
         signal.setitimer(signal.ITIMER_PROF, 0)
 
-    def _note(self, _: int, frame: FrameType | None) -> None:
+    def _sample(self, _: int, frame: FrameType | None) -> None:
         codes = []
         while frame is not None:
             codes.append(frame.f_code)
@@ -79,7 +79,9 @@ def _name(code: CodeType) -> str:
 def part_of(stack: Stack) -> str:
     """Return the step that a stack belongs to: its outermost project function that is not infrastructure."""
     ours = (
-        each for each in stack if each.startswith(("emq/", "codemojex/")) and not each.startswith(_FRAMES)
+        each
+        for each in stack
+        if each.startswith(("emq/", "codemojex/")) and not each.startswith(_INFRASTRUCTURE)
     )
     framed = any(each.startswith(_TRANSACTIONS) for each in stack)
     return next(ours, "begin and commit" if framed else "the event loop")
@@ -102,7 +104,7 @@ class Costs(NamedTuple):
     codes: Mapping[str, float]
 
     @property
-    def whole(self) -> float:
+    def total(self) -> float:
         """The total."""
         return sum(self.parts.values())
 
@@ -117,7 +119,7 @@ class Costs(NamedTuple):
         return cls(parts, codes)
 
 
-class _Watch:
+class _ProgressRecorder:
     """A display that records when the count of answered guesses grew."""
 
     def __init__(self) -> None:
@@ -131,21 +133,21 @@ class _Watch:
             self.seen.append((int(time.monotonic()), now.answered))
 
 
-def _left_in(folder: Path) -> dict[str, list[tuple[int, float, list[str]]]]:
+def _read_samples(folder: Path) -> dict[str, list[tuple[int, float, list[str]]]]:
     return {path.stem: json.loads(path.read_text("utf-8")) for path in sorted(folder.glob("*.json"))}
 
 
 async def play(options: SwarmOptions) -> tuple[Report, dict[str, Costs]]:
     """Run a swarm, and return its report and each process's costs while guesses were being answered."""
-    watch = _Watch()
+    recorder = _ProgressRecorder()
     with (
         tempfile.TemporaryDirectory(prefix="cmx-profile-") as folder,
         patch.dict(os.environ, TMPDIR=folder),  # one of the few variables that swarm processes inherit
         patch.object(system, "PROGRAM", "bench.profile"),
     ):
-        report = await swarm(options, watch)
-        found = _left_in(Path(folder))
-    (begin, before), (end, answered) = watch.seen[0], watch.seen[-1]
+        report = await swarm(options, recorder)
+        found = _read_samples(Path(folder))
+    (begin, before), (end, answered) = recorder.seen[0], recorder.seen[-1]
     return report, {
         name: Costs.of(
             ((spent, tuple(stack)) for second, spent, stack in stacks if begin <= second < end),
@@ -175,22 +177,22 @@ def markdown(report: Report, costs: Mapping[str, Costs]) -> str:
     """Return the table of costs and a paragraph on the bottleneck."""
     lines = ["| | µs per guess | share |", "|---|---:|---:|"]
     for name, each in costs.items():
-        lines.append(f"| **{name}** | **{each.whole:,.0f}** | |")
+        lines.append(f"| **{name}** | **{each.total:,.0f}** | |")
         for kind in (each.parts, each.codes):
-            large = {what: spent for what, spent in kind.items() if spent >= _LEAST * each.whole}
+            large = {what: spent for what, spent in kind.items() if spent >= _MIN_SHARE * each.total}
             rows = sorted(large.items(), key=lambda row: -row[1])
-            rows.append(("the rest", each.whole - sum(large.values())))
-            lines += [f"| {_shown(what)} | {spent:,.0f} | {spent / each.whole:.0%} |" for what, spent in rows]
+            rows.append(("the rest", each.total - sum(large.values())))
+            lines += [f"| {_label(what)} | {spent:,.0f} | {spent / each.total:.0%} |" for what, spent in rows]
             lines += ["| *the same time, by package* | | |"] if kind is each.parts else []
-    name, most = max(costs.items(), key=lambda item: item[1].whole)
-    part, spent = max(most.parts.items(), key=lambda item: item[1])
+    name, busiest = max(costs.items(), key=lambda item: item[1].total)
+    part, spent = max(busiest.parts.items(), key=lambda item: item[1])
     others = ", ".join(f"{who} {us:,.0f}" for who, us in report.processor_us.items() if who not in costs)
     return "\n".join(
         [
             *lines,
             "",
-            f"The {name} is the bottleneck. At this load one core could run it at up to {1e6 / most.whole:,.0f} "
-            f"guesses/s, or {1e6 / (most.whole - spent):,.0f} guesses/s without {_shown(part)}. "
+            f"The {name} is the bottleneck. At this load one core could run it at up to {1e6 / busiest.total:,.0f} "
+            f"guesses/s, or {1e6 / (busiest.total - spent):,.0f} guesses/s without {_label(part)}. "
             "At higher rates the batches are larger, which lowers the cost per guess. "
             "CPU time of the other processes, in µs per guess: "
             f"{others}.",
@@ -198,11 +200,11 @@ def markdown(report: Report, costs: Mapping[str, Costs]) -> str:
     )
 
 
-def _shown(what: str) -> str:
+def _label(what: str) -> str:
     return f"`{what}`" if "/" in what else what
 
 
-def _be_member() -> None:
+def _run_as_member() -> None:
     """Run as a swarm process, and write the samples to a file on exit."""
     with Sampler() as sampler:
         member.main()
@@ -211,14 +213,14 @@ def _be_member() -> None:
 
 def main() -> None:
     """Run a swarm and print its profile."""
-    words = argparse.ArgumentParser("python -m bench.profile", description=(__doc__ or "").split("\n")[0])
-    words.add_argument("--rate", type=float, default=200.0, help="guesses a second")
-    words.add_argument("--seconds", type=float, default=20.0)
-    words.add_argument("--database", help="DATABASE_URL on this machine; without it a SQLite file")
-    asked = words.parse_args()
-    options = SwarmOptions(rate=asked.rate, seconds=asked.seconds, database=asked.database)
+    parser = argparse.ArgumentParser("python -m bench.profile", description=(__doc__ or "").split("\n")[0])
+    parser.add_argument("--rate", type=float, default=200.0, help="guesses per second")
+    parser.add_argument("--seconds", type=float, default=20.0)
+    parser.add_argument("--database", help="a local DATABASE_URL; the default is a SQLite file")
+    args = parser.parse_args()
+    options = SwarmOptions(rate=args.rate, seconds=args.seconds, database=args.database)
     print(runtime.run(lambda: profile(options)))
 
 
 if __name__ == "__main__":
-    (_be_member if sys.argv[1:2] and sys.argv[1] in _ROLES else main)()
+    (_run_as_member if sys.argv[1:2] and sys.argv[1] in _ROLES else main)()

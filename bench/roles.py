@@ -24,7 +24,7 @@ from codemojex.swarm.system import System, start
 PLAYERS, ROUNDS = 2_000, 4
 _STAGES = {"bot": "admitted", "worker": "scored", "notifier": "told"}
 _SERVERS = ("PostgreSQL", "Valkey")
-_LOOK_S = 0.25
+_POLL_INTERVAL_S = 0.25
 
 Cost = dict[str, float]
 """CPU microseconds per guess in the role's process (``own``) and in each server."""
@@ -46,11 +46,11 @@ async def measure(options: SwarmOptions, rounds: int) -> dict[str, list[Cost]]:
         await crowd.gather()
         while crowd.closed:
             await crowd.open(100)
-            await asyncio.sleep(_LOOK_S)
+            await asyncio.sleep(_POLL_INTERVAL_S)
         found: dict[str, list[Cost]] = {role: [] for role in _STAGES}
         for _ in range(rounds):
             while crowd.waiting or not await system.monitor.at_rest():  # noqa: ASYNC110  # no event signals it
-                await asyncio.sleep(_LOOK_S)
+                await asyncio.sleep(_POLL_INTERVAL_S)
             for role, cost in (await _round(system, crowd)).items():
                 found[role].append(cost)
         following.cancel()
@@ -72,27 +72,30 @@ async def _round(system: System, crowd: Players) -> dict[str, Cost]:
         else:
             os.kill(pids[role], signal.SIGCONT)
         while getattr(await system.monitor.counts(), stage) < sent:  # noqa: ASYNC110
-            await asyncio.sleep(_LOOK_S)
+            await asyncio.sleep(_POLL_INTERVAL_S)
         after = await system.processor_s()
-        used = {who: 1e6 * (after.get(who, 0) - before.get(who, 0)) / sent for who in (role, *_SERVERS)}
+        used = {
+            process: 1e6 * (after.get(process, 0) - before.get(process, 0)) / sent
+            for process in (role, *_SERVERS)
+        }
         costs[role] = {"own": used.pop(role), **used}
     return costs
 
 
 def main() -> None:
     """Print a table."""
-    words = argparse.ArgumentParser("python -m bench.roles", description=(__doc__ or "").split("\n")[0])
-    words.add_argument("--players", type=int, default=PLAYERS)
-    players: int = words.parse_args().players
+    parser = argparse.ArgumentParser("python -m bench.roles", description=(__doc__ or "").split("\n")[0])
+    parser.add_argument("--players", type=int, default=PLAYERS)
+    players: int = parser.parse_args().players
     with databases() as found:
         if "PostgreSQL" not in found:
-            words.exit(1, "it takes a PostgreSQL server; tests/databases.py says how one is named\n")
+            parser.exit(1, "this needs a PostgreSQL server; set CODEMOJEX_TEST_POSTGRES to its URL\n")
         url = found["PostgreSQL"]
         options = SwarmOptions(players=players, shares=Shares(1, 0, 0), notifiers=1, database=url)
         costs = runtime.run(partial(measure, options, ROUNDS))
     print(f"| | own µs | {' µs | '.join(_SERVERS)} µs | guesses/s |\n|---|---:|---:|---:|---:|")
     for role, rounds in costs.items():
-        cost = {who: statistics.median(each[who] for each in rounds[1:]) for who in rounds[0]}
+        cost = {process: statistics.median(each[process] for each in rounds[1:]) for process in rounds[0]}
         print(f"| {role} | {' | '.join(f'{us:,.0f}' for us in cost.values())} | {rate(role, cost):,.0f} |")
 
 

@@ -26,29 +26,29 @@ def codemojex_here(
     """Run ``codemojex *words`` with only these settings. It cannot be called from an async test."""
     keep = {name: os.environ[name] for name in ("PATH", "HOME", "LANG") if name in os.environ}
     with ExitStack() as stack:
-        given, said, wrong = (stack.enter_context(_file()) for _ in range(3))
-        given.write(stdin or "")
-        given.seek(0)
-        stack.enter_context(_process_as_it_was())
+        stdin_file, stdout, stderr = (stack.enter_context(_file()) for _ in range(3))
+        stdin_file.write(stdin or "")
+        stdin_file.seek(0)
+        stack.enter_context(_restoring_process_state())
         stack.enter_context(
             mock.patch.dict(os.environ, keep | {"CODEMOJEX_HOME": str(home)} | settings, clear=True)
         )
         stack.enter_context(mock.patch("tempfile.tempdir", None))  # tempfile caches TMPDIR
         stack.enter_context(chdir(home))
-        streams = {"stdin": given, "stdout": said, "stderr": wrong}
+        streams = {"stdin": stdin_file, "stdout": stdout, "stderr": stderr}
         stack.enter_context(mock.patch.multiple(sys, argv=["codemojex", *words], **streams))
-        code = _code(main)
-        return subprocess.CompletedProcess(words, code, _text(said), _text(wrong))
+        code = _exit_code(main)
+        return subprocess.CompletedProcess(words, code, _text(stdout), _text(stderr))
 
 
-def _code(program: Any) -> int:
+def _exit_code(program: Any) -> int:
     """Return a program's exit code. An unexpected exception is printed as the interpreter would."""
     try:
         program()
-    except SystemExit as left:
-        if isinstance(left.code, str):
-            print(left.code, file=sys.stderr)
-        return left.code if isinstance(left.code, int) else int(left.code is not None)
+    except SystemExit as exit_request:
+        if isinstance(exit_request.code, str):
+            print(exit_request.code, file=sys.stderr)
+        return exit_request.code if isinstance(exit_request.code, int) else int(exit_request.code is not None)
     except Exception:
         traceback.print_exc()
         return 1
@@ -66,7 +66,7 @@ def _text(file: IO[str]) -> str:
 
 
 @contextmanager
-def _process_as_it_was() -> Iterator[None]:
+def _restoring_process_state() -> Iterator[None]:
     """Restore the process-wide state that a command changes."""
     root, mask, interval = logging.getLogger(), os.umask(0o022), sys.getswitchinterval()
     os.umask(mask)

@@ -7,7 +7,7 @@ from typing import Any
 from sqlalchemy import Engine, event
 from sqlalchemy.engine import Connection
 
-_KNOWN: dict[tuple[object, ...], Any] = {}
+_CACHE: dict[tuple[object, ...], Any] = {}
 
 
 class _Shared:
@@ -21,13 +21,13 @@ class _Shared:
         self._dialect = dialect
 
     def get(self, key: tuple[object, ...], default: Any = None) -> Any:
-        return _KNOWN.get((self._dialect, *key[1:]), default)
+        return _CACHE.get((self._dialect, *key[1:]), default)
 
     def __setitem__(self, key: tuple[object, ...], compiled: Any) -> None:
-        _KNOWN[(self._dialect, *key[1:])] = compiled
+        _CACHE[(self._dialect, *key[1:])] = compiled
 
     def clear(self) -> None:
-        _KNOWN.clear()
+        _CACHE.clear()
 
 
 def _share(connection: Connection) -> None:

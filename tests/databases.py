@@ -141,8 +141,8 @@ def postgres_server() -> URL | None:
 def _prepared(server: URL, config: pytest.Config) -> _Postgres:
     stack = ExitStack()
     config.add_cleanup(stack.close)
-    made = stack.enter_context(postgres_database(server))
-    revision.upgrade(made)
-    template = make_url(made).database
+    template_url = stack.enter_context(postgres_database(server))
+    revision.upgrade(template_url)
+    template = make_url(template_url).database
     assert template is not None
     return _Postgres(server, template, stack.enter_context(postgres_database(server, template)))

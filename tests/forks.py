@@ -98,7 +98,7 @@ class Program:
         deadline = time.monotonic() + within_s
         while not self.stands:
             assert time.monotonic() < deadline, (
-                f"{self.name} runs on after {within_s:g} s: {self.said[-2000:]}"
+                f"{self.name} has not stopped after {within_s:g} s: {self.said[-2000:]}"
             )
             await asyncio.sleep(0.01)
 

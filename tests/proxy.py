@@ -63,7 +63,7 @@ class FaultProxy:
         self._server: asyncio.Server | None = None
         self._links: set[Link] = set()
         self._port = 0
-        self._kept: socket.socket | None = None
+        self._reservation: socket.socket | None = None
         self.faults = Faults()
         self.counts = Counts()
 
@@ -91,18 +91,18 @@ class FaultProxy:
     async def close(self) -> None:
         """Stop permanently and release the port."""
         await self.stop()
-        if self._kept is not None:
-            self._kept.close()
-            self._kept = None
+        if self._reservation is not None:
+            self._reservation.close()
+            self._reservation = None
 
     async def start(self) -> None:
         """Start listening, on the same port as before if this is a restart."""
-        if self._kept is None:
+        if self._reservation is None:
             # A bound socket reserves the port, and connections to it are refused while nothing listens.
-            self._kept = socket.socket()
-            self._kept.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-            self._kept.bind(("127.0.0.1", 0))
-            self._port = self._kept.getsockname()[1]
+            self._reservation = socket.socket()
+            self._reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            self._reservation.bind(("127.0.0.1", 0))
+            self._port = self._reservation.getsockname()[1]
         self._server = await asyncio.start_server(self._accept, "127.0.0.1", self._port)
 
     async def stop(self) -> None:
@@ -223,13 +223,13 @@ class Link:
 
     async def run(self) -> None:
         """Forward both ways until either side ends."""
-        ways = [asyncio.ensure_future(self._requests()), asyncio.ensure_future(self._answers())]
+        directions = [asyncio.ensure_future(self._requests()), asyncio.ensure_future(self._answers())]
         try:
-            await asyncio.wait(ways, return_when=asyncio.FIRST_COMPLETED)
+            await asyncio.wait(directions, return_when=asyncio.FIRST_COMPLETED)
         finally:
-            for way in ways:
-                way.cancel()
-            await asyncio.gather(*ways, return_exceptions=True)
+            for direction in directions:
+                direction.cancel()
+            await asyncio.gather(*directions, return_exceptions=True)
             self.cut()
             for writer in (self._to_client, self._to_server):
                 with contextlib.suppress(OSError):
@@ -267,13 +267,13 @@ class Link:
 
     async def _forward_requests(self, requests: list[bytes], faults: Faults) -> bool:
         for request in requests:
-            meant = faults.match in request
-            if meant and faults.commands_left == 0:
+            matches = faults.match in request
+            if matches and faults.commands_left == 0:
                 return await self._cut_when_answered(faults)
-            if meant and faults.commands_left is not None:
+            if matches and faults.commands_left is not None:
                 faults.commands_left -= 1
             dropped = faults.swallow or (faults.commands_left is not None and not faults.deliver)
-            self.muted = self.muted or (meant and dropped)
+            self.muted = self.muted or (matches and dropped)
             self._proxy.counts.commands += 1
             self._proxy.counts.names.append(name_of(request))
             self._unanswered += 1

@@ -16,13 +16,13 @@ class RequestSplitter:
     def feed(self, data: bytes) -> list[bytes]:
         """Return the raw requests that ``data`` completes, oldest first."""
         self._buffer += data
-        whole: list[bytes] = []
+        complete: list[bytes] = []
         while self._step():
             if self._awaited == 0:
-                whole.append(bytes(self._buffer[: self._at]))
+                complete.append(bytes(self._buffer[: self._at]))
                 del self._buffer[: self._at]
                 self._at = 0
-        return whole
+        return complete
 
     def _step(self) -> bool:
         end = self._buffer.find(b"\r\n", self._at)
@@ -50,10 +50,10 @@ class ReplyCounter:
     def feed(self, data: bytes) -> int:
         """Return the number of replies that ``data`` completes."""
         self._reader.feed(data)
-        whole = 0
+        complete = 0
         while self._reader.gets() is not Ellipsis:
-            whole += 1
-        return whole
+            complete += 1
+        return complete
 
 
 def name_of(request: bytes) -> str:

@@ -109,17 +109,17 @@ class ServerProcess:
 
     def command(self, *words: str | int) -> bytes:
         """Send one command on a new connection, and return up to 64 KiB of its raw reply."""
-        with self._dial(timeout=30.0) as wire:
+        with self._connect(timeout=30.0) as wire:
             wire.sendall(packed(*words))
             return wire.recv(65536)
 
     def calls(self) -> dict[str, int]:
         """Return each command's call count from INFO commandstats, including calls made by scripts."""
-        with self._dial(timeout=30.0) as wire, wire.makefile("rb") as stream:
+        with self._connect(timeout=30.0) as wire, wire.makefile("rb") as stream:
             wire.sendall(packed("INFO", "commandstats"))
             text = stream.read(int(stream.readline()[1:])).decode()
         rows = (line.split(":", 1) for line in text.splitlines() if line.startswith("cmdstat_"))
-        return {name[8:]: int(figures.split("calls=")[1].split(",")[0]) for name, figures in rows}
+        return {name[8:]: int(stats.split("calls=")[1].split(",")[0]) for name, stats in rows}
 
     def _program(self) -> list[str]:
         binary = binary_of(self.kind)
@@ -157,7 +157,7 @@ class ServerProcess:
         self.process = None
         raise AssertionError(f"{self.kind} did not start in {self.folder}:\n{tail}")
 
-    def _dial(self, timeout: float) -> socket.socket:
+    def _connect(self, timeout: float) -> socket.socket:
         wire = socket.socket(socket.AF_UNIX)
         wire.settimeout(timeout)
         try:

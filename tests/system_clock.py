@@ -30,9 +30,9 @@ class SystemClock:
     @classmethod
     async def install(cls, database_url: str, monkeypatch: pytest.MonkeyPatch) -> SystemClock:
         """Return the database's new clock, which starts at the correct time."""
-        made = cls(database_url, monkeypatch)
-        await made.step(timedelta(0))
-        return made
+        system_clock = cls(database_url, monkeypatch)
+        await system_clock.step(timedelta(0))
+        return system_clock
 
     def now(self) -> datetime:
         """Return what the clock shows."""

@@ -55,25 +55,25 @@ The time per guess at each batch size.
 
 async def main() -> None:
     """Measure, print, and write the page."""
-    asked = _asked()
+    args = _parse_args()
     parts = []
-    async for part in _sections(asked.rounds, asked.most):
+    async for part in _sections(args.rounds, args.most):
         print(part, "\n", flush=True)
         parts.append(part.strip())
-    if asked.write:
+    if args.write:
         PAGE.write_text("\n\n".join(parts) + "\n", encoding="utf-8")
 
 
-async def _sections(rounds: int, most: int) -> AsyncIterator[str]:
+async def _sections(rounds: int, limit: int) -> AsyncIterator[str]:
     async with server() as url:
         where = f"{records.machine()}, {await server_name(url)} on a Unix socket, commit {records.commit()}"
         yield HEAD.format(rounds=rounds, machine=f"Measured on {where}.")
         yield DEPTH.format(jobs=queue.JOBS)
-        yield by_depth("by stored jobs", await queue.depths(url, _up_to(most, queue.DEPTHS), rounds))
+        yield by_depth("by stored jobs", await queue.depths(url, _up_to(limit, queue.DEPTHS), rounds))
         yield BATCH
         yield by_batch(await queue.batches(url, queue.BATCHES, rounds))
     with contextlib.ExitStack() as stack:
-        sizes = _up_to(most, game.STORED)
+        sizes = _up_to(limit, game.STORED)
         found = {size: stack.enter_context(databases()) for size in sizes}
         for name in found[sizes[0]]:
             yield STORED.format(name=name, batch=game.BATCH, ended=game.ENDED)
@@ -85,17 +85,17 @@ async def _sections(rounds: int, most: int) -> AsyncIterator[str]:
             yield by_batch(await game.batches(url, game.BATCHES, rounds))
 
 
-def _up_to(most: int, sizes: Sequence[int]) -> list[int]:
-    return [size for size in sizes if size <= most]
+def _up_to(limit: int, sizes: Sequence[int]) -> list[int]:
+    return [size for size in sizes if size <= limit]
 
 
-def _asked() -> argparse.Namespace:
+def _parse_args() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="python -m bench.growth", description=__doc__)
-    parser.add_argument("--rounds", type=int, default=7, help="turns of each step")
-    parser.add_argument("--most", type=int, default=1_000_000, help="jobs or guesses that are stored at most")
+    parser.add_argument("--rounds", type=int, default=7, help="repetitions of each step")
     parser.add_argument(
-        "--no-write", dest="write", action="store_false", help="print, and leave the page alone"
+        "--most", type=int, default=1_000_000, help="the maximum number of stored jobs or guesses"
     )
+    parser.add_argument("--no-write", dest="write", action="store_false", help="only print the results")
     return parser.parse_args()
 
 

@@ -45,13 +45,13 @@ GAMES_EACH = 10  # per player
 FIRST_PLAYER = 6_000_000_000
 
 _SECRET, _NONCE = "🍎🍌🍇🍓🍒🍍", "00112233445566778899aabbccddeeff"
-_GUESSED = ("🥝🍑🍋🍉🍈🍐", "🍍🍒🍓🍇🍌🍎", "🍌🍎🍇🍓🍒🍍")
-_PLAYED = datetime.now(UTC) - timedelta(hours=2)
+_GUESSES = ("🥝🍑🍋🍉🍈🍐", "🍍🍒🍓🍇🍌🍎", "🍌🍎🍇🍓🍒🍍")
+_PLAYED_AT = datetime.now(UTC) - timedelta(hours=2)
 # Generated ids count down from here. The database's own ids continue above the highest (SQLite) or start far below.
 _TOP = 1_000_000_000
 LAST_MESSAGE = 2 * _TOP  # an upper bound on the generated message ids
 # A typical result notice's data, so that rows have a realistic size.
-_SAID = (
+_RESULT_DATA = (
     '{"name": "Player", "player_id": 6000000000, "symbols": ["🍍", "🍒", "🍓", "🍇", "🍌", "🍎"], "total": 240, '
     '"percent": 40, "exact": null, "misplaced": null, "best": 240, "rank": 1, "number": 1, "limit": 10, "hints": 0}'
 )
@@ -66,41 +66,41 @@ async def fill(store: Store, before: int, after: int, owner: int | None = None) 
     """
     people = (before // 100, after // 100) if owner is None else (owner, owner + 1)
 
-    def everything(tx: Connection) -> None:
-        _people(tx, *people)
-        _games(tx, before // GUESSES_EACH, after // GUESSES_EACH, owner)
-        _guesses(tx, before, after, owner)
-        _seasons(tx, *people)
-        _points(tx, *people)
+    def insert_all(tx: Connection) -> None:
+        _insert_players(tx, *people)
+        _insert_games(tx, before // GUESSES_EACH, after // GUESSES_EACH, owner)
+        _insert_guesses(tx, before, after, owner)
+        _insert_seasons(tx, *people)
+        _insert_points(tx, *people)
         if store.kind == "PostgreSQL":
             tx.execute(text("ANALYZE"))  # autovacuum would do this within minutes
 
-    await store.transact(everything, long=True)
+    await store.transact(insert_all, long=True)
 
 
-def somebody(place: int) -> int:
+def player_id_at(index: int) -> int:
     """Return the id of the generated player with this zero-based index."""
-    return FIRST_PLAYER + place
+    return FIRST_PLAYER + index
 
 
-def _people(tx: Connection, first: int, end: int) -> None:
+def _insert_players(tx: Connection, first: int, end: int) -> None:
     n = _numbers(first, end)
     name = "Player " + cast(n, String)
-    who = {"id": n + FIRST_PLAYER, "first_name": name, "language": literal("en")}
-    _insert(tx, schema.players, **who, created_at=_at(_PLAYED), seen_at=_at(_PLAYED))
+    player_row = {"id": n + FIRST_PLAYER, "first_name": name, "language": literal("en")}
+    _insert(tx, schema.players, **player_row, created_at=_at(_PLAYED_AT), seen_at=_at(_PLAYED_AT))
     room = {
         "id": _TOP - n,
         "kind": literal(RoomKind.PRIVATE.value),
         "chat_id": n + FIRST_PLAYER,
         "title": name,
     }
-    _insert(tx, schema.rooms, **room, created_at=_at(_PLAYED))
+    _insert(tx, schema.rooms, **room, created_at=_at(_PLAYED_AT))
 
 
-def _games(tx: Connection, first: int, end: int, owner: int | None) -> None:
+def _insert_games(tx: Connection, first: int, end: int, owner: int | None) -> None:
     n = _numbers(first, end)
-    place = _place(n, owner)
-    game, player, closed_at = _TOP - n, place + FIRST_PLAYER, _end(tx, n)
+    index = _player_index(n, owner)
+    game, player, closed_at = _TOP - n, index + FIRST_PLAYER, _closed_at(tx, n)
     chosen = {
         "mode": Mode.CLASSIC.value,
         "level": Level.HARD.value,
@@ -117,10 +117,10 @@ def _games(tx: Connection, first: int, end: int, owner: int | None) -> None:
         schema.games,
         **{name: literal(value) for name, value in chosen.items()},
         id=game,
-        room_id=_TOP - place,
+        room_id=_TOP - index,
         guess_limit=literal(GUESSES_EACH),
         opened_by=player,
-        opened_at=_at(_PLAYED),
+        opened_at=_at(_PLAYED_AT),
         closed_at=closed_at,
     )
     points = _by_game(n, "total")
@@ -143,20 +143,20 @@ def _games(tx: Connection, first: int, end: int, owner: int | None) -> None:
     _insert(tx, schema.cards, **card, message_id=game, shown_at=closed_at)
 
 
-def _guesses(tx: Connection, first: int, end: int, owner: int | None) -> None:
+def _insert_guesses(tx: Connection, first: int, end: int, owner: int | None) -> None:
     n = _numbers(first, end)
     of_game = n // GUESSES_EACH
-    place = _place(of_game, owner)
-    game, player, number = _TOP - of_game, place + FIRST_PLAYER, n % GUESSES_EACH + 1
-    blocked = place % 10 == 9  # one player in ten has blocked the bot
-    then, scored = _at(_PLAYED), _at(_PLAYED + timedelta(seconds=1))
+    index = _player_index(of_game, owner)
+    game, player, number = _TOP - of_game, index + FIRST_PLAYER, n % GUESSES_EACH + 1
+    blocked = index % 10 == 9  # one player in ten has blocked the bot
+    then, scored = _at(_PLAYED_AT), _at(_PLAYED_AT + timedelta(seconds=1))
     if owner is None:
         mark = {"update_id": n + _TOP, "kind": literal("message"), "chat_id": player, "message_id": n + 1}
         _insert(tx, schema.updates, **mark, outcome=literal("handled"), seen_at=then)
     _insert(
         tx,
         schema.guesses,
-        id=_job(n),
+        id=_job_id(n),
         game_id=game,
         player_id=player,
         chat_id=player,
@@ -164,7 +164,7 @@ def _guesses(tx: Connection, first: int, end: int, owner: int | None) -> None:
         update_id=n + _TOP if owner is None else null(),
         ordinal=number,
         number=number,
-        symbols=case(*((of_game % 3 == kind, six) for kind, six in enumerate(_GUESSED))),
+        symbols=case(*((of_game % 3 == kind, code) for kind, code in enumerate(_GUESSES))),
         points=_by_game(of_game, "total"),
         exact=_by_game(of_game, "exact"),
         misplaced=_by_game(of_game, "misplaced"),
@@ -177,14 +177,14 @@ def _guesses(tx: Connection, first: int, end: int, owner: int | None) -> None:
     _insert(
         tx,
         schema.notices,
-        id=_job(n + _TOP),
+        id=_job_id(n + _TOP),
         chat_id=player,
         kind=literal("result"),
         player_id=player,
         game_id=game,
-        guess_id=_job(n),
+        guess_id=_job_id(n),
         reply_to=n + 1,
-        data=literal(_SAID),
+        data=literal(_RESULT_DATA),
         created_at=scored,
         sends=literal(1),
         sent_at=case((~blocked, scored), else_=null()),
@@ -194,17 +194,17 @@ def _guesses(tx: Connection, first: int, end: int, owner: int | None) -> None:
     )
 
 
-def _seasons(tx: Connection, first: int, end: int) -> None:
+def _insert_seasons(tx: Connection, first: int, end: int) -> None:
     sums = schema.finishes
     theirs = sums.c.player_id.between(first + FIRST_PLAYER, end - 1 + FIRST_PLAYER)
-    for key in (month_of(local_day(_PLAYED, "UTC")), EVER):
+    for key in (month_of(local_day(_PLAYED_AT, "UTC")), EVER):
         row = (literal(EVERYBODY, BigInteger), literal(key), sums.c.player_id, START + func.sum(sums.c.moved))
         counted = select(*row, true(), func.count(), literal(0)).where(theirs).group_by(sums.c.player_id)
         names = ["scope", "period", "player_id", "rating", "ranked", "games", "wins"]
         tx.execute(insert(schema.seasons).from_select(names, counted))
 
 
-def _points(tx: Connection, first: int, end: int) -> None:
+def _insert_points(tx: Connection, first: int, end: int) -> None:
     result, total = schema.finishes.c, schema.totals.c
     ids = first + FIRST_PLAYER, end - 1 + FIRST_PLAYER
     earned = case((schema.games.c.closed_reason == "gave_up", 0), else_=result.points)
@@ -216,7 +216,7 @@ def _points(tx: Connection, first: int, end: int) -> None:
         .group_by(result.player_id)
     )
     tx.execute(insert(schema.totals).from_select(list(total), summed))
-    for period in periods_of(local_day(_PLAYED, "UTC")):
+    for period in periods_of(local_day(_PLAYED_AT, "UTC")):
         rows = select(
             literal(EVERYBODY), literal(period), total.player_id, total.points, total.wins, total.games
         )
@@ -237,12 +237,12 @@ def _numbers(first: int, end: int) -> Sql:
     return series.union_all(select(series.c.n + 1).where(series.c.n < end - 1)).c.n
 
 
-def _place(game: Sql, owner: int | None) -> Sql:
+def _player_index(game: Sql, owner: int | None) -> Sql:
     """Return the index of a game's player."""
     return game // GAMES_EACH if owner is None else literal(owner, BigInteger)
 
 
-def _job(number: Sql) -> Sql:
+def _job_id(number: Sql) -> Sql:
     """Return a JOB id that ends in this number."""
     digits = cast(number, String)
     return "JOB" + func.substr("00000000000" + digits, func.length(digits) + 1)
@@ -250,13 +250,13 @@ def _job(number: Sql) -> Sql:
 
 def _by_game(game: Sql, part: str) -> Sql:
     """Return one field of the score, which is the same for every guess of a game."""
-    parts = [getattr(score(_SECRET, six), part) for six in _GUESSED]
+    parts = [getattr(score(_SECRET, code), part) for code in _GUESSES]
     return case(*((game % 3 == kind, value) for kind, value in enumerate(parts)))
 
 
-def _end(tx: Connection, game: Sql) -> Sql:
+def _closed_at(tx: Connection, game: Sql) -> Sql:
     """Return a game's closing time. Games close one millisecond apart."""
-    first = _PLAYED + timedelta(minutes=10)
+    first = _PLAYED_AT + timedelta(minutes=10)
     if tx.dialect.name == "postgresql":
         return _at(first) + game * literal(timedelta(milliseconds=1))
     after = func.printf("+%d.%03d seconds", game // 1_000, game % 1_000)

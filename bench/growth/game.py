@@ -14,9 +14,9 @@ from typing import Any
 from sqlalchemy import Connection, exists, select
 
 import emq
-from bench.growth.filling import fill, somebody
+from bench.growth.filling import fill, player_id_at
 from bench.growth.players import Players
-from bench.growth.tables import Figures, Work, alternate
+from bench.growth.tables import Timings, Work, alternate
 from codemojex import audit
 from codemojex.outbound.claims import Outbox
 from codemojex.outbound.messages import Sent
@@ -40,10 +40,10 @@ BATCHES = (1, 10, 100, 400)  # at most one guess per player, because longer game
 BATCH = 100
 ENDED = 10  # games ended per round
 
-Look = Callable[[Connection], object]
+Read = Callable[[Connection], object]
 
 
-class Town:
+class Workload:
     """Simulated players and the game's use cases on one database, without Telegram or a queue."""
 
     def __init__(self, store: Store) -> None:
@@ -52,18 +52,18 @@ class Town:
         self._leaving = itertools.count(2)
         self._outbox = Outbox(store, texts_in, Clock(), NotifierOptions())
 
-    def works(self) -> list[Work]:
+    def steps(self) -> list[Work]:
         """Return every step to measure, except the audit."""
         guess = partial(self.guess, BATCH)
-        return [guess, self.end_games, self.look, self.forget_old, self.know, self.forget]
+        return [guess, self.end_games, self.time_reads, self.forget_old, self.export_player, self.forget]
 
-    async def settle_in(self) -> None:
+    async def open_games(self) -> None:
         """Open a game for every player and deliver the resulting messages."""
-        await self._players.sit_down()
-        while await self._tell():
+        await self._players.start_games()
+        while await self._deliver():
             pass
 
-    async def guess(self, count: int) -> Figures:
+    async def guess(self, count: int) -> Timings:
         """Time admitting, scoring and delivering one batch of guesses."""
         took = {"admission": count / await self._players.guess(count, count)}
         ids = [job.id for job in await self.store.read(lambda tx: enqueued.unqueued(tx, count))]
@@ -72,42 +72,44 @@ class Town:
         )
         took["scoring"] = await self._write(lambda tx: scores.score(tx, ids, datetime.now(UTC), emq.mint))
         began = time.perf_counter()
-        while await self._tell():
+        while await self._deliver():
             pass
         took["sending"] = time.perf_counter() - began
         return took
 
-    async def end_games(self, most: int = ENDED) -> Figures:
+    async def end_games(self, limit: int = ENDED) -> Timings:
         """Time giving up games that have guesses, then open new ones."""
         played = exists().where(guesses.c.game_id == games.c.id)
-        query = select(games.c.id).where(games.c.state == IS_OPEN, played).limit(most)
+        query = select(games.c.id).where(games.c.state == IS_OPEN, played).limit(limit)
         took = 0.0
         for id in await self.store.read(lambda tx: _column(tx, query)):
             took += await self._write(
                 lambda tx, id=id: settlement.settle(tx, id, datetime.now(UTC), emq.mint, EndReason.GAVE_UP)  # type: ignore[misc]
             )
-        await self.settle_in()
+        await self.open_games()
         return {f"ending {ENDED} games": took}
 
-    async def look(self) -> Figures:
+    async def time_reads(self) -> Timings:
         """Time each read that players and the sweep perform regularly."""
-        return {name: await self._read(look) for name, look in _looks(datetime.now(UTC)).items()}
+        return {
+            name: await self._read(read_step) for name, read_step in _read_steps(datetime.now(UTC)).items()
+        }
 
-    async def know(self) -> Figures:
+    async def export_player(self) -> Timings:
         """Time one player's data export."""
-        return {"/privacy, exporting": await self._read(lambda tx: export.export(tx, somebody(1)))}
+        return {"/privacy, exporting": await self._read(lambda tx: export.export(tx, player_id_at(1)))}
 
-    async def forget(self) -> Figures:
+    async def forget(self) -> Timings:
         """Time the deletion of a player with 100 guesses. Each call deletes a different player."""
-        place, now = next(self._leaving), datetime.now(UTC)
-        gone = Player(somebody(place), f"Player {place}", None, None, "en", now, now)
+        index, now = next(self._leaving), datetime.now(UTC)
+        player = Player(player_id_at(index), f"Player {index}", None, None, "en", now, now)
         return {
             "/privacy, forgetting": await self._write(
-                lambda tx: forget.forget(tx, gone, "mark", now, emq.mint)
+                lambda tx: forget.forget(tx, player, "mark", now, emq.mint)
             )
         }
 
-    async def forget_old(self) -> Figures:
+    async def forget_old(self) -> Timings:
         """Time the cleanup that the sweep runs every ten minutes."""
         old = datetime.now(UTC) - timedelta(hours=72)
         return {
@@ -119,7 +121,7 @@ class Town:
             ),
         }
 
-    async def audit(self) -> Figures:
+    async def audit(self) -> Timings:
         """Time the audit of the last hour and the full audit."""
         now, took = datetime.now(UTC), {}
         for name, since in {
@@ -133,7 +135,7 @@ class Town:
                 raise RuntimeError(f"the bench broke {[broken.name for broken in report.violations]}")
         return took
 
-    async def _tell(self) -> int:
+    async def _deliver(self) -> int:
         chats = await self._outbox.chats(1_000, None)
         taken = await asyncio.gather(*map(self._outbox.claim, chats))
         messages = [each.message for each in taken if each.message is not None]
@@ -145,43 +147,43 @@ class Town:
         await self.store.transact(step)
         return time.perf_counter() - began
 
-    async def _read(self, look: Look) -> float:
+    async def _read(self, read_step: Read) -> float:
         began = time.perf_counter()
-        await self.store.read(look)
+        await self.store.read(read_step)
         return time.perf_counter() - began
 
 
-async def stored(urls: Mapping[int, str], rounds: int) -> dict[int, Figures]:
+async def stored(urls: Mapping[int, str], rounds: int) -> dict[int, Timings]:
     """Time the same steps on databases of each size.
 
     Args:
         urls: the URL of an empty database for each number of guesses.
     """
     async with contextlib.AsyncExitStack() as stack:
-        towns = {}
+        workloads = {}
         for size, url in urls.items():
             store = open_store(url)
             stack.push_async_callback(store.aclose)
             began = time.perf_counter()
             await fill(store, 0, size)
             print(f"{store.kind}: {size:,} guesses ({time.perf_counter() - began:.1f} s)", flush=True)
-            towns[size] = Town(store)
-            await towns[size].settle_in()
-        found = await alternate({size: town.works() for size, town in towns.items()}, rounds)
-        whole = await alternate({size: [town.audit] for size, town in towns.items()}, 1)
+            workloads[size] = Workload(store)
+            await workloads[size].open_games()
+        found = await alternate({size: workload.steps() for size, workload in workloads.items()}, rounds)
+        whole = await alternate({size: [workload.audit] for size, workload in workloads.items()}, 1)
         return {size: found[size] | whole[size] for size in urls}
 
 
-async def batches(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Figures]:
+async def batches(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Timings]:
     """Time the path of a guess at each batch size, on a nearly empty database."""
     store = open_store(url)
     try:
-        town = Town(store)
-        await town.settle_in()
+        workload = Workload(store)
+        await workload.open_games()
 
-        async def in_fresh_games(size: int) -> Figures:
-            took = await town.guess(size)
-            await town.end_games(size)
+        async def in_fresh_games(size: int) -> Timings:
+            took = await workload.guess(size)
+            await workload.end_games(size)
             return took
 
         return await alternate({size: [partial(in_fresh_games, size)] for size in sizes}, rounds)
@@ -189,32 +191,32 @@ async def batches(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Figu
         await store.aclose()
 
 
-def _looks(now: datetime) -> dict[str, Look]:
+def _read_steps(now: datetime) -> dict[str, Read]:
     day = now.date().isoformat()
     old = now - timedelta(seconds=20)
-    late = [check for check in audit.checks() if check.name in OF_WHAT_WAITS]
+    pending_checks = [check for check in audit.checks() if check.name in OF_WHAT_WAITS]
 
-    def what_waits(tx: Connection) -> None:
-        for check in late:
+    def audit_pending(tx: Connection) -> None:
+        for check in pending_checks:
             tx.execute(check.query, audit.parameters(now))
 
     def board(tx: Connection) -> None:
-        game = _column(tx, select(finishes.c.game_id).where(finishes.c.player_id == somebody(0)))[0]
-        boards.board(tx, game, somebody(0))
+        game = _column(tx, select(finishes.c.game_id).where(finishes.c.player_id == player_id_at(0)))[0]
+        boards.board(tx, game, player_id_at(0))
 
     return {
         "a board": board,
         "/top": lambda tx: leaderboards.board_of_everybody(tx, leaderboards.Period.ALL, now, "UTC"),
         "/top, for the median player": lambda tx: leaderboards.board_of_everybody(
-            tx, leaderboards.Period.ALL, now, "UTC", somebody(50)
+            tx, leaderboards.Period.ALL, now, "UTC", player_id_at(50)
         ),
-        "/stats": lambda tx: stats.stats(tx, somebody(0), day),
+        "/stats": lambda tx: stats.stats(tx, player_id_at(0), day),
         "the sweep: not in the queue": lambda tx: enqueued.unqueued(tx, 1_000),
         "the sweep: not scored": lambda tx: sweep.stuck(tx, old, 1_000),
         "the sweep: not sent": sweep.left_untold,
         "the sweep: not settled": lambda tx: sweep.unsettled(tx, now),
         "the notifier: pending chats": lambda tx: outbox.chats_waiting(tx, 1_000),
-        "the audit of pending work": what_waits,
+        "the audit of pending work": audit_pending,
     }
 
 

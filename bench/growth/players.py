@@ -22,12 +22,12 @@ from codemojex.play.rooms.games import Limits
 from codemojex.store.engine import Store
 
 PLAYERS = 400
-_FIRST = 5_000_000_000
+_FIRST_PLAYER_ID = 5_000_000_000
 
 Raw = dict[str, Any]
 
 
-def _nothing(_: object) -> None:
+def _ignore(_: object) -> None:
     """Ignore a commit notification."""
 
 
@@ -39,20 +39,20 @@ class Players:
         admitted: called with each batch of admitted guesses.
     """
 
-    def __init__(self, store: Store, admitted: Callable[[Sequence[GuessJob]], None] = _nothing) -> None:
+    def __init__(self, store: Store, admitted: Callable[[Sequence[GuessJob]], None] = _ignore) -> None:
         self._store = store
         bot = Bot("7000000001:noTokenOfAnyBotInTheWorld0000000000")
         bot._bot_user = User(7_000_000_001, "codemojex", True, username="codemojex_bot")
         limits = Limits(alone=1_000_000, per_second=1_000.0, burst=1_000)
-        usual = Wishes(Level.HARD, Mode.CLASSIC)
-        rules = Rules(limits, emq.mint, random.Random(1), usual, acts_per_second=1.0)
-        after = AfterCommit(admitted, _nothing, _nothing, lambda: None, lambda: None)
+        defaults = Wishes(Level.HARD, Mode.CLASSIC)
+        rules = Rules(limits, emq.mint, random.Random(1), defaults, acts_per_second=1.0)
+        after = AfterCommit(admitted, _ignore, _ignore, lambda: None, lambda: None)
         self._intake = Intake(Runner(store, rules, after), bot)
         self._numbers = itertools.count(1)
-        self._dice = random.Random(2)
-        self._ids = itertools.cycle(range(_FIRST, _FIRST + PLAYERS))
+        self._rng = random.Random(2)
+        self._ids = itertools.cycle(range(_FIRST_PLAYER_ID, _FIRST_PLAYER_ID + PLAYERS))
 
-    async def sit_down(self) -> None:
+    async def start_games(self) -> None:
         """Open a game for every player."""
         for _ in range(0, PLAYERS, 100):
             await self._intake.handle([self._update("/new") for _ in range(100)])
@@ -60,15 +60,15 @@ class Players:
     async def guess(self, count: int, batch: int) -> float:
         """Admit ``count`` guesses in batches of ``batch``, and return the guesses per second."""
         board = keyboard(level=Level.HARD)
-        updates = [self._update("".join(self._dice.sample(board.chars, board.places))) for _ in range(count)]
+        updates = [self._update("".join(self._rng.sample(board.chars, board.places))) for _ in range(count)]
         began = time.perf_counter()
         for at in range(0, count, batch):
             await self._intake.handle(updates[at : at + batch])
         return count / (time.perf_counter() - began)
 
     def _update(self, text: str) -> Raw:
-        number, who = next(self._numbers), next(self._ids)
-        name = {"id": who, "first_name": f"Player {who}"}
+        number, player_id = next(self._numbers), next(self._ids)
+        name = {"id": player_id, "first_name": f"Player {player_id}"}
         message: Raw = {
             "message_id": number,
             "date": int(time.time()),

@@ -6,7 +6,7 @@ import time
 from collections.abc import Awaitable, Callable, Sequence
 
 import emq
-from bench.growth.tables import Figures, Work, alternate, measure
+from bench.growth.tables import Timings, Work, alternate, measure
 
 DEPTHS = (10_000, 100_000, 1_000_000)
 BATCHES = (10, 100, 1_000, 10_000)
@@ -14,9 +14,9 @@ JOBS = 2_000  # per round
 LEASE_MS = 3_600_000
 
 _PAYLOAD = b"x" * 100
-_CALL = 500
-_FILL = 1_000
-_JOBS_OF_A_LANE = 10
+_CALL_BATCH_SIZE = 500
+_FILL_BATCH_SIZE = 1_000
+_JOBS_PER_LANE = 10
 
 Pairs = list[tuple[str, int]]
 
@@ -28,22 +28,24 @@ class Pending:
         self._jobs = conn.queue(queue)
         self._depth = 0
 
-    async def deepen(self, depth: int) -> None:
+    async def fill_to(self, depth: int) -> None:
         """Enqueue jobs until ``depth`` are pending."""
-        for at in range(self._depth, depth, _FILL):
-            await self._enqueue(min(_FILL, depth - at))
+        for at in range(self._depth, depth, _FILL_BATCH_SIZE):
+            await self._enqueue(min(_FILL_BATCH_SIZE, depth - at))
         self._depth = depth
 
-    async def turn(self) -> Figures:
+    async def run_round(self) -> Timings:
         """Time enqueueing, claiming, extending and completing a batch of jobs."""
         took = {"enqueue": 0.0, "claim": 0.0, "complete": 0.0}
-        for _ in range(0, JOBS, _CALL):
-            took["enqueue"] += await _timed(lambda: self._enqueue(_CALL))
+        for _ in range(0, JOBS, _CALL_BATCH_SIZE):
+            took["enqueue"] += await _timed(lambda: self._enqueue(_CALL_BATCH_SIZE))
         held: Pairs = []
         took["claim"] = await _timed(lambda: _claim(self._jobs, JOBS, 100, held))
         took["extend"] = await _timed(lambda: self._jobs.extend_locks(held[:1_000], LEASE_MS))
-        for at in range(0, JOBS, _CALL):
-            took["complete"] += await _timed(lambda at=at: self._jobs.complete_many(held[at : at + _CALL]))  # type: ignore[misc]
+        for at in range(0, JOBS, _CALL_BATCH_SIZE):
+            took["complete"] += await _timed(
+                lambda at=at: self._jobs.complete_many(held[at : at + _CALL_BATCH_SIZE])
+            )  # type: ignore[misc]
         took["stats"] = await _timed(self._jobs.counts)
         return {f"{name}, others waiting": seconds for name, seconds in took.items()}
 
@@ -54,16 +56,16 @@ class Pending:
 class Active(Pending):
     """A queue of claimed jobs."""
 
-    async def deepen(self, depth: int) -> None:
+    async def fill_to(self, depth: int) -> None:
         """Enqueue and claim jobs until ``depth`` are active."""
         more = depth - self._depth
-        await super().deepen(depth)
-        await _claim(self._jobs, more, _FILL, [])
+        await super().fill_to(depth)
+        await _claim(self._jobs, more, _FILL_BATCH_SIZE, [])
 
-    async def turn(self) -> Figures:
+    async def run_round(self) -> Timings:
         """Time claiming, extending and completing more jobs, and a reap that finds no expired lease."""
-        for _ in range(0, JOBS, _CALL):
-            await self._enqueue(_CALL)
+        for _ in range(0, JOBS, _CALL_BATCH_SIZE):
+            await self._enqueue(_CALL_BATCH_SIZE)
         held: Pairs = []
         took = {"claim": await _timed(lambda: _claim(self._jobs, JOBS, 100, held))}
         took["extend"] = await _timed(lambda: self._jobs.extend_locks(held[:1_000], LEASE_MS))
@@ -80,19 +82,21 @@ class InLanes:
         self._depth = 0
         self._next = 0
 
-    async def deepen(self, depth: int) -> None:
+    async def fill_to(self, depth: int) -> None:
         """Enqueue jobs until ``depth`` are pending."""
-        lanes = depth // _JOBS_OF_A_LANE
-        for at in range(self._depth, depth, _FILL):
-            await self._enqueue(_FILL, lanes, at)
+        lanes = depth // _JOBS_PER_LANE
+        for at in range(self._depth, depth, _FILL_BATCH_SIZE):
+            await self._enqueue(_FILL_BATCH_SIZE, lanes, at)
         self._depth = depth
 
-    async def turn(self) -> Figures:
+    async def run_round(self) -> Timings:
         """Time enqueueing, claiming and completing a batch of jobs."""
-        lanes = self._depth // _JOBS_OF_A_LANE
+        lanes = self._depth // _JOBS_PER_LANE
         took = {"enqueue": 0.0}
-        for at in range(0, JOBS, _CALL):
-            took["enqueue"] += await _timed(lambda at=at: self._enqueue(_CALL, lanes, self._next + at))  # type: ignore[misc]
+        for at in range(0, JOBS, _CALL_BATCH_SIZE):
+            took["enqueue"] += await _timed(
+                lambda at=at: self._enqueue(_CALL_BATCH_SIZE, lanes, self._next + at)
+            )  # type: ignore[misc]
         self._next += JOBS
         held: Pairs = []
         took["claim"] = await _timed(lambda: _claim(self._lanes, JOBS, 100, held))
@@ -100,11 +104,11 @@ class InLanes:
         return {f"{name}, others in lanes": seconds for name, seconds in took.items()}
 
     async def _enqueue(self, count: int, lanes: int, first: int) -> None:
-        groups = [emq.group("PLR", 1 + (first + place) % lanes) for place in range(count)]
+        groups = [emq.group("PLR", 1 + (first + index) % lanes) for index in range(count)]
         await self._lanes.enqueue_many([(group, emq.mint("JOB"), _PAYLOAD) for group in groups])
 
 
-async def depths(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Figures]:
+async def depths(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Timings]:
     """Time the same steps on queues of each size."""
     async with emq.connect(url) as conn:
         await conn.command("FLUSHALL")
@@ -114,20 +118,20 @@ async def depths(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Figur
             kinds = ("p", Pending), ("a", Active), ("l", InLanes)
             queues = [kind(conn, f"growth.{letter}.{size}") for letter, kind in kinds]
             for queue in queues:
-                await queue.deepen(size)
+                await queue.fill_to(size)
             print(f"queues: {size:,} jobs each ({time.perf_counter() - began:.1f} s)", flush=True)
-            works[size] = [queue.turn for queue in queues]
+            works[size] = [queue.run_round for queue in queues]
         found = await alternate(works, rounds)
         await conn.command("FLUSHALL")
         return found
 
 
-async def batches(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Figures]:
+async def batches(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Timings]:
     """Time each step at each batch size, on an otherwise empty queue."""
     async with emq.connect(url) as conn:
         jobs = conn.queue("growth.b")
 
-        async def one(size: int) -> Figures:
+        async def one(size: int) -> Timings:
             pairs = [(emq.mint("JOB"), _PAYLOAD) for _ in range(size)]
             verdicts: list[emq.Verdict] = []
             took = {"`enqueue_many`": await _timed(lambda: _enqueue(jobs, pairs, verdicts))}
@@ -140,10 +144,12 @@ async def batches(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Figu
             return took
 
         # Small batches are repeated more often, because they are more sensitive to noise.
-        return {size: await measure([lambda size=size: one(size)], _turns(size, rounds)) for size in sizes}  # type: ignore[misc]
+        return {
+            size: await measure([lambda size=size: one(size)], _repetitions(size, rounds)) for size in sizes
+        }  # type: ignore[misc]
 
 
-def _turns(size: int, rounds: int) -> int:
+def _repetitions(size: int, rounds: int) -> int:
     return rounds * max(1, min(20, 1_000 // size))
 
 
@@ -156,7 +162,7 @@ async def _claim(jobs: emq.Queue | emq.Lanes, count: int, call: int, held: Pairs
         # An error after a partial claim is not raised. If it persists, the next call raises it.
         claims = await jobs.claim_batch(min(call, count - len(held)), lease_ms=LEASE_MS)
         if not claims:
-            raise RuntimeError(f"{len(held)} of {count} jobs were claimed, and no more wait")
+            raise RuntimeError(f"the queue ran out after {len(held)} of {count} claims")
         held += [(claim.id, claim.token) for claim in claims]
 
 

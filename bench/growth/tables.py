@@ -8,15 +8,15 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 # Runs some steps and returns the seconds that each took, by name.
 Work = Callable[[], Awaitable[dict[str, float]]]
 # Median seconds by the name of the step.
-Figures = dict[str, float]
+Timings = dict[str, float]
 
 
-async def measure(works: Sequence[Work], rounds: int) -> Figures:
+async def measure(works: Sequence[Work], rounds: int) -> Timings:
     """Run the steps in rotation and return their median times. The first round is a warm-up."""
     return (await alternate({0: works}, rounds))[0]
 
 
-async def alternate(works: Mapping[int, Sequence[Work]], rounds: int) -> dict[int, Figures]:
+async def alternate(works: Mapping[int, Sequence[Work]], rounds: int) -> dict[int, Timings]:
     """Return the median times for each size. Sizes are interleaved, so that noise affects all of them alike."""
     found: dict[int, dict[str, list[float]]] = {size: {} for size in works}
     for turn in range(rounds + 1):
@@ -32,19 +32,19 @@ async def alternate(works: Mapping[int, Sequence[Work]], rounds: int) -> dict[in
     }
 
 
-def by_depth(what: str, found: Mapping[int, Figures]) -> str:
+def by_depth(what: str, found: Mapping[int, Timings]) -> str:
     """Return a table of each step's milliseconds by stored size, and their ratio to the smallest size."""
     sizes = sorted(found)
     head = [f"{size:,}" for size in sizes] + [f"{size // sizes[0]}x" for size in sizes[1:]]
     lines = [f"| ms, {what} | {' | '.join(head)} |", "|---|" + "---:|" * len(head)]
     for name in found[sizes[0]]:
         ms = [found[size][name] * 1000 for size in sizes]
-        cells = [_shown(each) for each in ms] + [f"{each / ms[0]:.2f}" for each in ms[1:]]
+        cells = [_format(each) for each in ms] + [f"{each / ms[0]:.2f}" for each in ms[1:]]
         lines.append(f"| {name} | {' | '.join(cells)} |")
     return "\n".join(lines)
 
 
-def by_batch(found: Mapping[int, Figures]) -> str:
+def by_batch(found: Mapping[int, Timings]) -> str:
     """Return a table of microseconds per item by batch size, and the largest batch's ratio to the cheapest."""
     sizes = sorted(found)
     head = [f"{size:,}" for size in sizes]
@@ -54,9 +54,9 @@ def by_batch(found: Mapping[int, Figures]) -> str:
     ]
     for name in found[sizes[0]]:
         us = [found[size][name] / size * 1_000_000 for size in sizes]
-        lines.append(f"| {name} | {' | '.join(map(_shown, us))} | {us[-1] / min(us):.2f} |")
+        lines.append(f"| {name} | {' | '.join(map(_format, us))} | {us[-1] / min(us):.2f} |")
     return "\n".join(lines)
 
 
-def _shown(figure: float) -> str:
-    return f"{figure:,.0f}" if figure >= 100 else f"{figure:.2f}"
+def _format(value: float) -> str:
+    return f"{value:,.0f}" if value >= 100 else f"{value:.2f}"

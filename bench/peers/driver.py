@@ -15,7 +15,7 @@ from typing import Any
 
 from bench.peers.installing import Program
 
-ANSWER_S = 120.0
+ANSWER_TIMEOUT_S = 120.0
 
 # Nothing else is inherited: some libraries prefer a variable such as CELERY_BROKER_URL to the address they are given.
 _INHERITED = ("PATH", "HOME", "LANG", "LC_ALL", "TMPDIR")
@@ -71,9 +71,9 @@ class Driver:
         Raises:
             Missing, Broken: the library lacks the operation, or it failed.
         """
-        return float((await self._ask(operation, jobs))["seconds"])
+        return float((await self._request(operation, jobs))["seconds"])
 
-    async def _ask(self, operation: str, jobs: int) -> dict[str, Any]:
+    async def _request(self, operation: str, jobs: int) -> dict[str, Any]:
         process = self._process
         if process is None or process.stdin is None or process.stdout is None:
             raise Broken("the driver was not started")
@@ -82,10 +82,10 @@ class Driver:
         try:
             process.stdin.write(json.dumps({"do": operation, "jobs": jobs}).encode() + b"\n")
             await process.stdin.drain()
-            line = await asyncio.wait_for(process.stdout.readline(), ANSWER_S)
+            line = await asyncio.wait_for(process.stdout.readline(), ANSWER_TIMEOUT_S)
         except TimeoutError as error:
             process.kill()
-            self._timed_out = f"no answer to `{operation}` in {ANSWER_S:.0f} s"
+            self._timed_out = f"no answer to `{operation}` in {ANSWER_TIMEOUT_S:.0f} s"
             raise Broken(self._timed_out) from error
         except (OSError, RuntimeError) as error:  # uvloop raises RuntimeError
             raise Broken(self._exit_message()) from error

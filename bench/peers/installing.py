@@ -21,7 +21,7 @@ HOME = ROOT / "bench" / ".peers"
 PYTHON = "PEERS_PYTHON"
 """The environment variable that selects the interpreter of every Python driver."""
 
-_INSTALL_S = 600
+_INSTALL_TIMEOUT_S = 600
 
 
 class NotInstalled(Exception):
@@ -154,9 +154,9 @@ def _probe(program: str) -> Interpreter | None:
 
 def _run(*words: str) -> None:
     try:
-        done = subprocess.run(words, capture_output=True, text=True, timeout=_INSTALL_S, check=False)
+        done = subprocess.run(words, capture_output=True, text=True, timeout=_INSTALL_TIMEOUT_S, check=False)
     except subprocess.TimeoutExpired as error:
-        raise NotInstalled(f"installing took more than {_INSTALL_S} s") from error
+        raise NotInstalled(f"installing took more than {_INSTALL_TIMEOUT_S} s") from error
     if done.returncode:
-        said = (done.stderr or done.stdout).strip().splitlines() or ["no reason given"]
-        raise NotInstalled(f"it cannot be installed: {said[-1]}")
+        output = (done.stderr or done.stdout).strip().splitlines() or ["no reason given"]
+        raise NotInstalled(f"it cannot be installed: {output[-1]}")

@@ -115,12 +115,12 @@ class Lineup:
                     await self._measure(contender)
         return contenders
 
-    async def _calibrate(self, contender: Contender, most: int) -> None:
+    async def _calibrate(self, contender: Contender, max_jobs: int) -> None:
         """Run once without recording the result, and size the next run from it."""
         await self._measure(contender)
         if contender.error is None:
             thousands = max(1, round(contender.rate * RUN_S / WARM_UP))
-            contender.jobs, contender.times_s, contender.memory = min(most, thousands * WARM_UP), [], []
+            contender.jobs, contender.times_s, contender.memory = min(max_jobs, thousands * WARM_UP), [], []
 
     def _contenders(self, operation: str) -> list[Contender]:
         contenders = (

@@ -47,5 +47,5 @@ def parse_body(body: bytes, model: type[_B]) -> _B:
         return model.model_validate_json(body or b"{}")
     except ValidationError as error:
         first = error.errors(include_url=False, include_input=False)[0]
-        place = ".".join(map(str, first["loc"]))[:64] or "body"
-        raise ApiError("bad_request", f"{place}: {first['msg']}") from None
+        location = ".".join(map(str, first["loc"]))[:64] or "body"
+        raise ApiError("bad_request", f"{location}: {first['msg']}") from None

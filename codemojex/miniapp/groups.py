@@ -27,7 +27,7 @@ MEMBER_TTL = timedelta(seconds=60)
 REFUSAL_TTL = timedelta(seconds=5)
 """How long a new member can still be refused. It limits the lookups that one user can cause."""
 
-_LOOKUP_S = 3.0
+_LOOKUP_TIMEOUT_S = 3.0
 _MAX_CACHED = 20_000
 _ADMINS = (ChatMember.OWNER, ChatMember.ADMINISTRATOR)
 # Telegram does not document its error texts. Any other text also refuses, but as a temporary failure.
@@ -104,7 +104,7 @@ class Groups:
         if group is None:
             return _Membership("no_such_group")
         try:
-            async with asyncio.timeout(_LOOKUP_S):
+            async with asyncio.timeout(_LOOKUP_TIMEOUT_S):
                 member = await self._bot.get_chat_member(group.id, player.id)
         except (TelegramError, TimeoutError) as error:
             return _Membership(self._refusal_after(error, group))

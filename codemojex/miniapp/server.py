@@ -34,7 +34,7 @@ MAX_IN_FLIGHT = 2_000
 TIMEOUT_S = 8.0
 """After this long, for example if the database hangs, the client is asked to retry. The handler keeps running."""
 
-_STOP_S = 2.0
+_STOP_TIMEOUT_S = 2.0
 _REFUSALS = {
     400: "bad_request",
     408: "request_timeout",
@@ -66,7 +66,7 @@ class MiniAppServer:
         self._authenticator = authenticator
         self._router = Router(ROUTES)
         self._budget = Budget(connections, bodies.MAX_BYTES, bodies.TIMEOUT_S)
-        self._http = HttpListener(self._respond, self._budget, _STOP_S / 2, self._refuse)
+        self._http = HttpListener(self._respond, self._budget, _STOP_TIMEOUT_S / 2, self._refuse)
         self._in_flight: set[asyncio.Task[web.StreamResponse]] = set()
         self._outages = 0
         self._stop = asyncio.Event()
@@ -93,7 +93,7 @@ class MiniAppServer:
     async def close(self) -> None:
         """Stop listening, and give the requests in flight two seconds to finish."""
         self.address = None
-        deadline = time.monotonic() + _STOP_S
+        deadline = time.monotonic() + _STOP_TIMEOUT_S
         await self._http.close()
         if self._in_flight:  # their connections are closed
             await asyncio.wait(self._in_flight, timeout=max(0, deadline - time.monotonic()))
@@ -139,35 +139,37 @@ class MiniAppServer:
                 raise ApiError("unavailable", "too many concurrent requests")
         except (ApiError, GameRefused, Refusal) as error:
             return NO_ROUTE if route is None else route.name, self._reject(error, _language(request, launch))
-        spoken = _language(request, launch)
+        response_language = _language(request, launch)
 
         async def handle() -> web.StreamResponse:
             actor = await self.services.groups.actor(launch)
-            return await route.handler(Call(self.services, request, launch, actor, spoken, params, content))
+            return await route.handler(
+                Call(self.services, request, launch, actor, response_language, params, content)
+            )
 
         if route.streams:
-            response = await self._guarded(handle, spoken)
+            response = await self._guarded(handle, response_language)
             if not response.prepared and request.writer.output_size and request.transport is not None:
                 request.transport.close()  # the stream has begun, so it is too late for an error response
             return route.name, response
         # In a task of its own, so that neither a disconnection nor the timeout interrupts an action.
-        task = asyncio.create_task(self._guarded(handle, spoken))
+        task = asyncio.create_task(self._guarded(handle, response_language))
         self._in_flight.add(task)
         task.add_done_callback(self._in_flight.discard)
         await asyncio.wait([task], timeout=TIMEOUT_S)
         self.stats.latency.add(time.monotonic() - began)
         if task.done():
             return route.name, task.result()
-        return route.name, self._reject(ApiError("unavailable", "the request timed out"), spoken)
+        return route.name, self._reject(ApiError("unavailable", "the request timed out"), response_language)
 
     async def _guarded(
-        self, handle: Callable[[], Awaitable[web.StreamResponse]], spoken: Language
+        self, handle: Callable[[], Awaitable[web.StreamResponse]], response_language: Language
     ) -> web.StreamResponse:
         """Call ``handle``, and turn whatever it raises into an error response."""
         try:
             response = await handle()
         except (ApiError, GuessRefused, GameRefused) as error:
-            return self._reject(error, spoken)
+            return self._reject(error, response_language)
         except StoreDown as error:
             self._outages += 1
             if should_log(self._outages):
@@ -177,18 +179,18 @@ class MiniAppServer:
                     error=str(error),
                     requests=self._outages,
                 )
-            return self._reject(ApiError("unavailable", "the database is unavailable"), spoken)
+            return self._reject(ApiError("unavailable", "the database is unavailable"), response_language)
         except Exception:
             log.exception("Mini App request failed", event_key="miniapp.request_failed")
-            return self._reject(ApiError("internal_error"), spoken)
+            return self._reject(ApiError("internal_error"), response_language)
         self._outages = 0
         return response
 
-    def _reject(self, error: Rejection | Refusal, spoken: Language) -> web.Response:
+    def _reject(self, error: Rejection | Refusal, response_language: Language) -> web.Response:
         if isinstance(error, Refusal):
             error = ApiError(_REFUSALS[error.status], str(error))
         self.stats.errors[error.reason] += 1
-        return error_response(error, spoken)
+        return error_response(error, response_language)
 
     def _refuse(self, refusal: Refusal) -> web.Response:
         response = self._reject(refusal, language(DEFAULT))

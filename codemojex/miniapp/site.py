@@ -96,12 +96,12 @@ def _page(base: str, host: str | None) -> File:
         "connect-src": "'self'",
         "base-uri": "'self'",
         "form-action": "'none'",
-        "frame-ancestors": TELEGRAM_WEB if host is None else _names(host),
+        "frame-ancestors": TELEGRAM_WEB if host is None else _local_origins(host),
     }
     header = "; ".join(f"{directive} {sources}" for directive, sources in policy.items())
     return File(page.encode(), "text/html; charset=utf-8", {"Content-Security-Policy": header})
 
 
-def _names(host: str) -> str:
+def _local_origins(host: str) -> str:
     """Return the origins of the local host page, which answers under both names of the loopback address."""
     return " ".join(dict.fromkeys([host, host.replace("//127.0.0.1:", "//localhost:")]))

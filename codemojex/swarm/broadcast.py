@@ -9,7 +9,7 @@ from codemojex.swarm.setup import OwnSetup
 from codemojex.swarm.system import System
 
 _TEXT = "Load test announcement"
-_AT_ONCE = 100
+_BATCH_SIZE = 100
 
 
 class Broadcast:
@@ -24,7 +24,7 @@ class Broadcast:
         self._setup = setup
         self._system = system
         self._ungreeted: set[int] = set()
-        setup.telegram.world.listen(None, self._notice)
+        setup.telegram.world.listen(None, self._on_event)
 
     async def gather(self, audience: int) -> None:
         """Have this many people start the bot and then stay idle."""
@@ -32,7 +32,7 @@ class Broadcast:
             person = await self._setup.person(f"Reader {number}")
             self._ungreeted.add(person)
             await self._setup.say(person, person, "/start")
-            if number % _AT_ONCE == 0 or number == audience:
+            if number % _BATCH_SIZE == 0 or number == audience:
                 await self._system.until(lambda: not self._ungreeted, "the bot did not answer /start in time")
 
     async def start(self) -> None:
@@ -43,7 +43,7 @@ class Broadcast:
         """Cancel whatever is left of the broadcast."""
         await asyncio.to_thread(self._system.command, "broadcast", "--stop")
 
-    def _notice(self, event: Event) -> None:
+    def _on_event(self, event: Event) -> None:
         if event.by is None and event.kind is EventKind.MESSAGE:
             self._ungreeted.discard(event.chat_id)
             self.delivered += _TEXT in event.text

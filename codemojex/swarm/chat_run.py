@@ -16,16 +16,16 @@ from codemojex.swarm.setup import OwnSetup, Setup
 from codemojex.swarm.system import System
 from codemojex.swarm.tapping import Tappers
 
-_OPENING_S = 60.0
-_AT_ONCE = 100  # games requested at a time during the setup
-_LOOK_AFTER_S = 1.0
+_OPEN_TIMEOUT_S = 60.0
+_BATCH_SIZE = 100  # games requested at a time during the setup
+_RECOVERY_INTERVAL_S = 1.0
 
 
 class ChatRun(Run[Players]):
     """Has players type or tap their guesses. A guess that is due while no player is free is skipped."""
 
-    def __init__(self, options: SwarmOptions, setup: Setup, system: System | None, watch: Display) -> None:
-        super().__init__(options, crowd := Players(setup, options), system, watch)
+    def __init__(self, options: SwarmOptions, setup: Setup, system: System | None, display: Display) -> None:
+        super().__init__(options, crowd := Players(setup, options), system, display)
         self._groups = self._tappers = None
         if isinstance(setup, OwnSetup):
             self._groups = GroupWatch(setup, crowd) if options.shares.group else None
@@ -37,16 +37,16 @@ class ChatRun(Run[Players]):
         crowd = self._crowd
         await crowd.gather()
         await self._until(
-            lambda: crowd.closed == 0, _OPENING_S, lambda: crowd.closed, lambda: crowd.open(_AT_ONCE)
+            lambda: crowd.closed == 0, _OPEN_TIMEOUT_S, lambda: crowd.closed, lambda: crowd.open(_BATCH_SIZE)
         )
         self._without_game = crowd.closed
         if self._tappers is not None:
-            self._rate = len(crowd.everybody())
+            self._rate = len(crowd.all_players())
 
     def _start_tasks(self) -> None:
         super()._start_tasks()
         options, system = self._options, self._system
-        self._start(self._look_after(), "look after")
+        self._start(self._recover_stalled(), "recover stalled chats")
         if self._groups is not None and options.chatter:
             self._start(self._groups.chatter(options.chatter, options.seed), "chatter")
         if system is not None and options.renew_s:
@@ -54,10 +54,10 @@ class ChatRun(Run[Players]):
             if options.older is not None:  # otherwise it never ends
                 self._awaited.append(renewing)
 
-    async def _look_after(self) -> None:
+    async def _recover_stalled(self) -> None:
         while True:
-            await asyncio.sleep(_LOOK_AFTER_S)
-            await self._crowd.look_after()
+            await asyncio.sleep(_RECOVERY_INTERVAL_S)
+            await self._crowd.recover_stalled()
 
     async def _offer(self, now: float) -> float:
         act = self._crowd.guess if self._tappers is None else self._tappers.tap

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from codemojex.swarm.report import Snapshot  # imports the database layer, which slows other commands
 
 _ROWS = 15
-_HEADS = (
+_HEADERS = (
     "s",
     "sent",
     "admitted",
@@ -38,38 +38,38 @@ class LiveTable:
         self._title = title
         self._rows: list[Snapshot] = []
         self._live = Live(console=console, auto_refresh=False, transient=True)
-        self._shows = console.is_terminal
+        self._enabled = console.is_terminal
 
     def __enter__(self) -> LiveTable:
-        if self._shows:
+        if self._enabled:
             self._live.start()
         return self
 
     def __exit__(self, *_: object) -> None:
-        if self._shows:
+        if self._enabled:
             self._live.stop()
 
-    def say(self, words: str) -> None:
+    def say(self, text: str) -> None:
         """Show a status message instead of the table."""
-        if self._shows:
-            self._live.update(Text(words), refresh=True)
+        if self._enabled:
+            self._live.update(Text(text), refresh=True)
 
     def show(self, now: Snapshot) -> None:
         """Add a row for the latest second."""
         self._rows = [*self._rows, now][-_ROWS:]
-        if self._shows:
+        if self._enabled:
             self._live.update(Group(Text(self._title), table(self._rows)), refresh=True)
 
 
 def table(rows: list[Snapshot]) -> Table:
     """Build the table, newest row last. A value that was not measured is shown as a dash."""
-    made = Table(box=None, pad_edge=False)
-    for head in _HEADS:
-        made.add_column(head, justify="right")
+    grid = Table(box=None, pad_edge=False)
+    for header in _HEADERS:
+        grid.add_column(header, justify="right")
     for row in rows:
         latency = row.latency
         values = (row.sent, row.admitted, row.scored, row.told, row.answered, row.waiting)
-        made.add_row(
+        grid.add_row(
             f"{row.second:.0f}",
             *(_number(value) for value in values),
             _number(None if latency is None else round(latency.p50)),
@@ -77,14 +77,14 @@ def table(rows: list[Snapshot]) -> Table:
             _number(row.depth),
             "-" if row.oldest_s is None else f"{row.oldest_s:.1f}",
         )
-    return made
+    return grid
 
 
 def _number(value: int | None) -> str:
     return "-" if value is None else f"{value:,}"
 
 
-def _given(context: typer.Context, option: str) -> bool:
+def _was_passed(context: typer.Context, option: str) -> bool:
     source = context.get_parameter_source(option)
     return source is not None and source.name != "DEFAULT"
 
@@ -193,9 +193,9 @@ def swarm(
     from emq.cli.shell import say_json
 
     if miniapp:
-        if _given(context, "members"):
+        if _was_passed(context, "members"):
             raise BadSettings("--members cannot be used with --miniapp, whose players use no chat")
-        groups = groups if _given(context, "groups") else 0.0
+        groups = groups if _was_passed(context, "groups") else 0.0
     options = SwarmOptions(
         rate=rate,
         seconds=seconds,
@@ -228,8 +228,8 @@ def swarm(
         reviews=reviews,
     )
     load = "one tap a second each" if taps else f"{rate:g} guesses per second"
-    with LiveTable(Console(stderr=True), f"{options.count} players, {load}") as watch:
-        report = runtime.run(lambda: play_swarm(options, watch))
+    with LiveTable(Console(stderr=True), f"{options.count} players, {load}") as display:
+        report = runtime.run(lambda: play_swarm(options, display))
     if as_json:
         say_json(report.as_dict())
     else:

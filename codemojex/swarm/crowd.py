@@ -39,9 +39,9 @@ class Guess:
     answered_at: float | None = None
     given_up: bool = False
 
-    def is_shown_by(self, said: BotMessage) -> bool:
+    def is_shown_by(self, bot_message: BotMessage) -> bool:
         """Return whether this message shows the guess as played, not merely as a draft."""
-        return self.symbols in said.text and (self.draft is None or said.buttons != self.draft)
+        return self.symbols in bot_message.text and (self.draft is None or bot_message.buttons != self.draft)
 
 
 class Crowd(ABC):

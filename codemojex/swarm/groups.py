@@ -15,7 +15,7 @@ from codemojex.swarm.setup import OwnSetup
 
 _LINES = ("lol", "anyone up for lunch?", "no way", "that was close 😅", "brb", "see you at 7")
 _MINUTE_S = 60.0
-_ATTENTION_S = 30.0  # a result that appears later than this does not count as visible
+_VISIBLE_WITHIN_S = 30.0  # a result that appears later than this does not count as visible
 
 
 @dataclass(slots=True)
@@ -51,15 +51,15 @@ class GroupWatch:
         self._timelines: defaultdict[int, _Timeline] = defaultdict(_Timeline)
         self._typed: list[_Typed] = []
         self._counts: Counter[str] = Counter()
-        setup.telegram.world.listen(None, self._notice)
+        setup.telegram.world.listen(None, self._on_event)
 
     async def chatter(self, per_second: float, seed: int) -> None:
         """Have members talk in each group at random moments, until cancelled."""
-        dice, groups = random.Random(seed), self._crowd.groups()
+        rng, groups = random.Random(seed), self._crowd.groups()
         while groups:
-            await asyncio.sleep(dice.expovariate(per_second * len(groups)))
-            chat = dice.choice(groups)
-            await self._setup.say(dice.choice(chat.players).player_id, chat.chat_id, dice.choice(_LINES))
+            await asyncio.sleep(rng.expovariate(per_second * len(groups)))
+            chat = rng.choice(groups)
+            await self._setup.say(rng.choice(chat.players).player_id, chat.chat_id, rng.choice(_LINES))
             self._counts["chatter"] += 1
 
     def activity(self) -> GroupActivity | None:
@@ -73,14 +73,14 @@ class GroupWatch:
             edits=self._counts["edits"],
             pins=self._counts["pins"],
             deletions=self._counts["deletions"],
-            most_per_minute=max(_most_per_minute(each.writes) for each in self._timelines.values()),
+            most_per_minute=max(_max_per_minute(each.writes) for each in self._timelines.values()),
             results_unseen=len(self._typed) - len(distances),
             distance_p50=percentile(distances, 0.5) if distances else None,
             distance_p99=percentile(distances, 0.99) if distances else None,
             distance_max=max(distances, default=None),
         )
 
-    def _notice(self, event: Event) -> None:
+    def _on_event(self, event: Event) -> None:
         if event.chat_id > 0 or event.message is None:
             return
         timeline, message, now = self._timelines[event.chat_id], event.message, event.at.timestamp()
@@ -102,7 +102,7 @@ class GroupWatch:
 
 def _measure(timeline: _Timeline, message: Message, now: float) -> None:
     """Update the distance of each recent guess that this message of the bot shows."""
-    while timeline.recent and timeline.recent[0].at < now - _ATTENTION_S:
+    while timeline.recent and timeline.recent[0].at < now - _VISIBLE_WITHIN_S:
         timeline.recent.popleft()
     replied = message.raw.get("reply_to_message", {}).get("message_id")
     for typed in timeline.recent:
@@ -111,6 +111,6 @@ def _measure(timeline: _Timeline, message: Message, now: float) -> None:
             typed.distance = between if typed.distance is None else min(typed.distance, between)
 
 
-def _most_per_minute(times: list[float]) -> int:
+def _max_per_minute(times: list[float]) -> int:
     """Return the most of these sorted times that fall within any one minute."""
     return max((index + 1 - bisect_right(times, at - _MINUTE_S) for index, at in enumerate(times)), default=0)

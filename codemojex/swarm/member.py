@@ -32,16 +32,16 @@ def main() -> None:
     parser = argparse.ArgumentParser(prog="python -m codemojex.swarm.member", description=__doc__)
     parser.add_argument("roles", nargs="+", choices=("bot", "worker", "notifier"))
     parser.add_argument("--lifted", action="store_true", help="send messages without rate limits")
-    asked = parser.parse_args()
+    args = parser.parse_args()
     runtime.skip_final_collection()
-    threading.Thread(target=_leave_with_parent, daemon=True).start()
+    threading.Thread(target=_exit_with_parent, daemon=True).start()
     settings = read_settings(_env_file=None)
     start_logs(settings)
     budgets = Budgets()
-    if asked.lifted:  # keep the production delay between edits of a group's board
+    if args.lifted:  # keep the production delay between edits of a group's board
         budgets = replace(Budgets.loopback(), board_lag_s=budgets.board_lag_s)
     overrides = Overrides(budgets=budgets, simulated=True, monitored=True)
-    roles = run.Roles(**dict.fromkeys(asked.roles, True))
+    roles = run.Roles(**dict.fromkeys(args.roles, True))
 
     def started(app: App, _: object) -> None:
         if (server := app.watched.miniapp) is not None and server.address is not None:
@@ -52,7 +52,7 @@ def main() -> None:
     runtime.run(lambda: run.run(settings, roles, overrides=overrides, started=started))
 
 
-def _leave_with_parent() -> None:
+def _exit_with_parent() -> None:
     sys.stdin.read()
     os.kill(os.getpid(), signal.SIGTERM)
 

@@ -22,7 +22,7 @@ from codemojex.store.engine import Store
 from codemojex.store.schema import AnyRow, AnySelect, guesses, updates
 from codemojex.swarm.crowd import Guess, GuessKey
 
-_PAGE = 5_000
+_PAGE_SIZE = 5_000
 _TICKS = os.sysconf("SC_CLK_TCK") if hasattr(os, "sysconf") else 100
 _BACKENDS = text("SELECT pid FROM pg_stat_activity WHERE datname = current_database()")
 
@@ -39,7 +39,7 @@ class GuessCounts:
 
     admitted: int
     scored: int
-    told: int
+    delivered: int
     depth: int | None
     oldest_s: float | None
 
@@ -62,30 +62,30 @@ class Monitor:
         self._store = store
         self._lanes = GuessLanes(queue, settings.guess_queue, settings.guess_shards)
         self._settings = settings
-        self._from = ""
+        self._after_id = ""
         self._backends: dict[int, float] = {}
 
     async def begin(self) -> None:
         """Exclude all existing guesses from later counts."""
         query = select(func.coalesce(func.max(guesses.c.id), ""))
-        [[self._from]] = await self._store.read(partial(_rows, query=query))
+        [[self._after_id]] = await self._store.read(partial(_rows, query=query))
 
     async def counts(self) -> GuessCounts:
         """Return the current counts."""
         rows = guesses.c
         query = select(func.count(), func.count(rows.scored_at), func.count(rows.told_at)).where(
-            rows.id > self._from
+            rows.id > self._after_id
         )
         oldest = select(func.min(rows.admitted_at)).where(rows.scored_at.is_(None))
 
-        def ask(tx: Connection) -> tuple[AnyRow, datetime | None]:
+        def read_counts(tx: Connection) -> tuple[AnyRow, datetime | None]:
             return tx.execute(query).one(), tx.execute(oldest).scalar_one()
 
         # Counting gets slow after a few minutes, and must not block the event loop that the players share.
-        (admitted, scored, told), since = await self._store.read(ask, long=True)
+        (admitted, scored, delivered), since = await self._store.read(read_counts, long=True)
         self._backends |= await backends(self._store)  # they exit when their client is replaced
         age = None if since is None else (datetime.now(UTC) - since).total_seconds()
-        return GuessCounts(admitted, scored, told, await self._depth(), age)
+        return GuessCounts(admitted, scored, delivered, await self._depth(), age)
 
     async def _depth(self) -> int | None:
         try:
@@ -123,7 +123,7 @@ class Monitor:
         return sum(copies - 1 for [copies] in found)
 
     async def _admitted(self) -> AsyncIterator[AnyRow]:
-        rows, after = guesses.c, self._from
+        rows, after = guesses.c, self._after_id
         stages = (rows.admitted_at, rows.enqueued_at, rows.scored_at, rows.told_at)
         while True:
             query = (
@@ -138,7 +138,7 @@ class Monitor:
                 )
                 .where(rows.id > after)
                 .order_by(rows.id)
-                .limit(_PAGE)
+                .limit(_PAGE_SIZE)
             )
             page = await self._store.read(partial(_rows, query=query))
             if not page:
@@ -164,8 +164,8 @@ def _key(row: AnyRow) -> GuessKey:
 
 
 def _entry(row: AnyRow, guess: Guess) -> GuessTimes:
-    queued, scored, told = (None if at is None else at.timestamp() for at in row[-3:])
-    return GuessTimes(guess.sent_at, row.admitted_at.timestamp(), queued, scored, told)
+    queued, scored, delivered = (None if at is None else at.timestamp() for at in row[-3:])
+    return GuessTimes(guess.sent_at, row.admitted_at.timestamp(), queued, scored, delivered)
 
 
 def _rows(tx: Connection, query: AnySelect) -> Sequence[AnyRow]:

@@ -17,8 +17,8 @@ MAX_NUMBER = 10**9
 MAX_PLAYERS = 1_000_000
 MAX_PROCESSES = 1_000
 
-_ROOM = 1.5  # players per guess per second, because each waits for a reply before guessing again
-_APP_ROOM = 6.0  # in the Mini App, the seconds between a player's guesses
+_PLAYERS_PER_RATE = 1.5  # players per guess per second, because each waits for a reply before guessing again
+_APP_PLAYERS_PER_RATE = 6.0  # in the Mini App, the seconds between a player's guesses
 _OWN_SYSTEM_ONLY = {
     "renew_s": "--renew",
     "latency_ms": "--latency-ms",
@@ -195,7 +195,9 @@ class SwarmOptions:
     @property
     def count(self) -> int:
         """The number of players."""
-        return self.players or max(30, round((_APP_ROOM if self.miniapp else _ROOM) * self.rate))
+        return self.players or max(
+            30, round((_APP_PLAYERS_PER_RATE if self.miniapp else _PLAYERS_PER_RATE) * self.rate)
+        )
 
 
 def _check_range(name: str, value: float, lowest: int, highest: int = MAX_NUMBER) -> None:
@@ -213,7 +215,7 @@ def check_loopback(name: str, url: str) -> None:
         parsed = make_url(url)
     except (ArgumentError, ValueError):
         raise BadSettings(f"{name} must be a URL, like scheme://127.0.0.1:8081") from None
-    _check_hosts(name, [parsed.host or "", *_several(parsed.query.get("host", ()))])
+    _check_hosts(name, [parsed.host or "", *_split_hosts(parsed.query.get("host", ()))])
 
 
 def _queue_server(url: str) -> Endpoint:
@@ -225,16 +227,16 @@ def _queue_server(url: str) -> Endpoint:
 
 
 def _check_hosts(name: str, hosts: Sequence[str]) -> None:
-    if not all(_is_here(host) for host in hosts):
+    if not all(_is_local(host) for host in hosts):
         raise BadSettings(f"{name} must be on this machine. Use an address on 127.0.0.1 or localhost.")
 
 
-def _several(found: str | tuple[str, ...]) -> tuple[str, ...]:
+def _split_hosts(found: str | tuple[str, ...]) -> tuple[str, ...]:
     """Split the ``host`` option of a PostgreSQL URL."""
     return tuple(found.split(",")) if isinstance(found, str) else found
 
 
-def _is_here(host: str) -> bool:
+def _is_local(host: str) -> bool:
     return (
         not host or host.startswith("/") or is_loopback(host)
     )  # a SQLite file, a Unix socket or a loopback address

@@ -39,7 +39,7 @@ class ChatPlayer:
     used: int = 0
     sent: set[str] = field(default_factory=set)
     waiting: Guess | None = None
-    place: int = -1
+    free_index: int = -1
     composing: Sequence[str] = ()
     tapped: int = 0
 
@@ -91,12 +91,14 @@ class GameChat:
         """Return the card that was current at that moment, or else the oldest one known."""
         return next((card for at, card in reversed(self.cards) if at <= moment), self.cards[0][1])
 
-    def hear(self, said: BotMessage, now: float) -> list[Guess]:
+    def receive(self, bot_message: BotMessage, now: float) -> list[Guess]:
         """Process a message of the bot and return the guesses that it answers."""
-        answered = [guess for player in self.players if (guess := _answered(player, said, now)) is not None]
-        is_card = bool(self.cards) and said.message.message_id == self.card.message_id
-        if said.buttons is not None:
-            self._show(said.buttons, said.message, now, is_card=is_card)
+        answered = [
+            guess for player in self.players if (guess := _answered(player, bot_message, now)) is not None
+        ]
+        is_card = bool(self.cards) and bot_message.message.message_id == self.card.message_id
+        if bot_message.buttons is not None:
+            self._show(bot_message.buttons, bot_message.message, now, is_card=is_card)
         elif is_card or (answered and self.kind is not GameKind.GROUP):
             self.buttons = None  # the game is over, or a new card is about to appear
         return answered
@@ -116,15 +118,15 @@ class GameChat:
         self.buttons = buttons
 
 
-def _answered(player: ChatPlayer, said: BotMessage, now: float) -> Guess | None:
+def _answered(player: ChatPlayer, bot_message: BotMessage, now: float) -> Guess | None:
     guess = player.waiting
-    if guess is None or not guess.is_shown_by(said):
+    if guess is None or not guess.is_shown_by(bot_message):
         return None
     guess.answered_at, player.waiting = now, None
     return guess
 
 
-_ASK_AGAIN_S = 15.0
+_REQUEST_RETRY_S = 15.0
 
 
 class Players(Crowd):
@@ -135,11 +137,11 @@ class Players(Crowd):
         self.given_up = 0
         self._setup = setup
         self._options = options
-        self._dice = random.Random(options.seed)
+        self._rng = random.Random(options.seed)
         self._chats: dict[int, GameChat] = {}
         self._free: dict[GameKind, list[ChatPlayer]] = {kind: [] for kind in GameKind}
         self._members: dict[int, ChatPlayer] = {}
-        self._names = 0
+        self._people_created = 0
 
     @property
     def closed(self) -> int:
@@ -164,24 +166,24 @@ class Players(Crowd):
                 for _ in range(max(players, 1) if weight else 0):
                     await self._add_private(kind)
 
-    async def open(self, most: int) -> None:
+    async def open(self, limit: int) -> None:
         """Request a game in up to ``limit`` chats that have none."""
         now = time.time()
         for chat in self._chats.values():
-            if most and chat.buttons is None and now - chat.asked_at > _ASK_AGAIN_S:
-                most -= 1
-                await self._ask(chat)
+            if limit and chat.buttons is None and now - chat.asked_at > _REQUEST_RETRY_S:
+                limit -= 1
+                await self._request_game(chat)
 
     async def guess(self) -> bool:
         """Have a random free player type a guess. Return False if no player is free."""
-        player = self._next()
+        player = self._pick_free_player()
         if player is None or player.chat.buttons is None:
             return False
         chat, symbols = player.chat, "".join(self.choose(player, player.chat.buttons))
-        guess = self._await(player, Guess(symbols, chat.kind, time.time()))
+        guess = self._track_guess(player, Guess(symbols, chat.kind, time.time()))
         text, reply_to = symbols, None
         if self._options.privacy and chat.kind is GameKind.GROUP:
-            if self._dice.random() < 0.5:
+            if self._rng.random() < 0.5:
                 text = f"/guess {symbols}"
             else:
                 reply_to = chat.card_at(guess.sent_at - _TYPING_S)
@@ -192,7 +194,7 @@ class Players(Crowd):
     def choose(self, player: ChatPlayer, buttons: GameButtons) -> Sequence[str]:
         """Pick a random guess that the player has not tried in this game."""
         while True:
-            symbols = self._dice.sample(buttons.symbols, player.chat.places)
+            symbols = self._rng.sample(buttons.symbols, player.chat.places)
             if (guess := "".join(symbols)) not in player.sent:
                 player.sent.add(guess)
                 return symbols
@@ -201,10 +203,10 @@ class Players(Crowd):
         """Record that a player submits the guess composed with these buttons."""
         symbols, kind = "".join(player.composing), player.chat.kind
         guess = Guess(symbols, kind, time.time(), None if kind is GameKind.GROUP else buttons)
-        self.guesses[player.player_id, buttons.game_id, symbols] = self._await(player, guess)
+        self.guesses[player.player_id, buttons.game_id, symbols] = self._track_guess(player, guess)
         player.composing = ()
 
-    def everybody(self) -> list[ChatPlayer]:
+    def all_players(self) -> list[ChatPlayer]:
         """Return all players."""
         return [player for chat in self._chats.values() for player in chat.players]
 
@@ -218,26 +220,26 @@ class Players(Crowd):
 
     async def follow(self) -> None:
         """Process the bot's messages until cancelled."""
-        async for said in self._setup.hear():
-            chat = self._chats.get(said.chat_id)
+        async for bot_message in self._setup.receive():
+            chat = self._chats.get(bot_message.chat_id)
             if chat is not None:
-                await self._hear(chat, said)
+                await self._on_message(chat, bot_message)
 
-    async def look_after(self) -> None:
+    async def recover_stalled(self) -> None:
         """Time out unanswered guesses, and repeat the requests for games that did not start."""
-        late = time.time() - self._options.patience_s
+        cutoff = time.time() - self._options.patience_s
         for chat in list(self._chats.values()):
             for player in chat.players:
-                if player.waiting is not None and player.waiting.sent_at < late:
+                if player.waiting is not None and player.waiting.sent_at < cutoff:
                     player.waiting.given_up, player.waiting = True, None
                     self.waiting -= 1
                     self.given_up += 1
-            self._note_free(chat)
-            await self._go_on(chat)
+            self._update_free_list(chat)
+            await self._restart_if_finished(chat)
         await self.open(len(self._chats))
 
-    def _await(self, player: ChatPlayer, guess: Guess) -> Guess:
-        self._take(player)
+    def _track_guess(self, player: ChatPlayer, guess: Guess) -> Guess:
+        self._mark_busy(player)
         player.used, player.waiting = player.used + 1, guess
         self.waiting += 1
         return guess
@@ -255,22 +257,22 @@ class Players(Crowd):
         self._members |= zip(members, chat.players, strict=True)
 
     async def _person(self) -> int:
-        self._names += 1
-        return await self._setup.person(f"Player {self._names}")
+        self._people_created += 1
+        return await self._setup.person(f"Player {self._people_created}")
 
-    async def _hear(self, chat: GameChat, said: BotMessage) -> None:
-        for guess in chat.hear(said, time.time()):
+    async def _on_message(self, chat: GameChat, bot_message: BotMessage) -> None:
+        for guess in chat.receive(bot_message, time.time()):
             self.latencies.append((guess.answered_at or 0.0) - guess.sent_at)
             self.waiting -= 1
-        self._note_free(chat)
-        await self._go_on(chat)
+        self._update_free_list(chat)
+        await self._restart_if_finished(chat)
 
-    def _note_free(self, chat: GameChat) -> None:
+    def _update_free_list(self, chat: GameChat) -> None:
         for player in chat.players:
-            if player.free != (player.place >= 0):
-                (self._give if player.free else self._take)(player)
+            if player.free != (player.free_index >= 0):
+                (self._mark_free if player.free else self._mark_busy)(player)
 
-    async def _go_on(self, chat: GameChat) -> None:
+    async def _restart_if_finished(self, chat: GameChat) -> None:
         """Start a new game if all guesses are used. A daily puzzle cannot be replayed, so its player is replaced."""
         if chat.buttons is None or not chat.spent:
             return
@@ -282,29 +284,29 @@ class Players(Crowd):
         elif chat.kind is GameKind.GROUP:
             for player in chat.players[: len(chat.players) // 2 + 1]:
                 await self._setup.say(player.player_id, chat.chat_id, "/giveup")
-        await self._ask(chat)
+        await self._request_game(chat)
 
-    async def _ask(self, chat: GameChat) -> None:
+    async def _request_game(self, chat: GameChat) -> None:
         chat.asked_at = time.time()
         text = "/daily" if chat.kind is GameKind.DAILY else f"/new {LEVEL}"
         await self._setup.say(chat.owner_id, chat.chat_id, text)
 
-    def _next(self) -> ChatPlayer | None:
+    def _pick_free_player(self) -> ChatPlayer | None:
         """Pick a kind of game by weight, then a random free player in it, or in any other kind if it has none."""
         shares = self._options.shares
         weights = [shares.private, shares.group, shares.daily]
-        [kind] = self._dice.choices(list(GameKind), weights)
+        [kind] = self._rng.choices(list(GameKind), weights)
         free = self._free[kind] or next((players for players in self._free.values() if players), [])
-        return self._dice.choice(free) if free else None
+        return self._rng.choice(free) if free else None
 
-    def _give(self, player: ChatPlayer) -> None:
+    def _mark_free(self, player: ChatPlayer) -> None:
         free = self._free[player.chat.kind]
-        player.place = len(free)
+        player.free_index = len(free)
         free.append(player)
 
-    def _take(self, player: ChatPlayer) -> None:
+    def _mark_busy(self, player: ChatPlayer) -> None:
         free = self._free[player.chat.kind]
         last = free.pop()
         if last is not player:
-            free[player.place], last.place = last, player.place
-        player.place = -1
+            free[player.free_index], last.free_index = last, player.free_index
+        player.free_index = -1

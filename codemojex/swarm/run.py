@@ -20,10 +20,10 @@ from codemojex.swarm.traffic import TrafficMeter
 TICK_S = 0.01
 """The longest pause while guesses are being sent."""
 
-_LOOK_S = 1.0
-_LOOK_SHARE = 50  # sampling takes at most a fiftieth of the time
-_MEMORY_S = 5.0
-_TIMER_S = 0.001  # uvloop does not wait at all for a shorter time
+_SAMPLE_INTERVAL_S = 1.0
+_SAMPLE_PAUSE_FACTOR = 50  # sampling takes at most a fiftieth of the time
+_MEMORY_INTERVAL_S = 5.0
+_MIN_SLEEP_S = 0.001  # uvloop does not wait at all for a shorter time
 
 C = TypeVar("C", bound=Crowd)
 
@@ -41,12 +41,12 @@ class Display(Protocol):
 class Run(ABC, Generic[C]):
     """One load test run. Subclasses define how the players are prepared and how they guess."""
 
-    def __init__(self, options: SwarmOptions, crowd: C, system: System | None, watch: Display) -> None:
+    def __init__(self, options: SwarmOptions, crowd: C, system: System | None, display: Display) -> None:
         self._options = options
         self._crowd = crowd
         self._system = system
-        self._watch = watch
-        self._beside: list[asyncio.Task[None]] = []
+        self._display = display
+        self._tasks: list[asyncio.Task[None]] = []
         self._awaited: list[asyncio.Task[None]] = []
         self._began = 0.0
         self._held_back = self._without_game = self._in_window = 0
@@ -81,7 +81,7 @@ class Run(ABC, Generic[C]):
         """Set up the players, send guesses, wait for the answers and report."""
         try:
             self._start(self._crowd.follow(), "follow")
-            self._watch.say("Creating players …")
+            self._display.say("Creating players …")
             if self._broadcast is not None:
                 await self._broadcast.gather(self._options.broadcast)
             await self._prepare()
@@ -101,34 +101,34 @@ class Run(ABC, Generic[C]):
                 lambda: self._crowd.waiting == 0, self._options.patience_s, lambda: self._crowd.answered
             )
             if self._monitor is not None:
-                await self._rest(self._monitor)
+                await self._wait_for_delivery(self._monitor)
         finally:
-            for each in self._beside:
+            for each in self._tasks:
                 each.cancel()
-            await asyncio.gather(*self._beside, return_exceptions=True)
+            await asyncio.gather(*self._tasks, return_exceptions=True)
         return await self._report(seconds, used)
 
     def _start(self, work: Coroutine[Any, Any, None], name: str) -> asyncio.Task[None]:
         """Run ``work`` until the last answer has arrived. An error in it ends the run."""
-        self._beside.append(task := asyncio.create_task(work, name=f"swarm: {name}"))
+        self._tasks.append(task := asyncio.create_task(work, name=f"swarm: {name}"))
         return task
 
     def _start_tasks(self) -> None:
         """Start whatever runs alongside the players."""
-        self._start(self._look(), "look")
+        self._start(self._sample(), "sample")
 
     async def _send(self) -> float:
         """Send until the time is up and the awaited tasks have ended, and return how long that took."""
         meter = None if self._system is None else TrafficMeter(self._system.telegram, 0.0)
         self._began = time.monotonic()
-        while (now := time.monotonic() - self._began) < self._options.seconds or self._awaits():
+        while (now := time.monotonic() - self._began) < self._options.seconds or self._has_awaited_tasks():
             pause_s = await self._offer(now)
             if meter is not None and now >= self._options.settle_s:
                 meter.settle(now)
-            if not self._memory or now >= self._memory[-1].second + _MEMORY_S:
+            if not self._memory or now >= self._memory[-1].second + _MEMORY_INTERVAL_S:
                 self._sample_memory(now)
             self._check()
-            await asyncio.sleep(min(max(pause_s, _TIMER_S), TICK_S))
+            await asyncio.sleep(min(max(pause_s, _MIN_SLEEP_S), TICK_S))
         self._sample_memory(now)
         self._in_window = self._crowd.answered
         self._traffic = None if meter is None else meter.stop(now)
@@ -138,7 +138,7 @@ class Run(ABC, Generic[C]):
         if self._system is not None and (mib := self._system.memory_mib()):
             self._memory.append(MemorySample(round(second, 1), mib))
 
-    def _awaits(self) -> bool:
+    def _has_awaited_tasks(self) -> bool:
         """Whether a task, such as a rolling upgrade, extends the window."""
         return not all(task.done() for task in self._awaited)
 
@@ -161,7 +161,7 @@ class Run(ABC, Generic[C]):
                 await each()
             await asyncio.sleep(0.05)
 
-    async def _rest(self, monitor: Monitor) -> None:
+    async def _wait_for_delivery(self, monitor: Monitor) -> None:
         """Wait until every result is recorded as delivered, for at most the time an answer may take."""
 
         async def done() -> bool:
@@ -177,20 +177,20 @@ class Run(ABC, Generic[C]):
     def _check(self) -> None:
         if self._system is not None:
             self._system.check()
-        for task in self._beside:
+        for task in self._tasks:
             if task.done():
                 task.result()
 
-    async def _look(self) -> None:
+    async def _sample(self) -> None:
         """Take a sample each second, or less often if that takes long."""
         seen, took = 0, 0.0
         while True:
-            await asyncio.sleep(max(_LOOK_S, _LOOK_SHARE * took))
+            await asyncio.sleep(max(_SAMPLE_INTERVAL_S, _SAMPLE_PAUSE_FACTOR * took))
             began = time.monotonic()
             found = None if self._monitor is None else await self._monitor.counts()
             took = time.monotonic() - began
             latest, seen = self._crowd.latencies[seen:], self._crowd.answered
-            self._watch.show(
+            self._display.show(
                 Snapshot(
                     second=time.monotonic() - self._began,
                     sent=len(self._crowd.guesses),
@@ -213,7 +213,7 @@ class Run(ABC, Generic[C]):
             await asyncio.to_thread(self._system.migrate)  # the audit needs this version's schema
         if self._monitor is not None:
             entries = await self._entries(self._monitor)
-            stages, database = _stages(entries), await self._told(self._monitor, entries)
+            stages, database = _stages(entries), await self._database_counts(self._monitor, entries)
             audit = await self._monitor.audit()
         sent = len(crowd.guesses)
         return Report(
@@ -241,7 +241,7 @@ class Run(ABC, Generic[C]):
             memory=self._memory,
         )
 
-    async def _told(self, monitor: Monitor, entries: list[GuessTimes]) -> DatabaseCounts:
+    async def _database_counts(self, monitor: Monitor, entries: list[GuessTimes]) -> DatabaseCounts:
         return DatabaseCounts(
             admitted=len(entries),
             refused=await self._refused(monitor),

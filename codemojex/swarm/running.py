@@ -14,18 +14,18 @@ from codemojex.swarm.miniapp.run import AppRun
 from codemojex.swarm.options import SwarmOptions
 from codemojex.swarm.report import Report
 from codemojex.swarm.run import Display
-from codemojex.swarm.setup import GivenSetup, OwnSetup
+from codemojex.swarm.setup import OwnSetup, RemoteSetup
 from codemojex.swarm.system import System, start
 
 Meanwhile = Callable[[System, Any], Coroutine[Any, Any, None]]
 """Receives the system and the players: `Players`, or `AppPlayers` with ``options.miniapp``."""
 
 
-async def swarm(options: SwarmOptions, watch: Display, meanwhile: Meanwhile | None = None) -> Report:
+async def swarm(options: SwarmOptions, display: Display, meanwhile: Meanwhile | None = None) -> Report:
     """Run a load test and return its report.
 
     Args:
-        watch: receives a sample each second.
+        display: receives a sample each second.
         meanwhile: runs while players guess, unless the system is external. They keep guessing until it ends.
 
     Raises:
@@ -33,11 +33,11 @@ async def swarm(options: SwarmOptions, watch: Display, meanwhile: Meanwhile | No
     """
     if options.telegram is not None:
         async with aiohttp.ClientSession(timeout=aiohttp.ClientTimeout(total=30)) as session:
-            return await ChatRun(options, GivenSetup(options.telegram, session), None, watch).play()
+            return await ChatRun(options, RemoteSetup(options.telegram, session), None, display).play()
     if options.miniapp:
         allow_connections(options.count)
         async with start(options) as system, open_http() as http:
-            return await AppRun(options, system, http, watch).play(meanwhile)
+            return await AppRun(options, system, http, display).play(meanwhile)
     async with start(options) as system:
         setup = OwnSetup(system.telegram, admin=options.admin, supergroups=options.supergroups)
-        return await ChatRun(options, setup, system, watch).play(meanwhile)
+        return await ChatRun(options, setup, system, display).play(meanwhile)

@@ -58,7 +58,7 @@ class Setup(Protocol):
     async def say(self, person_id: int, chat_id: int, text: str, reply_to: Message | None = None) -> int:
         """Send a message to a group, or in private if the chat has the person's id. Return the message's id."""
 
-    def hear(self) -> AsyncIterator[BotMessage]:
+    def receive(self) -> AsyncIterator[BotMessage]:
         """Yield every message that the bot sends, edits or deletes from now on, in any chat."""
 
 
@@ -78,19 +78,19 @@ class OwnSetup:
         self._groups: dict[int, Group] = {}
 
     async def person(self, name: str) -> int:
-        made = self.telegram.person(name, language_code="en")
-        self._people[made.id] = made
-        return made.id
+        created = self.telegram.person(name, language_code="en")
+        self._people[created.id] = created
+        return created.id
 
     async def group(self, title: str, owner: int, members: list[int]) -> int:
         people = [self._people[id] for id in members]
-        made = self.telegram.group(
+        created = self.telegram.group(
             title, people, owner=self._people[owner], supergroup=self._supergroups, known=True
         )
         if self._admin:
-            made.promote_bot()
-        self._groups[made.id] = made
-        return made.id
+            created.promote_bot()
+        self._groups[created.id] = created
+        return created.id
 
     async def say(self, person_id: int, chat_id: int, text: str, reply_to: Message | None = None) -> int:
         where = None if chat_id == person_id else self._groups[chat_id]
@@ -100,15 +100,17 @@ class OwnSetup:
         """Press the button with this callback data."""
         await self._people[person_id].press(message, data)
 
-    async def hear(self) -> AsyncIterator[BotMessage]:
+    async def receive(self) -> AsyncIterator[BotMessage]:
         async for event in self.telegram.events():
             if event.by is None and event.kind in _SEEN and event.message is not None:
                 if (view := self._people.get(event.chat_id) or self._groups.get(event.chat_id)) is not None:
                     view.inbox.clear()  # nothing reads it, and it would keep every message of a long test
-                yield heard(event.chat_id, event.message.raw, deleted=event.kind is EventKind.DELETED)
+                yield read_bot_message(
+                    event.chat_id, event.message.raw, deleted=event.kind is EventKind.DELETED
+                )
 
 
-class GivenSetup:
+class RemoteSetup:
     """A local Telegram in another process.
 
     Args:
@@ -120,30 +122,30 @@ class GivenSetup:
         self._session = session
 
     async def person(self, name: str) -> int:
-        return int((await self._ask("POST", "people", {"name": name, "language_code": "en"}))["id"])
+        return int((await self._request("POST", "people", {"name": name, "language_code": "en"}))["id"])
 
     async def group(self, title: str, owner: int, members: list[int]) -> int:
         body = {"title": title, "owner": owner, "members": members, "privacy": False, "known": True}
-        return int((await self._ask("POST", "groups", body))["id"])
+        return int((await self._request("POST", "groups", body))["id"])
 
     async def say(self, person_id: int, chat_id: int, text: str, reply_to: Message | None = None) -> int:
         body: Raw = {"text": text} if chat_id == person_id else {"text": text, "chat": chat_id}
         if reply_to is not None:
             body["reply_to"] = reply_to.message_id
-        return int((await self._ask("POST", f"people/{person_id}/say", body))["message_id"])
+        return int((await self._request("POST", f"people/{person_id}/say", body))["message_id"])
 
-    async def hear(self) -> AsyncIterator[BotMessage]:
-        since = int((await self._ask("GET", "events?since=-1"))["next"])
+    async def receive(self) -> AsyncIterator[BotMessage]:
+        since = int((await self._request("GET", "events?since=-1"))["next"])
         while True:
-            found = await self._ask("GET", f"events?since={since}&wait={_WAIT_S}")
+            found = await self._request("GET", f"events?since={since}&wait={_WAIT_S}")
             since = int(found["next"])
             for event in found["events"]:
                 if event["by"] is None and event["kind"] in _SEEN and event["message"] is not None:
-                    yield heard(
+                    yield read_bot_message(
                         event["chat_id"], event["message"], deleted=event["kind"] == EventKind.DELETED
                     )
 
-    async def _ask(self, method: str, path: str, body: Raw | None = None) -> Any:
+    async def _request(self, method: str, path: str, body: Raw | None = None) -> Any:
         try:
             async with self._session.request(method, f"{self._root}/{path}", json=body) as answer:
                 found = await answer.json(content_type=None)
@@ -159,7 +161,7 @@ class GivenSetup:
             ) from error
 
 
-def heard(chat_id: int, raw: Raw, *, deleted: bool = False) -> BotMessage:
+def read_bot_message(chat_id: int, raw: Raw, *, deleted: bool = False) -> BotMessage:
     """Return a message of the bot as a player reads it."""
     message = Message(raw)
     if deleted:

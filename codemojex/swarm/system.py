@@ -30,11 +30,11 @@ from codemojex.swarm.member import MINIAPP_PORT, STARTED
 from codemojex.swarm.monitor import Monitor, resident_mib, used_s
 from codemojex.swarm.options import SwarmOptions
 
-_START_S = 60.0
-_STOP_S = 10.0
+_START_TIMEOUT_S = 60.0
+_STOP_TIMEOUT_S = 10.0
 _KEPT_IN_GROUPS, _KEPT_IN_PRIVATE = 5_000, 20  # messages per chat; enough to reach back to a game's card
-_PASSED_ON = ("PATH", "HOME", "LANG", "LC_ALL", "TMPDIR", "EMQ_SERVER")
-_MODULES = ("PYTHONPATH", "VIRTUAL_ENV")
+_INHERITED_VARIABLES = ("PATH", "HOME", "LANG", "LC_ALL", "TMPDIR", "EMQ_SERVER")
+_IMPORT_VARIABLES = ("PYTHONPATH", "VIRTUAL_ENV")
 _MINIAPP_URL = "https://miniapp.invalid/"  # appears only in buttons; players connect to the listener
 PROGRAM = "codemojex.swarm.member"
 """The module that each process runs. The profiler replaces it with a wrapper."""
@@ -51,24 +51,24 @@ class Member:
     role: str
     process: subprocess.Popen[bytes]
     log: Path
-    again: Callable[[], Member]
+    spawn_replacement: Callable[[], Member]
 
     def runs(self) -> bool:
         """Return whether all of its parts have started."""
-        return STARTED in self.said()
+        return STARTED in self.output()
 
     async def end(self) -> None:
         """Terminate the process, and kill it if it has not exited after ten seconds."""
         self.process.terminate()
         try:
-            await asyncio.to_thread(self.process.wait, _STOP_S)
+            await asyncio.to_thread(self.process.wait, _STOP_TIMEOUT_S)
         except subprocess.TimeoutExpired:
             self.process.kill()
             self.process.wait()
         if self.process.stdin is not None:
             self.process.stdin.close()
 
-    def said(self) -> str:
+    def output(self) -> str:
         """Return the end of its output."""
         return self.log.read_text("utf-8", errors="replace")[-1_500:].strip()
 
@@ -96,7 +96,7 @@ class System:
     renewed: int = 0
     outdated: int = 0
     upgraded_from: str | None = None
-    _ended_s: dict[str, float] = field(default_factory=dict)
+    _exited_cpu_s: dict[str, float] = field(default_factory=dict)
 
     def check(self) -> None:
         """Check that every process is still running.
@@ -106,7 +106,7 @@ class System:
         """
         for member in self.members:
             if member.process.poll() is not None:
-                raise BadSettings(f"the {member.role} exited: {member.said()}")
+                raise BadSettings(f"the {member.role} exited: {member.output()}")
 
     async def renew(self, every_s: float) -> None:
         """Replace the processes one at a time, as in a rolling restart.
@@ -126,26 +126,26 @@ class System:
 
     async def _replace(self, old: Member) -> None:
         """Start a replacement, and stop the old process once the new one is ready."""
-        self.members.append(new := old.again())
+        self.members.append(new := old.spawn_replacement())
         # Polled, like a readiness probe.
         await self.until(new.runs, f"the new {new.role} did not start in time")
         self.members.remove(old)
         self.renewed += 1
         if (used := used_s(old.process.pid)) is not None:
-            self._ended_s[old.role] = self._ended_s.get(old.role, 0.0) + used
+            self._exited_cpu_s[old.role] = self._exited_cpu_s.get(old.role, 0.0) + used
         await old.end()
 
-    async def until(self, done: Callable[[], bool], late: str) -> None:
+    async def until(self, done: Callable[[], bool], timeout_message: str) -> None:
         """Poll until ``done`` returns True.
 
         Raises:
             BadSettings: a process has exited, or the wait timed out.
         """
-        deadline = time.monotonic() + _START_S
+        deadline = time.monotonic() + _START_TIMEOUT_S
         while not done():
             self.check()
             if time.monotonic() > deadline:
-                raise BadSettings(late)
+                raise BadSettings(timeout_message)
             await asyncio.sleep(0.05)
 
     async def stop(self) -> None:
@@ -166,7 +166,7 @@ class System:
         Raises:
             BadSettings: the bot has none.
         """
-        if (found := re.search(rf"{MINIAPP_PORT} (\d+)", self.bot.said())) is None:
+        if (found := re.search(rf"{MINIAPP_PORT} (\d+)", self.bot.output())) is None:
             raise BadSettings("--miniapp requires a version with the Mini App, but --python has an older one")
         return f"http://127.0.0.1:{found[1]}/"
 
@@ -180,7 +180,7 @@ class System:
 
     async def processor_s(self) -> dict[str, float]:
         """Return CPU seconds by role, including replaced processes. Empty if the system does not report them."""
-        found = dict(self._ended_s)
+        found = dict(self._exited_cpu_s)
         for role, pid in self._running():
             if (used := used_s(pid)) is not None:
                 found[role] = found.get(role, 0.0) + used
@@ -310,9 +310,9 @@ def _command(python: str, settings: Settings, *words: str) -> None:
         BadSettings: it failed.
     """
     command = [python, "-m", "codemojex.cli.main", *words]
-    surroundings = _surroundings(python, settings) | {"cwd": settings.home}
+    process_options = _process_options(python, settings) | {"cwd": settings.home}
     try:
-        done = subprocess.run(command, **surroundings, capture_output=True, text=True)
+        done = subprocess.run(command, **process_options, capture_output=True, text=True)
     except OSError as error:
         raise BadSettings(f"cannot run {python} ({error.strerror})") from None
     if done.returncode:
@@ -324,24 +324,24 @@ def _start_member(python: str, roles: tuple[str, ...], settings: Settings, *more
     role = roles[0]
     log = settings.home / f"{role}.{time.monotonic_ns()}.log"
     command = [python, "-m", PROGRAM, *roles, *more]
-    with log.open("wb") as said:
+    with log.open("wb") as output:
         process = subprocess.Popen(
-            command, **_surroundings(python, settings), stdin=subprocess.PIPE, stdout=said, stderr=said
+            command, **_process_options(python, settings), stdin=subprocess.PIPE, stdout=output, stderr=output
         )
     return Member(role, process, log, partial(_start_member, sys.executable, roles, settings, *more))
 
 
-def _surroundings(python: str, settings: Settings) -> dict[str, Any]:
+def _process_options(python: str, settings: Settings) -> dict[str, Any]:
     """Return a subprocess's ``env`` and ``cwd``. Another installation must not import this one's modules."""
     environment = _environment(settings)
     if python != sys.executable:
         return {"env": environment, "cwd": settings.home}  # `-m` searches the working directory first
-    return {"env": environment | {name: os.environ[name] for name in _MODULES if name in os.environ}}
+    return {"env": environment | {name: os.environ[name] for name in _IMPORT_VARIABLES if name in os.environ}}
 
 
 def _environment(settings: Settings) -> dict[str, str]:
     """Return a minimal environment, so that no inherited variable can point a process at a real deployment."""
-    return {name: os.environ[name] for name in _PASSED_ON if name in os.environ} | {
+    return {name: os.environ[name] for name in _INHERITED_VARIABLES if name in os.environ} | {
         "TELEGRAM_TOKEN": settings.token(),
         "TELEGRAM_API_URL": settings.telegram_api_url,
         "DATABASE_URL": settings.store_url,

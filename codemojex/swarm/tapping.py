@@ -25,12 +25,12 @@ class Tappers:
         self._crowd = crowd
         self._turns: deque[ChatPlayer] = deque()
         self._unanswered: defaultdict[int, deque[float]] = defaultdict(deque)
-        setup.telegram.world.listen(None, self._notice)
+        setup.telegram.world.listen(None, self._on_event)
 
     async def tap(self) -> bool:
         """Let the next player tap. Always returns True: a player who has to wait skips the turn."""
         if not self._turns:
-            self._turns.extend(self._crowd.everybody())
+            self._turns.extend(self._crowd.all_players())
         player = self._turns.popleft()
         buttons = player.chat.buttons
         if buttons is None or not player.free:
@@ -48,6 +48,6 @@ class Tappers:
         await self._setup.press(player.player_id, player.chat.card, data)
         return True
 
-    def _notice(self, event: Event) -> None:
+    def _on_event(self, event: Event) -> None:
         if event.kind is EventKind.ANSWER and event.to is not None and self._unanswered[event.to]:
             self.latencies.append(time.time() - self._unanswered[event.to].popleft())

@@ -25,7 +25,7 @@ class Chat:
         self.id, self.title, self.thread = id, title, thread
         self.events: list[Event] = []
         self._game = game
-        self._stir = asyncio.Event()
+        self._changed = asyncio.Event()
 
     @property
     def group(self) -> Group | None:
@@ -115,8 +115,8 @@ class Chat:
                         if wanted(event):
                             return event
                     seen = len(self.events)
-                    self._stir.clear()
-                    await self._stir.wait()
+                    self._changed.clear()
+                    await self._changed.wait()
         except TimeoutError:
             raise AssertionError(f"{self.title} did not {said} within {within_s:g} s") from None
 
@@ -156,7 +156,7 @@ class Chat:
     def hear(self, event: Event) -> None:
         """Record an event in this chat."""
         self.events.append(event)
-        self._stir.set()
+        self._changed.set()
 
     def _is_ours(self, message: Message) -> bool:
         ours = message.sender_id == self._game.telegram.world.bot.id and not is_service(message)

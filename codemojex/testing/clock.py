@@ -15,11 +15,11 @@ class MovableClock:
     def __init__(self, at: datetime | None = None) -> None:
         began = datetime.now(UTC)
         # Each offset from the system clock, and when it took effect.
-        self._moves = [(began, timedelta(0) if at is None else at - began)]
+        self._offsets = [(began, timedelta(0) if at is None else at - began)]
 
     def __call__(self) -> datetime:
         """Return the current time in UTC."""
-        return datetime.now(UTC) + self._moves[-1][1]
+        return datetime.now(UTC) + self._offsets[-1][1]
 
     def unix(self) -> float:
         """Return the current Unix time in seconds."""
@@ -33,9 +33,11 @@ class MovableClock:
         """
         if step < timedelta(0):
             raise ValueError("the clock can only move forward; to backdate a message, pass its date as `at`")
-        self._moves.append((datetime.now(UTC), self._moves[-1][1] + step))
+        self._offsets.append((datetime.now(UTC), self._offsets[-1][1] + step))
 
     def shown_at(self, machine: datetime) -> datetime:
         """Return what this clock showed at the given system time."""
-        ahead = next((ahead for since, ahead in reversed(self._moves) if since <= machine), self._moves[0][1])
+        ahead = next(
+            (ahead for since, ahead in reversed(self._offsets) if since <= machine), self._offsets[0][1]
+        )
         return machine + ahead

@@ -11,7 +11,7 @@ from codemojex.compat.transactions import awaitable_in_async
 from codemojex.store.predicates import is_crack, is_waiting
 from codemojex.store.schema import cards, finishes, games, guesses, metadata, players, rooms
 
-_FINISHED = ("player_id", "points", "rank", "guesses", "hints", "won")
+_FINISH_COLUMNS = ("player_id", "points", "rank", "guesses", "hints", "won")
 
 
 @dataclass(frozen=True, slots=True)
@@ -111,7 +111,7 @@ def guesses_of(tx: Connection, game_id: int) -> list[StoredGuess]:
 @awaitable_in_async
 def finishes_of(tx: Connection, game_id: int) -> list[StoredFinish]:
     """Return the players' results in a closed game, best first."""
-    columns = [players.c.first_name.label("name"), *(finishes.c[name] for name in _FINISHED)]
+    columns = [players.c.first_name.label("name"), *(finishes.c[name] for name in _FINISH_COLUMNS)]
     query = select(*columns).join(players, players.c.id == finishes.c.player_id)
     query = query.where(finishes.c.game_id == game_id).order_by(finishes.c.rank.nulls_last(), players.c.id)
     return [StoredFinish(**row._mapping) for row in tx.execute(query)]
@@ -133,13 +133,13 @@ def crackers_of(tx: Connection) -> set[tuple[int, int]]:
 @awaitable_in_async
 def finishers_of(tx: Connection) -> set[tuple[int, int]]:
     """Return (player id, game id) for each player who cracked a game or used all guesses in a daily puzzle."""
-    spent = (rooms.c.day.is_not(None)) & (func.count(guesses.c.points) >= games.c.guess_limit)
+    out_of_guesses = (rooms.c.day.is_not(None)) & (func.count(guesses.c.points) >= games.c.guess_limit)
     query = (
         select(guesses.c.player_id, guesses.c.game_id)
         .join(games, games.c.id == guesses.c.game_id)
         .join(rooms, rooms.c.id == games.c.room_id)
         .group_by(guesses.c.player_id, guesses.c.game_id, games.c.guess_limit, rooms.c.day)
-        .having(or_(func.count().filter(is_crack()) > 0, spent))
+        .having(or_(func.count().filter(is_crack()) > 0, out_of_guesses))
     )
     return {(row.player_id, row.game_id) for row in tx.execute(query)}
 

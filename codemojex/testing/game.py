@@ -53,7 +53,7 @@ class Game:
         self._pressed: list[str] = []
         self._hurried = False
         self._loop = asyncio.get_running_loop()
-        telegram.world.listen(None, self._heard)
+        telegram.world.listen(None, self._on_event)
 
     # -- people and chats ------------------------------------------------------------------------
 
@@ -98,11 +98,11 @@ class Game:
             forum=forum,
             supergroup=supergroup,
         )
-        made = self.show(Group(self, group, title))
+        shared_chat = self.show(Group(self, group, title))
         for each in alone:
-            made.add(each)
+            shared_chat.add(each)
         await self.rest()
-        return made
+        return shared_chat
 
     def show(self, chat: _AnyChat) -> _AnyChat:
         """Start recording a chat's events."""
@@ -126,7 +126,7 @@ class Game:
             AssertionError: it is still busy after a minute.
         """
         if not self._hurried:
-            await until_none(self._busy)
+            await until_none(self._unfinished_work)
             await self.miniapps.catch_up()
 
     @contextlib.asynccontextmanager
@@ -160,7 +160,7 @@ class Game:
 
     async def taken(self) -> None:
         """Wait until all updates are handled and their guesses are enqueued, whether or not they are scored."""
-        await until_none(self._taking)
+        await until_none(self._unqueued_work)
 
     # -- stored state  ---------------------------------------------------------------------------
 
@@ -221,7 +221,7 @@ class Game:
 
     # -- internals -------------------------------------------------------------------------------
 
-    def _heard(self, event: Event) -> None:
+    def _on_event(self, event: Event) -> None:
         """Record an event from the local Telegram."""
         thread = 0 if event.message is None else event.message.thread_id or 0
         chat = self._chats.get((event.chat_id, thread))
@@ -237,34 +237,34 @@ class Game:
         known = {} if event.message is None else event.message.raw["chat"]
         return str(known.get("title", f"chat {event.chat_id}"))
 
-    async def _busy(self) -> str | None:
+    async def _unfinished_work(self) -> str | None:
         """Describe the unfinished work, or return None."""
         if self.telegram.pending():
             return "updates are pending"
         if self._presses:
-            self._take_answers()
+            self._collect_answers()
             if self._presses:
                 return "a button press is unanswered"
-        if unfinished := await self.app.store.read(self._look):
+        if unfinished := await self.app.store.read(self._check_database):
             return unfinished
         # The notifier counts, logs, reacts and pins after the database shows the message as sent.
         notifier = self.app.notifier
         return "the notifier is still working" if notifier and notifier.in_flight() else None
 
-    async def _taking(self) -> str | None:
+    async def _unqueued_work(self) -> str | None:
         """Describe what has not reached the queue yet, or return None."""
         if self.telegram.pending():
             return "updates are pending"
         return "guesses are not enqueued yet" if await self.app.store.read(facts.any_unqueued) else None
 
-    def _take_answers(self) -> None:
+    def _collect_answers(self) -> None:
         for request in self.telegram.requests:
             who = self._presses.pop(str(request.params.get("callback_query_id")), None)
             if who is not None:
                 who.toast = str(request.params.get("text", ""))
                 who.link = str(request.params.get("url", ""))
 
-    def _look(self, tx: Connection) -> str | None:
+    def _check_database(self, tx: Connection) -> str | None:
         if backlog.unfinished(tx):
             return "a result or a message is pending"
         if sweep.unsettled(tx, self.clock(), self.app.settings.daily_tz):

@@ -61,8 +61,8 @@ class SharedChat(Chat):
 
     def add(self, alone: Participant) -> Participant:
         """Add a person who is already a member of the group, and return them as a participant here."""
-        made = self.participants[alone.name] = Participant(self._game, alone.person, self, alone)
-        return made
+        participant = self.participants[alone.name] = Participant(self._game, alone.person, self, alone)
+        return participant
 
     sit = add  # its name in early 0.1.0
 
@@ -122,11 +122,11 @@ class Group(SharedChat):
             told: if False, deliver neither, so that the bot finds out when it next sends a message.
         """
         self._game.transcript.did(self.title, "the owner", "makes it a supergroup")
-        became = Group(self._game, self.group.upgrade(new_first=new_first), f"{self.title}*")
+        supergroup = Group(self._game, self.group.upgrade(new_first=new_first), f"{self.title}*")
         if not told:
             self._game.telegram.world.updates.clear()
-        self._game.show(became)
+        self._game.show(supergroup)
         for each in self.participants.values():
-            became.add(each.alone)
+            supergroup.add(each.alone)
         await self._game.rest()
-        return became
+        return supergroup

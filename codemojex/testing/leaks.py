@@ -20,11 +20,11 @@ from codemojex.testing.secret_search import Leak, pattern_of, unescaped
 __all__ = ["Leak", "LeakScan", "Log", "kept_log"]
 
 
-_STAMP = re.compile(r"(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?)Z")
+_TIMESTAMP = re.compile(r"(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?)Z")
 
 
 @dataclass(frozen=True, slots=True)
-class _Said:
+class _Output:
     """A piece of output, with its system time and destination."""
 
     at: datetime
@@ -50,49 +50,49 @@ class LeakScan:
 
     async def look(self) -> list[Leak]:
         """Return the leaks since the last scan, and any in the queue's current contents."""
-        said = [*self._new_requests(), *self._new_lines()]
+        outputs = [*self._new_requests(), *self._new_lines()]
         async for key, text in queues.contents(self._game.app.settings):
-            said.append(_Said(datetime.now(UTC), f"queue key {key}", None, text))
-        self.searched += len(said)
+            outputs.append(_Output(datetime.now(UTC), f"queue key {key}", None, text))
+        self.searched += len(outputs)
         played = await self._game.played()
         finishers = await self._game.app.store.read(finishers_of)
-        known = _known(played)
+        known = _known_since(played)
         apps = self._game.miniapps
         await apps.scan()
         found, self._api_leaks = apps.leaks[self._api_leaks :], len(apps.leaks)
-        found += [leak for each in said for leak in apps.init_data_in(each.where, each.text)]
+        found += [leak for each in outputs for leak in apps.init_data_in(each.where, each.text)]
         for game in played:
-            forms = _forms(game)
-            for each in said:
+            patterns = _patterns(game)
+            for each in outputs:
                 theirs = known.get((each.chat_id, game.commitment))
                 if theirs is not None and theirs <= self._game.clock.shown_at(each.at):
                     continue
                 if self._was_open(game, each.at) and (each.chat_id, game.id) not in finishers:
-                    found += [Leak(game.id, each.where, what) for what in _found(forms, each.text)]
+                    found += [Leak(game.id, each.where, what) for what in _matches(patterns, each.text)]
         return found
 
-    def _was_open(self, game: StoredGame, machine: datetime) -> bool:
-        at = self._game.clock.shown_at(machine)
+    def _was_open(self, game: StoredGame, system_time: datetime) -> bool:
+        at = self._game.clock.shown_at(system_time)
         return game.opened_at <= at and (game.closed_at is None or at < game.closed_at)
 
-    def _new_requests(self) -> Iterator[_Said]:
+    def _new_requests(self) -> Iterator[_Output]:
         telegram = self._game.telegram
         new, self._requests = telegram.requests_seen - self._requests, telegram.requests_seen
         for request in telegram.requests[-new:] if new else []:
             for text in _texts(dict(request.params)):
-                yield _Said(request.at, _place(request), request.chat_id, text)
+                yield _Output(request.at, _destination(request), request.chat_id, text)
 
-    def _new_lines(self) -> Iterator[_Said]:
+    def _new_lines(self) -> Iterator[_Output]:
         lines = self._game.log.lines
         at = datetime.now(UTC)
         for line in lines[self._lines :]:
-            stamp = _STAMP.match(line)
+            stamp = _TIMESTAMP.match(line)
             at = at if stamp is None else datetime.fromisoformat(f"{stamp[1]}+00:00")
-            yield _Said(at, "log", None, line)
+            yield _Output(at, "log", None, line)
         self._lines = len(lines)
 
 
-def _known(played: Sequence[StoredGame]) -> dict[tuple[int | None, str], datetime]:
+def _known_since(played: Sequence[StoredGame]) -> dict[tuple[int | None, str], datetime]:
     """Map (chat id, commitment) to the time since which that player has known a code that others still play."""
     over = [
         (game, game.closed_at) for game in played if game.closed_at is not None and game.kind == "private"
@@ -100,19 +100,19 @@ def _known(played: Sequence[StoredGame]) -> dict[tuple[int | None, str], datetim
     return {(game.chat_id, game.commitment): at for game, at in over}
 
 
-def _place(request: Request) -> str:
+def _destination(request: Request) -> str:
     return f"{request.method} to {request.chat_id}" if request.chat_id else request.method
 
 
-def _forms(game: StoredGame) -> list[re.Pattern[str]]:
+def _patterns(game: StoredGame) -> list[re.Pattern[str]]:
     """Return patterns for a secret. If it is in keyboard order, which is public, only the nonce is matched."""
     nonce = re.compile(game.nonce, re.IGNORECASE)
     return [nonce] if game.secret in game.keyboard else [pattern_of(game.secret), nonce]
 
 
-def _found(forms: list[re.Pattern[str]], text: str) -> list[str]:
+def _matches(patterns: list[re.Pattern[str]], text: str) -> list[str]:
     plain = unescaped(text)
-    return [hit[0] for form in forms if (hit := form.search(plain))]
+    return [hit[0] for pattern in patterns if (hit := pattern.search(plain))]
 
 
 def _texts(value: Any) -> Iterator[str]:

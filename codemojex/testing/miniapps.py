@@ -33,7 +33,7 @@ from codemojex.texts.language import language
 
 # The server finds a ban or an expiry only with a timer, and a new rating or name only at the next change.
 # After this long, a test stops waiting for that and makes the streams read their state again.
-_PUSH_S = 0.1
+_PUSH_TIMEOUT_S = 0.1
 
 
 class MiniApps:
@@ -129,7 +129,7 @@ class MiniApps:
     async def _lag(self, since: float) -> str | None:
         for app in self._apps:
             if lag := await app.lag():
-                if time.monotonic() - since > _PUSH_S:
+                if time.monotonic() - since > _PUSH_TIMEOUT_S:
                     self._server().services.hub.wake_all()
                 return lag
         return None
@@ -152,10 +152,16 @@ class MiniApps:
         [found] = await services.runner.read(lambda session: reads.snapshots(session, [watch]))
         if isinstance(found, GameRefused):
             return None
-        spoken, game, room = language(language_for(launch.person.language)), found.game, found.outline.room
+        player_language, game, room = (
+            language(language_for(launch.person.language)),
+            found.game,
+            found.outline.room,
+        )
         return (
-            None if game is None else Board.model_validate_json(dumps(serializers.game(game, spoken))),
+            None
+            if game is None
+            else Board.model_validate_json(dumps(serializers.game(game, player_language))),
             None
             if room is None
-            else Room.model_validate_json(dumps(serializers.room(room, spoken, services.bot))),
+            else Room.model_validate_json(dumps(serializers.room(room, player_language, services.bot))),
         )

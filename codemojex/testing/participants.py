@@ -50,7 +50,7 @@ class Participant:
         self.toast = self.link = ""
         self._game = game
         self._last: Message | None = None
-        self._offer: InlineAnswer | None = None
+        self._inline_answer: InlineAnswer | None = None
 
     def __repr__(self) -> str:
         return f"{self.name} in {self.chat.title}"
@@ -77,7 +77,7 @@ class Participant:
             send_as: send as the group itself, like an anonymous admin, or as one of their channels.
         """
         for text in texts:
-            self._last = await self.person.say(self._room, text, topic=self._topic, send_as=send_as, at=at)
+            self._last = await self.person.say(self._group, text, topic=self._topic, send_as=send_as, at=at)
             await self._game.rest()
 
     async def guesses(self, *guesses: str | Iterable[str], at: datetime | None = None) -> None:
@@ -87,7 +87,7 @@ class Participant:
     async def replies(self, text: str) -> None:
         """Reply to the bot's last message."""
         above = self.chat.messages[-1]
-        self._last = await self.person.say(self._room, text, topic=self._topic, reply_to=above)
+        self._last = await self.person.say(self._group, text, topic=self._topic, reply_to=above)
         await self._game.rest()
 
     async def starts(self, payload: str = "") -> None:
@@ -96,7 +96,7 @@ class Participant:
 
     async def forwards(self, message: Message, *, hidden: bool = False) -> None:
         """Forward a message from any chat to this one. With ``hidden``, its author's account is hidden."""
-        await self.person.forward(message, self._room, hidden=hidden, topic=self._topic)
+        await self.person.forward(message, self._group, hidden=hidden, topic=self._topic)
         await self._game.rest()
 
     async def edits(self, text: str) -> None:
@@ -111,7 +111,7 @@ class Participant:
 
     async def throws(self, emoji: str = "🎲") -> None:
         """Send a dice emoji."""
-        await self.person.dice(emoji, where=self._room)
+        await self.person.dice(emoji, where=self._group)
         await self._game.rest()
 
     async def presses(
@@ -130,16 +130,20 @@ class Participant:
         """
         self._game.transcript.did(self.chat.title, self.name, f"presses [{button}]")
         press = await self.person.press(
-            on or self._with(button), button, where=self._room, inaccessible=inaccessible, expired=expired
+            on or self._message_with(button),
+            button,
+            where=self._group,
+            inaccessible=inaccessible,
+            expired=expired,
         )
-        return await self._answer(press)
+        return await self._await_answer(press)
 
     async def forges(self, data: str) -> str:
         """Send arbitrary callback data on the bot's last message, and return the bot's answer."""
         self._game.transcript.did(self.chat.title, self.name, f"forges a button with {data!r}")
         keyboard = {"inline_keyboard": [[{"text": "forged", "callback_data": data}]]}
         forged = Message(self.chat.messages[-1].raw | {"reply_markup": keyboard})
-        return await self._answer(await self.person.press(forged, "forged", where=self._room))
+        return await self._await_answer(await self.person.press(forged, "forged", where=self._group))
 
     async def composes(self, symbols: Iterable[str], submit: str = "✅") -> str:
         """Enter a guess with the buttons, submit it, and return the bot's answer."""
@@ -149,14 +153,14 @@ class Participant:
 
     async def asks_inline(self, text: str = "") -> Sequence[InlineResult]:
         """Make an inline query with ``text`` and return the bot's results."""
-        self._offer = await self.person.ask(text, self._room)
+        self._inline_answer = await self.person.ask(text, self._group)
         await self._game.rest()
-        return self._offer.results
+        return self._inline_answer.results
 
     async def sends_inline(self, result: InlineResult) -> Message:
         """Send one of the results of the last `asks_inline`."""
-        assert self._offer is not None, f"{self} has made no inline query"
-        self._last = await self.person.choose(self._offer.query_id, result.id, self._room)
+        assert self._inline_answer is not None, f"{self} has made no inline query"
+        self._last = await self.person.choose(self._inline_answer.query_id, result.id, self._group)
         await self._game.rest()
         return self._last
 
@@ -198,7 +202,7 @@ class Participant:
         Raises:
             AssertionError: they have sent no message.
         """
-        assert self._last is not None, f"{self} has said nothing"
+        assert self._last is not None, f"{self} has sent no message"
         return self._last
 
     @property
@@ -217,7 +221,7 @@ class Participant:
     # -- internals -------------------------------------------------------------------------------
 
     @property
-    def _room(self) -> Group | None:
+    def _group(self) -> Group | None:
         """The group that they write to, or None for the private chat."""
         return self.chat.group
 
@@ -225,13 +229,13 @@ class Participant:
     def _topic(self) -> Topic | None:
         return self.chat.topic
 
-    async def _answer(self, press: str) -> str:
+    async def _await_answer(self, press: str) -> str:
         self.toast = self.link = ""
         self._game.waits_for(press, self)
         await self._game.rest()
         return self.toast
 
-    def _with(self, button: str) -> Message:
+    def _message_with(self, button: str) -> Message:
         for message in reversed(self.chat.messages):
             if message.callback_data(button) is not None:
                 return message

@@ -34,7 +34,7 @@ async def contents(settings: Settings) -> AsyncIterator[tuple[str, str]]:
     try:
         # The other queues' names start with the guess queue's.
         async for key in client.scan_iter(match=f"emq:{{{settings.guess_queue}*", count=1_000):
-            yield key.decode(), _shown(await _read(client, key))
+            yield key.decode(), _as_text(await _read(client, key))
     finally:
         await client.aclose()
 
@@ -55,14 +55,14 @@ async def _read(client: redis.Redis, key: bytes) -> Any:
             return await client.get(key)
 
 
-def _shown(value: Any) -> str:
+def _as_text(value: Any) -> str:
     match value:
         case bytes():
             return value.decode("utf-8", "replace")
         case dict():
-            return " ".join(f"{_shown(name)} {_shown(each)}" for name, each in value.items())
+            return " ".join(f"{_as_text(name)} {_as_text(each)}" for name, each in value.items())
         case list() | tuple():
-            return " ".join(_shown(each) for each in value)
+            return " ".join(_as_text(each) for each in value)
         case None:
             return ""
     return str(value)

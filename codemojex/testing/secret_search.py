@@ -9,8 +9,8 @@ from functools import lru_cache
 from codemojex.texts import language, symbols
 
 _BACKSLASHES = re.compile(r"\\+")
-_UNITS = re.compile(r"(?:\\u[0-9a-fA-F]{4})+")
-_BYTES = re.compile(r"(?:\\x[0-9a-fA-F]{2})+")
+_UNICODE_ESCAPES = re.compile(r"(?:\\u[0-9a-fA-F]{4})+")
+_BYTE_ESCAPES = re.compile(r"(?:\\x[0-9a-fA-F]{2})+")
 # Separators that may appear between the symbols or names of a leaked sequence.
 _GAP, _NAME_GAP = r"[^\w\n]{0,4}", r"\W{1,8}"
 
@@ -27,8 +27,8 @@ class Leak:
 @lru_cache(maxsize=1024)
 def pattern_of(code: str) -> re.Pattern[str]:
     """Return a pattern for a code's symbols in order, or their names in any language."""
-    spoken = [language.language(each) for each in language.languages()]
-    named = [[str(symbols.name(each, char)) for char in code] for each in spoken]
+    languages = [language.language(each) for each in language.languages()]
+    named = [[str(symbols.name(each, char)) for char in code] for each in languages]
     forms = [_GAP.join(map(re.escape, code))]
     forms += [_NAME_GAP.join(rf"\b{re.escape(name)}\b" for name in names) for names in named]
     return re.compile("|".join(forms), re.IGNORECASE)
@@ -37,8 +37,8 @@ def pattern_of(code: str) -> re.Pattern[str]:
 def unescaped(text: str) -> str:
     """Decode JSON and Python escapes, however deeply nested."""
     once = _BACKSLASHES.sub(r"\\", text)
-    read = _UNITS.sub(lambda found: _hex(found[0], "\\u").decode("utf-16-be", "replace"), once)
-    return _BYTES.sub(lambda found: _hex(found[0], "\\x").decode("utf-8", "replace"), read)
+    read = _UNICODE_ESCAPES.sub(lambda found: _hex(found[0], "\\u").decode("utf-16-be", "replace"), once)
+    return _BYTE_ESCAPES.sub(lambda found: _hex(found[0], "\\x").decode("utf-8", "replace"), read)
 
 
 def _hex(escapes: str, mark: str) -> bytes:

@@ -43,7 +43,7 @@ class Databases:
         self._server = None if server == SQLITE else make_url(server)
         self._folder = folder
         self._stack = contextlib.ExitStack()
-        self._made: str | None = None
+        self._prepared: str | None = None
 
     @contextlib.contextmanager
     def fresh(self) -> Iterator[str]:
@@ -54,25 +54,25 @@ class Databases:
             try:
                 yield f"sqlite:///{path}"
             finally:
-                for left in self._folder.glob(f"{path.name}*"):
-                    left.unlink()
+                for file in self._folder.glob(f"{path.name}*"):
+                    file.unlink()
         else:
             # Creating a database takes half a second; emptying one is almost free.
-            self._made = self._made or self._create(self._server)
+            self._prepared = self._prepared or self._create(self._server)
             try:
-                yield self._made
+                yield self._prepared
             finally:
-                empty(self._made)
+                empty(self._prepared)
 
     def close(self) -> None:
         """Drop the databases created on a PostgreSQL server."""
         self._stack.close()
 
     def _template(self) -> str:
-        if self._made is None:
-            self._made = str(self._folder / "template")
-            revision.upgrade(f"sqlite:///{self._made}")
-        return self._made
+        if self._prepared is None:
+            self._prepared = str(self._folder / "template")
+            revision.upgrade(f"sqlite:///{self._prepared}")
+        return self._prepared
 
     def _create(self, server: URL) -> str:
         url = self._stack.enter_context(postgres_database(server))
@@ -92,17 +92,17 @@ def postgres_database(server: URL, template: str = "template0") -> Iterator[str]
         its DATABASE_URL.
     """
     name = f"codemojex_test_{uuid.uuid4().hex}"
-    made = sql.SQL("CREATE DATABASE {} TEMPLATE {}").format(sql.Identifier(name), sql.Identifier(template))
-    gone = sql.SQL("DROP DATABASE IF EXISTS {} WITH (FORCE)").format(sql.Identifier(name))
+    create = sql.SQL("CREATE DATABASE {} TEMPLATE {}").format(sql.Identifier(name), sql.Identifier(template))
+    drop = sql.SQL("DROP DATABASE IF EXISTS {} WITH (FORCE)").format(sql.Identifier(name))
     with psycopg.connect(conninfo(server), autocommit=True) as connection:
-        connection.execute(made)
+        connection.execute(create)
         try:
             # The server is never killed here, so no commit has to wait for the disk.
-            quick = {"options": "-csynchronous_commit=off"}
-            url = server.set(drivername="postgresql+psycopg", database=name).update_query_dict(quick)
+            no_fsync = {"options": "-csynchronous_commit=off"}
+            url = server.set(drivername="postgresql+psycopg", database=name).update_query_dict(no_fsync)
             yield url.render_as_string(hide_password=False)
         finally:
-            connection.execute(gone)
+            connection.execute(drop)
 
 
 def empty(database: str) -> None:

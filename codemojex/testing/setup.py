@@ -40,7 +40,7 @@ class Setup:
         secret: the secret code of every game that it fits. None draws a random one.
         usual: default arguments for `/new`, like ``hard classic``. Without a level, the game uses the easiest one that
             fits ``secret``, or the player's own level if there is no secret.
-        dice: the random seed for secrets, room codes and hints. None uses real randomness.
+        rng: the random seed for secrets, room codes and hints. None uses real randomness.
         at: the clock's initial time. The default is now.
         privacy: enable Telegram's privacy mode, which hides group messages not addressed to the bot.
         strict: enforce Telegram's rate limits; the local Telegram responds with 429 beyond them.
@@ -50,8 +50,8 @@ class Setup:
     """
 
     secret: str | None = SECRET
-    usual: str = ""
-    dice: int | None = None
+    default_options: str = ""
+    rng: int | None = None
     at: datetime | None = None
     privacy: bool = False
     strict: bool = False
@@ -106,19 +106,21 @@ async def running_game(setup: Setup, servers: Servers) -> AsyncIterator[Game]:
 
 
 def _overrides(setup: Setup, clock: MovableClock) -> Overrides:
-    dice = random.SystemRandom() if setup.dice is None else random.Random(setup.dice)
+    rng = random.SystemRandom() if setup.dice is None else random.Random(setup.dice)
     secret = None if setup.secret is None else tuple(setup.secret)
     budgets = Budgets() if setup.strict else Budgets.loopback()
-    usual = read_wishes(setup.usual.split())
+    default_options = read_wishes(setup.usual.split())
     if secret is not None:
-        usual = usual.before(Wishes(level_of(secret, usual.theme or DEFAULT_THEME)))
-    return Overrides(usual, secret, budgets, dice, clock, miniapp_host=setup.miniapp_host)
+        default_options = default_options.before(
+            Wishes(level_of(secret, default_options.theme or DEFAULT_THEME))
+        )
+    return Overrides(default_options, secret, budgets, rng, clock, miniapp_host=setup.miniapp_host)
 
 
 def _settings(setup: Setup, servers: Servers, telegram: LocalTelegram) -> Settings:
     """Build the test's settings, ignoring the machine's environment."""
     defaults = {name: each.get_default() for name, each in Settings.model_fields.items()}
-    here = {
+    test_values = {
         "telegram_token": SecretStr(telegram.token),
         "telegram_api_url": telegram.url,
         "database_url": servers.database_url,
@@ -132,4 +134,4 @@ def _settings(setup: Setup, servers: Servers, telegram: LocalTelegram) -> Settin
         "miniapp_listen": "127.0.0.1:0",
         "log_level": "DEBUG",
     }
-    return read_settings(_env_file=None, **(defaults | here | dict(setup.settings)))
+    return read_settings(_env_file=None, **(defaults | test_values | dict(setup.settings)))

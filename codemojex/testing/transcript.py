@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 
 from codemojex.local.telegram import Event, EventKind
 
-_DID = {
+_EVENT_LABELS = {
     EventKind.MESSAGE: "",
     EventKind.EDITED: ", edited",
     EventKind.DELETED: ", deleted",
@@ -32,7 +32,7 @@ class Transcript:
         """Record an event in a chat."""
         number = "" if event.message_id is None else f" #{event.message_id}"
         text = (event.detail or event.text or _service(event)).replace("\n", _INDENT)
-        self.lines.append(f"{chat} | {who}{_DID[event.kind]}{number}: {text}{_buttons(event)}")
+        self.lines.append(f"{chat} | {who}{_EVENT_LABELS[event.kind]}{number}: {text}{_buttons(event)}")
 
     def __str__(self) -> str:
         return "\n".join(self.lines) or "(nothing was said)"
@@ -43,9 +43,9 @@ def _service(event: Event) -> str:
     raw = {} if event.message is None else event.message.raw
     if "pinned_message" in raw:
         return f"(pinned #{raw['pinned_message']['message_id']})"
-    came = ", ".join(each["first_name"] for each in raw.get("new_chat_members", ()))
+    joined = ", ".join(each["first_name"] for each in raw.get("new_chat_members", ()))
     left = raw.get("left_chat_member")
-    return f"({came} joined)" if came else f"({left['first_name']} left)" if left else ""
+    return f"({joined} joined)" if joined else f"({left['first_name']} left)" if left else ""
 
 
 def _buttons(event: Event) -> str:

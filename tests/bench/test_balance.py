@@ -12,28 +12,28 @@ from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 
 
-def won(player, level, games: int) -> float:
+def win_rate(player, level, games: int) -> float:
     """Return the share of games at this level that a player wins."""
     return sum(cracked(player, Crowd(Puzzle(level.places, level.size)), games, level.guesses)) / games
 
 
-def test_a_first_game_is_won_by_who_keeps_two_answers_in_mind():
-    assert won(CARELESS, Level.FIRST, 300) >= 0.85
+def test_careless_players_win_most_first_level_games():
+    assert win_rate(CARELESS, Level.FIRST, 300) >= 0.85
 
 
-def test_the_puzzle_of_the_day_is_cracked_by_most_careful_players():
-    assert 0.8 <= won(CAREFUL, Level.EASY, 300) <= 0.92
+def test_careful_players_win_80_to_92_percent_of_easy_games():
+    assert 0.8 <= win_rate(CAREFUL, Level.EASY, 300) <= 0.92
 
 
-@pytest.mark.parametrize(("mode", "clearly"), [(Mode.PEGS, 0.08), (Mode.CLASSIC, 0.02)])
-def test_each_level_is_harder_than_the_one_before_in_pegs_clearly(mode, clearly):
+@pytest.mark.parametrize(("mode", "margin"), [(Mode.PEGS, 0.08), (Mode.CLASSIC, 0.02)])
+def test_each_level_is_harder_than_the_previous_one(mode, margin):
     careful = [sum(MEASURED[each.places, each.size, mode][0][: each.guesses]) / OF for each in Level]
-    assert all(harder < easier - clearly for easier, harder in pairwise(careful)), careful
+    assert all(harder < easier - margin for easier, harder in pairwise(careful)), careful
 
 
-def test_what_ratings_go_by_is_what_the_simulation_gives():
+def test_stored_difficulty_table_matches_the_simulation():
     careful, _ = MEASURED[4, 6, Mode.PEGS]
 
-    again = cracked(CAREFUL, Crowd(Puzzle(4, 6)), 400)
+    simulated = cracked(CAREFUL, Crowd(Puzzle(4, 6)), 400)
 
-    assert sum(again[:5]) / 400 == pytest.approx(sum(careful[:5]) / OF, abs=0.06)
+    assert sum(simulated[:5]) / 400 == pytest.approx(sum(careful[:5]) / OF, abs=0.06)

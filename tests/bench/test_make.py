@@ -16,12 +16,12 @@ NEEDS_TESTS = [
 ]
 
 
-def test_the_rules_are_found() -> None:
+def test_makefile_parser_finds_the_expected_targets() -> None:
     assert {"bench", "bench-peers", "bench-growth", "soak", "test", "faults"} <= {
         name for name, _ in NEEDS_TESTS
     }
 
 
 @pytest.mark.parametrize(("name", "needs"), NEEDS_TESTS, ids=[name for name, _ in NEEDS_TESTS])
-def test_what_imports_the_tests_is_run_where_they_are_installed(name: str, needs: str) -> None:
+def test_target_that_imports_tests_depends_on_their_environment(name: str, needs: str) -> None:
     assert "$(VENV)/tests" in needs.split(), f"`make {name}` fails on a fresh machine: pytest is not there"

@@ -51,7 +51,7 @@ def test_every_peer_has_its_driver_and_its_pins(peer):
     assert installing.version(peer)[0].isdigit()
 
 
-def test_every_package_is_pinned_and_none_by_its_address():
+def test_every_package_is_pinned_to_a_version_not_a_url():
     pinned = [package for pins in PINS.values() for package in (*pins.get("pypi", ()), *pins.get("npm", ()))]
     assert [package for package in pinned if not EXACT.fullmatch(package)] == []
 

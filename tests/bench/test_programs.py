@@ -19,16 +19,16 @@ PROGRAMS = [
 
 
 @pytest.mark.parametrize("program", PROGRAMS)
-def test_a_bench_can_be_loaded(program: str) -> None:
+def test_benchmark_program_imports(program: str) -> None:
     importlib.import_module(program)
 
 
-def test_a_profile_tells_time_by_part_of_the_path_and_by_whose_code_runs() -> None:
+def test_profile_attributes_time_by_step_and_by_package() -> None:
     intake = ("codemojex/store/engine.py::Store._commit", "codemojex/bot/intake.py::Intake._handle_all")
-    asked = (*intake, "sqlalchemy/engine/default.py::DefaultDialect.do_execute")
+    query = (*intake, "sqlalchemy/engine/default.py::DefaultDialect.do_execute")
     idle = ("/usr/lib/python3.11/runpy.py::_run_code", "codemojex/concurrency/runtime.py::run")
 
-    costs = Costs.of([(0.003, intake), (0.002, asked), (0.001, idle)], guesses=10)
+    costs = Costs.of([(0.003, intake), (0.002, query), (0.001, idle)], guesses=10)
 
     assert costs.parts == pytest.approx({intake[-1]: 500, "the event loop": 100})
     assert costs.codes == pytest.approx(
@@ -36,7 +36,7 @@ def test_a_profile_tells_time_by_part_of_the_path_and_by_whose_code_runs() -> No
     )
 
 
-def test_a_profile_notes_processor_time_by_function() -> None:
+def test_sampler_records_cpu_time_by_function() -> None:
     def work() -> None:
         until = time.process_time() + 0.05
         while time.process_time() < until:

@@ -21,8 +21,8 @@ SERVICES = yaml.safe_load((DEPLOY / "compose.yaml").read_text("utf-8"))["service
 RESOURCES = list(yaml.safe_load_all((DEPLOY / "kubernetes.yaml").read_text("utf-8")))
 PODS = [each["spec"]["template"] for each in RESOURCES if "template" in each["spec"]]
 CONTAINERS = [container for pod in PODS for container in pod["spec"]["containers"]]
-LISTENS = "0.0.0.0:9280"
-OURS = [service for service in SERVICES.values() if service["image"] == "codemojex"]
+CONSOLE_LISTEN = "0.0.0.0:9280"
+GAME_SERVICES = [service for service in SERVICES.values() if service["image"] == "codemojex"]
 
 SETTINGS = dict(re.findall(r"\b([A-Z_]+)=(\S+)", re.findall(r"^ENV .+", IMAGE, re.MULTILINE)[0]))
 
@@ -32,7 +32,7 @@ def interpolated(value: str) -> str:
     return re.sub(r"\$\{\w+(?::-(.*?)|.*?)\}", lambda found: found[1] or "x", value)
 
 
-def of_the_program(words: list[str]) -> bool:
+def is_command(words: list[str]) -> bool:
     """Return whether ``codemojex *words`` is a valid command."""
     command = get_command(app)
     for word in words:
@@ -42,20 +42,20 @@ def of_the_program(words: list[str]) -> bool:
     return command is not None and not hasattr(command, "commands")
 
 
-def test_what_is_called_is_a_command():
-    called = [each["command"] for each in OURS] + [each["args"] for each in CONTAINERS]
+def test_container_commands_exist():
+    called = [each["command"] for each in GAME_SERVICES] + [each["args"] for each in CONTAINERS]
     called.append(re.findall(r'^CMD \["(\w+)"\]', IMAGE, re.MULTILINE))
     assert len(called) == 12
-    assert [words for words in called if not of_the_program(words)] == []
+    assert [words for words in called if not is_command(words)] == []
 
 
-def test_what_is_set_is_a_setting_with_a_value_that_works():
-    given = {name: value for name, value in SETTINGS.items() if name not in ("PATH", "PYTHONUNBUFFERED")}
-    for service in OURS:
-        given |= {name: interpolated(value) for name, value in service["environment"].items()}
+def test_container_environment_holds_valid_settings():
+    variables = {name: value for name, value in SETTINGS.items() if name not in ("PATH", "PYTHONUNBUFFERED")}
+    for service in GAME_SERVICES:
+        variables |= {name: interpolated(value) for name, value in service["environment"].items()}
 
-    assert set(given) <= {name.upper() for name in Settings.model_fields}
-    settings = read_settings(_env_file=None, **{name.lower(): value for name, value in given.items()})
+    assert set(variables) <= {name.upper() for name in Settings.model_fields}
+    settings = read_settings(_env_file=None, **{name.lower(): value for name, value in variables.items()})
     assert {settings.redis_url, settings.store_url.partition("@")[2]} == {
         "redis://valkey:6379/0",
         "postgres/codemojex",
@@ -64,7 +64,7 @@ def test_what_is_set_is_a_setting_with_a_value_that_works():
     assert {"valkey", "postgres"} < set(SERVICES)
 
 
-def test_probes_ask_where_the_program_answers():
+def test_probes_use_real_ports_and_paths():
     (port,) = {SETTINGS["OPS_LISTEN"].rpartition(":")[2]}
     routes = {resource.canonical for resource in Listener(None).app().router.resources()}
 
@@ -72,39 +72,41 @@ def test_probes_ask_where_the_program_answers():
     served = [container for container in CONTAINERS if "ports" in container]
     assert len(served) == 4
     for container in served:
-        of_console = container["name"] == "console"
-        name, number = ("console", LISTENS.rpartition(":")[2]) if of_console else ("ops", port)
+        is_console = container["name"] == "console"
+        name, number = ("console", CONSOLE_LISTEN.rpartition(":")[2]) if is_console else ("ops", port)
         public = {"webhook": 8080, "miniapp": 8090} if container["name"] == "bot" else {}
         ports = {each["name"]: each["containerPort"] for each in container["ports"]}
         assert ports == {name: int(number), **public}
         probes = [container[f"{kind}Probe"]["httpGet"] for kind in ("startup", "liveness", "readiness")]
-        assert {probe["path"] for probe in probes} <= (set(_FILES) if of_console else routes)
+        assert {probe["path"] for probe in probes} <= (set(_FILES) if is_console else routes)
         assert {probe["port"] for probe in probes} == {name}
 
 
-def test_the_console_lets_nobody_in_without_a_token():
+def test_deployed_console_requires_a_token():
     # The console listens beyond loopback, which makes it require a token.
     (container,) = [each for each in CONTAINERS if each["name"] == "console"]
     (token, _) = container["env"]
     (service,) = [each for each in RESOURCES if each["kind"] == "Service"]
-    here = SERVICES["console"]
+    compose_service = SERVICES["console"]
 
     # Kubernetes takes the token from a required secret. Compose publishes the port only on loopback.
-    assert not is_loopback(LISTENS.rpartition(":")[0])
-    assert container["args"] == here["command"] == ["console", "--listen", LISTENS]
+    assert not is_loopback(CONSOLE_LISTEN.rpartition(":")[0])
+    assert container["args"] == compose_service["command"] == ["console", "--listen", CONSOLE_LISTEN]
     assert (token["name"], token["valueFrom"]["secretKeyRef"]["key"]) == ("CONSOLE_TOKEN", "CONSOLE_TOKEN")
-    port = LISTENS.rpartition(":")[2]
-    assert here["ports"] == [f"127.0.0.1:{port}:{port}"]
-    assert re.findall(r":(\d+)(/[\w.]+)", here["healthcheck"]["test"][-1]) == [(port, "/console.svg")]
+    port = CONSOLE_LISTEN.rpartition(":")[2]
+    assert compose_service["ports"] == [f"127.0.0.1:{port}:{port}"]
+    assert re.findall(r":(\d+)(/[\w.]+)", compose_service["healthcheck"]["test"][-1]) == [
+        (port, "/console.svg")
+    ]
     assert service["spec"]["selector"] in [pod["metadata"]["labels"] for pod in PODS if "metadata" in pod]
     assert service["spec"]["ports"] == [{"name": "console", "port": int(port), "targetPort": "console"}]
 
 
-def test_nothing_runs_as_root_and_every_budget_has_its_pods():
+def test_pods_run_as_non_root_and_each_replicated_role_has_a_disruption_budget():
     (user,) = re.findall(r"^USER (\d+):", IMAGE, re.MULTILINE)
     assert {pod["spec"]["securityContext"]["runAsUser"] for pod in PODS} == {int(user)}
-    several = [each["spec"] for each in RESOURCES if each["spec"].get("replicas", 1) > 1]
-    labels = [spec["template"]["metadata"]["labels"] for spec in several]
+    replicated = [each["spec"] for each in RESOURCES if each["spec"].get("replicas", 1) > 1]
+    labels = [spec["template"]["metadata"]["labels"] for spec in replicated]
     budgets = [each["spec"]["selector"]["matchLabels"] for each in RESOURCES if "Disruption" in each["kind"]]
     assert budgets == labels
 
@@ -155,4 +157,4 @@ def test_backups_go_to_a_volume_that_the_image_user_can_write():
     assert pod["securityContext"]["runAsUser"] == pod["securityContext"]["fsGroup"] == int(user)
     assert {"name": "backups", "mountPath": "/backups"} in container["volumeMounts"]
     assert pod["volumes"][0]["persistentVolumeClaim"]["claimName"] == claim["metadata"]["name"]
-    assert of_the_program(container["command"][-1].partition("codemojex ")[2].split())
+    assert is_command(container["command"][-1].partition("codemojex ")[2].split())

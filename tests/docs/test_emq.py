@@ -32,53 +32,53 @@ def rows(page: str, first: str) -> list[list[str]]:
 
 def defaults(page: str, first: str, column: int = 1) -> dict[str, str]:
     """Return the documented default of each name in a table."""
-    told = {name: row[column].strip("`") for row in rows(page, first) for name in CODE.findall(row[0])}
-    assert len(told) > 2
-    return told
+    documented = {name: row[column].strip("`") for row in rows(page, first) for name in CODE.findall(row[0])}
+    assert len(documented) > 2
+    return documented
 
 
-def test_every_option_of_a_worker_has_its_default_and_its_flag() -> None:
+def test_worker_options_and_flags_match_the_docs() -> None:
     options = emq.WorkerOptions()
     flags = {
         flag for row in rows("working.md", "`WorkerOptions`") for flag in re.findall(r"--[\w-]+", row[1])
     }
     command = get_command(emq.cli.main.app).commands["work"]  # type: ignore[attr-defined]
-    taken = {name for option in command.params for name in option.opts if name.startswith("--")}
+    accepted = {name for option in command.params for name in option.opts if name.startswith("--")}
 
     assert defaults("working.md", "`WorkerOptions`", 2) == {
         field.name: repr(getattr(options, field.name)) for field in fields(options)
     }
-    assert flags == taken - {"--url", "--until-empty", "--metrics", "--json", "--processes", "--log-level"}
+    assert flags == accepted - {"--url", "--until-empty", "--metrics", "--json", "--processes", "--log-level"}
 
 
-def test_every_option_of_a_url_has_its_default() -> None:
+def test_url_options_match_the_docs() -> None:
     with pytest.raises(MalformedUrl) as refusal:
         parse_url("redis://host?what=1")
     known = str(refusal.value).partition("valid ones are ")[2].split(", ")
     plain = parse_url("redis://host")
     by_default = {**plain.options, "max_connections": plain.max_connections}
 
-    told = defaults("connections.md", "Option")
-    assert set(told) == set(known)
+    documented = defaults("connections.md", "Option")
+    assert set(documented) == set(known)
     for name, value in by_default.items():
-        assert float(told[name]) == value, name
+        assert float(documented[name]) == value, name
 
 
-def test_every_argument_of_connect_has_its_default() -> None:
-    taken = inspect.signature(emq.connect).parameters
+def test_connect_arguments_match_the_docs() -> None:
+    accepted = inspect.signature(emq.connect).parameters
     assert defaults("connections.md", "Argument") == {
-        name: str(one.default) for name, one in taken.items() if name != "url"
+        name: str(one.default) for name, one in accepted.items() if name != "url"
     }
 
 
-def test_every_verb_of_the_command_has_its_row() -> None:
+def test_subcommands_match_the_docs() -> None:
     command = get_command(emq.cli.main.app)
-    told = [verb for row in rows("operating.md", "`emq`") for verb in CODE.findall(row[0])]
-    assert sorted(told) == sorted(command.commands)  # type: ignore[attr-defined]
+    documented = [name for row in rows("operating.md", "`emq`") for name in CODE.findall(row[0])]
+    assert sorted(documented) == sorted(command.commands)  # type: ignore[attr-defined]
 
 
 @pytest.mark.parametrize("page", ["docs/emq/deployment.md", "packaging/emq/README.md"])
-def test_every_extra_can_be_found(page: str) -> None:
+def test_extras_match_the_docs(page: str) -> None:
     project = tomllib.loads((ROOT / "packaging/emq/pyproject.toml").read_text("utf-8"))["project"]
     table = (ROOT / page).read_text("utf-8").partition("| Argument | Installs |")[2].partition("\n\n")[0]
     assert set(re.findall(r"\[(\w+)\]", table)) == set(project["optional-dependencies"])

@@ -34,7 +34,7 @@ class Reader:
         self._url = url
         self._queue = queue
 
-    def try_out(self, language: str, text: str) -> None:
+    def run_block(self, language: str, text: str) -> None:
         """Save a block that starts with a file name; run any other Python block or `emq` command.
 
         `emq server` is skipped, because the fixture provides the server.
@@ -43,9 +43,9 @@ class Reader:
         if file := FILE.match(text):
             (self._folder / file[1]).write_text(text)
         elif language == "python" and "import emq" in text:
-            said = re.findall(r"print\(.*\) +# (.+)$", text, re.MULTILINE)
-            assert said, "an example must show its output in comments"
-            assert self._run("-c", text).splitlines()[: len(said)] == said
+            expected = re.findall(r"print\(.*\) +# (.+)$", text, re.MULTILINE)
+            assert expected, "an example must show its output in comments"
+            assert self._run("-c", text).splitlines()[: len(expected)] == expected
         elif language == "sh":
             for line in re.findall(r"^emq (?!server)(.+)", text, re.MULTILINE):
                 words = shlex.split(line, comments=True)
@@ -72,18 +72,18 @@ class Reader:
 
 @pytest.mark.usefixtures("starts_processes")
 @pytest.mark.parametrize("page", [page for page in PAGES if "\nimport emq\n" in page.read_text()], ids=_name)
-def test_the_programs_of_a_page_do_what_it_says(page, tmp_path, valkey_url, queue):
+def test_page_examples_run_and_print_the_documented_output(page, tmp_path, valkey_url, queue):
     reader = Reader(tmp_path, valkey_url, queue)
     for language, text in BLOCK.findall(page.read_text()):
-        reader.try_out(language, text)
+        reader.run_block(language, text)
     reader.run_tests()
 
 
-async def test_the_web_app_of_a_page_sends_a_burst(tmp_path, valkey_url, queue):
+async def test_documented_web_app_enqueues_a_burst(tmp_path, valkey_url, queue):
     blocks = BLOCK.findall((ROOT / "docs/emq/producing.md").read_text())
     for language, text in blocks:
         if text.startswith("# app.py"):
-            Reader(tmp_path, valkey_url, queue).try_out(language, text)
+            Reader(tmp_path, valkey_url, queue).run_block(language, text)
     app = runpy.run_path(str(tmp_path / "app.py"))["app"]
 
     async with TestClient(TestServer(app)) as client:

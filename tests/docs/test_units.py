@@ -17,21 +17,21 @@ UNITS = sorted((ROOT / "deploy/systemd").iterdir())
 
 
 @pytest.mark.parametrize("unit", UNITS, ids=lambda path: path.name)
-def test_the_lines_of_a_unit_win_over_the_file_of_settings(unit, monkeypatch, tmp_path):
+def test_unit_environment_overrides_the_env_file(unit, monkeypatch, tmp_path):
     # The working directory has a .env file with other values.
-    said = unit.read_text("utf-8").replace("%i", "1")
-    given = dict(re.findall(r"^Environment=(\w+)=(.+)$", said, re.MULTILINE))
+    text = unit.read_text("utf-8").replace("%i", "1")
+    variables = dict(re.findall(r"^Environment=(\w+)=(.+)$", text, re.MULTILINE))
     shutil.copy(ROOT / ".env.example", tmp_path / ".env")
     monkeypatch.chdir(tmp_path)
 
-    for name, value in given.items():
+    for name, value in variables.items():
         monkeypatch.setenv(name, value)
     settings = read_settings()
 
-    assert given == {"OPS_LISTEN": settings.ops_listen, "CODEMOJEX_HOME": str(settings.codemojex_home)}
-    assert "\nWorkingDirectory=/etc/codemojex\n" in said
-    assert "\nEnvironmentFile=" not in said, "systemd lets it win over Environment="
-    assert re.findall(r"^ExecStart=\S+/codemojex (\w+)$", said, re.MULTILINE)[0] in main._SECTION_OF
+    assert variables == {"OPS_LISTEN": settings.ops_listen, "CODEMOJEX_HOME": str(settings.codemojex_home)}
+    assert "\nWorkingDirectory=/etc/codemojex\n" in text
+    assert "\nEnvironmentFile=" not in text, "systemd lets it win over Environment="
+    assert re.findall(r"^ExecStart=\S+/codemojex (\w+)$", text, re.MULTILINE)[0] in main._SECTION_OF
 
 
 @pytest.mark.usefixtures("starts_processes")
@@ -43,9 +43,9 @@ def test_systemd_understands_the_units(tmp_path):
         units.append(tmp_path / unit.name.replace("@", "@1"))
         units[-1].write_text(unit.read_text("utf-8").replace("/usr/local/bin/codemojex", "/bin/true"))
 
-    looked = subprocess.run(
+    result = subprocess.run(
         ["systemd-analyze", "verify", "--man=no", *map(str, units)],
         capture_output=True, text=True, timeout=60, check=False,
     )  # fmt: skip
 
-    assert not [unit.name for unit in units if unit.name in looked.stderr], looked.stderr
+    assert not [unit.name for unit in units if unit.name in result.stderr], result.stderr

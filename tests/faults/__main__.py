@@ -23,10 +23,10 @@ from itertools import product
 import emq
 from tests.bot.desk import Desk
 from tests.faults import places, report
-from tests.faults.fuzzing import carry_on, pester
+from tests.faults.fuzzing import process_admitted, send_fuzzed
 from tests.faults.matrix import Matrix, Outcome, cases
-from tests.faults.report import Broken, Part
-from tests.faults.soak import Soak, Soaked
+from tests.faults.report import FaultCounts, Part
+from tests.faults.soak import Soak, SoakResult
 from tests.faults.stage import Stage
 from tests.faults.twin import walk_alone
 from tests.servers import Kind
@@ -37,14 +37,14 @@ _PART_S = 180.0  # a soak is split into parts of at most this length, each on a 
 
 
 @dataclass
-class Notes:
+class PartResult:
     """The guarantee violations in one part, and the number of faults injected."""
 
-    promises: list[str] = field(default_factory=list)
-    broken: Broken = field(default_factory=Broken)
+    violations_found: list[str] = field(default_factory=list)
+    broken: FaultCounts = field(default_factory=FaultCounts)
 
     def note(self, what: str) -> None:
-        self.promises.append(what)
+        self.violations_found.append(what)
         print(f"BROKEN {what}", flush=True)
 
     def count(self, stage: Stage) -> None:
@@ -52,9 +52,9 @@ class Notes:
         self.broken.cuts += stage.cuts
 
 
-async def matrix(asked: argparse.Namespace, notes: Notes) -> str:
+async def matrix(args: argparse.Namespace, result: PartResult) -> str:
     """Run the crash matrix and return its summary."""
-    lanes, outcomes = asyncio.Semaphore(asked.lanes), list[Outcome]()
+    lanes, outcomes = asyncio.Semaphore(args.lanes), list[Outcome]()
 
     async def play(database: str, server: Kind, seed: int) -> None:
         async with lanes, places.stage(database, server, quiet=True) as stage:
@@ -66,28 +66,28 @@ async def matrix(asked: argparse.Namespace, notes: Notes) -> str:
                 try:
                     outcomes.append(await played.play(case))
                 except Exception:
-                    said = traceback.format_exc()
-                    notes.note(f"{database} {server} seed {seed}: {said}\n{await stage.explain()}")
+                    trace = traceback.format_exc()
+                    result.note(f"{database} {server} seed {seed}: {trace}\n{await stage.explain()}")
                     await stage.repair()
             code, audit = await stage.audit()
             if code:
-                notes.note(f"{database} {server} seed {seed}: {audit['violations']}")
-            notes.count(stage)
+                result.note(f"{database} {server} seed {seed}: {audit['violations']}")
+            result.count(stage)
             seconds = time.monotonic() - began
             print(
                 f"matrix {database} {server} seed {seed}: {len(chosen)} cases in {seconds:.0f} s", flush=True
             )
 
-    rounds = range(asked.seed, asked.seed + asked.rounds)
+    rounds = range(args.seed, args.seed + args.rounds)
     await asyncio.gather(*(play(*pair, seed) for seed in rounds for pair in PAIRS))
-    return report.of_matrix(outcomes, notes.broken)
+    return report.of_matrix(outcomes, result.broken)
 
 
-async def soak(asked: argparse.Namespace, notes: Notes) -> str:
+async def soak(args: argparse.Namespace, result: PartResult) -> str:
     """Run the soak, rotating through the pairs of servers, and return its summary."""
-    lanes, soaks = asyncio.Semaphore(asked.lanes), list[Soaked]()
-    parts = math.ceil(asked.minutes * 60 / _PART_S)
-    seconds = asked.minutes * 60 / parts
+    lanes, soaks = asyncio.Semaphore(args.lanes), list[SoakResult]()
+    parts = math.ceil(args.minutes * 60 / _PART_S)
+    seconds = args.minutes * 60 / parts
 
     async def play(database: str, server: Kind, seed: int) -> None:
         async with lanes, places.stage(database, server, workers=2, quiet=True) as stage:
@@ -95,37 +95,35 @@ async def soak(asked: argparse.Namespace, notes: Notes) -> str:
             try:
                 soaked = await Soak(stage, seed).run(seconds)
             except Exception:
-                notes.note(f"{name}: {traceback.format_exc()}\n{await stage.explain()}")
+                result.note(f"{name}: {traceback.format_exc()}\n{await stage.explain()}")
                 return
             found = soaked.found
             if found.broken or len(found.repeated) > soaked.repeats_possible:
-                notes.note(f"{name}: {found}")
+                result.note(f"{name}: {found}")
             soaks.append(soaked)
-            notes.count(stage)
-            print(f"{name}: {found.guesses} guesses, {len(soaked.struck)} troubles", flush=True)
+            result.count(stage)
+            print(f"{name}: {found.guesses} guesses, {len(soaked.injected)} faults", flush=True)
 
     await asyncio.gather(
-        *(play(*PAIRS[(asked.pair + number) % len(PAIRS)], asked.seed + number) for number in range(parts))
+        *(play(*PAIRS[(args.pair + number) % len(PAIRS)], args.seed + number) for number in range(parts))
     )
-    return report.of_soak(soaks, notes.broken, seconds * parts)
+    return report.of_soak(soaks, result.broken, seconds * parts)
 
 
-async def walk(asked: argparse.Namespace, notes: Notes) -> str:
+async def walk(args: argparse.Namespace, result: PartResult) -> str:
     """Compare the queue with its model on each server, in one process per server, and return the summary."""
     steps, servers = dict[str, int](), (Kind.VALKEY, Kind.REDIS7)
     loop, spawning = asyncio.get_running_loop(), multiprocessing.get_context("spawn")
     with concurrent.futures.ProcessPoolExecutor(len(servers), spawning) as pool:
-        walks = [
-            loop.run_in_executor(pool, walk_alone, server, asked.seed, asked.steps) for server in servers
-        ]
+        walks = [loop.run_in_executor(pool, walk_alone, server, args.seed, args.steps) for server in servers]
         for server, (count, wrong) in zip(servers, await asyncio.gather(*walks), strict=True):
             if wrong:
-                notes.note(f"walk {server} seed {asked.seed} step {count}: {wrong}")
+                result.note(f"walk {server} seed {args.seed} step {count}: {wrong}")
             steps[str(server)] = count
-    return report.of_steps(steps, asked.seed)
+    return report.of_steps(steps, args.seed)
 
 
-async def fuzz(asked: argparse.Namespace, notes: Notes) -> str:
+async def fuzz(args: argparse.Namespace, result: PartResult) -> str:
     """Fuzz the intake on each database, and check that another player's guesses are still handled and scored."""
     guesses = 0
     for database in ("sqlite", "postgres"):
@@ -137,66 +135,69 @@ async def fuzz(asked: argparse.Namespace, notes: Notes) -> str:
             desk = Desk(store)
             await desk.private(_NEIGHBOUR, "/new")
             try:
-                sent = await pester(desk, _NEIGHBOUR, asked.updates, random.Random(asked.seed))
+                sent = await send_fuzzed(desk, _NEIGHBOUR, args.updates, random.Random(args.seed))
                 outcomes = set(await desk.outcomes(sent))
                 assert outcomes <= {"handled", "refused"}, f"a neighbour's guess became {outcomes}"
-                await carry_on(desk, conn, "odd")
+                await process_admitted(desk, conn, "odd")
             except Exception:
-                notes.note(f"fuzzing {database} seed {asked.seed}: {traceback.format_exc()}")
+                result.note(f"fuzzing {database} seed {args.seed}: {traceback.format_exc()}")
                 continue
             guesses += len(sent)
-    return report.of_updates(2 * asked.updates, guesses, asked.seed)
+    return report.of_updates(2 * args.updates, guesses, args.seed)
 
 
-async def run(asked: argparse.Namespace) -> int:
+async def run(args: argparse.Namespace) -> int:
     """Run the requested parts and return the number of violations."""
-    print(f"seed {asked.seed}", flush=True)
+    print(f"seed {args.seed}", flush=True)
     broken = 0
 
-    def keep(part: Part, text: str, notes: Notes) -> None:
+    def keep(part: Part, text: str, result: PartResult) -> None:
         nonlocal broken
-        broken += len(notes.promises)
-        print(f"{part} FAILED; its summary does not hold: {text}" if notes.promises else text, flush=True)
-        if asked.write and not notes.promises:
+        broken += len(result.violations_found)
+        print(
+            f"{part} FAILED; its summary does not hold: {text}" if result.violations_found else text,
+            flush=True,
+        )
+        if args.write and not result.violations_found:
             report.write(part, text, report.current_commit())
 
-    if asked.rounds:
-        notes = Notes()
-        keep(Part.MATRIX, await matrix(asked, notes), notes)
-    if asked.minutes:
-        notes = Notes()
-        keep(Part.SOAK, await soak(asked, notes), notes)
-    if asked.steps:
-        notes = Notes()
-        keep(Part.STEPS, await walk(asked, notes), notes)
-    if asked.updates:
-        notes = Notes()
-        keep(Part.UPDATES, await fuzz(asked, notes), notes)
+    if args.rounds:
+        result = PartResult()
+        keep(Part.MATRIX, await matrix(args, result), result)
+    if args.minutes:
+        result = PartResult()
+        keep(Part.SOAK, await soak(args, result), result)
+    if args.steps:
+        result = PartResult()
+        keep(Part.STEPS, await walk(args, result), result)
+    if args.updates:
+        result = PartResult()
+        keep(Part.UPDATES, await fuzz(args, result), result)
     if broken:
-        print(f"{broken} notes on broken promises, see above", file=sys.stderr)
+        print(f"{broken} guarantee violations; see above", file=sys.stderr)
     return broken
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(
-        prog="python -m tests.faults", description="Break everything, at length."
+        prog="python -m tests.faults", description="Run the fault tests at length."
     )
-    parser.add_argument("--rounds", type=int, default=0, help="of the matrix, on each pair of servers")
-    parser.add_argument("--minutes", type=float, default=0, help="of soak, over all pairs")
+    parser.add_argument("--rounds", type=int, default=0, help="rounds of the matrix on each pair of servers")
+    parser.add_argument("--minutes", type=float, default=0, help="total minutes of soak")
     parser.add_argument(
-        "--steps", type=int, default=0, help="of a walk through the queue's states, on each server"
+        "--steps", type=int, default=0, help="steps of the queue's model check on each server"
     )
-    parser.add_argument("--updates", type=int, default=0, help="fuzzed, given to the intake")
-    parser.add_argument("--lanes", type=int, default=2, help="deployments side by side")
+    parser.add_argument("--updates", type=int, default=0, help="fuzzed updates to send to the intake")
+    parser.add_argument("--lanes", type=int, default=2, help="deployments to run concurrently")
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--pair", type=int, default=0, help="0-3: which pair of servers the soak begins with")
     parser.add_argument(
         "--write", action="store_true", help="update the results in docs/design/guarantees.md"
     )
-    asked = parser.parse_args()
-    if not (asked.rounds or asked.minutes or asked.steps or asked.updates):
-        parser.error("nothing is asked for: see --rounds, --minutes, --steps and --updates")
-    return int(asyncio.run(run(asked)) > 0)
+    args = parser.parse_args()
+    if not (args.rounds or args.minutes or args.steps or args.updates):
+        parser.error("give at least one of --rounds, --minutes, --steps and --updates")
+    return int(asyncio.run(run(args)) > 0)
 
 
 if __name__ == "__main__":

@@ -10,7 +10,7 @@ from tests.proxy import FaultProxy
 
 
 @dataclass
-class Lines:
+class Proxies:
     """The proxies through which one process connects.
 
     Attributes:
@@ -23,17 +23,17 @@ class Lines:
 
     @property
     def all(self) -> list[FaultProxy]:
-        return [line for line in (self.queue, self.telegram, self.database) if line is not None]
+        return [proxy for proxy in (self.queue, self.telegram, self.database) if proxy is not None]
 
     def cut(self) -> None:
         """Cut every connection of this process, now."""
-        for line in self.all:
-            line.cut()
+        for proxy in self.all:
+            proxy.cut()
 
     def heal(self) -> None:
         """Remove all injected faults."""
-        for line in self.all:
-            line.heal()
+        for proxy in self.all:
+            proxy.heal()
 
 
 @dataclass
@@ -42,7 +42,7 @@ class Actor:
 
     name: str
     words: list[str]
-    lines: Lines
+    proxies: Proxies
     orders: Path
     clock_s: float = 0.0
     child: Program | None = None
@@ -54,10 +54,10 @@ class Actor:
 
     def order(self, step: str, act: str, nth: int = 1) -> None:
         """Make the process ``kill`` or ``stop`` itself the ``nth`` time that it reaches ``step`` from now on."""
-        made = self.orders.with_suffix(".new")
-        made.write_text(f"{step} {nth} {act}")
-        made.rename(self.orders)
+        temporary = self.orders.with_suffix(".new")
+        temporary.write_text(f"{step} {nth} {act}")
+        temporary.rename(self.orders)
 
-    def relent(self) -> None:
+    def cancel_order(self) -> None:
         """Cancel the pending order."""
         self.orders.unlink(missing_ok=True)

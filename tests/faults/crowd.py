@@ -34,14 +34,14 @@ class Player:
 
     stage: Stage
     id: int
-    dice: random.Random
+    rng: random.Random
     used: set[str] = field(default_factory=set)
     heard: int = 0
 
     @classmethod
-    async def meet(cls, stage: Stage, dice: random.Random) -> Player:
-        made = await stage.control("POST", "people", {"name": f"P{next(_names)}", "language_code": "en"})
-        return cls(stage, made["id"], dice)
+    async def create(cls, stage: Stage, rng: random.Random) -> Player:
+        person = await stage.control("POST", "people", {"name": f"P{next(_names)}", "language_code": "en"})
+        return cls(stage, person["id"], rng)
 
     async def say(self, text: str, chat: int | None = None) -> int:
         """Send a message and return its id."""
@@ -51,14 +51,14 @@ class Player:
     async def guess(self, chat: int | None = None) -> Sent:
         """Send a random guess that this player has not sent before."""
         while True:
-            six = "".join(self.dice.sample(KEYS, 6))
-            if six not in self.used:
+            code = "".join(self.rng.sample(KEYS, 6))
+            if code not in self.used:
                 break
-        return await self.guess_exactly(six, chat)
+        return await self.guess_exactly(code, chat)
 
-    async def guess_exactly(self, six: str, chat: int | None = None) -> Sent:
-        self.used.add(six)
-        return Sent(self.id if chat is None else chat, await self.say(six, chat), six)
+    async def guess_exactly(self, code: str, chat: int | None = None) -> Sent:
+        self.used.add(code)
+        return Sent(self.id if chat is None else chat, await self.say(code, chat), code)
 
     async def play(self) -> None:
         """Start a game and wait until it is stored."""

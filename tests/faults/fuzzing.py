@@ -18,7 +18,7 @@ from tests.bot.desk import Desk
 
 Raw = dict[str, Any]
 
-_BATCH = 50
+_BATCH_SIZE = 50
 _FIRST = 10_000_000
 CASES = Path(__file__).parents[1] / "system" / "cases"
 
@@ -31,7 +31,7 @@ def _nested(levels: int) -> Any:
     return inner
 
 
-ODD: tuple[Any, ...] = (
+ODD_VALUES: tuple[Any, ...] = (
     None,
     True,
     0,
@@ -126,50 +126,50 @@ def seeds() -> list[Raw]:
     return found
 
 
-def mutated(dice: random.Random, known: list[Raw]) -> Raw:
+def mutated(rng: random.Random, known: list[Raw]) -> Raw:
     """Return a seed update with up to four mutations or, occasionally, something that is not an update."""
-    if dice.random() < 0.03:
+    if rng.random() < 0.03:
         return {
-            "update_id": dice.choice(ODD),
-            dice.choice(("message", "poll", *NAMES)): dice.choice(ODD),
+            "update_id": rng.choice(ODD_VALUES),
+            rng.choice(("message", "poll", *NAMES)): rng.choice(ODD_VALUES),
         }
-    raw = copy.deepcopy(dice.choice(known))
-    for _ in range(dice.choice((0, 1, 1, 2, 4))):
-        places = list(_places(raw))
-        holder, key = dice.choice(places)
-        match dice.randrange(5):
+    raw = copy.deepcopy(rng.choice(known))
+    for _ in range(rng.choice((0, 1, 1, 2, 4))):
+        locations = list(_locations(raw))
+        container, key = rng.choice(locations)
+        match rng.randrange(5):
             case 0 if key != "update_id":
-                del holder[key]
+                del container[key]
             case 1:
-                other = dice.choice(list(_places(dice.choice(known))))
-                holder[key] = copy.deepcopy(other[0][other[1]])
-            case 2 if isinstance(holder, dict):
-                holder[dice.choice(NAMES)] = holder[key]
+                other = rng.choice(list(_locations(rng.choice(known))))
+                container[key] = copy.deepcopy(other[0][other[1]])
+            case 2 if isinstance(container, dict):
+                container[rng.choice(NAMES)] = container[key]
             case _:
-                holder[key] = copy.deepcopy(dice.choice(ODD))
+                container[key] = copy.deepcopy(rng.choice(ODD_VALUES))
     return raw
 
 
-def numbered(raw: Raw, number: int, dice: random.Random) -> Raw:
+def numbered(raw: Raw, number: int, rng: random.Random) -> Raw:
     """Give an update fresh ids, most of the time, so that it is not dropped as a duplicate."""
     if type(raw.get("update_id")) is int:
         raw["update_id"] = number
     message = raw.get("message")
-    if isinstance(message, dict) and type(message.get("message_id")) is int and dice.random() < 0.95:
+    if isinstance(message, dict) and type(message.get("message_id")) is int and rng.random() < 0.95:
         message["message_id"] = number
     return raw
 
 
-def _places(raw: Any) -> Iterator[tuple[Any, Any]]:
+def _locations(raw: Any) -> Iterator[tuple[Any, Any]]:
     """Yield (container, key) for every nested value."""
     items = raw.items() if isinstance(raw, dict) else enumerate(raw)
     for key, value in list(items):
         yield raw, key
         if isinstance(value, dict | list):
-            yield from _places(value)
+            yield from _locations(value)
 
 
-async def carry_on(desk: Desk, conn: emq.Connector, queue: str) -> None:
+async def process_admitted(desk: Desk, conn: emq.Connector, queue: str) -> None:
     """Enqueue and score everything that was admitted, and check that each result has a notice.
 
     Raises:
@@ -181,16 +181,16 @@ async def carry_on(desk: Desk, conn: emq.Connector, queue: str) -> None:
     assert not await desk.store.read(sweep.left_untold)
 
 
-async def pester(desk: Desk, neighbour: int, updates: int, dice: random.Random) -> list[Raw]:
+async def send_fuzzed(desk: Desk, neighbour: int, updates: int, rng: random.Random) -> list[Raw]:
     """Send fuzzed updates in batches that each contain a valid guess by ``neighbour``, and return those guesses."""
     known, number, guesses = seeds(), _FIRST, []
     while number < _FIRST + updates:
-        batch = [numbered(mutated(dice, known), number + n, dice) for n in range(_BATCH)]
-        number += _BATCH
+        batch = [numbered(mutated(rng, known), number + n, rng) for n in range(_BATCH_SIZE)]
+        number += _BATCH_SIZE
         if len(guesses) % 10 == 9:
             batch.insert(0, desk.message(neighbour, "/new"))
         guesses.append(desk.message(neighbour, TEXTS[0]))
-        batch.insert(dice.randrange(len(batch)), guesses[-1])
+        batch.insert(rng.randrange(len(batch)), guesses[-1])
         with capture_logs():
             await desk.take(*batch)
     return guesses

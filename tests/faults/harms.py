@@ -20,9 +20,9 @@ from tests.faults.actors import Actor
 from tests.faults.stage import LEASE_MS, Stage
 from tests.servers import binary_of
 
-_ASLEEP_S = LEASE_MS / 1000 + 0.6
+_FREEZE_S = LEASE_MS / 1000 + 0.6
 _BUSY_S = 0.7
-_FORGOTTEN_S = LOCK_S + 1.0  # longer than any statement waits for a lock
+_ROW_LOCK_S = LOCK_S + 1.0  # longer than any statement waits for a lock
 _SILENT_S = 5.0  # longer than two send timeouts
 
 
@@ -31,7 +31,7 @@ class Harm:
     """A fault, with its name and description."""
 
     name: str
-    says: str
+    description: str
     do: Callable[[Stage, Actor], Awaitable[None]]
 
 
@@ -52,7 +52,7 @@ async def _queue_restarts(stage: Stage, actor: Actor) -> None:
     await stage.kill_server(forget=False)
 
 
-async def _queue_forgets(stage: Stage, actor: Actor) -> None:
+async def _queue_restarts_empty(stage: Stage, actor: Actor) -> None:
     await stage.kill_server(forget=True)
 
 
@@ -75,7 +75,7 @@ async def _queue_damaged(stage: Stage, actor: Actor) -> None:
     await asyncio.to_thread(server.start)
 
 
-async def _places_lost(stage: Stage, actor: Actor) -> None:
+async def _indexes_lost(stage: Stage, actor: Actor) -> None:
     """Delete the queue's sets and lists, but keep its job hashes."""
     async with await emq.connect(stage.server.url) as queue:
         for key in await queue.command("KEYS", f"emq:{{{stage.queue}}}:*"):
@@ -88,10 +88,10 @@ async def _row_locked(stage: Stage, actor: Actor) -> None:
     held = locked_row(stage.database_url) if stage.on_postgres else busy(stage.database_url)
     with held:
         wake(actor)
-        await asyncio.sleep(_FORGOTTEN_S)
+        await asyncio.sleep(_ROW_LOCK_S)
 
 
-async def _lines_cut(stage: Stage, actor: Actor) -> None:
+async def _connections_cut(stage: Stage, actor: Actor) -> None:
     for each in stage.actors.values():
         stage.cut(each)
 
@@ -107,7 +107,7 @@ async def _database_drops(stage: Stage, actor: Actor) -> None:
 
 
 async def _sleeps(stage: Stage, actor: Actor) -> None:
-    await asyncio.sleep(_ASLEEP_S)
+    await asyncio.sleep(_FREEZE_S)
 
 
 async def _answer_lost(stage: Stage, actor: Actor) -> None:
@@ -136,11 +136,11 @@ HARMS = (
     Harm("other_dies", "the other process (bot, worker) is killed", _other_dies),
     Harm("both_die", "bot and worker are killed together", _both_die),
     Harm("queue_restarts", "the queue server is killed and comes back with its data", _queue_restarts),
-    Harm("queue_forgets", "the queue server is killed and comes back empty", _queue_forgets),
+    Harm("queue_forgets", "the queue server is killed and comes back empty", _queue_restarts_empty),
     Harm("queue_flushed", "FLUSHALL on the queue server", _queue_flushed),
     Harm("queue_damaged", "the queue server is killed, and its file of commands is damaged", _queue_damaged),
-    Harm("places_lost", "the queue loses its sets and lists, and keeps the rows of its jobs", _places_lost),
-    Harm("lines_cut", "every connection of every process is cut", _lines_cut),
+    Harm("places_lost", "the queue loses its sets and lists, and keeps the rows of its jobs", _indexes_lost),
+    Harm("lines_cut", "every connection of every process is cut", _connections_cut),
     Harm("database_drops", "PostgreSQL ends every connection; another writer holds SQLite", _database_drops),
     Harm("row_locked", "somebody keeps a player's row locked on PostgreSQL, or the SQLite file", _row_locked),
     Harm("sleeps", "the process stands still for longer than a lease and goes on", _sleeps),

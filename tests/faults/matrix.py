@@ -8,13 +8,21 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from tests.faults.crowd import Player, Sent, together
+from tests.faults.delivery_checks import (
+    Findings,
+    count_quarantined,
+    count_resent,
+    findings,
+    inbox_sizes,
+    wait_until_delivered,
+    wait_until_idle,
+)
 from tests.faults.harms import HARMS, Harm, wake
-from tests.faults.reckoning import Findings, all_told, at_rest, findings, listen, sent_often, set_aside
 from tests.faults.stage import PLAYERS, Stage, since
 from tests.faults.steps import BY_STEP, SEAMS, Seam
 
 REACHED_WITHIN_S = 90.0
-EACH = 2  # guesses per player in a case
+GUESSES_PER_PLAYER = 2  # guesses per player in a case
 
 _CRACKS = ("settling", "settled")
 
@@ -60,16 +68,16 @@ class Matrix:
 
     def __init__(self, stage: Stage, seed: int) -> None:
         self._stage = stage
-        self._dice = random.Random(seed)
-        self._tables: list[list[Player]] = []
+        self._rng = random.Random(seed)
+        self._player_sets: list[list[Player]] = []
         self._turns: Iterator[list[Player]] = iter(())
 
-    async def seat(self, tables: int = 2, people: int = 3) -> None:
+    async def seat(self, sets: int = 2, people: int = 3) -> None:
         """Create sets of players that alternate, so that no case waits for a chat's rate limit."""
-        for _ in range(tables):
-            players = [await Player.meet(self._stage, self._dice) for _ in range(people)]
+        for _ in range(sets):
+            players = [await Player.create(self._stage, self._rng) for _ in range(people)]
             await together(*(player.play() for player in players))
-            self._tables.append(players)
+            self._player_sets.append(players)
 
     async def play(self, case: Case) -> Outcome:
         """Run one case.
@@ -83,26 +91,26 @@ class Matrix:
             raise AssertionError(f"{case.name}: {error}") from error
 
     async def _play(self, case: Case) -> Outcome:
-        stage, players = self._stage, self._next_table()
+        stage, players = self._stage, self._next_players()
         actor = stage.actors[case.seam.who]
-        await at_rest(stage)
-        heard = await listen(stage, [player.id for player in players])
-        twice, poison = await sent_often(stage), await set_aside(stage)
+        await wait_until_idle(stage)
+        baseline = await inbox_sizes(stage, [player.id for player in players])
+        resent, poison = await count_resent(stage), await count_quarantined(stage)
         await self._prepare(case)
-        actor.order(case.seam.step, "stop", self._dice.choice((1, 1, 2)) if case.seam.step == "taken" else 1)
+        actor.order(case.seam.step, "stop", self._rng.choice((1, 1, 2)) if case.seam.step == "taken" else 1)
         sent = await self._send(players, cracking=case.seam.step in _CRACKS)
         await self._reach(case)
         began = time.monotonic()
         await case.harm.do(stage, actor)
         wake(actor)
-        await all_told(stage, sent)
+        await wait_until_delivered(stage, sent)
         recovery = since(began)
-        actor.relent()
-        actor.lines.heal()
+        actor.cancel_order()
+        actor.proxies.heal()
         await stage.control("DELETE", "faults")
-        found = await findings(stage, sent, heard)
-        await self._judge(found, await sent_often(stage) - twice)
-        assert await set_aside(stage) == poison, "an update was set aside"
+        found = await findings(stage, sent, baseline)
+        await self._check(found, await count_resent(stage) - resent)
+        assert await count_quarantined(stage) == poison, "an update was quarantined"
         await self._reopen(players)
         return Outcome(case, found, recovery)
 
@@ -113,11 +121,13 @@ class Matrix:
             await stage.lose_answer()
         if case.seam.step == "flush_doubtful":
             # Cut either before a burst's first script call, or after it but before its reply.
-            stage.bot.lines.queue.cut_after_commands(self._dice.randrange(2), match=PLAYERS)
+            stage.bot.proxies.queue.cut_after_commands(self._rng.randrange(2), match=PLAYERS)
             stage.cuts += 1
 
     async def _send(self, players: Sequence[Player], *, cracking: bool) -> list[Sent]:
-        sent = list(await together(*(player.guess() for player in players for _ in range(EACH))))
+        sent = list(
+            await together(*(player.guess() for player in players for _ in range(GUESSES_PER_PLAYER)))
+        )
         if cracking:
             sent.append(await players[0].guess_exactly(await players[0].secret()))
         return sent
@@ -126,9 +136,9 @@ class Matrix:
         child = self._stage.actors[case.seam.who].now
         await child.until_it_stands(REACHED_WITHIN_S)
 
-    async def _judge(self, found: Findings, twice: int) -> None:
+    async def _check(self, found: Findings, resent: int) -> None:
         assert not found.broken, found.broken
-        assert len(found.repeated) <= twice, f"repeated without a lost answer: {found.repeated}"
+        assert len(found.repeated) <= resent, f"repeated without a lost answer: {found.repeated}"
         report = await self._stage.examine()
         assert report.holds, report.violations
 
@@ -138,9 +148,9 @@ class Matrix:
             if not await player.has_a_game():
                 await player.play()
 
-    def _next_table(self) -> list[Player]:
+    def _next_players(self) -> list[Player]:
         players = next(self._turns, None)
         if players is None:
-            self._turns = iter(self._tables)
+            self._turns = iter(self._player_sets)
             players = next(self._turns)
         return players

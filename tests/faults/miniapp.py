@@ -141,7 +141,7 @@ async def restart_queue_at(step: str, case: Case, *, empty: bool) -> Any:
 
 async def lose_reply_to_commit(case: Case) -> Any:
     """PostgreSQL commits the guess, and the bot never learns of it."""
-    database = case.stage.bot.lines.database
+    database = case.stage.bot.proxies.database
     assert database is not None
     sending = await case.guess_until("app_in_transaction")
     database.delay(1.0)

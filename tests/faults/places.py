@@ -64,8 +64,8 @@ def database(kind: str, folder: Path) -> Iterator[str]:
             _upgrade(url)
             yield url
         finally:
-            gone = sql.SQL("DROP DATABASE IF EXISTS {} WITH (FORCE)")
-            connection.execute(gone.format(sql.Identifier(name)))
+            drop = sql.SQL("DROP DATABASE IF EXISTS {} WITH (FORCE)")
+            connection.execute(drop.format(sql.Identifier(name)))
 
 
 def _upgrade(url: str) -> None:
@@ -85,7 +85,7 @@ def queue_server(kind: Kind, folder: Path) -> Iterator[ServerProcess]:
 
 
 @contextlib.asynccontextmanager
-async def _aside(manager: AbstractContextManager[T]) -> AsyncIterator[T]:
+async def _in_thread(manager: AbstractContextManager[T]) -> AsyncIterator[T]:
     """Enter and exit ``manager`` in a thread, because other stages' proxies run on this event loop."""
     value = await asyncio.to_thread(manager.__enter__)
     try:
@@ -102,15 +102,15 @@ async def stage(
     folder = Path(tempfile.mkdtemp(prefix="cmf-"))
     try:
         async with (
-            _aside(database(database_kind, folder)) as url,
-            _aside(queue_server(server_kind, folder / "q")) as server,
+            _in_thread(database(database_kind, folder)) as url,
+            _in_thread(queue_server(server_kind, folder / "q")) as server,
         ):
-            made = Stage(folder, url, server, f"t.{uuid.uuid4().hex[:12]}", **options)
+            new_stage = Stage(folder, url, server, f"t.{uuid.uuid4().hex[:12]}", **options)
             try:
-                await made.open()
-                yield made
+                await new_stage.open()
+                yield new_stage
             finally:
-                await made.close(quiet=quiet)
+                await new_stage.close(quiet=quiet)
     finally:
         shutil.rmtree(folder, ignore_errors=True)
 
@@ -120,7 +120,7 @@ async def queue(kind: Kind) -> AsyncIterator[str]:
     """Yield the URL of a temporary queue server."""
     folder = Path(tempfile.mkdtemp(prefix="cmf-"))
     try:
-        async with _aside(queue_server(kind, folder)) as server:
+        async with _in_thread(queue_server(kind, folder)) as server:
             yield server.url
     finally:
         shutil.rmtree(folder, ignore_errors=True)
@@ -131,7 +131,7 @@ async def store(kind: str) -> AsyncIterator[Store]:
     """Yield an open store on a temporary migrated database."""
     folder = Path(tempfile.mkdtemp(prefix="cmf-"))
     try:
-        async with _aside(database(kind, folder)) as url:
+        async with _in_thread(database(kind, folder)) as url:
             opened = open_store(url)
             try:
                 yield opened

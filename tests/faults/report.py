@@ -11,9 +11,9 @@ from pathlib import Path
 
 from tests.faults.harms import HARMS
 from tests.faults.matrix import Outcome
-from tests.faults.soak import Blow, Soaked, blows
+from tests.faults.soak import Impact, SoakResult, impacts
 from tests.faults.steps import SEAMS
-from tests.faults.storm import TROUBLES
+from tests.faults.storm import RANDOM_FAULTS
 
 PAGE = Path(__file__).parents[2] / "docs" / "design" / "guarantees.md"
 NONE = "-"
@@ -55,7 +55,7 @@ class Tally:
 
 
 @dataclass
-class Broken:
+class FaultCounts:
     """The number of kills and cuts in one part."""
 
     kills: int = 0
@@ -68,13 +68,17 @@ class Broken:
         )
 
 
-def of_matrix(outcomes: Sequence[Outcome], broken: Broken) -> str:
+def of_matrix(outcomes: Sequence[Outcome], broken: FaultCounts) -> str:
     """Report the matrix in total, by fault and by step."""
     by_harm = [
-        [harm.says, *_of_cases(each for each in outcomes if each.case.harm is harm).cells()] for harm in HARMS
+        [harm.description, *_of_cases(each for each in outcomes if each.case.harm is harm).cells()]
+        for harm in HARMS
     ]
     by_step = [
-        [f"{seam.who}: {seam.says}", *_of_cases(each for each in outcomes if each.case.seam is seam).cells()]
+        [
+            f"{seam.who}: {seam.description}",
+            *_of_cases(each for each in outcomes if each.case.seam is seam).cells(),
+        ]
         for seam in SEAMS
     ]
     summary = (
@@ -84,24 +88,26 @@ def of_matrix(outcomes: Sequence[Outcome], broken: Broken) -> str:
     return "\n\n".join([summary, broken.sentence, _table("fault", by_harm), _table("step", by_step)])
 
 
-def of_soak(soaks: Sequence[Soaked], broken: Broken, seconds: float) -> str:
+def of_soak(soaks: Sequence[SoakResult], broken: FaultCounts, seconds: float) -> str:
     """Report the soak in total and by fault. Faults overlap, so recovery times are upper bounds."""
-    met: dict[str, list[Blow]] = {name: [] for name in TROUBLES}
+    by_fault: dict[str, list[Impact]] = {name: [] for name in RANDOM_FAULTS}
     for soak in soaks:
-        for name, times in blows(soak).items():
-            met[name] += times
-    rows = [[TROUBLES[name].says, *_of_blows(times).cells()] for name, times in met.items()]
+        for name, times in impacts(soak).items():
+            by_fault[name] += times
+    rows = [
+        [RANDOM_FAULTS[name].description, *_of_impacts(times).cells()] for name, times in by_fault.items()
+    ]
     found = [soak.found for soak in soaks]
-    whole = Tally(
-        tried=sum(len(times) for times in met.values()),
+    total = Tally(
+        tried=sum(len(times) for times in by_fault.values()),
         guesses=sum(each.guesses for each in found),
         lost=sum(len(each.lost) for each in found),
         doubled=sum(len(each.doubled) for each in found),
         repeated=sum(len(each.repeated) for each in found),
     )
     summary = (
-        f"{whole.tried:,} faults in {seconds / 60:.0f} minutes. {whole.sentence} "
-        f"For {sum(len(each.unheard) for each in found)} results, both delivery attempts were lost."
+        f"{total.tried:,} faults in {seconds / 60:.0f} minutes. {total.sentence} "
+        f"For {sum(len(each.unconfirmed) for each in found)} results, both delivery attempts were lost."
     )
     return "\n\n".join([summary, broken.sentence, _table("fault", rows)])
 
@@ -134,30 +140,30 @@ def write(part: Part, text: str, commit: str, page: Path = PAGE) -> None:
     before, found, rest = page.read_text(encoding="utf-8").partition(begin)
     _, ended, after = rest.partition(end)
     if not (found and ended):
-        raise ValueError(f"{page} has no place between {begin} and {end}")
+        raise ValueError(f"{page} must contain the markers {begin} and {end}")
     summary = text.partition("\n\n")[0]
     page.write_text(f"{before}{begin}\n\nAt {commit}: {summary}\n\n{end}{after}", encoding="utf-8")
 
 
 def _of_cases(outcomes: Iterable[Outcome]) -> Tally:
-    made = Tally()
+    tally = Tally()
     for each in outcomes:
-        made.tried += 1
-        made.guesses += each.found.guesses
-        made.lost += len(each.found.lost)
-        made.doubled += len(each.found.doubled)
-        made.repeated += len(each.found.repeated)
-        made.recovery_s.append(each.recovery_s)
-    return made
+        tally.tried += 1
+        tally.guesses += each.found.guesses
+        tally.lost += len(each.found.lost)
+        tally.doubled += len(each.found.doubled)
+        tally.repeated += len(each.found.repeated)
+        tally.recovery_s.append(each.recovery_s)
+    return tally
 
 
-def _of_blows(times: Sequence[Blow]) -> Tally:
+def _of_impacts(times: Sequence[Impact]) -> Tally:
     return Tally(
         len(times),
         sum(each.guesses for each in times),
         sum(each.lost for each in times),
         sum(each.doubled for each in times),
-        sum(each.told_again for each in times),
+        sum(each.redelivered for each in times),
         [each.recovery_s for each in times],
     )
 

@@ -82,16 +82,16 @@ class _Wrapped:
     @contextmanager
     def _entered(self, orders: Orders) -> Iterator[None]:
         """Trigger the steps before the call and, unless it raises, those after it."""
-        self._pass(self.before, orders)
+        self._trigger(self.before, orders)
         token = _within.set((*_within.get(), self.name))
         try:
             yield
         finally:
             _within.reset(token)
-        self._pass(self.after, orders)
+        self._trigger(self.after, orders)
 
     @staticmethod
-    def _pass(seams: list[Seam], orders: Orders) -> None:
+    def _trigger(seams: list[Seam], orders: Orders) -> None:
         for seam in seams:
             if not seam.within or seam.within in _within.get():
                 orders.reached(seam.step)
@@ -101,20 +101,20 @@ def install(orders: Orders) -> None:
     """Wrap the function of every step."""
     wrapped: dict[str, _Wrapped] = {}
     for seam in (*SEAMS, *APP_SEAMS) if "MINIAPP_URL" in os.environ else SEAMS:
-        place = wrapped.setdefault(seam.place, _Wrapped(seam.place))
-        (place.before if seam.edge == "before" else place.after).append(seam)
-    for name, place in wrapped.items():
-        owner, attribute = found(name)
-        setattr(owner, attribute, place.around(inspect.getattr_static(owner, attribute), orders))
+        target = wrapped.setdefault(seam.target, _Wrapped(seam.target))
+        (target.before if seam.edge == "before" else target.after).append(seam)
+    for name, target in wrapped.items():
+        owner, attribute = resolve(name)
+        setattr(owner, attribute, target.around(inspect.getattr_static(owner, attribute), orders))
 
 
-def found(place: str) -> tuple[Any, str]:
+def resolve(target: str) -> tuple[Any, str]:
     """Return the module or class that owns a step's function, and its attribute name.
 
     Raises:
         AttributeError: the function no longer exists.
     """
-    module, _, path = place.partition(":")
+    module, _, path = target.partition(":")
     owner: Any = importlib.import_module(module)
     *parts, attribute = path.split(".")
     for part in parts:

@@ -12,13 +12,19 @@ from sqlalchemy import select
 
 from codemojex.store import schema
 from tests.faults.crowd import Player, Sent
-from tests.faults.reckoning import Findings, all_told, at_rest, findings, sent_often
+from tests.faults.delivery_checks import (
+    Findings,
+    count_resent,
+    findings,
+    wait_until_delivered,
+    wait_until_idle,
+)
 from tests.faults.stage import Stage
-from tests.faults.storm import Storm, Struck
+from tests.faults.storm import InjectedFault, Storm
 
 
 @dataclass(frozen=True, slots=True)
-class Journey:
+class GuessTimeline:
     """A guess, with the Unix times of its sending and delivery. ``told_at`` is None if it was refused or lost."""
 
     guess: Sent
@@ -27,23 +33,23 @@ class Journey:
 
 
 @dataclass(frozen=True, slots=True)
-class Blow:
+class Impact:
     """The effect of one fault on the guesses in flight. ``recovery_s`` runs until the last one was delivered."""
 
     guesses: int
     lost: int
     doubled: int
-    told_again: int
+    redelivered: int
     recovery_s: float
 
 
 @dataclass
-class Soaked:
+class SoakResult:
     """The result of a soak."""
 
     found: Findings
-    struck: list[Struck]
-    journeys: list[Journey]
+    injected: list[InjectedFault]
+    timelines: list[GuessTimeline]
     audit: dict[str, Any]
     repeats_possible: int
     kills: int
@@ -65,38 +71,38 @@ class Soak:
     players: list[Player] = field(default_factory=list)
     _group: int = 0
 
-    async def run(self, seconds: float, private: int = 6, others: int = 3) -> Soaked:
+    async def run(self, seconds: float, private: int = 6, others: int = 3) -> SoakResult:
         """Play under faults, then wait until the system is idle.
 
         Raises:
             AssertionError: a result was never delivered, or a process exited unexpectedly.
         """
-        stage, dice = self.stage, random.Random(self.seed)
+        stage, rng = self.stage, random.Random(self.seed)
         await self._gather(private, others)
         storm = Storm(stage, random.Random(self.seed + 1))
         end = time.monotonic() + seconds
         playing = [
-            asyncio.create_task(self._play(player, n < private, random.Random(dice.random()), end))
+            asyncio.create_task(self._play(player, n < private, random.Random(rng.random()), end))
             for n, player in enumerate(self.players)
         ]
         try:
-            await storm.rage(end)
+            await storm.run_until(end)
         finally:
             results = await asyncio.gather(*playing, return_exceptions=True)
-        fallen = [repr(each) for each in results if isinstance(each, BaseException)]
-        assert fallen == [], fallen
+        errors = [repr(each) for each in results if isinstance(each, BaseException)]
+        assert errors == [], errors
         sent = [guess for _, guess in self.sent]
-        await all_told(stage, sent, 180)
-        await at_rest(stage)
+        await wait_until_delivered(stage, sent, 180)
+        await wait_until_idle(stage)
         assert storm.failures == [], storm.failures
         code, audit = await stage.audit()
         assert code == 0, audit["violations"]
-        return Soaked(
+        return SoakResult(
             await findings(stage, sent),
-            storm.struck,
-            await self._journeys(),
+            storm.injected,
+            await self._timelines(),
             audit,
-            await sent_often(stage),
+            await count_resent(stage),
             stage.kills,
             stage.cuts,
         )
@@ -105,16 +111,16 @@ class Soak:
         """Create the players: some play alone, some in a group, two in a friends' room and one the daily puzzle."""
         stage = self.stage
         for n in range(private + others):
-            self.players.append(await Player.meet(stage, random.Random(self.seed * 1_000 + n)))
+            self.players.append(await Player.create(stage, random.Random(self.seed * 1_000 + n)))
         for player in self.players:
             await player.play()
         in_group = self.players[private:]
-        made = await stage.control(
+        group = await stage.control(
             "POST",
             "groups",
             {"title": "Fruit", "members": [player.id for player in in_group], "privacy": False},
         )
-        self._group = made["id"]
+        self._group = group["id"]
         await in_group[0].say("/new hard classic 600", self._group)
         if private >= 4:
             await self.players[0].say("/invite")
@@ -132,18 +138,18 @@ class Soak:
             await asyncio.sleep(0.1)
         raise AssertionError("no room of friends was opened")
 
-    async def _play(self, player: Player, alone: bool, dice: random.Random, end: float) -> None:
+    async def _play(self, player: Player, alone: bool, rng: random.Random, end: float) -> None:
         while time.monotonic() < end:
-            what = dice.random()
+            what = rng.random()
             if not alone:
-                await self._note(await player.guess(self._group))
+                await self._record(await player.guess(self._group))
             elif what < 0.02:
-                await player.say(dice.choice(("/board", "/hint", "/stats", "/help")))
+                await player.say(rng.choice(("/board", "/hint", "/stats", "/help")))
             elif what < 0.05:
                 await self._crack(player)
             else:
-                await self._note(await player.guess())
-            await asyncio.sleep(dice.uniform(0.1, 0.8))
+                await self._record(await player.guess())
+            await asyncio.sleep(rng.uniform(0.1, 0.8))
 
     async def _crack(self, player: Player) -> None:
         """Crack the player's private game, and start another.
@@ -151,43 +157,43 @@ class Soak:
         The secret is sent only once. For a member of a friends' room it goes to the room's game, where two identical
         guesses get identical replies, which would look like a repeated delivery.
         """
-        if await player.has_a_game() and (six := await player.secret()) not in player.used:
-            await self._note(await player.guess_exactly(six))
+        if await player.has_a_game() and (secret := await player.secret()) not in player.used:
+            await self._record(await player.guess_exactly(secret))
         await player.say("/new hard")
 
-    async def _note(self, guess: Sent) -> None:
+    async def _record(self, guess: Sent) -> None:
         self.sent.append((time.time(), guess))
 
-    async def _journeys(self) -> list[Journey]:
+    async def _timelines(self) -> list[GuessTimeline]:
         guesses = schema.guesses.c
         query = select(guesses.chat_id, guesses.message_id, guesses.told_at)
         rows = await self.stage.store.read(lambda tx: _rows(tx, query))
-        told = {(row.chat_id, row.message_id): row.told_at for row in rows}
-        ends = [told.get((guess.chat_id, guess.message_id)) for _, guess in self.sent]
+        delivered_at = {(row.chat_id, row.message_id): row.told_at for row in rows}
+        ends = [delivered_at.get((guess.chat_id, guess.message_id)) for _, guess in self.sent]
         return [
-            Journey(guess, at, end.timestamp() if end else None)
+            GuessTimeline(guess, at, end.timestamp() if end else None)
             for (at, guess), end in zip(self.sent, ends, strict=True)
         ]
 
 
-def blows(soaked: Soaked) -> dict[str, list[Blow]]:
+def impacts(soaked: SoakResult) -> dict[str, list[Impact]]:
     """Return the impact of each injected fault, grouped by the fault's name."""
-    found: dict[str, list[Blow]] = {}
+    found: dict[str, list[Impact]] = {}
     what = soaked.found
-    for struck in soaked.struck:
-        met = {
-            each.guess: each.told_at or struck.at
-            for each in soaked.journeys
-            if each.sent_at <= struck.at
-            and (each.guess in what.lost or (each.told_at is not None and each.told_at > struck.at))
+    for injected in soaked.injected:
+        in_flight = {
+            each.guess: each.told_at or injected.at
+            for each in soaked.timelines
+            if each.sent_at <= injected.at
+            and (each.guess in what.lost or (each.told_at is not None and each.told_at > injected.at))
         }
-        found.setdefault(struck.trouble, []).append(
-            Blow(
-                len(met),
-                len(met.keys() & what.lost.keys()),
-                len(met.keys() & what.doubled.keys()),
-                len(met.keys() & what.told_again),
-                max(met.values(), default=struck.at) - struck.at,
+        found.setdefault(injected.fault, []).append(
+            Impact(
+                len(in_flight),
+                len(in_flight.keys() & what.lost.keys()),
+                len(in_flight.keys() & what.doubled.keys()),
+                len(in_flight.keys() & what.redelivered),
+                max(in_flight.values(), default=injected.at) - injected.at,
             )
         )
     return found

@@ -17,17 +17,15 @@ import httpx
 from codemojex.audit import AuditReport, audit
 from codemojex.store.engine import Store, open_store
 from tests.faults import host, seams
-from tests.faults.actors import Actor, Lines
+from tests.faults.actors import Actor, Proxies
 from tests.forks import Program
 from tests.proxy import FaultProxy
 from tests.servers import ServerProcess
 from tests.system.deployment import TOKEN, until
 
 LEASE_MS = 1_000
-PLAYERS = (
-    "PLR"  # the prefix of lane groups, so it appears in every script call that enqueues guesses
-)
-_KEEP = ("PATH", "HOME", "LANG")
+PLAYERS = "PLR"  # the prefix of lane groups, so it appears in every script call that enqueues guesses
+_INHERITED_VARIABLES = ("PATH", "HOME", "LANG")
 
 
 @dataclass
@@ -81,9 +79,9 @@ class Stage:
         names = ["bot", "worker", *(f"worker{n}" for n in range(2, self.workers + 1))]
         names += [f"bot{n}" for n in range(2, self.bots + 1)]
         for name in names:
-            verb = "bot" if name.startswith("bot") else "worker"
-            lines = await self._lines()
-            self.actors[name] = Actor(name, ["codemojex", verb], lines, self.folder / f"{name}.orders")
+            role = "bot" if name.startswith("bot") else "worker"
+            proxies = await self._start_proxies()
+            self.actors[name] = Actor(name, ["codemojex", role], proxies, self.folder / f"{name}.orders")
         await asyncio.gather(*(self.start(actor) for actor in self.actors.values()))
 
     async def close(self, *, quiet: bool = False) -> None:
@@ -95,8 +93,8 @@ class Stage:
             if child is not None and not quiet:
                 print(f"--- {child.name}\n{child.said[-2500:]}")
         for actor in self.actors.values():
-            for line in actor.lines.all:
-                await line.close()
+            for proxy in actor.proxies.all:
+                await proxy.close()
         if self._store is not None:
             await self._store.aclose()
         await self.http.aclose()
@@ -124,8 +122,8 @@ class Stage:
         """Recover from a failed case: clear all orders and faults, and restart every process."""
         await self.control("DELETE", "faults")
         for actor in self.actors.values():
-            actor.relent()
-            actor.lines.heal()
+            actor.cancel_order()
+            actor.proxies.heal()
             await self.replace(actor)
 
     async def kill(self, actor: Actor) -> None:
@@ -146,8 +144,8 @@ class Stage:
 
     def cut(self, actor: Actor) -> None:
         """Cut every connection of a process."""
-        self.cuts += sum(line.open_connections for line in actor.lines.all)
-        actor.lines.cut()
+        self.cuts += sum(proxy.open_connections for proxy in actor.proxies.all)
+        actor.proxies.cut()
 
     async def control(self, method: str, path: str, body: dict[str, Any] | None = None) -> Any:
         """Call the local Telegram's control API."""
@@ -162,11 +160,11 @@ class Stage:
 
     async def audit(self) -> tuple[int, dict[str, Any]]:
         """Run `codemojex audit --all --json` in a subprocess, and return its exit code and report."""
-        code, said = await self.ask("codemojex", "audit", "--all", "--json")
-        assert code in (0, 1), said
-        return code, json.loads(next(line for line in said.splitlines() if line.startswith("{")))
+        code, output = await self.run_command("codemojex", "audit", "--all", "--json")
+        assert code in (0, 1), output
+        return code, json.loads(next(line for line in output.splitlines() if line.startswith("{")))
 
-    async def ask(self, *words: str) -> tuple[int, str]:
+    async def run_command(self, *words: str) -> tuple[int, str]:
         """Run a command in a subprocess, and return its exit code and output."""
         child = self._spawn(words[0], list(words), self._environment(None))
         return await asyncio.to_thread(child.wait), child.said
@@ -177,7 +175,7 @@ class Stage:
 
     async def _open_telegram(self) -> None:
         words = ["localtg", "--port", "0", "--token", TOKEN]
-        environment = {name: os.environ[name] for name in _KEEP if name in os.environ}
+        environment = {name: os.environ[name] for name in _INHERITED_VARIABLES if name in os.environ}
         self.telegram = child = self._spawn("telegram", words, environment)
 
         async def answers() -> bool:
@@ -185,18 +183,18 @@ class Stage:
             line = child.said.partition("\n")[0]
             if not line.endswith("}"):
                 return False
-            told = json.loads(line)
-            self.telegram_url, self.control_url = told["url"], told["control"]
+            addresses = json.loads(line)
+            self.telegram_url, self.control_url = addresses["url"], addresses["control"]
             return True
 
         await until(answers, "the local Telegram says where it listens", 45)
 
-    async def _lines(self) -> Lines:
+    async def _start_proxies(self) -> Proxies:
         database = FaultProxy(self.database_url, resp=False) if self.on_postgres else None
-        made = Lines(FaultProxy(self.server.url), FaultProxy(self.telegram_url, resp=False), database)
-        for line in made.all:
-            await line.start()
-        return made
+        result = Proxies(FaultProxy(self.server.url), FaultProxy(self.telegram_url, resp=False), database)
+        for proxy in result.all:
+            await proxy.start()
+        return result
 
     def _spawn(self, name: str, words: list[str], environment: dict[str, str]) -> Program:
         self.started += 1
@@ -204,13 +202,13 @@ class Stage:
         return Program.start(name, ["tests.faults.host", *words], environment, self.folder, log)
 
     def _environment(self, actor: Actor | None) -> dict[str, str]:
-        lines = actor.lines if actor else None
-        made = {
-            **{name: os.environ[name] for name in _KEEP if name in os.environ},
+        proxies = actor.proxies if actor else None
+        result = {
+            **{name: os.environ[name] for name in _INHERITED_VARIABLES if name in os.environ},
             "TELEGRAM_TOKEN": TOKEN,
-            "TELEGRAM_API_URL": lines.telegram.url if lines else self.telegram_url,
-            "DATABASE_URL": lines.database.url if lines and lines.database else self.database_url,
-            "REDIS_URL": lines.queue.url if lines else self.server.url,
+            "TELEGRAM_API_URL": proxies.telegram.url if proxies else self.telegram_url,
+            "DATABASE_URL": proxies.database.url if proxies and proxies.database else self.database_url,
+            "REDIS_URL": proxies.queue.url if proxies else self.server.url,
             "CODEMOJEX_HOME": str(self.folder / "home"),
             "GUESS_QUEUE": self.queue,
             "NOTIFY_QUEUE": f"{self.queue}.notify",
@@ -225,9 +223,9 @@ class Stage:
             **self.settings,
         }
         if actor:
-            made[seams.ORDERS] = str(actor.orders)
-            made[host.CLOCK] = str(actor.clock_s)
-        return made
+            result[seams.ORDERS] = str(actor.orders)
+            result[host.CLOCK] = str(actor.clock_s)
+        return result
 
 
 def since(moment: float) -> float:

@@ -19,9 +19,9 @@ class Seam:
 
     step: str
     who: str
-    place: str
+    target: str
     edge: str
-    says: str
+    description: str
     within: str = ""
 
 
@@ -47,21 +47,21 @@ SEAMS = (
         "bot",
         "codemojex.bot.polling:UpdateSource.fetch",
         "before",
-        "about to tell Telegram to forget the updates",
+        "about to acknowledge the updates",
     ),
     Seam(
         "flushing",
         "bot",
         "codemojex.scoring.guess_lanes:GuessLanes.enqueue_many",
         "before",
-        "a burst is to go",
+        "a burst is about to be sent",
     ),
     Seam(
         "flush_sent",
         "bot",
         "emq.connection.wire:Wire._write",
         "after",
-        "the burst is on the line, no reply is read",
+        "the burst is sent, no reply is read",
         within="codemojex.scoring.guess_lanes:GuessLanes.enqueue_many",
     ),
     Seam(
@@ -69,7 +69,7 @@ SEAMS = (
         "bot",
         "codemojex.scoring.bursts:Bursts._pause",
         "before",
-        "the line broke: some of the burst landed, or all of it without a reply",
+        "the connection broke: the burst is partly enqueued, or its reply was lost",
     ),
     Seam(
         "landed",
@@ -78,7 +78,7 @@ SEAMS = (
         "before",
         "verdicts are read, `enqueued_at` is not written",
     ),
-    Seam("claimed", "worker", "codemojex.scoring.worker:ScoreWorker._score", "before", "jobs are in hand"),
+    Seam("claimed", "worker", "codemojex.scoring.worker:ScoreWorker._score", "before", "jobs are claimed"),
     Seam(
         "scored",
         "worker",
@@ -126,7 +126,7 @@ SEAMS = (
         "worker",
         "codemojex.outbound.wakeups:announce",
         "before",
-        "notices are committed, nobody was woken to send them",
+        "notices are committed, no notifier has been woken",
     ),
     Seam(
         "announced",
@@ -140,14 +140,14 @@ SEAMS = (
         "bot",
         "codemojex.outbound.wakeups:NoticeIntake._wake_chats",
         "after",
-        "a wake-up is in hand, nothing is marked",
+        "a wake-up is claimed, nothing is marked",
     ),
     Seam(
         "taken",
         "bot",
         "codemojex.outbound.send:deliver",
         "before",
-        "a message is marked as being sent, and is not",
+        "a message is claimed, but not sent",
     ),
     Seam(
         "unanswered",
@@ -161,9 +161,11 @@ SEAMS = (
         "bot",
         "codemojex.outbound.send:deliver",
         "after",
-        "Telegram has answered, nothing is noted",
+        "Telegram has answered, nothing is recorded",
     ),
-    Seam("told", "bot", "codemojex.outbound.claims:Outbox.settle", "after", "the guess is marked as told"),
+    Seam(
+        "told", "bot", "codemojex.outbound.claims:Outbox.settle", "after", "the guess is marked as delivered"
+    ),
 )
 # The steps that only a guess from the Mini App takes.
 APP_SEAMS = (

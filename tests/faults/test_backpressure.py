@@ -13,23 +13,23 @@ from sqlalchemy import func, select
 from codemojex.store import schema
 from codemojex.texts import texts_in
 from tests.faults.crowd import Player, together
+from tests.faults.delivery_checks import findings, wait_until_delivered
 from tests.faults.harms import busy
 from tests.faults.lengths import LONG, SEED
-from tests.faults.reckoning import all_told, findings
 from tests.faults.stage import Stage
 from tests.system.deployment import until
 
 pytestmark = pytest.mark.asyncio(loop_scope="session")
 
 OUTAGE_S = 60.0 if LONG else 6.0
-PEOPLE, EACH = 6, 25
+PEOPLE, GUESSES_PER_PLAYER = 6, 25
 GROWTH_BYTES = 32 << 20
 REASSURANCES = {texts_in("en").notice("safe", {"guesses": count}) for count in (1, 2)}
 
 
 async def crowd(stage: Stage) -> list[Player]:
-    dice = random.Random(SEED)
-    players = [await Player.meet(stage, dice) for _ in range(PEOPLE)]
+    rng = random.Random(SEED)
+    players = [await Player.create(stage, rng) for _ in range(PEOPLE)]
     await together(*(player.play() for player in players))
     return players
 
@@ -37,8 +37,8 @@ async def crowd(stage: Stage) -> list[Player]:
 def memory(stage: Stage) -> int:
     """Return the bot's resident memory in bytes."""
     status = Path(f"/proc/{stage.bot.now.pid}/status").read_text()
-    [line] = [line for line in status.splitlines() if line.startswith("VmRSS")]
-    return int(line.split()[1]) * 1024
+    [proxy] = [proxy for proxy in status.splitlines() if proxy.startswith("VmRSS")]
+    return int(proxy.split()[1]) * 1024
 
 
 async def admitted(stage: Stage) -> int:
@@ -50,22 +50,22 @@ def _scalar(tx, query):
     return tx.execute(query).scalar_one()
 
 
-async def heard(player: Player) -> list[str]:
+async def received_texts(player: Player) -> list[str]:
     events = await player.stage.control("GET", f"people/{player.id}/inbox")
     return [event["text"] for event in events if event["kind"] in ("message", "edited") and event["text"]]
 
 
 @pytest.mark.timeout(400)
-async def test_guesses_sent_while_the_queue_is_away_are_safe_and_their_players_know_it(stage):
+async def test_queue_outage_keeps_guesses_reassures_players_and_drains_in_order(stage):
     # Keep one worker, because two could score a player's guesses out of order.
     await asyncio.to_thread(stage.actors["worker2"].now.stop)
     players = await crowd(stage)
     before, began = memory(stage), time.monotonic()
-    line = stage.bot.lines.queue
+    proxy = stage.bot.proxies.queue
     await asyncio.to_thread(stage.server.kill)
-    tried = line.counts.connections
+    connections_before = proxy.counts.connections
 
-    rounds = [await together(*(player.guess() for player in players)) for _ in range(EACH)]
+    rounds = [await together(*(player.guess() for player in players)) for _ in range(GUESSES_PER_PLAYER)]
     sent = [guess for each in rounds for guess in each]
 
     async def all_admitted() -> bool:
@@ -76,37 +76,37 @@ async def test_guesses_sent_while_the_queue_is_away_are_safe_and_their_players_k
 
     # Each player is reassured, memory stays bounded, and reconnects back off.
     async def all_know() -> bool:
-        told = await together(*(heard(player) for player in players))
-        return all(REASSURANCES.intersection(texts) for texts in told)
+        received = await together(*(received_texts(player) for player in players))
+        return all(REASSURANCES.intersection(texts) for texts in received)
 
     await until(all_know, "every player knows that the guesses are safe", 30)
     seconds = time.monotonic() - began
-    assert line.counts.connections - tried < 20 * seconds
+    assert proxy.counts.connections - connections_before < 20 * seconds
     assert memory(stage) - before < GROWTH_BYTES
 
-    carried = line.counts.commands
+    commands_before = proxy.counts.commands
     await asyncio.to_thread(stage.server.start)
-    await all_told(stage, sent, 90)
+    await wait_until_delivered(stage, sent, 90)
 
     # The backlog drains in order, without a flood of commands.
-    assert line.counts.commands - carried < 12 * len(sent)
+    assert proxy.counts.commands - commands_before < 12 * len(sent)
     found = await findings(stage, sent)
     assert found.broken == []
     for player in players:
-        told = await heard(player)
-        assert sum(text in REASSURANCES for text in told) == 1
-        whole = "\n".join(told)
+        received = await received_texts(player)
+        assert sum(text in REASSURANCES for text in received) == 1
+        transcript = "\n".join(received)
         mine = [guess.symbols for guess in sent if guess.chat_id == player.id]
-        places = [whole.index(symbols) for symbols in mine]
-        assert places == sorted(places)
+        positions = [transcript.index(symbols) for symbols in mine]
+        assert positions == sorted(positions)
     code, report = await stage.audit()
     assert (code, report["violations"]) == (0, [])
 
 
 @pytest.mark.timeout(400)
-async def test_while_the_database_is_away_updates_wait_at_telegram_and_nobody_asks_for_more(stage):
+async def test_database_outage_leaves_updates_at_telegram_and_pauses_polling(stage):
     players = await crowd(stage)
-    bot = stage.bot.lines
+    bot = stage.bot.proxies
 
     async def polls() -> int:
         return len(await stage.control("GET", "requests?method=getUpdates"))
@@ -118,21 +118,21 @@ async def test_while_the_database_is_away_updates_wait_at_telegram_and_nobody_as
         await bot.database.stop()
         sent = await send()
         await asyncio.sleep(1)
-        asked = await polls()
+        polls_before = await polls()
         await asyncio.sleep(OUTAGE_S / 2)
-        waiting, more = (await stage.control("GET", "health"))["pending"], await polls() - asked
+        waiting, more = (await stage.control("GET", "health"))["pending"], await polls() - polls_before
         await bot.database.start()
     else:
         with busy(stage.database_url, 5.0):
             sent = await send()
             await asyncio.sleep(1)
-            asked = await polls()
+            polls_before = await polls()
             await asyncio.sleep(OUTAGE_S / 2)
-            waiting, more = (await stage.control("GET", "health"))["pending"], await polls() - asked
+            waiting, more = (await stage.control("GET", "health"))["pending"], await polls() - polls_before
 
     assert waiting >= len(sent)
     assert more <= 2
-    await all_told(stage, sent, 90)
+    await wait_until_delivered(stage, sent, 90)
     found = await findings(stage, sent)
     assert found.broken == []
     code, report = await stage.audit()

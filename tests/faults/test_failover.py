@@ -15,10 +15,10 @@ from codemojex.swarm.system import System
 from emq.keys import Keyspace, slot
 from tests.emq.core.constellations import clustered
 from tests.servers import Kind, ServerProcess
-from tests.swarm.test_swarm import Shown
+from tests.swarm.test_swarm import RecordingDisplay
 
 
-class Killer(Shown):
+class Killer(RecordingDisplay):
     """A display that kills a server five seconds into the test."""
 
     def __init__(self, victim: ServerProcess) -> None:
@@ -32,21 +32,21 @@ class Killer(Shown):
 
 
 @pytest.mark.usefixtures("at_length")
-async def test_one_of_three_primaries_dies_and_nearly_everybody_is_answered_within_five_seconds(sqlite_url):
+async def test_cluster_failover_keeps_p99_latency_under_five_seconds(sqlite_url):
     with clustered(Kind.REDIS7, "--cluster-node-timeout", "1000") as cluster:
         # Each primary owns one shard, and the one to be killed has a replica.
         owners = [cluster.owner(slot(Keyspace(name).base)) for name in shard_names("cm", 3)]
         assert len(set(owners)) == 3
         cluster.follow(cluster.spare, owners[0])
 
-        shown = Killer(owners[0])
+        display = Killer(owners[0])
         options = SwarmOptions(
             rate=20, seconds=20, shards=3, database=sqlite_url, redis=cluster.url, patience_s=200
         )
-        report = await swarm(options, shown)
+        report = await swarm(options, display)
 
     print(report.text())  # shown on failure, or with -s
-    assert any(row.depth is None for row in shown.seconds)
+    assert any(row.depth is None for row in display.seconds)
     assert report.broken == []
     found = report.latencies["answer"]
     assert found is not None
@@ -54,12 +54,12 @@ async def test_one_of_three_primaries_dies_and_nearly_everybody_is_answered_with
 
 
 @pytest.mark.usefixtures("at_length")
-async def test_a_bot_that_is_killed_is_soon_replaced_by_the_one_in_reserve(sqlite_url):
+async def test_standby_bot_takes_over_within_ten_seconds_of_a_kill(sqlite_url):
     async def kill(system: System, _: Players) -> None:
         bot = next(member for member in system.members if member.role == "bot")
         await asyncio.sleep(11)  # by now it is the established poller and no longer yields
-        system.members.append(reserve := bot.again())
-        await system.until(lambda: "polling.standby" in reserve.said(), "the second bot did not stand by")
+        system.members.append(reserve := bot.spawn_replacement())
+        await system.until(lambda: "polling.standby" in reserve.output(), "the second bot did not stand by")
         await asyncio.sleep(1)
         system.members.remove(bot)
         bot.process.kill()
@@ -67,7 +67,7 @@ async def test_a_bot_that_is_killed_is_soon_replaced_by_the_one_in_reserve(sqlit
         await asyncio.sleep(1)
 
     options = SwarmOptions(rate=10, seconds=1, database=sqlite_url, patience_s=200)
-    report = await swarm(options, Shown(), kill)
+    report = await swarm(options, RecordingDisplay(), kill)
 
     # The standby's timer alone would take 12 to 20 seconds.
     print(report.text())

@@ -9,9 +9,9 @@ import pytest
 
 from codemojex.store import schema
 from tests.faults.crowd import Player, together
+from tests.faults.delivery_checks import wait_until_delivered, wait_until_idle
 from tests.faults.harms import wake
 from tests.faults.lengths import SEED
-from tests.faults.reckoning import all_told, at_rest
 from tests.faults.stage import LEASE_MS, Stage
 from tests.play.makers import rows
 
@@ -31,15 +31,15 @@ async def written(stage: Stage) -> list[object]:
 
 
 @pytest.mark.timeout(300)
-async def test_a_worker_that_slept_past_its_lease_writes_no_score_no_winner_and_no_notice(stage):
+async def test_worker_frozen_past_its_lease_writes_no_score_winner_or_notice(stage):
     """Covers the steps that hold no database lock. A frozen lock holder is waited for or disconnected."""
-    dice = random.Random(SEED)
-    players = [await Player.meet(stage, dice) for _ in range(3)]
+    rng = random.Random(SEED)
+    players = [await Player.create(stage, rng) for _ in range(3)]
     first, second = stage.worker, stage.actors["worker2"]
     for step in ("claimed", "settling", "scores_committed"):
         # Freeze the first worker in the middle of its work.
         await together(*(player.play() for player in players))
-        await at_rest(stage)
+        await wait_until_idle(stage)
         await asyncio.to_thread(second.now.stop)
         first.order(step, "stop")
         sent = [*await together(*(player.guess() for player in players for _ in range(3)))]
@@ -49,8 +49,8 @@ async def test_a_worker_that_slept_past_its_lease_writes_no_score_no_winner_and_
         # Its leases expire, and the second worker does everything.
         await stage.start(second)
         await asyncio.sleep(LEASE_MS / 1000)
-        await all_told(stage, sent)
-        await at_rest(stage)
+        await wait_until_delivered(stage, sent)
+        await wait_until_idle(stage)
         before = await written(stage)
         wake(first)
         await asyncio.sleep(1.0)
@@ -62,10 +62,10 @@ async def test_a_worker_that_slept_past_its_lease_writes_no_score_no_winner_and_
 
 
 @pytest.mark.timeout(300)
-async def test_a_sleeper_that_holds_rows_is_cut_off_by_the_server_and_its_scores_are_not_written(stage):
+async def test_frozen_worker_holding_row_locks_is_disconnected_and_writes_nothing(stage):
     if not stage.on_postgres:
-        pytest.skip("a SQLite file has one lock for all: who sleeps with it is waited for")
-    player = await Player.meet(stage, random.Random(SEED))
+        pytest.skip("SQLite has a single write lock, so others wait for its holder")
+    player = await Player.create(stage, random.Random(SEED))
     await player.play()
     await asyncio.to_thread(stage.actors["worker2"].now.stop)
     stage.worker.order("scored", "stop")
@@ -73,7 +73,7 @@ async def test_a_sleeper_that_holds_rows_is_cut_off_by_the_server_and_its_scores
     await stage.worker.now.until_it_stands(45)
 
     await stage.start(stage.actors["worker2"])
-    await all_told(stage, sent)
+    await wait_until_delivered(stage, sent)
     before = await written(stage)
     wake(stage.worker)
     await asyncio.sleep(1.0)

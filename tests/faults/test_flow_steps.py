@@ -27,7 +27,7 @@ async def proxy(real_server_url: str) -> AsyncIterator[FaultProxy]:
         yield proxy
 
 
-def across(queue: str) -> tuple[list[emq.Flow], list[str]]:
+def mixed_flows(queue: str) -> tuple[list[emq.Flow], list[str]]:
     """Return a local flow, a cross-queue flow and a nested one in a lane, and the ids of all their jobs."""
     jobs = [job(str(at)) for at in range(11)]
     flows = [
@@ -42,7 +42,7 @@ def across(queue: str) -> tuple[list[emq.Flow], list[str]]:
     return flows, [id for id, _ in jobs]
 
 
-async def test_a_burst_of_flows_converges_wherever_it_was_cut(
+async def test_flows_enqueue_many_converges_on_resend_after_a_cut_at_any_command(
     proxy: FaultProxy, real_server_url: str, queue: str
 ) -> None:
     async with await emq.connect(real_server_url) as conn, await emq.connect(proxy.url) as cut:
@@ -50,7 +50,7 @@ async def test_a_burst_of_flows_converges_wherever_it_was_cut(
         while was_cut:
             name = f"{queue}.{step}"
             queues = [conn.queue(name), conn.queue(f"{name}.b"), conn.queue(f"{name}.b.far")]
-            flows, ids = across(f"{name}.b")
+            flows, ids = mixed_flows(f"{name}.b")
 
             # Cut after ``step`` commands, and process whatever was enqueued before sending everything again.
             await cut.command("GET", name)  # connect first, so that the handshake is not counted
@@ -62,18 +62,18 @@ async def test_a_burst_of_flows_converges_wherever_it_was_cut(
             except emq.Uncertain as error:
                 verdicts = error.verdicts
             proxy.heal()
-            handed_out = await work_off(*queues)
+            claimed = await work_off(*queues)
             again = await conn.queue(name).flows.enqueue_many(flows)
-            handed_out += await work_off(*queues)
+            claimed += await work_off(*queues)
 
-            assert handed_out == Counter(ids), step
+            assert claimed == Counter(ids), step
             assert all(before in (None, emq.ENQUEUED) for before in verdicts)
             assert set(said(again)) <= {"enqueued", "duplicate"}
             step += 1
         assert step > 4
 
 
-async def test_a_signal_arrives_wherever_its_messenger_was_cut_off(
+async def test_flows_deliver_reaches_the_parent_after_a_cut_at_any_command(
     proxy: FaultProxy, real_server_url: str, queue: str
 ) -> None:
     async with await emq.connect(real_server_url) as conn, await emq.connect(proxy.url) as cut:
@@ -104,11 +104,11 @@ async def test_a_signal_arrives_wherever_its_messenger_was_cut_off(
 
 
 @pytest.mark.timeout(300)
-async def test_a_bulk_of_flows_is_done_though_workers_are_killed_and_lines_cut(
+async def test_flows_complete_once_despite_killed_workers_and_cut_connections(
     starts_processes: None, proxy: FaultProxy, real_server_url: str, queue: str, tmp_path: Path
 ) -> None:
     # Each flow has ten children, half of them in another queue. Each queue has one worker.
-    dice, count = random.Random(SEED), 1_000 if WHOLE else 100
+    rng, count = random.Random(SEED), 1_000 if WHOLE else 100
     queues = [queue, f"{queue}.b"]
     flows = [
         emq.Flow(job(), [emq.Child(job(), queue=queues[at % 2]) for at in range(10)]) for _ in range(count)
@@ -125,13 +125,13 @@ async def test_a_bulk_of_flows_is_done_though_workers_are_killed_and_lines_cut(
         try:
             completed = 0
             while completed < 11 * count:
-                await asyncio.sleep(dice.random())
+                await asyncio.sleep(rng.random())
                 if not sending.done():
                     proxy.cut()
-                if dice.random() < 0.3:
-                    place = dice.randrange(2)
-                    workers[place].__exit__(None, None, None)
-                    workers[place] = worker(queues[place])
+                if rng.random() < 0.3:
+                    index = rng.randrange(2)
+                    workers[index].__exit__(None, None, None)
+                    workers[index] = worker(queues[index])
                 completed = sum([(await conn.queue(name).counts()).completed for name in queues])
         finally:
             for process in workers:

@@ -15,7 +15,7 @@ from codemojex.audit import audit
 from codemojex.game.keyboards import Level
 from codemojex.store import schema
 from tests.bot.desk import Desk
-from tests.faults.fuzzing import carry_on, pester
+from tests.faults.fuzzing import process_admitted, send_fuzzed
 from tests.faults.lengths import SEED
 from tests.play.makers import rows
 
@@ -24,13 +24,13 @@ NEIGHBOUR = 5_000_000_777
 
 
 @pytest.mark.timeout(180 + UPDATES // 10)
-async def test_no_update_raises_and_no_neighbour_is_lost(store, valkey_url, queue):
+async def test_fuzzed_updates_never_stop_intake_or_lose_valid_guesses(store, valkey_url, queue):
     # This player sends only valid updates.
     print(f"FAULTS_SEED={SEED} FAULTS_UPDATES={UPDATES}")
     desk = Desk(store)
     await desk.private(NEIGHBOUR, "/new")
 
-    guesses = await pester(desk, NEIGHBOUR, UPDATES, random.Random(SEED))
+    guesses = await send_fuzzed(desk, NEIGHBOUR, UPDATES, random.Random(SEED))
 
     seen = {(row.chat_id, row.message_id): row.outcome for row in await rows(store, schema.updates)}
     admitted = [row for row in await rows(store, schema.guesses) if row.chat_id == NEIGHBOUR]
@@ -45,4 +45,4 @@ async def test_no_update_raises_and_no_neighbour_is_lost(store, valkey_url, queu
 
     # Nothing that was admitted breaks a later stage.
     async with await emq.connect(valkey_url) as conn:
-        await carry_on(desk, conn, queue)
+        await process_admitted(desk, conn, queue)

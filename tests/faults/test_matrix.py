@@ -36,7 +36,7 @@ def chosen(seam: Seam, stage: Stage) -> list[Case]:
 
 @pytest.mark.timeout(900 if LONG else 240)
 @pytest.mark.parametrize("seam", SEAMS, ids=lambda seam: seam.step)
-async def test_whatever_happens_at_a_step_every_guess_is_scored_once_and_told(shared_stage, seam):
+async def test_guess_is_scored_once_and_delivered_after_a_fault_at_each_step(shared_stage, seam):
     matrix = await seated(shared_stage)
 
     # `play` checks the fate of each guess.

@@ -10,8 +10,8 @@ import pytest
 import emq
 from codemojex.store import schema
 from tests.faults.crowd import Player, together
+from tests.faults.delivery_checks import findings, wait_until_delivered, wait_until_idle
 from tests.faults.lengths import SEED
-from tests.faults.reckoning import all_told, at_rest, findings
 from tests.faults.stage import Stage
 from tests.play.makers import rows
 from tests.system.deployment import until
@@ -20,23 +20,23 @@ pytestmark = pytest.mark.asyncio(loop_scope="session")
 
 
 @pytest.fixture
-def dice() -> random.Random:
+def rng() -> random.Random:
     return random.Random(SEED)
 
 
 async def dead(stage: Stage, queue: str) -> dict[str, str]:
     """Return the output of `emq dead` for each job, by id."""
-    code, said = await stage.ask("emq", "dead", queue, "--json", "--url", stage.server.url)
-    assert code == 0, said
-    jobs = [json.loads(line) for line in said.splitlines() if line.startswith("{")]
+    code, output = await stage.run_command("emq", "dead", queue, "--json", "--url", stage.server.url)
+    assert code == 0, output
+    jobs = [json.loads(line) for line in output.splitlines() if line.startswith("{")]
     return {job["id"]: str(job) for job in jobs}
 
 
 async def failed(stage: Stage, queue: str) -> int:
     """Return the number of jobs that the queue has ever dead-lettered."""
-    code, said = await stage.ask("emq", "stats", queue, "--json", "--url", stage.server.url)
-    assert code == 0, said
-    return sum(json.loads(line)["failed"] for line in said.splitlines() if line.startswith("{"))
+    code, output = await stage.run_command("emq", "stats", queue, "--json", "--url", stage.server.url)
+    assert code == 0, output
+    return sum(json.loads(line)["failed"] for line in output.splitlines() if line.startswith("{"))
 
 
 @pytest.mark.parametrize(
@@ -47,14 +47,14 @@ async def failed(stage: Stage, queue: str) -> int:
         (b"\x00garbage", ".notify", "not a notice job"),
         (b'{"v":1,"chat":"Ada"}', ".notify", "not a notice job"),
     ],
-    ids=["garbage", "a guess whose row is gone", "garbage to be told", "a chat that is none"],
+    ids=["garbage", "a guess whose row is gone", "garbage notice", "invalid chat id"],
 )
 @pytest.mark.timeout(180)
-async def test_a_job_that_means_nothing_is_buried_with_its_reason_and_holds_nobody_up(
-    shared_stage, dice, payload, suffix, why
+async def test_invalid_job_is_dead_lettered_with_a_reason_and_blocks_nothing(
+    shared_stage, rng, payload, suffix, why
 ):
     stage, queue = shared_stage, f"{shared_stage.queue}{suffix}"
-    player = await Player.meet(stage, dice)
+    player = await Player.create(stage, rng)
     await player.play()
     id, before = emq.mint("JOB"), await failed(stage, queue)
 
@@ -62,23 +62,23 @@ async def test_a_job_that_means_nothing_is_buried_with_its_reason_and_holds_nobo
         await emq.Jobs(conn, queue).enqueue(id, payload)
     sent = [await player.guess() for _ in range(3)]
 
-    await all_told(stage, sent)
+    await wait_until_delivered(stage, sent)
 
     found: dict[str, str] = {}
 
-    async def buried() -> bool:
+    async def dead_lettered() -> bool:
         found.update(await dead(stage, queue))
         return id in found or await failed(stage, queue) > before
 
-    await until(buried, "the job is among the dead", 30)
+    await until(dead_lettered, "the job is dead-lettered", 30)
     # The sweep removes dead jobs that name no guess, possibly before this test has read them.
     assert why in found.get(id, why)
 
 
 @pytest.mark.timeout(180)
-async def test_updates_that_raise_are_set_aside_and_their_neighbours_are_not(shared_stage, dice):
+async def test_failing_updates_are_quarantined_and_valid_ones_are_handled(shared_stage, rng):
     stage = shared_stage
-    player = await Player.meet(stage, dice)
+    player = await Player.create(stage, rng)
     await player.play()
     before = len(await rows(stage.store, schema.poison))
     nobody = {"id": 2**70, "is_bot": False, "first_name": "Nobody"}
@@ -96,21 +96,21 @@ async def test_updates_that_raise_are_set_aside_and_their_neighbours_are_not(sha
         await stage.control("POST", "updates", {"updates": [raw]})
     sent.append(await player.guess())
 
-    await all_told(stage, sent)
-    await at_rest(stage)
-    aside = (await rows(stage.store, schema.poison))[before:]
-    assert len(aside) == len(broken)
-    assert all(row.error and row.raw for row in aside)
+    await wait_until_delivered(stage, sent)
+    await wait_until_idle(stage)
+    quarantined = (await rows(stage.store, schema.poison))[before:]
+    assert len(quarantined) == len(broken)
+    assert all(row.error and row.raw for row in quarantined)
     _, report = await stage.audit()
     assert report["counts"]["poison"] == before + len(broken)
 
 
 @pytest.mark.timeout(180)
-async def test_a_notice_that_telegram_always_refuses_is_given_up_and_others_are_told(shared_stage, dice):
+async def test_notice_that_telegram_always_refuses_is_dropped_and_others_are_delivered(shared_stage, rng):
     stage = shared_stage
-    refused, other = [await Player.meet(stage, dice) for _ in range(2)]
+    refused, other = [await Player.create(stage, rng) for _ in range(2)]
     await together(refused.play(), other.play())
-    await at_rest(stage)
+    await wait_until_idle(stage)
     fault = {"kind": "refuse", "chat_id": refused.id, "status": 400, "times": 1_000}
     fault |= {"description": "Bad Request: not for this one"}
     for method in ("sendMessage", "editMessageText"):
@@ -118,7 +118,7 @@ async def test_a_notice_that_telegram_always_refuses_is_given_up_and_others_are_
 
     lost = await refused.guess()
     sent = [await other.guess() for _ in range(3)]
-    await all_told(stage, sent)
+    await wait_until_delivered(stage, sent)
 
     async def given_up() -> bool:
         return any(

@@ -43,10 +43,10 @@ def machine(url: str) -> type[RuleBasedStateMachine]:
         def run(self, step):
             self.runner.run(step)
 
-        def pair(self, place):
+        def pair(self, index):
             """Return an (id, token) pair from an earlier claim or, if there is none, an invented one."""
             held = self.walk.held
-            return held[place % len(held)] if held else (IDS[place % len(IDS)], 1)
+            return held[index % len(held)] if held else (IDS[index % len(IDS)], 1)
 
         @initialize()
         def open(self):
@@ -77,17 +77,17 @@ def machine(url: str) -> type[RuleBasedStateMachine]:
         def claim(self, size, review):
             self.run(self.walk.claim(size, review))
 
-        @rule(places=several)
-        def release(self, places):
-            self.run(self.walk.release([self.pair(place) for place in places]))
+        @rule(indexes=several)
+        def release(self, indexes):
+            self.run(self.walk.release([self.pair(index) for index in indexes]))
 
-        @rule(place=held)
-        def isolate(self, place):
-            self.run(self.walk.isolate(*self.pair(place)))
+        @rule(index=held)
+        def isolate(self, index):
+            self.run(self.walk.isolate(*self.pair(index)))
 
-        @rule(places=several)
-        def complete(self, places):
-            self.run(self.walk.complete([self.pair(place) for place in places]))
+        @rule(indexes=several)
+        def complete(self, indexes):
+            self.run(self.walk.complete([self.pair(index) for index in indexes]))
 
         @rule(id=st.sampled_from(IDS))
         def cancel(self, id):
@@ -101,29 +101,29 @@ def machine(url: str) -> type[RuleBasedStateMachine]:
         def requeue(self, id):
             self.run(self.walk.requeue(id))
 
-        @rule(place=held, most=st.sampled_from([1, 2, 20]))
-        def retry(self, place, most):
-            self.run(self.walk.retry(*self.pair(place), most))
+        @rule(index=held, max_attempts=st.sampled_from([1, 2, 20]))
+        def retry(self, index, max_attempts):
+            self.run(self.walk.retry(*self.pair(index), max_attempts))
 
-        @rule(place=held)
-        def delay(self, place):
-            self.run(self.walk.delay(*self.pair(place)))
+        @rule(index=held)
+        def delay(self, index):
+            self.run(self.walk.delay(*self.pair(index)))
 
-        @rule(places=several)
-        def extend(self, places):
-            self.run(self.walk.extend([self.pair(place) for place in places]))
+        @rule(indexes=several)
+        def extend(self, indexes):
+            self.run(self.walk.extend([self.pair(index) for index in indexes]))
 
         @precondition(lambda self: self.walk.twin.ids("active"))
-        @rule(place=held)
-        def lapse(self, place):
+        @rule(index=held)
+        def expire_lease(self, index):
             ids = self.walk.twin.ids("active")
-            self.run(self.walk.ripen("active", ids[place % len(ids)]))
+            self.run(self.walk.make_due("active", ids[index % len(ids)]))
 
         @precondition(lambda self: self.walk.twin.ids("scheduled"))
-        @rule(place=held)
-        def fall_due(self, place):
+        @rule(index=held)
+        def fall_due(self, index):
             ids = self.walk.twin.ids("scheduled")
-            self.run(self.walk.ripen("scheduled", ids[place % len(ids)]))
+            self.run(self.walk.make_due("scheduled", ids[index % len(ids)]))
 
         @rule(limit=st.sampled_from([1, 1000]))
         def reap(self, limit):
@@ -138,7 +138,7 @@ def machine(url: str) -> type[RuleBasedStateMachine]:
             self.run(self.walk.pause(paused))
 
         @invariant()
-        def same(self):
+        def matches_model(self):
             if hasattr(self, "walk"):
                 self.run(self.walk.compare())
 
@@ -151,7 +151,7 @@ def machine(url: str) -> type[RuleBasedStateMachine]:
 
 
 @pytest.mark.timeout(600)
-def test_the_queue_and_its_twin_answer_alike(real_server_url):
+def test_queue_matches_its_model_in_a_state_machine(real_server_url):
     run_state_machine_as_test(
         machine(real_server_url),
         settings=settings(
@@ -164,12 +164,12 @@ def test_the_queue_and_its_twin_answer_alike(real_server_url):
 
 
 @pytest.mark.timeout(600 + STEPS // 100)
-async def test_a_long_walk_never_tells_them_apart(real_server_url, queue):
+async def test_queue_matches_its_model_in_a_long_random_walk(real_server_url, queue):
     print(f"FAULTS_SEED={SEED} FAULTS_STEPS={STEPS}")
     async with await emq.connect(real_server_url) as conn:
         walk = Walk(conn, queue)
 
         # Every step compares the replies.
-        await walk.wander(random.Random(SEED), STEPS)
+        await walk.run_randomly(random.Random(SEED), STEPS)
         await walk.compare()
     assert walk.steps == STEPS

@@ -17,19 +17,19 @@ ROOT = Path(__file__).parents[2]
 
 
 @pytest.mark.parametrize("seam", steps.SEAMS + steps.APP_SEAMS, ids=lambda seam: seam.step)
-def test_every_step_is_a_place_in_the_code(seam):
-    owner, attribute = seams.found(seam.place)
+def test_every_step_resolves_to_a_function(seam):
+    owner, attribute = seams.resolve(seam.target)
     assert callable(getattr(owner, attribute))
     assert seam.edge in ("before", "after")
     if seam.within:
-        seams.found(seam.within)
+        seams.resolve(seam.within)
 
 
 def test_no_step_is_named_twice():
     assert len(steps.BY_STEP) == len(steps.SEAMS)
 
 
-def test_nothing_of_this_is_in_the_code_itself():
+def test_production_code_has_no_fault_hooks():
     files = [path for package in ("codemojex", "emq") for path in (ROOT / package).rglob("*.py")]
     naming = [path for path in files if "FAULTS_" in path.read_text() or "tests.faults" in path.read_text()]
 
@@ -81,7 +81,7 @@ async def test_a_step_is_reached_before_or_after_its_call(tmp_path, monkeypatch,
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_a_program_started_by_hand_dies_where_it_is_told_to(tmp_path):
+def test_host_runs_a_program_with_the_hooks_installed(tmp_path):
     # --version exits at once, so only the startup is exercised.
     environment = {**os.environ, seams.ORDERS: str(tmp_path / "orders"), "CODEMOJEX_HOME": str(tmp_path)}
 

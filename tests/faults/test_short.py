@@ -17,21 +17,21 @@ from tests.faults.steps import SEAMS
 pytestmark = [
     pytest.mark.asyncio(loop_scope="session"),
     pytest.mark.timeout(900),
-    pytest.mark.skipif(WHOLE, reason="the whole of it is tried"),
+    pytest.mark.skipif(WHOLE, reason="the full tests run instead"),
 ]
 
 SECONDS = 5
 
 
-@pytest.mark.parametrize("place", range(len(places.PAIRS)), ids=list(places.PAIRS))
-async def test_a_process_that_dies_at_any_step_costs_no_guess(starts_processes, place):
-    database = places.available(list(places.PAIRS)[place])
+@pytest.mark.parametrize("index", range(len(places.PAIRS)), ids=list(places.PAIRS))
+async def test_killing_a_process_at_any_step_loses_no_guess(starts_processes, index):
+    database = places.available(list(places.PAIRS)[index])
     async with places.stage(database, places.PAIRS[database]) as stage:
         matrix = Matrix(stage, SEED)
         await matrix.seat()
 
         # `play` checks the fate of each guess.
-        for seam in SEAMS[place :: len(places.PAIRS)]:
+        for seam in SEAMS[index :: len(places.PAIRS)]:
             await matrix.play(named(seam.step, "dies"))
 
         code, report = await stage.audit()
@@ -39,12 +39,12 @@ async def test_a_process_that_dies_at_any_step_costs_no_guess(starts_processes, 
 
 
 @pytest.mark.parametrize("database", places.PAIRS)
-async def test_a_short_storm_costs_no_guess(starts_processes, database):
+async def test_short_soak_loses_no_guess(starts_processes, database):
     print(f"FAULTS_SEED={SEED}")
     async with places.stage(places.available(database), places.PAIRS[database], workers=2) as stage:
         soaked = await Soak(stage, SEED).run(SECONDS)
 
-    assert soaked.struck
+    assert soaked.injected
     assert soaked.found.guesses > 0
     assert soaked.found.broken == []
     assert len(soaked.found.repeated) <= soaked.repeats_possible

@@ -13,7 +13,7 @@ SECONDS = 12
 
 
 @pytest.mark.timeout(300)
-async def test_after_a_storm_every_admitted_guess_is_scored_once_and_told(stage):
+async def test_soak_scores_each_admitted_guess_once_and_delivers_it(stage):
     print(f"FAULTS_SEED={SEED}")
     soak = Soak(stage, SEED)
 
@@ -21,7 +21,7 @@ async def test_after_a_storm_every_admitted_guess_is_scored_once_and_told(stage)
 
     found = soaked.found
     assert found.guesses > 50
-    assert soaked.struck
+    assert soaked.injected
     assert found.broken == []
     assert len(found.repeated) <= soaked.repeats_possible
     assert soaked.audit["holds"]

@@ -30,12 +30,12 @@ class Job:
     spent: int = 0
     isolated: int = 0  # the token that ran alone
     excused: int = 0  # expired leases that did not count
-    ripe: bool = False  # its lease has expired, or it is due
+    due: bool = False  # its lease has expired, or it is due
     key: str = ""
     parent: str = ""
     fatal: bool = False  # its parent dies with it
     left: int = 0  # the number of unfinished children
-    heard: set[str] | None = None  # the children that have ended; None if it is not a parent
+    ended: set[str] | None = None  # the children that have ended; None if it is not a parent
     children: set[str] = field(default_factory=set)  # those that a cancellation would visit
     abandoned: bool = False  # it cannot be requeued
     after: str = ""  # the job with its key that must end first
@@ -54,8 +54,8 @@ class Twin:
     completed: int = 0
     failed: int = 0
 
-    def ids(self, state: str, *, ripe: bool = False) -> list[str]:
-        return sorted(id for id, job in self.jobs.items() if job.state == state and job.ripe >= ripe)
+    def ids(self, state: str, *, due: bool = False) -> list[str]:
+        return sorted(id for id, job in self.jobs.items() if job.state == state and job.due >= due)
 
     def enqueue(self, id: str, payload: bytes) -> emq.Verdict:
         if id in self.jobs or id in self.remembered:
@@ -71,7 +71,7 @@ class Twin:
             return emq.DUPLICATE, holder
         old = self.jobs[holder] if holder is not None else Job(b"", "dead")
         if holder is not None and old.state in ("pending", "scheduled") and old.attempts == old.spent:
-            old.payload, old.ripe, old.deferred = payload, False, False
+            old.payload, old.due, old.deferred = payload, False, False
             self.remembered.add(id)
             return emq.DUPLICATE, holder
         self.keys[key] = id
@@ -81,18 +81,18 @@ class Twin:
     def enqueue_flow(self, parent: str, payload: bytes, children: Sequence[tuple[str, bool]]) -> str:
         """Enqueue a flow. ``children`` are (id, whether its death kills the parent)."""
         top = self.jobs.get(parent)
-        strangers = [id for id, _ in children if id in self.jobs and self.jobs[id].parent != parent]
-        if strangers or (top and (top.parent or top.heard is None)):
+        foreign = [id for id, _ in children if id in self.jobs and self.jobs[id].parent != parent]
+        if foreign or (top and (top.parent or top.ended is None)):
             return "refused:children"
         if parent in self.remembered:
             return "duplicate"
         if top is None:
-            self.jobs[parent] = Job(payload, "awaiting_children", left=len(children), heard=set())
+            self.jobs[parent] = Job(payload, "awaiting_children", left=len(children), ended=set())
         for id, fatal in children:
             if id in self.cancelled:
-                self.hear(parent, id, fatal, lost=True)
+                self.child_ended(parent, id, fatal, lost=True)
             elif id in self.remembered:
-                self.hear_completed(parent, id)
+                self.child_completed(parent, id)
             elif self.waits_for(parent, id):
                 self.jobs.setdefault(id, Job(payload, parent=parent, fatal=fatal))
                 self.jobs[parent].children.add(id)
@@ -100,20 +100,20 @@ class Twin:
 
     def waits_for(self, parent: str, child: str) -> bool:
         job = self.jobs.get(parent)
-        return job is not None and job.left > 0 and child not in (job.heard or ())
+        return job is not None and job.left > 0 and child not in (job.ended or ())
 
-    def hear_completed(self, parent: str, child: str) -> None:
+    def child_completed(self, parent: str, child: str) -> None:
         if self.waits_for(parent, child):
             self.jobs[parent].children.discard(child)
-        self.hear(parent, child)
+        self.child_ended(parent, child)
 
-    def hear(self, parent: str, child: str, fatal: bool = False, lost: bool = False) -> None:
+    def child_ended(self, parent: str, child: str, fatal: bool = False, lost: bool = False) -> None:
         """Notify a parent that a child has ended."""
         if not self.waits_for(parent, child):
             return
         job = self.jobs[parent]
         if lost or not fatal:
-            job.heard = {*(job.heard or ()), child}
+            job.ended = {*(job.ended or ()), child}
             job.left -= not fatal
             job.abandoned |= fatal
         if job.state == "awaiting_children" and (fatal or not job.left):
@@ -132,7 +132,7 @@ class Twin:
             del self.keys[job.key]
         elif holder in self.jobs and self.jobs[holder].after == id and self.jobs[holder].deferred:
             successor = self.jobs[holder]
-            successor.state, successor.after, successor.ripe, successor.deferred = "pending", "", False, False
+            successor.state, successor.after, successor.due, successor.deferred = "pending", "", False, False
 
     def claim(self, size: int, review: bool = False) -> list[tuple[str, int, int, bytes]]:
         if self.paused:
@@ -142,7 +142,7 @@ class Twin:
             job = self.jobs[id]
             if review and job.attempts:
                 self.review(job)
-            job.state, job.ripe, job.attempts = "active", False, job.attempts + 1
+            job.state, job.due, job.attempts = "active", False, job.attempts + 1
         return [(id, self.jobs[id].attempts, self.jobs[id].uncounted, self.jobs[id].payload) for id in taken]
 
     def review(self, job: Job) -> None:
@@ -162,13 +162,13 @@ class Twin:
         return "" if fits and job.state in ("active", "pending") else "stale"
 
     def complete(self, id: str, token: int) -> str:
-        wrong = self.holds(id, token)
-        if not wrong:
+        refusal = self.holds(id, token)
+        if not refusal:
             self.free_key(id)
-            self.hear_completed(self.jobs.pop(id).parent, id)
+            self.child_completed(self.jobs.pop(id).parent, id)
             self.remembered.add(id)
             self.completed += 1
-        return wrong or "completed"
+        return refusal or "completed"
 
     def cancel(self, id: str) -> str:
         if id in self.cancelled:
@@ -179,7 +179,7 @@ class Twin:
             return "wrong state"
         self.free_key(id, removed=True)
         job = self.jobs.pop(id)
-        self.hear(job.parent, id, job.fatal, lost=True)
+        self.child_ended(job.parent, id, job.fatal, lost=True)
         gone = {id, *(child for child in job.children if self.cancel_child(id, child))}
         self.remembered |= gone
         self.cancelled |= gone
@@ -198,7 +198,7 @@ class Twin:
 
     def remove_dead(self, id: str) -> None:
         job = self.jobs.pop(id)
-        self.hear(job.parent, id, job.fatal, lost=True)
+        self.child_ended(job.parent, id, job.fatal, lost=True)
 
     def remove(self, id: str) -> str:
         if id in self.remembered:
@@ -208,7 +208,7 @@ class Twin:
         if id not in self.jobs:
             return "gone"
         self.free_key(id, removed=True)
-        self.hear(self.jobs.pop(id).parent, id)
+        self.child_ended(self.jobs.pop(id).parent, id)
         return ""
 
     def requeue(self, id: str) -> str:
@@ -223,46 +223,46 @@ class Twin:
             self.keys.setdefault(job.key, id)
         return ""
 
-    def retry(self, id: str, token: int, most: int) -> str:
-        wrong = self.holds(id, token)
-        if wrong:
-            return wrong
+    def retry(self, id: str, token: int, max_attempts: int) -> str:
+        refusal = self.holds(id, token)
+        if refusal:
+            return refusal
         job = self.jobs[id]
-        job.spent, job.ripe = token, False
-        job.state = "dead" if job.attempts - job.uncounted >= most else "scheduled"
+        job.spent, job.due = token, False
+        job.state = "dead" if job.attempts - job.uncounted >= max_attempts else "scheduled"
         if job.state == "dead":
             self.failed, job.excused = self.failed + 1, 0
             self.free_key(id)
-            self.hear(job.parent, id, job.fatal)
+            self.child_ended(job.parent, id, job.fatal)
         return job.state
 
     def delay(self, id: str, token: int) -> str:
-        wrong = self.holds(id, token)
-        if wrong:
-            return wrong
+        refusal = self.holds(id, token)
+        if refusal:
+            return refusal
         job = self.jobs[id]
-        job.spent, job.ripe, job.state, job.uncounted = token, False, "scheduled", job.uncounted + 1
+        job.spent, job.due, job.state, job.uncounted = token, False, "scheduled", job.uncounted + 1
         return "scheduled"
 
     def release(self, id: str, token: int) -> str:
-        wrong = self.holds(id, token)
-        if wrong:
-            return wrong
+        refusal = self.holds(id, token)
+        if refusal:
+            return refusal
         job = self.jobs[id]
-        job.spent, job.ripe, job.state, job.uncounted = token, False, "pending", job.uncounted + 1
+        job.spent, job.due, job.state, job.uncounted = token, False, "pending", job.uncounted + 1
         return "released"
 
     def isolate(self, id: str, token: int) -> str:
-        wrong = self.in_flight(id, token)
-        if not wrong:
+        refusal = self.in_flight(id, token)
+        if not refusal:
             self.jobs[id].isolated = token
-        return wrong
+        return refusal
 
     def extend(self, id: str, token: int) -> str:
-        wrong = self.in_flight(id, token)
-        if not wrong:
-            self.jobs[id].ripe = False
-        return wrong
+        refusal = self.in_flight(id, token)
+        if not refusal:
+            self.jobs[id].due = False
+        return refusal
 
     def in_flight(self, id: str, token: int) -> str:
         """Return why this token does not hold an active job, or nothing if it does."""
@@ -276,9 +276,9 @@ class Twin:
     def move(self, state: str, limit: int) -> int:
         """Reap (from active) or promote (from scheduled) the due jobs, and return how many moved."""
         moved = 0
-        for id in self.ids(state, ripe=True)[:limit]:
+        for id in self.ids(state, due=True)[:limit]:
             job = self.jobs[id]
-            job.ripe, job.deferred = False, state == "scheduled" and self.is_unfinished(job.after)
+            job.due, job.deferred = False, state == "scheduled" and self.is_unfinished(job.after)
             if not job.deferred:
                 job.state, job.after, moved = "pending", "", moved + 1
         return moved
@@ -356,46 +356,46 @@ class Walk:
 
     async def isolate(self, id: str, token: int) -> None:
         self.steps += 1
-        assert await _said(self._jobs.isolate(id, token)) == self.twin.isolate(id, token)
+        assert await _outcome(self._jobs.isolate(id, token)) == self.twin.isolate(id, token)
 
     async def cancel(self, id: str) -> None:
         self.steps += 1
-        assert await _said(self._jobs.cancel(id)) == self.twin.cancel(id)
+        assert await _outcome(self._jobs.cancel(id)) == self.twin.cancel(id)
 
-    async def retry(self, id: str, token: int, most: int) -> None:
+    async def retry(self, id: str, token: int, max_attempts: int) -> None:
         self.steps += 1
-        real = await _said(self._jobs.retry(id, token, delay_ms=DELAY_MS, max_attempts=most))
-        assert real == self.twin.retry(id, token, most)
+        real = await _outcome(self._jobs.retry(id, token, delay_ms=DELAY_MS, max_attempts=max_attempts))
+        assert real == self.twin.retry(id, token, max_attempts)
 
     async def delay(self, id: str, token: int) -> None:
         self.steps += 1
-        real = await _said(self._jobs.delay(id, token, delay_ms=DELAY_MS))
+        real = await _outcome(self._jobs.delay(id, token, delay_ms=DELAY_MS))
         assert (real or "scheduled") == self.twin.delay(id, token)
 
     async def extend(self, pairs: Sequence[tuple[str, int]]) -> None:
         self.steps += 1
         if len(pairs) == 1:
-            real = await _said(self._jobs.extend_lock(*pairs[0], LEASE_MS))
+            real = await _outcome(self._jobs.extend_lock(*pairs[0], LEASE_MS))
             assert real == self.twin.extend(*pairs[0])
         else:
             failed = await self._jobs.extend_locks(pairs, LEASE_MS)
             assert failed == [id for id, token in pairs if self.twin.extend(id, token)]
 
-    async def ripen(self, state: str, id: str) -> None:
+    async def make_due(self, state: str, id: str) -> None:
         """Simulate time passing for one job, so that its lease expires or it becomes due."""
         self.steps += 1
         key = self._base + {"active": "active", "scheduled": "schedule"}[state]
         await self._conn.command("ZADD", key, "XX", "1", id)
-        self.twin.jobs[id].ripe = True
+        self.twin.jobs[id].due = True
 
     async def remove(self, id: str) -> None:
         """Remove a job, or free the id of a finished one."""
         self.steps += 1
-        assert await _said(self._admin.remove(id)) == self.twin.remove(id)
+        assert await _outcome(self._admin.remove(id)) == self.twin.remove(id)
 
     async def requeue(self, id: str) -> None:
         self.steps += 1
-        assert await _said(self._jobs.dead_letters.requeue(id)) == self.twin.requeue(id)
+        assert await _outcome(self._jobs.dead_letters.requeue(id)) == self.twin.requeue(id)
 
     async def reap(self, limit: int) -> None:
         self.steps += 1
@@ -413,8 +413,8 @@ class Walk:
                 key = f"{self._base}schedule"
                 due_ms = float(await self._conn.command("ZSCORE", key, id))
                 now_ms = await self._conn.clock(self._base)
-                assert due_ms <= now_ms or not job.ripe
-                await self._conn.command("ZADD", key, 1 if job.ripe else now_ms + DELAY_MS, id)
+                assert due_ms <= now_ms or not job.due
+                await self._conn.command("ZADD", key, 1 if job.due else now_ms + DELAY_MS, id)
         assert await self._jobs.promote(limit) == self.twin.move("scheduled", limit)
 
     async def pause(self, paused: bool) -> None:
@@ -440,82 +440,82 @@ class Walk:
         counts = await self._jobs.counts()
         assert (counts.completed, counts.failed) == (self.twin.completed, self.twin.failed)
 
-    async def wander(self, dice: random.Random, steps: int) -> None:
+    async def run_randomly(self, rng: random.Random, steps: int) -> None:
         """Take ``steps`` random steps. An operation that is impossible at that moment does not count."""
         known = [emq.mint("JOB") for _ in range(30)]
         end = self.steps + steps
         while self.steps < end:
             before = self.steps
-            await self._step(dice, known)
+            await self._step(rng, known)
             if self.steps == before:
                 continue
             self.held = self.held[-30:]
             if self.steps % 50 == 0:
-                known[dice.randrange(len(known))] = emq.mint("JOB")
+                known[rng.randrange(len(known))] = emq.mint("JOB")
             if self.steps % 200 == 0:
                 await self.compare()
 
-    def _flow(self, dice: random.Random, known: list[str]) -> Flow:
+    def _flow(self, rng: random.Random, known: list[str]) -> Flow:
         """Return a recent flow again, or a new one that consists mostly of new jobs."""
-        if self.flows and dice.random() < 0.4:
-            return dice.choice(self.flows[-5:])
-        places = dice.sample(range(len(known)), dice.choice((2, 3, 4)))
-        for place in places:
-            if dice.random() < 0.9:
-                known[place] = emq.mint("JOB")
-        parent, *children = (known[place] for place in places)
-        self.flows.append((parent, dice.randbytes(4), [(id, dice.random() < 0.3) for id in children]))
+        if self.flows and rng.random() < 0.4:
+            return rng.choice(self.flows[-5:])
+        indexes = rng.sample(range(len(known)), rng.choice((2, 3, 4)))
+        for index in indexes:
+            if rng.random() < 0.9:
+                known[index] = emq.mint("JOB")
+        parent, *children = (known[index] for index in indexes)
+        self.flows.append((parent, rng.randbytes(4), [(id, rng.random() < 0.3) for id in children]))
         return self.flows[-1]
 
-    async def _step(self, dice: random.Random, known: list[str]) -> None:
+    async def _step(self, rng: random.Random, known: list[str]) -> None:
         if len(self.twin.jobs) > 200:  # more would make each step of a long walk slower than the one before
-            await self.remove(dice.choice(sorted(self.twin.jobs)))
+            await self.remove(rng.choice(sorted(self.twin.jobs)))
             return
-        held = [dice.choice(self.held) if self.held else (known[0], 1) for _ in range(dice.choice((1, 1, 3)))]
-        state = dice.choice(("active", "scheduled"))
-        match dice.randrange(25):
+        held = [rng.choice(self.held) if self.held else (known[0], 1) for _ in range(rng.choice((1, 1, 3)))]
+        state = rng.choice(("active", "scheduled"))
+        match rng.randrange(25):
             case 0 | 1 | 2:
-                ids = dice.sample(known, dice.choice((1, 1, 4)))
-                await self.enqueue([(id, dice.randbytes(4)) for id in ids])
+                ids = rng.sample(known, rng.choice((1, 1, 4)))
+                await self.enqueue([(id, rng.randbytes(4)) for id in ids])
             case 3 | 4:
-                await self.claim(dice.choice((1, 1, 3)), review=dice.random() < 0.5)
+                await self.claim(rng.choice((1, 1, 3)), review=rng.random() < 0.5)
             case 5:
                 await self.complete(held)
             case 6:
-                await self.retry(*held[0], dice.choice((1, 3, 20)))
+                await self.retry(*held[0], rng.choice((1, 3, 20)))
             case 7:
                 await self.delay(*held[0])
             case 8:
                 await self.extend(held)
             case 9 if ids := self.twin.ids(state):
-                await self.ripen(state, dice.choice(ids))
+                await self.make_due(state, rng.choice(ids))
             case 10:
-                await (self.reap if state == "active" else self.promote)(dice.choice((1, 1000)))
+                await (self.reap if state == "active" else self.promote)(rng.choice((1, 1000)))
             case 12 | 13 if self.twin.remembered:
-                await self.remove(dice.choice(sorted(self.twin.remembered)))
+                await self.remove(rng.choice(sorted(self.twin.remembered)))
             case 19:
-                await self.remove(dice.choice(known))
+                await self.remove(rng.choice(known))
             case 20 | 21 if dead := self.twin.ids("dead"):
-                await dice.choice((self.requeue,) * 4 + (self.remove, self.remove_dead))(dice.choice(dead))
+                await rng.choice((self.requeue,) * 4 + (self.remove, self.remove_dead))(rng.choice(dead))
             case 23:
                 await self.release(held)
             case 24 if ids := self.twin.ids("active"):
-                id = dice.choice(ids)
-                await self.isolate(*dice.choice((held[0], (id, self.twin.jobs[id].attempts))))
+                id = rng.choice(ids)
+                await self.isolate(*rng.choice((held[0], (id, self.twin.jobs[id].attempts))))
             case 22:
-                await self.repeat(dice.randbytes(4))
+                await self.repeat(rng.randbytes(4))
             case 17 | 18:
-                await self.enqueue_flow(*self._flow(dice, known))
+                await self.enqueue_flow(*self._flow(rng, known))
             case 16:
-                await self.cancel(dice.choice(known))
+                await self.cancel(rng.choice(known))
             case 14 | 15:
-                items = [(dice.choice(known), dice.randbytes(4)) for _ in range(dice.choice((1, 3)))]
-                await self.enqueue_keyed(items, dice.choices(KEYS, k=len(items)), dice.random() < 0.5)
-            case 11 if self.twin.paused or dice.random() < 0.1:
+                items = [(rng.choice(known), rng.randbytes(4)) for _ in range(rng.choice((1, 3)))]
+                await self.enqueue_keyed(items, rng.choices(KEYS, k=len(items)), rng.random() < 0.5)
+            case 11 if self.twin.paused or rng.random() < 0.1:
                 await self.pause(not self.twin.paused)
 
 
-async def _said(call: object) -> str:
+async def _outcome(call: object) -> str:
     """Return a call's result, or a short name for its error."""
     try:
         return str(await call or "")  # type: ignore[misc]
@@ -532,13 +532,13 @@ async def _said(call: object) -> str:
 def walk_alone(server: Kind, seed: int, steps: int) -> tuple[int, str]:
     """Run a walk on a temporary server, and return the number of steps and the mismatch, if any."""
 
-    async def wander() -> tuple[int, str]:
+    async def run_randomly() -> tuple[int, str]:
         async with places.queue(server) as url, await emq.connect(url) as conn:
             walked = Walk(conn, "walk")
             try:
-                await walked.wander(random.Random(seed), steps)
+                await walked.run_randomly(random.Random(seed), steps)
             except AssertionError:
                 return walked.steps, traceback.format_exc()
             return walked.steps, ""
 
-    return runtime.run(wander)
+    return runtime.run(run_randomly)

@@ -141,9 +141,9 @@ async def every_route(game: Game) -> tuple[Participant, list[Request]]:
     """Return Ada, and requests to every route that succeed in order when she sends them."""
     playing = await scene(game, "challenge")
     await playing.other.invite()
-    listed = requests(playing.app, playing.link.partition("=c_")[2], playing.other.room.code)
+    all_requests = requests(playing.app, playing.link.partition("=c_")[2], playing.other.room.code)
     for app in (playing.app, playing.other):
         await app.close()
-    covered = {(each.method, each.template.partition("?")[0]) for each in listed}
+    covered = {(each.method, each.template.partition("?")[0]) for each in all_requests}
     assert covered == {(route.method, route.path) for route in ROUTES}, "add new routes to requests()"
-    return playing.ada, listed
+    return playing.ada, all_requests

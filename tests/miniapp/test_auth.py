@@ -65,7 +65,7 @@ def test_launch_data_is_valid_from_just_before_its_date_until_its_lifetime_ends(
     assert reason(header, -CLOCK_SKEW - second) == "auth_invalid"
 
 
-def test_launch_data_that_was_accepted_before_still_expires_and_vouches_for_nothing_else():
+def test_cached_launch_data_still_expires_and_does_not_validate_altered_data():
     now = datetime.fromtimestamp(SIGNED_AT, UTC)
     authenticator = Authenticator(TOKEN, lambda: now)
     assert authenticator.authenticate(f"tma {VALID}") is authenticator.authenticate(f"tma {VALID}")

@@ -74,7 +74,7 @@ async def test_membership_is_looked_up_once_until_it_expires(game, api):
     assert await statuses(group.ada) == {403}
 
 
-async def test_every_answer_but_a_membership_is_refused(game, api, monkeypatch):
+async def test_only_a_current_unmuted_membership_is_accepted(game, api, monkeypatch):
     group = await game.group("Club", "Ada")
     await group.ada.says("/new")
     telegram = game.telegram
@@ -113,6 +113,6 @@ async def test_every_answer_but_a_membership_is_refused(game, api, monkeypatch):
 
     assert await outcome("g_" + "A" * 40) == (404, "no_such_group")
     assert await outcome() is None
-    monkeypatch.setattr(groups, "_LOOKUP_S", 0.02)
+    monkeypatch.setattr(groups, "_LOOKUP_TIMEOUT_S", 0.02)
     telegram.hang("getChatMember")
     assert await outcome() == (503, "membership_unknown")

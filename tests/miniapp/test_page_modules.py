@@ -75,9 +75,9 @@ def contrast(*colors: str) -> float:
 
 
 async def test_every_text_colour_meets_wcag_aa_with_any_text_and_button_colour(run: Run) -> None:
-    dice = random.Random(1)
+    rng = random.Random(1)
     custom = [
-        (background, f"#{dice.randbytes(3).hex()}", f"#{dice.randbytes(3).hex()}")
+        (background, f"#{rng.randbytes(3).hex()}", f"#{rng.randbytes(3).hex()}")
         for background, _, _ in THEMES * 40
     ]
     themes = [
@@ -95,15 +95,15 @@ async def test_every_text_colour_meets_wcag_aa_with_any_text_and_button_colour(r
 
 
 async def test_no_sequence_of_moves_repeats_an_emoji_or_moves_a_locked_one(run: Run) -> None:
-    dice, keys = random.Random(2), list("abcdef")
+    rng, keys = random.Random(2), list("abcdef")
     makers: dict[str, Callable[[], list[object]]] = {
-        "pressKey": lambda: [dice.choice(keys)],
-        "pressSlot": lambda: [dice.randrange(4)],
-        "swap": lambda: [dice.randrange(4), dice.randrange(4)],
+        "pressKey": lambda: [rng.choice(keys)],
+        "pressSlot": lambda: [rng.randrange(4)],
+        "swap": lambda: [rng.randrange(4), rng.randrange(4)],
         "erase": list,
-        "draftFrom": lambda: [dice.sample(keys, 4)],
+        "draftFrom": lambda: [rng.sample(keys, 4)],
     }
-    moves = [[name, makers[name]()] for name in dice.choices(list(makers), [5, 3, 1, 1, 1], k=1000)]
+    moves = [[name, makers[name]()] for name in rng.choices(list(makers), [5, 3, 1, 1, 1], k=1000)]
     script = """(m, moves) => {
         const locked = [null, "c", null, null];
         let draft = m.emptyDraft(locked);
@@ -117,7 +117,7 @@ async def test_no_sequence_of_moves_repeats_an_emoji_or_moves_a_locked_one(run: 
     assert [each for each in drafts if each[1] != "c" or any(each.count(key) > 1 for key in keys)] == []
 
 
-async def test_the_snapshot_that_is_further_on_wins_in_either_order(run: Run) -> None:
+async def test_the_more_advanced_snapshot_wins_in_either_order(run: Run) -> None:
     def snapshot(*pending: bool, hints: str = "", ending: object = None) -> dict[str, object]:
         return {"guesses": [{"pending": each} for each in pending], "hints": list(hints), "ending": ending}
 

@@ -88,9 +88,9 @@ def bad_credentials(game, player):
 
 
 async def test_every_route_refuses_missing_altered_expired_and_foreign_init_data(game):
-    ada, listed = await every_route(game)
+    ada, all_requests = await every_route(game)
 
-    for request in listed:
+    for request in all_requests:
         async with nothing_changes(game):
             for case, (data, reason) in bad_credentials(game, ada).items():
                 await assert_refused(request, game.miniapps.client(ada.id, data), {(401, reason)}, case)
@@ -98,7 +98,7 @@ async def test_every_route_refuses_missing_altered_expired_and_foreign_init_data
 
 
 async def test_every_route_refuses_a_banned_player_and_everyone_during_maintenance(game):
-    ada, listed = await every_route(game)
+    ada, all_requests = await every_route(game)
     client, mark = client_of(game, ada), mark_of(ada.id, game.app.settings.token().encode())
     gates = {
         (403, "banned"): (
@@ -113,11 +113,11 @@ async def test_every_route_refuses_a_banned_player_and_everyone_during_maintenan
         await change_gate(game, close)
         assert app.disconnected == error[1]
         async with nothing_changes(game):
-            for request in listed:
+            for request in all_requests:
                 await assert_refused(request, client, {error})
         await change_gate(game, reopen)
 
-    for request in listed:
+    for request in all_requests:
         await assert_served(game, request, client)
 
 
@@ -259,11 +259,11 @@ def malformed(request):
 
 
 async def test_every_route_refuses_malformed_and_oversized_input_with_a_reason(game):
-    ada, listed = await every_route(game)
+    ada, all_requests = await every_route(game)
     client = client_of(game, ada)
     oversized = game.miniapps.client(ada.id, init_data(game, ada) + "&x=" + "x" * auth.MAX_BYTES)
 
-    for request in listed:
+    for request in all_requests:
         async with nothing_changes(game):
             await assert_refused(request, oversized, {(431, "headers_too_large")})
             for case, broken, statuses in malformed(request):
@@ -320,10 +320,10 @@ async def test_the_app_and_the_chat_share_the_limit_on_trying_codes(game):
 
 @pytest.mark.game(acts_per_second=0.01, guesses_per_second=0.01)
 async def test_every_route_that_writes_is_rate_limited(game):
-    ada, listed = await every_route(game)
+    ada, all_requests = await every_route(game)
     client = client_of(game, ada)
 
-    for request in filter(lambda each: each.method != "GET", listed):
+    for request in filter(lambda each: each.method != "GET", all_requests):
         for _ in range(100):
             if (response := await request.send(client)).status == 429:
                 break

@@ -26,14 +26,16 @@ async def is_registered(game: Game, player_id: int) -> bool:
 async def test_no_other_route_registers_a_forgotten_player(game, kind):
     playing = await scene(game, kind)
     ada, app = playing.ada, playing.app
-    listed = requests(app)
-    assert {str(each).partition("?")[0] for each in listed} == {f"{one.method} {one.path}" for one in ROUTES}
-    [guess] = [each for each in listed if each.template.endswith("/guesses")]
+    all_requests = requests(app)
+    assert {str(each).partition("?")[0] for each in all_requests} == {
+        f"{one.method} {one.path}" for one in ROUTES
+    }
+    [guess] = [each for each in all_requests if each.template.endswith("/guesses")]
     assert (await guess.send(app.client)).status == 202
     await ada.says("/privacy forget yes")
     left = await game.mentions(ada.id)
 
-    for request in listed:
+    for request in all_requests:
         if str(request) not in STARTS:
             assert (await request.send(app.client)).status < 500, request
             assert set(await game.mentions(ada.id)) <= set(left), request
@@ -60,8 +62,8 @@ async def test_a_forgotten_player_continues_after_an_explicit_start(game, kind):
 async def test_each_start_registers_a_new_player(game):
     playing = await scene(game, "challenge")
     await playing.other.invite()
-    listed = requests(playing.app, playing.link.partition("=c_")[2], playing.other.room.code)
-    starts = [each for each in listed if str(each) in STARTS]
+    all_requests = requests(playing.app, playing.link.partition("=c_")[2], playing.other.room.code)
+    starts = [each for each in all_requests if str(each) in STARTS]
     assert len(starts) == len(STARTS)
 
     for number, request in enumerate(starts):

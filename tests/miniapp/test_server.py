@@ -152,7 +152,7 @@ async def test_a_url_with_a_path_works_whether_or_not_the_proxy_strips_it(game, 
         assert (await api.request(ada, "GET", f"{root}api/session")).status == 200
 
 
-async def test_errors_are_in_the_requested_language_or_else_in_telegrams(game, api):
+async def test_errors_use_accept_language_or_else_the_telegram_language(game, api):
     ira = await game.person("Ira", language="ru")
 
     async def message(who, accepted):
@@ -254,7 +254,7 @@ async def test_shutdown_refuses_connections_and_finishes_requests_in_flight(game
 
 @pytest.fixture
 def short_grace(monkeypatch):
-    monkeypatch.setattr(server, "_STOP_S", 0.02)
+    monkeypatch.setattr(server, "_STOP_TIMEOUT_S", 0.02)
 
 
 async def test_shutdown_does_not_wait_for_a_stuck_request(short_grace, game, api, monkeypatch):

@@ -26,7 +26,7 @@ NOT_FIELDS = ("event_key", "extra", "exc_info")
 class LogCall:
     """A call that logs an event. ``key`` is None if it is missing, and empty if a helper passes it on."""
 
-    place: str
+    location: str
     key: str | None
     level: str
     message: str
@@ -43,8 +43,8 @@ def log_calls(package: str) -> list[LogCall]:
             continue
         for call in (node for node in ast.walk(ast.parse(source)) if isinstance(node, ast.Call)):
             if level := _level(call):
-                place = f"{path.relative_to(ROOT)}:{call.lineno}"
-                found.append(LogCall(place, _key(call), level, _message(call), tuple(_fields(call))))
+                location = f"{path.relative_to(ROOT)}:{call.lineno}"
+                found.append(LogCall(location, _key(call), level, _message(call), tuple(_fields(call))))
     return found
 
 

@@ -25,7 +25,7 @@ def test_every_audit_check_has_a_fix():
 def test_an_event_key_identifies_one_message():
     calls = [call for package in ("codemojex", "emq") for call in log_calls(package) if call.key]
     messages = {call.key: call.message for call in calls}
-    assert [call.place for call in calls if call.message != messages[call.key]] == []
+    assert [call.location for call in calls if call.message != messages[call.key]] == []
 
 
 def test_log_advice_refers_to_existing_events():
@@ -36,4 +36,4 @@ def test_log_advice_refers_to_existing_events():
 def test_every_log_call_has_an_event_key(package):
     calls = log_calls(package)
     assert calls
-    assert [call.place for call in calls if call.key is None] == []
+    assert [call.location for call in calls if call.key is None] == []

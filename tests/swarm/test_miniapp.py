@@ -25,7 +25,7 @@ from codemojex.swarm.report import MiniAppActivity
 from codemojex.swarm.running import swarm
 from tests.commands import codemojex_here
 from tests.swarm.test_parts import GOOD
-from tests.swarm.test_swarm import Shown
+from tests.swarm.test_swarm import RecordingDisplay
 
 SOLO = Shares(1, 0, 0)
 
@@ -39,10 +39,10 @@ def test_each_second_gets_its_share_of_arrivals_in_order(rate, counts):
 
 
 def test_the_solver_cracks_codes_without_repeating_a_guess():
-    dice, keys = random.Random(1), keyboard(level=Level.FIRST).chars
+    rng, keys = random.Random(1), keyboard(level=Level.FIRST).chars
     lengths = []
     for _ in range(200):
-        secret, solver, guesses = tuple(dice.sample(keys, 4)), Solver(keys, 4, dice), []
+        secret, solver, guesses = tuple(rng.sample(keys, 4)), Solver(keys, 4, rng), []
         while secret not in guesses:
             guesses.append(solver.choose())
             found = score(secret, guesses[-1])
@@ -134,7 +134,7 @@ async def test_a_guess_that_waits_for_a_player_is_timed_from_when_it_was_due(gam
 async def test_every_guess_is_pushed_once_and_no_chat_message_is_sent():
     options = SwarmOptions(miniapp=True, shares=Shares(1, 0, 1), players=4, rate=2, seconds=2, patience_s=200)
 
-    report = await swarm(options, Shown())
+    report = await swarm(options, RecordingDisplay())
 
     assert report.broken == []
     assert report.sent == report.answered == report.database.told >= 4

@@ -21,7 +21,7 @@ from codemojex.swarm.groups import GroupWatch
 from codemojex.swarm.options import Shares, SwarmOptions
 from codemojex.swarm.players import GUESSES, ChatPlayer, GameChat, Players
 from codemojex.swarm.report import Calls, DatabaseCounts, Latency, Report, Snapshot
-from codemojex.swarm.setup import BotMessage, GameButtons, OwnSetup, heard
+from codemojex.swarm.setup import BotMessage, GameButtons, OwnSetup, read_bot_message
 from codemojex.swarm.tapping import Tappers
 from codemojex.swarm.traffic import TrafficMeter
 
@@ -39,11 +39,11 @@ SYMBOLS = tuple("🍎🍌🍇🍓🍒🍍🥝🍑")
         "postgresql:///game?host=/var/run/postgresql",
     ],
 )
-def test_what_is_on_this_machine_may_be_played_with(url):
+def test_options_accept_local_urls(url):
     assert SwarmOptions(telegram=url, database=url).telegram == url
 
 
-def test_a_queue_server_may_be_a_cluster_of_this_machine():
+def test_options_accept_a_queue_cluster_only_if_all_nodes_are_local():
     for url in ("unix:///tmp/queue", "redis://localhost:1", "redis+cluster://127.0.0.1:1,127.0.0.1:2"):
         assert SwarmOptions(redis=url).redis == url
     with pytest.raises(BadSettings, match="must be on this machine"):
@@ -63,7 +63,7 @@ def test_a_queue_server_may_be_a_cluster_of_this_machine():
         "nonsense",
     ],
 )
-def test_everything_else_is_refused(name, url):
+def test_options_reject_remote_and_invalid_urls(name, url):
     with pytest.raises(BadSettings, match=f"--{name}"):
         SwarmOptions(**{name: url})
 
@@ -87,7 +87,7 @@ def test_everything_else_is_refused(name, url):
         {"python": "python", "renew_s": 1},
     ],
 )
-def test_a_swarm_that_cannot_be_is_refused(options):
+def test_options_reject_invalid_values_and_combinations(options):
     with pytest.raises(BadSettings):
         SwarmOptions(**options)
     with pytest.raises(BadSettings):
@@ -99,18 +99,18 @@ def _keyboard(game: int, version: str = "0") -> dict[str, object]:
     return {"inline_keyboard": [keys, [{"text": "✅", "callback_data": f"g:{game}:submit:{version}"}]]}
 
 
-def test_a_game_is_known_by_its_buttons_and_over_when_they_are_gone():
+def test_chat_has_a_game_only_while_its_card_has_buttons():
     ada = GameChat(GameKind.PRIVATE, 5, 5)
     player = ChatPlayer(5, ada)
     ada.players.append(player)
     assert not player.free
 
-    ada.hear(heard(5, {"message_id": 1, "text": "new game", "reply_markup": _keyboard(3)}), 1.0)
+    ada.receive(read_bot_message(5, {"message_id": 1, "text": "new game", "reply_markup": _keyboard(3)}), 1.0)
     assert ada.buttons == GameButtons(3, SYMBOLS)
     assert player.free
-    ada.hear(heard(5, {"message_id": 2, "text": "hello"}), 1.0)
+    ada.receive(read_bot_message(5, {"message_id": 2, "text": "hello"}), 1.0)
     assert player.free
-    ada.hear(heard(5, {"message_id": 1, "text": "game over"}), 1.0)
+    ada.receive(read_bot_message(5, {"message_id": 1, "text": "game over"}), 1.0)
     assert not player.free
 
 
@@ -121,13 +121,13 @@ def test_a_guess_is_answered_by_the_message_that_shows_its_symbols():
         player.used, player.waiting = 1, Guess(symbols, GameKind.GROUP, 1.0)
 
     board = {"message_id": 1, "text": "Bo 🥝🍑🍇🍓🍒🍍 80", "reply_markup": _keyboard(3)}
-    answered = fruit.hear(heard(-5, board), 1.5)
+    answered = fruit.receive(read_bot_message(-5, board), 1.5)
 
     assert [(guess.symbols, guess.answered_at) for guess in answered] == [("🥝🍑🍇🍓🍒🍍", 1.5)]
     assert [player.free for player in fruit.players] == [False, True]
 
 
-def test_a_table_is_spent_when_all_guesses_are_used_and_answered_and_another_game_begins_anew():
+def test_chat_is_spent_once_all_guesses_are_used_and_resets_on_a_new_game():
     fruit = GameChat(GameKind.GROUP, -5, 1, buttons=GameButtons(3, SYMBOLS), game_id=3)
     fruit.players += [
         ChatPlayer(1, fruit, used=GUESSES[GameKind.GROUP]),
@@ -137,28 +137,28 @@ def test_a_table_is_spent_when_all_guesses_are_used_and_answered_and_another_gam
     assert not fruit.spent
     fruit.players[1].used += 1
     assert fruit.spent
-    fruit.hear(heard(-5, {"message_id": 1, "text": "", "reply_markup": _keyboard(4)}), 1.0)
+    fruit.receive(read_bot_message(-5, {"message_id": 1, "text": "", "reply_markup": _keyboard(4)}), 1.0)
     assert [player.used for player in fruit.players] == [0, 0]
 
 
-async def test_players_guess_only_where_a_game_is_on_and_never_twice_before_an_answer():
+async def test_players_guess_only_in_open_games_and_wait_for_each_answer():
     async with LocalTelegram() as telegram:
-        stage = OwnSetup(telegram)
-        crowd = Players(stage, SwarmOptions(players=6, members=3, shares=Shares(1, 1, 1)))
+        setup = OwnSetup(telegram)
+        crowd = Players(setup, SwarmOptions(players=6, members=3, shares=Shares(1, 1, 1)))
         await crowd.gather()
         assert not await crowd.guess()
 
         # Show a game in every chat.
         await crowd.open(100)
-        asked = [update["message"]["text"] for update in telegram.pending() if "message" in update]
+        commands = [update["message"]["text"] for update in telegram.pending() if "message" in update]
         for chat_id, chat in crowd._chats.items():
-            await crowd._hear(
-                chat, heard(chat_id, {"message_id": 1, "text": "", "reply_markup": _keyboard(1)})
+            await crowd._on_message(
+                chat, read_bot_message(chat_id, {"message_id": 1, "text": "", "reply_markup": _keyboard(1)})
             )
         while await crowd.guess():
             pass
 
-    assert sorted(asked) == ["/daily", "/daily", "/new hard", "/new hard", "/new hard"]
+    assert sorted(commands) == ["/daily", "/daily", "/new hard", "/new hard", "/new hard"]
     assert crowd.waiting == len(crowd.guesses) == 7
     assert all(
         len(set(guess.symbols)) == len(guess.symbols) in LENGTHS and set(guess.symbols) <= set(SYMBOLS)
@@ -176,7 +176,7 @@ def _bot_says(
         else send_message(telegram.world, values)
     )
     assert isinstance(raw, dict)
-    return heard(chat_id, raw)
+    return read_bot_message(chat_id, raw)
 
 
 async def test_a_tapped_guess_is_answered_by_its_result_and_not_by_its_draft():
@@ -186,9 +186,9 @@ async def test_a_tapped_guess_is_answered_by_its_result_and_not_by_its_draft():
     tappers = Tappers(setup, crowd)
     await crowd.gather()
     await crowd.open(1)
-    [player] = crowd.everybody()
+    [player] = crowd.all_players()
     chat = player.chat
-    await crowd._hear(chat, _bot_says(telegram, chat.chat_id, "board", reply_markup=_keyboard(1)))
+    await crowd._on_message(chat, _bot_says(telegram, chat.chat_id, "board", reply_markup=_keyboard(1)))
 
     # Six symbols, the submit button, and one turn spent waiting.
     for _ in range(8):
@@ -199,7 +199,7 @@ async def test_a_tapped_guess_is_answered_by_its_result_and_not_by_its_draft():
     assert keys == [*(str(SYMBOLS.index(symbol)) for symbol in guess.symbols), "submit"]
     for version, answered in (("0:x", 0), ("1", 1)):  # in a draft, the chosen keys remove their symbols
         markup, card = _keyboard(1, version), chat.card.message_id
-        await crowd._hear(
+        await crowd._on_message(
             chat, _bot_says(telegram, chat.chat_id, guess.symbols, edit=card, reply_markup=markup)
         )
         assert crowd.answered == answered
@@ -213,7 +213,7 @@ async def test_group_activity_counts_pins_and_the_distance_to_the_nearest_result
     watch = GroupWatch(setup, crowd)
     await crowd.gather()
     [chat] = crowd.groups()
-    await crowd._hear(chat, _bot_says(telegram, chat.chat_id, "board", reply_markup=_keyboard(1)))
+    await crowd._on_message(chat, _bot_says(telegram, chat.chat_id, "board", reply_markup=_keyboard(1)))
     pin_message(telegram.world, {"chat_id": chat.chat_id, "message_id": chat.card.message_id})
     for _ in range(4):
         await setup.say(chat.owner_id, chat.chat_id, "chatter")
@@ -262,7 +262,7 @@ GOOD = Report(
 )
 
 
-def test_a_report_is_sound_when_each_guess_is_answered_or_refused_and_every_promise_holds():
+def test_report_passes_when_each_guess_is_answered_or_refused_and_the_audit_is_clean():
     assert GOOD.broken == []
     assert "no violations" in GOOD.text()
     shown = GOOD.as_dict()
@@ -271,7 +271,7 @@ def test_a_report_is_sound_when_each_guess_is_answered_or_refused_and_every_prom
 
 
 @pytest.mark.parametrize(
-    ("change", "said"),
+    ("change", "expected"),
     [
         ({"answered": 18}, "1 guesses were not answered"),
         ({"database": DatabaseCounts(18, 1, 18, 18)}, "1 guesses were neither admitted nor refused"),
@@ -287,13 +287,13 @@ def test_a_report_is_sound_when_each_guess_is_answered_or_refused_and_every_prom
         ),
     ],
 )
-def test_a_report_says_what_is_wrong(change, said):
+def test_report_describes_each_kind_of_failure(change, expected):
     report = dataclasses.replace(GOOD, **change)
-    assert any(said in sentence for sentence in report.broken)
-    assert said in report.text()
+    assert any(expected in sentence for sentence in report.broken)
+    assert expected in report.text()
 
 
-def test_the_live_table_shows_a_dash_for_what_nobody_was_asked():
+def test_live_table_shows_a_dash_for_unmeasured_values():
     shown = io.StringIO()
     console = Console(file=shown, width=120)
     console.print(table([Snapshot(1.2, 1_000, 900, 100, latency=Latency.of([0.01, 0.5]))]))

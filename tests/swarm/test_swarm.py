@@ -17,7 +17,7 @@ from tests.commands import codemojex_here
 from tests.system.deployment import on_sqlite
 
 
-class Shown:
+class RecordingDisplay:
     """A display that records its samples."""
 
     def __init__(self) -> None:
@@ -31,8 +31,8 @@ class Shown:
 
 
 @pytest.mark.usefixtures("starts_processes")
-async def test_every_guess_is_admitted_scored_told_and_seen(database_url):
-    shown = Shown()
+async def test_every_guess_is_admitted_scored_delivered_and_seen(database_url):
+    display = RecordingDisplay()
     options = SwarmOptions(
         rate=20,
         seconds=4,
@@ -43,7 +43,7 @@ async def test_every_guess_is_admitted_scored_told_and_seen(database_url):
         patience_s=200,
     )
 
-    report = await swarm(options, shown)
+    report = await swarm(options, display)
 
     assert report.broken == []
     assert report.sent == report.answered == sum(report.by_kind.values()) > 20
@@ -54,8 +54,8 @@ async def test_every_guess_is_admitted_scored_told_and_seen(database_url):
     assert report.audit.holds
     assert all(found is not None and found.p50 <= found.p99 for found in report.latencies.values())
     assert {"answer", "answer, private", "answer, group", "answer, daily"} < set(report.latencies)
-    assert shown.seconds
-    assert shown.seconds[-1].admitted is not None
+    assert display.seconds
+    assert display.seconds[-1].admitted is not None
 
 
 @pytest.mark.usefixtures("starts_processes")
@@ -68,7 +68,7 @@ async def test_an_upgrade_replaces_every_process_while_people_play(database_url,
     options = SwarmOptions(
         rate=5, seconds=1, players=6, renew_s=0.1, older=str(older), database=database_url, patience_s=200
     )
-    report = await swarm(options, Shown())
+    report = await swarm(options, RecordingDisplay())
 
     assert report.broken == []
     assert (report.renewed, report.upgraded_from) == (2, revision.head())
@@ -77,7 +77,7 @@ async def test_an_upgrade_replaces_every_process_while_people_play(database_url,
 
 
 @on_sqlite
-async def test_a_system_that_runs_already_is_played_with_as_it_is(deployment):
+async def test_swarm_runs_against_an_external_system(deployment):
     deployment.settings |= {"GUESSES_PER_SECOND": "0"}
     deployment.start("up")
 
@@ -85,7 +85,7 @@ async def test_a_system_that_runs_already_is_played_with_as_it_is(deployment):
     options = SwarmOptions(
         rate=4, seconds=3, players=6, shares=Shares(1, 0, 0), telegram=deployment.control_url, patience_s=200
     )
-    report = await swarm(options, Shown())
+    report = await swarm(options, RecordingDisplay())
 
     assert report.broken == []
     assert report.sent == report.answered > 0
@@ -94,17 +94,17 @@ async def test_a_system_that_runs_already_is_played_with_as_it_is(deployment):
 
 
 @pytest.mark.parametrize(
-    ("words", "said"),
+    ("words", "expected"),
     [
         (("--telegram", "https://api.telegram.org"), "--telegram"),
         (("--telegram", "http://127.0.0.1:9", "--players", "2"), "cannot reach a local Telegram"),
         (("--rate", "0"), "--rate"),
     ],
 )
-def test_the_command_says_in_one_line_why_it_will_not(words, said, short_folder):
+def test_command_rejects_bad_options_without_a_traceback(words, expected, short_folder):
     run = codemojex_here("swarm", *words, home=short_folder)
     assert run.returncode == 1
-    assert said in run.stderr
+    assert expected in run.stderr
     assert "Traceback" not in run.stderr
 
 

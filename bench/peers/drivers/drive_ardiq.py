@@ -8,7 +8,7 @@ import time
 from ardiq import Ardiq
 from protocol import PAYLOAD, URL, handled, serve
 
-CALL = 1_000
+BATCH_SIZE = 1_000
 
 
 def _app() -> Ardiq:
@@ -24,8 +24,8 @@ def _app() -> Ardiq:
 async def _fill(app: Ardiq, jobs: int) -> float:
     noop = app.ref("noop")
     began = time.perf_counter()
-    for _ in range(0, jobs, CALL):
-        await app.enqueue_many([noop.prepare(PAYLOAD) for _ in range(min(CALL, jobs))])
+    for _ in range(0, jobs, BATCH_SIZE):
+        await app.enqueue_many([noop.prepare(PAYLOAD) for _ in range(min(BATCH_SIZE, jobs))])
     return time.perf_counter() - began
 
 
@@ -38,7 +38,7 @@ async def drain(jobs: int) -> float:
     await _fill(app, jobs)
     handled.expect(jobs)
     running = asyncio.create_task(app.run())
-    took = await handled.gathered()
+    took = await handled.wait_async()
     app.stop()
     await asyncio.gather(running, return_exceptions=True)
     return took

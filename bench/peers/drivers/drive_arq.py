@@ -49,7 +49,7 @@ async def drain(jobs: int) -> float:
         log_results=False,
     )
     running = asyncio.create_task(worker.async_run())
-    took = await handled.gathered()
+    took = await handled.wait_async()
     # Closing cancels the tasks that are still recording their results, which would end this process too.
     await asyncio.gather(*worker.tasks.values(), return_exceptions=True)
     running.cancel()

@@ -10,7 +10,7 @@ from typing import Any
 from blitzq import Queue, Task, Worker
 from protocol import PAYLOAD, URL, handled, serve
 
-CALL = 1_000
+BATCH_SIZE = 1_000
 
 
 async def noop(payload: str) -> None:
@@ -24,8 +24,8 @@ def _queue() -> tuple[Queue, Task[Any, Any]]:
 
 async def _fill(task: Task[Any, Any], jobs: int) -> float:
     began = time.perf_counter()
-    for _ in range(0, jobs, CALL):
-        await task.enqueue_many((PAYLOAD,) for _ in range(min(CALL, jobs)))
+    for _ in range(0, jobs, BATCH_SIZE):
+        await task.enqueue_many((PAYLOAD,) for _ in range(min(BATCH_SIZE, jobs)))
     return time.perf_counter() - began
 
 
@@ -42,7 +42,7 @@ async def drain(jobs: int) -> float:
         handled.expect(jobs)
         worker = Worker(queue, concurrency=500, batch_size=500, block_timeout=0.1)
         running = asyncio.create_task(worker.run())
-        took = await handled.gathered()
+        took = await handled.wait_async()
         worker.stop()
         await running
         return took

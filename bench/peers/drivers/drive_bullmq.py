@@ -8,8 +8,8 @@ from typing import Any
 from bullmq import Queue, Worker
 from protocol import PAYLOAD, URL, handled, serve
 
-CALL = 1_000
-QUIET = {"removeOnComplete": True}
+BATCH_SIZE = 1_000
+JOB_OPTIONS = {"removeOnComplete": True}
 
 
 async def noop(*_: Any) -> None:
@@ -19,9 +19,9 @@ async def noop(*_: Any) -> None:
 async def _fill(jobs: int) -> float:
     queue = Queue("bench", {"connection": URL})
     began = time.perf_counter()
-    for _ in range(0, jobs, CALL):
+    for _ in range(0, jobs, BATCH_SIZE):
         await queue.addBulk(
-            [{"name": "noop", "data": PAYLOAD, "opts": QUIET} for _ in range(min(CALL, jobs))]
+            [{"name": "noop", "data": PAYLOAD, "opts": JOB_OPTIONS} for _ in range(min(BATCH_SIZE, jobs))]
         )
     took = time.perf_counter() - began
     await queue.close()
@@ -36,7 +36,7 @@ async def drain(jobs: int) -> float:
     await _fill(jobs)
     handled.expect(jobs)
     worker = Worker("bench", noop, {"connection": URL, "concurrency": 100})
-    took = await handled.gathered()
+    took = await handled.wait_async()
     await worker.close(force=True)
     return took
 

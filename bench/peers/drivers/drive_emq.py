@@ -11,7 +11,7 @@ from protocol import PAYLOAD, URL, handled, serve
 
 import emq
 
-CALL = 1_000
+BATCH_SIZE = 1_000
 CHILDREN = 10
 FLOWS_PER_CALL = 100
 RAW = PAYLOAD.encode()
@@ -34,13 +34,13 @@ async def batch(jobs: Sequence[emq.HeldJob]) -> None:
 
 
 async def _fill_raw(queue: emq.Queue, jobs: int) -> None:
-    for at in range(0, jobs, CALL):
-        await queue.enqueue_many([(id, RAW) for id in emq.mint_many("JOB", min(CALL, jobs - at))])
+    for at in range(0, jobs, BATCH_SIZE):
+        await queue.enqueue_many([(id, RAW) for id in emq.mint_many("JOB", min(BATCH_SIZE, jobs - at))])
 
 
 async def _fill_tasks(queue: emq.Queue, jobs: int) -> None:
-    for at in range(0, jobs, CALL):
-        await queue.enqueue_many([noop.job(PAYLOAD) for _ in range(min(CALL, jobs - at))])
+    for at in range(0, jobs, BATCH_SIZE):
+        await queue.enqueue_many([noop.job(PAYLOAD) for _ in range(min(BATCH_SIZE, jobs - at))])
 
 
 async def _fill_flows(queue: emq.Queue, jobs: int) -> None:
@@ -68,7 +68,7 @@ async def _drain(fill: Fill, jobs: int, **handler: Any) -> float:
         handled.expect(jobs)
         worker = emq.Worker(queue, **handler)
         running = asyncio.create_task(worker.run())
-        took = await handled.gathered()
+        took = await handled.wait_async()
         worker.stop()
         await running
         if worker.stats.completed != jobs:

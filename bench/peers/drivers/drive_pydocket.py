@@ -39,7 +39,7 @@ async def drain(jobs: int) -> float:
         short = timedelta(milliseconds=1)
         async with Worker(docket, concurrency=100, minimum_check_interval=short) as worker:
             running = asyncio.create_task(worker.run_forever())
-            took = await handled.gathered()
+            took = await handled.wait_async()
             running.cancel()
             await asyncio.gather(running, return_exceptions=True)
         return took

@@ -9,7 +9,7 @@ from protocol import PAYLOAD, URL, handled, serve
 from redis import Redis
 from rq import Queue, SimpleWorker
 
-CALL = 1_000
+BATCH_SIZE = 1_000
 # The worker imports the handler by name. A second import of this file would have a separate counter.
 NOOP = "protocol.handled.one"
 
@@ -17,8 +17,8 @@ NOOP = "protocol.handled.one"
 def _fill(jobs: int) -> float:
     queue = Queue(connection=Redis.from_url(URL))
     began = time.perf_counter()
-    for _ in range(0, jobs, CALL):
-        made = [Queue.prepare_data(NOOP, (PAYLOAD,), result_ttl=0) for _ in range(min(CALL, jobs))]
+    for _ in range(0, jobs, BATCH_SIZE):
+        made = [Queue.prepare_data(NOOP, (PAYLOAD,), result_ttl=0) for _ in range(min(BATCH_SIZE, jobs))]
         queue.enqueue_many(made)
     return time.perf_counter() - began
 

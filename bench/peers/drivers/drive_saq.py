@@ -7,7 +7,7 @@ import logging
 import time
 from typing import Any
 
-from protocol import AT_ONCE, PAYLOAD, URL, handled, many, serve
+from protocol import CONCURRENCY, PAYLOAD, URL, handled, many, serve
 from saq import Job, Queue, Worker
 
 
@@ -28,7 +28,7 @@ async def _fill(queue: Queue, jobs: int) -> list[Job]:
 
 
 def _queue() -> Queue:
-    return Queue.from_url(URL, max_concurrent_ops=AT_ONCE)
+    return Queue.from_url(URL, max_concurrent_ops=CONCURRENCY)
 
 
 async def enqueue(jobs: int) -> float:
@@ -46,9 +46,9 @@ async def drain(jobs: int) -> float:
     await queue.sweep(lock=600)
     await _fill(queue, jobs)
     handled.expect(jobs)
-    worker: Worker[Any] = Worker(queue, [noop], concurrency=AT_ONCE)
+    worker: Worker[Any] = Worker(queue, [noop], concurrency=CONCURRENCY)
     running = asyncio.create_task(worker.start())
-    took = await handled.gathered()
+    took = await handled.wait_async()
     running.cancel()
     await asyncio.gather(running, return_exceptions=True)
     await queue.disconnect()

@@ -9,7 +9,7 @@ import time
 from protocol import PAYLOAD, URL, handled, serve
 from streaq import Worker
 
-CALL = 1_000
+BATCH_SIZE = 1_000
 
 
 def _worker() -> Worker:
@@ -25,8 +25,8 @@ def _worker() -> Worker:
 async def _fill(worker: Worker, jobs: int) -> float:
     (noop,) = worker.registry.values()
     began = time.perf_counter()
-    for _ in range(0, jobs, CALL):
-        await worker.enqueue_many([noop.enqueue(PAYLOAD) for _ in range(min(CALL, jobs))])
+    for _ in range(0, jobs, BATCH_SIZE):
+        await worker.enqueue_many([noop.enqueue(PAYLOAD) for _ in range(min(BATCH_SIZE, jobs))])
     return time.perf_counter() - began
 
 
@@ -40,7 +40,7 @@ async def drain(jobs: int) -> float:
         await _fill(worker, jobs)
     handled.expect(jobs)
     running = asyncio.create_task(_worker().run_async())
-    took = await handled.gathered()
+    took = await handled.wait_async()
     running.cancel()
     await asyncio.gather(running, return_exceptions=True)
     return took

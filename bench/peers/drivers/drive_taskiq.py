@@ -7,7 +7,7 @@ import itertools
 import logging
 import time
 
-from protocol import AT_ONCE, PAYLOAD, URL, handled, many, serve
+from protocol import CONCURRENCY, PAYLOAD, URL, handled, many, serve
 from taskiq.receiver import Receiver
 from taskiq_redis import RedisStreamBroker
 
@@ -17,7 +17,7 @@ _names = itertools.count()
 def _broker() -> RedisStreamBroker:
     # Each run gets its own queue, because a stopped receiver may still read a few messages.
     name = f"bench.{next(_names)}"
-    broker = RedisStreamBroker(URL, queue_name=name, xread_count=AT_ONCE, xread_block=50)
+    broker = RedisStreamBroker(URL, queue_name=name, xread_count=CONCURRENCY, xread_block=50)
 
     @broker.task(task_name="noop")
     async def noop(payload: str) -> None:
@@ -47,13 +47,13 @@ async def drain(jobs: int) -> float:
     await broker.startup()
     await _fill(broker, jobs)
     handled.expect(jobs)
-    receiver = Receiver(broker, validate_params=False, max_async_tasks=AT_ONCE, max_prefetch=AT_ONCE)
+    receiver = Receiver(broker, validate_params=False, max_async_tasks=CONCURRENCY, max_prefetch=CONCURRENCY)
     stop = asyncio.Event()
     running = asyncio.create_task(receiver.listen(stop))
-    took = await handled.gathered()
+    took = await handled.wait_async()
     stop.set()
     # A stopped or cancelled receiver still waits for its outstanding read, so give it messages.
-    await _fill(broker, AT_ONCE)
+    await _fill(broker, CONCURRENCY)
     await running
     await broker.shutdown()
     return took

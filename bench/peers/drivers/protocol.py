@@ -60,7 +60,7 @@ class Handled:
             pass
         return self.seconds
 
-    async def gathered(self) -> float:
+    async def wait_async(self) -> float:
         """Wait for the last job without blocking the loop, and return `seconds`."""
         while not self.all:  # noqa: ASYNC110  # handlers may run in threads
             await asyncio.sleep(0.002)
@@ -70,7 +70,7 @@ class Handled:
 handled = Handled()
 
 
-AT_ONCE = 100
+CONCURRENCY = 100
 
 
 async def many(jobs: int, one: Callable[[], Awaitable[object]]) -> None:
@@ -80,7 +80,7 @@ async def many(jobs: int, one: Callable[[], Awaitable[object]]) -> None:
         for _ in range(count):
             await one()
 
-    await asyncio.gather(*(some(jobs // AT_ONCE) for _ in range(AT_ONCE)))
+    await asyncio.gather(*(some(jobs // CONCURRENCY) for _ in range(CONCURRENCY)))
 
 
 def serve(*operations: Operation, use_uvloop: bool = True) -> None:
@@ -91,8 +91,8 @@ def serve(*operations: Operation, use_uvloop: bool = True) -> None:
 
     async def answer() -> None:
         for line in sys.stdin:
-            asked = json.loads(line)
-            print(json.dumps(await _reply(known, asked["do"], asked["jobs"])), file=answers)
+            request = json.loads(line)
+            print(json.dumps(await _reply(known, request["do"], request["jobs"])), file=answers)
 
     _runner(use_uvloop)(answer())
 

@@ -32,7 +32,7 @@ CROWD = 10
 _TICK_S = 0.5
 _INTERVAL_S = 0.025
 # On SQLite, the event loop waits for each batch.
-_SNAPSHOTS_AT_ONCE, _OUTLINES_AT_ONCE = 50, 200
+_SNAPSHOT_BATCH_SIZE, _OUTLINE_BATCH_SIZE = 50, 200
 
 
 class Hub:
@@ -48,8 +48,8 @@ class Hub:
         self._stats = stats
         self._streams: set[Stream] = set()
         self._by_topic: dict[Topic, set[Stream]] = {}
-        self._urgent = Batcher(self._snapshots, _SNAPSHOTS_AT_ONCE, _is_outage, _INTERVAL_S)
-        self._background = Batcher(self._snapshots, _SNAPSHOTS_AT_ONCE, _is_outage, _INTERVAL_S)
+        self._urgent = Batcher(self._snapshots, _SNAPSHOT_BATCH_SIZE, _is_outage, _INTERVAL_S)
+        self._background = Batcher(self._snapshots, _SNAPSHOT_BATCH_SIZE, _is_outage, _INTERVAL_S)
         self._stop = asyncio.Event()
 
     @contextlib.contextmanager
@@ -130,11 +130,11 @@ class Hub:
         """Wake the idle streams that are out of date or must end."""
         idle_since, now = time.monotonic() - POLL_S, self._runner.rules.clock()
         idle = [stream for stream in self._streams if stream.checked_at <= idle_since]
-        for start in range(0, len(idle), _OUTLINES_AT_ONCE):
-            some = idle[start : start + _OUTLINES_AT_ONCE]
+        for start in range(0, len(idle), _OUTLINE_BATCH_SIZE):
+            batch = idle[start : start + _OUTLINE_BATCH_SIZE]
             began = time.monotonic()
-            found = await self._runner.read(partial(reads.outlines, watches=[each.watch for each in some]))
-            for stream, outline in zip(some, found, strict=True):
+            found = await self._runner.read(partial(reads.outlines, watches=[each.watch for each in batch]))
+            for stream, outline in zip(batch, found, strict=True):
                 stream.checked_at = began
                 if outline != stream.outline or stream.expires_at < now:
                     stream.wake(urgent=False)

@@ -27,17 +27,17 @@ class Reminder(Body):
 async def get_session(call: Call) -> web.Response:
     """Return the player's current state. It does not register the player."""
     session, person = await call.run(views.session), call.launch.person
-    spoken = language(language_for(session.language))
-    name = serializers.name(full_name(person.first_name, person.last_name), spoken)
+    player_language = language(language_for(session.language))
+    name = serializers.name(full_name(person.first_name, person.last_name), player_language)
     return json_response(
         {
             "player": {"id": person.id, "name": name},
             "registered_at": session.registered_at,
-            "language": spoken.code,
+            "language": player_language.code,
             "learning": session.learning,
-            "game": session.game and serializers.game(session.game, spoken),
-            "room": session.room and serializers.room(session.room, spoken, call.services.bot),
-            "rivals": [serializers.rivalry(each, spoken) for each in session.rivals],
+            "game": session.game and serializers.game(session.game, player_language),
+            "room": session.room and serializers.room(session.room, player_language, call.services.bot),
+            "rivals": [serializers.rivalry(each, player_language) for each in session.rivals],
             "group": None if call.actor.private else {"title": call.actor.chat.title or ""},
             "daily": {"day": session.day, "state": session.daily},
             "levels": [{"name": level, "places": level.places, "keys": level.size} for level in Level],

@@ -19,7 +19,7 @@ from codemojex.texts.markup import plain
 
 log = structlog.get_logger(__name__)
 
-_PREPARE_S = 1.5
+_PREPARE_TIMEOUT_S = 1.5
 
 
 async def share(call: Call) -> web.Response:
@@ -41,7 +41,7 @@ async def share(call: Call) -> web.Response:
 async def _prepare(call: Call, result: Json) -> str | None:
     """Store an inline result at Telegram and return its id, or None if that fails."""
     try:
-        async with asyncio.timeout(_PREPARE_S):
+        async with asyncio.timeout(_PREPARE_TIMEOUT_S):
             prepared = await call.services.bot.save_prepared_inline_message(
                 call.launch.person.id,
                 result,  # type: ignore[arg-type]  # already in the Bot API's form

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from math import ceil
 
 
-def arrivals(rate: float, dice: random.Random) -> Iterator[float]:
+def arrivals(rate: float, rng: random.Random) -> Iterator[float]:
     """Yield due times in seconds, in order and without end.
 
     Within a second the times are independent, so they bunch as real traffic does. Each second gets exactly its share,
@@ -16,5 +16,5 @@ def arrivals(rate: float, dice: random.Random) -> Iterator[float]:
     second = 0
     while True:
         count = ceil(rate * (second + 1)) - ceil(rate * second)
-        yield from sorted(second + dice.random() for _ in range(count))
+        yield from sorted(second + rng.random() for _ in range(count))
         second += 1

@@ -25,7 +25,7 @@ LEVEL = Level.NORMAL
 
 # Spans a typical game of eight guesses. Starting at 0, too few players would be near the end of a long one.
 _HEAD_STARTS = range(2, 10)
-_BURST, _PACE_S = 3, 1.0  # the default GUESSES_BURST and GUESSES_PER_SECOND
+_BURST, _GUESS_INTERVAL_S = 3, 1.0  # the default GUESSES_BURST and GUESSES_PER_SECOND
 _MIN_ARRIVING = 20
 _FAILURES = (ApiError, aiohttp.ClientError, TimeoutError)
 
@@ -96,7 +96,7 @@ class AppPlayers(Crowd):
         self._open_app = open_app
         self._options = options
         self._end_screen_s = min(end_screen_s, options.count / options.rate / 2)
-        self._dice = random.Random(options.seed)
+        self._rng = random.Random(options.seed)
         self._players: list[_Player] = []
         self._idle: deque[tuple[_Player, _Board]] = deque()
         self._due: deque[float] = deque()
@@ -141,7 +141,7 @@ class AppPlayers(Crowd):
 
         # An arriving player guesses about once a second.
         await asyncio.gather(*(admit() for _ in range(max(_MIN_ARRIVING, round(self._options.rate)))))
-        self._idle = deque(self._dice.sample(self._idle, len(self._idle)))
+        self._idle = deque(self._rng.sample(self._idle, len(self._idle)))
         self._ramp_retries = self.resends
         self.endings.clear()
         self.timings.clear()
@@ -201,14 +201,14 @@ class AppPlayers(Crowd):
 
     async def _start(self, player: _Player) -> _Board:
         shares = self._options.shares
-        if not player.played_daily and self._dice.random() * (shares.private + shares.daily) < shares.daily:
+        if not player.played_daily and self._rng.random() * (shares.private + shares.daily) < shares.daily:
             player.played_daily, kind = True, GameKind.DAILY
             response = await player.client.call("POST", "api/daily")
         else:
             kind = GameKind.PRIVATE
             response = await player.client.call("POST", "api/games", {"level": LEVEL, "mode": Mode.PEGS})
         game = response["game"]
-        return _Board(game["id"], kind, Solver(game["keys"], game["places"], self._dice))
+        return _Board(game["id"], kind, Solver(game["keys"], game["places"], self._rng))
 
     async def _show(self, player: _Player, board: _Board, game: Json) -> bool:
         """Process a snapshot, and return whether the game has ended."""
@@ -232,7 +232,7 @@ class AppPlayers(Crowd):
 
     async def _take_turn(self, player: _Player, board: _Board) -> None:
         if not player.ready.is_set() and player.played >= _BURST:
-            await asyncio.sleep(_PACE_S)
+            await asyncio.sleep(_GUESS_INTERVAL_S)
         if player.played < player.head_start:
             player.played += 1
             board.symbols = board.solver.choose()
@@ -245,7 +245,7 @@ class AppPlayers(Crowd):
 
     async def _end_screen(self, player: _Player, game: Json) -> None:
         self.endings[game["ending"]["reason"]] += 1
-        wanted = player.ready.is_set() and self._dice.random() < self._options.reviews
+        wanted = player.ready.is_set() and self._rng.random() < self._options.reviews
         if wanted and game["ending"]["can_review"]:
             self.reviews += 1
             self._spawn(self._review(player, game["id"]))

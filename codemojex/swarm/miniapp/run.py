@@ -30,9 +30,9 @@ class AppRun(Run[AppPlayers]):
     _system: System
 
     def __init__(
-        self, options: SwarmOptions, system: System, http: aiohttp.ClientSession, watch: Display
+        self, options: SwarmOptions, system: System, http: aiohttp.ClientSession, display: Display
     ) -> None:
-        super().__init__(options, AppPlayers(_opener(system, http, options), options), system, watch)
+        super().__init__(options, AppPlayers(_opener(system, http, options), options), system, display)
         self._arrivals = arrivals(options.rate, random.Random(options.seed))
         self._next_s = next(self._arrivals)
         self._first_at = self._ramp_up_s = 0.0
@@ -59,7 +59,7 @@ class AppRun(Run[AppPlayers]):
         self._without_game = self._options.count - crowd.connected
 
     async def _show_ramp_up(self) -> None:
-        self._watch.say(f"Connecting players: {self._crowd.ready:,} of {self._options.count:,} …")
+        self._display.say(f"Connecting players: {self._crowd.ready:,} of {self._options.count:,} …")
 
     async def _send(self) -> float:
         before = await self._system.processor_s()

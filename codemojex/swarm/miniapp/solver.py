@@ -50,15 +50,15 @@ def _opening(keys: int, places: int) -> _Position:
 class Solver:
     """Plays one game in `pegs` mode. It lists every code, so it suits the levels up to `normal`."""
 
-    def __init__(self, keys: Sequence[str], places: int, dice: random.Random) -> None:
-        self._keys, self._places, self._dice = keys, places, dice
+    def __init__(self, keys: Sequence[str], places: int, rng: random.Random) -> None:
+        self._keys, self._places, self._rng = keys, places, rng
         self._position = _opening(len(keys), places)
         self._results: dict[tuple[str, ...], Marks] = {}
 
     def choose(self) -> tuple[str, ...]:
         """Return a guess that has no result yet."""
-        if self._dice.random() < CARELESS_SHARE:
-            careless = tuple(self._dice.sample(self._keys, self._places))
+        if self._rng.random() < CARELESS_SHARE:
+            careless = tuple(self._rng.sample(self._keys, self._places))
             if careless not in self._results:
                 return careless
         while (careful := self._careful()) in self._results:

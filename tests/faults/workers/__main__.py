@@ -25,9 +25,9 @@ SHOWN = 10
 
 
 def play_round(seed: int) -> Report:
-    dice = random.Random(seed)
-    plan = Round(seed, restarts=10, attempts=dice.randint(1, 3), concurrency=dice.choice([2, 4, 8, 16]))
-    plan = replace(plan, rerun_interrupted=dice.random() < 0.3)
+    rng = random.Random(seed)
+    plan = Round(seed, restarts=10, attempts=rng.randint(1, 3), concurrency=rng.choice([2, 4, 8, 16]))
+    plan = replace(plan, rerun_interrupted=rng.random() < 0.3)
     kind = Kind.REDIS7 if seed % 2 and binary_of(Kind.REDIS7) else Kind.VALKEY
     folder = Path(tempfile.mkdtemp(prefix="emq-"))
     server = ServerProcess(kind, folder / "server").start()

@@ -31,7 +31,7 @@ class Service:
         arguments: Sequence[str],
         environment: Mapping[str, str],
         log: Path,
-        dice: random.Random,
+        rng: random.Random,
         *,
         crashes: bool,
     ) -> None:
@@ -42,7 +42,7 @@ class Service:
         self._arguments = arguments
         self._environment = {**os.environ, **environment}
         self._log = log
-        self._dice = dice
+        self._rng = rng
         # A supervisor exits with 1 if a process crashes during the shutdown.
         self._crash_codes = {1 if "--processes" in arguments else CRASH_CODE} if crashes else set()
         self._process: asyncio.subprocess.Process | None = None
@@ -74,7 +74,7 @@ class Service:
         await asyncio.wait_for(process.wait(), WITHIN_S)
 
     async def _run_once(self) -> None:
-        grace, prefetch = self._dice.choice(["0", "0.1", "7"]), self._dice.choice(["0", "5", "400", "400"])
+        grace, prefetch = self._rng.choice(["0", "0.1", "7"]), self._rng.choice(["0", "5", "400", "400"])
         self._process = process = await asyncio.create_subprocess_exec(
             *(sys.executable, "-m", "emq", "work", "tests.faults.workers.app:handler", *self._arguments),
             *("--grace", grace, "--prefetch", prefetch),

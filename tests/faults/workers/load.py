@@ -14,7 +14,7 @@ from emq.clock import now
 from emq.errors import Gone, WrongState
 from tests.faults.workers.app import DOOMED, Kind
 
-LEAST_STEPS = 100
+MIN_STEPS = 100
 
 ORDERED = emq.group("LAN", 1)
 LANE_LIMITS = {ORDERED: 1, emq.group("LAN", 2): 1, emq.group("LAN", 3): 3}
@@ -76,11 +76,11 @@ class Load:
         healthy: send only jobs that succeed, and cancel none.
     """
 
-    def __init__(self, conn: emq.Connector, queues: list[str], dice: random.Random, *, healthy: bool) -> None:
+    def __init__(self, conn: emq.Connector, queues: list[str], rng: random.Random, *, healthy: bool) -> None:
         self.jobs: dict[str, Job] = {}
         self._conn = conn
         self._queues = queues
-        self._dice = dice
+        self._rng = rng
         self._healthy = healthy
         self._kinds = [kind for kind in _KINDS if not (healthy and kind in DOOMED)]
         self._serials = itertools.count()
@@ -104,11 +104,11 @@ class Load:
             for step in itertools.count():
                 # A crashing job kills several processes, so there is one at the start and few later.
                 if not self._healthy and step % 250 == 10:
-                    await self._enqueue(self._job(Kind.CRASHING, lane=self._dice.choice(_UNORDERED_LANES)))
-                await self._dice.choices(list(actions), list(actions.values()))[0]()
-                await asyncio.sleep(self._dice.expovariate(30))
+                    await self._enqueue(self._job(Kind.CRASHING, lane=self._rng.choice(_UNORDERED_LANES)))
+                await self._rng.choices(list(actions), list(actions.values()))[0]()
+                await asyncio.sleep(self._rng.expovariate(30))
                 await self._until_backlog_is_short()
-                if finished.is_set() and step >= LEAST_STEPS:
+                if finished.is_set() and step >= MIN_STEPS:
                     return
 
     async def _until_backlog_is_short(self) -> None:
@@ -119,20 +119,20 @@ class Load:
             await asyncio.sleep(0.05)
 
     async def _single(self) -> None:
-        job = self._job(lane=self._dice.choice(_UNORDERED_LANES))
+        job = self._job(lane=self._rng.choice(_UNORDERED_LANES))
         await self._enqueue(job)
         self._maybe_cancel(job, 0.2)
 
     async def _ordered(self) -> None:
-        queue = self._dice.choice(self._queues)
+        queue = self._rng.choice(self._queues)
         for job in [self._job(queue=queue, lane=ORDERED) for _ in range(3)]:
             await self._enqueue(job)
             self._maybe_cancel(job, 0.1)
 
     async def _burst(self) -> None:
         """Send enough instant jobs to make workers prefetch, and then slow ones."""
-        queue = self._dice.choice(self._queues)
-        kinds = [Kind.INSTANT] * self._dice.randint(50, 300) + [Kind.SLOW] * 12
+        queue = self._rng.choice(self._queues)
+        kinds = [Kind.INSTANT] * self._rng.randint(50, 300) + [Kind.SLOW] * 12
         jobs = [self._job(kind, queue=queue) for kind in kinds]
         await self._conn.queue(queue).enqueue_many([job.item for job in jobs])
         self.jobs.update((job.id, job) for job in jobs)
@@ -140,22 +140,22 @@ class Load:
             self._maybe_cancel(job, 0.3)
 
     async def _endless(self) -> None:
-        job = self._job(Kind.ENDLESS, lane=self._dice.choice(_UNORDERED_LANES))
+        job = self._job(Kind.ENDLESS, lane=self._rng.choice(_UNORDERED_LANES))
         await self._enqueue(job)
         self._maybe_cancel(job, 1)
 
     async def _crowded_lane(self) -> None:
         """Send more slow jobs than a lane may run at once."""
-        queue, lane = self._dice.choice(self._queues), self._dice.choices(list(LANE_LIMITS), [1, 1, 3])[0]
+        queue, lane = self._rng.choice(self._queues), self._rng.choices(list(LANE_LIMITS), [1, 1, 3])[0]
         for _ in range(LANE_LIMITS[lane] + 1):
             await self._enqueue(self._long_job(queue=queue, lane=lane))
 
     async def _keyed(self) -> None:
         """Send two jobs with one key: the second either at once, or while the first is running."""
         first = self._long_job()
-        second = self._job(self._dice.choice([Kind.INSTANT, Kind.FLAKY]), queue=first.queue)
-        debounce_ms = self._dice.choice([None, 20, 20])
-        first.key = second.key = f"{'debounced' if debounce_ms else 'unique'}:{self._dice.randrange(8)}"
+        second = self._job(self._rng.choice([Kind.INSTANT, Kind.FLAKY]), queue=first.queue)
+        debounce_ms = self._rng.choice([None, 20, 20])
+        first.key = second.key = f"{'debounced' if debounce_ms else 'unique'}:{self._rng.randrange(8)}"
         holder = await self._enqueue_with_key(first, debounce_ms)
         self._maybe_cancel(holder, 0.1)
 
@@ -164,7 +164,7 @@ class Load:
                 await self._until_claimed(holder)
             await self._enqueue_with_key(second, debounce_ms)
 
-        self._background.create_task(follow(wait=self._dice.random() < 0.7))
+        self._background.create_task(follow(wait=self._rng.random() < 0.7))
 
     async def _enqueue_with_key(self, job: Job, debounce_ms: int | None) -> Job:
         """Return the job that holds the key."""
@@ -184,33 +184,33 @@ class Load:
             await asyncio.sleep(0.05)
 
     async def _flow(self) -> None:
-        root = self._job(lane=self._dice.choice(_UNORDERED_LANES))
-        flow = emq.Flow(root.item, self._children_of(root, self._dice.randint(1, 3)), group=root.lane)
+        root = self._job(lane=self._rng.choice(_UNORDERED_LANES))
+        flow = emq.Flow(root.item, self._children_of(root, self._rng.randint(1, 3)), group=root.lane)
         await self._conn.queue(root.queue).flows.enqueue(flow)
         family = list(root.family())
         self.jobs.update((job.id, job) for job in family)
-        self._maybe_cancel(self._dice.choice(family), 0.4)
+        self._maybe_cancel(self._rng.choice(family), 0.4)
 
     def _children_of(self, parent: Job, depth: int) -> list[emq.Child]:
         children = []
-        for _ in range(self._dice.randint(1, 3) if depth else 0):
-            job = self._job(lane=self._dice.choice(_UNORDERED_LANES) or parent.lane)
-            on_death = self._dice.choice(["fail", "fail", "ignore", "remove"])
+        for _ in range(self._rng.randint(1, 3) if depth else 0):
+            job = self._job(lane=self._rng.choice(_UNORDERED_LANES) or parent.lane)
+            on_death = self._rng.choice(["fail", "fail", "ignore", "remove"])
             job.required = on_death == "fail"
             parent.children.append(job)
-            below = self._children_of(job, self._dice.randrange(depth))
+            below = self._children_of(job, self._rng.randrange(depth))
             children.append(emq.Child(job.item, below, queue=job.queue, on_death=on_death, group=job.lane))
         return children
 
     def _job(self, kind: Kind | None = None, *, queue: str = "", lane: str | None = None) -> Job:
-        kind = kind or self._dice.choices(self._kinds, [_KINDS[each][0] for each in self._kinds])[0]
-        seconds = self._dice.uniform(0, _KINDS[kind][1]) if kind in _KINDS else 0
-        queue = queue or self._dice.choice(self._queues)
+        kind = kind or self._rng.choices(self._kinds, [_KINDS[each][0] for each in self._kinds])[0]
+        seconds = self._rng.uniform(0, _KINDS[kind][1]) if kind in _KINDS else 0
+        queue = queue or self._rng.choice(self._queues)
         return Job(emq.mint("JOB"), kind, seconds, next(self._serials), queue, lane)
 
     def _long_job(self, *, queue: str = "", lane: str | None = None) -> Job:
         job = self._job(Kind.SLOW, queue=queue, lane=lane)
-        job.seconds = self._dice.uniform(0.2, 0.4)
+        job.seconds = self._rng.uniform(0.2, 0.4)
         return job
 
     async def _enqueue(self, job: Job) -> None:
@@ -219,8 +219,8 @@ class Load:
         self.jobs[job.id] = job
 
     def _maybe_cancel(self, job: Job, chance: float) -> None:
-        if not self._healthy and self._dice.random() < chance:
-            self._background.create_task(self._cancel(job, self._dice.expovariate(5)))
+        if not self._healthy and self._rng.random() < chance:
+            self._background.create_task(self._cancel(job, self._rng.expovariate(5)))
 
     async def _cancel(self, job: Job, after_s: float) -> None:
         await asyncio.sleep(after_s)

@@ -69,17 +69,17 @@ async def play(plan: Round, url: str, folder: Path) -> Report:
         load = Load(conn, queues, random.Random(f"{plan.seed} load"), healthy=plan.healthy)
         finished = asyncio.Event()
         loading = tasks.create_task(load.run(finished))
-        dice = random.Random(f"{plan.seed} restarts")
+        rng = random.Random(f"{plan.seed} restarts")
         outages = 0
         for service in itertools.islice(itertools.cycle(services), plan.restarts):
             await service.working()
-            await asyncio.sleep(dice.uniform(0.3, 1.5))
+            await asyncio.sleep(rng.uniform(0.3, 1.5))
             if proxy and service is services[0]:
                 await proxy.stop()
                 await asyncio.sleep(plan.lease_s * 1.2)
                 await proxy.start()
                 outages += 1
-                await asyncio.sleep(dice.uniform(0.3, 1.5))
+                await asyncio.sleep(rng.uniform(0.3, 1.5))
             await service.restart(kill=plan.abrupt)
         finished.set()
         await loading

@@ -19,7 +19,7 @@ async def test_each_guess_counts_once_after_drops_double_taps_and_reloads(game, 
     phone.expected.append("net::ERR_")
     app = await phone.launches()
     ada = await game.person("Ada")
-    made: list[str] = []
+    submitted: list[str] = []
     keys: list[str] = []
 
     def record_key(request):
@@ -29,11 +29,11 @@ async def test_each_guess_counts_once_after_drops_double_taps_and_reloads(game, 
     phone.page.on("request", record_key)
 
     async def counts_once(guess: str, *, requests: int) -> None:
-        made.append(guess)
-        await expect(app.results).to_contain_text(made)
-        await expect(app.rows).to_have_count(len(made))
+        submitted.append(guess)
+        await expect(app.results).to_contain_text(submitted)
+        await expect(app.rows).to_have_count(len(submitted))
         await game.rest()
-        assert [each.symbols for each in await ada.chat.guessed()] == made
+        assert [each.symbols for each in await ada.chat.guessed()] == submitted
         assert len(keys) >= requests
         assert len(set(keys)) == 1
         keys.clear()
@@ -86,4 +86,4 @@ async def test_each_guess_counts_once_after_drops_double_taps_and_reloads(game, 
     assert (await resent.value).status == 202
     await expect(app.title).to_have_text("Cracked in 6 guesses!")
     await game.rest()
-    assert [each.symbols for each in await ada.chat.guessed()] == [*made, SECRET]
+    assert [each.symbols for each in await ada.chat.guessed()] == [*submitted, SECRET]

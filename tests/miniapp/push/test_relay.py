@@ -36,13 +36,13 @@ class Process:
 @contextlib.asynccontextmanager
 async def process(url: str, queue: str, *, receives: bool = True) -> AsyncIterator[Process]:
     async with emq.connect(url) as conn, asyncio.TaskGroup() as tasks:
-        made = Process(ChangeRelay(conn, queue))
-        put = made.received.put_nowait
+        running = Process(ChangeRelay(conn, queue))
+        put = running.received.put_nowait
         if receives:
-            made.relay.subscribe(lambda topics: put(set(topics)), lambda: put(SUBSCRIBED))
-        tasks.create_task(made.relay.run())
-        yield made
-        made.relay.stop()
+            running.relay.subscribe(lambda topics: put(set(topics)), lambda: put(SUBSCRIBED))
+        tasks.create_task(running.relay.run())
+        yield running
+        running.relay.stop()
 
 
 async def check_delivery(url: str, queue: str) -> None:
@@ -105,7 +105,7 @@ async def test_a_lost_subscription_is_renewed_and_reported(valkey_url, queue):
         assert await bot.next() == {game(1)}
 
 
-async def test_a_process_that_nobody_listens_to_pauses_and_keeps_its_topics(valkey_url, queue, monkeypatch):
+async def test_relay_without_subscribers_pauses_and_keeps_its_topics(valkey_url, queue, monkeypatch):
     paused, resume = asyncio.Event(), asyncio.Event()
 
     async def pause(*_):

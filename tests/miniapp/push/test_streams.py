@@ -178,7 +178,7 @@ async def test_a_crowd_is_refreshed_in_the_background_and_the_guesser_at_once(ga
     assert len((await spectator.shows("game"))["feed"]) == 2
 
 
-async def test_a_score_that_a_crash_takes_back_is_shown_the_same_again(game, api, watch):
+async def test_a_score_lost_in_a_crash_is_recomputed_identically(game, api, watch):
     """The worker does not wait for the disk, so a player may see a score that a power failure then undoes."""
     ada = await game.person("Ada")
     game_id = await start(api, ada, "api/daily")
@@ -293,7 +293,9 @@ async def test_an_idle_stream_is_pinged_and_proxies_are_asked_not_to_buffer(game
         assert response.headers["X-Accel-Buffering"] == "no"
 
 
-async def test_a_client_that_stops_reading_delays_nobody_and_is_disconnected(game, api, watch, monkeypatch):
+async def test_a_client_that_stops_reading_is_disconnected_without_delaying_others(
+    game, api, watch, monkeypatch
+):
     ada = await game.person("Ada")
     game_id = await start(api, ada)
     screen, stats = await watch(ada, game_id), api.server.stats

@@ -18,7 +18,7 @@ import { receive } from "./sync.js";
 /** @import { Game } from "../types.js" */
 
 const DOUBLE_TAP_MS = 600;
-const STREAM_PATIENCE_MS = 3000;
+const STREAM_TIMEOUT_MS = 3000;
 
 let submittedAt = Number.NEGATIVE_INFINITY;
 
@@ -102,7 +102,7 @@ async function awaitResult(guess) {
     !state.game.ending &&
     !findGuess(scored(state.game), guess.symbols);
   for (let attempt = 1; waiting(); attempt++) {
-    await backOff(attempt, STREAM_PATIENCE_MS);
+    await backOff(attempt, STREAM_TIMEOUT_MS);
     if (waiting())
       await request("GET", `api/games/${guess.gameId}`).then(
         ({ game }) => receive(game),

@@ -5,7 +5,7 @@ import { ApiError } from "./api.js";
 
 const FIRST_DELAY_MS = 400;
 const MAX_DELAY_MS = 8000;
-const PATIENCE_MS = 4000;
+const MAX_WAIT_MS = 4000;
 
 /**
  * Wait before the next attempt. The wait ends early when the player or the network comes back.
@@ -50,7 +50,7 @@ export async function retry(send, shouldRetry = () => true) {
  * @param {() => Promise<T>} send
  */
 export function retryBriefly(send) {
-  const deadline = Date.now() + PATIENCE_MS;
+  const deadline = Date.now() + MAX_WAIT_MS;
   return retry(send, (error, failures) => failures < 4 && Date.now() + error.retryAfterMs < deadline);
 }
 
@@ -58,4 +58,4 @@ export function retryBriefly(send) {
  * Return whether a rate limit imposes a wait that the player must be told about.
  * @param {ApiError} error
  */
-export const isLongLimit = (error) => error.limited && error.retryAfterMs >= PATIENCE_MS;
+export const isLongLimit = (error) => error.limited && error.retryAfterMs >= MAX_WAIT_MS;

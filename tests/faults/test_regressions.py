@@ -26,7 +26,7 @@ from tests.system.deployment import until
 QUICK = BurstLimits(first_wait_s=0.01, longest_wait_s=0.05)
 
 
-class Away:
+class UnavailableStore:
     """A store whose first ``times`` reads fail."""
 
     def __init__(self, store: Store, times: int) -> None:
@@ -41,13 +41,13 @@ class Away:
         return await self._store.read(fn, **options)
 
 
-async def test_rows_that_could_not_be_read_are_read_again_though_no_guess_arrives(store, valkey_url, queue):
+async def test_bursts_retry_reading_unqueued_guesses_without_a_new_guess(store, valkey_url, queue):
     # Guesses are left from an earlier run, and the database is unavailable for the first reads.
     table = await seat(store)
     items = await admitted(table, 3)
 
     async with await emq.connect(valkey_url) as conn:
-        bursts = Bursts(GuessLanes(conn, queue), Away(store, times=2), QUICK)
+        bursts = Bursts(GuessLanes(conn, queue), UnavailableStore(store, times=2), QUICK)
 
         async def queued() -> bool:
             return all(row.enqueued_at for row in await rows(store, schema.guesses))
@@ -58,20 +58,20 @@ async def test_rows_that_could_not_be_read_are_read_again_though_no_guess_arrive
 
 @pytest.mark.parametrize("odd", [{"id": {}}, [[]], None, 7], ids=str)
 @pytest.mark.parametrize("text", ["🍌🍎🍇🍓🍒🍍", "/giveup"])
-async def test_a_chat_of_a_strange_type_costs_its_neighbours_nothing(store, odd, text):
+async def test_malformed_chat_type_does_not_affect_other_updates_in_the_batch(store, odd, text):
     desk = Desk(store)
     await desk.private(ADA, "/new")
-    strange, guess = desk.message(ADA, text), desk.message(ADA, "🍌🍎🍇🍓🍒🍍")
-    strange["message"]["chat"] = {"id": -5, "type": odd, "title": "Fruit"}
+    malformed, guess = desk.message(ADA, text), desk.message(ADA, "🍌🍎🍇🍓🍒🍍")
+    malformed["message"]["chat"] = {"id": -5, "type": odd, "title": "Fruit"}
 
-    await desk.take(strange, guess)
+    await desk.take(malformed, guess)
 
     assert len(await desk.guesses()) == 1
-    assert wanted([strange]) == []
-    assert read_plain(strange) is None
+    assert wanted([malformed]) == []
+    assert read_plain(malformed) is None
 
 
-class _Late:
+class _ExpiredKeeper:
     """A lease keeper whose leases have already expired when the claim is read, and which reports that at once."""
 
     def track_many(self, held, leased_at):
@@ -85,7 +85,7 @@ class _Late:
         pass
 
 
-class _Idle(list):
+class _IdleCompleter(list):
     """A completer with nothing to do."""
 
     releasing = False
@@ -94,7 +94,7 @@ class _Idle(list):
         self += endings
 
 
-async def test_a_worker_whose_claim_comes_after_its_leases_claims_again():
+async def test_dispatcher_frees_capacity_when_leases_expire_before_dispatch():
     """Simulates a process frozen between a claim and its reply, so the handler is cancelled before it starts."""
 
     async def work(jobs):
@@ -102,7 +102,7 @@ async def test_a_worker_whose_claim_comes_after_its_leases_claims_again():
 
     options = emq.WorkerOptions(concurrency=1)
     records, policies = LocalRecords(None, None), Policies(options, work)
-    dispatcher = Dispatcher(work, 10, _Late(), _Idle(), options, records, policies)
+    dispatcher = Dispatcher(work, 10, _ExpiredKeeper(), _IdleCompleter(), options, records, policies)
     claims = [emq.Claim(emq.mint("JOB"), b"{}", 1, None, 0) for _ in range(3)]
 
     dispatcher.dispatch(claims, time.monotonic())

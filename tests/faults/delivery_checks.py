@@ -34,9 +34,9 @@ class Findings:
     lost: dict[Sent, str] = field(default_factory=dict)
     doubled: dict[Sent, str] = field(default_factory=dict)
     repeated: list[str] = field(default_factory=list)
-    told_again: set[Sent] = field(default_factory=set)
+    redelivered: set[Sent] = field(default_factory=set)
     thrice: list[str] = field(default_factory=list)
-    unheard: list[Sent] = field(default_factory=list)
+    unconfirmed: list[Sent] = field(default_factory=list)
 
     @property
     def broken(self) -> list[str]:
@@ -45,28 +45,28 @@ class Findings:
         return [*(f"{guess} {end}" for guess, end in ends), *self.thrice]
 
 
-async def all_told(stage: Stage, sent: list[Sent], within_s: float = 120.0) -> None:
+async def wait_until_delivered(stage: Stage, sent: list[Sent], within_s: float = 120.0) -> None:
     """Wait until each of these guesses is scored and delivered, or refused."""
     guesses, notices = schema.guesses.c, schema.notices.c
     given_up = exists().where(notices.guess_id == guesses.id, notices.failure.is_not(None))
-    untold = select(func.count()).where(guesses.told_at.is_(None), ~given_up)
+    pending_count = select(func.count()).where(guesses.told_at.is_(None), ~given_up)
 
-    async def told() -> bool:
+    async def delivered() -> bool:
         # Poll only cheap queries: reading thousands of guesses ten times a second would disturb the system.
         if (await stage.control("GET", "health"))["pending"]:
             return False
-        return not (await stage.store.read(lambda tx: rows_of(tx, untold)))[0][0]
+        return not (await stage.store.read(lambda tx: rows_of(tx, pending_count)))[0][0]
 
     try:
-        await until(told, "every guess is told", within_s)
+        await until(delivered, "every guess is delivered", within_s)
     except AssertionError as error:
-        left = await open_ends(stage, sent)
+        left = await unfinished_guesses(stage, sent)
         raise AssertionError(f"{error}: {len(left)} are not: {list(left.items())[:5]}") from None
-    left = await open_ends(stage, sent)
-    assert left == {}, f"{len(left)} are not told"
+    left = await unfinished_guesses(stage, sent)
+    assert left == {}, f"{len(left)} are not delivered"
 
 
-async def open_ends(stage: Stage, sent: list[Sent]) -> dict[Sent, str]:
+async def unfinished_guesses(stage: Stage, sent: list[Sent]) -> dict[Sent, str]:
     """Return the guesses that are neither delivered nor refused, with the stage that each reached."""
     admitted, outcomes = await _rows(stage, sent)
     found = {}
@@ -80,50 +80,50 @@ async def open_ends(stage: Stage, sent: list[Sent]) -> dict[Sent, str]:
     return found
 
 
-async def findings(stage: Stage, sent: list[Sent], heard: Mapping[int, int] | None = None) -> Findings:
+async def findings(stage: Stage, sent: list[Sent], baseline: Mapping[int, int] | None = None) -> Findings:
     """Compare the database with the chats' messages. Call it once the system is idle.
 
     Args:
         baseline: each chat's number of earlier events to skip (see `inbox_sizes`). None skips nothing.
     """
     admitted, _ = await _rows(stage, sent)
-    found = Findings(len(sent), await open_ends(stage, sent))
+    found = Findings(len(sent), await unfinished_guesses(stage, sent))
     for guess in sent:
         rows = admitted.get((guess.chat_id, guess.message_id), [])
         if len(rows) > 1:
-            found.doubled[guess] = f"stands {len(rows)} times"
-    unheard = await _unheard(stage)
+            found.doubled[guess] = f"is stored {len(rows)} times"
+    unconfirmed = await _unconfirmed(stage)
     for chat_id in sorted({guess.chat_id for guess in sent}):
         if chat_id < 0:
             continue  # a group's board is edited, and shows only the latest guesses
-        texts, edits = await _texts(stage, chat_id, (heard or {}).get(chat_id, 0))
+        texts, edits = await _texts(stage, chat_id, (baseline or {}).get(chat_id, 0))
         mine = [guess for guess in sent if guess.chat_id == chat_id]
-        told = "\n".join([*texts, *edits])
+        shown = "\n".join([*texts, *edits])
         results = [text for text in texts if any(guess.symbols in text for guess in mine)]
         for text, times in Counter(results).items():
             found.repeated.extend([text] * (times - 1))
             if times > 1:
-                found.told_again.update(guess for guess in mine if guess.symbols in text)
+                found.redelivered.update(guess for guess in mine if guess.symbols in text)
             if times > 2:
-                found.thrice.append(f"{chat_id} was told {times} times: {text!r:.80}")
+                found.thrice.append(f"{chat_id} received {times} times: {text!r:.80}")
         for guess in mine:
             rows = admitted.get((chat_id, guess.message_id), [])
-            if rows and guess.symbols not in told:
-                if rows[0].id in unheard:
-                    found.unheard.append(guess)
+            if rows and guess.symbols not in shown:
+                if rows[0].id in unconfirmed:
+                    found.unconfirmed.append(guess)
                 else:
                     found.lost[guess] = "is not shown"
     return found
 
 
-async def _unheard(stage: Stage) -> set[str]:
+async def _unconfirmed(stage: Stage) -> set[str]:
     """Return the guesses that count as delivered because their last send attempt got no response."""
     notices = schema.notices.c
     query = select(notices.guess_id).where(notices.failure == ANSWER_LOST, notices.sends >= MOST_SENDS)
     return {row.guess_id for row in await stage.store.read(lambda tx: rows_of(tx, query))}
 
 
-async def listen(stage: Stage, chats: Iterable[int]) -> dict[int, int]:
+async def inbox_sizes(stage: Stage, chats: Iterable[int]) -> dict[int, int]:
     """Return the number of events in each chat so far."""
     return {chat_id: len(await stage.control("GET", _inbox(chat_id))) for chat_id in chats}
 
@@ -151,7 +151,7 @@ async def _rows(
     low, high = (ids[0], ids[-1]) if ids else (0, -1)
     chats = sorted({guess.chat_id for guess in sent})
 
-    def look(tx: Any) -> Any:
+    def read_rows(tx: Any) -> Any:
         columns = guesses.id, guesses.chat_id, guesses.message_id, guesses.scored_at, guesses.told_at
         mine = select(*columns).where(guesses.chat_id.in_(chats), guesses.message_id.between(low, high))
         seen = select(updates.chat_id, updates.message_id, updates.outcome).where(
@@ -159,34 +159,34 @@ async def _rows(
         )
         return rows_of(tx, mine), rows_of(tx, seen)
 
-    rows, outcomes = await stage.store.read(look)
+    rows, outcomes = await stage.store.read(read_rows)
     admitted: dict[tuple[int, int], list[Any]] = {}
     for row in rows:
         admitted.setdefault((row.chat_id, row.message_id), []).append(row)
     return admitted, {(row.chat_id, row.message_id): row.outcome for row in outcomes}
 
 
-async def at_rest(stage: Stage, within_s: float = 90.0) -> None:
+async def wait_until_idle(stage: Stage, within_s: float = 90.0) -> None:
     """Wait until Telegram has no pending update and the outbox has no pending notice."""
     pending = select(func.count()).where(
         schema.notices.c.sent_at.is_(None), schema.notices.c.failure.is_(None)
     )
 
-    async def resting() -> bool:
+    async def is_idle() -> bool:
         if (await stage.control("GET", "health"))["pending"]:
             return False
         return not (await stage.store.read(lambda tx: rows_of(tx, pending)))[0][0]
 
-    await until(resting, "everything comes to rest", within_s)
+    await until(is_idle, "the system is idle", within_s)
 
 
-async def sent_often(stage: Stage) -> int:
+async def count_resent(stage: Stage) -> int:
     """Count the notices that were sent more than once."""
     query = select(func.count()).where(schema.notices.c.sends > 1)
     return int((await stage.store.read(lambda tx: rows_of(tx, query)))[0][0])
 
 
-async def set_aside(stage: Stage) -> int:
+async def count_quarantined(stage: Stage) -> int:
     """Count the quarantined updates."""
     query = select(func.count()).select_from(schema.poison)
     return int((await stage.store.read(lambda tx: rows_of(tx, query)))[0][0])
