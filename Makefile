@@ -82,7 +82,7 @@ test-all: $(VENV)/tests previous-release $(if $(NPM),$(JS_TOOLS)) $(if $(NAMED),
 
 # These two create their environment under build/ on every run, and leave $(VENV) as it is.
 UV := $(BIN)/uv --quiet
-PINS_TEST := tests/security/test_dependencies.py::test_what_is_installed_is_what_is_pinned
+PINS_TEST := tests/security/test_dependencies.py::test_installed_packages_match_the_pins
 
 test-lowest: $(VENV)/tests ## Run the quick tests on the lowest dependency versions that pyproject.toml allows.
 	@$(UV) venv --clear --python $(BIN)/python build/$@

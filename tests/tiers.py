@@ -46,9 +46,9 @@ OTHERS = {"redis7", "fakeredis", "cluster", "postgres", "own_postgres"}
 # The whole system as it really runs, once for each thing that only shows there.
 SMOKE = {
     "tests/system/test_guess_path.py::test_a_guess_sent_to_the_bot_is_scored_by_the_worker_and_answered[postgres]",
-    "tests/system/test_guess_path.py::test_the_token_is_in_no_log_line[sqlite]",  # `codemojex up`
-    "tests/system/test_worker_death.py::test_a_worker_killed_in_mid_batch_leaves_its_guesses_to_another[sqlite]",
-    "tests/local/web/test_alone.py::test_ada_types_guesses_and_cracks_it",
+    "tests/system/test_guess_path.py::test_token_never_appears_in_the_log[sqlite]",  # `codemojex up`
+    "tests/system/test_worker_death.py::test_another_worker_scores_the_guesses_of_a_killed_one[sqlite]",
+    "tests/local/web/test_solo_game.py::test_a_player_wins_by_typing_guesses",
 }
 
 # Where these are asked for, one value of a parameter says whether the function works; others are for `make test-all`.

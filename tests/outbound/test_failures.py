@@ -532,11 +532,11 @@ async def test_logs_contain_neither_message_text_nor_the_token(harness: Harness)
         odd = await harness.write(ada.id, "riddle", {"text": "the secret is out"})
         async with harness.running() as notifier:
             await until(lambda: notifier.counts.unknown == 1)
-            desk.clock.advance(REPEAT_AFTER_S)
-            await desk.settled(*refs)
+            harness.clock.advance(REPEAT_AFTER_S)
+            await harness.settled(*refs)
 
     # then
-    assert await desk.is_skipped(odd)
+    assert await harness.is_skipped(odd)
     assert len(logs) >= 4
     assert not any("secret" in repr(line) or harness.tg.token in repr(line) for line in logs)
 

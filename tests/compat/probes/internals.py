@@ -10,11 +10,11 @@ from typer.main import get_command
 import emq
 from codemojex.bot.handlers import handlers
 from codemojex.cli.main import app as codemojex_app
+from codemojex.config.settings import Settings
 from codemojex.miniapp.errors import STATUSES
 from codemojex.miniapp.routes import ROUTES
-from codemojex.ops.listener import listening
+from codemojex.monitoring.listener import listening
 from codemojex.play.rooms import preferences
-from codemojex.settings import Settings
 from emq.cli.main import app as emq_app
 
 ROOT = Path(emq.__file__).parents[1]

@@ -68,6 +68,7 @@ def run(words, environment, log, rate_limits):
 def lift_rate_limits():
     """Send without Telegram's limits, for which there is no setting. Senders still share their counters."""
     from codemojex.outbound.rate_limits import Budgets
+
     from codemojex.process import run
 
     run.Overrides = partial(run.Overrides, budgets=replace(Budgets.loopback(), shared=True))
