@@ -535,7 +535,6 @@ async def test_logs_contain_neither_message_text_nor_the_token(harness: Harness)
             harness.clock.advance(REPEAT_AFTER_S)
             await harness.settled(*refs)
 
-    # then
     assert await harness.is_skipped(odd)
     assert len(logs) >= 4
     assert not any("secret" in repr(line) or harness.tg.token in repr(line) for line in logs)

@@ -67,11 +67,11 @@ def run(words, environment, log, rate_limits):
 
 def lift_rate_limits():
     """Send without Telegram's limits, for which there is no setting. Senders still share their counters."""
-    from codemojex.outbound.rate_limits import Budgets
 
     from codemojex.process import run
 
-    run.Overrides = partial(run.Overrides, budgets=replace(Budgets.loopback(), shared=True))
+    unlimited = run.Overrides().budgets.loopback()  # the class has moved between releases
+    run.Overrides = partial(run.Overrides, budgets=replace(unlimited, shared=True))
 
 
 if __name__ == "__main__" and (request := serve()):
