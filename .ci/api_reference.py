@@ -27,12 +27,12 @@ EXTRA_NAMES = [
     ("emq.errors", "ResultError"),
     ("emq.queue.repeats", "Repeat"),
     ("emq.queue.repeats", "Repeats"),
-    ("emq.queue.verbs", "QueueVerbs"),
+    ("emq.queue.verbs", "QueueBase"),
     ("emq.results", "Children"),
     ("emq.results", "KeyVerdict"),
     ("emq.sync", "Producer"),
     ("emq.sync", "_Blocking"),
-    ("emq.sync", "_Verbs"),
+    ("emq.sync", "_BlockingEnqueuer"),
     ("emq.worker.tasks.sender", "Sender"),
 ]
 """Types that public names return, expose or inherit from."""

@@ -19,7 +19,7 @@ from codemojex.game.candidates import (
     Code,
     Pegs,
     Total,
-    everything,
+    all_codes,
     matching,
     table_of,
 )
@@ -84,7 +84,7 @@ class Crowd:
 
     def draw(self, history: Sequence[tuple[Code, Answer]], secret: Code) -> Code:
         """Return a random code that is consistent with these answers. It may be the secret."""
-        left = self.table.every
+        left = self.table.all_codes
         for guess, answer in history:
             left = matching(self.table, left, guess, answer)
         if self.each > 1:
@@ -99,7 +99,7 @@ class Crowd:
 
 
 def _exact(puzzle: Puzzle, history: Sequence[tuple[Code, Answer]]) -> Candidates:
-    left = everything(puzzle.symbols, puzzle.places)
+    left = all_codes(puzzle.symbols, puzzle.places)
     for guess, answer in history:
         left = left.after(guess, answer)
     return left
@@ -110,7 +110,7 @@ def play(player: Player, crowd: Crowd, limit: int = MAX_GUESSES) -> int | None:
     puzzle, rng = crowd.puzzle, crowd.rng
     secret = tuple(rng.sample(range(puzzle.symbols), puzzle.places))
     history: dict[Code, Answer] = {}
-    left = everything(puzzle.symbols, puzzle.places)
+    left = all_codes(puzzle.symbols, puzzle.places)
     for number in range(1, limit + 1):
         guess = None
         while guess is None or guess in history:
@@ -189,14 +189,14 @@ from typing import Final
 
 from codemojex.game.modes import Mode
 
-OF: Final = {of}
+SAMPLE_SIZE: Final = {of}
 
 MEASURED: Mapping[tuple[int, int, Mode], tuple[Sequence[int], Sequence[int]]] = MappingProxyType(
     {{
 {rows}
     }}
 )
-"""For each (places, symbols, mode): how many of `OF` codes are cracked on the first guess, the second, and so on.
+"""For each (places, symbols, mode): how many of `SAMPLE_SIZE` codes are cracked on guess 1, 2, and so on.
 
 The first row is for a careful player, who remembers the last three results. The second is for one who remembers all.
 """

@@ -13,7 +13,7 @@ from typing import Any
 
 from codemojex.bot.handlers import command_table
 from codemojex.compat.buttons import COMMANDS as OLD_BUTTONS
-from codemojex.play.outbox.buttons import MOST_BYTES, Action
+from codemojex.play.outbox.buttons import MAX_CALLBACK_BYTES, ButtonAction
 from tests.bot.desk import ADA, BOT_ID, BOT_NAME, FRUIT, Desk, Raw, chat_of, person
 
 # Telegram's limits, in code points.
@@ -97,7 +97,7 @@ def entries() -> Iterator[Entry]:
         yield Entry(f"{name} on a button", partial(_button, f"{name} "))
     for start in _command_starts():
         yield Entry(start.strip(), partial(_message, start))
-    for key in (0, *Action):
+    for key in (0, *ButtonAction):
         yield Entry(f"button {key}", partial(_button, f"g:1:{key}:"))
         yield Entry(f"button {key}, largest version", partial(_fixed_button, f"g:1:{key}:999999999"))
         yield Entry(f"button {key}, largest game", partial(_fixed_button, f"g:{2**63 - 1}:{key}:-"))
@@ -123,7 +123,7 @@ def _message(
 
 
 def _button(start: str, desk: Desk, fill: Fill) -> Raw:
-    data = (start + fill(MOST_BYTES)).encode()[:MOST_BYTES]
+    data = (start + fill(MAX_CALLBACK_BYTES)).encode()[:MAX_CALLBACK_BYTES]
     return desk.callback(ADA, data.decode(errors="ignore"))
 
 

@@ -236,7 +236,7 @@ ECHOMQ_NODE = 68
 
 NODES = tuple(node for node in range(MAX_NODE + 1) if node != ECHOMQ_NODE)
 
-MOST_AT_ONCE = 100_000
+MAX_MINT_COUNT = 100_000
 """The limit for one :func:`mint_many` call. Ids run ahead of the clock by a millisecond per 4,096."""
 
 _UPPER_HALF = (MAX_SEQ + 1) // 2
@@ -342,9 +342,9 @@ class Minter:
             MalformedId: the namespace is not three capital letters.
             MalformedArgument: ``count`` is out of range.
         """
-        if type(count) is not int or not 0 <= count <= MOST_AT_ONCE:
+        if type(count) is not int or not 0 <= count <= MAX_MINT_COUNT:
             raise MalformedArgument(
-                f"count must be an integer from 0 to {MOST_AT_ONCE:,}, not {quoted(count)}; call again for more"
+                f"count must be an integer from 0 to {MAX_MINT_COUNT:,}, not {quoted(count)}; call again for more"
             )
         with self._lock:
             counter, node = self._next_counter(), self._node

@@ -32,13 +32,13 @@ TTL_MS = 600_000
 
 RENEW_EVERY_S = 60.0
 
-REST_MS = 2_000
+REUSE_AFTER_MS = 2_000
 """How long a released node id stays unused. It must exceed clock skew plus the time that minting runs ahead."""
 
 RELEASE_TIMEOUT_S = 0.5
 """How long shutdown waits for the server to confirm the release."""
 
-FEW = 8
+FIRST_CANDIDATES = 8
 """Alternatives offered in the first request. One is free unless hundreds of processes are running."""
 
 Run: TypeAlias = Callable[[Script, Sequence[str], Sequence[Word]], Awaitable[Reply]]
@@ -144,7 +144,7 @@ class NodeKeeper:
         number = self._minter.node
         with contextlib.suppress(EmqError, TimeoutError):
             async with asyncio.timeout(RELEASE_TIMEOUT_S):
-                await self._lease([number], REST_MS)
+                await self._lease([number], REUSE_AFTER_MS)
                 if self._process.leases:  # a connector opened meanwhile and may be using it
                     await self._lease([number], TTL_MS)
 
@@ -153,7 +153,7 @@ class NodeKeeper:
 
     async def _renew(self) -> None:
         leased_at, others = unix_ms(), random.sample(NODES, len(NODES))
-        for numbers in ([self._minter.node, *others[:FEW]], others[FEW:]):
+        for numbers in ([self._minter.node, *others[:FIRST_CANDIDATES]], others[FIRST_CANDIDATES:]):
             number = await self._lease(numbers, TTL_MS)
             if number is not None:
                 self._minter.lease(number, leased_at + TTL_MS)

@@ -120,7 +120,7 @@ class _Blocking(Generic[Target]):
         return line.run(run())
 
 
-class _Verbs(_Blocking[Side], Generic[Side, Item]):
+class _BlockingEnqueuer(_Blocking[Side], Generic[Side, Item]):
     """The methods that a queue, its lanes and its flows share."""
 
     def send_until_landed(self, items: Iterable[Item], *, within_s: float | None = None) -> list[Verdict]:
@@ -160,7 +160,7 @@ def _consumed(value: object) -> object:
     return list(value) if isinstance(value, Iterable) and not isinstance(value, Sequence | Mapping) else value
 
 
-class Lanes(_Verbs[lanes.Lanes, lanes.Item]):
+class Lanes(_BlockingEnqueuer[lanes.Lanes, lanes.Item]):
     """The lanes of a queue; see `Queue.lanes`."""
 
     enqueue: Final = _blocking(lanes.Lanes.enqueue)
@@ -169,7 +169,7 @@ class Lanes(_Verbs[lanes.Lanes, lanes.Item]):
     enqueue_at: Final = _blocking(lanes.Lanes.enqueue_at)
 
 
-class Flows(_Verbs[flows.Flows, flows.Flow]):
+class Flows(_BlockingEnqueuer[flows.Flows, flows.Flow]):
     """The flows of a queue; see `Queue.flows`."""
 
     enqueue: Final = _blocking(flows.Flows.enqueue)
@@ -185,7 +185,7 @@ class Repeats(_Blocking[repeats.Repeats]):
     browse: Final = _blocking(repeats.Repeats.browse)
 
 
-class Queue(_Verbs[jobs.Queue, tuple[str, str | bytes]]):
+class Queue(_BlockingEnqueuer[jobs.Queue, tuple[str, str | bytes]]):
     """A queue whose methods block; see `Producer.queue`."""
 
     enqueue: Final = _blocking(jobs.Queue.enqueue)

@@ -44,7 +44,7 @@ Stats = TypeVar("Stats", WorkerStats, LeaseStats)
 
 LEASE_S = 3_600.0
 
-MOST_IDLE_SKIPS = 200
+MAX_IDLE_SKIPS = 200
 """With ``skip_delays=True``, how many delays in a row may be skipped without any job finishing or failing."""
 
 
@@ -117,9 +117,9 @@ async def run_until_empty(
                 return total
             left_ms -= skipped_ms
             idle_skips = 0 if stats.completed or stats.retried or stats.dead else idle_skips + 1
-            if idle_skips > MOST_IDLE_SKIPS and skip_delays is True:
+            if idle_skips > MAX_IDLE_SKIPS and skip_delays is True:
                 raise EmqError(
-                    f"skipped {MOST_IDLE_SKIPS} delays and no job finished; "
+                    f"skipped {MAX_IDLE_SKIPS} delays and no job finished; "
                     "limit the time, as in skip_delays=timedelta(hours=1)"
                 )
 

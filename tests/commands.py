@@ -20,7 +20,7 @@ from codemojex.cli.common import warn_once
 from codemojex.cli.main import main
 
 
-def codemojex_here(
+def run_codemojex(
     *words: str, home: Path, stdin: str | None = None, **settings: str
 ) -> subprocess.CompletedProcess[str]:
     """Run ``codemojex *words`` with only these settings. It cannot be called from an async test."""

@@ -62,19 +62,19 @@ class Program:
         return self.process.exitcode
 
     @property
-    def stands(self) -> bool:
+    def is_stopped(self) -> bool:
         """Whether all its threads are stopped. False once it has exited."""
         threads = list(Path(f"/proc/{self.pid}/task").glob("*/stat"))
         return bool(threads) and all(_state(each) in "Tt" for each in threads)
 
     @property
-    def said(self) -> str:
+    def output(self) -> str:
         return self.log.read_text(errors="replace")
 
     def wait(self, within_s: float = 60.0) -> int:
         """Wait for the process to exit, and return its exit code."""
         self.process.join(within_s)
-        assert self.code is not None, f"{self.name} still runs after {within_s:g} s: {self.said}"
+        assert self.code is not None, f"{self.name} still runs after {within_s:g} s: {self.output}"
         return self.code
 
     def kill(self) -> None:
@@ -90,15 +90,15 @@ class Program:
     def pause(self) -> None:
         """Send SIGSTOP and wait until every thread has stopped, because a running one could still take a lock."""
         self.signal(signal.SIGSTOP)
-        while self.code is None and not self.stands:
+        while self.code is None and not self.is_stopped:
             time.sleep(0.001)
 
-    async def until_it_stands(self, within_s: float) -> None:
+    async def wait_until_stopped(self, within_s: float) -> None:
         """Wait until it has stopped itself."""
         deadline = time.monotonic() + within_s
-        while not self.stands:
+        while not self.is_stopped:
             assert time.monotonic() < deadline, (
-                f"{self.name} has not stopped after {within_s:g} s: {self.said[-2000:]}"
+                f"{self.name} has not stopped after {within_s:g} s: {self.output[-2000:]}"
             )
             await asyncio.sleep(0.01)
 

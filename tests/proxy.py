@@ -174,7 +174,7 @@ class FaultProxy:
             if stuck or link.muted:
                 link.cut()
 
-    def struck(self, faults: Faults) -> None:
+    def record_cut(self, faults: Faults) -> None:
         """Count a cut, and disarm its fault unless it must repeat or another fault has replaced it."""
         self.counts.cuts += 1
         faults.times -= 1
@@ -251,7 +251,7 @@ class Link:
             else:
                 cut = await self._forward_requests(self._splitter.feed(data), faults)
             if cut:
-                self._proxy.struck(faults)
+                self._proxy.record_cut(faults)
                 return
             await self._to_server.drain()
 

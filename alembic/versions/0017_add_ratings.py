@@ -13,7 +13,7 @@ import sqlalchemy as sa
 
 from alembic import op
 from codemojex.game.modes import Mode
-from codemojex.game.rating import PROVISIONAL, START, Attempt, Puzzle, change
+from codemojex.game.rating import INITIAL_RATING, PROVISIONAL_GAMES, Attempt, Puzzle, change
 
 revision = "0017"
 down_revision = "0016"
@@ -89,7 +89,7 @@ def _players(connection: sa.Connection) -> Iterator[tuple[int, int]]:
 
 def _history(games: Iterator[Any]) -> tuple[list[dict[str, Any]], list[dict[str, Any]]]:
     """Replay one player's games in order. Return each game's rating change, and the monthly and all-time rows."""
-    rating, moves = START, []
+    rating, moves = INITIAL_RATING, []
     months: dict[str, dict[str, Any]] = {}
     for game in games:
         stopped = (bool(game.in_company) or game.kind == "daily") and game.guesses < game.guess_limit
@@ -101,7 +101,7 @@ def _history(games: Iterator[Any]) -> tuple[list[dict[str, Any]], list[dict[str,
         moves.append({"game_id": game.game_id, "moved": moved})
         for period in (game.day[:7] if game.day else f"{game.closed_at:%Y-%m}", "all"):
             row = months.setdefault(period, {"period": period, "games": 0, "wins": 0})
-            row |= {"rating": rating, "ranked": len(moves) >= PROVISIONAL}
+            row |= {"rating": rating, "ranked": len(moves) >= PROVISIONAL_GAMES}
             row["games"] += 1
             row["wins"] += game.cracked
     return moves, list(months.values())

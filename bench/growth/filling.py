@@ -28,10 +28,10 @@ from sqlalchemy import Table as SqlTable
 from codemojex.game.calendar import local_day
 from codemojex.game.keyboards import DEFAULT_THEME, Level, keyboard
 from codemojex.game.modes import Mode
-from codemojex.game.rating import START
+from codemojex.game.rating import INITIAL_RATING
 from codemojex.game.scoring import score
 from codemojex.game.secret import commitment
-from codemojex.play.results.periods import EVER, EVERYBODY, month_of, periods_of
+from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE, month_of, periods_of
 from codemojex.play.rooms.games import EndReason, GameState
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store import schema
@@ -197,8 +197,13 @@ def _insert_guesses(tx: Connection, first: int, end: int, owner: int | None) -> 
 def _insert_seasons(tx: Connection, first: int, end: int) -> None:
     sums = schema.finishes
     theirs = sums.c.player_id.between(first + FIRST_PLAYER, end - 1 + FIRST_PLAYER)
-    for key in (month_of(local_day(_PLAYED_AT, "UTC")), EVER):
-        row = (literal(EVERYBODY, BigInteger), literal(key), sums.c.player_id, START + func.sum(sums.c.moved))
+    for key in (month_of(local_day(_PLAYED_AT, "UTC")), ALL_TIME):
+        row = (
+            literal(GLOBAL_SCOPE, BigInteger),
+            literal(key),
+            sums.c.player_id,
+            INITIAL_RATING + func.sum(sums.c.moved),
+        )
         counted = select(*row, true(), func.count(), literal(0)).where(theirs).group_by(sums.c.player_id)
         names = ["scope", "period", "player_id", "rating", "ranked", "games", "wins"]
         tx.execute(insert(schema.seasons).from_select(names, counted))
@@ -218,7 +223,7 @@ def _insert_points(tx: Connection, first: int, end: int) -> None:
     tx.execute(insert(schema.totals).from_select(list(total), summed))
     for period in periods_of(local_day(_PLAYED_AT, "UTC")):
         rows = select(
-            literal(EVERYBODY), literal(period), total.player_id, total.points, total.wins, total.games
+            literal(GLOBAL_SCOPE), literal(period), total.player_id, total.points, total.wins, total.games
         )
         tx.execute(
             insert(schema.points).from_select(

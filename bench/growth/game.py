@@ -66,7 +66,7 @@ class Workload:
     async def guess(self, count: int) -> Timings:
         """Time admitting, scoring and delivering one batch of guesses."""
         took = {"admission": count / await self._players.guess(count, count)}
-        ids = [job.id for job in await self.store.read(lambda tx: enqueued.unqueued(tx, count))]
+        ids = [job.id for job in await self.store.read(lambda tx: enqueued.find_unqueued(tx, count))]
         took["marking as queued"] = await self._write(
             lambda tx: enqueued.mark_enqueued(tx, ids, datetime.now(UTC))
         )
@@ -114,10 +114,10 @@ class Workload:
         old = datetime.now(UTC) - timedelta(hours=72)
         return {
             "the sweep: old update records": await self._write(
-                lambda tx: retention.forget_updates(tx, old, 200)
+                lambda tx: retention.delete_old_updates(tx, old, 200)
             ),
             "the sweep: strangers among 100 people": await self._write(
-                lambda tx: sweep.forget_strangers(tx, 100)
+                lambda tx: sweep.forget_unregistered(tx, 100)
             ),
         }
 
@@ -136,7 +136,7 @@ class Workload:
         return took
 
     async def _deliver(self) -> int:
-        chats = await self._outbox.chats(1_000, None)
+        chats = await self._outbox.pending_chats(1_000, None)
         taken = await asyncio.gather(*map(self._outbox.claim, chats))
         messages = [each.message for each in taken if each.message is not None]
         await asyncio.gather(*(self._outbox.settle(message, Sent(1)) for message in messages))
@@ -194,7 +194,7 @@ async def batches(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Timi
 def _read_steps(now: datetime) -> dict[str, Read]:
     day = now.date().isoformat()
     old = now - timedelta(seconds=20)
-    pending_checks = [check for check in audit.checks() if check.name in OF_WHAT_WAITS]
+    pending_checks = [check for check in audit.checks() if check.name in PENDING_WORK_CHECKS]
 
     def audit_pending(tx: Connection) -> None:
         for check in pending_checks:
@@ -206,22 +206,22 @@ def _read_steps(now: datetime) -> dict[str, Read]:
 
     return {
         "a board": board,
-        "/top": lambda tx: leaderboards.board_of_everybody(tx, leaderboards.Period.ALL, now, "UTC"),
-        "/top, for the median player": lambda tx: leaderboards.board_of_everybody(
+        "/top": lambda tx: leaderboards.global_leaderboard(tx, leaderboards.Period.ALL, now, "UTC"),
+        "/top, for the median player": lambda tx: leaderboards.global_leaderboard(
             tx, leaderboards.Period.ALL, now, "UTC", player_id_at(50)
         ),
         "/stats": lambda tx: stats.stats(tx, player_id_at(0), day),
-        "the sweep: not in the queue": lambda tx: enqueued.unqueued(tx, 1_000),
-        "the sweep: not scored": lambda tx: sweep.stuck(tx, old, 1_000),
-        "the sweep: not sent": sweep.left_untold,
-        "the sweep: not settled": lambda tx: sweep.unsettled(tx, now),
-        "the notifier: pending chats": lambda tx: outbox.chats_waiting(tx, 1_000),
+        "the sweep: not in the queue": lambda tx: enqueued.find_unqueued(tx, 1_000),
+        "the sweep: not scored": lambda tx: sweep.stuck_guesses(tx, old, 1_000),
+        "the sweep: not sent": sweep.any_missing_notice,
+        "the sweep: not settled": lambda tx: sweep.games_to_settle(tx, now),
+        "the notifier: pending chats": lambda tx: outbox.pending_chats(tx, 1_000),
         "the audit of pending work": audit_pending,
     }
 
 
 # The audit checks that concern pending work.
-OF_WHAT_WAITS = {
+PENDING_WORK_CHECKS = {
     "not_queued_in_time",
     "not_scored_in_time",
     "scored_without_a_notice",

@@ -17,7 +17,7 @@ from codemojex.game.modes import Mode
 from codemojex.play.actions.runner import Runner
 from codemojex.play.admission.guesses import GuessJob
 from codemojex.play.context import AfterCommit, Rules
-from codemojex.play.rooms.game_options import Wishes
+from codemojex.play.rooms.game_options import RequestedOptions
 from codemojex.play.rooms.games import Limits
 from codemojex.store.engine import Store
 
@@ -44,7 +44,7 @@ class Players:
         bot = Bot("7000000001:noTokenOfAnyBotInTheWorld0000000000")
         bot._bot_user = User(7_000_000_001, "codemojex", True, username="codemojex_bot")
         limits = Limits(alone=1_000_000, per_second=1_000.0, burst=1_000)
-        defaults = Wishes(Level.HARD, Mode.CLASSIC)
+        defaults = RequestedOptions(Level.HARD, Mode.CLASSIC)
         rules = Rules(limits, emq.mint, random.Random(1), defaults, acts_per_second=1.0)
         after = AfterCommit(admitted, _ignore, _ignore, lambda: None, lambda: None)
         self._intake = Intake(Runner(store, rules, after), bot)

@@ -16,15 +16,15 @@ from sqlalchemy import ColumnElement, Connection, Table, func, select, text
 
 from codemojex.audit.admission import NOT_QUEUED, admission_checks
 from codemojex.audit.aids import aid_checks
-from codemojex.audit.check import PATIENCE, Check, find_changes, only_changed, parameters
+from codemojex.audit.check import GRACE_PERIOD, Check, find_changes, only_changed, parameters
 from codemojex.audit.daily import daily_checks
 from codemojex.audit.members import room_checks
-from codemojex.audit.notices import NOTICE_PATIENCE, notice_checks
+from codemojex.audit.notices import NOTICE_GRACE_PERIOD, notice_checks
 from codemojex.audit.points import points_checks
 from codemojex.audit.rules import check_rules
 from codemojex.audit.settlement import NOT_SCORED, scoring_checks, settlement_checks
 from codemojex.audit.standings import standings_checks
-from codemojex.play.outbox.outbox import DROPPED, WAITS
+from codemojex.play.outbox.outbox import DROPPED, PENDING
 from codemojex.store.predicates import IS_CLOSED, IS_OPEN
 from codemojex.store.schema import (
     AnySelect,
@@ -39,17 +39,17 @@ from codemojex.store.schema import (
 )
 
 __all__ = [
+    "GRACE_PERIOD",
     "MAX_SAMPLES",
-    "NOTICE_PATIENCE",
+    "NOTICE_GRACE_PERIOD",
     "NOT_QUEUED",
     "NOT_SCORED",
-    "PATIENCE",
     "AuditReport",
     "Violation",
     "audit",
-    "broken",
     "checks",
     "parameters",
+    "violating_ids",
     "violation",
 ]
 
@@ -127,7 +127,7 @@ def audit(
     return AuditReport(now, counts, violations, since)
 
 
-def broken(tx: Connection, name: str, now: datetime, paused: Collection[int] = ()) -> list[Any]:
+def violating_ids(tx: Connection, name: str, now: datetime, paused: Collection[int] = ()) -> list[Any]:
     """Return the ids that violate the check ``name`` as of ``now``."""
     [check] = [check for check in checks() if check.name == name]
     return list(tx.execute(check.query, parameters(now, paused)).scalars())
@@ -227,7 +227,7 @@ def _count_queries(*, full: bool) -> Sequence[AnySelect]:
         scoped(
             notices,
             func.count().label("notices"),
-            *filtered_counts(notices_waiting=WAITS, notices_failed=DROPPED),
+            *filtered_counts(notices_waiting=PENDING, notices_failed=DROPPED),
         ),
         select(func.count().label("updates")).select_from(updates),
         select(func.count().label("poison")).select_from(poison),

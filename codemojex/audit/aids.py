@@ -9,7 +9,7 @@ from sqlalchemy import ColumnElement, exists, func, or_, select
 from codemojex.audit.check import (
     Check,
 )
-from codemojex.play.aids.hints import EACH
+from codemojex.play.aids.hints import MAX_HINTS
 from codemojex.store.schema import (
     AnySelect,
     coachings,
@@ -52,7 +52,7 @@ def aid_checks() -> Iterator[Check]:
     yield Check(
         "too_many_hints",
         "A player has at most two hints in a game, numbered 1 and 2.",
-        _games_of_hints(~hints.c.number.between(1, EACH)),
+        _games_of_hints(~hints.c.number.between(1, MAX_HINTS)),
     )
     yield Check(
         "hint_untrue",

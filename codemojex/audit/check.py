@@ -23,7 +23,7 @@ from sqlalchemy import (
     union,
 )
 
-from codemojex.play.outbox.outbox import WAITS
+from codemojex.play.outbox.outbox import PENDING
 from codemojex.play.people.pseudonyms import LOWEST_CHAT
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store.predicates import IS_OPEN, is_waiting
@@ -44,10 +44,10 @@ from codemojex.store.schema import (
     totals,
     updates,
 )
-from codemojex.store.statements import listed
+from codemojex.store.statements import in_list
 
 # How long work may stay pending before it is a violation: far longer than a sweep and its backoff take.
-PATIENCE = timedelta(minutes=10)
+GRACE_PERIOD = timedelta(minutes=10)
 
 # Longer than a day in any time zone plus the grace period, because the audit does not know DAILY_TZ.
 _MAX_DAY_LENGTH = timedelta(hours=50)
@@ -84,7 +84,7 @@ def ago(span: timedelta) -> BindParameter[datetime]:
     return bindparam(name)
 
 
-_OVERDUE_BEFORE = ago(PATIENCE)
+_OVERDUE_BEFORE = ago(GRACE_PERIOD)
 
 
 def parameters(now: datetime, paused: Collection[int] = ()) -> dict[str, Any]:
@@ -155,19 +155,19 @@ def is_notice_retained() -> ColumnElement[bool]:
 
 
 _SINCE: BindParameter[datetime] = bindparam("since")
-_changed_players = select(guesses.c.player_id).where(listed(guesses.c.game_id, "games"))
+_changed_players = select(guesses.c.player_id).where(in_list(guesses.c.game_id, "games"))
 # The filters of an incremental audit, keyed by the column that a check selects. Other checks run unfiltered, because
 # they cover small tables or only pending rows. Retention does not record when it summarized a game, so players with a
 # row in `sums` are checked every time.
 _CHANGE_FILTERS: dict[ColumnElement[Any], ColumnElement[bool]] = {
-    guesses.c.id: listed(guesses.c.game_id, "games"),
-    games.c.id: listed(games.c.id, "games"),
-    notices.c.id: listed(notices.c.id, "notices"),
+    guesses.c.id: in_list(guesses.c.game_id, "games"),
+    games.c.id: in_list(games.c.id, "games"),
+    notices.c.id: in_list(notices.c.id, "notices"),
     updates.c.update_id: updates.c.seen_at >= _SINCE,
-    finishes.c.player_id: listed(finishes.c.game_id, "games"),
+    finishes.c.player_id: in_list(finishes.c.game_id, "games"),
     seasons.c.player_id: seasons.c.player_id.in_(union(_changed_players, select(sums.c.player_id))),
     **{table.c.player_id: table.c.player_id.in_(_changed_players) for table in (points, totals)},
-    **{table.c.game_id: listed(table.c.game_id, "games") for table in (finishes, pins, hints)},
+    **{table.c.game_id: in_list(table.c.game_id, "games") for table in (finishes, pins, hints)},
 }
 
 
@@ -209,7 +209,7 @@ _LAST_NOTICE = (
     select(notices.c.id).where(notices.c.created_at < _SINCE).order_by(notices.c.id.desc()).limit(1)
 )
 _notice_ids = select(notices.c.id, notices.c.game_id)
-_CHANGED_NOTICES = union(_notice_ids.where(notices.c.id > _since_notice), _notice_ids.where(WAITS))
+_CHANGED_NOTICES = union(_notice_ids.where(notices.c.id > _since_notice), _notice_ids.where(PENDING))
 _CHANGED_GAMES = union(
     select(games.c.id).where(
         or_(games.c.state == IS_OPEN, games.c.closed_at.is_(None), games.c.closed_at >= _SINCE)
@@ -225,5 +225,5 @@ _CHANGED_GAMES = union(
 _FIRST_DAY = (
     select(func.coalesce(func.min(rooms.c.day), "9"))
     .join(games, games.c.room_id == rooms.c.id)
-    .where(listed(games.c.id, "games"))
+    .where(in_list(games.c.id, "games"))
 )

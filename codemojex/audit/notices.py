@@ -8,7 +8,7 @@ from datetime import timedelta
 from sqlalchemy import exists, or_, select
 
 from codemojex.audit.check import (
-    PATIENCE,
+    GRACE_PERIOD,
     Check,
     ago,
     guesses_where,
@@ -17,14 +17,14 @@ from codemojex.audit.check import (
     is_overdue,
     notices_where,
 )
-from codemojex.play.outbox.outbox import MOST_SENDS, WAITS
+from codemojex.play.outbox.outbox import MAX_SENDS, PENDING
 from codemojex.play.people.pseudonyms import LOWEST_CHAT
 from codemojex.store.predicates import IS_OPEN, is_crack, is_waiting
 from codemojex.store.schema import AnySelect, games, guesses, notices
 
 # Long enough for a notice to outlast its chat's flood wait.
-NOTICE_PATIENCE = timedelta(hours=1)
-_OVERDUE_SINCE, _FUTURE = ago(NOTICE_PATIENCE), ago(-PATIENCE)
+NOTICE_GRACE_PERIOD = timedelta(hours=1)
+_OVERDUE_SINCE, _FUTURE = ago(NOTICE_GRACE_PERIOD), ago(-GRACE_PERIOD)
 
 _other = notices.alias("other")
 
@@ -77,25 +77,25 @@ def notice_checks() -> Iterator[Check]:
     yield Check(
         "sent_too_often",
         "A message is resent only if Telegram's reply was lost, and at most once.",
-        notices_where(notices.c.sends > MOST_SENDS),
+        notices_where(notices.c.sends > MAX_SENDS),
     )
     yield Check(
         "not_told_in_time",
         "Every pending message is sent within an hour.",
         notices_where(
-            WAITS,
+            PENDING,
             notices.c.created_at < _OVERDUE_SINCE,
         ),
     )
     yield Check(
         "sending_since_the_future",
         "No send attempt has a start time in the future, which would prevent it from timing out.",
-        notices_where(WAITS, notices.c.sending_at > _FUTURE),
+        notices_where(PENDING, notices.c.sending_at > _FUTURE),
     )
     yield Check(
         "waits_for_nobody",
         "No message is pending for a player whose data was deleted.",
-        notices_where(WAITS, notices.c.chat_id < LOWEST_CHAT),
+        notices_where(PENDING, notices.c.chat_id < LOWEST_CHAT),
     )
     yield Check("told_too_early", "No notice reveals an open game's secret.", _premature_notices())
 

@@ -9,7 +9,7 @@ from sqlalchemy import ColumnElement, Table, and_, case, exists, func, or_, sele
 
 from codemojex.audit.check import Check
 from codemojex.audit.standings import is_being_forgotten
-from codemojex.play.results.periods import EVER, EVERYBODY, SHARED
+from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE, SHARED
 from codemojex.play.rooms.games import EndReason
 from codemojex.store.deployment import HAS_DELETED_GAMES
 from codemojex.store.schema import AnySelect, finishes, games, points, rooms, totals
@@ -32,18 +32,18 @@ _IN_TOTALS: dict[str, ColumnElement[Any]] = {
 def points_checks() -> Iterator[Check]:
     """Yield the checks; each selects player ids."""
     same_on_board = _on_board(
-        totals.c.player_id, EVERYBODY, *(points.c[name] == totals.c[name] for name in _ON_BOARDS)
+        totals.c.player_id, GLOBAL_SCOPE, *(points.c[name] == totals.c[name] for name in _ON_BOARDS)
     )
     yield Check(
         "totals_wrong",
         "A player's totals match their games and their all-time points.",
         _players(totals, ~same_on_board | _differs(totals, _IN_TOTALS)),
     )
-    in_scope = or_(points.c.scope == EVERYBODY, rooms.c.chat_id == points.c.scope)
+    in_scope = or_(points.c.scope == GLOBAL_SCOPE, rooms.c.chat_id == points.c.scope)
     yield Check(
         "points_wrong",
         "A player's all-time points on each leaderboard match their games.",
-        _players(points, points.c.period == EVER, _differs(points, _ON_BOARDS, in_scope)),
+        _players(points, points.c.period == ALL_TIME, _differs(points, _ON_BOARDS, in_scope)),
     )
     no_totals = ~exists().where(totals.c.player_id == finishes.c.player_id)
     no_group_row = rooms.c.kind.in_(SHARED) & ~_on_board(finishes.c.player_id, rooms.c.chat_id)
@@ -52,11 +52,11 @@ def points_checks() -> Iterator[Check]:
         "Every counted result is in its player's totals and on its group's points leaderboard.",
         _players(finishes, finishes.c.counted, no_totals | no_group_row).select_from(_RESULTS),
     )
-    signed = case((points.c.period == EVER, points.c.points), else_=-points.c.points)
+    signed = case((points.c.period == ALL_TIME, points.c.points), else_=-points.c.points)
     yield Check(
         "points_months_wrong",
         "Monthly points add up to all-time points.",
-        _players(points, (points.c.period == EVER) | points.c.period.like("____-__"))
+        _players(points, (points.c.period == ALL_TIME) | points.c.period.like("____-__"))
         .group_by(points.c.scope, points.c.player_id)
         .having(_is_unexplained(func.sum(signed))),
     )
@@ -71,7 +71,7 @@ def _on_board(
     player_id: ColumnElement[int], scope: ColumnElement[int] | int, *conditions: ColumnElement[bool]
 ) -> ColumnElement[bool]:
     return exists().where(
-        points.c.scope == scope, points.c.period == EVER, points.c.player_id == player_id, *conditions
+        points.c.scope == scope, points.c.period == ALL_TIME, points.c.player_id == player_id, *conditions
     )
 
 

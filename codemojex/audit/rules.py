@@ -14,7 +14,7 @@ from sqlalchemy import Connection, exists, select, tuple_
 from codemojex.game.keyboards import Level
 from codemojex.game.scoring import score
 from codemojex.game.secret import verify
-from codemojex.game.streaks import follow
+from codemojex.game.streaks import extend_run
 from codemojex.play.daily.streaks import as_run
 from codemojex.store.schema import (
     AnyRow,
@@ -22,7 +22,7 @@ from codemojex.store.schema import (
     games,
     guesses,
 )
-from codemojex.store.statements import chunks, listed
+from codemojex.store.statements import chunks, in_list
 
 _BATCH_SIZE = 2_000
 
@@ -51,7 +51,7 @@ def _invalid_games(tx: Connection, since: Mapping[str, Any] | None) -> list[str]
         games.c.id, games.c.secret, games.c.nonce, games.c.commitment, games.c.keyboard, games.c.level
     )
     if since is not None:
-        query = query.where(listed(games.c.id, "games"))
+        query = query.where(in_list(games.c.id, "games"))
     invalid: list[str] = []
     page = query = query.order_by(games.c.id).limit(_BATCH_SIZE)
     while True:
@@ -89,7 +89,7 @@ def _every_guess(tx: Connection) -> Iterator[AnyRow]:
 
 def _guesses_of(tx: Connection, game_ids: Sequence[int]) -> Iterator[AnyRow]:
     for batch in chunks(game_ids, _BATCH_SIZE // 10):
-        yield from tx.execute(_GUESSES.where(listed(guesses.c.game_id, "games")), {"games": batch})
+        yield from tx.execute(_GUESSES.where(in_list(guesses.c.game_id, "games")), {"games": batch})
 
 
 def _invalid_streaks(tx: Connection, since: Mapping[str, Any] | None) -> list[str]:
@@ -108,7 +108,7 @@ def _invalid_streaks(tx: Connection, since: Mapping[str, Any] | None) -> list[st
         rows = tx.execute(page.order_by(days.c.player_id, days.c.day).limit(_BATCH_SIZE)).all()
         for row in rows:
             same_player = previous is not None and previous.player_id == row.player_id
-            if as_run(row) != follow(
+            if as_run(row) != extend_run(
                 as_run(previous) if same_player and previous is not None else None, as_run(row).day
             ):
                 wrong[row.player_id] = None

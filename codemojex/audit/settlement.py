@@ -24,7 +24,7 @@ from codemojex.store.schema import (
     games,
     guesses,
 )
-from codemojex.store.statements import listed
+from codemojex.store.statements import in_list
 
 NOT_SCORED = "not_scored_in_time"
 
@@ -48,7 +48,7 @@ def scoring_checks() -> Iterator[Check]:
             is_waiting(),
             guesses.c.scored_at.is_(None),
             is_overdue(guesses.c.admitted_at),
-            ~listed(guesses.c.player_id, "paused"),
+            ~in_list(guesses.c.player_id, "paused"),
         ),
     )
     yield Check(
@@ -58,7 +58,7 @@ def scoring_checks() -> Iterator[Check]:
             is_waiting(),
             guesses.c.scored_at.is_(None),
             guesses.c.admitted_at < _STARVED_BEFORE,
-            ~listed(guesses.c.player_id, "paused"),
+            ~in_list(guesses.c.player_id, "paused"),
             ~exists().where(_served.c.player_id == guesses.c.player_id, _served.c.scored_at > _RECENT_SINCE),
             exists().where(
                 _served.c.id > SINCE_GUESS,

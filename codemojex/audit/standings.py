@@ -14,11 +14,11 @@ from codemojex.audit.check import (
     Check,
     games_where,
 )
-from codemojex.game.rating import START
+from codemojex.game.rating import INITIAL_RATING
 from codemojex.game.scoring import HINT_COST
 from codemojex.play.privacy.requests import RequestKind
-from codemojex.play.results.periods import EVER, EVERYBODY, SHARED
-from codemojex.play.results.standings import WORTH
+from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE, SHARED
+from codemojex.play.results.standings import GUESS_VALUE
 from codemojex.play.rooms.games import EndReason
 from codemojex.store.predicates import IS_CLOSED, is_crack
 from codemojex.store.schema import (
@@ -93,7 +93,7 @@ def _finish_differs() -> ColumnElement[bool]:
     won = func.coalesce(games.c.winner_id == finishes.c.player_id, False)
     return or_(
         games.c.state != IS_CLOSED,
-        (finishes.c.points != _net_points(WORTH)) & ~given_up & ~hidden,
+        (finishes.c.points != _net_points(GUESS_VALUE)) & ~given_up & ~hidden,
         finishes.c.guesses != number,
         finishes.c.hints != select(func.count()).select_from(hints).where(*own_hints).scalar_subquery(),
         finishes.c.won != won,
@@ -111,7 +111,7 @@ def _net_points(value: ColumnElement[int]) -> ColumnElement[int]:
 
 def _all_time_players(condition: ColumnElement[bool]) -> AnySelect:
     """Select the ids of players whose all-time leaderboard row matches a condition."""
-    query = select(seasons.c.player_id).where(seasons.c.period == EVER, condition)
+    query = select(seasons.c.player_id).where(seasons.c.period == ALL_TIME, condition)
     return query.where(~is_being_forgotten(seasons.c.player_id)).distinct()
 
 
@@ -122,10 +122,10 @@ def is_being_forgotten(player_id: ColumnElement[int]) -> ColumnElement[bool]:
 
 def _from_finishes(name: str) -> Any:
     """Return SQL that recomputes a column of `seasons` from `finishes`."""
-    is_global = seasons.c.scope == EVERYBODY
+    is_global = seasons.c.scope == GLOBAL_SCOPE
     is_win = case((is_global, finishes.c.cracked), else_=finishes.c.won)
     value: ColumnElement[Any] = {
-        "rating": case((is_global, START + func.coalesce(func.sum(finishes.c.moved), 0))),
+        "rating": case((is_global, INITIAL_RATING + func.coalesce(func.sum(finishes.c.moved), 0))),
         "games": func.count(),
         "wins": func.coalesce(func.sum(case((is_win, 1), else_=0)), 0),
     }[name]
@@ -162,7 +162,7 @@ def _without_a_season() -> AnySelect:
     def on_board(scope: Any) -> ColumnElement[bool]:
         return exists().where(
             seasons.c.scope == scope,
-            seasons.c.period == EVER,
+            seasons.c.period == ALL_TIME,
             seasons.c.player_id == finishes.c.player_id,
         )
 
@@ -173,7 +173,7 @@ def _without_a_season() -> AnySelect:
         .where(finishes.c.player_id > 0, ~is_being_forgotten(finishes.c.player_id))
         .where(
             or_(
-                finishes.c.moved.is_not(None) & ~on_board(EVERYBODY),
+                finishes.c.moved.is_not(None) & ~on_board(GLOBAL_SCOPE),
                 _group_scope().is_not(None) & ~on_board(_group_scope()),
             )
         )
@@ -186,6 +186,6 @@ def _months_mismatch() -> AnySelect:
 
     This is one grouped pass. With a correlated subquery, the planner might scan the leaderboard once per player.
     """
-    parts = case((seasons.c.period == EVER, -seasons.c.games), else_=seasons.c.games)
+    parts = case((seasons.c.period == ALL_TIME, -seasons.c.games), else_=seasons.c.games)
     query = select(seasons.c.player_id).group_by(seasons.c.scope, seasons.c.player_id)
     return query.having(func.sum(parts) != 0).distinct()

@@ -14,7 +14,7 @@ from codemojex.bot.actors import AdminIds
 from codemojex.bot.commands import AdminLookup
 from codemojex.bot.handlers import command_table
 from codemojex.bot.raw_updates import GROUP_TYPES, RawUpdate, chat_of, command_name, is_id
-from codemojex.net.bot_api import trouble
+from codemojex.net.bot_api import describe_error
 
 log = structlog.get_logger(__name__)
 
@@ -48,8 +48,8 @@ class Admins:
         A list is at most a minute old. Groups are queried concurrently, for two seconds in total. A group
         for which Telegram does not answer is left out, and so has no admins for this batch.
         """
-        chats = wanted(batch)
-        if starting := set(wanted(batch, AdminLookup.IF_RESTRICTED)) - set(chats):
+        chats = groups_needing_admins(batch)
+        if starting := set(groups_needing_admins(batch, AdminLookup.IF_RESTRICTED)) - set(chats):
             chats += sorted(await self._restricted(starting))
         if not chats:
             return {}
@@ -76,12 +76,12 @@ class Admins:
         try:
             members = await self._bot.get_chat_administrators(chat, read_timeout=_TIMEOUT_S)
         except TelegramError as error:
-            log.warning("admin lookup failed", event_key="admins.lookup_failed", error=trouble(error))
+            log.warning("admin lookup failed", event_key="admins.lookup_failed", error=describe_error(error))
             return chat, None
         return chat, frozenset(member.user.id for member in members)
 
 
-def wanted(batch: Iterable[RawUpdate], lookup: AdminLookup = AdminLookup.ALWAYS) -> list[int]:
+def groups_needing_admins(batch: Iterable[RawUpdate], lookup: AdminLookup = AdminLookup.ALWAYS) -> list[int]:
     """Return the distinct groups in which ``batch`` has a command with this kind of lookup."""
     find = command_table().find
     chats = (chat_of(raw) for raw in batch if (found := find(command_name(raw))) and found.admins is lookup)

@@ -45,19 +45,19 @@ from codemojex.bot.turn import Press, Turn
 from codemojex.game.refusals import GameRefused, GuessRefused
 from codemojex.play.actions import guesses
 from codemojex.play.admission import updates
-from codemojex.play.admission.batches import Left, PlainMessage, Reading, Snapshot, submit_plain
+from codemojex.play.admission.batches import BatchSnapshot, PlainMessage, Reading, Skipped, submit_plain
 from codemojex.play.admission.guesses import Receipt, Submission
 from codemojex.play.context import Context, Effects, Session
-from codemojex.play.context.rate_limits import Act, Refusal
-from codemojex.play.outbox.buttons import Answer, CallbackAnswer, Removal
+from codemojex.play.context.rate_limits import RateLimitKind, Refusal
+from codemojex.play.outbox.buttons import Answer, CallbackAnswer, MessageDeletion
 from codemojex.play.people import players
 from codemojex.store.engine import TryAgain, is_outage
-from codemojex.telemetry.logs import named
+from codemojex.telemetry.logs import id_fields
 
 log = structlog.get_logger(__name__)
 
 
-class Outcome(StrEnum):
+class UpdateOutcome(StrEnum):
     """What happened to an update; stored in the `updates` table."""
 
     HANDLED = "handled"
@@ -85,7 +85,7 @@ class Router:
         self._bot = bot
         self._handlers = handlers()
 
-    def match(self, raw: RawUpdate, now: datetime) -> Match | Outcome:
+    def match(self, raw: RawUpdate, now: datetime) -> Match | UpdateOutcome:
         """Return the first handler that matches, or the update's outcome if none does."""
         check_ids(raw)
         update = Update.de_json(as_typed(raw, now), self._bot)
@@ -94,14 +94,14 @@ class Router:
             if found is not None and found is not False:
                 return Match(update, handler, found)
         known = any(getattr(update, name) is not None for name in Update.ALL_TYPES)
-        return Outcome.IGNORED if known else Outcome.UNKNOWN
+        return UpdateOutcome.IGNORED if known else UpdateOutcome.UNKNOWN
 
 
 class _Charge(NamedTuple):
     """What an update costs its sender."""
 
     actor: int
-    kinds: Sequence[Act]
+    kinds: Sequence[RateLimitKind]
     at: datetime
 
 
@@ -155,7 +155,7 @@ class Batch:
     admins: AdminIds
     raws: Sequence[RawUpdate]
     careful: bool = True
-    results: dict[int, tuple[Outcome, Effects]] = field(default_factory=dict)
+    results: dict[int, tuple[UpdateOutcome, Effects]] = field(default_factory=dict)
     _languages: ChatLanguage | None = None
 
     @property
@@ -180,11 +180,11 @@ class Batch:
         cases = [_pending_update(index, raw) for index, raw in enumerate(self.raws)]
         known = updates.SeenUpdates()
         if self.careful:
-            known = updates.seen(self.tx, [case.key for case in cases])
+            known = updates.find_processed(self.tx, [case.key for case in cases])
         new = []
         for case in cases:
             if known.has(case.key):
-                self._finish(case, Outcome.DUPLICATE)
+                self._finish(case, UpdateOutcome.DUPLICATE)
                 continue
             known.add(case.key)
             new.append(case)
@@ -202,7 +202,7 @@ class Batch:
                 self._check_access(case, case.charge.actor)
             except GameRefused as refusal:
                 case.refusal, case.plain = refusal, None
-                outcome = None if refusal.tell else Outcome.REFUSED
+                outcome = None if refusal.tell else UpdateOutcome.REFUSED
         if outcome is not None:
             self._finish(case, outcome)
         return outcome is not None
@@ -219,7 +219,7 @@ class Batch:
             actor, private=private, open_to_banned=bool(command and command.open_to_banned)
         )
 
-    def _classify(self, case: _PendingUpdate) -> Outcome | None:
+    def _classify(self, case: _PendingUpdate) -> UpdateOutcome | None:
         """Set the update's handler and cost. Return its outcome if no handler needs to see it."""
         plain = case.plain
         if plain is not None:
@@ -227,11 +227,11 @@ class Batch:
             if not plain.symbols:
                 kinds, case.plain = cost_of_text(text_of(case.raw), private=plain.chat.id > 0), None
                 if not kinds:
-                    return Outcome.HANDLED  # conversation in a group
+                    return UpdateOutcome.HANDLED  # conversation in a group
             case.charge = _Charge(plain.person.id, kinds, plain.at)
             return None
         match = self.router.match(case.raw, self.session.now)
-        if isinstance(match, Outcome):
+        if isinstance(match, UpdateOutcome):
             return match
         case.match, update = match, match.update
         if (actor := sender_id(update)) is not None:
@@ -241,7 +241,7 @@ class Batch:
     def _run_round(self, waiting: Sequence[_PendingUpdate]) -> list[_PendingUpdate]:
         """Process the updates that need not wait for another one, and return the rest."""
         plain = [case.plain for case in waiting if case.plain is not None]
-        snapshot = Snapshot.of(self.tx, plain, self.session.rules.tz)
+        snapshot = BatchSnapshot.of(self.tx, plain, self.session.rules.tz)
         together: list[_PlainGuess] = []
         alone: list[_PendingUpdate] = []
         later: list[_PendingUpdate] = []
@@ -249,16 +249,16 @@ class Batch:
         after_later: set[int] = set()  # and with one in `later`
         for case in waiting:
             reading = _read_guess(case, snapshot)
-            needs_handler = reading is Left.UNUSUAL
+            needs_handler = reading is Skipped.NEEDS_HANDLER
             if case.order_keys & after_later or (not needs_handler and case.order_keys & after_alone):
                 after_later |= case.order_keys
                 later.append(case)
-            elif isinstance(reading, Left):
+            elif isinstance(reading, Skipped):
                 if needs_handler:
                     after_alone |= case.order_keys
                     alone.append(case)
                 else:
-                    self._finish(case, Outcome.HANDLED)
+                    self._finish(case, UpdateOutcome.HANDLED)
             elif case.plain is not None:
                 together.append(_PlainGuess(case, case.plain, reading))
         self._submit(snapshot, together)
@@ -266,7 +266,7 @@ class Batch:
             self._handle_alone(case)
         return later
 
-    def _submit(self, snapshot: Snapshot, plain: Sequence[_PlainGuess]) -> None:
+    def _submit(self, snapshot: BatchSnapshot, plain: Sequence[_PlainGuess]) -> None:
         """Submit guesses together. If that fails, bisect until the guess that causes the failure is alone."""
         if not plain:
             return
@@ -293,17 +293,17 @@ class Batch:
             case = each.case
             if isinstance(result, Receipt):
                 admitted = [] if result.duplicate else [result.item]
-                self._finish(case, Outcome.HANDLED, Effects(guesses=admitted))
+                self._finish(case, UpdateOutcome.HANDLED, Effects(guesses=admitted))
                 continue
             if isinstance(result, GuessRefused):
                 case.refusal = self._charge_refusal(case, result)
             if case.refusal is None or case.refusal.tell:
                 self._handle_alone(case)
             else:
-                self._finish(case, Outcome.REFUSED)
+                self._finish(case, UpdateOutcome.REFUSED)
 
     def _handle_alone(self, case: _PendingUpdate) -> None:
-        with bound_contextvars(**named(update=[case.raw["update_id"]])):
+        with bound_contextvars(**id_fields(update=[case.raw["update_id"]])):
             self._handle(case)
 
     def _handle(self, case: _PendingUpdate) -> None:
@@ -312,7 +312,7 @@ class Batch:
         effects = Effects()
         try:
             match = case.match or self.router.match(case.raw, self.session.now)
-            if isinstance(match, Outcome):
+            if isinstance(match, UpdateOutcome):
                 outcome = match
             else:
                 post_id = commented_post(self.tx, case.raw, self.session.now)
@@ -320,29 +320,29 @@ class Batch:
                 at = sent_at(match.update, self.session.now)
                 with self._savepoint(), Context(self.session, actor, at, effects) as ctx:
                     if languages.is_reachable_again(case.raw):
-                        players.reachable(self.tx, actor.chat.id)  # not every handler loads the player
+                        players.mark_reachable(self.tx, actor.chat.id)  # not every handler loads the player
                     texts, quiet = languages.texts(case.raw), languages.quiet(case.raw)
                     turn = Turn(match.update, ctx, texts, self.router.menu, _read_press(case.raw), quiet)
                     outcome = self._call(match, case, turn)
         except Exception as error:
             self._check_rolled_back(error)
             self.session.cache.clear()
-            effects, outcome = Effects(), Outcome.POISON
+            effects, outcome = Effects(), UpdateOutcome.POISON
             quarantine(self.tx, case.raw, error, self.session.now)
         self._finish(case, outcome, effects)
 
-    def _call(self, match: Match, case: _PendingUpdate, turn: Turn) -> Outcome:
+    def _call(self, match: Match, case: _PendingUpdate, turn: Turn) -> UpdateOutcome:
         update, handler, found = match
         if case.refusal is None:
             handler.collect_additional_context(turn, update, None, found)  # type: ignore[arg-type]
             try:
                 callback: Any = handler.callback  # a plain function; see `filters`
                 callback(turn)
-                return Outcome.HANDLED
+                return UpdateOutcome.HANDLED
             except (GuessRefused, GameRefused) as refusal:
                 case.refusal = self._charge_refusal(case, refusal)
         turn.refuse(case.refusal)
-        return Outcome.REFUSED
+        return UpdateOutcome.REFUSED
 
     def _savepoint(self) -> AbstractContextManager[object]:
         return self.tx.begin_nested() if self.careful else nullcontext()
@@ -361,7 +361,7 @@ class Batch:
     def _charge_refusal(self, case: _PendingUpdate, refusal: Refusal) -> Refusal:
         return refusal if case.charge is None else self.session.rates.charge_refusal(*case.charge, refusal)
 
-    def _finish(self, case: _PendingUpdate, outcome: Outcome, effects: Effects | None = None) -> None:
+    def _finish(self, case: _PendingUpdate, outcome: UpdateOutcome, effects: Effects | None = None) -> None:
         effects = effects or Effects()
         effects.answers += missing_answers(case.raw, effects.answers)
         self.results[case.index] = outcome, effects
@@ -376,14 +376,14 @@ def _pending_update(index: int, raw: RawUpdate) -> _PendingUpdate:
     return _PendingUpdate(index, raw, key, frozenset((person, chat)), plain)
 
 
-def _read_guess(case: _PendingUpdate, snapshot: Snapshot) -> Reading:
+def _read_guess(case: _PendingUpdate, snapshot: BatchSnapshot) -> Reading:
     """Read an update as a plain guess. One that cannot be read goes to a handler, where it can be quarantined."""
     if case.plain is None:
-        return Left.UNUSUAL
+        return Skipped.NEEDS_HANDLER
     try:
         return snapshot.read(case.plain)
     except Exception:
-        return Left.UNUSUAL
+        return Skipped.NEEDS_HANDLER
 
 
 def _text_senders(batch: Sequence[RawUpdate]) -> frozenset[int]:
@@ -401,7 +401,7 @@ def _read_press(raw: RawUpdate) -> Press | None:
 def missing_answers(raw: RawUpdate, answers: Sequence[Answer]) -> list[Answer]:
     """Return an empty answer for a tap that has none in ``answers``; its button shows a spinner until then."""
     query_id = part(raw, "callback_query").get("id")
-    answered_ids = {answer.id for answer in answers if not isinstance(answer, Removal)}
+    answered_ids = {answer.id for answer in answers if not isinstance(answer, MessageDeletion)}
     if not isinstance(query_id, str) or query_id in answered_ids:
         return []
     return [CallbackAnswer(query_id)]
@@ -413,7 +413,9 @@ def quarantine(tx: Connection, raw: RawUpdate, error: Exception, now: datetime) 
         "update quarantined",
         event_key="update.quarantined",
         error=type(error).__name__,
-        **named(update=[raw["update_id"]]),
+        **id_fields(update=[raw["update_id"]]),
     )
     sender = part(part(raw, kind_of(raw)), "from").get("id")
-    updates.poisoned(tx, raw["update_id"], repr(error), as_json(raw), now, sender if is_id(sender) else None)
+    updates.quarantine_update(
+        tx, raw["update_id"], repr(error), as_json(raw), now, sender if is_id(sender) else None
+    )

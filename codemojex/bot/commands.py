@@ -19,10 +19,10 @@ from codemojex.bot.filters import GROUP, PERSON, PRIVATE, SENT_AS_CHAT, Handler
 from codemojex.bot.turn import Turn
 from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions import chats
-from codemojex.play.context.rate_limits import Act
+from codemojex.play.context.rate_limits import RateLimitKind
 
 Callback = Callable[[Turn], None]
-Cost = Sequence[Act] | Callable[[str], Sequence[Act]]
+Cost = Sequence[RateLimitKind] | Callable[[str], Sequence[RateLimitKind]]
 Completions = Mapping[str, Sequence[Sequence[str]]]
 
 
@@ -71,7 +71,7 @@ class Command:
         """The name and the aliases."""
         return (self.name, *self.aliases)
 
-    def cost_of(self, argument: str) -> Sequence[Act]:
+    def cost_of(self, argument: str) -> Sequence[RateLimitKind]:
         """Return the rate limits that the command counts against, given its first argument in lower case."""
         return self.cost(argument) if callable(self.cost) else self.cost
 
@@ -103,7 +103,7 @@ def command(
     in_groups: Callback | None = None,
     players_only: bool = False,
     admins: AdminLookup = AdminLookup.NEVER,
-    cost: Cost = (Act.WORD,),
+    cost: Cost = (RateLimitKind.COMMAND,),
     open_to_banned: bool = False,
     registers: bool = False,
     takes_arguments: bool = True,

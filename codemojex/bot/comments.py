@@ -25,6 +25,6 @@ def commented_post(tx: Connection, raw: RawUpdate, now: datetime) -> int:
     # A command that replies to a person may be a nested comment. If it is not, answering there does no harm.
     nested = message is update and part(parent, "from").get("is_bot") is False
     if parent.get("is_automatic_forward") or (nested and command_name(raw) not in ("", "guess")):
-        once.first_time(tx, chat["id"], subject, now)
+        once.record_if_new(tx, chat["id"], subject, now)
         return post
     return post if once.is_recorded(tx, chat["id"], subject) else 0

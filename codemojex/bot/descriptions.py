@@ -36,7 +36,7 @@ async def publish_short_description(bot: Bot, store: Store) -> None:
     async def read(language: str | None) -> str:
         return (await bot.get_my_short_description(language)).short_description
 
-    texts = {code: texts_in(code).about_in_short() for code in LANGUAGES}
+    texts = {code: texts_in(code).about_short() for code in LANGUAGES}
     await _publish(bot.id, store, texts, read, bot.set_my_short_description)
 
 
@@ -49,7 +49,7 @@ async def _publish(
 ) -> None:
     """Bring each language's text up to date if it is empty or the bot's own."""
     now, digests = datetime.now(UTC), sorted({_digest(text) for text in texts.values()})
-    await store.transact(lambda tx: [once.first_time(tx, bot_id, digest, now) for digest in digests])
+    await store.transact(lambda tx: [once.record_if_new(tx, bot_id, digest, now) for digest in digests])
     ours = _V0_1_DIGESTS | {_digest("")} | await store.read(lambda tx: once.subjects(tx, bot_id))
 
     # The text without a language code is the fallback for all other languages.

@@ -25,10 +25,10 @@ from telegram import Bot
 
 from codemojex.bot.actors import AdminIds
 from codemojex.bot.admins import Admins
-from codemojex.bot.batch import Batch, Outcome, Router, missing_answers, quarantine
+from codemojex.bot.batch import Batch, Router, UpdateOutcome, missing_answers, quarantine
 from codemojex.bot.maintenance import announce_maintenance
 from codemojex.bot.raw_updates import RawUpdate, as_json, date_of, is_id, key_of, ordering_keys
-from codemojex.concurrency.retry import rest
+from codemojex.concurrency.retry import sleep_unless_stopped
 from codemojex.play.actions.runner import GATE_MAX_AGE_S, Runner
 from codemojex.play.admission import updates
 from codemojex.play.context import Session
@@ -36,13 +36,13 @@ from codemojex.play.people.access import Gate
 from codemojex.play.rooms import preferences
 from codemojex.store.clock import confirm_time
 from codemojex.store.deployment import prove_writable
-from codemojex.store.driver_errors import explained
-from codemojex.store.engine import is_cut_off, is_locked
+from codemojex.store.driver_errors import describe_outage
+from codemojex.store.engine import is_disconnect, is_locked
 from codemojex.store.errors import StoreError, StoreLocked, UncertainCommit
 from codemojex.store.locks import locked_players
 from codemojex.store.statements import chunks
 from codemojex.telemetry.histogram import Histogram
-from codemojex.telemetry.logs import named, traced
+from codemojex.telemetry.logs import id_fields, is_tracing
 
 log = structlog.get_logger(__name__)
 
@@ -61,7 +61,7 @@ class Intake:
     """
 
     def __init__(self, runner: Runner, bot: Bot) -> None:
-        self.counts: dict[Outcome, int] = dict.fromkeys(Outcome, 0)
+        self.counts: dict[UpdateOutcome, int] = dict.fromkeys(UpdateOutcome, 0)
         self.admitted = 0
         self.admission, self.message_age = Histogram(), Histogram()
         self._runner = runner
@@ -72,7 +72,7 @@ class Intake:
         self._careful = True  # see `Batch`
         self._held: frozenset[int] | None = None  # people whose updates are held; None if unknown
         self._gate = Gate()
-        self._turn = asyncio.Lock()
+        self._lock = asyncio.Lock()
         self._stop = asyncio.Event()
 
     def reread(self) -> None:
@@ -83,9 +83,9 @@ class Intake:
         """Reload the bans and the maintenance mode, and retry held updates, every few seconds until `stop`."""
         while not self._stop.is_set():
             with contextlib.suppress(StoreError):
-                async with self._turn:
-                    await self._ask()
-            await rest(self._stop, GATE_MAX_AGE_S)
+                async with self._lock:
+                    await self._refresh_gate()
+            await sleep_unless_stopped(self._stop, GATE_MAX_AGE_S)
 
     def stop(self) -> None:
         """Make `run` return. `handle` keeps working."""
@@ -112,9 +112,9 @@ class Intake:
         arrived_at, dates = time.monotonic(), [date for raw in usable if (date := date_of(raw))]
         if dates:
             confirm_time(self._clock, max(dates))
-        async with self._turn:
+        async with self._lock:
             if self._held is None:
-                await self._ask()
+                await self._refresh_gate()
             before = self.admitted
             if self._gate.closed_at is None:
                 await self._commit(usable, await self._admins.of(usable))
@@ -124,7 +124,7 @@ class Intake:
         self._record_ages(dates)
         return 1 + max(int(raw["update_id"]) for raw in usable)
 
-    async def _ask(self) -> None:
+    async def _refresh_gate(self) -> None:
         """Reload the bans and the maintenance mode, and process held updates unless maintenance is on."""
         closed, self._gate = self._gate.closed_at, await self._runner.load_gate()
         if self._gate.closed_at and not closed:
@@ -142,7 +142,7 @@ class Intake:
             session.effects.answers += [answer for raw in batch for answer in missing_answers(raw, ())]
 
         await self._runner.transact(hold, self._gate)
-        self.counts[Outcome.WAITING] += len(batch)
+        self.counts[UpdateOutcome.WAITING] += len(batch)
 
     def _record_ages(self, dates: Sequence[datetime]) -> None:
         now = self._clock()
@@ -193,10 +193,10 @@ class Intake:
                 await self._commit(batch, admins, tries - 1, were_held=were_held)
             else:
                 await self._store.transact(partial(self._quarantine, raw=batch[0], error=error))
-                self.counts[Outcome.POISON] += 1
+                self.counts[UpdateOutcome.POISON] += 1
             return
         self._careful = False
-        if traced():
+        if is_tracing():
             _trace(batch, work)
         for outcome, _ in work.results.values():
             self.counts[outcome] += 1
@@ -228,20 +228,20 @@ class Intake:
             return batch
 
         await self._store.transact(lambda tx: self._hold(tx, held))
-        self.counts[Outcome.WAITING] += len(held)
+        self.counts[UpdateOutcome.WAITING] += len(held)
         return [raw for raw in batch if not ordering_keys(raw) & people]
 
     def _hold(self, tx: Connection, batch: Sequence[RawUpdate]) -> None:
-        known = updates.seen(tx, [key_of(raw) for raw in batch])
+        known = updates.find_processed(tx, [key_of(raw) for raw in batch])
         for raw in batch:
             if not known.has(key := key_of(raw)):
                 known.add(key)
-                updates.put_off(tx, key, as_json(raw), self._clock())
+                updates.hold_update(tx, key, as_json(raw), self._clock())
 
     async def _process_held(self) -> None:
         """Process the held updates whose players are no longer locked."""
         raws: list[RawUpdate] = []
-        for raw in await self._store.read(updates.waiting):
+        for raw in await self._store.read(updates.held_updates):
             with contextlib.suppress(ValueError):  # a truncated update stays in the table
                 raws.append(json.loads(raw))
         people = _player_ids(raws)
@@ -256,7 +256,7 @@ class Intake:
         """Return whether the database is healthy, so that the updates must have caused ``error``."""
         if isinstance(error, UncertainCommit):
             return False  # every statement succeeded
-        if isinstance(error, StoreError) and not is_cut_off(error):
+        if isinstance(error, StoreError) and not is_disconnect(error):
             return False  # any other database error would affect every batch
         try:
             await self._store.transact(lambda tx: prove_writable(tx, self._clock()))
@@ -267,10 +267,10 @@ class Intake:
     def _quarantine(self, tx: Connection, raw: RawUpdate, error: Exception) -> None:
         """Quarantine an update that fails on its own, unless it was committed and only the reply was lost."""
         key, now = key_of(raw), self._clock()
-        updates.take_up(tx, [key.update_id])
-        if not updates.seen(tx, [key]).has(key):
+        updates.release_held(tx, [key.update_id])
+        if not updates.find_processed(tx, [key]).has(key):
             quarantine(tx, raw, error, now)
-            updates.record(tx, key, Outcome.POISON, now)
+            updates.record(tx, key, UpdateOutcome.POISON, now)
 
     def _handle_all(
         self, session: Session, raws: Sequence[RawUpdate], admins: AdminIds, *, were_held: bool = False
@@ -280,11 +280,11 @@ class Intake:
         try:
             with bound_contextvars(**_log_ids(raws)):
                 if were_held:
-                    updates.take_up(session.tx, [raw["update_id"] for raw in raws])
+                    updates.release_held(session.tx, [raw["update_id"] for raw in raws])
                 batch.run()
         except DBAPIError as error:
             if is_locked(error):  # the lock timeout has passed; a plain retry would delay everyone again
-                raise _Locked(explained(error, self._store.url)) from error
+                raise _Locked(describe_outage(error, self._store.url)) from error
             raise
         return batch
 
@@ -294,14 +294,14 @@ class _Locked(Exception):
 
 
 def _log_ids(raws: Sequence[RawUpdate]) -> dict[str, str]:
-    return named(update=[raw["update_id"] for raw in raws])
+    return id_fields(update=[raw["update_id"] for raw in raws])
 
 
 def _trace(batch: Sequence[RawUpdate], work: Batch) -> None:
     """Log the outcome of each update, with the ids of the guesses and notices it created."""
     for index, (outcome, effects) in sorted(work.results.items()):
         guesses, notices = [job.id for job in effects.guesses], [ref.id for ref in effects.notices]
-        log_fields = _log_ids([batch[index]]) | named(guess=guesses, notice=notices)
+        log_fields = _log_ids([batch[index]]) | id_fields(guess=guesses, notice=notices)
         log.debug("update committed", event_key="update.committed", outcome=str(outcome), **log_fields)
 
 

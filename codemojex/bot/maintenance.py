@@ -8,11 +8,11 @@ from datetime import datetime
 from codemojex.bot.costs import cost_of_text
 from codemojex.bot.raw_updates import RawUpdate, chat_of, is_id, kind_of, own_topic, part, text_of
 from codemojex.play.context import Session
-from codemojex.play.context.rate_limits import Act
+from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.outbox import outbox
-from codemojex.play.outbox.addressees import known
-from codemojex.play.outbox.once import first_time
-from codemojex.play.outbox.outbox import Draft
+from codemojex.play.outbox.addressees import known_languages
+from codemojex.play.outbox.once import record_if_new
+from codemojex.play.outbox.outbox import NewNotice
 from codemojex.play.people.languages import language_for
 from codemojex.texts import texts_in
 
@@ -23,12 +23,12 @@ def announce_maintenance(session: Session, batch: Sequence[RawUpdate], since: da
     waiting = {
         chat_of(raw)["id"]: raw for raw in batch if is_id(chat_of(raw).get("id")) and _expects_answer(raw)
     }
-    languages, drafts = known(tx, waiting), []
+    languages, drafts = known_languages(tx, waiting), []
     for chat_id, raw in sorted(waiting.items()):
-        if first_time(tx, chat_id, f"maintenance {since.isoformat()}", now):
+        if record_if_new(tx, chat_id, f"maintenance {since.isoformat()}", now):
             reported = language_for(part(part(raw, kind_of(raw)), "from").get("language_code"))
             text = texts_in(languages.get(chat_id, reported)).maintenance()
-            drafts.append(Draft(chat_id, "text", {"text": text}, thread_id=own_topic(raw)[1]))
+            drafts.append(NewNotice(chat_id, "text", {"text": text}, thread_id=own_topic(raw)[1]))
     session.effects.notices += outbox.write_many(tx, session.rules.mint, now, drafts)
 
 
@@ -37,4 +37,6 @@ def _expects_answer(raw: RawUpdate) -> bool:
     text, private = text_of(raw), chat_of(raw).get("type") == "private"
     if part(raw, "callback_query") or text.startswith("/"):
         return True
-    return bool(part(raw, "message")) and (private or Act.GUESS in cost_of_text(text, private=False))
+    return bool(part(raw, "message")) and (
+        private or RateLimitKind.GUESS in cost_of_text(text, private=False)
+    )

@@ -39,7 +39,7 @@ async def _is_ours(bot: Bot, store: Store, button: MenuButtonWebApp) -> bool:
 
 async def _record(bot: Bot, store: Store, button: MenuButton) -> None:
     if isinstance(button, MenuButtonWebApp):
-        await store.transact(lambda tx: once.first_time(tx, bot.id, _subject(button), datetime.now(UTC)))
+        await store.transact(lambda tx: once.record_if_new(tx, bot.id, _subject(button), datetime.now(UTC)))
 
 
 def _subject(button: MenuButton) -> str:

@@ -24,9 +24,9 @@ from codemojex.bot.commit_watch import CommitWatch
 from codemojex.bot.failover import Handover
 from codemojex.bot.intake import Intake
 from codemojex.bot.raw_updates import RawUpdate
-from codemojex.concurrency.retry import Retry, rest, should_log
+from codemojex.concurrency.retry import Retry, should_log, sleep_unless_stopped
 from codemojex.config.proxy import Proxy
-from codemojex.net.bot_api import Calls, pause_s, trouble
+from codemojex.net.bot_api import AiohttpRequest, describe_error, pause_s
 from codemojex.store.engine import StoreDown
 
 log = structlog.get_logger(__name__)
@@ -41,7 +41,7 @@ class UpdateSource:
     def __init__(self, api_url: str, token: str, *, poll_s: int = 25, proxy: Proxy | None = None) -> None:
         self._url = f"{api_url}/bot{token}"
         self._poll_s = poll_s
-        self._request = Calls(proxy=proxy)
+        self._request = AiohttpRequest(proxy=proxy)
 
     async def open(self) -> None:
         """Initialize the HTTP client, without sending anything."""
@@ -106,7 +106,7 @@ class Poller:
 
     Attributes:
         last_good_at: when `getUpdates` last succeeded, in monotonic seconds; None before the first success.
-        trouble: why it has failed since then; empty if it has not.
+        last_error: why it has failed since then; empty if it has not.
         standby: another process is polling with this token, and this one waits to take over.
         commits: tracks whether incoming updates can be committed.
     """
@@ -114,7 +114,7 @@ class Poller:
     def __init__(self, source: UpdateSource, intake: Intake, handover: Handover | None = None) -> None:
         self.last_good_at: float | None = None
         self.standby = False
-        self.trouble = ""
+        self.last_error = ""
         self.commits = CommitWatch()
         self._polling_since: float | None = None  # polling without interruption since then
         self._conflicts, self._last_conflict_at = 0, float("-inf")
@@ -215,7 +215,7 @@ class Poller:
                     )
                 if self._stop.is_set():
                     return
-                await rest(self._stop, seconds)
+                await sleep_unless_stopped(self._stop, seconds)
             else:
                 await self._advance_offset(offset)
                 return
@@ -227,14 +227,14 @@ class Poller:
             self._stall_retry.succeeded()
             return
         seconds = self._stall_retry.next_s()
-        self.trouble = "acknowledged updates keep arriving"
+        self.last_error = "acknowledged updates keep arriving"
         if should_log(self._stall_retry.failures):
             log.warning(
                 "update offset is not advancing",
                 event_key="polling.updates_repeated",
                 times=self._stall_retry.failures,
             )
-        await rest(self._stop, seconds)
+        await sleep_unless_stopped(self._stop, seconds)
 
     async def _remove_webhook(self, error: Conflict) -> None:
         """Delete a webhook that blocks polling, after a backoff in case another deployment keeps setting it."""
@@ -245,7 +245,7 @@ class Poller:
         except InvalidToken:
             raise
         except TelegramError as failure:
-            self.trouble = f"cannot delete the webhook: {trouble(failure)}"
+            self.last_error = f"cannot delete the webhook: {describe_error(failure)}"
 
     async def _resolve_conflict(self) -> None:
         """After another process has polled, poll again if this one is the leader, or else go on standby."""
@@ -253,7 +253,7 @@ class Poller:
         self._conflicts = self._conflicts + 1 if now - self._last_conflict_at < _CONFLICT_WINDOW_S else 1
         self._last_conflict_at = now
         if self._is_leader() and self._conflicts <= _MAX_CONFLICT_RETRIES:
-            await rest(self._stop, _CONFLICT_RETRY_S * random.uniform(0.5, 1.0))
+            await sleep_unless_stopped(self._stop, _CONFLICT_RETRY_S * random.uniform(0.5, 1.0))
             return
         self._polling_since = None
         if not self.standby:
@@ -268,7 +268,7 @@ class Poller:
     async def _stand_by(self, until: float) -> None:
         """Wait until the given time, or until the leader stops or its heartbeat expires."""
         while (remaining_s := until - time.monotonic()) > 0 and not self._stop.is_set():
-            await rest(self._stop, min(remaining_s, _LEADER_CHECK_S))
+            await sleep_unless_stopped(self._stop, min(remaining_s, _LEADER_CHECK_S))
             if self._handover and await self._handover.consume_stop_signal():
                 log.info("the polling process is stopping; taking over", event_key="polling.handover")
                 self.standby, self._polling_since = False, time.monotonic() - _LEADER_AFTER_S
@@ -283,21 +283,21 @@ class Poller:
     async def _back_off(self, error: TelegramError, *, webhook_is_set: bool = False) -> None:
         """Wait for as long as Telegram asks, or with exponential backoff."""
         seconds = pause_s(error, self._retry)
-        self.trouble = trouble(error)
+        self.last_error = describe_error(error)
         if should_log(self._retry.failures):
             tries = self._retry.failures
             if webhook_is_set:
                 log.warning(
                     "a webhook blocks polling; deleting it",
                     event_key="polling.webhook_conflict",
-                    error=self.trouble,
+                    error=self.last_error,
                     tries=tries,
                 )
             else:
                 log.warning(
-                    "polling failed; retrying", event_key="polling.failed", error=self.trouble, tries=tries
+                    "polling failed; retrying", event_key="polling.failed", error=self.last_error, tries=tries
                 )
-        await rest(self._stop, seconds)
+        await sleep_unless_stopped(self._stop, seconds)
 
     def _record_success(self) -> None:
         """Clear the failure state after a successful poll."""
@@ -307,6 +307,6 @@ class Poller:
         if self.standby and self._is_leader():
             log.info("the other process stopped polling; taking over", event_key="polling.takeover")
             self.standby = False
-        self.trouble = ""
+        self.last_error = ""
         self._retry.succeeded()
         self.last_good_at = time.monotonic()

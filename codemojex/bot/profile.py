@@ -14,8 +14,8 @@ from codemojex.bot.descriptions import publish_description, publish_short_descri
 from codemojex.bot.handlers import command_table
 from codemojex.bot.menu_button import publish_menu_button
 from codemojex.bot.webhook import Webhook
-from codemojex.concurrency.retry import rest
-from codemojex.net.bot_api import trouble
+from codemojex.concurrency.retry import sleep_unless_stopped
+from codemojex.net.bot_api import describe_error
 from codemojex.play.people.languages import DEFAULT, LANGUAGES
 from codemojex.store.engine import Store, StoreDown
 from codemojex.texts import texts_in
@@ -40,7 +40,9 @@ async def publish_profile(bot: Bot, store: Store, *, polls: bool, app_url: str |
         except InvalidToken:
             raise
         except TelegramError as error:
-            log.warning("cannot delete the webhook", event_key="webhook.delete_failed", error=trouble(error))
+            log.warning(
+                "cannot delete the webhook", event_key="webhook.delete_failed", error=describe_error(error)
+            )
     await asyncio.gather(
         *(_publish_menus(bot, code) for code in LANGUAGES),
         _best_effort(publish_description(bot, store)),
@@ -72,7 +74,9 @@ async def _best_effort(update: Awaitable[None]) -> None:
     try:
         await update
     except (TelegramError, StoreDown) as error:
-        log.warning("cannot update the bot's profile", event_key="bot.profile_failed", error=trouble(error))
+        log.warning(
+            "cannot update the bot's profile", event_key="bot.profile_failed", error=describe_error(error)
+        )
 
 
 async def _publish_commands(
@@ -86,7 +90,7 @@ async def _publish_commands(
 _CHECK_INTERVAL_S = 20.0
 
 
-class BotRecord:
+class ProfileMonitor:
     """Checks the bot's name and webhook every 20 seconds, because both can be changed externally.
 
     Args:
@@ -94,12 +98,12 @@ class BotRecord:
 
     Attributes:
         pending: the number of updates waiting at Telegram; None if unknown.
-        unposted_at: when Telegram last failed to deliver to the webhook, in aware UTC; None if never.
+        delivery_failed_at: when Telegram last failed to deliver to the webhook, in aware UTC; None if never.
     """
 
     def __init__(self, bot: Bot, webhook: Webhook | None) -> None:
         self.pending: int | None = None
-        self.unposted_at: datetime | None = None
+        self.delivery_failed_at: datetime | None = None
         self._bot = bot
         self._webhook = webhook
         self._stop = asyncio.Event()
@@ -112,18 +116,18 @@ class BotRecord:
         """
         while not self._stop.is_set():
             try:
-                await self.once()
+                await self.check()
             except InvalidToken:
                 raise
             except TelegramError:
                 self.pending = None  # the poller or the sender logs the cause
-            await rest(self._stop, _CHECK_INTERVAL_S)
+            await sleep_unless_stopped(self._stop, _CHECK_INTERVAL_S)
 
     def stop(self) -> None:
         """Make `run` return after the current check."""
         self._stop.set()
 
-    async def once(self) -> None:
+    async def check(self) -> None:
         """Refresh the bot's username, and compare the webhook with the one Telegram reports."""
         before = self._bot.username
         await self._bot.get_me()  # `Bot` caches the name, which /command@name is matched against
@@ -132,5 +136,5 @@ class BotRecord:
         info = await self._bot.get_webhook_info()
         self.pending = info.pending_update_count
         if self._webhook is not None:
-            self.unposted_at = info.last_error_date
+            self.delivery_failed_at = info.last_error_date
             await self._webhook.compare(info)

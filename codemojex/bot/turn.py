@@ -13,7 +13,7 @@ from codemojex.play.actions import chats
 from codemojex.play.context import Context
 from codemojex.play.outbox.buttons import Answer, CallbackAnswer
 from codemojex.play.outbox.menus import is_menu
-from codemojex.play.outbox.outbox import Draft
+from codemojex.play.outbox.outbox import NewNotice
 from codemojex.texts import Texts
 from codemojex.texts.markup import plain
 
@@ -115,14 +115,14 @@ class Turn:
     def send(self, kind: str, data: Mapping[str, Any]) -> None:
         """Reply with a notice of any kind; see `Texts.notice`."""
         actor = self.ctx.actor
-        self.ctx.write(Draft(actor.chat.id, kind, data, actor.reply_thread, reply_to=self.reply_to))
+        self.ctx.write(NewNotice(actor.chat.id, kind, data, actor.reply_thread, reply_to=self.reply_to))
 
     def toast(self, text: str | None = None, *, alert: bool = False, link: str | None = None) -> None:
         """Answer the button, if the update came from one. See `CallbackAnswer` for the arguments."""
         query = self.pressed or self.update.callback_query
         if query is None:
             return
-        shown = None if text is None else self.texts.shown(text)
+        shown = None if text is None else self.texts.adapt_text(text)
         if shown is not None and len(shown) > _MAX_TOAST:
             shown = shown[: _MAX_TOAST - 1] + "…"
         self.answer(CallbackAnswer(query.id, shown, alert, link))
@@ -136,7 +136,7 @@ class Turn:
         text = self.texts.refused(refusal)
         if text is None:
             return
-        buttons = self.texts.ways_out(refusal)
+        buttons = self.texts.refusal_buttons(refusal)
         if self.update.message is not None and (suggestion := self.texts.suggest_fix(refusal, self.text)):
             text, buttons = suggestion
         if self.pressed is not None and buttons is None:

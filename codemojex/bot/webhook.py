@@ -27,13 +27,13 @@ from codemojex.bot.commit_watch import CommitWatch
 from codemojex.bot.polling import ALLOWED_UPDATES
 from codemojex.bot.raw_updates import MAX_BYTES, InvalidUpdate, RawUpdate, is_json, read_update
 from codemojex.concurrency.batcher import Batcher
-from codemojex.concurrency.retry import Retry, rest, should_log
+from codemojex.concurrency.retry import Retry, should_log, sleep_unless_stopped
 from codemojex.config.settings import WEBHOOK_SECRET, Settings
-from codemojex.net.bot_api import pause_s, trouble
+from codemojex.net.bot_api import describe_error, pause_s
 from codemojex.net.http_listener import Budget, HttpListener, read_body
 from codemojex.net.http_server import media_type
 from codemojex.net.open_files import file_shares
-from codemojex.store.engine import StoreDown, concerns_all
+from codemojex.store.engine import StoreDown, is_general_outage
 
 log = structlog.get_logger(__name__)
 
@@ -90,7 +90,7 @@ class WebhookAddress:
     @classmethod
     def of(cls, settings: Settings) -> WebhookAddress:
         """Return the configured address, generating a secret if none is set."""
-        host, port = settings.listen_on
+        host, port = settings.webhook_address
         configured = settings.webhook_secret
         secret = (
             configured.get_secret_value()
@@ -132,7 +132,7 @@ class Webhook:
         is_set: Telegram has accepted the webhook.
         last_good_at: when a batch was last committed, in monotonic seconds; None before the first.
         checked_at: when Telegram last confirmed this address, in monotonic seconds; None before the first time.
-        trouble: why Telegram rejects the webhook or cannot reach it; empty if it works.
+        last_error: why Telegram rejects the webhook or cannot reach it; empty if it works.
         commits: tracks whether incoming updates can be committed.
     """
 
@@ -145,12 +145,12 @@ class Webhook:
         self.is_set = False
         self.last_good_at: float | None = None
         self.checked_at: float | None = None
-        self.trouble = ""
+        self.last_error = ""
         self.commits = CommitWatch()
         self._bot = bot
         self._handle = handle
         self._address = address
-        self._batcher: Batcher[RawUpdate, None] = Batcher(self._commit, _BATCH_SIZE, concerns_all)
+        self._batcher: Batcher[RawUpdate, None] = Batcher(self._commit, _BATCH_SIZE, is_general_outage)
         self._budget = Budget(file_shares().webhook, MAX_BYTES, _BODY_TIMEOUT_S)
         self._in_flight = 0
         self._times_lost = 0
@@ -189,7 +189,7 @@ class Webhook:
         if not self.is_set:
             return  # `run` is still registering it
         if _endpoint(reported.url) != _endpoint(self._address.url):
-            self.is_set, self.trouble = False, "it was deleted or replaced"
+            self.is_set, self.last_error = False, "it was deleted or replaced"
             self._times_lost += 1
             if should_log(self._times_lost):  # two deployments with one token would repeat this forever
                 log.warning(
@@ -200,7 +200,7 @@ class Webhook:
             await self._register_with_retry()
             return
         self.checked_at = time.monotonic()
-        self.trouble = self._delivery_error(reported)
+        self.last_error = self._delivery_error(reported)
 
     def _delivery_error(self, reported: WebhookInfo) -> str:
         """Return Telegram's delivery error if updates are pending and none has arrived since."""
@@ -223,17 +223,17 @@ class Webhook:
                 raise
             except TelegramError as error:
                 seconds = pause_s(error, retry)
-                self.trouble = trouble(error)
+                self.last_error = describe_error(error)
                 if should_log(retry.failures):
                     log.warning(
                         "webhook registration failed; retrying",
                         event_key="webhook.set_failed",
-                        error=self.trouble,
+                        error=self.last_error,
                     )
-                await rest(self._stop, seconds)
+                await sleep_unless_stopped(self._stop, seconds)
             else:
                 log.info("webhook registered", event_key="webhook.set", url=self._address.url)
-                self.is_set, self.trouble = True, ""
+                self.is_set, self.last_error = True, ""
                 self._set_at = self.checked_at = time.monotonic()
                 return
 
@@ -246,7 +246,7 @@ class Webhook:
             raise web.HTTPServiceUnavailable(text="too many concurrent requests")
         self._in_flight += 1
         try:
-            await self._batcher.ask(await self._read(request))
+            await self._batcher.submit(await self._read(request))
         except StoreDown as error:
             self._warn_once(
                 "cannot commit updates; leaving them at Telegram",

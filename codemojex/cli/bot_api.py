@@ -22,7 +22,7 @@ def call_telegram(settings: Settings, call: Callable[[Bot], Awaitable[T]]) -> T:
     """
     from telegram.error import BadRequest, InvalidToken, RetryAfter, TelegramError
 
-    from codemojex.net.bot_api import trouble
+    from codemojex.net.bot_api import describe_error
     from codemojex.process.connections import make_bot
 
     settings.token()
@@ -47,8 +47,8 @@ def call_telegram(settings: Settings, call: Callable[[Bot], Awaitable[T]]) -> T:
             "Use HTTPS, a public host name, and port 443, 80, 88 or 8443."
         ) from None
     except RetryAfter as error:
-        raise BadSettings(f"{trouble(error)}. Try again after that.") from None
+        raise BadSettings(f"{describe_error(error)}. Try again after that.") from None
     except TelegramError as error:
         raise BadSettings(
-            f"Cannot reach Telegram: {trouble(error)}. Check the network, TELEGRAM_PROXY and TELEGRAM_API_URL."
+            f"Cannot reach Telegram: {describe_error(error)}. Check the network, TELEGRAM_PROXY and TELEGRAM_API_URL."
         ) from None

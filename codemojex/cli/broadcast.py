@@ -61,7 +61,7 @@ def _stop(as_json: bool) -> None:
     from emq.display import number_of
 
     stopped = transact(broadcasts.stop)
-    skipped = read(lambda tx, _: broadcasts.not_queued(tx)) if stopped else 0
+    skipped = read(lambda tx, _: broadcasts.count_unqueued(tx)) if stopped else 0
     message = (
         f"Broadcast cancelled: {number_of(skipped, 'player')} will not get it. "
         "Messages that are already queued will still be sent."
@@ -121,7 +121,7 @@ def _send(messages: Mapping[str, str], *, dry_run: bool, yes: bool, as_json: boo
     from codemojex.upkeep.queries import broadcasts
     from emq.display import number_of
 
-    counts = read(lambda tx, _: broadcasts.reach(tx))
+    counts = read(lambda tx, _: broadcasts.count_recipients(tx))
     texts = {code: plain(message) for code, message in messages.items()}
     recipients = {code: counts.get(code, 0) for code in texts}
     audience = number_of(sum(recipients.values()), "player")

@@ -27,19 +27,19 @@ def doctor(
     Exits with 1 if a check fails.
     """
     settings = load_settings()
-    from codemojex.cli.doctor.checks import examine, print_findings
+    from codemojex.cli.doctor.checks import print_findings, run_checks
     from codemojex.cli.doctor.findings import Level
     from codemojex.cli.doctor.roles import check_roles
-    from emq.cli.shell import say_json
+    from emq.cli.shell import print_json
 
-    findings = runtime.run(lambda: examine(settings))
+    findings = runtime.run(lambda: run_checks(settings))
     roles: dict[str, Any] = {}
     if not preflight and any(each.what == "database" and each.level is Level.OK for each in findings):
         role_findings, roles = runtime.run(lambda: check_roles(settings))
         findings += role_findings
     if as_json:
         ok = all(finding.level is not Level.FAILED for finding in findings)
-        say_json({"ok": ok, "findings": [asdict(finding) for finding in findings], "roles": roles})
+        print_json({"ok": ok, "findings": [asdict(finding) for finding in findings], "roles": roles})
     else:
         ok = print_findings(findings)
     if not ok:
@@ -60,19 +60,19 @@ def audit(
     settings = load_admin_settings()
 
     async def examine() -> Any:
-        from codemojex.process.connections import examine as audit_all
         from codemojex.process.connections import open_database
+        from codemojex.process.connections import run_audit as audit_all
         from codemojex.store.clock import SharedClock
 
         async with open_database(settings) as store:
             now = (await SharedClock.of(store))()
             return await audit_all(store, settings, now, everything=everything)
 
-    from emq.cli.shell import say_json
+    from emq.cli.shell import print_json
 
     report = runtime.run(examine)
     if as_json:
-        say_json(report.as_dict())
+        print_json(report.as_dict())
     else:
         if report.since is None:
             echo("Checked all data.")
@@ -110,7 +110,7 @@ def repair(
     from codemojex.process.connections import open_connections, with_own_folder
     from codemojex.store.clock import SharedClock
     from codemojex.upkeep import repair as repairs
-    from emq.cli.shell import say_json
+    from emq.cli.shell import print_json
 
     settings = load_admin_settings()
 
@@ -123,7 +123,7 @@ def repair(
 
     found = runtime.run(find)
     if as_json:
-        say_json({"applied": apply, "repairs": [asdict(each) for each in found]})
+        print_json({"applied": apply, "repairs": [asdict(each) for each in found]})
         return
     for each in found:
         examples = ", ".join(each.ids[:5]) + (" …" if each.ids[5:] else "")

@@ -10,7 +10,7 @@ import structlog
 import typer
 
 from codemojex.cli import echo
-from codemojex.config.settings import NAMES, Settings, misspelt_names, read_settings, unread_names
+from codemojex.config.settings import NAMES, Settings, misspelt_names, read_settings, unknown_names
 from codemojex.config.sources import current_file, find_sources, settings_file
 
 log = structlog.get_logger(__name__)
@@ -24,7 +24,7 @@ def load_settings(**overrides: object) -> Settings:
 
     settings = read_settings(**overrides)
     start_logs(settings)
-    for unread in unread_names():
+    for unread in unknown_names():
         if unread.meant is not None:
             log.warning(
                 "unknown setting in the settings file",

@@ -33,7 +33,7 @@ def db_upgrade(as_json: Json = False) -> None:
     if settings.database_url is None:
         settings.make_home()
     message = revision.upgrade(settings.store_url, settings.daily_tz)
-    _report(settings, as_json, [message], {"revision": revision.of(settings.store_url)})
+    _report(settings, as_json, [message], {"revision": revision.revision_at(settings.store_url)})
 
 
 @db.command("downgrade")
@@ -203,21 +203,21 @@ def restore(
 
 def _name(url: str) -> str:
     """Return a database URL for display: without a password, and with an absolute path for SQLite."""
-    from codemojex.store.urls import database_url, shown
+    from codemojex.store.urls import database_url, display_url
 
     parsed = database_url(url)
     if parsed.get_backend_name() == "sqlite":
         return f"sqlite:///{Path(parsed.database or '').absolute()}"
-    return shown(parsed)
+    return display_url(parsed)
 
 
 def _report(settings: Settings, as_json: bool, lines: list[str], fields: Mapping[str, object]) -> None:
     """Print a command's result and the settings file it used."""
-    from emq.cli.shell import say_json
+    from emq.cli.shell import print_json
 
     file = settings_file()
     if as_json:
-        say_json(
+        print_json(
             {
                 "database": _name(settings.store_url),
                 "settings_file": file,

@@ -307,11 +307,11 @@ def play(
     """
     if sys.stderr.isatty():
         echo("Starting a game …", err=True)  # loading takes a few seconds on a slow machine
-    from codemojex.local.play import play_here
+    from codemojex.local.play import play_locally
     from codemojex.local.play_options import PlayOptions
 
     options = PlayOptions(secret, keyboard, mode, theme, ephemeral, web)
-    raise SystemExit(runtime.run(lambda: play_here(options)))
+    raise SystemExit(runtime.run(lambda: play_locally(options)))
 
 
 # Pass the arguments after `queue` to emq unchanged.

@@ -77,12 +77,14 @@ def retry(
     chats = [int(word) for word in which if word not in ids]
     found = transact(lambda tx, _: sweep.retry(tx, chats, ids), long=True)
     if as_json:
-        show_json({"queued": found.waiting, "unreachable": found.unreachable, "not_retryable": found.over})
+        show_json(
+            {"queued": found.queued, "unreachable": found.unreachable, "not_retryable": found.not_retryable}
+        )
     elif found == sweep.RetryResult(0, 0, 0):
         echo("No dropped messages match; see `codemojex notices list --dropped`.")
     else:
-        echo(f"Queued {number_of(found.waiting, 'message')} for delivery.")
+        echo(f"Queued {number_of(found.queued, 'message')} for delivery.")
         if found.unreachable:
             echo(f"Skipped {found.unreachable}: the chat has blocked or removed the bot.")
-        if found.over:
-            echo(f"Skipped {found.over}: possibly delivered already, or the text has been deleted.")
+        if found.not_retryable:
+            echo(f"Skipped {found.not_retryable}: possibly delivered already, or the text has been deleted.")

@@ -16,9 +16,9 @@ from codemojex.cli.arguments import MAX_INTEGER
 
 def show_json(value: Mapping[str, object]) -> None:
     """Print one line of JSON."""
-    from emq.cli.shell import say_json
+    from emq.cli.shell import print_json
 
-    say_json(value)
+    print_json(value)
 
 
 def show_result(as_json: bool, message: str, /, **fields: object) -> None:

@@ -60,7 +60,7 @@ def init(
     Existing lines are kept. For a new database, retention periods are added.
     If another bot uses the default data folder, this bot gets its own.
     """
-    from codemojex.cli.doctor.checks import examine, print_findings
+    from codemojex.cli.doctor.checks import print_findings, run_checks
     from codemojex.cli.doctor.findings import Level
 
     file = _open_file()
@@ -74,7 +74,7 @@ def init(
             f"Another bot uses the default data folder: wrote CODEMOJEX_HOME={folder} to {file.path.name}."
         )
     left_behind = _prepare_database(saved, progress)
-    findings = runtime.run(lambda: examine(read_settings()))
+    findings = runtime.run(lambda: run_checks(read_settings()))
     ok = all(finding.level is not Level.FAILED for finding in findings)
     if as_json:
         checks = [asdict(finding) for finding in findings]

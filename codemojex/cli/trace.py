@@ -20,9 +20,9 @@ def trace(
     as_json: JsonLines = False,
 ) -> None:
     """Show when a guess was received, queued, scored and answered."""
-    from codemojex.monitoring.queries.reports import steps_of
+    from codemojex.monitoring.queries.reports import trace_guess
 
-    steps = read(lambda tx, _: steps_of(tx, guess))
+    steps = read(lambda tx, _: trace_guess(tx, guess))
     if not steps:
         raise BadSettings(
             f"There is no guess {guess!r}; `codemojex player trace NAME` lists a player's guesses."

@@ -6,31 +6,31 @@ import random
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from codemojex.game.candidates import Answer, Pegs, Total, everything
-from codemojex.game.coaching import Fact, Placed, Turn, Verdict, consequence, review
-from codemojex.game.scoring import IN_PLACE
-from codemojex.play.aids.coaching import OpenQuestion, Told
-from codemojex.play.outbox.outbox import Draft
+from codemojex.game.candidates import Answer, Pegs, Total, all_codes
+from codemojex.game.coaching import Fact, GuessResult, GuessReview, PositionFact, deduce, review
+from codemojex.game.scoring import EXACT_POINTS
+from codemojex.play.aids.coaching import OpenQuestion, ScoredGuess
+from codemojex.play.outbox.outbox import NewNotice
 
 
-def compute_reply(request: OpenQuestion, seed: str) -> Draft:
+def compute_reply(request: OpenQuestion, seed: str) -> NewNotice:
     """Compute the reply to a coach request. This can take several seconds.
 
     Args:
         seed: makes help repeatable. A review depends only on the game, so the chat and the Mini App agree on it.
     """
     question = request.question
-    turns = [_to_turn(request, guess) for guess in request.told]
+    turns = [_to_turn(request, guess) for guess in request.guesses]
     if not turns:
         kind, data = "coach_waits", {}
     elif question.helps:
         kind, data = "coach_helps", _help_data(request.symbols, turns, random.Random(seed))
     else:
-        rng = random.Random("".join(guess.symbols for guess in request.told))
+        rng = random.Random("".join(guess.symbols for guess in request.guesses))
         kind, data = "coach_reviews", _review(request.symbols, turns, rng)
     if question.edits is not None:
         data["edits"] = question.edits
-    return Draft(
+    return NewNotice(
         question.player_id,
         kind,
         data,
@@ -40,34 +40,34 @@ def compute_reply(request: OpenQuestion, seed: str) -> Draft:
     )
 
 
-def _to_turn(request: OpenQuestion, guess: Told) -> Turn:
+def _to_turn(request: OpenQuestion, guess: ScoredGuess) -> GuessResult:
     kind = request.mode.spec.coach
     if kind is None:
         raise ValueError(f"the coach is not available in {request.mode} mode")
     answer: Answer = Pegs(guess.exact, guess.misplaced) if kind is Pegs else Total(guess.points)
-    return Turn(tuple(request.symbols.index(symbol) for symbol in guess.symbols), answer)
+    return GuessResult(tuple(request.symbols.index(symbol) for symbol in guess.symbols), answer)
 
 
-def _help_data(symbols: str, turns: Sequence[Turn], rng: random.Random) -> dict[str, Any]:
-    before = remaining = everything(len(symbols), len(turns[0].guess))
+def _help_data(symbols: str, turns: Sequence[GuessResult], rng: random.Random) -> dict[str, Any]:
+    before = remaining = all_codes(len(symbols), len(turns[0].guess))
     for turn in turns:
         before, remaining = remaining, remaining.after(turn.guess, turn.answer)
-    fact = consequence(remaining, before, turns, rng)
+    fact = deduce(remaining, before, turns, rng)
     return {"left": len(remaining), "fact": None if fact is None else _fact_data(symbols, fact)}
 
 
 def _fact_data(symbols: str, fact: Fact) -> dict[str, Any]:
-    if isinstance(fact, Placed):
-        return {"symbol": symbols[fact.symbol], "place": fact.place + 1, "there": fact.there}
+    if isinstance(fact, PositionFact):
+        return {"symbol": symbols[fact.symbol], "place": fact.place + 1, "there": fact.is_there}
     return {"symbols": _to_symbols(symbols, fact.symbols), "number": fact.number}
 
 
-def _review(symbols: str, turns: Sequence[Turn], rng: random.Random) -> dict[str, Any]:
+def _review(symbols: str, turns: Sequence[GuessResult], rng: random.Random) -> dict[str, Any]:
     verdicts = review(len(symbols), turns, rng)
     return {"guesses": [_verdict_data(symbols, *each) for each in zip(turns, verdicts, strict=True)]}
 
 
-def _verdict_data(symbols: str, turn: Turn, verdict: Verdict) -> dict[str, Any]:
+def _verdict_data(symbols: str, turn: GuessResult, verdict: GuessReview) -> dict[str, Any]:
     return {
         "symbols": _to_symbols(symbols, turn.guess),
         "before": verdict.before,
@@ -78,14 +78,14 @@ def _verdict_data(symbols: str, turn: Turn, verdict: Verdict) -> dict[str, Any]:
         "best": None if verdict.best is None else _to_symbols(symbols, verdict.best),
         "out": _to_symbols(symbols, verdict.ruled_out),
         "misplaced": [[symbols[symbol], place + 1] for symbol, place in verdict.misplaced],
-        "against": None if verdict.against is None else verdict.against + 1,
+        "against": None if verdict.contradicts is None else verdict.contradicts + 1,
     }
 
 
-def _winning_feedback(turn: Turn) -> Answer:
+def _winning_feedback(turn: GuessResult) -> Answer:
     """Return the feedback that a correct guess receives."""
     places = len(turn.guess)
-    return Pegs(places, 0) if isinstance(turn.answer, Pegs) else Total(IN_PLACE * places)
+    return Pegs(places, 0) if isinstance(turn.answer, Pegs) else Total(EXACT_POINTS * places)
 
 
 def _to_symbols(symbols: str, indexes: Iterable[int]) -> str:

@@ -12,7 +12,7 @@ from functools import partial
 import structlog
 
 import emq
-from codemojex.concurrency.retry import rest, should_log
+from codemojex.concurrency.retry import should_log, sleep_unless_stopped
 from codemojex.play.aids import coaching
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store.engine import Store, StoreDown
@@ -62,9 +62,9 @@ class CoachRequests:
                         error=str(error),
                         times=failures,
                     )
-            await rest(self._wakeup, _POLL_INTERVAL_S)
+            await sleep_unless_stopped(self._wakeup, _POLL_INTERVAL_S)
 
     async def _enqueue_pending(self) -> None:
         """Enqueue the first batch of unanswered requests. The rest follow once these are answered."""
-        if jobs := await self._store.read(partial(coaching.waiting, limit=_BATCH_SIZE)):
+        if jobs := await self._store.read(partial(coaching.pending_jobs, limit=_BATCH_SIZE)):
             await self._lanes.enqueue_many(jobs)

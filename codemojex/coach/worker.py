@@ -18,11 +18,11 @@ import emq
 from codemojex.coach.replies import compute_reply
 from codemojex.play.aids import coaching
 from codemojex.play.aids.coaching import OpenQuestion
-from codemojex.play.outbox.outbox import Draft, NoticeRef
+from codemojex.play.outbox.outbox import NewNotice, NoticeRef
 from codemojex.scoring.worker import RestartableWorker
 from codemojex.store.clock import machine_time
 from codemojex.store.engine import Store, StoreDown
-from codemojex.telemetry.logs import named
+from codemojex.telemetry.logs import id_fields
 from emq import mint
 
 log = structlog.get_logger(__name__)
@@ -71,12 +71,12 @@ class CoachWorker:
         self._worker.stop()
 
     async def _answer(self, job: emq.HeldJob) -> emq.Outcome:
-        with bound_contextvars(**named(job=[job.id])):
+        with bound_contextvars(**id_fields(job=[job.id])):
             return await self._answer_or_delay(job)
 
     async def _answer_or_delay(self, job: emq.HeldJob) -> emq.Outcome:
         try:
-            request = await self._store.read(lambda tx: coaching.asked(tx, job.id))
+            request = await self._store.read(lambda tx: coaching.find_question(tx, job.id))
             if request is not None:
                 draft = await self._compute_reply(request, job)
                 notices = await self._store.transact(
@@ -87,7 +87,7 @@ class CoachWorker:
             return emq.Later(_OUTAGE_RETRY_MS)
         return emq.DONE
 
-    async def _compute_reply(self, request: OpenQuestion, job: emq.HeldJob) -> Draft:
+    async def _compute_reply(self, request: OpenQuestion, job: emq.HeldJob) -> NewNotice:
         """Compute the reply. If that fails, return an apology, so that the player is not left waiting."""
         if job.attempt <= _MAX_ATTEMPTS:
             try:
@@ -95,6 +95,6 @@ class CoachWorker:
             except Exception as error:
                 log.exception("coach request failed", event_key="coach.failed", error=type(error).__name__)
         question = request.question
-        return Draft(
+        return NewNotice(
             question.player_id, "coach_fails", {}, question.thread_id, question.player_id, question.game_id
         )

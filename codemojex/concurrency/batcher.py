@@ -46,7 +46,7 @@ class Batcher(Generic[T, R]):
         """The number of calls that are not in a batch yet."""
         return len(self._waiting)
 
-    async def ask(self, item: T) -> R:
+    async def submit(self, item: T) -> R:
         """Add ``item`` to a batch and return its result.
 
         An outage is raised to every caller in the batch, and any other error only to the caller that caused it.

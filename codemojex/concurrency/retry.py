@@ -10,7 +10,7 @@ from collections.abc import Callable
 _MAX_DOUBLINGS = 40
 
 
-async def rest(stop: asyncio.Event, seconds: float) -> None:
+async def sleep_unless_stopped(stop: asyncio.Event, seconds: float) -> None:
     """Sleep for ``seconds``, or until ``stop`` is set."""
     with contextlib.suppress(TimeoutError):
         async with asyncio.timeout(seconds):  # `wait_for` can swallow a cancellation
@@ -35,11 +35,11 @@ class Retry:
         failures: the number of consecutive failures.
     """
 
-    def __init__(self, first_s: float, longest_s: float, dice: Callable[[], float] = random.random) -> None:
+    def __init__(self, first_s: float, longest_s: float, rng: Callable[[], float] = random.random) -> None:
         self.failures = 0
         self._first_s = first_s
         self._longest_s = longest_s
-        self._rng = dice
+        self._rng = rng
 
     def next_s(self) -> float:
         """Record a failure and return the seconds to wait before the next attempt."""
@@ -52,7 +52,7 @@ class Retry:
         if stop is None:
             await asyncio.sleep(self.next_s())
         else:
-            await rest(stop, self.next_s())
+            await sleep_unless_stopped(stop, self.next_s())
 
     def succeeded(self) -> None:
         """Record a success, which resets the delay."""

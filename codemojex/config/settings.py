@@ -300,9 +300,12 @@ class Settings(BaseSettings):
 
     @model_validator(mode="after")
     def _check_miniapp_port(self) -> Settings:
-        others = {"WEBHOOK_LISTEN": self.listen_on if self.webhook_url else None, "OPS_LISTEN": self.ops_on}
+        others = {
+            "WEBHOOK_LISTEN": self.webhook_address if self.webhook_url else None,
+            "OPS_LISTEN": self.ops_address,
+        }
         for name, other in others.items():
-            if self.miniapp_on and other and _overlap(self.miniapp_on, other):
+            if self.miniapp_address and other and _overlap(self.miniapp_address, other):
                 raise ValueError(
                     f"MINIAPP_LISTEN and {name} both use port {other[1]}; give each its own port"
                 )
@@ -344,17 +347,17 @@ class Settings(BaseSettings):
         )
 
     @property
-    def listen_on(self) -> tuple[str, int]:
+    def webhook_address(self) -> tuple[str, int]:
         """Host and port of WEBHOOK_LISTEN."""
         return _host_and_port(self.webhook_listen)
 
     @property
-    def miniapp_on(self) -> tuple[str, int] | None:
+    def miniapp_address(self) -> tuple[str, int] | None:
         """Host and port of MINIAPP_LISTEN; None if the Mini App is off."""
         return None if self.miniapp_url is None else _host_and_port(self.miniapp_listen)
 
     @property
-    def ops_on(self) -> tuple[str, int] | None:
+    def ops_address(self) -> tuple[str, int] | None:
         """Host and port of OPS_LISTEN; None if it is unset."""
         return None if self.ops_listen is None else _host_and_port(self.ops_listen)
 
@@ -460,7 +463,7 @@ class UnknownName:
     meant: str | None
 
 
-def unread_names() -> list[UnknownName]:
+def unknown_names() -> list[UnknownName]:
     """Return the unknown names that have a value in the settings file. A bare word could be a pasted secret."""
     file = current_file()
     entries = file.entries.items() if file else ()

@@ -27,7 +27,7 @@ _MAX_CLOCK_SKEW = timedelta(minutes=1)
 
 
 @dataclass(frozen=True, slots=True)
-class Rate:
+class RateLimit:
     """A rate limit: up to ``burst`` requests at once, then ``per_second``. A ``per_second`` of 0 disables it."""
 
     per_second: float
@@ -35,44 +35,44 @@ class Rate:
 
 
 @dataclass(frozen=True, slots=True)
-class Pace:
+class TokenBucket:
     """The stored state of a player's token bucket.
 
     Attributes:
         tokens: the tokens that were left at ``at``; None before the first guess.
         at: the latest message time seen, aware UTC; None before the first guess.
-        told: whether the player has been warned about the current flood.
+        warned: whether the player has been warned about the current flood.
     """
 
     tokens: float | None = None
     at: datetime | None = None
-    told: bool = False
+    warned: bool = False
 
 
 @dataclass(frozen=True, slots=True)
 class RateDecision:
     """The result of a rate limit check: the updated bucket, whether the request is allowed, and whether to warn."""
 
-    pace: Pace
+    bucket: TokenBucket
     allowed: bool
-    tell: bool
+    should_warn: bool
 
 
-def step(bucket: Pace, at: datetime, per_second: float, burst: int) -> RateDecision:
+def take_token(bucket: TokenBucket, at: datetime, per_second: float, burst: int) -> RateDecision:
     """Try to take a token for a request sent at ``at``. A ``per_second`` of 0 allows every request.
 
     A flood lasts until the bucket has refilled completely. Only its first refusal gets a warning.
     """
     if per_second <= 0:
-        return RateDecision(bucket, allowed=True, tell=False)
+        return RateDecision(bucket, allowed=True, should_warn=False)
     tokens, latest = float(burst), at
     if bucket.tokens is not None and bucket.at is not None and bucket.at - at <= _MAX_CLOCK_SKEW:
         latest = max(bucket.at, at)
         tokens = min(float(burst), bucket.tokens + (latest - bucket.at).total_seconds() * per_second)
-    warned = bucket.told and tokens < burst
+    warned = bucket.warned and tokens < burst
     if tokens < 1:
-        return RateDecision(Pace(tokens, latest, told=True), allowed=False, tell=not warned)
-    return RateDecision(Pace(tokens - 1, latest, warned), allowed=True, tell=False)
+        return RateDecision(TokenBucket(tokens, latest, warned=True), allowed=False, should_warn=not warned)
+    return RateDecision(TokenBucket(tokens - 1, latest, warned), allowed=True, should_warn=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,7 +91,7 @@ class GameFacts:
     guess_limit: int
 
     @property
-    def over(self) -> GuessRefused | None:
+    def closed_refusal(self) -> GuessRefused | None:
         """The refusal for a guess in this game if it is closed; None while it is open."""
         if self.open:
             return None
@@ -103,12 +103,12 @@ class GameFacts:
         Raises:
             DayOver, GameOver: the game is closed, or its time is up.
         """
-        if self.over is not None:
-            raise self.over
+        if self.closed_refusal is not None:
+            raise self.closed_refusal
 
 
 @dataclass(frozen=True, slots=True)
-class Tried:
+class EarlierGuess:
     """An earlier guess. ``number`` counts the player's guesses from 1; the other fields are None until it is scored."""
 
     number: int
@@ -118,23 +118,23 @@ class Tried:
 
 
 @dataclass(frozen=True, slots=True)
-class Facts:
+class AdmissionFacts:
     """The state of the game and the player when a guess arrives.
 
     Attributes:
         guesses: the number of guesses that the player has made in this game.
         tried: the player's first guess with the same symbols, if any.
         solved: whether the player has cracked the daily puzzle, even if that guess is not scored yet.
-        pace: the player's token bucket, which all their games share.
+        bucket: the player's token bucket, which all their games share.
         rate: the rate limit for guesses.
     """
 
     game: GameFacts
     guesses: int
-    tried: Tried | None
+    tried: EarlierGuess | None
     solved: bool
-    pace: Pace
-    rate: Rate
+    bucket: TokenBucket
+    rate: RateLimit
 
 
 @dataclass(frozen=True, slots=True)
@@ -156,14 +156,14 @@ class Decision:
 
     Attributes:
         refusal: why the guess is refused; None if it is admitted.
-        pace: the player's updated token bucket, to be stored in either case.
+        bucket: the player's updated token bucket, to be stored in either case.
     """
 
     refusal: GuessRefused | None
-    pace: Pace
+    bucket: TokenBucket
 
 
-def judge(facts: Facts, guess: Guess) -> Decision:
+def judge(facts: AdmissionFacts, guess: Guess) -> Decision:
     """Decide whether to admit a guess.
 
     The checks run in this order: the game or the daily's day is over; the player has cracked the daily; the player has
@@ -171,7 +171,7 @@ def judge(facts: Facts, guess: Guess) -> Decision:
     counts against the rate limit.
     """
     game = facts.game
-    refusal = game.over
+    refusal = game.closed_refusal
     if refusal is None and game.day is not None:
         if guess.day != game.day:
             refusal = DayOver(game.day)
@@ -180,16 +180,16 @@ def judge(facts: Facts, guess: Guess) -> Decision:
     if refusal is None and facts.guesses >= game.guess_limit:
         refusal = OutOfGuesses(game.guess_limit)
     if refusal is not None:
-        return Decision(refusal, facts.pace)
-    decision = step(facts.pace, guess.at, facts.rate.per_second, facts.rate.burst)
+        return Decision(refusal, facts.bucket)
+    decision = take_token(facts.bucket, guess.at, facts.rate.per_second, facts.rate.burst)
     if not decision.allowed:
-        refusal = TooFast(facts.rate.per_second, decision.tell)
+        refusal = TooFast(facts.rate.per_second, decision.should_warn)
     elif facts.tried is not None:
         refusal = _refuse_repeat(facts.tried, game.mode)
-    return Decision(refusal, decision.pace)
+    return Decision(refusal, decision.bucket)
 
 
-def _refuse_repeat(tried: Tried, mode: Mode) -> AlreadyTried:
+def _refuse_repeat(tried: EarlierGuess, mode: Mode) -> AlreadyTried:
     """Refuse a repeated guess, restating the feedback that it already received."""
     shown = feedback(mode, tried.points, tried.exact, tried.misplaced)
     return AlreadyTried(tried.number, shown.points, shown.exact, shown.misplaced)

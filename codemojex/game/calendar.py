@@ -34,7 +34,7 @@ def day_before(day: str) -> str:
     return (date.fromisoformat(day) - _ONE_DAY).isoformat()
 
 
-def minute_of(at: datetime, tz: str) -> int:
+def minute_of_day(at: datetime, tz: str) -> int:
     """Return the time of day of ``at`` in the zone ``tz``, in minutes past midnight."""
     local = at.astimezone(zones.load(tz))
     return local.hour * 60 + local.minute
@@ -79,6 +79,6 @@ def read_clock(text: str) -> int | None:
     return hour * 60 + int(match["minute"] or 0)
 
 
-def clock(minute: int) -> str:
+def format_clock(minute: int) -> str:
     """Format minutes past midnight as HH:MM, wrapping around at midnight."""
     return "{:02}:{:02}".format(*divmod(minute % (24 * 60), 60))

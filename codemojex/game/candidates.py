@@ -73,12 +73,12 @@ class Table:
     Attributes:
         at: ``at[symbol][place]`` is the set of codes that have the symbol at that place.
         containing: ``containing[symbol]`` is the set of codes that contain the symbol.
-        every: the set of all the codes.
+        all_codes: the set of all the codes.
     """
 
     at: Sequence[Sequence[int]]
     containing: Sequence[int]
-    every: int
+    all_codes: int
 
 
 def table_of(codes: Sequence[Code], symbols: int) -> Table:
@@ -136,7 +136,7 @@ def number_of(table: Table, among: int, symbols: Sequence[int]) -> int | None:
 
 @dataclass(frozen=True, slots=True)
 class Candidates:
-    """The set of codes that are still possible. Start with `everything` and narrow it with `after`.
+    """The set of codes that are still possible. Start with `all_codes` and narrow it with `after`.
 
     Attributes:
         symbols: the number of symbols on the keyboard.
@@ -204,10 +204,10 @@ class Candidates:
 
 
 @lru_cache
-def everything(symbols: int, places: int) -> Candidates:
+def all_codes(symbols: int, places: int) -> Candidates:
     """Return all codes of ``places`` distinct symbols on a keyboard of ``symbols``. ``places`` must be at least 2."""
     tables = _tables(symbols, places)
-    return Candidates(symbols, places, tuple((first, table.every) for first, table in enumerate(tables)))
+    return Candidates(symbols, places, tuple((first, table.all_codes) for first, table in enumerate(tables)))
 
 
 @lru_cache
@@ -262,10 +262,10 @@ def _tables(symbols: int, places: int) -> list[Table]:
     tables = []
     for first in range(symbols):
         at = [[0, *row] for row in shorter.at]
-        at.insert(first, [shorter.every] + [0] * (places - 1))
+        at.insert(first, [shorter.all_codes] + [0] * (places - 1))
         containing = list(shorter.containing)
-        containing.insert(first, shorter.every)
-        tables.append(Table(at, containing, shorter.every))
+        containing.insert(first, shorter.all_codes)
+        tables.append(Table(at, containing, shorter.all_codes))
     return tables
 
 
@@ -277,7 +277,7 @@ def _full_table(symbols: int, places: int) -> Table:
 
 
 def _packed_table(symbols: int, places: int) -> tuple[list[list[bytes]], bytes]:
-    """Return `Table.at` and `Table.every` as bytes, for all codes of one size in lexicographic order.
+    """Return `Table.at` and `Table.all_codes` as bytes, for all codes of one size in lexicographic order.
 
     Each run of codes that differ only in their last symbol is padded to whole bytes, so runs can be concatenated.
     """

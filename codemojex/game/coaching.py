@@ -21,7 +21,7 @@ from codemojex.game.candidates import (
     Pegs,
     RandomSource,
     Table,
-    everything,
+    all_codes,
     feedback_digits,
     matching,
     number_of,
@@ -36,7 +36,7 @@ _POSSIBLE_ALTERNATIVES, _RANDOM_ALTERNATIVES = 100, 50
 
 
 @dataclass(frozen=True, slots=True)
-class Turn:
+class GuessResult:
     """A guess and the feedback that it received."""
 
     guess: Code
@@ -44,7 +44,7 @@ class Turn:
 
 
 @dataclass(frozen=True, slots=True)
-class Verdict:
+class GuessReview:
     """The coach's evaluation of one guess.
 
     Attributes:
@@ -54,7 +54,7 @@ class Verdict:
         best: a better guess, or None if none was found.
         ruled_out: the guessed symbols that were already known not to be in the code.
         misplaced: the guessed symbols, with their zero-based places, that were known not to be at those places.
-        against: the index of the first earlier guess whose feedback rules out this guess as the code.
+        contradicts: the index of the first earlier guess whose feedback rules out this guess as the code.
     """
 
     before: int
@@ -64,10 +64,10 @@ class Verdict:
     best: Code | None = None
     ruled_out: tuple[int, ...] = ()
     misplaced: tuple[tuple[int, int], ...] = ()
-    against: int | None = None
+    contradicts: int | None = None
 
 
-def review(symbols: int, turns: Sequence[Turn], rng: RandomSource) -> list[Verdict]:
+def review(symbols: int, turns: Sequence[GuessResult], rng: RandomSource) -> list[GuessReview]:
     """Evaluate each guess of a game by what the player could know at the time.
 
     Args:
@@ -75,7 +75,7 @@ def review(symbols: int, turns: Sequence[Turn], rng: RandomSource) -> list[Verdi
         turns: the guesses in order; at least one.
     """
     verdicts = []
-    remaining = everything(symbols, len(turns[0].guess))
+    remaining = all_codes(symbols, len(turns[0].guess))
     for number, turn in enumerate(turns):
         after = remaining.after(turn.guess, turn.answer)
         verdicts.append(_review_guess(remaining, len(after), turn, turns[:number], rng))
@@ -84,13 +84,13 @@ def review(symbols: int, turns: Sequence[Turn], rng: RandomSource) -> list[Verdi
 
 
 def _review_guess(
-    remaining: Candidates, after: int, turn: Turn, earlier: Sequence[Turn], rng: RandomSource
-) -> Verdict:
+    remaining: Candidates, after: int, turn: GuessResult, earlier: Sequence[GuessResult], rng: RandomSource
+) -> GuessReview:
     sample = remaining.sample(_SAMPLE_SIZE, rng)
     table, answer_type = table_of(sample, remaining.symbols), type(turn.answer)
     luck = _luck(table, turn)
     if not earlier:
-        return Verdict(len(remaining), after, None, luck)
+        return GuessReview(len(remaining), after, None, luck)
     others = [
         tuple(rng.sample(range(remaining.symbols), remaining.places)) for _ in range(_RANDOM_ALTERNATIVES)
     ]
@@ -100,7 +100,7 @@ def _review_guess(
     )
     value = _guess_value(table, turn.guess, answer_type)
     ruled_out = tuple(symbol for symbol in turn.guess if remaining.number_of([symbol]) == 0)
-    return Verdict(
+    return GuessReview(
         len(remaining),
         after,
         round(MAX_SCORE * min(1.0, value / best_value)),
@@ -125,30 +125,30 @@ def _review_guess(
 
 def _guess_value(table: Table, guess: Code, answer_type: type[Answer]) -> float:
     """Return the expected information of a guess in bits, plus its chance of being the code."""
-    count = table.every.bit_count()
+    count = table.all_codes.bit_count()
     sizes = [codes.bit_count() for codes in _partition_by_answer(table, guess, answer_type)]
     right = reduce(and_, (table.at[symbol][place] for place, symbol in enumerate(guess))).bit_count()
     return log2(count) - sum(size * log2(size) for size in sizes) / count + right / count
 
 
-def _luck(table: Table, turn: Turn) -> int:
+def _luck(table: Table, turn: GuessResult) -> int:
     """Return the chance of feedback that leaves more codes, scaled to `MAX_SCORE`. Ties count half."""
-    actual = matching(table, table.every, turn.guess, turn.answer).bit_count()
+    actual = matching(table, table.all_codes, turn.guess, turn.answer).bit_count()
     sizes = [codes.bit_count() for codes in _partition_by_answer(table, turn.guess, type(turn.answer))]
     worse = sum(size for size in sizes if size > actual) + sum(size for size in sizes if size == actual) / 2
-    return round(MAX_SCORE * worse / table.every.bit_count())
+    return round(MAX_SCORE * worse / table.all_codes.bit_count())
 
 
 def _partition_by_answer(table: Table, guess: Code, answer_type: type[Answer]) -> list[int]:
     """Partition the codes of a table by the feedback that they give to ``guess``."""
-    sets = [table.every]
+    sets = [table.all_codes]
     for digits in feedback_digits(table, guess, answer_type):
         for with_digit in digits:
             sets = [part for codes in sets for part in (codes & with_digit, codes & ~with_digit) if part]
     return sets
 
 
-def _is_consistent(code: Code, turn: Turn, symbols: int) -> bool:
+def _is_consistent(code: Code, turn: GuessResult, symbols: int) -> bool:
     """Return whether ``code`` is consistent with the feedback in ``turn``."""
     return matching(table_of([code], symbols), 1, turn.guess, turn.answer) == 1
 
@@ -162,19 +162,19 @@ class CountFact:
 
 
 @dataclass(frozen=True, slots=True)
-class Placed:
+class PositionFact:
     """The fact that a symbol is, or is not, at a zero-based place."""
 
     symbol: int
     place: int
-    there: bool
+    is_there: bool
 
 
-Fact = CountFact | Placed
+Fact = CountFact | PositionFact
 
 
-def consequence(
-    remaining: Candidates, before: Candidates, turns: Sequence[Turn], rng: RandomSource
+def deduce(
+    remaining: Candidates, before: Candidates, turns: Sequence[GuessResult], rng: RandomSource
 ) -> Fact | None:
     """Return one fact that holds for every remaining code, or None if there is no simple one.
 
@@ -200,14 +200,16 @@ def _facts(remaining: Candidates, rng: RandomSource) -> Iterator[Fact]:
     numbers = {symbol: remaining.number_of([symbol]) for symbol in symbols}
     present = [symbol for symbol in symbols if numbers[symbol] == 1]
     for symbol in present:
-        yield from (Placed(symbol, place, True) for place in places if remaining.is_at(symbol, place))
+        yield from (PositionFact(symbol, place, True) for place in places if remaining.is_at(symbol, place))
     yield from (CountFact((symbol,), 1) for symbol in present)
     yield from (CountFact((symbol,), 0) for symbol in symbols if numbers[symbol] == 0)
     yield from _group_facts(remaining, [symbol for symbol in symbols if numbers[symbol] is None], rng)
     for symbol in symbols:
         if numbers[symbol] != 0:
             yield from (
-                Placed(symbol, place, False) for place in places if remaining.is_at(symbol, place) is False
+                PositionFact(symbol, place, False)
+                for place in places
+                if remaining.is_at(symbol, place) is False
             )
 
 
@@ -217,22 +219,22 @@ def _group_facts(remaining: Candidates, symbols: Sequence[int], rng: RandomSourc
     for size in (2, 3):
         for group in combinations(symbols, size):
             # Check the sample first, because a fact that fails there needs no check against all codes.
-            number = number_of(sample, sample.every, group)
+            number = number_of(sample, sample.all_codes, group)
             if number is not None and remaining.number_of(group) == number:
                 yield CountFact(group, number)
 
 
 def _holds(remaining: Candidates, fact: Fact) -> bool:
-    if isinstance(fact, Placed):
-        return remaining.is_at(fact.symbol, fact.place) is fact.there
+    if isinstance(fact, PositionFact):
+        return remaining.is_at(fact.symbol, fact.place) is fact.is_there
     return remaining.number_of(fact.symbols) == fact.number
 
 
-def _is_stated_by(turn: Turn, fact: Fact) -> bool:
+def _is_stated_by(turn: GuessResult, fact: Fact) -> bool:
     """Return whether one result states the fact outright, by marking none or all of the guessed symbols."""
     if not isinstance(turn.answer, Pegs):
         return False
-    if isinstance(fact, Placed):
+    if isinstance(fact, PositionFact):
         return turn.answer.exact == 0 and turn.guess[fact.place] == fact.symbol
     hits = turn.answer.exact + turn.answer.misplaced
     return hits in (0, len(turn.guess)) and set(fact.symbols) <= set(turn.guess)

@@ -11,7 +11,7 @@ from typing import Final
 
 from codemojex.game.modes import Mode
 
-OF: Final = 1000
+SAMPLE_SIZE: Final = 1000
 
 MEASURED: Mapping[tuple[int, int, Mode], tuple[Sequence[int], Sequence[int]]] = MappingProxyType(
     {
@@ -57,7 +57,7 @@ MEASURED: Mapping[tuple[int, int, Mode], tuple[Sequence[int], Sequence[int]]] = 
         ),
     }
 )
-"""For each (places, symbols, mode): how many of `OF` codes are cracked on the first guess, the second, and so on.
+"""For each (places, symbols, mode): how many of `SAMPLE_SIZE` codes are cracked on guess 1, 2, and so on.
 
 The first row is for a careful player, who remembers the last three results. The second is for one who remembers all.
 """

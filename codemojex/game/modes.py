@@ -14,7 +14,7 @@ from types import MappingProxyType
 from typing import Final, Literal, NamedTuple
 
 from codemojex.game.candidates import Answer, Pegs, Total
-from codemojex.game.scoring import IN_PLACE, MISPLACED_POINTS
+from codemojex.game.scoring import EXACT_POINTS, MISPLACED_POINTS
 
 Field = Literal["points", "exact", "misplaced"]
 """A part of a guess's score, named after its column in the ``guesses`` table."""
@@ -82,7 +82,7 @@ class Mode(StrEnum):
 MODES: Mapping[Mode, ModeSpec] = MappingProxyType(
     {
         Mode.PEGS: ModeSpec(
-            reveals=MARKS, final=POINTS, rank={"exact": IN_PLACE, "misplaced": MISPLACED_POINTS}
+            reveals=MARKS, final=POINTS, rank={"exact": EXACT_POINTS, "misplaced": MISPLACED_POINTS}
         ),
         Mode.CLASSIC: ModeSpec(reveals=POINTS, rank={"points": 1}),
         Mode.BLIND: ModeSpec(final=POINTS, rank={"points": 1}),

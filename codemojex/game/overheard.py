@@ -58,7 +58,11 @@ def overhear(text: str, keyboard: Keyboard, vocabulary: Vocabulary) -> Overheard
     if len(_named_symbols(text, vocabulary)) != keyboard.places:
         return None
     reading = words.read(text, keyboard.chars, (keyboard.places,), vocabulary)
-    return Overheard(reading.symbols) if not reading.strange and _is_code(reading.symbols, keyboard) else None
+    return (
+        Overheard(reading.symbols)
+        if not reading.unknown_words and _is_code(reading.symbols, keyboard)
+        else None
+    )
 
 
 def _bare_emojis(text: str) -> tuple[str, ...]:

@@ -15,10 +15,10 @@ import regex
 from codemojex.game.keyboards import Keyboard
 from codemojex.game.refusals import (
     Empty,
-    NotSix,
     Repeated,
     TooLong,
     Unknown,
+    WrongLength,
 )
 
 MAX_CODE_POINTS: Final = 256
@@ -45,7 +45,7 @@ def parse_guess(text: str, keyboard: Keyboard) -> tuple[str, ...]:
 
     Raises:
         TooLong: the text exceeds `MAX_CODE_POINTS`, and was not parsed.
-        Empty, NotSix, Unknown, Repeated: see `check_guess`.
+        Empty, WrongLength, Unknown, Repeated: see `check_guess`.
     """
     if len(text) > MAX_CODE_POINTS:
         raise TooLong(len(text), MAX_CODE_POINTS, keyboard.places)
@@ -56,12 +56,12 @@ def check_guess(symbols: Sequence[str], keyboard: Keyboard) -> tuple[str, ...]:
     """Return ``symbols`` as a tuple if they are distinct, on ``keyboard``, and of the code's length.
 
     Raises:
-        Empty, NotSix, Unknown, Repeated: checked in this order.
+        Empty, WrongLength, Unknown, Repeated: checked in this order.
     """
     if not symbols:
         raise Empty(keyboard.places)
     if len(symbols) != keyboard.places:
-        raise NotSix(len(symbols), keyboard.places)
+        raise WrongLength(len(symbols), keyboard.places)
     known = set(keyboard.chars)
     unknown = [(i, _shorten(symbol)) for i, symbol in enumerate(symbols, 1) if symbol not in known]
     if unknown:

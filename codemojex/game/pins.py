@@ -9,11 +9,11 @@ from codemojex.game.parsing import MAX_CODE_POINTS, check_guess, clusters
 from codemojex.game.refusals import (
     BadPosition,
     Empty,
-    NotFilling,
     NotOneSymbol,
     NotOnKeyboard,
     PinTaken,
     TooLong,
+    WrongLengthWithPins,
 )
 
 # The pinned symbol at each position of a code, or None.
@@ -30,7 +30,7 @@ def read_guess(text: str, pins: Sequence[str | None], keyboard: Keyboard) -> tup
 
     Raises:
         TooLong: the text exceeds `MAX_CODE_POINTS`, and was not parsed.
-        Empty, NotSix, NotFilling, Unknown, Repeated: see `merge`.
+        Empty, NotSix, WrongLengthWithPins, Unknown, Repeated: see `merge`.
     """
     if len(text) > MAX_CODE_POINTS:
         raise TooLong(len(text), MAX_CODE_POINTS, keyboard.places)
@@ -47,7 +47,7 @@ def merge(symbols: Sequence[str], pins: Sequence[str | None], keyboard: Keyboard
         pins: one slot per position, or an empty sequence.
 
     Raises:
-        NotFilling: there are pins, and the number of symbols fits neither form.
+        WrongLengthWithPins: there are pins, and the number of symbols fits neither form.
         Empty, NotSix, Unknown, Repeated: the merged guess is invalid. Positions refer to the merged guess.
     """
     if not any(pins):
@@ -61,11 +61,11 @@ def merge(symbols: Sequence[str], pins: Sequence[str | None], keyboard: Keyboard
         rest = iter(symbols)
         merged = [next(rest) if pin is None else pin for pin in pins]
     else:
-        raise NotFilling(len(symbols), keyboard.places, free)
+        raise WrongLengthWithPins(len(symbols), keyboard.places, free)
     return check_guess(merged, keyboard)
 
 
-def placed(pins: Sequence[str | None], position: int, text: str, keyboard: Keyboard) -> Slots:
+def with_pin(pins: Sequence[str | None], position: int, text: str, keyboard: Keyboard) -> Slots:
     """Return a copy of ``pins`` with the symbol in ``text`` pinned at ``position``, replacing any pin there.
 
     Raises:

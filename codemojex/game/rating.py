@@ -2,7 +2,7 @@
 
 The opponent is the puzzle. Its strength was measured by simulating a careful player on each kind of puzzle. A
 result is the share of those simulated games that needed more guesses, and the puzzle's rating is the one at
-which the careful player stays at `START`. Ratings follow Elo's formula (Arpad Elo, The Rating of Chessplayers,
+which the careful player stays at `INITIAL_RATING`. Ratings follow Elo's formula (Arpad Elo, The Rating of Chessplayers,
 1978). The K-factor falls with the number of games, as in the US Chess system (Mark Glickman and Thomas Doan,
 The US Chess Rating System).
 
@@ -20,11 +20,11 @@ from functools import lru_cache
 from itertools import accumulate
 from typing import Final, NamedTuple
 
-from codemojex.game.difficulty import MEASURED, OF
+from codemojex.game.difficulty import MEASURED, SAMPLE_SIZE
 from codemojex.game.modes import Mode
 
-START: Final = 1_500
-PROVISIONAL: Final = 10
+INITIAL_RATING: Final = 1_500
+PROVISIONAL_GAMES: Final = 10
 """The number of rated games after which a rating is no longer provisional."""
 
 _SCALE = 400
@@ -89,7 +89,7 @@ class _Strength(NamedTuple):
     """The strength of a kind of puzzle, treated as an opponent.
 
     Attributes:
-        rating: the puzzle's rating, against which a careful player stays at `START`.
+        rating: the puzzle's rating, against which a careful player stays at `INITIAL_RATING`.
         highest: the rating that perfect play converges to.
         results: for a win in each number of guesses, the share of careful players who need more. Ties count half.
     """
@@ -104,11 +104,11 @@ def _strength(puzzle: Puzzle) -> _Strength | None:
     measured = MEASURED.get((puzzle.places, puzzle.symbols, puzzle.mode))
     if measured is None:
         return None
-    careful, perfect = ([codes / OF for codes in row[: puzzle.guesses]] for row in measured)
+    careful, perfect = ([codes / SAMPLE_SIZE for codes in row[: puzzle.guesses]] for row in measured)
     results = [
         1 - cumulative + share / 2 for share, cumulative in zip(careful, accumulate(careful), strict=True)
     ]
-    rating = START - _rating_lead(_mean_result(results, careful))
+    rating = INITIAL_RATING - _rating_lead(_mean_result(results, careful))
     return _Strength(rating, rating + _rating_lead(_mean_result(results, perfect)), results)
 
 

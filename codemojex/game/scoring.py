@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import Final
 
 HINT_COST: Final = 60
-IN_PLACE: Final = 100
+EXACT_POINTS: Final = 100
 MISPLACED_POINTS: Final = 10
 
 _PENALTY_PER_PLACE: Final = 20
@@ -43,7 +43,7 @@ def distances(secret: Sequence[str], guess: Sequence[str]) -> tuple[int | None, 
 
 def points(distance: int | None) -> int:
     """Return the points, 0 to 100, for a symbol that is ``distance`` positions off."""
-    return 0 if distance is None else IN_PLACE - _PENALTY_PER_PLACE * distance
+    return 0 if distance is None else EXACT_POINTS - _PENALTY_PER_PLACE * distance
 
 
 def score(secret: Sequence[str], guess: Sequence[str]) -> Score:
@@ -56,16 +56,16 @@ def score(secret: Sequence[str], guess: Sequence[str]) -> Score:
     )
 
 
-def crack(places: int) -> int:
+def max_points(places: int) -> int:
     """Return the points for a correct guess."""
-    return IN_PLACE * places
+    return EXACT_POINTS * places
 
 
 def percent(total: int, places: int) -> int:
     """Return ``total`` as a percentage of the maximum. Totals are multiples of 20, so rounding never meets a tie."""
-    return round(100 * total / crack(places))
+    return round(100 * total / max_points(places))
 
 
-def net(best: int | None, hints: int) -> int:
+def net_points(best: int | None, hints: int) -> int:
     """Return a player's best total minus the cost of their hints, but at least 0."""
     return max(0, (best or 0) - HINT_COST * hints)

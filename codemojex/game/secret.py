@@ -18,7 +18,7 @@ _SEPARATOR = "\x1e"
 _NONCE = re.compile(r"[0-9a-f]{32}")
 
 
-class Dice(Protocol):
+class RandomSource(Protocol):
     """The source of randomness for secrets; `random.SystemRandom` in production."""
 
     def sample(self, population: Sequence[str], k: int) -> list[str]:
@@ -26,7 +26,7 @@ class Dice(Protocol):
         ...
 
 
-def draw(keyboard: Keyboard, rng: Dice) -> tuple[str, ...]:
+def draw(keyboard: Keyboard, rng: RandomSource) -> tuple[str, ...]:
     """Return a random code of distinct symbols from ``keyboard``."""
     return tuple(rng.sample(keyboard.chars, keyboard.places))
 

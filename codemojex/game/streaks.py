@@ -34,10 +34,10 @@ class Run:
 
         This assumes that the player has finished no day after `day`.
         """
-        return self.length if self.day >= today else follow(self, today).length - 1
+        return self.length if self.day >= today else extend_run(self, today).length - 1
 
 
-def follow(run: Run | None, day: date) -> Run:
+def extend_run(run: Run | None, day: date) -> Run:
     """Return the streak after the player finishes a later ``day``.
 
     A second missed day within seven drops only the days before the first missed one. This ensures that finishing a
@@ -60,5 +60,5 @@ def runs(days: Iterable[date]) -> Iterator[Run]:
     """Yield the streak as of each finished day. ``days`` must be sorted."""
     run = None
     for day in days:
-        run = follow(run, day)
+        run = extend_run(run, day)
         yield run

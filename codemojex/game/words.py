@@ -41,7 +41,7 @@ _AMBIGUOUS_WORDS = frozenset(_AMBIGUOUS_WORDS_TEXT.split())
 
 @dataclass(frozen=True, slots=True)
 class Vocabulary:
-    """The words that are recognized in guesses, from all languages, normalized by `plainly`.
+    """The words that are recognized in guesses, from all languages, normalized by `normalize_name`.
 
     Attributes:
         names: maps each name to its emoji.
@@ -54,11 +54,11 @@ class Vocabulary:
     synonyms: Mapping[str, str] = field(default_factory=dict)
 
 
-class Sense(Enum):
+class TextKind(Enum):
     """The kind of a message: a guess, a possible guess that needs confirmation, or conversation."""
 
     GUESS = auto()
-    PERHAPS = auto()
+    POSSIBLE_GUESS = auto()
     CONVERSATION = auto()
 
 
@@ -68,17 +68,17 @@ class Reading:
 
     Attributes:
         symbols: the symbols that it names, in order, including any that are not on the keyboard.
-        strange: the words that name no symbol.
+        unknown_words: the words that name no symbol.
         suggestion: the full guess that results from correcting those words as typos. The player must confirm it.
     """
 
-    sense: Sense
+    kind: TextKind
     symbols: tuple[str, ...] = ()
-    strange: tuple[str, ...] = ()
+    unknown_words: tuple[str, ...] = ()
     suggestion: tuple[str, ...] = ()
 
 
-def plainly(name: str) -> str:
+def normalize_name(name: str) -> str:
     """Normalize a name for lookup, so that "hot_dog" and "Hot-Dog" both become "hot dog"."""
     return name.lower().replace("_", " ").replace("-", " ").replace("ё", "е").replace("’", "'")
 
@@ -92,21 +92,21 @@ def read(text: str, keyboard: Sequence[str], lengths: Collection[int], vocabular
     """
     tokens = _tokens(text[:MAX_CODE_POINTS])
     if any(len(token) > 1 for token in tokens):  # otherwise "a" and "i" are key letters, not fillers
-        tokens = [token for token in tokens if plainly(token) not in vocabulary.fillers]
+        tokens = [token for token in tokens if normalize_name(token) not in vocabulary.fillers]
     reader = _Reader(
         keyboard, lengths, vocabulary, joined=len(tokens) == 1 or not regex.search(r"\s", text.strip())
     )
     reader.read(tokens)
     reading = reader.classify(tokens)
     if (
-        reading.strange
-        and reading.sense is not Sense.PERHAPS
+        reading.unknown_words
+        and reading.kind is not TextKind.POSSIBLE_GUESS
         and 1 < len(tokens) <= _MAX_NAME_WORDS * max(lengths)
     ):
         lenient = _Reader(keyboard, lengths, vocabulary, joined=False, typos=True)
         lenient.read(tokens)
         if not lenient.strange and lenient.valid_guess(lenient.symbols) == tuple(lenient.symbols):
-            return Reading(Sense.GUESS, reading.symbols, reading.strange, tuple(lenient.symbols))
+            return Reading(TextKind.GUESS, reading.symbols, reading.unknown_words, tuple(lenient.symbols))
     return reading
 
 
@@ -122,7 +122,7 @@ def symbols(
 def symbol(text: str, keyboard: Sequence[str], vocabulary: Vocabulary) -> str:
     """Return the one symbol that ``text`` names, allowing for typos; otherwise ``text`` itself."""
     reading = read(text, keyboard, (1,), vocabulary)
-    if len(reading.symbols) == 1 and not reading.strange:
+    if len(reading.symbols) == 1 and not reading.unknown_words:
         return reading.symbols[0]
     lenient = _Reader(keyboard, (1,), vocabulary, joined=False, typos=True)
     lenient.read(_tokens(text[:MAX_CODE_POINTS]))
@@ -204,17 +204,17 @@ class _Reader:
         emojis = [token for token in tokens if is_emoji(token)]
         guess = (() if self.strange else self.valid_guess(self.symbols)) or self.valid_guess(emojis)
         likely = bool(emojis) or self._name_count > 1 or self._is_near(len(self.symbols))
-        sense = Sense.CONVERSATION
+        sense = TextKind.CONVERSATION
         if self.strange:
             mostly_names = (
                 self._name_count > len(self.strange) and self._name_count + len(self.strange) in self._lengths
             )
-            sense = Sense.GUESS if mostly_names else sense
-        elif likely and not (len(tokens) == 1 and plainly(tokens[0]) in _AMBIGUOUS_WORDS):
+            sense = TextKind.GUESS if mostly_names else sense
+        elif likely and not (len(tokens) == 1 and normalize_name(tokens[0]) in _AMBIGUOUS_WORDS):
             # An extra emoji beside a full guess, such as a smiley, makes it only a possible guess.
-            sense = Sense.GUESS if len(self.symbols) in self._lengths or not guess else sense
-        if sense is Sense.CONVERSATION and guess:
-            return Reading(Sense.PERHAPS, guess, tuple(self.strange))
+            sense = TextKind.GUESS if len(self.symbols) in self._lengths or not guess else sense
+        if sense is TextKind.CONVERSATION and guess:
+            return Reading(TextKind.POSSIBLE_GUESS, guess, tuple(self.strange))
         return Reading(sense, tuple(self.symbols), tuple(self.strange))
 
     def valid_guess(self, symbols: Sequence[str]) -> tuple[str, ...]:
@@ -235,14 +235,14 @@ class _Reader:
         if not tokens[at][0].isalpha():
             return None, 1
         for length in range(min(_MAX_NAME_WORDS, len(tokens) - at), 0, -1):
-            words = plainly(" ".join(tokens[at : at + length]))
+            words = normalize_name(" ".join(tokens[at : at + length]))
             singulars = [words.removesuffix(end) + stem for end, stem in _PLURALS if words.endswith(end)]
             char = next(filter(None, map(self._lookup, [words, *singulars])), None)
             if char is not None:
                 return char, length
         if self._typos and (char := self._misspelled_phrase(tokens[at : at + 2])):
             return char, 2
-        prefix = plainly(tokens[at])
+        prefix = normalize_name(tokens[at])
         if len(prefix) < _MIN_PREFIX_LENGTH:
             return None, 1
         found = {char for name, char in self._names.items() if name.startswith(prefix)}
@@ -255,7 +255,7 @@ class _Reader:
         if len(pair) < 2 or not all(token.isalpha() for token in pair):
             return None
         phrases = {name: char for name, char in self._names.items() if " " in name}
-        return closest(plainly(" ".join(pair)), phrases, _PHRASE_SIMILARITY)
+        return closest(normalize_name(" ".join(pair)), phrases, _PHRASE_SIMILARITY)
 
     def _spelled(self, token: str) -> list[str] | None:
         """Return the symbols for a run of key letters or digits, or None if a character is not a key."""

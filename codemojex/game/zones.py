@@ -65,7 +65,7 @@ def fixed(minutes: int) -> str:
     return "UTC{}{:02}:{:02}".format("-" if minutes < 0 else "+", *divmod(abs(minutes), 60))
 
 
-def showing(minute: int, now: datetime, likely: Iterable[str]) -> str:
+def zone_for_clock(minute: int, now: datetime, likely: Iterable[str]) -> str:
     """Return the first ``likely`` zone whose clocks show this minute of the day, or else a fixed offset."""
     # Offsets are multiples of 15 minutes, and typing takes a while.
     utc_offset = round((minute - now.timestamp() // 60) / 15) * 15 % (24 * 60)

@@ -84,7 +84,7 @@ class Address:
         return cls(0, secrets.token_urlsafe(18))
 
 
-def recall(path: Path | None) -> Address:
+def load_address(path: Path | None) -> Address:
     """Load the address saved in ``path``. Return a new one if the file is missing, invalid or open to other users."""
     if path is None:
         return Address.generate()

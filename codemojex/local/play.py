@@ -29,7 +29,7 @@ from codemojex.local.telegram import Event, LocalTelegram, Options, Person
 from codemojex.local.terminal import ChatContext, Key, assign_letters, chat
 from codemojex.local.web import Listener, People, Site, Storage, Symbols
 from codemojex.local.web.listener import free_address
-from codemojex.monitoring.queries.backlog import unfinished
+from codemojex.monitoring.queries.backlog import has_pending_work
 from codemojex.outbound.app_links import group_app_link
 from codemojex.outbound.limits.rate_limits import Budgets
 from codemojex.play.admission import routing
@@ -37,7 +37,7 @@ from codemojex.play.aids import drafts
 from codemojex.play.outbox import addressees
 from codemojex.play.people import languages
 from codemojex.play.rooms import game_options, games, rooms
-from codemojex.play.rooms.game_options import Wishes
+from codemojex.play.rooms.game_options import RequestedOptions
 from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.play.views import boards
@@ -67,9 +67,9 @@ class CurrentGame:
         self._language = languages.language_for(self._client_language)
 
     @classmethod
-    async def of(cls, app: App, person: Person, defaults: Wishes) -> CurrentGame:
+    async def load(cls, app: App, person: Person, defaults: RequestedOptions) -> CurrentGame:
         """Load the person's saved state. ``defaults`` are the options for a game that specifies none."""
-        player_level = await app.store.read(lambda tx: game_options.standing_level(tx, person.id))
+        player_level = await app.store.read(lambda tx: game_options.last_level_of_player(tx, person.id))
         current = cls(app, person, keyboard(defaults.theme or DEFAULT_THEME, defaults.level or player_level))
         await current.refresh()
         return current
@@ -105,7 +105,7 @@ class CurrentGame:
         self._pins = no_pins(self._board.places)
         if game is not None:
             self._pins = drafts.pinned(tx, game, self._id)
-        self._language = addressees.known(tx, [self._id]).get(
+        self._language = addressees.known_languages(tx, [self._id]).get(
             self._id, languages.language_for(self._client_language)
         )
 
@@ -114,7 +114,7 @@ class CurrentGame:
         if game is None:
             return ""
         view, texts = boards.board(tx, game.id, self._id), texts_in(self._language)
-        past = self.words().past(boards.told_guesses(tx, game, self._id))
+        past = self.words().past_guesses(boards.delivered_guesses(tx, game, self._id))
         slots = drafts.pinned(tx, game, self._id)
         status = [*texts.board(view, datetime.now(UTC)), *([texts.pinned(slots)] if any(slots) else [])]
         return "\n\n".join(filter(None, [past, *map(plain, status)]))
@@ -137,7 +137,7 @@ _START_TIMEOUT_S = 30.0
 _ANSWER_S = 60.0
 
 
-async def play_here(options: PlayOptions) -> int:
+async def play_locally(options: PlayOptions) -> int:
     """Play locally until the terminal's input ends or, with the web client, until Ctrl-C.
 
     Returns:
@@ -194,9 +194,9 @@ async def _play(
     system = asyncio.create_task(
         run.run(
             settings,
-            run.EVERYTHING,
+            run.ALL_ROLES,
             overrides=wiring.Overrides(
-                setup.usual,
+                setup.defaults,
                 setup.secret,
                 Budgets.loopback(),
                 simulated=True,
@@ -245,7 +245,7 @@ async def _run_terminal(
     telegram: LocalTelegram, person: Person, app: wiring.App, setup: GameSetup, ephemeral: bool
 ) -> int:
     """Run the terminal client for one person, interactively or on a pipe."""
-    current = await CurrentGame.of(app, person, setup.usual)
+    current = await CurrentGame.load(app, person, setup.defaults)
     follow_task = asyncio.create_task(current.follow(person.events()))
     try:
         with _downloads_folder(app.settings.home, ephemeral) as folder:
@@ -301,7 +301,7 @@ async def _wait_until_idle(telegram: LocalTelegram, app: wiring.App, current: Cu
 
 
 async def _busy(telegram: LocalTelegram, app: wiring.App) -> bool:
-    return bool(telegram.pending()) or await app.store.read(unfinished)
+    return bool(telegram.pending()) or await app.store.read(has_pending_work)
 
 
 @contextlib.contextmanager

@@ -8,7 +8,7 @@ from codemojex.local.web.storage import PERSON_IDS
 from codemojex.process.claimant import Claimant
 from codemojex.process.connections import check_queues, usage_of
 from codemojex.process.queue_owners import ForeignQueue
-from codemojex.store.urls import database_url, shown
+from codemojex.store.urls import database_url, display_url
 from codemojex.store.usage import Usage
 
 
@@ -25,7 +25,7 @@ async def isolating_overrides(exported: Settings) -> dict[str, str]:
             return {}
     elif exported.database_url is not None:
         raise BadSettings(
-            f"DATABASE_URL names a real bot's database ({shown(database_url(exported.database_url))}); "
+            f"DATABASE_URL names a real bot's database ({display_url(database_url(exported.database_url))}); "
             "to play locally, run `DATABASE_URL= REDIS_URL= codemojex play`."
         )
     # A bot uses this queue server, or has its SQLite file in the home folder and therefore probably does.

@@ -13,7 +13,7 @@ from codemojex.game.modes import DEFAULT_MODE, Mode
 from codemojex.game.parsing import clusters, parse_guess
 from codemojex.game.refusals import GuessRefused
 from codemojex.local.terminal import Letters, assign_letters
-from codemojex.play.rooms.game_options import Wishes
+from codemojex.play.rooms.game_options import RequestedOptions
 from codemojex.texts import Texts
 from codemojex.texts.console import console
 from codemojex.texts.symbols import vocabulary
@@ -47,7 +47,7 @@ class PlayOptions:
 class GameSetup:
     """The defaults for /new, the keyboard shown before the first game, and the fixed secret, if any."""
 
-    usual: Wishes
+    defaults: RequestedOptions
     board: Keyboard
     secret: tuple[str, ...] | None
 
@@ -63,7 +63,7 @@ def read_options(options: PlayOptions) -> GameSetup:
     _check_choice("--mode", options.mode, [mode.value for mode in Mode])
     _check_choice("--theme", options.theme, list(THEMES))
     given_level = Level(options.level) if options.level else None
-    defaults = Wishes(given_level, Mode(options.mode), options.theme)
+    defaults = RequestedOptions(given_level, Mode(options.mode), options.theme)
     if not options.secret:
         return GameSetup(defaults, keyboard(options.theme, given_level or Level.FIRST), None)
     board, secret = _secret_of_any_release(options, given_level)

@@ -8,7 +8,7 @@ from types import MappingProxyType
 
 from aiohttp import web
 
-from codemojex.game.refusals import GameRefused, GuessRefused, TooFast, TooMuch
+from codemojex.game.refusals import GameRefused, GuessRefused, TooFast, TooManyRequests
 from codemojex.miniapp.responses import json_response
 from codemojex.texts.api_errors import error_message, refusal_message
 from codemojex.texts.language import Language
@@ -104,7 +104,7 @@ def error_response(error: Rejection, language: Language) -> web.Response:
 
 
 def _retry_after_s(error: Rejection) -> int:
-    if isinstance(error, TooMuch):
+    if isinstance(error, TooManyRequests):
         return max(1, math.ceil(error.wait_s))
     if isinstance(error, TooFast):
         return math.ceil(1 / error.per_second)

@@ -13,7 +13,7 @@ from telegram.error import BadRequest, Forbidden, TelegramError
 from codemojex.concurrency.retry import should_log
 from codemojex.miniapp.auth import Launch
 from codemojex.miniapp.errors import ApiError
-from codemojex.net.bot_api import trouble
+from codemojex.net.bot_api import describe_error
 from codemojex.play.actions.miniapp import views
 from codemojex.play.actions.runner import Runner
 from codemojex.play.actions.types import Actor, ChatRef
@@ -123,7 +123,7 @@ class Groups:
                 "cannot check a Mini App player's group membership",
                 event_key="miniapp.membership_lookup_failed",
                 chat=group.id,
-                error=trouble(error),
+                error=describe_error(error),
             )
         return "membership_unknown"
 

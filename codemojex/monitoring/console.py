@@ -30,8 +30,8 @@ from codemojex.store.engine import Store
 from codemojex.store.errors import StoreError
 from emq.console.history import History
 from emq.console.markup import Html, Inner, Points, ago, button, chart, join, table, tag
-from emq.console.pages import listed, live
-from emq.console.site import Answer, Page, Request, Section, away
+from emq.console.pages import definition_list, live
+from emq.console.site import Answer, Page, Request, Section, unavailable_page
 from emq.display import age, number_of
 from emq.ids import is_valid
 
@@ -128,13 +128,13 @@ class GamePages:
         if request.form is not None:
             return await self._health_action(request)
         snapshot = await self._store.read(Snapshot.read)
-        process = await ask_process(*self._settings.ops_on) if self._settings.ops_on else None
+        process = await ask_process(*self._settings.ops_address) if self._settings.ops_address else None
         return Page("Health", health(snapshot, self._history, self._depths(), process))
 
     def _depths(self) -> Points:
         """Return the guess queue's depth over time, summed across shards."""
         names = shard_names(self._settings.guess_queue, self._settings.guess_shards)
-        series = [found for name in names if (found := self._history.looks.get(name))]
+        series = [found for name in names if (found := self._history.samples.get(name))]
         return [
             (samples[0].at, sum(sample.counts.waiting for sample in samples))
             for samples in zip(*series, strict=False)
@@ -170,7 +170,7 @@ class GamePages:
     async def _guesses(self, request: Request) -> Answer:
         id = request.query.get("id", "").strip()
         if id:
-            steps = await self._store.read(lambda tx: reports.steps_of(tx, id)) if is_valid(id) else []
+            steps = await self._store.read(lambda tx: reports.trace_guess(tx, id)) if is_valid(id) else []
             return Page(
                 id, trace(id, steps, self._settings.guess_queue if self._settings.guess_shards == 1 else "")
             )
@@ -179,7 +179,7 @@ class GamePages:
 
     async def _players(self, request: Request) -> Answer:
         if self._history.conn is None:
-            return away("The queue server is unavailable", self._history.trouble)
+            return unavailable_page("The queue server is unavailable", self._history.error)
         lanes = await GuessLanes.of(self._history.conn, self._settings)
         if request.form is not None:
             player = int(request.one("player"))
@@ -196,7 +196,7 @@ async def _handle_page(handler: PageHandler, request: Request) -> Answer:
     try:
         return await handler(request)
     except StoreError as error:
-        page = away("The database is unavailable", str(error))
+        page = unavailable_page("The database is unavailable", str(error))
         return page if request.form is None else f"The action failed: {error}"
     except (ValueError, OverflowError):
         message = "That is not a valid ID."
@@ -215,7 +215,7 @@ def health(snapshot: Snapshot, queues: History, depths: Points, process: Process
         ),
         (
             "Pending messages",
-            [f"{backlog.untold:,}", tag("small", f" oldest {age(pending)}") if pending else None],
+            [f"{backlog.pending_notices:,}", tag("small", f" oldest {age(pending)}") if pending else None],
         ),
         ("Last update received", ago(_unix_ms(snapshot.seen_at)) or "none yet"),
     ]
@@ -226,7 +226,7 @@ def health(snapshot: Snapshot, queues: History, depths: Points, process: Process
                 banners(snapshot.health, queues, snapshot.failed_updates),
                 processes(snapshot.health.roles),
                 tag("div", charts(snapshot.guesses, depths, now), class_="charts"),
-                listed(facts),
+                definition_list(facts),
                 _process(process) if process else None,
                 _bursts(snapshot.guesses),
             ),
@@ -334,7 +334,7 @@ def _failed_updates(found: Sequence[PoisonedUpdate]) -> Html | None:
         (f"{each.update_id}", ago(_unix_ms(each.at)), str(each.player_id or ""), tag("code", each.error))
         for each in found
     ]
-    replay_button = button("Replay", "replay", sure="Replay these updates when a bot next starts?")
+    replay_button = button("Replay", "replay", confirm="Replay these updates when a bot next starts?")
     return (
         tag(
             "section",
@@ -383,10 +383,10 @@ def game(number: int, found: OpenGame | None, times: Sequence[GuessTimes]) -> Ht
     return join(
         [
             tag("h1", f"Game {number}"),
-            tag("form", button("End", "end", sure=confirmation, class_="bad"), method="post", class_="bar")
+            tag("form", button("End", "end", confirm=confirmation, class_="bad"), method="post", class_="bar")
             if found
             else None,
-            listed(facts),
+            definition_list(facts),
             live("guesses", _guess_table(times)),
         ]
     )

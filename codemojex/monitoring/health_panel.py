@@ -35,8 +35,8 @@ def _failures(health: Health, queues: History) -> Iterator[str]:
     for status in health.roles:
         if status.failed:
             yield f"The {status.role} is {status.summary}. {status.fix.capitalize()}."
-    if queues.trouble:
-        yield f"The queue server is unavailable: {queues.trouble}"
+    if queues.error:
+        yield f"The queue server is unavailable: {queues.error}"
     for name, error in queues.broken.items():
         yield f"Queue {name} cannot be read: {error}"
     if health.missing_indexes:
@@ -59,7 +59,7 @@ def _warnings(health: Health, queues: History, failed: Sequence[PoisonedUpdate])
         for status in health.roles:
             if not status.failed and status.state is not RoleState.RUNNING:
                 yield f"{status.role.capitalize()}: {status.summary}."
-    for name, snapshots in queues.looks.items():
+    for name, snapshots in queues.samples.items():
         if snapshots and snapshots[-1].paused:
             yield f"Queue {name} is paused. Resume it with `codemojex queue resume {name}`."
     if any(health.now - update.at < timedelta(minutes=_RECENT_MINUTES) for update in failed):

@@ -15,7 +15,7 @@ import structlog
 from sqlalchemy import Connection
 
 import emq
-from codemojex.concurrency.retry import rest, should_log
+from codemojex.concurrency.retry import should_log, sleep_unless_stopped
 from codemojex.monitoring.readiness import PartState
 from codemojex.store import heartbeats
 from codemojex.store.clock import database_time
@@ -63,7 +63,7 @@ class HeartbeatWriter:
             states = {role: state for role, (state, _) in reports.items()}
             if (states != written or time.monotonic() >= due) and await self._write(reports):
                 written, due = states, time.monotonic() + INTERVAL_S
-            await rest(self._stop, _CHECK_S)
+            await sleep_unless_stopped(self._stop, _CHECK_S)
         # A role that never became ready stays "starting", so that failed starts do not count as restarts.
         started = [role for role, (state, _) in self._reports().items() if state is not ProcessState.STARTING]
         with contextlib.suppress(TimeoutError):

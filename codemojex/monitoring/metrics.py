@@ -78,7 +78,7 @@ def of_database(health: Health, now: datetime) -> Iterator[Metric]:
     yield _metric("codemojex_guesses_unqueued", found.unqueued)
     yield _metric("codemojex_guesses_unscored", found.unscored)
     yield _metric("codemojex_oldest_unscored_guess_seconds", _age_s(found.unscored_since, now))
-    yield _metric("codemojex_notices_untold", found.untold)
+    yield _metric("codemojex_notices_untold", found.pending_notices)
     yield _metric("codemojex_oldest_untold_notice_seconds", _age_s(found.pending_since, now))
 
 
@@ -103,7 +103,7 @@ def _of_sweep(parts: Parts) -> Iterator[Metric]:
     if parts.sweeper is None:
         return
     counts, at = parts.sweeper.counts, parts.sweeper.last_good_at
-    found = {"guess": counts.requeued, "game": counts.settled, "notice": counts.noticed}
+    found = {"guess": counts.requeued, "game": counts.settled, "notice": counts.notices_written}
     yield _metric("codemojex_sweep_mended", found)
     age = {} if at is None else {"": time.monotonic() - at}
     yield _metric("codemojex_sweep_age_seconds", age)
@@ -126,7 +126,9 @@ def _of_entry(bot: BotParts, now: datetime) -> Iterator[Metric]:
     yield _metric("codemojex_intake_age_seconds", age)
     pending = {} if bot.record.pending is None else {"": bot.record.pending}
     yield _metric("codemojex_updates_pending", pending)
-    failure_age = {} if bot.record.unposted_at is None else {"": _age_s(bot.record.unposted_at, now)}
+    failure_age = (
+        {} if bot.record.delivery_failed_at is None else {"": _age_s(bot.record.delivery_failed_at, now)}
+    )
     yield _metric("codemojex_webhook_failure_age_seconds", failure_age)
 
 
@@ -152,7 +154,7 @@ def _of_answers(bot: BotParts) -> Iterator[Metric]:
     answers = bot.answers
     taps = {"sent": answers.sent, "dropped": answers.dropped, "failed": answers.failed}
     yield _metric("codemojex_taps", taps)
-    yield _metric("codemojex_reassured", bot.outage_notifier.told)
+    yield _metric("codemojex_reassured", bot.outage_notifier.notified)
 
 
 def _of_miniapp(server: MiniAppServer) -> Iterator[Metric]:
@@ -234,8 +236,8 @@ class Durations(Collector):
         if miniapp is not None:
             yield _family("codemojex_miniapp_request_seconds", miniapp.stats.latency)
         if outbound is not None:
-            yield _family("codemojex_send_seconds", outbound.notifier.sending)
-            yield _family("codemojex_answer_seconds", outbound.notifier.answering)
+            yield _family("codemojex_send_seconds", outbound.notifier.send_latency)
+            yield _family("codemojex_answer_seconds", outbound.notifier.answer_latency)
         if worker is not None:
             yield _family("codemojex_queue_wait_seconds", worker.queue_wait)
             yield _family("codemojex_scoring_seconds", worker.scoring)

@@ -19,7 +19,7 @@ from codemojex.upkeep.sweeper import Sweeper
 if TYPE_CHECKING:
     from codemojex.bot.intake import Intake
     from codemojex.bot.polling import Poller
-    from codemojex.bot.profile import BotRecord
+    from codemojex.bot.profile import ProfileMonitor
     from codemojex.bot.webhook import Webhook
     from codemojex.miniapp.server import MiniAppServer
     from codemojex.outbound.callback_answers import CallbackAnswers
@@ -38,7 +38,7 @@ class BotParts:
     """
 
     entry: Poller | Webhook
-    record: BotRecord
+    record: ProfileMonitor
     intake: Intake
     answers: CallbackAnswers
     outage_notifier: OutageNotifier

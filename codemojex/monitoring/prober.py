@@ -99,7 +99,7 @@ class Prober:
         if parts.bot is not None:
             states.insert(0, readiness.of_updates(parts.bot.entry, now))
         elif parts.outbound is not None:
-            states.insert(0, readiness.of_messages(parts.outbound.notifier.away_s()))
+            states.insert(0, readiness.of_messages(parts.outbound.notifier.outage_s()))
         if (app := parts.miniapp) is not None:
             states.append(readiness.of_miniapp(app.stats.streams, app.services.hub.capacity))
         if parts.worker is not None:

@@ -70,31 +70,31 @@ def _of_poller(poller: Poller, now: float) -> PartState:
     good_at = poller.last_good_at
     if poller.standby:
         return PartState("updates", False, "standing by", STANDING_BY, good_at)
-    detail = f" ({poller.trouble})" if poller.trouble else ""
+    detail = f" ({poller.last_error})" if poller.last_error else ""
     if good_at is None:
         return PartState("updates", False, "starting", f"Telegram has not answered yet{detail}")
     # The bot does not poll while it commits, so that time does not count against Telegram.
     if now - max(good_at, poller.commits.committed_at) > SILENT_S:
         reason = f"Telegram has not answered getUpdates for {now - good_at:.0f} s{detail}"
         return PartState("updates", False, "silent", reason, good_at)
-    reason = f"the last getUpdates failed, retrying{detail}" if poller.trouble else ""
+    reason = f"the last getUpdates failed, retrying{detail}" if poller.last_error else ""
     return PartState("updates", True, "polling", reason, good_at)
 
 
 def _of_webhook(webhook: Webhook, now: float) -> PartState:
     if not webhook.is_set:
-        detail = f" ({webhook.trouble})" if webhook.trouble else ""
+        detail = f" ({webhook.last_error})" if webhook.last_error else ""
         reason = f"Telegram has not accepted the webhook yet{detail}"
         return PartState("updates", False, "starting", reason, webhook.last_good_at)
     if webhook.checked_at is not None and now - webhook.checked_at > SILENT_S:
         reason = f"Telegram has not confirmed the webhook for {now - webhook.checked_at:.0f} s"
         return PartState("updates", False, "silent", reason, webhook.last_good_at)
-    if webhook.trouble:
+    if webhook.last_error:
         return PartState(
             "updates",
             False,
             "unreached",
-            f"Telegram cannot deliver updates: {webhook.trouble}",
+            f"Telegram cannot deliver updates: {webhook.last_error}",
             webhook.last_good_at,
         )
     return PartState("updates", True, "webhook set", "", webhook.last_good_at)
@@ -180,7 +180,7 @@ def of_roles(parts: Parts) -> dict[Role, PartState]:
     if parts.worker is not None:
         states[Role.WORKER] = of_worker(list(parts.worker.stats.values()), now)
     if parts.outbound is not None:
-        states[Role.NOTIFIER] = of_messages(parts.outbound.notifier.away_s())
+        states[Role.NOTIFIER] = of_messages(parts.outbound.notifier.outage_s())
     return states
 
 

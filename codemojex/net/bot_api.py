@@ -65,7 +65,7 @@ async def _bounded_body(response: aiohttp.ClientResponse, url: str) -> bytes:
     return b"".join(chunks)
 
 
-class Calls(BaseRequest):
+class AiohttpRequest(BaseRequest):
     """Sends requests on a pool of connections.
 
     Args:
@@ -187,7 +187,7 @@ def _is_bot_api_response(status: int, parsed: object) -> bool:
     return parsed.get("ok") is False and "error_code" in parsed and isinstance(parsed.get("description"), str)
 
 
-def trouble(error: Exception) -> str:
+def describe_error(error: Exception) -> str:
     """Describe a failed request for the log: the error type, cause and host, but never the URL."""
     kind = type(error).__name__
     if isinstance(error, RetryAfter):

@@ -17,9 +17,9 @@ from telegram import Bot
 from telegram.error import TelegramError
 from telegram.request import RequestData
 
-from codemojex.net.bot_api import trouble
+from codemojex.net.bot_api import describe_error
 from codemojex.outbound.send import FormData
-from codemojex.play.outbox.buttons import Answer, Offers, Removal
+from codemojex.play.outbox.buttons import Answer, InlineAnswer, MessageDeletion
 
 log = structlog.get_logger(__name__)
 
@@ -100,16 +100,18 @@ class CallbackAnswers:
         except (TelegramError, TimeoutError) as error:
             # The query has expired or Telegram is unavailable. The player can tap again.
             self.failed += 1
-            log.debug("cannot answer a button tap", event_key="tap.answer_failed", error=trouble(error))
+            log.debug(
+                "cannot answer a button tap", event_key="tap.answer_failed", error=describe_error(error)
+            )
         else:
             self.sent += 1
 
 
 def _request(answer: Answer) -> tuple[str, dict[str, str]]:
     """Return the Bot API method and the parameters that send an answer."""
-    if isinstance(answer, Removal):
+    if isinstance(answer, MessageDeletion):
         return "deleteMessage", {"chat_id": str(answer.chat_id), "message_id": str(answer.message_id)}
-    if isinstance(answer, Offers):
+    if isinstance(answer, InlineAnswer):
         # The results are specific to the user and can change with their next guess.
         caching = {"is_personal": "true", "cache_time": "1"}
         return "answerInlineQuery", {

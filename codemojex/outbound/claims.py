@@ -47,7 +47,7 @@ from codemojex.play.lifecycle import migration
 from codemojex.play.outbox import addressees, board_messages, cards, outbox
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.clock import Clock
-from codemojex.store.engine import Store, StoreDown, concerns_all
+from codemojex.store.engine import Store, StoreDown, is_general_outage
 from codemojex.texts import Texts
 from codemojex.texts.markup import Html
 from emq import mint
@@ -92,15 +92,15 @@ class Outbox:
         self._clock = clock
         self._tz = options.tz
         self._app_links = options.app_links
-        self._timeouts = Timeouts(timedelta(seconds=options.abandoned_s), options.budgets)
-        self._send_within_s = options.abandoned_s - options.send_limit_s
+        self._timeouts = Timeouts(timedelta(seconds=options.claim_timeout_s), options.budgets)
+        self._send_within_s = options.claim_timeout_s - options.send_timeout_s
         self._unsettled: dict[int, tuple[Outgoing, SendOutcome]] = {}  # by chat; see `settle_later`
         self._claim_batcher: Batcher[tuple[int, Priority], ClaimedMessage] = Batcher(
-            self._claim_all, _BATCH_SIZE, concerns_all
+            self._claim_all, _BATCH_SIZE, is_general_outage
         )
-        self._refresh_batcher: Batcher[int, None] = Batcher(self._refresh_all, _BATCH_SIZE, concerns_all)
+        self._refresh_batcher: Batcher[int, None] = Batcher(self._refresh_all, _BATCH_SIZE, is_general_outage)
         self._settle_batcher: Batcher[tuple[Outgoing, SendOutcome], None] = Batcher(
-            self._settle_all, _BATCH_SIZE, concerns_all
+            self._settle_all, _BATCH_SIZE, is_general_outage
         )
 
     async def claim(self, chat_id: int, priority: Priority = Priority.BULK) -> ClaimedMessage:
@@ -111,7 +111,7 @@ class Outbox:
         Raises:
             StoreDown: the claim may have been committed. The chat's next claim, or `close`, undoes it.
         """
-        claimed = await self._claim_batcher.ask((chat_id, priority))
+        claimed = await self._claim_batcher.submit((chat_id, priority))
         self._unsettled.pop(chat_id, None)  # the outcome is now the caller's responsibility
         return claimed
 
@@ -121,13 +121,13 @@ class Outbox:
         Raises:
             StoreDown: the outcome may not have been recorded.
         """
-        await self._settle_batcher.ask((message, outcome))
+        await self._settle_batcher.submit((message, outcome))
 
     def settle_later(self, message: Outgoing, outcome: SendOutcome) -> None:
         """Record an outcome before the chat's next claim, or in `close`. Never waits."""
         self._unsettled[message.chat_id] = message, outcome
 
-    async def chats(
+    async def pending_chats(
         self, limit: int, after: int | None, min_age_s: float | None = None
     ) -> dict[int, Priority]:
         """Return up to ``limit`` chats with pending messages and ids above ``after``, each with its priority.
@@ -139,7 +139,7 @@ class Outbox:
             StoreDown: the database is unavailable.
         """
         since = None if min_age_s is None else self._clock.now() - timedelta(seconds=min_age_s)
-        return await self._store.read(lambda tx: outbox.chats_waiting(tx, limit, after, since))
+        return await self._store.read(lambda tx: outbox.pending_chats(tx, limit, after, since))
 
     async def catch_up(self, update: CatchUp, notice_id: str) -> None:
         """Write the notice that updates or moves a board.
@@ -152,7 +152,7 @@ class Outbox:
         """
         card_id, thread_id = update.card_id, update.move_to
         if thread_id is None:
-            await self._refresh_batcher.ask(card_id)
+            await self._refresh_batcher.submit(card_id)
         else:
             await self._store.transact(
                 lambda tx: board_messages.repost_if_open(tx, notice_id, self._clock.now(), card_id, thread_id)
@@ -245,8 +245,8 @@ class Outbox:
 
 
 def _finalize(message: Outgoing, texts: Texts, claimed_at: datetime) -> Outgoing:
-    """Return a message with its claim time set and its text adapted to the reader; see `Texts.shown`."""
-    text, markup = texts.shown(message.text), texts.shown_keys(message.markup)
+    """Return a message with its claim time set and its text adapted to the reader; see `Texts.adapt_text`."""
+    text, markup = texts.adapt_text(message.text), texts.adapt_buttons(message.markup)
     return message._replace(text=Html(text), markup=markup, claimed_at=claimed_at)
 
 
@@ -298,12 +298,12 @@ def _record_undelivered(
     match outcome:
         case Unsent() | Expired() | Delayed():
             _release_claim(tx, message)
-        case Unknown(counts_as_send=True) if message.attempt >= outbox.MOST_SENDS:
-            outbox.sent(tx, message.ids, None, now, outbox.ANSWER_LOST)
+        case Unknown(counts_as_send=True) if message.attempt >= outbox.MAX_SENDS:
+            outbox.mark_delivered(tx, message.ids, None, now, outbox.ANSWER_LOST)
         case Unknown():
             # A response from something other than Telegram is unlikely to mean delivery, so it does not use up the last
             # attempt.
-            sends = min(message.attempt, outbox.MOST_SENDS - 1)
+            sends = min(message.attempt, outbox.MAX_SENDS - 1)
             outbox.release(tx, message.ids, message.attempt, message.claimed_at, sends)
         case Rejected(reason=reason):
             outbox.drop(tx, message.ids, reason, now, refused=True)

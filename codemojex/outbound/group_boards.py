@@ -13,7 +13,7 @@ from datetime import datetime
 from sqlalchemy import Connection
 
 from codemojex.game.modes import Mode
-from codemojex.game.scoring import crack
+from codemojex.game.scoring import max_points
 from codemojex.outbound import render_cards
 from codemojex.outbound.limits.rate_limits import Budgets
 from codemojex.outbound.messages import CatchUp, Housekeeping, Outgoing, Reaction, guesses_of
@@ -24,9 +24,9 @@ from codemojex.play.outbox.outbox import Notice
 from codemojex.play.outbox.priority import Priority
 from codemojex.play.rooms import preferences
 from codemojex.play.views.boards import feed
-from codemojex.play.views.cards import FAR, CardView
+from codemojex.play.views.cards import OUT_OF_SIGHT, CardView
 from codemojex.texts import Texts
-from codemojex.texts.cards import MAX_FEED, PAGE
+from codemojex.texts.cards import MAX_FEED, PAGE_SIZE
 from codemojex.texts.markup import Html
 
 _FIRST_SUPERGROUP_ID = -1_000_000_000_001  # basic groups have higher ids
@@ -74,7 +74,7 @@ class GroupBoard:
 
     def _moves_for_ending(self, unseen: Sequence[Notice]) -> bool:
         """Return whether the game's end is about to be announced while the board is out of sight."""
-        return self.ending and (bool(unseen) or self.view.far)
+        return self.ending and (bool(unseen) or self.view.out_of_sight)
 
     def _target_thread(self, causes: Sequence[Notice]) -> int:
         """Return the thread of the latest notice that calls for a new message, or else the board's own thread."""
@@ -99,13 +99,13 @@ class GroupBoard:
 
     def _is_visible_from(self, result: Notice) -> bool:
         """Return whether the player who typed a guess has the board in sight."""
-        if self.view.far or result.thread_id != self.card.topic:
+        if self.view.out_of_sight or result.thread_id != self.card.topic:
             return False
         if self.chat.sees_all and self.card.topic >= 0:
             return True  # `far` has counted every message
         # Only a supergroup numbers all its messages in sequence, including those that privacy mode hides.
         gap = (result.reply_to or 0) - (self.card.message_id or 0)
-        return self.card.chat_id <= _FIRST_SUPERGROUP_ID and gap <= FAR
+        return self.card.chat_id <= _FIRST_SUPERGROUP_ID and gap <= OUT_OF_SIGHT
 
     def _wait_to_move_s(self, *, requested: bool, quiet: bool) -> float:
         """Return the seconds until the board may move again."""
@@ -139,7 +139,7 @@ class GroupBoard:
     ) -> Outgoing:
         """Return the board as an edit, or as a new message in the thread ``new_in``."""
         results = [notice for notice in shown if notice.card_id is None]
-        page_size = PAGE if self.view.game.open else MAX_FEED
+        page_size = PAGE_SIZE if self.view.game.open else MAX_FEED
         page = render_cards.page(shown)
         guesses = feed(self.tx, self.view.game, guesses_of(results), page_size, page)
         view = self.view._replace(
@@ -202,7 +202,7 @@ def reaction(result: Notice) -> Reaction | None:
     if result.kind != "result" or result.reply_to is None or not _is_typed(result):
         return None
     places = len(result.data["symbols"])
-    if result.data["total"] == crack(places) or result.data.get("exact") == places:
+    if result.data["total"] == max_points(places) or result.data.get("exact") == places:
         return Reaction(result.reply_to, "🎉")
     if "points" not in Mode(result.data["mode"]).spec.reveals:
         return Reaction(result.reply_to, "👌")

@@ -17,7 +17,7 @@ from telegram import Bot
 from telegram.constants import ParseMode
 from telegram.error import BadRequest, NetworkError, RetryAfter, TelegramError
 
-from codemojex.net.bot_api import trouble, wait_s
+from codemojex.net.bot_api import describe_error, wait_s
 from codemojex.outbound.messages import CatchUp, Outgoing, Reaction
 from codemojex.outbound.outage import send_backoff
 from codemojex.store.clock import Clock
@@ -192,6 +192,6 @@ def _log_failure(call: str, chat_id: int, error: Exception, wait_s: float | None
         event_key="send.optional_call_failed",
         call=call,
         chat=chat_id,
-        error=trouble(error),
+        error=describe_error(error),
         wait_s=wait_s,
     )

@@ -17,7 +17,7 @@ import structlog
 from codemojex.outbound.pictures import ResultCard, can_draw
 from codemojex.play.outbox.outbox import Notice
 from codemojex.store.engine import is_outage
-from codemojex.telemetry.logs import named
+from codemojex.telemetry.logs import id_fields
 from codemojex.texts import Texts
 from codemojex.texts.markup import Html, fits
 
@@ -126,7 +126,7 @@ class Outgoing(NamedTuple):
     @property
     def log_fields(self) -> dict[str, str]:
         """The log fields that identify this message's notices and guesses."""
-        return named(notice=self.ids, guess=self.guess_ids)
+        return id_fields(notice=self.ids, guess=self.guess_ids)
 
 
 @dataclass(frozen=True, slots=True)
@@ -285,7 +285,7 @@ def render(notice: Notice, texts: Texts, now: datetime) -> Outgoing | None:
             event_key="notice.render_failed",
             kind=notice.kind,
             error=type(error).__name__,
-            **named(notice=[notice.id], guess=guesses_of([notice])),
+            **id_fields(notice=[notice.id], guess=guesses_of([notice])),
         )
         return None
 

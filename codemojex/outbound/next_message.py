@@ -62,7 +62,7 @@ class MessageGroup(NamedTuple):
 
 def message_groups(tx: Connection, chat_ids: Collection[int]) -> dict[int, list[MessageGroup]]:
     """Return each chat's non-empty groups, ordered by priority and then by age."""
-    pending = cards.waiting_each(tx, chat_ids, _READ_BATCH_SIZE)
+    pending = cards.pending_by_chat(tx, chat_ids, _READ_BATCH_SIZE)
     groups = {id: _group_by_card(pending[id]) if id in pending else _read_groups(tx, id) for id in chat_ids}
     return {
         id: sorted(
@@ -87,12 +87,12 @@ def _read_groups(tx: Connection, chat_id: int) -> list[MessageGroup]:
     """Read each group with its own query, for a chat whose backlog did not fit in the batch query."""
     chat_cards = cards.with_pending_notices(tx, chat_id)
     groups = [
-        MessageGroup(outbox.waiting(tx, chat_id, MAX_GROUP_SIZE, cards.shown_by(card)), card)
+        MessageGroup(outbox.pending_notices(tx, chat_id, MAX_GROUP_SIZE, cards.shown_by(card)), card)
         for card in chat_cards
     ]
     return [
         *groups,
-        MessageGroup(outbox.waiting(tx, chat_id, MAX_GROUP_SIZE, cards.not_shown_by(chat_cards))),
+        MessageGroup(outbox.pending_notices(tx, chat_id, MAX_GROUP_SIZE, cards.not_shown_by(chat_cards))),
     ]
 
 
@@ -197,17 +197,17 @@ class ChatSelection:
         exhausted = [
             notice.id
             for notice in group.notices
-            if notice.spent and not self.timeouts.in_flight(notice, self.now)
+            if notice.exhausted and not self.timeouts.in_flight(notice, self.now)
         ]
         if exhausted:
-            outbox.sent(self.tx, exhausted, None, self.now, ANSWER_LOST)
+            outbox.mark_delivered(self.tx, exhausted, None, self.now, ANSWER_LOST)
 
     def _choose_notices(self, group: MessageGroup) -> None:
         head: list[Notice] = []
         for notice in group.notices:
             if self.timeouts.in_flight(notice, self.now):
                 break
-            if not notice.spent:
+            if not notice.exhausted:
                 head.append(self._address_to_board_thread(notice))
         composed = compose(head, self.texts, self.now)
         unreadable.skip(self.tx, composed.unreadable, _RELEASE)
@@ -230,7 +230,7 @@ class ChatSelection:
     def _choose_card(self, group: MessageGroup, card: Card) -> None:
         if self._defer_if_in_flight(group) or self._defer_if_cooling_down(card):
             return
-        pending = [notice for notice in group.notices if not notice.spent]
+        pending = [notice for notice in group.notices if not notice.exhausted]
         if pending:
             # Notices that may already have arrived are resent separately from new ones.
             batch = [notice for notice in pending if notice.sends == pending[0].sends]
@@ -285,7 +285,9 @@ class ChatSelection:
             board = GroupBoard(self.tx, card, view, self.chat, self.texts, self.now, budgets, ending)
             return board.next_message(pending)
         # A card never moves below the message that announces the end of its game.
-        view = view._replace(far=view.far and (view.game.open or ending), page=render_cards.page(pending))
+        view = view._replace(
+            out_of_sight=view.out_of_sight and (view.game.open or ending), page=render_cards.page(pending)
+        )
         return render_cards.render(self.tx, card, pending, view, self.texts, self.now)
 
     def _defer_if_in_flight(self, group: MessageGroup) -> bool:
@@ -342,5 +344,5 @@ def claim_notices(tx: Connection, seen: Sequence[Notice], now: datetime) -> None
     Raises:
         TryAgain: another sender has claimed one of them.
     """
-    if len(outbox.sending(tx, seen, now)) != len(seen):
+    if len(outbox.claim(tx, seen, now)) != len(seen):
         raise TryAgain("another sender was faster")

@@ -38,11 +38,11 @@ from codemojex.outbound.messages import (
 from codemojex.outbound.options import NotifierOptions
 from codemojex.outbound.outage import Outage
 from codemojex.outbound.schedule import ChatSchedule
-from codemojex.outbound.send import Sender, SendResult, TokenRefused
+from codemojex.outbound.send import MessageSender, SendResult, TokenRefused
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.clock import Clock
 from codemojex.store.engine import Store, StoreDown, StoreLocked
-from codemojex.telemetry.logs import traced
+from codemojex.telemetry.logs import is_tracing
 
 log = structlog.get_logger(__name__)
 
@@ -89,7 +89,7 @@ class NoticeCounts:
                 self.messages += 1
                 self.notices += len(message.ids)
                 self.edits += message.edits is not None
-                if traced():
+                if is_tracing():
                     log.debug("message delivered", event_key="send.delivered", chat=chat_id)
             case Unsent(wait_s=wait_s):
                 self.unsent += 1
@@ -148,7 +148,7 @@ class Notifier:
     """Delivers the outbox's pending notices to Telegram.
 
     Attributes:
-        sending, answering: latency histograms; see `Sender`.
+        send_latency, answer_latency: latency histograms; see `MessageSender`.
         throttle: the current send rate and its limit.
     """
 
@@ -170,11 +170,11 @@ class Notifier:
         self._database = Outage("database", options.rng)
         self._outbox = Outbox(store, texts_for, clock, options)
         self.throttle = Throttle(self._schedule.overall, clock, shared)
-        self._sender = Sender(
-            bot, self._outbox, self._telegram, self._database, clock, options.send_limit_s, self.throttle
+        self._sender = MessageSender(
+            bot, self._outbox, self._telegram, self._database, clock, options.send_timeout_s, self.throttle
         )
-        self.sending, self.answering = self._sender.sending, self._sender.answering
-        self._housekeeper = Housekeeper(bot, clock, options.send_limit_s, self._reserve, self._catch_up)
+        self.send_latency, self.answer_latency = self._sender.send_latency, self._sender.answer_latency
+        self._housekeeper = Housekeeper(bot, clock, options.send_timeout_s, self._reserve, self._catch_up)
         self._shared = shared
         self._sends: set[asyncio.Task[None]] = set()
         self._probe_task: asyncio.Task[None] | None = None  # the turn that tests whether an outage is over
@@ -207,7 +207,7 @@ class Notifier:
         """Return the number of sends, reactions and clean-ups that have started and not finished."""
         return len(self._sends) + self._housekeeper.in_flight()
 
-    def away_s(self) -> float:
+    def outage_s(self) -> float:
         """Return the seconds for which Telegram has been unavailable, or 0 if it is up or nothing is pending."""
         since = self._telegram.since
         return 0.0 if since is None or not self.waiting() else self._clock.monotonic() - since
@@ -240,16 +240,16 @@ class Notifier:
         has_room = self._schedule.overflowed and self._schedule.waiting() <= self._options.max_chats // 2
         if now < self._database.retry_at or (now < self._poll_at and not has_room):
             return
-        self._poll_at = now + self._options.refill_s
+        self._poll_at = now + self._options.poll_interval_s
         # Skip recent notices. Their chats get a wake-up, which another notifier may have received.
-        min_age_s = None if self._first_poll or self._schedule.overflowed else self._options.refill_s
+        min_age_s = None if self._first_poll or self._schedule.overflowed else self._options.poll_interval_s
         # Cleared before the read: a chat woken during it either fits or sets it again.
         self._schedule.overflowed = False
         try:
             if self._first_poll and await self._outbox.any_in_doubt():
                 self._telegram.doubt()  # a crashed sender left messages that have only one attempt left
             self._first_poll = False
-            chats = await self._outbox.chats(self._options.max_chats, self._poll_cursor, min_age_s)
+            chats = await self._outbox.pending_chats(self._options.max_chats, self._poll_cursor, min_age_s)
         except StoreDown as error:
             self._schedule.overflowed = True
             self._database.failed(now, str(error))
@@ -301,7 +301,7 @@ class Notifier:
         result, started_at = SendResult(None, None, more=True, wait_s=None), self._clock.monotonic()
         try:
             result = await self._sender.send_next(chat_id, self._schedule.priority(chat_id))
-            if result.message is not None and (traced() or not isinstance(result.outcome, Sent)):
+            if result.message is not None and (is_tracing() or not isinstance(result.outcome, Sent)):
                 bind_contextvars(**result.message.log_fields)  # the context ends with this task
             self._apply_result(chat_id, result)
         except StoreLocked as error:

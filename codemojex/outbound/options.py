@@ -18,11 +18,11 @@ class NotifierOptions:
         budgets: the rate limits.
         parallel: the maximum number of turns at once.
         max_chats: the maximum number of chat ids in memory.
-        send_limit_s: the timeout of one send, from connecting to the response. It is well above the 8 s for which
+        send_timeout_s: the timeout of one send, from connecting to the response. It is well above the 8 s for which
             Telegram may hold a message to wait out a flood wait.
-        abandoned_s: the age at which a claim without an outcome expires. The difference from ``send_limit_s`` is the
-            time in which a claimed message must be sent.
-        refill_s: the interval between database polls for chats whose wake-up was lost, as in a queue outage.
+        claim_timeout_s: the age at which a claim without an outcome expires. The difference from ``send_timeout_s`` is
+            the time in which a claimed message must be sent.
+        poll_interval_s: the interval between database polls for chats whose wake-up was lost, as in a queue outage.
         grace_s: how long messages in flight may take after `stop`. It also covers a held message.
         rng: returns a random number from 0 to 1, for backoff jitter.
         tz: DAILY_TZ, which decides the season of a game that ends because its group moved.
@@ -32,9 +32,9 @@ class NotifierOptions:
     budgets: Budgets = field(default_factory=Budgets)
     parallel: int = 512
     max_chats: int = 10_000
-    send_limit_s: float = 20.0
-    abandoned_s: float = 27.0
-    refill_s: float = 5.0
+    send_timeout_s: float = 20.0
+    claim_timeout_s: float = 27.0
+    poll_interval_s: float = 5.0
     grace_s: float = 8.5
     rng: Callable[[], float] = random.random
     tz: str = "UTC"

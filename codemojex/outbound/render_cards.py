@@ -58,9 +58,9 @@ def render(
     has_news = bool(results) or any(map(card_queries.is_final, refreshes))
     # Only a result or a request moves the card; a tap would move it from under the player's finger.
     requested = view.game.open and any(map(card_queries.asks_to_repost, refreshes))
-    repost = requested or (has_news and (view.far or topic != view.topic))
+    repost = requested or (has_news and (view.out_of_sight or topic != view.topic))
     repost |= texts.in_words and bool(results)  # a screen reader announces new messages, but not edits
-    rendered = texts.card(view, now, spoken=texts.in_words)
+    rendered = texts.card(view, now, screen_reader=texts.in_words)
     return Outgoing(
         chat_id=card.chat_id,
         thread_id=topic if repost or card.message_id is None else view.topic,

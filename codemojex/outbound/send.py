@@ -34,7 +34,7 @@ from telegram.error import (
 )
 from telegram.request import RequestData
 
-from codemojex.net.bot_api import NO_CONNECTION, GatewayError, NotTelegram, trouble, wait_s
+from codemojex.net.bot_api import NO_CONNECTION, GatewayError, NotTelegram, describe_error, wait_s
 from codemojex.outbound.claims import Outbox
 from codemojex.outbound.limits.throttle import Throttle
 from codemojex.outbound.messages import (
@@ -301,12 +301,12 @@ def _classify_error(error: TelegramError) -> NotArrived:
     if isinstance(error, RetryAfter):
         return Unsent(wait_s(error), unreachable=False, reason="flood wait")
     if isinstance(error.__cause__, NO_CONNECTION):
-        return Unsent(None, unreachable=True, reason=trouble(error))
+        return Unsent(None, unreachable=True, reason=describe_error(error))
     if isinstance(error, Conflict):
         return Unsent(None, unreachable=False, reason=error.message[:200])
     if _is_server_error(error):
-        return Unknown(silent=False, reason=trouble(error), server_error=True)
-    return Unknown(silent=not isinstance(error, NotTelegram), reason=trouble(error))
+        return Unknown(silent=False, reason=describe_error(error), server_error=True)
+    return Unknown(silent=not isinstance(error, NotTelegram), reason=describe_error(error))
 
 
 def _is_server_error(error: TelegramError) -> bool:
@@ -346,12 +346,12 @@ class SendResult:
     deferred: Priority | None = None
 
 
-class Sender:
+class MessageSender:
     """Claims, sends and settles one message at a time for any chat.
 
     Attributes:
-        sending: the time from the start of a request to Telegram's response.
-        answering: the time from the admission of a guess until Telegram accepts the message with its result.
+        send_latency: the time from the start of a request to Telegram's response.
+        answer_latency: the time from the admission of a guess until Telegram accepts the message with its result.
     """
 
     def __init__(
@@ -361,17 +361,17 @@ class Sender:
         telegram: Outage,
         database: Outage,
         clock: Clock,
-        send_limit_s: float,
+        send_timeout_s: float,
         throttle: Throttle,
     ) -> None:
-        self.sending, self.answering = Histogram(), Histogram()
+        self.send_latency, self.answer_latency = Histogram(), Histogram()
         self._bot = bot
         self._outbox = outbox
         self._throttle = throttle
         self._telegram = telegram
         self._database = database
         self._clock = clock
-        self._send_limit_s = send_limit_s
+        self._send_timeout_s = send_timeout_s
         self._uploads = Uploads()
         self._failing: set[int] = set()  # chats whose last send got a server error
 
@@ -412,13 +412,13 @@ class Sender:
                 return failure
             self._telegram.succeeded()
         if chat_id in self._failing:
-            if (reason := await probe(self._bot, self._send_limit_s, chat_id)) is not None:
+            if (reason := await probe(self._bot, self._send_timeout_s, chat_id)) is not None:
                 return Unsent(None, unreachable=False, reason=reason)
             self._failing.remove(chat_id)
         return None
 
     async def _check_reachable(self) -> Unsent | None:
-        reason = await probe(self._bot, self._send_limit_s)
+        reason = await probe(self._bot, self._send_timeout_s)
         return None if reason is None else Unsent(None, unreachable=True, reason=reason)
 
     async def _prepare(
@@ -433,19 +433,19 @@ class Sender:
         if delayed is not None:
             return delayed
         if message.replaces is not None:
-            unsent = await delete_replaced(self._bot, message, self._send_limit_s)
+            unsent = await delete_replaced(self._bot, message, self._send_timeout_s)
             if unsent is not None:
                 return unsent
         return Expired() if self._clock.monotonic() > send_by else None
 
     async def _deliver(self, message: Outgoing) -> SendOutcome:
         started_at = time.monotonic()
-        outcome = await deliver(self._bot, message, self._send_limit_s, self._uploads)
-        self.sending.add(time.monotonic() - started_at)
+        outcome = await deliver(self._bot, message, self._send_timeout_s, self._uploads)
+        self.send_latency.add(time.monotonic() - started_at)
         if isinstance(outcome, Sent):
             now = time.time()
             for id in message.guess_ids:
-                self.answering.add(now - parse(id).unix_ms / 1_000)
+                self.answer_latency.add(now - parse(id).unix_ms / 1_000)
         return outcome
 
     async def _settle(self, message: Outgoing, outcome: SendOutcome) -> None:

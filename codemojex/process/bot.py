@@ -17,16 +17,16 @@ from telegram.error import InvalidToken, TelegramError
 from codemojex.bot.failover import Handover
 from codemojex.bot.intake import Intake
 from codemojex.bot.polling import Poller, UpdateSource
-from codemojex.bot.profile import BotRecord, publish_profile
+from codemojex.bot.profile import ProfileMonitor, publish_profile
 from codemojex.bot.webhook import Webhook, WebhookAddress
 from codemojex.coach.requests import CoachRequests
 from codemojex.concurrency.retry import Retry, should_log
 from codemojex.config.settings import BadSettings, Settings
 from codemojex.monitoring.parts import BotParts, OutboundParts
-from codemojex.net.bot_api import pause_s, trouble
+from codemojex.net.bot_api import describe_error, pause_s
 from codemojex.outbound.app_links import AppLinks
 from codemojex.outbound.callback_answers import CallbackAnswers
-from codemojex.outbound.limits.rate_limits import Rate
+from codemojex.outbound.limits.rate_limits import SendRate
 from codemojex.outbound.limits.shared_rate_limits import SharedBudgets
 from codemojex.outbound.notifier import Notifier
 from codemojex.outbound.options import NotifierOptions
@@ -90,7 +90,7 @@ async def check_owner(store: Store, bot: Bot) -> None:
     Raises:
         BadSettings: it belongs to another bot.
     """
-    owner = await store.transact(lambda tx: deployment.owner(tx, bot.id))
+    owner = await store.transact(lambda tx: deployment.claim_owner(tx, bot.id))
     if owner != bot.id:
         raise BadSettings(
             f"TELEGRAM_TOKEN: the database at {store.name} belongs to bot {owner}, but this token to bot {bot.id} "
@@ -113,10 +113,10 @@ def _outbound_parts(app: App, bot: Bot) -> list[Part]:
     """Build the parts that send the bot's messages."""
     settings, budgets = app.settings, app.overrides.budgets
     if settings.telegram_max_rate is not None:
-        budgets = replace(budgets, overall=Rate.smooth(settings.telegram_max_rate))
+        budgets = replace(budgets, overall=SendRate.smooth(settings.telegram_max_rate))
     app_url = _button_url(app)
     links = None if app_url is None else AppLinks(bot, app_url)
-    options = NotifierOptions(budgets, parallel=budgets.at_once, tz=settings.daily_tz, app_links=links)
+    options = NotifierOptions(budgets, parallel=budgets.max_in_flight, tz=settings.daily_tz, app_links=links)
     shared = SharedBudgets(app.queue, bot.id, budgets) if budgets.shared else None
     notifier = app.notifier = Notifier(app.store, bot, texts_in, options, Clock(app.clock), shared)
     wakeups = NoticeIntake(app.queue, settings.notify_queue, notifier.wake)
@@ -161,7 +161,7 @@ def _bot_parts(app: App, bot: Bot, source: UpdateSource | None) -> tuple[Runner,
         entry = Webhook(bot, intake.handle, WebhookAddress.of(settings))
     else:
         entry = Poller(source, intake, Handover(app.queue.command, bot.id))
-    profile_monitor = BotRecord(bot, entry if isinstance(entry, Webhook) else None)
+    profile_monitor = ProfileMonitor(bot, entry if isinstance(entry, Webhook) else None)
     app.watched.bot = BotParts(entry, profile_monitor, intake, answers, outage_notifier)
     return runner, [
         Part("intake", entry.run, entry.stop),
@@ -180,8 +180,8 @@ def _rules(app: App) -> Rules:
     return Rules(
         limits=app.limits,
         mint=mint,
-        dice=overrides.dice,
-        usual=overrides.usual,
+        rng=overrides.rng,
+        defaults=overrides.defaults,
         fixed_secret=overrides.fixed_secret,
         clock=app.clock,
         tz=settings.daily_tz,
@@ -206,13 +206,13 @@ async def open_bot(settings: Settings) -> AsyncIterator[Bot]:
     """
     bot = make_bot(settings)
     try:
-        await _introduced(bot)
+        await _initialize_with_retry(bot)
         yield bot
     finally:
         await bot.shutdown()
 
 
-async def _introduced(bot: Bot) -> None:
+async def _initialize_with_retry(bot: Bot) -> None:
     """Initialize the bot, which calls ``getMe``, and retry with backoff until Telegram answers."""
     retry = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S)
     while True:
@@ -226,7 +226,7 @@ async def _introduced(bot: Bot) -> None:
                 log.warning(
                     "cannot reach Telegram; retrying",
                     event_key="startup.telegram_unreachable",
-                    error=trouble(error),
+                    error=describe_error(error),
                     tries=retry.failures,
                 )
             await asyncio.sleep(seconds)

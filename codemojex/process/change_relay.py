@@ -17,7 +17,7 @@ from itertools import islice
 import structlog
 
 import emq
-from codemojex.concurrency.retry import Retry, rest, should_log
+from codemojex.concurrency.retry import Retry, should_log, sleep_unless_stopped
 from codemojex.store.changes import Listener, Topic
 from emq.connection.urls import parse_url
 
@@ -69,7 +69,7 @@ class ChangeRelay:
                 await self._changed.wait()
                 self._changed.clear()
                 if self._pending and not await self._send():
-                    await rest(self._stop, NO_SUBSCRIBER_PAUSE_S)
+                    await sleep_unless_stopped(self._stop, NO_SUBSCRIBER_PAUSE_S)
             if receiving is not None:
                 receiving.cancel()
 

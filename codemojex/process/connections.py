@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 import emq
-from codemojex.audit import NOTICE_PATIENCE, AuditReport
+from codemojex.audit import NOTICE_GRACE_PERIOD, AuditReport
 from codemojex.audit import audit as audit_of
 from codemojex.config.settings import BadSettings, Settings
 from codemojex.net.open_files import file_shares
@@ -225,21 +225,21 @@ def make_bot(settings: Settings) -> Bot:
     """Return a bot for the configured token and Bot API URL. It sends nothing until it is initialized."""
     from telegram import Bot  # slow to load, and workers do not need it
 
-    from codemojex.net.bot_api import Calls
+    from codemojex.net.bot_api import AiohttpRequest
 
     proxy = settings.proxy()
     return Bot(
         settings.token(),
         base_url=f"{settings.telegram_api_url}/bot",
-        request=Calls(read_s=20.0, proxy=proxy, connections=file_shares().telegram),
-        get_updates_request=Calls(proxy=proxy),
+        request=AiohttpRequest(read_s=20.0, proxy=proxy, connections=file_shares().telegram),
+        get_updates_request=AiohttpRequest(proxy=proxy),
     )
 
 
 _QUEUE_TIMEOUT_S = 5.0
 
 
-async def examine(
+async def run_audit(
     store: Store, settings: Settings, now: datetime, *, everything: bool = False
 ) -> AuditReport:
     """Audit the database and compare the queue with it. The only write is the checkpoint for the next audit.
@@ -273,10 +273,10 @@ async def _audit_all(store: Store, settings: Settings, now: datetime, since: dat
 async def _audit_database(
     store: Store, now: datetime, since: datetime | None, paused: Collection[int] = ()
 ) -> AuditReport:
-    """Audit the database and save the checkpoint. It lags by `NOTICE_PATIENCE`, as newer rows may still change."""
+    """Audit the database and save the checkpoint. It lags by `NOTICE_GRACE_PERIOD`, as newer rows may still change."""
     report = await store.read(lambda tx: audit_of(tx, now, paused, since), long=True)
     if report.holds or since is None:
-        verified = now - NOTICE_PATIENCE if report.holds else None
+        verified = now - NOTICE_GRACE_PERIOD if report.holds else None
         # With a read-only account or a full disk, the next audit just checks more.
         with contextlib.suppress(StoreError):
             await store.transact(lambda tx: deployment.set_verified(tx, verified))

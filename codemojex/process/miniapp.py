@@ -29,7 +29,7 @@ async def open_miniapp(stack: contextlib.AsyncExitStack, app: App, runner: Runne
         BadSettings: MINIAPP_LISTEN is unavailable.
     """
     settings = app.settings
-    if settings.miniapp_url is None or settings.miniapp_on is None:
+    if settings.miniapp_url is None or settings.miniapp_address is None:
         return []
     stats = MiniAppStats()
     connections = file_shares().miniapp
@@ -42,6 +42,6 @@ async def open_miniapp(stack: contextlib.AsyncExitStack, app: App, runner: Runne
     server = MiniAppServer(services, authenticator, site, connections)
     for part in (runner, hub, services.groups, server):  # closed in reverse order
         stack.push_async_callback(part.close)
-    await server.listen(*settings.miniapp_on)
+    await server.listen(*settings.miniapp_address)
     app.watched.miniapp = server
     return [Part("event streams", hub.run, hub.stop), Part("mini app", server.run, server.stop)]

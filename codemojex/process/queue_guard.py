@@ -9,7 +9,7 @@ from collections.abc import Iterator
 import structlog
 
 import emq
-from codemojex.concurrency.retry import rest, should_log
+from codemojex.concurrency.retry import should_log, sleep_unless_stopped
 from codemojex.config.settings import Settings
 from codemojex.process import data_folder
 from codemojex.process.claimant import Claimant, read_claimant
@@ -142,7 +142,7 @@ class QueueGuard:
     async def run(self) -> None:
         """Renew the claims at the sweep's interval until `stop`, because the server may lose its data."""
         while True:
-            await rest(self._stop, self.settings.sweep_seconds)
+            await sleep_unless_stopped(self._stop, self.settings.sweep_seconds)
             if self._stop.is_set():
                 return
             await self.claim()

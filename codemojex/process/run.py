@@ -26,7 +26,7 @@ from codemojex.store.clock import SharedClock
 log = structlog.get_logger(__name__)
 
 # The time from the signal to a forced exit. The documented limit is ten seconds, and exiting takes time too.
-_LAST_MOMENT_S = 9.0
+_FORCED_EXIT_S = 9.0
 
 _SWITCH_INTERVAL_S = 0.0005
 
@@ -46,7 +46,7 @@ class Roles:
     notifier: bool = False
 
 
-EVERYTHING = Roles(bot=True, worker=True, notifier=True)
+ALL_ROLES = Roles(bot=True, worker=True, notifier=True)
 
 
 async def run(
@@ -81,10 +81,10 @@ async def run(
         settings.make_home()
     async with contextlib.AsyncExitStack() as stack:
         listener = None
-        if settings.ops_on is not None:
+        if settings.ops_address is not None:
             from codemojex.monitoring.listener import listening  # loads the HTTP server and metrics libraries
 
-            listener = await stack.enter_async_context(listening(settings, settings.ops_on, stopping))
+            listener = await stack.enter_async_context(listening(settings, settings.ops_address, stopping))
         if upgrade:
             log.info(
                 "schema checked",
@@ -193,6 +193,6 @@ def _start_exit_timer() -> None:
         )
         os._exit(0)
 
-    timer = threading.Timer(_LAST_MOMENT_S, force_exit)
+    timer = threading.Timer(_FORCED_EXIT_S, force_exit)
     timer.daemon = True
     timer.start()

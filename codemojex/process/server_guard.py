@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 import structlog
 
-from codemojex.concurrency.retry import Retry, rest, should_log
+from codemojex.concurrency.retry import Retry, should_log, sleep_unless_stopped
 from emq.errors import NoServer
 
 if TYPE_CHECKING:
@@ -30,7 +30,7 @@ class ServerGuard:
         """Check the server periodically until `stop`, backing off while it cannot be started."""
         retry, wait_s = Retry(self._interval_s, _LONGEST_WAIT_S), self._interval_s
         while True:
-            await rest(self._stop, wait_s)
+            await sleep_unless_stopped(self._stop, wait_s)
             if self._stop.is_set():
                 return
             try:

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 import structlog
 
-from codemojex.concurrency.retry import Retry, rest, should_log
+from codemojex.concurrency.retry import Retry, should_log, sleep_unless_stopped
 
 log = structlog.get_logger(__name__)
 
@@ -122,4 +122,4 @@ class Supervisor:
                     )
             if self._stopping.is_set():
                 return
-            await rest(self._stopping, seconds)
+            await sleep_unless_stopped(self._stopping, seconds)

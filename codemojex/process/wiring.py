@@ -22,9 +22,9 @@ from codemojex.monitoring.parts import Parts
 from codemojex.monitoring.readiness import of_roles
 from codemojex.outbound.limits.rate_limits import Budgets
 from codemojex.outbound.wakeups import Waker
-from codemojex.play.lifecycle.schedules import Opening
+from codemojex.play.lifecycle.schedules import AutoStartConfig
 from codemojex.play.outbox.outbox import NoticeRef
-from codemojex.play.rooms.game_options import Wishes
+from codemojex.play.rooms.game_options import RequestedOptions
 from codemojex.play.rooms.games import Limits
 from codemojex.process.change_relay import ChangeRelay
 from codemojex.process.connections import Connections
@@ -48,20 +48,20 @@ class Overrides:
     """Values that local play and tests use in place of a deployment's.
 
     Attributes:
-        usual: the options of `/new` for anything that neither its arguments nor the chat's settings specify.
+        defaults: the options of `/new` for anything that neither its arguments nor the chat's settings specify.
         fixed_secret: the secret of every game whose keyboard has these symbols.
         budgets: the rate limits for sending to Telegram.
-        dice: the random source for secrets, room codes and hints.
+        rng: the random source for secrets, room codes and hints.
         clock: returns the game's time in aware UTC. None means the database server's time.
         simulated: Telegram is simulated. The bot's id changes at each start, so no bot claims the database.
         monitored: send heartbeats although simulated, so that a load test can be watched in the console.
         miniapp_host: the origin of a local page that frames the Mini App and supplies Telegram's script.
     """
 
-    usual: Wishes = field(default_factory=Wishes)
+    defaults: RequestedOptions = field(default_factory=RequestedOptions)
     fixed_secret: tuple[str, ...] | None = None
     budgets: Budgets = field(default_factory=Budgets)
-    dice: random.Random = field(default_factory=random.SystemRandom)
+    rng: random.Random = field(default_factory=random.SystemRandom)
     clock: Callable[[], datetime] | None = None
     simulated: bool = False
     monitored: bool = False
@@ -158,7 +158,7 @@ class App:
         intervals = SweepIntervals(
             settings.sweep_seconds, settings.sweep_after_seconds, settings.daily_tz, retention
         )
-        opening = Opening(self.overrides.usual, self.limits, self.overrides.dice)
+        opening = AutoStartConfig(self.overrides.defaults, self.limits, self.overrides.rng)
         self.sweeper = Sweeper(
             self.store, self.guess_lanes, self.announce, intervals, reconciler, self.clock, opening
         )

@@ -23,13 +23,13 @@ from typing import Protocol
 import structlog
 
 import emq
-from codemojex.concurrency.retry import Retry, rest
+from codemojex.concurrency.retry import Retry, sleep_unless_stopped
 from codemojex.play.admission import enqueued as enqueued_queries
 from codemojex.play.admission.guesses import GuessJob
 from codemojex.scoring.guess_lanes import in_queue
 from codemojex.store.clock import machine_time
 from codemojex.store.engine import Store, StoreDown
-from codemojex.telemetry.logs import named, traced
+from codemojex.telemetry.logs import id_fields, is_tracing
 
 log = structlog.get_logger(__name__)
 
@@ -196,7 +196,7 @@ class Bursts:
             buffer.overflowed = False
             limit = room + len(buffer.ids)
             try:
-                rows = await self._store.read(partial(enqueued_queries.unqueued, limit=limit))
+                rows = await self._store.read(partial(enqueued_queries.find_unqueued, limit=limit))
             except StoreDown as error:
                 buffer.overflowed = True
                 log.warning(
@@ -274,9 +274,9 @@ class Bursts:
                     guess=item.id,
                     verdict=str(verdict),
                 )
-        if traced():
+        if is_tracing():
             log.debug(
-                "guesses enqueued", event_key="burst.enqueued", **named(guess=in_queue(burst, verdicts))
+                "guesses enqueued", event_key="burst.enqueued", **id_fields(guess=in_queue(burst, verdicts))
             )
         if refused:
             self._refused_at = time.monotonic()
@@ -312,4 +312,4 @@ class Bursts:
 
     async def _pause(self, seconds: float) -> None:
         """Wait, but return early if `stop` is called."""
-        await rest(self._stop, seconds)
+        await sleep_unless_stopped(self._stop, seconds)

@@ -15,7 +15,7 @@ from collections.abc import Sequence
 import structlog
 
 import emq
-from codemojex.concurrency.retry import rest, should_log
+from codemojex.concurrency.retry import should_log, sleep_unless_stopped
 from codemojex.config.settings import Settings
 from codemojex.play.admission.guesses import GuessJob
 from emq.errors import MalformedArgument
@@ -39,7 +39,7 @@ class GuessLanes:
         shards: the number of queues over which this process spreads games.
 
     Attributes:
-        queues: every shard that may hold guesses, as of the last `look`. This process's shards come first.
+        queues: every shard that may hold guesses, as of the last `discover_shards`. This process's shards come first.
     """
 
     def __init__(self, conn: emq.Connector, queue: str, shards: int = 1) -> None:
@@ -58,7 +58,7 @@ class GuessLanes:
             EmqError: the queue is unavailable or refused the call.
         """
         lanes = cls(conn, settings.guess_queue, settings.guess_shards)
-        await lanes.look()
+        await lanes.discover_shards()
         return lanes
 
     def shard_of(self, job: GuessJob) -> int:
@@ -113,7 +113,7 @@ class GuessLanes:
         groups = await self._own[0].lanes.parked()
         return sorted(group_number(group) for group in groups if group.startswith(_PLAYER_NAMESPACE))
 
-    async def look(self) -> None:
+    async def discover_shards(self) -> None:
         """Update `queues` from the list of registered shards.
 
         Raises:
@@ -124,7 +124,7 @@ class GuessLanes:
         others = sorted({name.decode() for name in registered} - own)
         self.queues = [*self._own, *map(self._conn.queue, others)]
 
-    async def announce(self) -> None:
+    async def register_shards(self) -> None:
         """Register this process's shards for the other processes. A single shard needs no registration.
 
         Raises:
@@ -157,8 +157,8 @@ class GuessLanes:
         failures = 0
         while not self._stop.is_set():
             try:
-                await self.announce()
-                await self.look()
+                await self.register_shards()
+                await self.discover_shards()
                 failures = 0
             except emq.EmqError as error:
                 failures += 1
@@ -169,7 +169,7 @@ class GuessLanes:
                         error=str(error),
                         times=failures,
                     )
-            await rest(self._stop, _POLL_INTERVAL_S)
+            await sleep_unless_stopped(self._stop, _POLL_INTERVAL_S)
 
     def stop(self) -> None:
         """Ask `run` to return."""

@@ -19,7 +19,7 @@ from sqlalchemy import Connection
 from structlog.contextvars import bound_contextvars
 
 import emq
-from codemojex.concurrency.retry import Retry, rest, should_log
+from codemojex.concurrency.retry import Retry, should_log, sleep_unless_stopped
 from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.outbox import outbox
 from codemojex.scoring.guess_lanes import GuessLanes
@@ -27,7 +27,7 @@ from codemojex.store.clock import machine_time
 from codemojex.store.engine import Store, StoreDown, StoreLocked
 from codemojex.store.statements import chunks
 from codemojex.telemetry.histogram import Histogram
-from codemojex.telemetry.logs import named, traced
+from codemojex.telemetry.logs import id_fields, is_tracing
 from emq import mint
 from emq.worker.options import WorkerStats
 
@@ -129,7 +129,7 @@ class ScoreWorker:
                 for name in queues.keys() - self._workers.keys():
                     self._workers[name] = self._make(queues[name])
                     running.create_task(self._workers[name].run(), name=f"score {name}")
-                await rest(self._stop, _POLL_INTERVAL_S)
+                await sleep_unless_stopped(self._stop, _POLL_INTERVAL_S)
 
     def stop(self) -> None:
         """Stop claiming guesses. `run` returns once the batches in flight are settled."""
@@ -140,7 +140,7 @@ class ScoreWorker:
     async def _score(self, jobs: Sequence[emq.HeldJob]) -> Mapping[str, emq.Outcome]:
         """Score a batch. If that fails, score each guess separately, so that a bad guess does not block the others."""
         ids = [job.id for job in jobs]
-        with bound_contextvars(**named(job=ids, guess=ids)):
+        with bound_contextvars(**id_fields(job=ids, guess=ids)):
             return await self._score_or_split(jobs)
 
     async def _score_or_split(self, jobs: Sequence[emq.HeldJob]) -> Mapping[str, emq.Outcome]:
@@ -216,10 +216,10 @@ class ScoreWorker:
         self._announce(settled.notices)
 
     def _count(self, batch: scores.ScoredBatch) -> None:
-        if traced():
+        if is_tracing():
             notices = [notice.id for notice in batch.notices]
             log.debug(
-                "guesses scored", event_key="scoring.scored", **named(guess=batch.scored, notice=notices)
+                "guesses scored", event_key="scoring.scored", **id_fields(guess=batch.scored, notice=notices)
             )
         self.counts.scored += len(batch.scored)
         self.counts.already += len(batch.already)

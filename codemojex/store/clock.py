@@ -12,7 +12,7 @@ from typing import Self
 import structlog
 from sqlalchemy import Connection, func, select
 
-from codemojex.concurrency.retry import rest
+from codemojex.concurrency.retry import sleep_unless_stopped
 from codemojex.store.deployment import prove_writable
 from codemojex.store.engine import Store
 from codemojex.store.errors import StoreError
@@ -119,7 +119,7 @@ class SharedClock:
         while not self._stop.is_set():
             with contextlib.suppress(StoreError):
                 await self.sync()
-            await rest(self._stop, _SYNC_IN_DOUBT_S if self._in_doubt else _SYNC_S)
+            await sleep_unless_stopped(self._stop, _SYNC_IN_DOUBT_S if self._in_doubt else _SYNC_S)
 
     def stop(self) -> None:
         """Make `run` return."""

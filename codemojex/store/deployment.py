@@ -12,7 +12,7 @@ from codemojex.store.statements import upsert
 _ROW_ID = 1
 
 
-def owner(tx: Connection, bot_id: int) -> int:
+def claim_owner(tx: Connection, bot_id: int) -> int:
     """Claim the database for ``bot_id`` if it has no owner yet, and return the owner's id.
 
     Telegram numbers messages and updates separately for each bot, so a second bot's would be skipped as duplicates.
@@ -44,7 +44,7 @@ FROM pg_stat_activity WHERE backend_type = 'client backend'
 """)
 
 
-def note_gone(
+def record_deletions(
     tx: Connection,
     *,
     notices_since: datetime | None = None,

@@ -11,7 +11,7 @@ from typing import NamedTuple
 from sqlalchemy import URL
 from sqlalchemy.exc import DBAPIError
 
-from codemojex.store.urls import shown
+from codemojex.store.urls import display_url
 
 
 class Fault(Enum):
@@ -175,7 +175,7 @@ def reason_of(error: DBAPIError) -> str:
     return lines[0][:200].rstrip(".")
 
 
-def explained(error: DBAPIError | OSError, url: URL) -> str:
+def describe_outage(error: DBAPIError | OSError, url: URL) -> str:
     """Describe the problem with the database at ``url``, the fix, and the driver's message."""
     reason = reason_of(error) if isinstance(error, DBAPIError) else str(error)
     if is_out_of_files(error):
@@ -187,7 +187,7 @@ def explained(error: DBAPIError | OSError, url: URL) -> str:
         fallback = _POSTGRES_SERVER_ERROR if state else _POSTGRES_UNAVAILABLE
         found = _POSTGRES.get(state) or _POSTGRES.get(state[:2]) or fallback
     fix = found.fix.replace("{database}", url.database or "")
-    return f"The database at {shown(url)} {found.problem}. {fix} ({reason})."
+    return f"The database at {display_url(url)} {found.problem}. {fix} ({reason})."
 
 
 def _infer_sqlstate(reason: str) -> str:

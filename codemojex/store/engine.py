@@ -26,7 +26,7 @@ from sqlalchemy.util import greenlet_spawn
 from codemojex.compat.transactions import run_async
 from codemojex.concurrency.retry import Retry
 from codemojex.store import changes, postgres
-from codemojex.store.driver_errors import Fault, explained, fault_of, is_out_of_files, reason_of
+from codemojex.store.driver_errors import Fault, describe_outage, fault_of, is_out_of_files, reason_of
 from codemojex.store.errors import (
     MalformedDatabaseUrl,
     StoreDown,
@@ -36,7 +36,7 @@ from codemojex.store.errors import (
     UncertainCommit,
 )
 from codemojex.store.sqlite import OpenFiles, begin, in_thread, prepare
-from codemojex.store.urls import database_url, shown
+from codemojex.store.urls import database_url, display_url
 from codemojex.store.wal import WriteAheadLog
 
 __all__ = [
@@ -45,7 +45,7 @@ __all__ = [
     "StoreDown",
     "StoreLocked",
     "TryAgain",
-    "concerns_all",
+    "is_general_outage",
     "is_locked",
     "is_outage",
     "open_store",
@@ -60,11 +60,11 @@ _MAX_BACKOFF_S = 0.5
 _MAX_LOCK_TIMEOUTS = 3
 
 
-CONNECTIONS = 8
+DEFAULT_POOL_SIZE = 8
 """The default size of a process's connection pool."""
 
 
-def open_store(url: str, *, connections: int = CONNECTIONS) -> Store:
+def open_store(url: str, *, connections: int = DEFAULT_POOL_SIZE) -> Store:
     """Return a store for ``url``, without connecting or creating a file.
 
     Args:
@@ -88,7 +88,7 @@ def is_outage(error: BaseException) -> bool:
 
 
 def is_locked(error: BaseException) -> bool:
-    """Return whether a wait for a lock exceeded `postgres.LOCK_S`. Such an error is also an outage.
+    """Return whether a wait for a lock exceeded `postgres.LOCK_TIMEOUT_S`. Such an error is also an outage.
 
     Work that does not need the lock can continue, even in the same transaction after it rolls back to a savepoint. This
     is never true on SQLite, which has a single lock for all writers.
@@ -98,12 +98,12 @@ def is_locked(error: BaseException) -> bool:
     return isinstance(error, DBAPIError) and fault_of(error) is Fault.LOCKED
 
 
-def concerns_all(error: BaseException) -> bool:
+def is_general_outage(error: BaseException) -> bool:
     """Return whether an error is an outage that blocks all work, rather than a timeout on one lock."""
     return is_outage(error) and not is_locked(error)
 
 
-def is_cut_off(error: BaseException) -> bool:
+def is_disconnect(error: BaseException) -> bool:
     """Return whether the connection was lost during a transaction.
 
     The database may be down, or may have ended a transaction that took too long. If it responds again immediately,
@@ -146,7 +146,7 @@ class Store:
         listeners: called after each transaction that has noted `changes`.
     """
 
-    def __init__(self, url: URL, connections: int = CONNECTIONS) -> None:
+    def __init__(self, url: URL, connections: int = DEFAULT_POOL_SIZE) -> None:
         self.url = url
         self.counts = StoreCounts()
         self.listeners: list[changes.Listener] = []
@@ -168,7 +168,7 @@ class Store:
     @property
     def name(self) -> str:
         """The database URL for messages, without its password."""
-        return shown(self.url)
+        return display_url(self.url)
 
     @property
     def kind(self) -> str:
@@ -270,7 +270,7 @@ class Store:
         except PoolTimeout as error:
             raise TryAgain("every connection is in use") from error
         except OSError as error:
-            raise StoreDown(explained(error, self.url)) from error
+            raise StoreDown(describe_outage(error, self.url)) from error
 
     def _begin(self, tx: Connection, mode: _Mode) -> Transaction:
         """Begin a transaction. BEGIN doubles as the health check: if the connection has died, reconnect once."""
@@ -316,14 +316,14 @@ class Store:
             transaction.commit()
         except DBAPIError as error:
             if error.connection_invalidated:
-                raise UncertainCommit(explained(error, self.url)) from error
+                raise UncertainCommit(describe_outage(error, self.url)) from error
             raise
 
     def _final_error(self, conflict: TryAgain) -> StoreDown:
         cause = conflict.__cause__
         if not isinstance(cause, DBAPIError):
             return StoreDown(f"The database at {self.name} is too busy: {conflict}.")
-        return (StoreLocked if is_locked(cause) else StoreDown)(explained(cause, self.url))
+        return (StoreLocked if is_locked(cause) else StoreDown)(describe_outage(cause, self.url))
 
 
 async def _finish_commit(log: WriteAheadLog, *, durable: bool) -> None:
@@ -341,7 +341,7 @@ def translate_error(error: DBAPIError, url: URL) -> StoreError | TryAgain | None
     if fault in (Fault.CONFLICT, Fault.LOCKED):
         return TryAgain(reason_of(error))
     if fault is Fault.OUTAGE:
-        return StoreDown(explained(error, url))
+        return StoreDown(describe_outage(error, url))
     if fault is Fault.OPTION:
         return MalformedDatabaseUrl(f"DATABASE_URL has an invalid option: {reason_of(error)}.")
     return None

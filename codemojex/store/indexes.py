@@ -25,7 +25,7 @@ from codemojex.store.schema import metadata
 
 INDEX_ADVICE = "run `codemojex db upgrade` to create them"
 
-OUTLIVED_INDEXES = {
+OBSOLETE_INDEXES = {
     "ix_guesses_unqueued": text("DROP INDEX IF EXISTS ix_guesses_unqueued"),
     "ix_guesses_unscored": text("DROP INDEX IF EXISTS ix_guesses_unscored"),
     "ix_guesses_untold": text("DROP INDEX IF EXISTS ix_guesses_untold"),
@@ -82,13 +82,13 @@ def repair_indexes(connection: Connection) -> list[str]:
 
 def drop_obsolete_indexes(connection: Connection) -> None:
     """Drop the indexes that only older versions need."""
-    for drop in OUTLIVED_INDEXES.values():
+    for drop in OBSOLETE_INDEXES.values():
         connection.execute(drop)
 
 
 def has_obsolete_indexes(connection: Connection) -> bool:
     """Return whether any index exists that only older versions need."""
-    return not set(OUTLIVED_INDEXES).isdisjoint(
+    return not set(OBSOLETE_INDEXES).isdisjoint(
         connection.execute(_EXISTING_INDEXES[connection.dialect.name]).scalars()
     )
 

@@ -23,7 +23,7 @@ from codemojex.game.admission import GameFacts
 from codemojex.game.modes import Mode
 from codemojex.store.predicates import IS_OPEN
 from codemojex.store.schema import TelegramId, games, guesses, players, rooms
-from codemojex.store.statements import listed
+from codemojex.store.statements import in_list
 
 
 def lock_game(tx: Connection, game_id: int, now: datetime) -> GameFacts:
@@ -58,7 +58,7 @@ def locked_players(tx: Connection, ids: Collection[int]) -> set[int]:
     """Return the players among ``ids`` whose rows another transaction has locked. Always empty on SQLite."""
     if tx.dialect.name != "postgresql":
         return set()
-    query = select(players.c.id).where(listed(players.c.id, "players"))
+    query = select(players.c.id).where(in_list(players.c.id, "players"))
     known = set(tx.execute(query, {"players": ids}).scalars())
     free = tx.execute(query.with_for_update(key_share=True, skip_locked=True), {"players": ids})
     return known - set(free.scalars())
@@ -79,14 +79,14 @@ _GAMES = (
     select(games.c.id, (games.c.state == IS_OPEN).label("open"), games.c.closes_at)
     .add_columns(rooms.c.day, games.c.mode, games.c.guess_limit)
     .join(rooms, rooms.c.id == games.c.room_id)
-    .where(listed(games.c.id, "games"))
+    .where(in_list(games.c.id, "games"))
     .order_by(games.c.id)
     .with_for_update(of=games, key_share=True)
 )
 
 _GUESSES = (
     select(guesses.c.id)
-    .where(listed(guesses.c.id, "ids"))
+    .where(in_list(guesses.c.id, "ids"))
     .order_by(guesses.c.id)
     .with_for_update(key_share=True)
 )

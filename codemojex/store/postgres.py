@@ -15,9 +15,9 @@ _IDLE_TIMEOUT_MS = 5_000
 
 # How long a statement waits for a lock before its transaction is retried. This is longer than PostgreSQL's deadlock
 # detection, but short enough that a forgotten psql session delays only the work that needs its locks.
-LOCK_S = 2.0
+LOCK_TIMEOUT_S = 2.0
 
-ANSWER_S = 30.0
+RESPONSE_TIMEOUT_S = 30.0
 # For transactions that read many rows.
 LONG_RESPONSE_TIMEOUT_S = 900.0
 
@@ -36,7 +36,7 @@ _timeout_s: ContextVar[float | None] = ContextVar("timeout_s", default=None)
 
 def response_timeout_s() -> float:
     """Return the response timeout for the current context, in seconds."""
-    return _timeout_s.get() or ANSWER_S
+    return _timeout_s.get() or RESPONSE_TIMEOUT_S
 
 
 @contextlib.contextmanager
@@ -54,7 +54,7 @@ def response_timeout(*, long: bool) -> Iterator[None]:
 # Telegram forgets an update once it is acknowledged. Only DATABASE_URL can turn that off, as the tests do.
 _SETTINGS = f"""
 SELECT set_config('idle_in_transaction_session_timeout', '{_IDLE_TIMEOUT_MS}', {{local}}),
-       set_config('lock_timeout', '{round(LOCK_S * 1_000)}', {{local}}),
+       set_config('lock_timeout', '{round(LOCK_TIMEOUT_S * 1_000)}', {{local}}),
        (SELECT set_config(name, 'on', {{local}}) FROM pg_settings
         WHERE name = 'synchronous_commit' AND setting = 'off' AND source <> 'client')
 """  # noqa: S608 (only constants are interpolated)

@@ -21,7 +21,7 @@ from codemojex.store.engine import Store, translate_error
 from codemojex.store.errors import SchemaAhead, SchemaBehind, SchemaError, SchemaMissing, StoreDown, TryAgain
 from codemojex.store.indexes import (
     INDEX_ADVICE,
-    OUTLIVED_INDEXES,
+    OBSOLETE_INDEXES,
     drop_obsolete_indexes,
     has_obsolete_indexes,
     missing_indexes,
@@ -29,7 +29,7 @@ from codemojex.store.indexes import (
 )
 from codemojex.store.schema import metadata
 from codemojex.store.sqlite import begin, copy, prepare
-from codemojex.store.urls import database_url, shown
+from codemojex.store.urls import database_url, display_url
 from codemojex.store.version_table import OLDEST_COMPATIBLE, Stamp, read_revision
 
 if TYPE_CHECKING:
@@ -55,8 +55,8 @@ __all__ = [
     "head",
     "is_missing",
     "is_new",
-    "of",
     "require_known",
+    "revision_at",
     "upgrade",
 ]
 
@@ -161,7 +161,7 @@ def differences(connection: Connection) -> list[str]:
     from alembic.migration import MigrationContext
 
     def is_ours(name: str | None, kind: str, _: object) -> bool:
-        return name in metadata.tables if kind == "table" else name not in OUTLIVED_INDEXES
+        return name in metadata.tables if kind == "table" else name not in OBSOLETE_INDEXES
 
     options = {"compare_type": True, "compare_server_default": True, "include_name": is_ours}
     found = compare_metadata(MigrationContext.configure(connection, opts=options), metadata)
@@ -195,7 +195,7 @@ def is_missing(url: URL) -> bool:
     return not Path(url.database).exists()
 
 
-def of(url: str) -> str | None:
+def revision_at(url: str) -> str | None:
     """Return the revision of the database at ``url``, or None if it has none. Blocks, and raises as `upgrade` does."""
     target = database_url(url)
     return None if is_missing(target) else _exclusively(target, read_revision)
@@ -203,7 +203,7 @@ def of(url: str) -> str | None:
 
 def is_new(url: str) -> bool:
     """Return whether the database has no schema yet. Blocks, and raises as `upgrade` does."""
-    return of(url) is None
+    return revision_at(url) is None
 
 
 def upgrade(url: str, tz: str = "UTC") -> str:
@@ -240,7 +240,7 @@ def downgrade(url: str, *, to: str = "0024", force: bool = False) -> str:
     """
     target = database_url(url)
     if is_missing(target):
-        raise SchemaMissing(f"The database at {shown(target)} does not exist. Check DATABASE_URL.")
+        raise SchemaMissing(f"The database at {display_url(target)} does not exist. Check DATABASE_URL.")
     return _exclusively(target, lambda connection: _downgrade(connection, target, to, force))
 
 
@@ -249,10 +249,10 @@ def _downgrade(connection: Connection, target: URL, to: str, force: bool) -> str
 
     found = read_revision(connection)
     if found == to:
-        return f"The database at {shown(target)} is at revision {found} already."
+        return f"The database at {display_url(target)} is at revision {found} already."
     if found is None or not to < found <= head():
         raise SchemaError(
-            f"The database at {shown(target)} must be at a revision from {to} to {head()} to downgrade, "
+            f"The database at {display_url(target)} must be at a revision from {to} to {head()} to downgrade, "
             f"found {found or 'no tables'}."
         )
     if to < _FIRST_WITH_POINTS and not force and has_deleted_games(connection):
@@ -263,7 +263,7 @@ def _downgrade(connection: Connection, target: URL, to: str, force: bool) -> str
     copy_note = _copy_before_change(target, found)
     with version_table.as_alembic_expects(connection):
         command.downgrade(_config(connection=connection), to)
-    return f"The database at {shown(target)} went from {found} to revision {to}.{copy_note}"
+    return f"The database at {display_url(target)} went from {found} to revision {to}.{copy_note}"
 
 
 def _exclusively(target: URL, work: Callable[[Connection], T]) -> T:
@@ -283,7 +283,7 @@ def _exclusively(target: URL, work: Callable[[Connection], T]) -> T:
                         time.sleep(_RETRY_DELAY_S)  # let the transactions that queued behind this attempt run
                         continue
                     translated = StoreDown(
-                        f"Another program has locked {shown(target)} ({translated}). Stop it, or try again later."
+                        f"Another program has locked {display_url(target)} ({translated}). Stop it, or try again later."
                     )
                 if translated is None:
                     raise
@@ -295,9 +295,7 @@ def _exclusively(target: URL, work: Callable[[Connection], T]) -> T:
 def _upgrade(connection: Connection, target: URL, tz: str) -> str:
     found, copy_note = read_revision(connection), ""
     if _is_newer_but_compatible(version_table.read(connection)):
-        return (
-            f"The database at {shown(target)} is at the newer revision {found}, which this version can use."
-        )
+        return f"The database at {display_url(target)} is at the newer revision {found}, which this version can use."
     if found is None and connection.dialect.name == "sqlite":
         _make_tables(connection)
     elif found != head():
@@ -314,8 +312,9 @@ def _upgrade(connection: Connection, target: URL, tz: str) -> str:
     notes = f"{copy_note}{rerun_note}"
     created = f" Created missing indexes: {', '.join(repaired)}." if repaired else ""
     if found == head():
-        return f"The database at {shown(target)} is at revision {found} already.{created}{dropped}"
-    return f"The database at {shown(target)} went from {found or 'no tables'} to revision {head()}.{created}{notes}"
+        return f"The database at {display_url(target)} is at revision {found} already.{created}{dropped}"
+    change = f"went from {found or 'no tables'} to revision {head()}"
+    return f"The database at {display_url(target)} {change}.{created}{notes}"
 
 
 def _copy_before_change(target: URL, found: str) -> str:
@@ -370,7 +369,7 @@ def require_known(url: URL, found: str) -> None:
 
 def _ahead_error(url: URL, found: str) -> SchemaAhead:
     return SchemaAhead(
-        f"The database at {shown(url)} is at revision {found}, which this version of codemojex does not "
+        f"The database at {display_url(url)} is at revision {found}, which this version of codemojex does not "
         "know: a newer one has migrated it. Install that version or a newer one, or use another database."
     )
 

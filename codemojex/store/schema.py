@@ -662,13 +662,13 @@ _partial("ix_coachings_waiting", coachings.c.job_id, "answered_at IS NULL")
 _partial("ix_reminders_due_at", reminders.c.due_at, "due_at IS NOT NULL")
 _partial("ix_notices_card_id", notices.c.card_id, "card_id IS NOT NULL")
 # Sent messages other than results and cards. They push a card up in its chat.
-BESIDE = text("message_id IS NOT NULL AND guess_id IS NULL AND card_id IS NULL")
+STANDALONE_MESSAGES = text("message_id IS NOT NULL AND guess_id IS NULL AND card_id IS NULL")
 Index(
     "ix_notices_beside",
     notices.c.chat_id,
     notices.c.message_id,
-    sqlite_where=BESIDE,
-    postgresql_where=BESIDE,
+    sqlite_where=STANDALONE_MESSAGES,
+    postgresql_where=STANDALONE_MESSAGES,
 )
 Index(
     "ix_notices_waiting",
@@ -687,5 +687,10 @@ Index(
     postgresql_where=UNREADABLE_NOTICES,
 )
 # Notices in a private chat that are not linked to that chat's player. An unregistered user has no others.
-OF_OTHERS = text("chat_id > 0 AND (player_id IS NULL OR player_id <> chat_id)")
-Index("ix_notices_of_others", notices.c.chat_id, sqlite_where=OF_OTHERS, postgresql_where=OF_OTHERS)
+NOT_FOR_CHAT_OWNER = text("chat_id > 0 AND (player_id IS NULL OR player_id <> chat_id)")
+Index(
+    "ix_notices_of_others",
+    notices.c.chat_id,
+    sqlite_where=NOT_FOR_CHAT_OWNER,
+    postgresql_where=NOT_FOR_CHAT_OWNER,
+)

@@ -32,20 +32,20 @@ from sqlalchemy.sql.operators import OperatorType
 from sqlalchemy.types import TypeDecorator, TypeEngine
 
 
-def listed(column: ColumnElement[Any], name: str) -> ColumnElement[bool]:
+def in_list(column: ColumnElement[Any], name: str) -> ColumnElement[bool]:
     """Return SQL that is true if ``column`` is in the list bound to the parameter ``name``."""
     return _InList(column, bindparam(name, type_=_Members(column.type)))
 
 
-def pair_listed(first: ColumnElement[int], second: ColumnElement[int], name: str) -> ColumnElement[bool]:
+def pair_in_list(first: ColumnElement[int], second: ColumnElement[int], name: str) -> ColumnElement[bool]:
     """Return SQL that is true if two integer columns match a pair in the list bound to the parameter ``name``."""
     return _PairInList(first, second, bindparam(name, type_=_Pairs()))
 
 
-def pair_looked_up(first: Column[int], second: Column[int], name: str) -> ColumnElement[bool]:
-    """Return `pair_listed`, with one index lookup for each pair whatever the table's statistics say.
+def pair_in_list_by_index(first: Column[int], second: Column[int], name: str) -> ColumnElement[bool]:
+    """Return `pair_in_list`, with one index lookup for each pair whatever the table's statistics say.
 
-    PostgreSQL answers `pair_listed` by reading a table that was small when the statement was prepared, and keeps that
+    PostgreSQL answers `pair_in_list` by reading a table that was small when the statement was prepared, and keeps that
     plan until the table is analyzed. The table must have a primary key of one column.
     """
     [key] = first.table.primary_key.columns
@@ -157,7 +157,7 @@ def chunks(items: Sequence[T], size: int = 1_000) -> Iterator[Sequence[T]]:
 Row = Mapping[str, Any]
 
 
-def given(dialect: str, name: str, **types: TypeEngine[Any]) -> dict[str, ColumnElement[Any]]:
+def rows_from_json(dialect: str, name: str, **types: TypeEngine[Any]) -> dict[str, ColumnElement[Any]]:
     """Return the columns of a derived table whose rows are the mappings bound to the parameter ``name``.
 
     Args:

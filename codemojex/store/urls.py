@@ -47,7 +47,7 @@ def database_url(text: str) -> URL:
     )
 
 
-def shown(url: URL) -> str:
+def display_url(url: URL) -> str:
     """Return the URL for display, without its password and options."""
     if url.get_backend_name() == "sqlite":
         return f"sqlite:///{url.database or ''}"  # SQLAlchemy would percent-encode the path

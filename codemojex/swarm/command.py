@@ -190,7 +190,7 @@ def swarm(
     from codemojex.config.settings import BadSettings
     from codemojex.swarm.options import Shares, SwarmOptions
     from codemojex.swarm.running import swarm as play_swarm
-    from emq.cli.shell import say_json
+    from emq.cli.shell import print_json
 
     if miniapp:
         if _was_passed(context, "members"):
@@ -231,7 +231,7 @@ def swarm(
     with LiveTable(Console(stderr=True), f"{options.count} players, {load}") as display:
         report = runtime.run(lambda: play_swarm(options, display))
     if as_json:
-        say_json(report.as_dict())
+        print_json(report.as_dict())
     else:
         from emq.cli.shell import echo
 

@@ -15,8 +15,8 @@ from sqlalchemy import Connection, func, select, text
 import emq
 from codemojex.audit import AuditReport
 from codemojex.config.settings import Settings
-from codemojex.monitoring.queries.backlog import unfinished
-from codemojex.process.connections import examine
+from codemojex.monitoring.queries.backlog import has_pending_work
+from codemojex.process.connections import run_audit
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store.engine import Store
 from codemojex.store.schema import AnyRow, AnySelect, guesses, updates
@@ -101,7 +101,7 @@ class Monitor:
 
     async def at_rest(self) -> bool:
         """Return whether every guess is scored and every message is delivered."""
-        return not await self._store.read(unfinished)
+        return not await self._store.read(has_pending_work)
 
     async def entries(self, sent: Sent) -> list[GuessTimes]:
         """Return those of ``sent`` that were admitted from a chat, in the order of their admission."""
@@ -155,7 +155,7 @@ class Monitor:
 
     async def audit(self) -> AuditReport:
         """Return the report of `codemojex audit --all`."""
-        return await examine(self._store, self._settings, datetime.now(UTC), everything=True)
+        return await run_audit(self._store, self._settings, datetime.now(UTC), everything=True)
 
 
 def _key(row: AnyRow) -> GuessKey:

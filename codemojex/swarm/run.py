@@ -168,7 +168,7 @@ class Run(ABC, Generic[C]):
             if self._options.python is None:
                 return await monitor.at_rest()
             counts = await monitor.counts()  # the full check needs this version's schema
-            return counts.told >= counts.admitted
+            return counts.delivered >= counts.admitted
 
         until = time.monotonic() + self._options.patience_s
         while not await done() and time.monotonic() < until:  # noqa: ASYNC110 (another process writes it)
@@ -198,7 +198,7 @@ class Run(ABC, Generic[C]):
                     waiting=self._crowd.waiting,
                     admitted=None if found is None else found.admitted,
                     scored=None if found is None else found.scored,
-                    told=None if found is None else found.told,
+                    told=None if found is None else found.delivered,
                     depth=None if found is None else found.depth,
                     oldest_s=None if found is None else found.oldest_s,
                     latency=Latency.of(latest),

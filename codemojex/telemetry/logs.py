@@ -21,7 +21,7 @@ from emq.display import printable
 _NOISY_LOGGERS = ("alembic", "httpx", "httpcore", "telegram", "aiohttp.access", "asyncio")
 
 
-def named(**ids: Iterable[str | int]) -> dict[str, str]:
+def id_fields(**ids: Iterable[str | int]) -> dict[str, str]:
     """Return the log fields that identify what an event concerns, so that a guess can be traced by its ID.
 
     Args:
@@ -31,7 +31,7 @@ def named(**ids: Iterable[str | int]) -> dict[str, str]:
     return {name: each for name, each in found.items() if each}
 
 
-def traced() -> bool:
+def is_tracing() -> bool:
     """Return whether per-guess debug events are enabled. Check first, because building one takes time."""
     return logging.getLogger().isEnabledFor(logging.DEBUG)
 

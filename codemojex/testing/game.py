@@ -265,9 +265,9 @@ class Game:
                 who.link = str(request.params.get("url", ""))
 
     def _check_database(self, tx: Connection) -> str | None:
-        if backlog.unfinished(tx):
+        if backlog.has_pending_work(tx):
             return "a result or a message is pending"
-        if sweep.unsettled(tx, self.clock(), self.app.settings.daily_tz):
+        if sweep.games_to_settle(tx, self.clock(), self.app.settings.daily_tz):
             return "a game is due to be settled"
         self.games = facts.all_games(tx)
         return None

@@ -13,14 +13,14 @@ from typing import Any
 
 from pydantic import SecretStr
 
-from codemojex.bot.handlers.games import read_wishes
+from codemojex.bot.handlers.games import read_options
 from codemojex.config.settings import Settings, read_settings
 from codemojex.game.keyboards import DEFAULT_THEME, level_of
 from codemojex.local.telegram import LocalTelegram, Options
 from codemojex.outbound.limits.rate_limits import Budgets
-from codemojex.play.rooms.game_options import Wishes
+from codemojex.play.rooms.game_options import RequestedOptions
 from codemojex.process.bot import FATAL
-from codemojex.process.run import EVERYTHING, open_parts
+from codemojex.process.run import ALL_ROLES, open_parts
 from codemojex.process.supervisor import Supervisor
 from codemojex.process.wiring import Overrides
 from codemojex.testing.clock import MovableClock
@@ -40,7 +40,7 @@ class Setup:
         secret: the secret code of every game that it fits. None draws a random one.
         usual: default arguments for `/new`, like ``hard classic``. Without a level, the game uses the easiest one that
             fits ``secret``, or the player's own level if there is no secret.
-        rng: the random seed for secrets, room codes and hints. None uses real randomness.
+        dice: the random seed for secrets, room codes and hints. None uses real randomness.
         at: the clock's initial time. The default is now.
         privacy: enable Telegram's privacy mode, which hides group messages not addressed to the bot.
         strict: enforce Telegram's rate limits; the local Telegram responds with 429 beyond them.
@@ -50,8 +50,8 @@ class Setup:
     """
 
     secret: str | None = SECRET
-    default_options: str = ""
-    rng: int | None = None
+    usual: str = ""
+    dice: int | None = None
     at: datetime | None = None
     privacy: bool = False
     strict: bool = False
@@ -93,7 +93,7 @@ async def running_game(setup: Setup, servers: Servers) -> AsyncIterator[Game]:
         settings = _settings(setup, servers, telegram)
         telegram.set_main_web_app(settings.miniapp_url)
         log = stack.enter_context(kept_log(settings))
-        app, parts = await open_parts(stack, settings, EVERYTHING, _overrides(setup, clock))
+        app, parts = await open_parts(stack, settings, ALL_ROLES, _overrides(setup, clock))
         supervisor = Supervisor(parts, fatal=FATAL)
         system = asyncio.create_task(supervisor.run(), name="the system under test")
         try:
@@ -109,10 +109,10 @@ def _overrides(setup: Setup, clock: MovableClock) -> Overrides:
     rng = random.SystemRandom() if setup.dice is None else random.Random(setup.dice)
     secret = None if setup.secret is None else tuple(setup.secret)
     budgets = Budgets() if setup.strict else Budgets.loopback()
-    default_options = read_wishes(setup.usual.split())
+    default_options = read_options(setup.usual.split())
     if secret is not None:
-        default_options = default_options.before(
-            Wishes(level_of(secret, default_options.theme or DEFAULT_THEME))
+        default_options = default_options.with_defaults(
+            RequestedOptions(level_of(secret, default_options.theme or DEFAULT_THEME))
         )
     return Overrides(default_options, secret, budgets, rng, clock, miniapp_host=setup.miniapp_host)
 

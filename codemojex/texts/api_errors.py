@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 
-from codemojex.game.refusals import GameRefused, GuessRefused, TooMuch
+from codemojex.game.refusals import GameRefused, GuessRefused, TooManyRequests
 from codemojex.texts.language import Language
 from codemojex.texts.markup import plain
 from codemojex.texts.refusals import refused
@@ -18,7 +18,7 @@ def error_message(language: Language, reason: str) -> str:
 
 def refusal_message(language: Language, refusal: GuessRefused | GameRefused) -> str:
     """Return a refusal's chat message, unless the app overrides it because that message names a command."""
-    if isinstance(refusal, TooMuch):
+    if isinstance(refusal, TooManyRequests):
         return plain(language.say(_key(refusal.reason), max(1, math.ceil(refusal.wait_s))))
     if not language.has_message(_key(refusal.reason)) and (message := refused(language, refusal)):
         return plain(message)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import datetime, timedelta
 
-from codemojex.game.scoring import HINT_COST, crack
+from codemojex.game.scoring import HINT_COST, max_points
 from codemojex.play.rooms.games import GameView
 from codemojex.play.views.boards import BoardRow, BoardView
 from codemojex.texts import marks
@@ -88,7 +88,11 @@ def _score(language: Language, row: BoardRow, game: GameView, *, short: bool) ->
         if short:
             return [Html(marks.counts(row.exact, row.misplaced))]
         return [marks.in_words(language, "board", row.exact, row.misplaced)]
-    return [] if row.best is None else [language.say("board-points", best=row.best, most=crack(game.places))]
+    return (
+        []
+        if row.best is None
+        else [language.say("board-points", best=row.best, most=max_points(game.places))]
+    )
 
 
 def _open_footer(language: Language, view: BoardView, now: datetime) -> Html:

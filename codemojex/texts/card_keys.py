@@ -6,7 +6,7 @@ from typing import Any
 
 from codemojex.play.aids import hints
 from codemojex.play.aids.drafts import GAP
-from codemojex.play.outbox.buttons import Action, Tap, button, key_rows, page_row
+from codemojex.play.outbox.buttons import ButtonAction, Tap, button, key_rows, page_row
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.play.views.cards import CardView
 from codemojex.texts.buttons import app_button, menu
@@ -53,10 +53,10 @@ def _player_rows(language: Language, view: CardView) -> Rows:
         removable=view.draft if full else (),
         complete=full and GAP not in view.draft,
     )
-    taps = {"card-last": Tap(game.id, Action.LAST, view.version)} if view.guesses else {}
-    if view.hints < hints.EACH:
-        taps["card-hint"] = Tap(game.id, Action.HINT, None)
-    taps["card-more"] = Tap(game.id, Action.PAGE, _MENU_PAGE)
+    taps = {"card-last": Tap(game.id, ButtonAction.LAST, view.version)} if view.guesses else {}
+    if view.hints < hints.MAX_HINTS:
+        taps["card-hint"] = Tap(game.id, ButtonAction.HINT, None)
+    taps["card-more"] = Tap(game.id, ButtonAction.PAGE, _MENU_PAGE)
     return [*markup["inline_keyboard"], [button(plain(language.say(key)), tap) for key, tap in taps.items()]]
 
 

@@ -12,7 +12,7 @@ from datetime import date, datetime, timedelta
 from typing import Any
 
 from codemojex.game.pins import no_pins
-from codemojex.game.scoring import crack, percent
+from codemojex.game.scoring import max_points, percent
 from codemojex.game.secret import fingerprint
 from codemojex.play.rooms.games import GameView
 from codemojex.play.views.boards import BoardRow, FeedLine
@@ -21,11 +21,11 @@ from codemojex.texts import boards, options, symbols
 from codemojex.texts.card_keys import keys
 from codemojex.texts.language import Language, TextsMixin, blocks, rows
 from codemojex.texts.marks import counts, in_words
-from codemojex.texts.markup import Html, collapsed, fits, looks_blank, short
+from codemojex.texts.markup import Html, collapsed, fits, looks_blank, short_name
 from codemojex.texts.results import bar
 from codemojex.texts.tutorial import tip
 
-PAGE = 12
+PAGE_SIZE = 12
 """The number of guesses on a group's card, unless more results are being delivered."""
 MAX_FEED = 50
 """The number of guesses that always fit, however long the players' names are."""
@@ -48,14 +48,14 @@ class CardTexts(TextsMixin):
     """The board of an open or finished game."""
 
     def card(
-        self, view: CardView, now: datetime, *, sees_all: bool = False, spoken: bool = False
+        self, view: CardView, now: datetime, *, sees_all: bool = False, screen_reader: bool = False
     ) -> CardMessage:
         """Render a card within the limits of one message.
 
         Args:
             now: aware UTC, for the clock.
             sees_all: the bot receives every message in this group, so plain emojis count as a guess.
-            spoken: a screen reader reads it from the top, so the newest result comes first.
+            screen_reader: a screen reader reads it from the top, so the newest result comes first.
         """
         language = self._language
         if view.shared:
@@ -63,7 +63,7 @@ class CardTexts(TextsMixin):
         else:
             text = (
                 _screen_reader_card(language, view, now)
-                if spoken and view.guesses
+                if screen_reader and view.guesses
                 else _player_card(language, view, now)
             )
         return CardMessage(text, keys(language, view))
@@ -191,7 +191,7 @@ def _result(language: Language, guess: FeedLine) -> str:
 
 def _is_correct(guess: FeedLine) -> bool:
     places = len(guess.symbols)
-    return guess.exact == places or guess.total == crack(places)
+    return guess.exact == places or guess.total == max_points(places)
 
 
 def _explanation(language: Language, view: CardView) -> list[Html]:
@@ -209,7 +209,7 @@ def _explanation(language: Language, view: CardView) -> list[Html]:
     if newest.total is None:
         return [language.say("card-blind")]
     places = view.game.places
-    values = {"most": crack(places), "percent": percent(newest.total, places)}
+    values = {"most": max_points(places), "percent": percent(newest.total, places)}
     parts = [language.say("card-classic", total=newest.total, **values)]
     best = max((each.total or 0 for each in earlier if not each.late), default=0)
     if newest.total > best and earlier:
@@ -238,7 +238,7 @@ def list_name(language: Language, name: str | None, player_id: int) -> Html:
     """Shorten a name for a list, so that no part of it becomes a link."""
     if name is None or looks_blank(name):
         return language.name(None, player_id)
-    return short(name)
+    return short_name(name)
 
 
 def _group_card(language: Language, view: CardView, now: datetime, sees_all: bool) -> Html:

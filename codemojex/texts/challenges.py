@@ -26,11 +26,11 @@ class ChallengeTexts(TextsMixin):
         name = self._language.name(challenge.name, challenge.player_id)
         return rows(self._say("challenge-begins", name=name), self._to_beat(challenge.result))
 
-    def challenge_waits(self) -> Html:
+    def challenge_postponed(self) -> Html:
         """Ask the reader to finish their open game first."""
         return self._say("challenge-waits")
 
-    def challenge_again(self, command: str) -> dict[str, Any]:
+    def start_challenge_button(self, command: str) -> dict[str, Any]:
         """Return the button that starts the challenge afterwards."""
         return menu([(self._say("challenge-again"), command)])
 

@@ -34,7 +34,7 @@ class CoachTexts(TextsMixin):
         """Confirm that the reader has declined coaching."""
         return self._say("coach-declined")
 
-    def coach_counting(self) -> Html:
+    def coach_thinking(self) -> Html:
         """Say that the coach is working on an answer."""
         return self._say("coach-counting")
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from functools import lru_cache
 
-from codemojex.game.scoring import crack, percent
+from codemojex.game.scoring import max_points, percent
 from codemojex.play.people.languages import DEFAULT, language_for
 from codemojex.play.views.boards import FeedLine
 from codemojex.texts import marks
@@ -35,11 +35,11 @@ class ConsoleTexts:
         """Return the welcome line."""
         return self._say("terminal-welcome")
 
-    def begin(self, example: str, *, playing: bool) -> str:
+    def first_step(self, example: str, *, playing: bool) -> str:
         """Explain how to start, or how to continue if the player is already ``playing``."""
         return self._say("terminal-on" if playing else "terminal-begin", example=example)
 
-    def line(self, example: str) -> str:
+    def line_mode_intro(self, example: str) -> str:
         """Return the introduction for line mode: the welcome, how to start and how to quit."""
         return self._say("terminal-line", example=example)
 
@@ -51,7 +51,7 @@ class ConsoleTexts:
         """Return the summary of keyboard shortcuts."""
         return self._say("terminal-keys")
 
-    def leave(self) -> str:
+    def quit_hint(self) -> str:
         """Explain that pressing Ctrl-C again quits."""
         return self._say("terminal-leave")
 
@@ -111,7 +111,7 @@ class ConsoleTexts:
         """Say where a file was saved."""
         return self._say("terminal-saved", path=path)
 
-    def unsaved(self, reason: str) -> str:
+    def save_failed(self, reason: str) -> str:
         """Say why a file could not be saved."""
         return self._say("terminal-unsaved", why=reason)
 
@@ -121,7 +121,7 @@ class ConsoleTexts:
         """Say that the input was empty."""
         return self._say("terminal-empty")
 
-    def cut(self, limit: int) -> str:
+    def truncated(self, limit: int) -> str:
         """Say that the input was truncated to the maximum length of a message."""
         return self._say("terminal-cut", most=f"{limit:,}")
 
@@ -129,7 +129,7 @@ class ConsoleTexts:
         """Say why the input cannot be sent as a Telegram message."""
         return self._say("terminal-refused", why=reason)
 
-    def long(self, shown: str, length: int) -> str:
+    def long_line(self, shown: str, length: int) -> str:
         """Echo the start of a long line, with its full length."""
         return self._say("terminal-long", shown=shown, length=f"{length:,}")
 
@@ -137,7 +137,7 @@ class ConsoleTexts:
         """Say that a guess in key letters has the wrong length."""
         return self._say("terminal-length", len(word), word=word, needs=self._length_hint(free, places))
 
-    def strange(self, letters: Sequence[str], span: str, free: int | None, places: int) -> str:
+    def unknown_letters(self, letters: Sequence[str], span: str, free: int | None, places: int) -> str:
         """List the letters that are not on the keyboard. Pass ``free`` if the length is wrong as well."""
         values = {"letters": self._join_with_and(letters), "span": span}
         if free is None:
@@ -146,7 +146,7 @@ class ConsoleTexts:
             "terminal-strange-needs", len(letters), **values, needs=self._length_hint(free, places)
         )
 
-    def no_name(self, names: Sequence[str]) -> str:
+    def unknown_names(self, names: Sequence[str]) -> str:
         """List the words that are not names of emojis."""
         return self._say("terminal-no-name", len(names), names=self._join_with_and(names))
 
@@ -161,7 +161,7 @@ class ConsoleTexts:
 
     # -- resuming a game ---------------------------------------------------------------------------
 
-    def past(self, lines: Sequence[FeedLine]) -> str:
+    def past_guesses(self, lines: Sequence[FeedLine]) -> str:
         """List the player's earlier guesses with their results. Returns an empty string if there are none."""
         if not lines:
             return ""
@@ -175,7 +175,7 @@ class ConsoleTexts:
             return self._say("result-blind", symbols=line.symbols)
         total = {
             "total": line.total,
-            "most": crack(len(line.symbols)),
+            "most": max_points(len(line.symbols)),
             "percent": percent(line.total, len(line.symbols)),
         }
         return self._say("result-classic", symbols=line.symbols, **total)

@@ -22,15 +22,15 @@ _SATURDAY = 5
 class DailyTexts(TextsMixin):
     """Messages about the daily puzzle."""
 
-    def daily_already(self) -> Html:
+    def daily_already_finished(self) -> Html:
         """Say that the reader has finished today's puzzle, while their last guess is still being scored."""
         return self._say("daily-already")
 
-    def daily_left(self) -> Html:
+    def daily_paused(self) -> Html:
         """Say that the daily is paused."""
         return self._say("daily-left")
 
-    def daily_left_button(self) -> dict[str, Any]:
+    def daily_paused_button(self) -> dict[str, Any]:
         """Return the button that resumes a paused daily."""
         return menu([(self._say("button-resume-daily"), "/daily")])
 

@@ -8,7 +8,7 @@ from typing import Any
 
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode, feedback
-from codemojex.game.scoring import crack
+from codemojex.game.scoring import max_points
 from codemojex.play.results.periods import SHARED
 from codemojex.play.rooms.games import NEXT, EndReason
 from codemojex.play.rooms.rooms import RoomKind
@@ -69,7 +69,7 @@ def _best(language: Language, data: Mapping[str, Any]) -> Html:
     shown = feedback(Mode(data["mode"]), data["best"], data.get("exact"), data.get("misplaced"), over=True)
     if shown.exact is not None:
         return marks.in_words(language, "ended-best", shown.exact, shown.misplaced)
-    return language.say("ended-best", best=data["best"], most=crack(len(data["secret"])))
+    return language.say("ended-best", best=data["best"], most=max_points(len(data["secret"])))
 
 
 def _headline(language: Language, data: Mapping[str, Any]) -> Html:

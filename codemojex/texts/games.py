@@ -26,11 +26,11 @@ class GameTexts(TextsMixin):
         mode_help = self._say(f"new-{options.mode}")
         return blocks(self._say("levels"), options_.levels(self._language), mode_help)
 
-    def is_next(self, level: Level) -> Html:
+    def next_level_queued(self, level: Level) -> Html:
         """Confirm that the next game will be at this level."""
         return self._say("new-next", level=options_.name(self._language, level))
 
-    def instead(self) -> Html:
+    def game_replaced(self) -> Html:
         """Confirm that a new game replaces the open one. This overwrites the message that offered it."""
         return self._say("new-instead")
 
@@ -109,11 +109,11 @@ class GameTexts(TextsMixin):
         """Confirm giving up. The ending, which reveals the code, is a separate message."""
         return self._say("giveup-done")
 
-    def plays_on(self) -> Html:
+    def give_up_cancelled(self) -> Html:
         """Confirm that the reader has decided to keep playing."""
         return self._say("giveup-kept")
 
-    def perhaps(self, guess: Sequence[str]) -> tuple[Html, dict[str, Any]]:
+    def confirm_guess(self, guess: Sequence[str]) -> tuple[Html, dict[str, Any]]:
         """Ask whether a guess found among other words was intended, with a button that submits it."""
         symbols = "".join(guess)
         return self._say("perhaps"), menu([(symbols, f"/guess {symbols}")])

@@ -7,14 +7,14 @@ from enum import StrEnum
 from typing import Any
 
 from codemojex.game.keyboards import DEFAULT_THEME, THEMES, Keyboard
-from codemojex.game.rating import PROVISIONAL, START
+from codemojex.game.rating import INITIAL_RATING, PROVISIONAL_GAMES
 from codemojex.game.scoring import HINT_COST
-from codemojex.play.rooms.games import LEAST_MINUTES, MOST_MINUTES, GameView
+from codemojex.play.rooms.games import MAX_MINUTES, MIN_MINUTES, GameView
 from codemojex.texts import marks, options, symbols
 from codemojex.texts.buttons import app_button, menu
 from codemojex.texts.commands import commands_in
 from codemojex.texts.language import Language, TextsMixin, blocks, rows
-from codemojex.texts.markup import Html, collapsed, looks_blank, plain, typed
+from codemojex.texts.markup import Html, collapsed, looks_blank, plain, sanitize
 
 
 class HelpTab(StrEnum):
@@ -36,7 +36,7 @@ class GreetingTexts(TextsMixin):
         """Return the bot's description, which Telegram shows in an empty chat, in plain text."""
         return plain(self._say("about"))
 
-    def about_in_short(self) -> str:
+    def about_short(self) -> str:
         """Return the short description for the bot's profile and link previews, in plain text."""
         return plain(self._say("about-short"))
 
@@ -49,7 +49,7 @@ class GreetingTexts(TextsMixin):
         hello = (
             self._say("start-nameless")
             if name is None or looks_blank(name)
-            else self._say("start-named", name=typed(name))
+            else self._say("start-named", name=sanitize(name))
         )
         return rows(hello, self._say("start"))
 
@@ -61,7 +61,7 @@ class GreetingTexts(TextsMixin):
             markup["inline_keyboard"].insert(1, [app_button(self._say("open-app"), app_url)])
         return markup
 
-    def steps(self, *names: str) -> dict[str, Any]:
+    def step_buttons(self, *names: str) -> dict[str, Any]:
         """Return one row of buttons that suggest these commands as the next step."""
         return menu([self._step(name) for name in names])
 
@@ -113,7 +113,7 @@ class GreetingTexts(TextsMixin):
             if keyboard is None
             else rows(self._say("rules-names"), *symbols.names(self._language, keyboard.chars))
         )
-        rating = self._say("rules-rating", start=START, games=PROVISIONAL)
+        rating = self._say("rules-rating", start=INITIAL_RATING, games=PROVISIONAL_GAMES)
         return blocks(self._say("rules", cost=HINT_COST), collapsed(rating), emoji_names)
 
     def rules_buttons(self, *, playing: bool = False) -> dict[str, Any]:
@@ -121,7 +121,7 @@ class GreetingTexts(TextsMixin):
         themes = [(self._say(f"theme-{name}"), f"/rules {name}") for name in THEMES]
         return menu(themes[:3], themes[3:], [self._resume()] if playing else [])
 
-    def skipped(self) -> Html:
+    def tips_skipped(self) -> Html:
         """Confirm that the tips for new players are turned off."""
         return self._say("guide-skipped")
 
@@ -131,7 +131,7 @@ class GreetingTexts(TextsMixin):
 
     def unknown_command(self, command: str) -> Html:
         """Say that ``command``, as typed and including its slash, is unknown."""
-        return self._say("unknown-command", command=Html(f"/{typed(command[1:])}"))
+        return self._say("unknown-command", command=Html(f"/{sanitize(command[1:])}"))
 
     def news(self, text: str) -> Html:
         """Render an operator's broadcast, with its text escaped but otherwise unchanged."""
@@ -188,8 +188,8 @@ def _levels(language: Language) -> Html:
         "help-levels",
         levels=options.levels(language),
         themes=", ".join(options.named(language, "theme")),
-        least=LEAST_MINUTES,
-        most=MOST_MINUTES,
+        least=MIN_MINUTES,
+        most=MAX_MINUTES,
     )
 
 

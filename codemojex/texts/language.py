@@ -12,7 +12,7 @@ from babel.numbers import format_decimal
 
 from codemojex.config.locales import DEFAULT, LANGUAGES, LOCALES
 from codemojex.texts.catalog import Catalog
-from codemojex.texts.markup import Html, looks_blank, typed
+from codemojex.texts.markup import Html, looks_blank, sanitize
 
 
 class Language:
@@ -47,11 +47,11 @@ class Language:
         """
         if name is None or looks_blank(name):
             return self.say("player-nameless", digits=str(abs(player_id))[-4:])
-        return typed(name)
+        return sanitize(name)
 
     def title(self, title: str) -> Html:
         """Return a chat's title, safe to embed in any message. A blank title becomes "This chat"."""
-        return self.say("chat-untitled") if looks_blank(title) else typed(title)
+        return self.say("chat-untitled") if looks_blank(title) else sanitize(title)
 
     def day(self, day: date) -> str:
         """Format a date without its year, as in "November 29"."""

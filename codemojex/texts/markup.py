@@ -67,7 +67,7 @@ _ANY_TAG = regex.compile(r"</?[a-z][^<>]*>")
 
 
 @lru_cache(maxsize=_NAME_CACHE_SIZE)
-def typed(text: str) -> Html:
+def sanitize(text: str) -> Html:
     """Make untrusted text, such as a name, a title or quoted input, safe to embed in any message.
 
     The text is escaped, truncated, put on one line and bidi-isolated, and no part of it can become a link or a command.
@@ -76,8 +76,8 @@ def typed(text: str) -> Html:
 
 
 @lru_cache(maxsize=_NAME_CACHE_SIZE)
-def short(name: str) -> Html:
-    """Sanitize a name like `typed`, but for a list: at most 12 characters, or 32 once escaped."""
+def short_name(name: str) -> Html:
+    """Sanitize a name like `sanitize`, but for a list: at most 12 characters, or 32 once escaped."""
     kept, length = [], 0
     line = " ".join(name[: 4 * _MAX_NAME_CODE_POINTS].split())
     without_controls = "".join(c for c in line if unicodedata.bidirectional(c) not in _BIDI_CONTROLS)

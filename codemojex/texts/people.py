@@ -10,7 +10,7 @@ from typing import Any
 from codemojex.game.keyboards import Level
 from codemojex.play.rooms.games import GameView
 from codemojex.play.views.boards import FeedLine
-from codemojex.play.views.leaderboards import RANKED, Leader, LeaderBoard, Period
+from codemojex.play.views.leaderboards import MAX_RANK, Leader, LeaderBoard, Period
 from codemojex.play.views.points import PointsBoard, PointsRow
 from codemojex.play.views.stats import LevelStats, PlayedGame, StatsView
 from codemojex.texts import cards, daily, options
@@ -39,7 +39,7 @@ class PeopleTexts(TextsMixin):
         head = self._say("stats") if name is None else self._say("stats-of", name=name)
         streak = view.streak
         streak_lines = [daily.streak(self._language, streak.days, streak.best)] if streak.best else []
-        if not (view.games or view.together or view.totals.games or view.duels.played):
+        if not (view.games or view.group_games or view.totals.games or view.duels.played):
             return rows(head, self._say("stats-none"), *streak_lines)
         lines = [*self._rating(view), *daily.pending(self._language, view.pending_rating)]
         if view.games:
@@ -50,8 +50,8 @@ class PeopleTexts(TextsMixin):
             lines.append(
                 self._say("stats-duels-drawn" if view.duels.drawn else "stats-duels", **asdict(view.duels))
             )
-        if view.together:
-            lines.append(self._say("stats-together", view.together, first=view.first))
+        if view.group_games:
+            lines.append(self._say("stats-together", view.group_games, first=view.group_wins))
         shown = _level_to_chart(view, level)
         chart = "" if shown is None else _guess_chart(self._language, shown, bars=bars)
         return blocks(rows(head, *lines), chart, self._totals(view))
@@ -75,14 +75,14 @@ class PeopleTexts(TextsMixin):
             ],
         )
 
-    def played(self, games: Sequence[PlayedGame], name: Html | None = None) -> Html:
+    def history(self, games: Sequence[PlayedGame], name: Html | None = None) -> Html:
         """List a page of a player's games."""
         head = self._say("played") if name is None else self._say("played-of", name=name)
         if not games:
             return rows(head, self._say("stats-none"))
         return rows(head, *(_history_row(self._language, n, game) for n, game in enumerate(games, 1)))
 
-    def played_buttons(self, games: Sequence[PlayedGame], page: int, *, more: bool) -> dict[str, Any]:
+    def history_buttons(self, games: Sequence[PlayedGame], page: int, *, more: bool) -> dict[str, Any]:
         """Return a button for each listed game, and buttons to turn the page."""
         paging = [(self._say("played-newer"), f"/stats games {page - 1}")] if page > 1 else []
         paging += [(self._say("played-older"), f"/stats games {page + 1}")] if more else []
@@ -131,15 +131,18 @@ class PeopleTexts(TextsMixin):
             return self.top(ratings, group, period, replace(points, rows=points.rows[:-1]))
         return text
 
-    def top_buttons(self, period: Period, *, grouped: bool, here: bool) -> dict[str, Any]:
+    def top_buttons(self, period: Period, *, in_group: bool, group_only: bool) -> dict[str, Any]:
         """Return buttons for the periods and, in a group, for switching between its leaderboard and the global one.
 
         Args:
-            grouped: the message is sent to a group.
-            here: it shows that group's leaderboard.
+            in_group: the message is sent to a group.
+            group_only: it shows that group's leaderboard.
         """
-        scope = "" if here or not grouped else " global"
-        scopes = [(self._say("top-here"), here, ""), (self._say("top-global"), not here, " global")]
+        scope = "" if group_only or not in_group else " global"
+        scopes = [
+            (self._say("top-here"), group_only, ""),
+            (self._say("top-global"), not group_only, " global"),
+        ]
         periods = {
             each: (
                 _mark_selected(_capitalize(self._say(f"top-{each}")), each is period),
@@ -151,7 +154,7 @@ class PeopleTexts(TextsMixin):
             [button for each, button in periods.items() if not each.has_ratings],
             [button for each, button in periods.items() if each.has_ratings],
             [(_mark_selected(label, selected), f"/top {period}{word}") for label, selected, word in scopes]
-            if grouped
+            if in_group
             else [],
         )
 
@@ -181,8 +184,8 @@ class PeopleTexts(TextsMixin):
     def _rating(self, view: StatsView) -> list[Html]:
         if view.rating is None:
             return []
-        if view.missing:
-            return [self._say("stats-provisional", view.missing, rating=view.rating)]
+        if view.games_until_ranked:
+            return [self._say("stats-provisional", view.games_until_ranked, rating=view.rating)]
         parts = [self._say("stats-rating", rating=view.rating)]
         if view.trend:
             parts.append(self._say("stats-up" if view.trend > 0 else "stats-down", by=abs(view.trend)))
@@ -235,8 +238,8 @@ def _history_row(language: Language, number: int, game: PlayedGame) -> Html:
 def _row(language: Language, row: Leader | PointsRow) -> Html:
     name = language.say("top-unnamed") if row.name is None else language.name(row.name, row.player_id)
     rank = language.say("board-rank", rank=row.rank)
-    if row.rank > RANKED:
-        rank = language.say("board-rank-far", rank=RANKED)
+    if row.rank > MAX_RANK:
+        rank = language.say("board-rank-far", rank=MAX_RANK)
     parts = [Html(f"{rank} {name}")]
     if isinstance(row, PointsRow):
         parts.append(language.say("top-points", row.points))

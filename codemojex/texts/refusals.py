@@ -10,11 +10,11 @@ from typing import Any
 from codemojex.game.keyboards import LENGTHS, Keyboard
 from codemojex.game.modes import Mode
 from codemojex.game.refusals import GameRefused, GameRunning, GuessRefused, Repeated, TooLong, Unknown
-from codemojex.play.rooms.games import INSTEAD, LEAST_MINUTES, MOST_MINUTES, NEXT
+from codemojex.play.rooms.games import INSTEAD, MAX_MINUTES, MIN_MINUTES, NEXT
 from codemojex.texts import marks
 from codemojex.texts.buttons import menu
 from codemojex.texts.language import Language
-from codemojex.texts.markup import Html, as_html, typed
+from codemojex.texts.markup import Html, as_html, sanitize
 from codemojex.texts.options import name, named
 
 # Renders a refusal in a language, or returns None if there should be no reply.
@@ -31,13 +31,13 @@ def _with_length(key: str) -> Renderer:
 
 def _unknown(language: Language, refusal: Any) -> Html:
     if len(refusal.found) == 1:
-        return language.say("refused-unknown", shown=typed(refusal.shown), position=refusal.position)
+        return language.say("refused-unknown", shown=sanitize(refusal.shown), position=refusal.position)
     return language.say("refused-unknown-many", emojis=_unknown_positions(language, refusal))
 
 
 def _unknown_positions(language: Language, refusal: Any) -> Html:
     places = [
-        language.say("refused-unknown-place", shown=typed(shown), position=position)
+        language.say("refused-unknown-place", shown=sanitize(shown), position=position)
         for position, shown in refusal.found
     ]
     return Html(", ".join(places))
@@ -69,17 +69,17 @@ def _game_running(language: Language, refusal: Any) -> Html:
 def _bad_option(language: Language, refusal: Any) -> Html:
     return language.say(
         "refused-bad-option",
-        option=typed(refusal.option),
+        option=sanitize(refusal.option),
         levels=_join_words(language, named(language, "level")),
         modes=_join_words(language, named(language, "mode")),
         themes=", ".join(named(language, "theme")),
-        least=LEAST_MINUTES,
-        most=MOST_MINUTES,
+        least=MIN_MINUTES,
+        most=MAX_MINUTES,
     )
 
 
 def _conflicting_options(language: Language, refusal: Any) -> Html:
-    values = {"first": typed(refusal.first), "option": typed(refusal.option)}
+    values = {"first": sanitize(refusal.first), "option": sanitize(refusal.option)}
     keys = {
         "level": "refused-one-level",
         "mode": "refused-one-mode",
@@ -101,12 +101,12 @@ def _join_words(language: Language, words: Sequence[str]) -> Html:
 
 def _bad_minutes(language: Language, refusal: Any) -> Html:
     return language.say(
-        "refused-bad-minutes", option=typed(refusal.option), least=refusal.least, most=refusal.most
+        "refused-bad-minutes", option=sanitize(refusal.option), least=refusal.least, most=refusal.most
     )
 
 
 def _unknown_argument(language: Language, refusal: Any) -> Html:
-    values = {"command": refusal.command, "argument": typed(refusal.argument)}
+    values = {"command": refusal.command, "argument": sanitize(refusal.argument)}
     if not refusal.known:
         return language.say("refused-unknown-argument", **values)
     return language.say("refused-other-argument", known=", ".join(refusal.known), **values)
@@ -128,7 +128,7 @@ REFUSALS: Mapping[str, Renderer] = MappingProxyType(
         "empty": _with_length("refused-empty"),
         "too_long": _with_length("refused-too-long"),
         "not_a_name": lambda language, refusal: language.say(
-            "refused-not-a-name", len(refusal.words), names=typed(", ".join(refusal.words))
+            "refused-not-a-name", len(refusal.words), names=sanitize(", ".join(refusal.words))
         ),
         "unknown": _unknown,
         "repeated": lambda language, refusal: language.say(
@@ -160,13 +160,13 @@ REFUSALS: Mapping[str, Renderer] = MappingProxyType(
         ),
         "no_hints_left": lambda language, refusal: language.say("refused-no-hints-left", refusal.limit),
         "bad_position": lambda language, refusal: language.say(
-            "refused-bad-position", position=typed(refusal.position), places=refusal.places
+            "refused-bad-position", position=sanitize(refusal.position), places=refusal.places
         ),
         "not_one_symbol": lambda language, refusal: language.say(
             "refused-not-one-symbol", count=refusal.count
         ),
         "not_on_keyboard": lambda language, refusal: language.say(
-            "refused-not-on-keyboard", shown=typed(refusal.shown)
+            "refused-not-on-keyboard", shown=sanitize(refusal.shown)
         ),
         "pin_taken": lambda language, refusal: language.say(
             "refused-pin-taken", symbol=refusal.symbol, position=refusal.position
@@ -181,7 +181,7 @@ REFUSALS: Mapping[str, Renderer] = MappingProxyType(
         "unknown_argument": _unknown_argument,
         "stale_draft": _simple("refused-stale-draft"),
         "no_such_room": lambda language, refusal: (
-            language.say("refused-no-such-room", code=typed(refusal.code))
+            language.say("refused-no-such-room", code=sanitize(refusal.code))
             if refusal.code
             else language.say("refused-no-code")
         ),
@@ -228,7 +228,7 @@ def refused(language: Language, refusal: GuessRefused | GameRefused) -> Html | N
     return REFUSALS.get(refusal.reason, _simple("refused-other"))(language, refusal)
 
 
-def ways_out(language: Language, refusal: GuessRefused | GameRefused) -> dict[str, Any] | None:
+def refusal_buttons(language: Language, refusal: GuessRefused | GameRefused) -> dict[str, Any] | None:
     """Return the buttons that suggest a next step after a refusal, or None if there are none."""
     steps = [(language.say(f"step-{name}"), f"/{name}") for name in STEPS.get(refusal.reason, ())]
     if isinstance(refusal, GameRunning) and refusal.wanted is not None:

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from datetime import datetime
 from typing import Any
 
-from codemojex.game.calendar import clock, minute_of
+from codemojex.game.calendar import format_clock, minute_of_day
 from codemojex.game.zones import offset
 from codemojex.play.daily.reminders import Reminder
 from codemojex.texts import times, zones
@@ -50,8 +50,8 @@ class ReminderTexts(TextsMixin):
         if setting.usual:
             return self._status(setting), menu(hours, [zone, self._stop_button()])
         steps = [
-            (self._say("button-remind-earlier"), f"/daily remind {clock(setting.minute - 60)}"),
-            (self._say("button-remind-later"), f"/daily remind {clock(setting.minute + 60)}"),
+            (self._say("button-remind-earlier"), f"/daily remind {format_clock(setting.minute - 60)}"),
+            (self._say("button-remind-later"), f"/daily remind {format_clock(setting.minute + 60)}"),
         ]
         return self._status(setting), menu(steps, [usual, zone], [self._stop_button()])
 
@@ -63,7 +63,8 @@ class ReminderTexts(TextsMixin):
         """
         defaults = {offset(zone, now): zone for zone in reversed(self.likely_zones())}
         clocks = [
-            (clock(minute_of(now, zone)), f"/daily zone {zone}") for _, zone in sorted(defaults.items())
+            (format_clock(minute_of_day(now, zone)), f"/daily zone {zone}")
+            for _, zone in sorted(defaults.items())
         ]
         head = self._say("zone-unknown", place=unknown[:32]) if unknown else self._status(setting)
         keep = self._say("button-zone-keep", zone=self._zone(setting)), f"/daily zone {setting.zone}"
@@ -76,7 +77,9 @@ class ReminderTexts(TextsMixin):
             for zone in self.likely_zones()
             if zone != setting.zone and offset(zone, now) == offset(setting.zone, now)
         ][:_MAX_ALTERNATIVES]
-        head = self._say("zone-set", zone=self._zone(setting), time=clock(minute_of(now, setting.zone)))
+        head = self._say(
+            "zone-set", zone=self._zone(setting), time=format_clock(minute_of_day(now, setting.zone))
+        )
         text = blocks(rows(head, self._status(setting)), self._say("zone-others") if others else "")
         return text, menu(*grid(others), [self.reminder_button()])
 
@@ -103,7 +106,7 @@ class ReminderTexts(TextsMixin):
             return self._say("remind-off")
         if setting.usual:
             return self._say("remind-usual", time=self._language.time_of_day(int(setting.at.timestamp())))
-        return self._say("remind-on", time=clock(setting.minute), zone=self._zone(setting))
+        return self._say("remind-on", time=format_clock(setting.minute), zone=self._zone(setting))
 
     def _zone(self, setting: Reminder) -> str:
         return zones.name(self._language, setting.zone)

@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from codemojex.game.modes import Mode, feedback
-from codemojex.game.scoring import crack
+from codemojex.game.scoring import max_points
 from codemojex.texts import marks
 from codemojex.texts.language import Language, rows
 from codemojex.texts.markup import Html
@@ -34,13 +34,13 @@ def late(language: Language, data: Mapping[str, Any]) -> Html:
 
 def bar(total: int, places: int, cells: int = _BAR_CELLS) -> str:
     """Draw the points as a bar, which is full only for a correct guess."""
-    full = total * cells // crack(places)
+    full = total * cells // max_points(places)
     return "▰" * full + "▱" * (cells - full)
 
 
 def _points(language: Language, data: Mapping[str, Any]) -> Html:
     total, places = data["total"], len(data["symbols"])
-    maximum = crack(places)
+    maximum = max_points(places)
     values = {"total": total, "most": maximum, "percent": data["percent"]}
     parts = [language.say("result-classic", symbols="".join(data["symbols"]), **values)]
     if total < maximum and data["number"] > 1 and data["best"]:

@@ -25,14 +25,14 @@ class RoomTexts(TextsMixin):
         return self._say("invite", code=code, link=link)
 
     def in_room(
-        self, members: Sequence[Member], busy: Collection[int], awaits: int | None, *, decides: bool
+        self, members: Sequence[Member], busy: Collection[int], awaits: int | None, *, is_owner: bool
     ) -> Html:
         """List the members of the reader's room, and say when a game starts.
 
         Args:
             busy: the ids of the members who are playing the daily.
             awaits: the number of members at which a game starts automatically, if set.
-            decides: the reader is the owner, and may set that number.
+            is_owner: the reader is the owner, and may set that number.
         """
         names = [self._language.name(each.name, each.player_id) for each in members]
         marked = [
@@ -42,7 +42,7 @@ class RoomTexts(TextsMixin):
         lines = [self._say("room-here", names=_list_names(self._language, marked))]
         if awaits is not None:
             lines.append(self._say("room-awaits", awaits))
-        elif decides and _sizes(members):
+        elif is_owner and _sizes(members):
             lines.append(self._say("room-auto-start"))
         return rows(*lines)
 
@@ -71,7 +71,7 @@ class RoomTexts(TextsMixin):
         ]
         return menu(first, sizes, *removals, [(self._say("room-new-code"), "/invite new"), leave])
 
-    def was_put_out(self) -> Html:
+    def removed_from_room(self) -> Html:
         """Tell the reader that the owner has removed them."""
         return self._say("room-was-put-out")
 
@@ -95,7 +95,7 @@ class RoomTexts(TextsMixin):
         start = [] if playing else [(self._say("room-start"), _START_COMMAND)]
         return menu([*start, (self._say("room-leave"), "/leave")])
 
-    def left(self, room: Room | None) -> Html:
+    def leave_confirmation(self, room: Room | None) -> Html:
         """Confirm that the reader has left ``room``, or with None say that they are in no room."""
         return self._say("left-none") if room is None else self._say("left", code=room.code or room.title)
 

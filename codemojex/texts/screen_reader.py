@@ -12,7 +12,7 @@ from typing import Any
 
 import regex
 
-from codemojex.play.outbox.buttons import USED
+from codemojex.play.outbox.buttons import USED_STYLE
 from codemojex.texts.language import Language
 from codemojex.texts.marks import EXACT, MISPLACED, in_words
 from codemojex.texts.markup import Html, fits, plain
@@ -60,7 +60,11 @@ class ScreenReader:
     def _button(self, button: Mapping[str, Any]) -> str:
         key = _KEYS.get(button["text"])
         label = plain(self._language.say(key) if key else self.text(button["text"]))
-        return plain(self._language.say("aloud-used", name=label)) if button.get("style") == USED else label
+        return (
+            plain(self._language.say("aloud-used", name=label))
+            if button.get("style") == USED_STYLE
+            else label
+        )
 
     def _convert_match(self, match: regex.Match[str]) -> str:
         if match["copied"]:

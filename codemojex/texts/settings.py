@@ -18,7 +18,7 @@ class SettingTexts(TextsMixin):
         """Return the heading of the settings menu."""
         return rows(self._say("settings-group" if group else "settings"), self._say("settings-tap"))
 
-    def settings_read(self, shown: Mapping[str, str]) -> Html:
+    def settings_read_only(self, shown: Mapping[str, str]) -> Html:
         """List a group's settings for a member who cannot change them. ``shown`` maps each name to its value."""
         lines = [self._setting(name, word) for name, word in shown.items()]
         return blocks(rows(self._say("settings-group"), *lines), self._say("settings-of-admins"))
@@ -74,12 +74,12 @@ class SettingTexts(TextsMixin):
         """Confirm that the reader has cancelled the deletion."""
         return self._say("privacy-kept")
 
-    def requested(self, kind: RequestKind) -> Html:
+    def request_started(self, kind: RequestKind) -> Html:
         """Confirm that an export or deletion has started."""
         forgets = kind is RequestKind.FORGET
         return self._say("privacy-begun-forget" if forgets else "privacy-begun-export")
 
-    def working_on_it(self, rows: int) -> Html:
+    def request_in_progress(self, rows: int) -> Html:
         """Say that an earlier request is still in progress, and has processed ``rows`` rows."""
         return self._say("privacy-goes-on", rows)
 

@@ -17,7 +17,7 @@ from codemojex.game.refusals import (
     UnknownArgument,
 )
 from codemojex.game.spelling import closest
-from codemojex.game.words import plainly
+from codemojex.game.words import normalize_name
 from codemojex.texts import options
 from codemojex.texts.buttons import MAX_CALLBACK_BYTES, menu
 from codemojex.texts.language import TextsMixin, language, languages
@@ -37,11 +37,11 @@ class SuggestionTexts(TextsMixin):
         """Suggest one of ``commands`` for a mistyped command, or for a message that only names one."""
         known, names = _command_words(tuple(commands)), {name: name for name in commands}
         if not text.startswith("/"):
-            name = known.get(" ".join(plainly(text[:MAX_CALLBACK_BYTES]).strip(" .!?").split()))
+            name = known.get(" ".join(normalize_name(text[:MAX_CALLBACK_BYTES]).strip(" .!?").split()))
             return None if name is None else self._suggest([f"/{name}"])
         word, *arguments = text[1:].split() or [""]
-        word = plainly(word.partition("@")[0])
-        if arguments and (name := known.get(f"{word} {plainly(arguments[0])}")):  # "/give up"
+        word = normalize_name(word.partition("@")[0])
+        if arguments and (name := known.get(f"{word} {normalize_name(arguments[0])}")):  # "/give up"
             arguments = arguments[1:]
         elif (name := closest(word, known, _SYNONYM_SIMILARITY) or closest(word, names)) is None:
             return None
@@ -78,7 +78,7 @@ class SuggestionTexts(TextsMixin):
 def _command_words(commands: tuple[str, ...]) -> Mapping[str, str]:
     """Map each command's name, and its synonyms in every language, to that name."""
     synonyms = {
-        plainly(synonym.strip()): name
+        normalize_name(synonym.strip()): name
         for lang in map(language, languages())
         for name in commands
         if lang.has_message(key := f"command-{name}.synonyms")

@@ -11,7 +11,7 @@ from functools import cache, lru_cache
 from types import MappingProxyType
 
 from codemojex.game.keyboards import THEMES, Keyboard, Theme
-from codemojex.game.words import Vocabulary, plainly
+from codemojex.game.words import Vocabulary, normalize_name
 from codemojex.texts.language import Language, language, languages, rows
 from codemojex.texts.markup import Html, as_html, plain
 
@@ -23,19 +23,19 @@ def vocabulary() -> Vocabulary:
     fillers = " ".join(plain(each.say("fillers")) for each in loaded)
     synonyms = dict(_synonyms())
     # An emoji's own name takes precedence over another emoji's synonym.
-    return Vocabulary(synonyms | dict(_names()), frozenset(plainly(fillers).split()), synonyms)
+    return Vocabulary(synonyms | dict(_names()), frozenset(normalize_name(fillers).split()), synonyms)
 
 
 def _synonyms() -> Iterator[tuple[str, str]]:
     for code in languages():
         for entry in plain(language(code).say("other-names")).split(","):
             char, _, name = entry.strip().partition(" ")
-            yield plainly(name), char
+            yield normalize_name(name), char
 
 
 def _names() -> Iterator[tuple[str, str]]:
     for code in languages():
-        yield from ((plainly(plain(language(code).say(key))), char) for char, key in KEYS.items())
+        yield from ((normalize_name(plain(language(code).say(key))), char) for char, key in KEYS.items())
 
 
 _NAMES_PER_ROW = 3
@@ -81,7 +81,7 @@ def theme(language: Language, theme: Theme) -> Html:
     return rows(title, named)
 
 
-DRAFT = "🎯"
+DRAFT_PREFIX = "🎯"
 """The prefix of a draft's line, in every language."""
 
 _EMPTY = "⬜"  # as wide as an emoji, and visible on both light and dark backgrounds
@@ -101,11 +101,11 @@ def slots(draft: Sequence[str], pins: Pins) -> str:
 
 def composer_line(language: Language, draft: Sequence[str], pins: Pins) -> Html:
     """Render the draft, followed by a line that lists the pins if there are any."""
-    line = Html(f"{DRAFT} {language.say('composer', slots=slots(draft, pins))}")
+    line = Html(f"{DRAFT_PREFIX} {language.say('composer', slots=slots(draft, pins))}")
     return Html(f"{line}\n{describe_pins(language, pins)}") if any(pins) else line
 
 
-def is_unbegun(line: str) -> bool:
+def is_empty_draft(line: str) -> bool:
     """Return whether ``line`` shows a draft with no chosen or pinned symbols."""
     return _EMPTY_DRAFT.search(line) is not None
 

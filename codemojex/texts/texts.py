@@ -9,7 +9,7 @@ from typing import Any
 from codemojex.game.keyboards import Keyboard
 from codemojex.game.modes import Mode
 from codemojex.game.refusals import GameRefused, GuessRefused
-from codemojex.play.people.languages import IN_WORDS, language_for
+from codemojex.play.people.languages import SCREEN_READER_SUFFIX, language_for
 from codemojex.texts import coach, daily, endings, refusals, reminders, results
 from codemojex.texts.boards import BoardTexts
 from codemojex.texts.cards import CardTexts
@@ -73,7 +73,7 @@ class Texts(
                 data["name"], data["id"], data.get("here", 0), data.get("awaits")
             ),
             "left": lambda data: self.member_left(data["name"], data["id"]),
-            "put_out": lambda _: self.was_put_out(),
+            "put_out": lambda _: self.removed_from_room(),
             "in_daily": lambda _: self.in_daily(),
             "duel": self.duel,
             "rematch": self.rematch_offered,
@@ -96,7 +96,7 @@ class Texts(
             "ranked": lambda _: self.ranked_buttons(),
             "vote": self.vote_button,
             "joined": lambda data: self.member_joined_button(data.get("awaits")),
-            "put_out": lambda _: self.steps("new", "daily"),
+            "put_out": lambda _: self.step_buttons("new", "daily"),
         }
 
     @property
@@ -109,11 +109,11 @@ class Texts(
         """The language, as an IETF tag."""
         return self._language.code
 
-    def shown(self, text: str) -> str:
+    def adapt_text(self, text: str) -> str:
         """Adapt ``text``, with or without markup, for a screen reader if the reader uses one."""
         return text if self._screen_reader is None else self._screen_reader.text(text)
 
-    def shown_keys(self, markup: dict[str, Any] | None) -> dict[str, Any] | None:
+    def adapt_buttons(self, markup: dict[str, Any] | None) -> dict[str, Any] | None:
         """Adapt a ``reply_markup`` for a screen reader if the reader uses one."""
         return markup if self._screen_reader is None else self._screen_reader.buttons(markup)
 
@@ -157,9 +157,9 @@ class Texts(
         """Return the message for a refusal, or None if there should be no reply, as after a flood's first warning."""
         return refusals.refused(self._language, refusal)
 
-    def ways_out(self, refusal: GuessRefused | GameRefused) -> dict[str, Any] | None:
+    def refusal_buttons(self, refusal: GuessRefused | GameRefused) -> dict[str, Any] | None:
         """Return the ``reply_markup`` that suggests a next step after a refusal, or None if there is none."""
-        return refusals.ways_out(self._language, refusal)
+        return refusals.refusal_buttons(self._language, refusal)
 
     def bad_length(self, count: int) -> str:
         """Explain in plain text that a secret given on the command line has a length that no level uses."""
@@ -180,9 +180,9 @@ class Texts(
 def texts_in(code: str | None) -> Texts:
     """Return the texts for an IETF language tag such as ``ru-RU``. An unknown language falls back to English.
 
-    A tag that ends with `IN_WORDS` selects screen reader mode.
+    A tag that ends with `SCREEN_READER_SUFFIX` selects screen reader mode.
     """
-    return _texts(language_for(code), (code or "").endswith(IN_WORDS))
+    return _texts(language_for(code), (code or "").endswith(SCREEN_READER_SUFFIX))
 
 
 @lru_cache

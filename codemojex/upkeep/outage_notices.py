@@ -8,7 +8,7 @@ from datetime import datetime, timedelta
 
 import structlog
 
-from codemojex.concurrency.retry import rest
+from codemojex.concurrency.retry import sleep_unless_stopped
 from codemojex.play.outbox import outage_notices
 from codemojex.store.clock import machine_time
 from codemojex.store.engine import Store, StoreDown
@@ -37,7 +37,7 @@ class OutageNotifier:
         wake: Callable[[Iterable[int]], None],
         clock: Callable[[], datetime] = machine_time,
     ) -> None:
-        self.told = 0
+        self.notified = 0
         self._store = store
         self._is_troubled = is_troubled
         self._wake = wake
@@ -56,7 +56,7 @@ class OutageNotifier:
                         event_key="delay_notice.failed",
                         error=str(error),
                     )
-            await rest(self._stop, _POLL_INTERVAL_S)
+            await sleep_unless_stopped(self._stop, _POLL_INTERVAL_S)
 
     def stop(self) -> None:
         """Ask `run` to return after the current check."""
@@ -73,5 +73,5 @@ class OutageNotifier:
             log.warning(
                 "notified players that scoring is delayed", event_key="delay_notice.sent", chats=len(refs)
             )
-            self.told += len(refs)
+            self.notified += len(refs)
             self._wake([ref.chat_id for ref in refs])

@@ -18,9 +18,9 @@ from typing import Any
 import structlog
 from sqlalchemy import Connection
 
-from codemojex.concurrency.retry import rest
+from codemojex.concurrency.retry import sleep_unless_stopped
 from codemojex.play.outbox import outbox
-from codemojex.play.outbox.outbox import Draft, NoticeRef
+from codemojex.play.outbox.outbox import NewNotice, NoticeRef
 from codemojex.play.people import players
 from codemojex.play.privacy import requests
 from codemojex.play.privacy.export import export
@@ -91,7 +91,7 @@ class PrivacyWorker:
                     error=str(error),
                 )
                 any_left = False
-            await rest(self._wakeup, _BUSY_POLL_INTERVAL_S if any_left else _POLL_INTERVAL_S)
+            await sleep_unless_stopped(self._wakeup, _BUSY_POLL_INTERVAL_S if any_left else _POLL_INTERVAL_S)
 
     async def once(self) -> bool:
         """Process requests until each is finished or waiting for a file to be sent. Return whether any remain."""
@@ -103,7 +103,7 @@ class PrivacyWorker:
                     await self._process(request)
             if not due:
                 break
-        return await self._store.read(requests.any_left)
+        return await self._store.read(requests.any_unfinished)
 
     def _has_failed(self, request: Request) -> bool:
         failed_at = self._failed.get((request.player_id, request.kind))
@@ -145,7 +145,7 @@ class PrivacyWorker:
         now = self._clock()
 
         def hand_over(tx: Connection) -> list[NoticeRef]:
-            return requests.hand_over(tx, request, packed, rows, after, now, mint)
+            return requests.send_export_file(tx, request, packed, rows, after, now, mint)
 
         self._announce(await self._store.transact(hand_over))
 
@@ -162,7 +162,7 @@ class PrivacyWorker:
                 requests.advance(tx, request, deleted)
                 return []
             forgotten = forget(tx, player, self._mark(player.id), now, mint, self._tz)
-            confirmation = Draft(player.id, "text", {"text": request.answer})
+            confirmation = NewNotice(player.id, "text", {"text": request.answer})
             return [*forgotten.notices, *outbox.write_many(tx, mint, now, [confirmation])]
 
         self._announce(await self._throttle(self._store.transact(delete_page)))
@@ -171,7 +171,7 @@ class PrivacyWorker:
         """Await ``work``, then pause for a multiple of the time that it took."""
         started_at = time.monotonic()
         result = await work
-        await rest(self._stop, _PAUSE_FACTOR * (time.monotonic() - started_at))
+        await sleep_unless_stopped(self._stop, _PAUSE_FACTOR * (time.monotonic() - started_at))
         return result
 
 

@@ -11,11 +11,11 @@ from datetime import datetime, timedelta
 
 import emq
 from codemojex.audit import (
+    GRACE_PERIOD,
     NOT_QUEUED,
     NOT_SCORED,
-    PATIENCE,
     Violation,
-    broken,
+    violating_ids,
     violation,
 )
 from codemojex.scoring.guess_lanes import GuessLanes
@@ -26,7 +26,7 @@ from emq.queue.dead_letters import DeadLetters
 from emq.queue.views import State
 
 _PAGE_SIZE = 500
-_MAX_AGE_MS = PATIENCE // timedelta(milliseconds=1)
+_MAX_AGE_MS = GRACE_PERIOD // timedelta(milliseconds=1)
 
 LOST = "lost_by_the_queue"
 ORPHANED = "astray_in_the_queue"
@@ -35,7 +35,7 @@ NO_GUESS = "job_without_a_guess"
 LEASE_EXPIRED = "lease_not_returned"
 OVERDUE = "due_job_not_moved"
 
-PROMISES = {
+QUEUE_CHECKS = {
     LOST: "Every unscored guess has a job in the queue.",
     ORPHANED: "Every job is in a set from which a worker can claim it.",
     DEAD_LETTERED: "No unscored guess is a dead letter.",
@@ -62,7 +62,7 @@ class Differences:
     @property
     def violations(self) -> list[Violation]:
         """One violation for each failed check."""
-        return [violation(name, PROMISES[name], ids) for name, ids in self.failed.items() if ids]
+        return [violation(name, QUEUE_CHECKS[name], ids) for name, ids in self.failed.items() if ids]
 
 
 async def compare(
@@ -102,8 +102,10 @@ async def _check_overdue_guesses(
     differences: Differences, store: Store, lanes: GuessLanes, now: datetime, paused: Collection[int]
 ) -> None:
     """Look up the jobs of overdue guesses, and record those that are lost, orphaned or unmarked."""
-    unmarked = set(await store.read(lambda tx: broken(tx, NOT_QUEUED, now, paused), long=True))
-    late = sorted(unmarked.union(await store.read(lambda tx: broken(tx, NOT_SCORED, now, paused), long=True)))
+    unmarked = set(await store.read(lambda tx: violating_ids(tx, NOT_QUEUED, now, paused), long=True))
+    late = sorted(
+        unmarked.union(await store.read(lambda tx: violating_ids(tx, NOT_SCORED, now, paused), long=True))
+    )
     states = dict.fromkeys(late, State.ABSENT)
     for queue in lanes.queues:
         for chunk in chunks(late, _PAGE_SIZE):

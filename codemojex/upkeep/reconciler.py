@@ -14,7 +14,7 @@ from datetime import datetime
 import structlog
 
 import emq
-from codemojex.audit import PATIENCE
+from codemojex.audit import GRACE_PERIOD
 from codemojex.play.admission.guesses import GuessJob
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.scoring.guess_lanes import GuessLanes
@@ -91,7 +91,7 @@ class Reconciler:
             # Enqueueing a dead-lettered wake-up again would return `duplicate`, so it must be requeued.
             await self._wakeups.dead_letters.requeue_many([ref.id for ref in late])
 
-    async def clear_astray(self, jobs: Sequence[GuessJob]) -> list[GuessJob]:
+    async def remove_orphans(self, jobs: Sequence[GuessJob]) -> list[GuessJob]:
         """Remove and return the orphaned jobs among these: those that have a row but are in none of the queue's sets.
 
         No worker would claim such a job, and enqueueing it again would only return `duplicate`.
@@ -130,9 +130,9 @@ class Reconciler:
         """Enqueue overdue guesses again if their jobs are orphaned, scanning the whole backlog."""
         after, replaced = "", 0
         while late := await self._store.read(
-            lambda tx, after=after: sweep.unscored_guesses(tx, now - PATIENCE, _BATCH_SIZE, after)  # type: ignore[misc]
+            lambda tx, after=after: sweep.unscored_guesses(tx, now - GRACE_PERIOD, _BATCH_SIZE, after)  # type: ignore[misc]
         ):
-            if orphans := await self.clear_astray(late):
+            if orphans := await self.remove_orphans(late):
                 await self._lanes.enqueue_many(orphans)
             after, replaced = late[-1].id, replaced + len(orphans)
         _warn_if_any(

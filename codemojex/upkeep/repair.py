@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from datetime import datetime
 
 import emq
-from codemojex.audit import NOT_QUEUED, broken
+from codemojex.audit import NOT_QUEUED, violating_ids
 from codemojex.config.settings import Settings
 from codemojex.outbound.wakeups import announce
 from codemojex.play.outbox.outbox import NoticeRef
@@ -79,7 +79,7 @@ async def repair(
 
 async def _find(store: Store, lanes: GuessLanes, wakeups: emq.Queue, now: datetime) -> list[Repair]:
     ids_by_check = await store.read(
-        lambda tx: {check: broken(tx, check, now) for check in _IN_DATABASE}, long=True
+        lambda tx: {check: violating_ids(tx, check, now) for check in _IN_DATABASE}, long=True
     )
     differences = await queue_audit.compare(store, lanes, wakeups, now, await lanes.paused())
     ids_by_check |= differences.failed | {NOT_QUEUED: differences.unmarked}

@@ -47,17 +47,17 @@ class Retention:
     def __init__(self, store: Store, kept: RetentionTimes) -> None:
         self._store = store
         self._kept = kept
-        self._notices = _Scan(store, "notices", retention.forget_notices, "", _ROW_BATCH_SIZE)
+        self._notices = _Scan(store, "notices", retention.delete_old_notices, "", _ROW_BATCH_SIZE)
         self._games = _Scan(store, "games", retention.fold_games, 0, _GAME_BATCH_SIZE)
 
-    async def let_go(self, now: datetime) -> None:
+    async def delete_expired(self, now: datetime) -> None:
         """Delete some of the rows that have expired by ``now``.
 
         Raises:
             StoreDown: the database is unavailable; earlier steps stay committed.
         """
         delete_updates = partial(
-            retention.forget_updates, older_than=now - _UPDATES_KEPT, limit=_ROW_BATCH_SIZE
+            retention.delete_old_updates, older_than=now - _UPDATES_KEPT, limit=_ROW_BATCH_SIZE
         )
         for _ in range(_MAX_STEPS):
             if await self._store.transact(delete_updates, durable=False) < _ROW_BATCH_SIZE:
@@ -103,7 +103,7 @@ class _Scan(Generic[Key]):
                 step = await self._store.transact(
                     lambda tx: self._step(tx, before, self._rows, self._after), durable=False
                 )
-                self._after, rows, guesses = step.after, rows + step.gone, guesses + step.guesses
+                self._after, rows, guesses = step.after, rows + step.deleted, guesses + step.guesses
                 if not step.more:
                     break
         finally:

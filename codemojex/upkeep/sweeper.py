@@ -18,12 +18,12 @@ from typing import TypeVar
 import structlog
 
 import emq
-from codemojex.concurrency.retry import rest, should_log
+from codemojex.concurrency.retry import should_log, sleep_unless_stopped
 from codemojex.play.admission import enqueued
 from codemojex.play.admission.guesses import GuessJob
 from codemojex.play.daily import reminders
 from codemojex.play.lifecycle import migration, schedules, settlement
-from codemojex.play.lifecycle.schedules import Opening, Scheduled
+from codemojex.play.lifecycle.schedules import AutoStartConfig, Scheduled
 from codemojex.play.outbox.outbox import MAX_PENDING_BULK, NoticeRef
 from codemojex.play.results import points
 from codemojex.scoring.guess_lanes import GuessLanes, in_queue
@@ -71,7 +71,7 @@ class SweepCounts:
 
     requeued: int = 0
     settled: int = 0
-    noticed: int = 0
+    notices_written: int = 0
 
 
 class Sweeper:
@@ -94,7 +94,7 @@ class Sweeper:
         intervals: SweepIntervals,
         reconciler: Reconciler,
         clock: Callable[[], datetime] = machine_time,
-        opening: Opening | None = None,
+        opening: AutoStartConfig | None = None,
     ) -> None:
         self.counts = SweepCounts()
         self.last_good_at: float | None = None
@@ -104,7 +104,7 @@ class Sweeper:
         self._reconciler = reconciler
         self._intervals = intervals
         self._clock = clock
-        self._opening = opening or Opening()
+        self._opening = opening or AutoStartConfig()
         self._retention = Retention(store, intervals.kept)
         self._stop = asyncio.Event()
         # Steps that need the queue come late, so that games still end and players are notified during its outage.
@@ -122,7 +122,7 @@ class Sweeper:
             (self._move_points, _SLOW_INTERVAL),
             (self._requeue, None),
             (reconciler.repair_jobs, _SLOW_INTERVAL),
-            (self._retention.let_go, None),
+            (self._retention.delete_expired, None),
         ]
         self._last_run_at: dict[SweepStep, datetime] = {}
 
@@ -142,7 +142,7 @@ class Sweeper:
                         error=str(error),
                         times=failures,
                     )
-            await rest(self._stop, self._intervals.every_s)
+            await sleep_unless_stopped(self._stop, self._intervals.every_s)
         # During a rollback, this may be the last process that can render its own notices.
         with contextlib.suppress(StoreDown, TimeoutError):
             async with asyncio.timeout(_SHUTDOWN_S):
@@ -207,10 +207,10 @@ class Sweeper:
 
         The first check takes no write lock, because it may scan a large backlog during a Telegram outage.
         """
-        if not await self._store.read(sweep.left_untold):
+        if not await self._store.read(sweep.any_missing_notice):
             return
-        refs = await self._store.transact(lambda tx: sweep.untold(tx, _BATCH_SIZE, now, mint))
-        self.counts.noticed += len(refs)
+        refs = await self._store.transact(lambda tx: sweep.write_missing_notices(tx, _BATCH_SIZE, now, mint))
+        self.counts.notices_written += len(refs)
         self._announce(refs)
 
     async def _restore_unreadable(self, now: datetime) -> None:
@@ -238,7 +238,7 @@ class Sweeper:
         after: int | None = 0
         while after is not None and not self._stop.is_set():
             # Work in batches, because on SQLite a transaction blocks all other writers.
-            forget = partial(sweep.forget_strangers, limit=_BATCH_SIZE, after=after)
+            forget = partial(sweep.forget_unregistered, limit=_BATCH_SIZE, after=after)
             after = (await self._store.transact(forget, long=True)).last_id
 
     async def _count_points(self, now: datetime) -> None:
@@ -260,7 +260,7 @@ class Sweeper:
         lost = await self._read_stuck(cutoff, paused) if paused else lost
         if lost:
             # An orphaned job soon becomes one of the oldest, so checking the first batch on each sweep is enough.
-            await self._reconciler.clear_astray(lost)
+            await self._reconciler.remove_orphans(lost)
         while lost and not self._stop.is_set():
             await self._resend(lost, now)
             lost = await self._read_stuck(cutoff, paused, lost[-1].id) if len(lost) == _BATCH_SIZE else []
@@ -268,7 +268,7 @@ class Sweeper:
     async def _read_stuck(
         self, cutoff: datetime, paused: Collection[int] = (), after: str = ""
     ) -> list[GuessJob]:
-        return await self._store.read(lambda tx: sweep.stuck(tx, cutoff, _BATCH_SIZE, paused, after))
+        return await self._store.read(lambda tx: sweep.stuck_guesses(tx, cutoff, _BATCH_SIZE, paused, after))
 
     async def _resend(self, lost: Sequence[GuessJob], now: datetime) -> None:
         verdicts = await self._lanes.enqueue_many(lost)
@@ -294,7 +294,7 @@ class Sweeper:
                 self._announce(settled.notices)
 
         await self._for_each(
-            await self._store.read(lambda tx: sweep.unsettled(tx, now, self._intervals.tz)), settle
+            await self._store.read(lambda tx: sweep.games_to_settle(tx, now, self._intervals.tz)), settle
         )
 
     async def _start_scheduled(self, now: datetime) -> None:
@@ -302,7 +302,9 @@ class Sweeper:
 
         async def start(scheduled: Scheduled) -> None:
             refs = await self._store.transact(
-                lambda tx: schedules.take(tx, scheduled, now, mint, self._opening, self._intervals.tz)
+                lambda tx: schedules.run_scheduled(
+                    tx, scheduled, now, mint, self._opening, self._intervals.tz
+                )
             )
             self._announce(refs)
 

@@ -27,7 +27,7 @@ from ..queue.lanes import Lanes
 from ..queue.repeats import Repeat
 from ..queue.views import DeadLetter, JobRow, Rate, State
 from ..results import Counts
-from .shell import DEFAULT_URL, Json, Queue, Url, echo, lane_of, on, read_from, say_json, show, table
+from .shell import DEFAULT_URL, Json, Queue, Url, echo, lane_of, on, print_json, read_from, show, table
 
 _MAX_PEEKED_IDS = 20_000
 """The maximum number of IDs that `emq peek` reads across all lanes."""
@@ -54,7 +54,7 @@ async def _print_rows(
     page: list[Sequence[object]] = []
     async for row in rows:
         if as_json:
-            say_json({**asdict(row), "payload": text(row.payload, FIELD_CHARS)})
+            print_json({**asdict(row), "payload": text(row.payload, FIELD_CHARS)})
             continue
         if len(page) == _TABLE_ROWS:
             show(title, columns, page)
@@ -83,7 +83,7 @@ def stats(queue: Queue, url: Url = DEFAULT_URL, as_json: Json = False) -> None:
 
     found = read_from(url, read)
     if as_json:
-        say_json(found)
+        print_json(found)
         return
     oldest = dict(found["oldest_ms"])  # type: ignore[call-overload]
     rows = [
@@ -125,7 +125,7 @@ def peek(
     found = read_from(url, read)
     if as_json:
         for job in found:
-            say_json(job)
+            print_json(job)
     else:
         rows = [
             (job["id"], lane_name(job["group"]), job["minted"], job["attempts"], job["payload"])
@@ -177,7 +177,7 @@ def job(
 
     found, log_lines = read_from(url, read)
     if as_json:
-        say_json(found)
+        print_json(found)
     elif found["state"] != State.ABSENT:
         rows = [(name.removesuffix("_ms"), _plain(name, value)) for name, value in found.items()]
         show(f"{queue} {id}", ("field", "value"), rows)
@@ -231,7 +231,7 @@ def lanes(
     found = read_from(url, lambda conn: Admin(conn, queue).browse_lanes(end + 1))
     if as_json:
         for lane in found[offset:end]:
-            say_json(asdict(lane))
+            print_json(asdict(lane))
     else:
         rows = [
             (
@@ -348,7 +348,7 @@ def watch(
                 sample = await sampler.take()
                 taken += 1
                 if live is None:
-                    say_json(sample)
+                    print_json(sample)
                 else:
                     live.update(_frame(sample), refresh=True)
                 if taken == looks:
@@ -423,7 +423,7 @@ def queues(
     found = read_from(url, read)
     if as_json:
         for one in found:
-            say_json(one)
+            print_json(one)
     elif found:
         columns = ("queue", "waiting", "active", "scheduled", "dead", "completed", "paused")
         show("queues", columns, [[one.get(name, "-") for name in columns] for one in found])

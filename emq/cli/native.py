@@ -25,7 +25,7 @@ from ..connection.native import has_native_commands
 from ..connection.resp import ServerError
 from ..errors import NoNative
 from ..scripts import NATIVE_COMMANDS
-from .shell import Json, echo, say_json
+from .shell import Json, echo, print_json
 
 FLAGS = (
     "-std=c99", "-O2", "-shared", "-fPIC", "-fvisibility=hidden",
@@ -236,7 +236,7 @@ async def _on(url: str, work: Callable[[Connector], Awaitable[list[Primary]]]) -
 
 def _print_path(path: Path, as_json: bool) -> None:
     if as_json:
-        say_json({"path": path})
+        print_json({"path": path})
     else:
         echo(path)
 
@@ -244,7 +244,7 @@ def _print_path(path: Path, as_json: bool) -> None:
 def _print_status(primaries: list[Primary], as_json: bool) -> None:
     for primary in primaries:
         if as_json:
-            say_json({"server": primary.shown, "loaded": primary.loaded, "trouble": primary.error or None})
+            print_json({"server": primary.shown, "loaded": primary.loaded, "trouble": primary.error or None})
             continue
         found = "has the native commands" if primary.loaded else "does not have the native commands"
         echo(f"{primary.shown}: {found}{': ' if primary.error else ''}{primary.error}")

@@ -12,7 +12,7 @@ from ..display import number_of
 from ..errors import EmqError
 from ..keys import Keyspace
 from ..queue.repair import Orphan, repair_lanes, repair_orphans
-from .shell import DEFAULT_URL, Json, Queue, Url, counting, echo, on, print_result, say_json
+from .shell import DEFAULT_URL, Json, Queue, Url, counting, echo, on, print_json, print_result
 
 
 def repair(
@@ -50,4 +50,4 @@ def repair(
         )
         echo(f"{outcome.capitalize()} {problems} in {queue}.{advice}")
     elif lane_problems:
-        say_json({"queue": queue, "lane": None, "outcome": outcome, "lane_problems": lane_problems})
+        print_json({"queue": queue, "lane": None, "outcome": outcome, "lane_problems": lane_problems})

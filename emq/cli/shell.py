@@ -90,7 +90,7 @@ def start_logging(level: int, layout: str) -> None:
     logging.basicConfig(level=level, handlers=[handler])
 
 
-def say_json(value: Mapping[str, object]) -> None:
+def print_json(value: Mapping[str, object]) -> None:
     """Print one line of JSON."""
     echo(json.dumps(value, ensure_ascii=False, default=str))
 
@@ -105,7 +105,7 @@ def print_result(
         outcome: a one-word result, stored under this key in the JSON object.
     """
     if as_json:
-        say_json({**about, "outcome": outcome, **more})
+        print_json({**about, "outcome": outcome, **more})
     else:
         echo(message)
 

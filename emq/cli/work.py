@@ -18,7 +18,7 @@ from .runner.group import Totals
 from .runner.loading import LoadError
 from .runner.process import run_process
 from .runner.supervisor import Supervisor
-from .shell import DEFAULT_URL, Json, Url, host_and_port, say_json
+from .shell import DEFAULT_URL, Json, Url, host_and_port, print_json
 
 MAX_PROCESSES = 1_024
 """Every process leases one of this many node ids."""
@@ -188,7 +188,7 @@ def work(
     if as_json:
         for queue, counts in (totals or {}).items():
             outcomes = {name: counts[name] for name in ("completed", "retried", "dead")}
-            say_json({"queue": queue, "lane": None, "outcome": "ended", **outcomes})
+            print_json({"queue": queue, "lane": None, "outcome": "ended", **outcomes})
     if failed:
         raise typer.Exit(1)
 

@@ -78,11 +78,11 @@ def in_parts(frames: Frames) -> Iterator[bytes]:
 
 
 _ASKING = pack(("ASKING",))
-_TURNS = 60  # consecutive NOSCRIPT replies and redirections; ends a redirection loop
+_MAX_RESENDS = 60  # consecutive NOSCRIPT replies and redirections; ends a redirection loop
 _IMMEDIATE_RESENDS = 4  # later ones pause first, because nodes that still disagree need time
 _UNAVAILABLE_WAIT_S = 2.0  # how long to wait for a slot that no node serves
 _PAUSE_S = 0.02
-_LONGEST_PAUSE_S = 0.2
+_MAX_PAUSE_S = 0.2
 _UNAVAILABLE = ("TRYAGAIN", "CLUSTERDOWN")
 
 
@@ -154,7 +154,7 @@ class Delivery:
         while attempts:
             attempt = attempts.popleft()
             if attempt.cause in _UNAVAILABLE or attempt.resends > _IMMEDIATE_RESENDS:
-                pause_s = min(pause_s + _PAUSE_S, _LONGEST_PAUSE_S)
+                pause_s = min(pause_s + _PAUSE_S, _MAX_PAUSE_S)
                 await asyncio.sleep(pause_s if attempt.cause in _UNAVAILABLE else _PAUSE_S)
             try:
                 async with self._gate():
@@ -222,7 +222,7 @@ class Delivery:
             return {}
         to_resend: dict[ServerError, list[int]] = {}
         for index, reply in zip(attempt.indexes, replies, strict=False):
-            if type(reply) is ServerError and attempt.resends < _TURNS and self._is_retryable(reply):
+            if type(reply) is ServerError and attempt.resends < _MAX_RESENDS and self._is_retryable(reply):
                 to_resend.setdefault(reply, []).append(index)
             else:
                 self._replies[index] = self._explained(reply) if type(reply) is ServerError else reply

@@ -23,8 +23,8 @@ Executor: TypeAlias = Literal["native", "scripts"]
 
 _PROBE = pack(("COMMAND", "INFO", *NATIVE_COMMANDS.values()))
 _SCAN_STEP = 1_000
-_ASK_WITHIN_S = 1.0
-_ASK_AGAIN_S = 5.0  # after a primary that did not answer
+_PROBE_TIMEOUT_S = 1.0
+_PROBE_RETRY_S = 5.0  # after a primary that did not answer
 
 _MISSING = (
     "wire=6 requires native commands, and {shown} does not have them: load the module there "
@@ -80,12 +80,12 @@ class NativeSupport:
         async with self._lock:
             if time.monotonic() >= self._not_before:
                 try:
-                    async with asyncio.timeout(_ASK_WITHIN_S):
+                    async with asyncio.timeout(_PROBE_TIMEOUT_S):
                         await self._probe()
                 except (EmqError, OSError):
                     # A primary could not be checked, but the command itself may go to one that works.
                     self._native, self._probed = False, []
-                    self._not_before = time.monotonic() + _ASK_AGAIN_S
+                    self._not_before = time.monotonic() + _PROBE_RETRY_S
             return self._native
 
     def fall_back_to_scripts(self) -> None:

@@ -33,7 +33,7 @@ class Subscription(asyncio.Protocol):
     Args:
         server: the pool that the connection belongs to.
         wire: an open, idle connection.
-        beat_s: seconds between pings. After two intervals without data, the connection counts as broken.
+        ping_interval_s: seconds between pings. After two intervals without data, the connection counts as broken.
         moved: on a cluster, returns whether the channel's slot has left ``server``. That ends the subscription,
             because workers publish only while the slot's owner has a subscriber.
     """
@@ -43,7 +43,7 @@ class Subscription(asyncio.Protocol):
         server: Server,
         wire: Wire,
         *,
-        beat_s: float = PING_INTERVAL_S,
+        ping_interval_s: float = PING_INTERVAL_S,
         moved: Callable[[], Awaitable[bool]] | None = None,
     ) -> None:
         self._moved = moved
@@ -58,7 +58,7 @@ class Subscription(asyncio.Protocol):
         self._wakeup = asyncio.Event()
         self._subscribed: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         self._broken = False
-        self._ping_interval_s = beat_s
+        self._ping_interval_s = ping_interval_s
         self._received_at = self._now()
         self._timer: asyncio.TimerHandle | None = None
         self._transport.set_protocol(self)

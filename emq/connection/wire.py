@@ -88,7 +88,7 @@ class Wire(asyncio.Protocol):
         try:
             # Do not wait for the write to finish, because replies must be read in the meantime.
             self._write()
-            self._bytes_sent = self._taken()
+            self._bytes_sent = self._bytes_accepted()
             self._timer = self._loop.call_later(timeout / 4, self._check_timeout, timeout)
             replies: list[Reply] = await done
             if self._rest or next(self._parts, None) is not None:
@@ -164,12 +164,12 @@ class Wire(asyncio.Protocol):
             self._bytes_written += len(chunk)
             self._transport.write(chunk)
 
-    def _taken(self) -> int:
+    def _bytes_accepted(self) -> int:
         """Return the number of bytes that the kernel has accepted so far."""
         return self._bytes_written - int(self._transport.get_write_buffer_size())
 
     def _check_timeout(self, timeout: float) -> None:
-        accepted = self._taken()
+        accepted = self._bytes_accepted()
         if accepted > self._bytes_sent:  # progress in sending also resets the timeout
             self._active_at = self._loop.time()
         self._bytes_sent = accepted

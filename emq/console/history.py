@@ -18,7 +18,7 @@ from .markup import Points
 
 SAMPLE_INTERVAL_S = 2.0
 MAX_SAMPLES = 900
-MOST_QUEUES = 200
+MAX_QUEUES = 200
 _SCAN_PAUSE_FACTOR = 20  # pause between queue scans, as a multiple of the last scan's duration
 _MEAN_OVER = 30  # samples
 _GAP_S = 30.0
@@ -49,47 +49,47 @@ class History:
         queues: the queue names; by default, all on the server.
 
     Attributes:
-        looks: each queue's samples, oldest first.
+        samples: each queue's samples, oldest first.
         broken: the queues that cannot be counted, with the error.
-        trouble: why no data is available, or empty.
+        error: why no data is available, or empty.
         more: the number of queues beyond those being sampled.
     """
 
     def __init__(self, conn: Connector | None, queues: Sequence[str] = ()) -> None:
         self.conn = conn
-        self.looks: dict[str, deque[Snapshot]] = {name: deque(maxlen=MAX_SAMPLES) for name in queues}
+        self.samples: dict[str, deque[Snapshot]] = {name: deque(maxlen=MAX_SAMPLES) for name in queues}
         self.broken: dict[str, str] = {}
-        self.trouble = "" if conn else "not connected yet"
+        self.error = "" if conn else "not connected yet"
         self.more: int = 0
         self._discovers = not queues
         self._discover_at = 0.0
 
     def includes(self, name: str) -> bool:
         """Return whether the console may show and change this queue."""
-        return self._discovers or name in self.looks
+        return self._discovers or name in self.samples
 
     async def run(self) -> None:
         """Take samples until cancelled."""
         while True:
             began = time.monotonic()
-            await self.look_at_all()
+            await self.sample_all()
             # Back off if sampling is slow.
             await asyncio.sleep(max(SAMPLE_INTERVAL_S, 5 * (time.monotonic() - began)))
 
-    async def look_at_all(self) -> None:
+    async def sample_all(self) -> None:
         """Sample every queue once."""
         if self.conn is None:
             return
         try:
             if self._discovers and time.monotonic() >= self._discover_at:
                 await self._discover(self.conn)
-            names = [*self.looks]
+            names = [*self.samples]
             for name, seen in zip(names, await asyncio.gather(*map(self.sample, names)), strict=True):
                 if seen is not None:
-                    self.looks[name].append(seen)
-            self.trouble = ""
+                    self.samples[name].append(seen)
+            self.error = ""
         except (EmqError, OSError) as error:
-            self.trouble = reason_of(error)
+            self.error = reason_of(error)
 
     async def sample(self, name: str) -> Snapshot | None:
         """Sample a queue without recording the result. Return None if it cannot be counted.
@@ -114,9 +114,9 @@ class History:
         began = time.monotonic()
         found = [name async for name in conn.queues()]
         self._discover_at = time.monotonic() + _SCAN_PAUSE_FACTOR * (time.monotonic() - began)
-        kept = sorted(found)[:MOST_QUEUES]
+        kept = sorted(found)[:MAX_QUEUES]
         self.more = len(found) - len(kept)
-        self.looks = {name: self.looks.get(name) or deque(maxlen=MAX_SAMPLES) for name in kept}
+        self.samples = {name: self.samples.get(name) or deque(maxlen=MAX_SAMPLES) for name in kept}
         for name in self.broken.keys() - set(kept):
             del self.broken[name]
 

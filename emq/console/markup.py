@@ -84,9 +84,9 @@ def ago(ms: int | None) -> Html | None:
     )
 
 
-def button(label: str, do: str, *, sure: str = "", **attributes: str) -> Html:
-    """Build a submit button for the action ``do``. ``sure`` is a confirmation question."""
-    if not sure:
+def button(label: str, do: str, *, confirm: str = "", **attributes: str) -> Html:
+    """Build a submit button for the action ``do``. ``confirm`` is a confirmation question."""
+    if not confirm:
         return tag("button", label, name="do", value=do, **attributes)
     name = f"sure-{do}"
     return join(
@@ -94,7 +94,7 @@ def button(label: str, do: str, *, sure: str = "", **attributes: str) -> Html:
             tag("button", f"{label} …", type="button", popovertarget=name, **attributes),
             tag(
                 "div",
-                tag("p", sure),
+                tag("p", confirm),
                 tag("button", label, name="do", value=do, **attributes),
                 tag("button", "No", type="button", popovertarget=name, popovertargetaction="hide"),
                 id=name,

@@ -48,9 +48,9 @@ def live(part: str, /, *inner: Inner, element: str = "div", **attributes: str | 
 
 def queues(known: History) -> Html:
     """Render all queues, stalled ones first."""
-    seen = {name: looks[-1] for name, looks in known.looks.items() if looks and name not in known.broken}
+    seen = {name: looks[-1] for name, looks in known.samples.items() if looks and name not in known.broken}
     cards = [
-        tag("li", _card(name, seen[name], known.looks[name]))
+        tag("li", _card(name, seen[name], known.samples[name]))
         for name in sorted(
             seen, key=lambda name: (not _stuck(name, seen[name]), -seen[name].counts.waiting, name)
         )
@@ -201,7 +201,7 @@ def overview(name: str, samples: Sequence[Snapshot], lanes: Sequence[LaneRow]) -
         [tag("p", _linked(name, note), class_="note") for note in _hints(name, sample)],
         tag("p", f"Rate limit: {format_rate(sample.rate)}.", class_="note calm") if sample.rate else None,
         tag("div", charts, class_="charts"),
-        listed(
+        definition_list(
             (what, [f"{jobs:,}", tag("small", f" oldest {age(old)}") if old else None])
             for what, jobs, old in facts
         ),
@@ -212,7 +212,7 @@ def overview(name: str, samples: Sequence[Snapshot], lanes: Sequence[LaneRow]) -
     )
 
 
-def listed(facts: Iterable[tuple[str, Inner]]) -> Html:
+def definition_list(facts: Iterable[tuple[str, Inner]]) -> Html:
     """Render labelled values, omitting empty ones."""
     return tag("dl", [tag("div", tag("dt", fact), tag("dd", value)) for fact, value in facts if value])
 
@@ -271,8 +271,8 @@ def dead(name: str, letters: Sequence[DeadLetter], count: int) -> Html:
             "div",
             every,
             button("Requeue", "requeue", class_="good"),
-            button("Remove", "remove", sure="Permanently remove the selected jobs?", class_="bad"),
-            button(f"Requeue all {count:,}", "requeue-all", sure=f"Requeue all {count:,} dead letters?")
+            button("Remove", "remove", confirm="Permanently remove the selected jobs?", class_="bad"),
+            button(f"Requeue all {count:,}", "requeue-all", confirm=f"Requeue all {count:,} dead letters?")
             if count > len(letters)
             else None,
             class_="bar",
@@ -401,7 +401,7 @@ def job(name: str, id: str, state: State, row: Mapping[str, Excerpt]) -> Html:
             tag("h2", id, class_="id"),
             tag("p", shown["last_error"], class_="bad") if shown.get("last_error") else None,
             tag("form", _action_buttons(state), method="post", class_="bar") if payload is not None else None,
-            listed(facts),
+            definition_list(facts),
             failures(history(row.get("history", b"")), text(row.get("traceback"), _WHOLE)),
             _payload(payload)
             if payload is not None
@@ -414,12 +414,12 @@ def _action_buttons(state: State) -> Html:
     gone = button(
         "Remove",
         "remove",
-        sure="Permanently remove this job? A worker that is running it can no longer complete it.",
+        confirm="Permanently remove this job? A worker that is running it can no longer complete it.",
         class_="bad",
     )
     if state is State.DEAD:
         return join([button("Requeue", "requeue", class_="good"), gone])
-    stop = button("Cancel", "cancel", sure="Cancel this job? If it is running, its handler is stopped.")
+    stop = button("Cancel", "cancel", confirm="Cancel this job? If it is running, its handler is stopped.")
     return join([stop, gone])
 
 

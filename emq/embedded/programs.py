@@ -41,7 +41,7 @@ class Program:
     fake: bool = False
 
 
-def look_up(binary: str | None) -> list[Program]:
+def find_programs(binary: str | None) -> list[Program]:
     """Return the programs to try, in order of preference.
 
     If ``binary`` or ``$EMQ_SERVER`` is set, to a path or to ``fakeredis``, only that is tried. Otherwise the order is
@@ -195,7 +195,7 @@ if hasattr(os, "register_at_fork"):
 class ServerStatus(Enum):
     """The result of a ping."""
 
-    THERE = "answers"
+    READY = "answers"
     LOADING = "is loading its data"
     SILENT = "does not answer"
 
@@ -204,7 +204,7 @@ async def ping(url: str, within_s: float = 1.0) -> ServerStatus:
     """Ping the server at ``url``, which is ``unix://path`` or ``redis://host:port``, and return its status."""
     reply = await _first_line(url, b"PING", within_s)
     if reply.startswith(b"+PONG"):
-        return ServerStatus.THERE
+        return ServerStatus.READY
     return ServerStatus.LOADING if reply.startswith(b"-LOADING") else ServerStatus.SILENT
 
 

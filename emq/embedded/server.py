@@ -19,7 +19,7 @@ from .programs import (
     Program,
     ServerStatus,
     fake_argv,
-    look_up,
+    find_programs,
     ping,
     repair_command,
     server_version,
@@ -30,7 +30,7 @@ START_WITHIN_S = 15.0
 LOADING_WITHIN_S = 300.0
 STOP_WITHIN_S = 10.0
 POLL_INTERVAL_S = 0.01
-OLDEST = (7, 0)
+MIN_SERVER_VERSION = (7, 0)
 _CANNOT_RUN = (126, 127)
 _DAMAGED = re.compile(r"Bad file format.* (\S+\.incr\.aof)")
 
@@ -90,7 +90,7 @@ async def wait_until_responsive(child: Child, url: str, who: str) -> None:
     deadline = time.monotonic() + START_WITHIN_S
     while child.poll() is None:
         found = await ping(url)
-        if found is ServerStatus.THERE:
+        if found is ServerStatus.READY:
             return
         if found is ServerStatus.LOADING:
             deadline = min(last, time.monotonic() + START_WITHIN_S)
@@ -141,7 +141,7 @@ class _Attempt:
                 "no Valkey or Redis found; using fakeredis, so queued jobs are lost on exit",
                 extra={"event_key": "emq.embedded.in_memory"},
             )
-        elif (found := await server_version(url)) is not None and found < OLDEST:
+        elif (found := await server_version(url)) is not None and found < MIN_SERVER_VERSION:
             raise NoServer(
                 f"{self._who} is version {found[0]}.{found[1]}, and the queue "
                 "needs Redis 7.0 or Valkey 7.2 or newer: install one, or set EMQ_SERVER to one"
@@ -275,7 +275,7 @@ class EmbeddedServer:
         """
         async with self._mutex:
             await self._leave_removed_folder()
-            if self.url and await ping(self.url) is ServerStatus.THERE:
+            if self.url and await ping(self.url) is ServerStatus.READY:
                 return
             if self._running is not None and self._running.alive and self._socket_deleted:
                 await end(self._running.child)
@@ -340,7 +340,7 @@ class EmbeddedServer:
 
     async def _join(self) -> bool:
         published = self._folder.published()
-        if published is None or await ping(published[0]) is not ServerStatus.THERE:
+        if published is None or await ping(published[0]) is not ServerStatus.READY:
             return False
         self.url, self.pid = published
         return True
@@ -367,7 +367,7 @@ class EmbeddedServer:
                 self._folder.data,
                 extra={"event_key": "emq.embedded.aof_truncated"},
             )
-        programs = [one for one in look_up(self._binary) if not (one.fake and self._port)]
+        programs = [one for one in find_programs(self._binary) if not (one.fake and self._port)]
         if not programs:
             raise NoServer("fakeredis cannot listen on a port: install valkey or redis")
         start = partial(start_one, self._folder, programs, lock=lock, persist=self._persist, port=self._port)

@@ -27,13 +27,13 @@ from .views import FIELDS, Ages, JobRow, LaneRow, Rate, State, Throughput, job_r
 LOG_KEEP = 1_000
 """The default number of lines kept in a job's log."""
 
-LONGEST_PAGE = 1_000
+MAX_PAGE_SIZE = 1_000
 
 SAMPLE = 1_000
 """The maximum number of lanes, or of active or scheduled jobs, that one call examines."""
 
 _MAX_SCORE = 2**53  # the largest integer that a score represents exactly
-_STEP = 1_000  # keys scanned in each step of obliterate
+_SCAN_COUNT = 1_000  # keys scanned in each step of obliterate
 
 
 class Admin:
@@ -175,8 +175,8 @@ class Admin:
     ) -> dict[str, int | None]:
         """Return the id and ``due_ms`` of each job that :meth:`browse` would return, without reading any payload."""
         k = self._keys
-        if positive(limit, "limit") > LONGEST_PAGE:
-            raise MalformedArgument(f"limit must be at most {LONGEST_PAGE:,}, not {limit}")
+        if positive(limit, "limit") > MAX_PAGE_SIZE:
+            raise MalformedArgument(f"limit must be at most {MAX_PAGE_SIZE:,}, not {limit}")
         if state not in ("pending", "active", "scheduled", "dead", "parents"):
             raise MalformedArgument(
                 f"state must be 'pending', 'active', 'scheduled', 'dead' or 'parents', not {state!r:.40}"
@@ -280,7 +280,7 @@ class Admin:
         Source: lua/obliterate.lua
         """
         k = self._keys
-        args = (_STEP, "force" if force else "")
+        args = (_SCAN_COUNT, "force" if force else "")
         steps = self._conn.scan_with(script("obliterate"), (k.meta, k.active, k.base), args)
         removed = 0
         while budget is None or removed < budget:

@@ -36,7 +36,7 @@ T = TypeVar("T")
 CHUNK = 100
 """Items in one script call, so that no other client waits more than a millisecond or two."""
 
-MOST_ITEMS = 1_000
+MAX_CHUNK = 1_000
 CHUNK_BYTES = 1 << 16
 """Bytes of payloads in one script call, for the same reason; a larger payload is sent alone."""
 

@@ -164,7 +164,7 @@ async def _until_broken(subscription: Subscription) -> AsyncIterator[bytes]:
         yield data
 
 
-MOST_WAITING = 10_000
+MAX_BUFFERED_EVENTS = 10_000
 FLUSH_INTERVAL_S = 0.01
 """The pause between two checks for subscribers. Each costs as much as settling twenty jobs."""
 
@@ -219,7 +219,7 @@ class EventPublisher:
             return
         self._waiting.append((name, jobs, fields))
         self._jobs += len(jobs)
-        while self._jobs > MOST_WAITING and len(self._waiting) > 1:
+        while self._jobs > MAX_BUFFERED_EVENTS and len(self._waiting) > 1:
             _, lost, _ = self._waiting.popleft()
             self._jobs -= len(lost)
         self._added.set()

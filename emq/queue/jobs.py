@@ -20,7 +20,7 @@ from .events import Events
 from .flow_outbox import finish_cancellations
 from .lanes import Lanes
 from .validation import admitted, encoded_all, incomplete_item_error, item_shape_error, moment_ms, refusals
-from .verbs import QueueVerbs, about
+from .verbs import QueueBase, about
 
 if TYPE_CHECKING:
     from .admin import Admin
@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 log: logging.Logger = logging.getLogger("emq.sending")
 
 
-class Queue(QueueVerbs):
+class Queue(QueueBase):
     """One queue, as returned by ``conn.queue("mail")``.
 
     Further features are available through these attributes: :attr:`lanes`, :attr:`flows`, :attr:`repeats`,

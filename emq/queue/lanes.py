@@ -27,7 +27,7 @@ from .validation import (
     refusals,
     whole,
 )
-from .verbs import MOVE_SLICE, QueueVerbs, about
+from .verbs import MOVE_SLICE, QueueBase, about
 
 DRAIN_SLICE = 200
 """Jobs removed in one script call."""
@@ -78,7 +78,7 @@ def _refusals(groups: Sequence[str], ids: Sequence[str]) -> list[Verdict | None]
     return [answer if is_valid(group) else NOT_A_GROUP for group, answer in known]
 
 
-class Lanes(QueueVerbs):
+class Lanes(QueueBase):
     """The lanes of one queue. Lanes take turns, so a backlog in one lane delays any other lane by at most one turn.
 
     A lane exists while it has jobs. Claimed jobs are settled and extended with the same methods as on

@@ -11,7 +11,7 @@ from ..errors import Cancelled, Died, Gone
 from ..keys import Keyspace
 from .events import Events
 
-LOOK_S = 5.0
+POLL_INTERVAL_S = 5.0
 """Seconds after which the row is read without an event, because events can be missed or turned off."""
 
 
@@ -37,9 +37,9 @@ class ResultWaiter:
         if ended is not None:
             return ended
         async with self._subscribed(id) as notified:
-            await _wait_at_most(LOOK_S, self._listening)
+            await _wait_at_most(POLL_INTERVAL_S, self._listening)
             while (ended := await self._read_result(id)) is None:
-                await _wait_at_most(LOOK_S, notified)
+                await _wait_at_most(POLL_INTERVAL_S, notified)
                 notified.clear()
         return ended
 

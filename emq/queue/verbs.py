@@ -26,7 +26,7 @@ from ..results import Admission, Claim, Held, KeyVerdict, Refused, Settlement, V
 from ..scripts import Script, script
 from .batches import (
     CHUNK,
-    MOST_ITEMS,
+    MAX_CHUNK,
     Source,
     claim_from,
     extend_all,
@@ -52,7 +52,7 @@ TRACEBACK_LENGTH = 4_000
 NOT_AN_ID = Refused("kind", "not a valid job id")
 
 
-class QueueVerbs:
+class QueueBase:
     """The base class of :class:`emq.Queue` and :class:`emq.Lanes`, which differ in where new jobs wait.
 
     Args:
@@ -67,8 +67,8 @@ class QueueVerbs:
         self, conn: Connector, queue: str, *, chunk: int | None = None, remember_ms: int | None = None
     ) -> None:
         self._chunk = CHUNK if chunk is None else positive(chunk, "chunk")
-        if self._chunk > MOST_ITEMS:
-            raise MalformedArgument(f"chunk must be at most {MOST_ITEMS}, not {chunk}")
+        if self._chunk > MAX_CHUNK:
+            raise MalformedArgument(f"chunk must be at most {MAX_CHUNK}, not {chunk}")
         self._conn = conn
         self._keys = Keyspace(queue)
         self._remember_ms = whole(conn.remember_ms if remember_ms is None else remember_ms, "remember_ms")

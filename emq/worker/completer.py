@@ -14,7 +14,7 @@ from typing import Literal, NamedTuple, TypeAlias
 from ..backoff import Outage
 from ..errors import Closed, EmqError, Gone, NotSent, ServerRefused, Stale, Uncertain
 from ..queue.events import EventPublisher
-from ..queue.verbs import QueueVerbs
+from ..queue.verbs import QueueBase
 from ..results import DONE, Again, Dead, Done, Later, Outcome, Refused, Result, Settlement, shortened
 from .job import HeldJob
 from .lease import Lease
@@ -66,7 +66,7 @@ class Settled:
     refused: int = 0
 
 
-async def settle_unfinished(jobs: QueueVerbs, ending: Ending) -> Literal["scheduled", "delayed", "dead"]:
+async def settle_unfinished(jobs: QueueBase, ending: Ending) -> Literal["scheduled", "delayed", "dead"]:
     """Retry, delay or dead-letter one job.
 
     Raises:
@@ -87,7 +87,7 @@ async def settle_unfinished(jobs: QueueVerbs, ending: Ending) -> Literal["schedu
     )
 
 
-async def _send(jobs: QueueVerbs, endings: Sequence[Ending]) -> list[tuple[Ending, Answer]]:
+async def _send(jobs: QueueBase, endings: Sequence[Ending]) -> list[tuple[Ending, Answer]]:
     """Send endings of any kind, and return each with the server's answer or the error."""
     answered: list[tuple[Ending, Answer]] = []
     if done := [ending for ending in endings if isinstance(ending.outcome, Done | Result)]:
@@ -119,7 +119,7 @@ async def _answers(sending: Awaitable[list[Settlement | Refused]], count: int) -
         return [error] * count
 
 
-async def _send_one(jobs: QueueVerbs, ending: Ending, semaphore: asyncio.Semaphore) -> tuple[Ending, Answer]:
+async def _send_one(jobs: QueueBase, ending: Ending, semaphore: asyncio.Semaphore) -> tuple[Ending, Answer]:
     async with semaphore:
         try:
             return ending, await settle_unfinished(jobs, ending)
@@ -155,7 +155,7 @@ class Completer:
 
     def __init__(
         self,
-        jobs: QueueVerbs,
+        jobs: QueueBase,
         outage: Outage,
         pause: Callable[[float], Awaitable[None]],
         on_settled: Callable[[Sequence[Lease]], None],
@@ -233,7 +233,7 @@ class Completer:
             else:
                 await asyncio.sleep(0)
 
-    async def flush_through(self, jobs: QueueVerbs) -> None:
+    async def flush_through(self, jobs: QueueBase) -> None:
         """Settle every unsettled job from another thread, over that thread's connection, while the loop is blocked.
 
         The answers are kept for the loop, which counts them and publishes the events when it resumes.

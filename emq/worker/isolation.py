@@ -15,7 +15,7 @@ import time
 from collections.abc import Iterator
 
 from ..errors import Closed, EmqError
-from ..queue.verbs import QueueVerbs
+from ..queue.verbs import QueueBase
 from ..results import Later
 from .completer import Release
 from .dispatcher import Dispatcher
@@ -46,7 +46,7 @@ class Isolator:
     """
 
     def __init__(
-        self, jobs: QueueVerbs, dispatcher: Dispatcher, lease_ms: int, stopping: asyncio.Event
+        self, jobs: QueueBase, dispatcher: Dispatcher, lease_ms: int, stopping: asyncio.Event
     ) -> None:
         self._jobs = jobs
         self._dispatcher = dispatcher

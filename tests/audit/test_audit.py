@@ -21,7 +21,7 @@ from codemojex.play.admission.updates import UpdateKey
 from codemojex.play.outbox import outbox
 from codemojex.play.privacy import forget
 from codemojex.play.rooms.games import EndReason
-from codemojex.process.connections import examine
+from codemojex.process.connections import run_audit
 from codemojex.store import schema
 from codemojex.store.engine import open_store
 from tests.audit import test_audit_multiplayer
@@ -75,9 +75,11 @@ async def _finished_game(store):
     await store.transact(mark)
     await table.score(*receipts)
     await table.settle()
-    waiting = await store.read(lambda tx: outbox.waiting(tx, table.room.chat_id, 10))
-    taken = await store.transact(lambda tx: outbox.sending(tx, waiting, table.at(7)))
-    await store.transact(lambda tx: outbox.sent(tx, [notice.id for notice in taken], 5, table.at(8)))
+    waiting = await store.read(lambda tx: outbox.pending_notices(tx, table.room.chat_id, 10))
+    taken = await store.transact(lambda tx: outbox.claim(tx, waiting, table.at(7)))
+    await store.transact(
+        lambda tx: outbox.mark_delivered(tx, [notice.id for notice in taken], 5, table.at(8))
+    )
     await _execute(store, update(guesses).values(enqueued_at=table.at(2)))
     return table, receipts
 
@@ -315,24 +317,24 @@ async def test_incremental_audit_rechecks_a_closed_game_that_changed(store, chan
 async def test_examine_resumes_from_the_last_clean_checkpoint(store, tmp_path):
     table, receipts = await _finished_game(store)
     settings = Settings(codemojex_home=tmp_path)
-    first = await examine(store, settings, MUCH_LATER)
+    first = await run_audit(store, settings, MUCH_LATER)
     assert (first.holds, first.since, first.counts["admitted"]) == (True, None, 3)
 
     # An incremental audit misses corruption in an old, closed game.
     await _execute(store, *PLANTED["scored_wrongly"](table, receipts))
     then = MUCH_LATER + timedelta(days=1)
-    second = await examine(store, settings, then)
+    second = await run_audit(store, settings, then)
 
-    assert (second.holds, second.since) == (True, MUCH_LATER - auditing.NOTICE_PATIENCE)
+    assert (second.holds, second.since) == (True, MUCH_LATER - auditing.NOTICE_GRACE_PERIOD)
     assert second.counts["admitted"] == 0
-    everything = await examine(store, settings, then, everything=True)
+    everything = await run_audit(store, settings, then, everything=True)
     assert (everything.holds, everything.since) == (False, None)
 
     # Once a full audit has found it, every audit reports it until it is repaired.
-    assert not (await examine(store, settings, then)).holds
+    assert not (await run_audit(store, settings, then)).holds
     await _execute(store, _update_guess(receipts[0], points=240))
-    assert (await examine(store, settings, then)).holds
-    assert (await examine(store, settings, then)).since == then - auditing.NOTICE_PATIENCE
+    assert (await run_audit(store, settings, then)).holds
+    assert (await run_audit(store, settings, then)).since == then - auditing.NOTICE_GRACE_PERIOD
 
 
 async def _drop_constraint(store, table, rule):

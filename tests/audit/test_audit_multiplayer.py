@@ -14,7 +14,7 @@ from codemojex.play.admission.guesses import Guesses, Source
 from codemojex.play.aids import drafts, hints
 from codemojex.play.daily import daily
 from codemojex.play.lifecycle import scores, settlement
-from codemojex.play.people.players import seen
+from codemojex.play.people.players import upsert_player
 from codemojex.play.people.pseudonyms import pseudonym
 from codemojex.play.rooms import members
 from codemojex.store import schema
@@ -23,9 +23,9 @@ from tests.play.makers import (
     ADA,
     BO,
     CY,
-    EASY_GOING,
     GROUP,
     NEAR,
+    NO_RATE_LIMIT,
     NONCE,
     SECRET,
     T0,
@@ -75,7 +75,7 @@ async def _play_games(store):
     def open_room_and_daily(tx):
         room = members.open_link(tx, table.ada, T0, random.Random(1))
         members.join(tx, bo, room.code, T0)
-        return daily.today(tx, T0, "UTC", T0, random.Random(1), NONCE, table.ada)
+        return daily.get_or_open(tx, T0, "UTC", T0, random.Random(1), NONCE, table.ada)
 
     puzzle = await store.transact(open_room_and_daily)
     [row] = await rows(store, schema.games, id=puzzle.id)
@@ -86,8 +86,8 @@ async def _play_games(store):
 async def _guess(store, game, symbols, message_id):
     def guess(tx):
         source = Source(ADA.id, message_id, T0)
-        admission = Guesses(tx, T0, mint, EASY_GOING)
-        receipt = admission.submit(game, seen(tx, ADA, T0), list(symbols), source)
+        admission = Guesses(tx, T0, mint, NO_RATE_LIMIT)
+        receipt = admission.submit(game, upsert_player(tx, ADA, T0), list(symbols), source)
         scores.score(tx, [receipt.id], T0, mint)
 
     await store.transact(guess)
@@ -270,7 +270,7 @@ async def test_player_in_two_rooms_is_reported_if_the_index_is_missing(own_datab
 
 
 def _second_room(tx):
-    return members.open_link(tx, seen(tx, CY, T0), T0, random.Random(2))
+    return members.open_link(tx, upsert_player(tx, CY, T0), T0, random.Random(2))
 
 
 async def test_duplicate_hint_or_pin_is_reported_if_the_constraint_is_missing(own_database_url):

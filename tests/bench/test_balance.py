@@ -7,7 +7,7 @@ from itertools import pairwise
 import pytest
 
 from bench.balance import CAREFUL, CARELESS, Crowd, Puzzle, cracked
-from codemojex.game.difficulty import MEASURED, OF
+from codemojex.game.difficulty import MEASURED, SAMPLE_SIZE
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 
@@ -27,7 +27,7 @@ def test_careful_players_win_80_to_92_percent_of_easy_games():
 
 @pytest.mark.parametrize(("mode", "margin"), [(Mode.PEGS, 0.08), (Mode.CLASSIC, 0.02)])
 def test_each_level_is_harder_than_the_previous_one(mode, margin):
-    careful = [sum(MEASURED[each.places, each.size, mode][0][: each.guesses]) / OF for each in Level]
+    careful = [sum(MEASURED[each.places, each.size, mode][0][: each.guesses]) / SAMPLE_SIZE for each in Level]
     assert all(harder < easier - margin for easier, harder in pairwise(careful)), careful
 
 
@@ -36,4 +36,4 @@ def test_stored_difficulty_table_matches_the_simulation():
 
     simulated = cracked(CAREFUL, Crowd(Puzzle(4, 6)), 400)
 
-    assert sum(simulated[:5]) / 400 == pytest.approx(sum(careful[:5]) / OF, abs=0.06)
+    assert sum(simulated[:5]) / 400 == pytest.approx(sum(careful[:5]) / SAMPLE_SIZE, abs=0.06)

@@ -23,7 +23,7 @@ from codemojex.play.context import AfterCommit, Rules
 from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.outbox.buttons import CallbackAnswer
 from codemojex.play.outbox.outbox import NoticeRef
-from codemojex.play.rooms.game_options import Wishes
+from codemojex.play.rooms.game_options import RequestedOptions
 from codemojex.store import schema
 from codemojex.store.engine import Store
 from codemojex.texts import texts_in
@@ -93,7 +93,7 @@ class Desk:
             self.limits,
             self.mint,
             random.Random(7),
-            Wishes(Level.HARD, Mode.CLASSIC),
+            RequestedOptions(Level.HARD, Mode.CLASSIC),
             fixed_secret=tuple(self.fixed),
             clock=lambda: self.now,
             tz=self.tz,

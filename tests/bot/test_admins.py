@@ -8,7 +8,7 @@ import pytest
 from telegram.error import NetworkError, TimedOut
 
 from codemojex.bot import admins as admins_
-from codemojex.bot.admins import Admins, wanted
+from codemojex.bot.admins import Admins, groups_needing_admins
 from tests.bot.desk import ADA, BO, FRUIT, NEAR
 
 
@@ -23,7 +23,7 @@ def test_only_admin_commands_in_groups_need_an_admin_lookup(offline_desk):
         offline_desk.callback(ADA, "g:1:1:-", FRUIT - 5),
         offline_desk.message(BO, "/giveup", FRUIT),
     ]
-    assert wanted(updates) == [FRUIT, FRUIT - 1, FRUIT - 2]
+    assert groups_needing_admins(updates) == [FRUIT, FRUIT - 1, FRUIT - 2]
 
 
 class CountingBot:

@@ -75,7 +75,7 @@ async def test_the_greeting_the_more_menu_and_a_groups_board_link_to_the_app(gam
 
 async def set_main_app(game, url):
     game.telegram.set_main_web_app(url)
-    await game.app.watched.bot.record.once()
+    await game.app.watched.bot.record.check()
 
 
 def last_board(game, group):

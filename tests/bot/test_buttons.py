@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from codemojex.play.admission.guesses import Limits
-from codemojex.play.outbox.buttons import Action, Tap, tap_data
+from codemojex.play.outbox.buttons import ButtonAction, Tap, tap_data
 from codemojex.store import schema
 from tests.bot.desk import ADA, BO, CY, FRUIT, NEAR, SECRET, Desk
 from tests.play.makers import rows
@@ -186,4 +186,4 @@ async def test_guesses_submitted_with_buttons_are_rate_limited(store):
 
 
 def test_longest_callback_data_fits_in_64_bytes():
-    assert len(tap_data(Tap(2**63 - 1, Action.SUBMIT, 10_000)).encode()) <= 64
+    assert len(tap_data(Tap(2**63 - 1, ButtonAction.SUBMIT, 10_000)).encode()) <= 64

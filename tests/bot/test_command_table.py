@@ -8,7 +8,7 @@ from telegram import Update
 from codemojex.bot.commands import AdminLookup, CommandTable, Menu, command, only_in_private
 from codemojex.bot.costs import cost_of
 from codemojex.bot.handlers import command_table, handlers
-from codemojex.play.context.rate_limits import Act
+from codemojex.play.context.rate_limits import RateLimitKind
 from tests.bot.desk import ADA, FRUIT, chat_of
 
 
@@ -69,15 +69,15 @@ def test_groups_and_anonymous_senders_get_their_own_handlers(offline_desk):
 @pytest.mark.parametrize(
     ("text", "cost"),
     [
-        ("/top", [Act.WORD]),
-        ("/Guess@codemojex_bot 🍎", [Act.GUESS]),
-        ("/coach", [Act.WORD, Act.COUNT]),
-        ("/join ABC234", [Act.WORD, Act.CODE]),
-        ("/start daily", [Act.WORD]),
-        ("/start r_ABC234", [Act.WORD, Act.CODE]),
-        ("/start c_ABC234", [Act.WORD, Act.CODE]),
-        ("/privacy", [Act.WORD]),
-        ("/privacy Forget yes", [Act.WORD, Act.EXPORT]),
+        ("/top", [RateLimitKind.COMMAND]),
+        ("/Guess@codemojex_bot 🍎", [RateLimitKind.GUESS]),
+        ("/coach", [RateLimitKind.COMMAND, RateLimitKind.COACH]),
+        ("/join ABC234", [RateLimitKind.COMMAND, RateLimitKind.JOIN_CODE]),
+        ("/start daily", [RateLimitKind.COMMAND]),
+        ("/start r_ABC234", [RateLimitKind.COMMAND, RateLimitKind.JOIN_CODE]),
+        ("/start c_ABC234", [RateLimitKind.COMMAND, RateLimitKind.JOIN_CODE]),
+        ("/privacy", [RateLimitKind.COMMAND]),
+        ("/privacy Forget yes", [RateLimitKind.COMMAND, RateLimitKind.EXPORT]),
     ],
 )
 def test_the_cost_of_a_command_comes_from_its_row(offline_desk, text, cost):

@@ -4,36 +4,36 @@ from __future__ import annotations
 
 import pytest
 
-from codemojex.bot.handlers.games import read_wishes
+from codemojex.bot.handlers.games import read_options
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
-from codemojex.game.refusals import BadMinutes, BadOption, OneOfAKind
-from codemojex.play.rooms.game_options import Wishes
+from codemojex.game.refusals import BadMinutes, BadOption, ConflictingOptions
+from codemojex.play.rooms.game_options import RequestedOptions
 from codemojex.texts.language import language, languages
 from codemojex.texts.options import OPTIONS, named, option
 
 
-def _read(words: str) -> Wishes:
-    return read_wishes(words.split())
+def _read(words: str) -> RequestedOptions:
+    return read_options(words.split())
 
 
 @pytest.mark.parametrize(
     ("words", "expected"),
     [
-        ("", Wishes()),
-        ("15 animals PEGS hard", Wishes(Level.HARD, Mode.PEGS, "animals", 15)),
-        ("1", Wishes(minutes=1)),
-        ("1440", Wishes(minutes=1_440)),
-        ("007", Wishes(minutes=7)),
-        ("hard Hard сложный", Wishes(level=Level.HARD)),
-        ("Лёгкий очки фрукты 5", Wishes(Level.EASY, Mode.CLASSIC, "fruit", 5)),
-        ("marks", Wishes(mode=Mode.PEGS)),
-        ("фишки", Wishes(mode=Mode.PEGS)),
-        ("легкий ВСЛЕПУЮ", Wishes(Level.EASY, Mode.BLIND)),
-        ("ex po an", Wishes(Level.EXPERT, Mode.CLASSIC, "animals")),
+        ("", RequestedOptions()),
+        ("15 animals PEGS hard", RequestedOptions(Level.HARD, Mode.PEGS, "animals", 15)),
+        ("1", RequestedOptions(minutes=1)),
+        ("1440", RequestedOptions(minutes=1_440)),
+        ("007", RequestedOptions(minutes=7)),
+        ("hard Hard сложный", RequestedOptions(level=Level.HARD)),
+        ("Лёгкий очки фрукты 5", RequestedOptions(Level.EASY, Mode.CLASSIC, "fruit", 5)),
+        ("marks", RequestedOptions(mode=Mode.PEGS)),
+        ("фишки", RequestedOptions(mode=Mode.PEGS)),
+        ("легкий ВСЛЕПУЮ", RequestedOptions(Level.EASY, Mode.BLIND)),
+        ("ex po an", RequestedOptions(Level.EXPERT, Mode.CLASSIC, "animals")),
     ],
 )
-def test_options_are_parsed_in_any_order_and_language(words: str, expected: Wishes) -> None:
+def test_options_are_parsed_in_any_order_and_language(words: str, expected: RequestedOptions) -> None:
     assert _read(words) == expected
 
 
@@ -53,7 +53,7 @@ def test_each_translated_name_maps_to_exactly_one_option() -> None:
     ],
 )
 def test_conflicting_options_are_refused(words: str, kind: str, first: str, option: str) -> None:
-    with pytest.raises(OneOfAKind) as refusal:
+    with pytest.raises(ConflictingOptions) as refusal:
         _read(words)
     assert (refusal.value.kind, refusal.value.first, refusal.value.option) == (kind, first, option)
 
@@ -64,7 +64,7 @@ def test_conflicting_options_are_refused(words: str, kind: str, first: str, opti
 def test_invalid_time_limit_is_refused_with_the_allowed_range(number: str) -> None:
     with pytest.raises(BadMinutes) as refusal:
         _read(number)
-    assert (refusal.value.least, refusal.value.most) == (1, 1_440)
+    assert (refusal.value.minimum, refusal.value.maximum) == (1, 1_440)
 
 
 @pytest.mark.parametrize("word", ["foods", "15m", "--", "½", "<b>", "e", "n"])

@@ -18,7 +18,7 @@ from codemojex.bot.polling import Poller, UpdateSource
 from codemojex.bot.raw_updates import RawUpdate
 from codemojex.concurrency.retry import Retry
 from codemojex.local.telegram import LocalTelegram
-from codemojex.net.bot_api import Calls, pause_s, trouble
+from codemojex.net.bot_api import AiohttpRequest, describe_error, pause_s
 from codemojex.store.errors import StoreDown
 from tests.system.deployment import until
 
@@ -180,8 +180,8 @@ async def test_poller_reports_its_last_error_until_a_poll_succeeds(telegram):
     telegram.fail_next("getUpdates", status=502, times=3)
 
     async with running_poller(telegram, FakeIntake()) as poller:
-        await until(lambda: _true(poller.trouble.startswith("NetworkError")), "the error is reported")
-        await until(lambda: _true(poller.trouble == ""), "the error is cleared")
+        await until(lambda: _true(poller.last_error.startswith("NetworkError")), "the error is reported")
+        await until(lambda: _true(poller.last_error == ""), "the error is cleared")
         assert poller.last_good_at is not None
 
 
@@ -280,7 +280,7 @@ async def test_poller_backs_off_when_the_offset_does_not_advance(monkeypatch):
         if len(pauses) == 9:
             poller.stop()
 
-    monkeypatch.setattr(polling, "rest", rest)
+    monkeypatch.setattr(polling, "sleep_unless_stopped", rest)
 
     with capture_logs() as logs:
         await asyncio.wait_for(poller.run(), 60)
@@ -301,7 +301,7 @@ async def test_fetch_raises_telegram_error_if_the_result_is_not_a_list_of_update
     async def answered(*_: object, **__: object) -> tuple[int, bytes]:
         return 200, answer
 
-    monkeypatch.setattr(Calls, "do_request", answered)
+    monkeypatch.setattr(AiohttpRequest, "do_request", answered)
 
     with pytest.raises(TelegramError):
         await UpdateSource("http://127.0.0.1:9", "1:a").fetch(None)
@@ -311,7 +311,7 @@ async def test_fetch_raises_telegram_error_if_the_result_is_not_a_list_of_update
 def test_long_flood_wait_is_reported_and_capped_at_five_minutes():
     day = RetryAfter(86_400)
     assert pause_s(day, Retry(0.5, 15.0)) == 300
-    assert trouble(day) == "Telegram asks to wait 86400 s"
+    assert describe_error(day) == "Telegram asks to wait 86400 s"
 
 
 async def test_poller_raises_for_an_invalid_token(telegram):

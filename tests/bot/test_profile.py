@@ -13,11 +13,11 @@ from telegram import Bot, Update
 from telegram.error import InvalidToken
 
 from codemojex.bot.handlers import guessing
-from codemojex.bot.profile import BotRecord
+from codemojex.bot.profile import ProfileMonitor
 from codemojex.bot.webhook import Webhook, WebhookAddress
 from codemojex.local.telegram import LocalTelegram
 from codemojex.monitoring.readiness import of_updates
-from tests.bot.test_webhook import SECRET, Book, free_port
+from tests.bot.test_webhook import SECRET, FakeIntake, free_port
 from tests.system.deployment import until
 
 
@@ -34,15 +34,15 @@ async def bot(telegram: LocalTelegram) -> AsyncIterator[Bot]:
 
 
 @asynccontextmanager
-async def registered_webhook(bot: Bot, url: str = "") -> AsyncIterator[tuple[Webhook, BotRecord]]:
+async def registered_webhook(bot: Bot, url: str = "") -> AsyncIterator[tuple[Webhook, ProfileMonitor]]:
     """Run a webhook until it is registered. If ``url`` is given, Telegram posts there instead of to the listener."""
     port = free_port()
     address = WebhookAddress(url or f"http://127.0.0.1:{port}/hook", "127.0.0.1", port, SECRET)
-    webhook = Webhook(bot, Book().handle, address)
+    webhook = Webhook(bot, FakeIntake().handle, address)
     task = asyncio.create_task(webhook.run())
     try:
         await until(lambda: _true(webhook.is_set), "the webhook is registered")
-        yield webhook, BotRecord(bot, webhook)
+        yield webhook, ProfileMonitor(bot, webhook)
     finally:
         webhook.stop()
         await task
@@ -61,7 +61,7 @@ async def test_renamed_bot_accepts_commands_with_its_new_username(telegram, bot)
     guess = next(guessing.guess.handlers())
     assert not guess.check_update(update)
 
-    await BotRecord(bot, None).once()
+    await ProfileMonitor(bot, None).check()
 
     assert guess.check_update(update)
 
@@ -69,13 +69,13 @@ async def test_renamed_bot_accepts_commands_with_its_new_username(telegram, bot)
 @pytest.mark.parametrize("instead", ["", "http://127.0.0.1:9/elsewhere"], ids=["deleted", "another"])
 async def test_deleted_or_replaced_webhook_is_registered_again(telegram, bot, instead):
     async with registered_webhook(bot) as (webhook, record):
-        ours = telegram.world.courier.webhook
+        ours = telegram.world.webhook_pusher.webhook
         await bot.set_webhook(instead)
 
         with capture_logs() as logs:
-            await record.once()
+            await record.check()
 
-        assert telegram.world.courier.webhook == ours
+        assert telegram.world.webhook_pusher.webhook == ours
         assert [line["log_level"] for line in logs] == ["warning", "info"]
         assert of_updates(webhook, time.monotonic()).ready
 
@@ -85,7 +85,7 @@ async def test_normalized_webhook_url_counts_as_unchanged(telegram, bot):
         await bot.set_webhook("http://localhost:9/")
 
         with capture_logs() as logs:
-            await record.once()
+            await record.check()
 
         assert logs == []
 
@@ -96,7 +96,7 @@ async def test_unreachable_webhook_is_not_ready_and_reports_pending_updates(tele
         await telegram.person("Ada").send("hello")
 
         async def is_not_ready() -> bool:
-            await record.once()
+            await record.check()
             return not of_updates(webhook, time.monotonic()).ready
 
         await until(is_not_ready, "the delivery failure is detected")
@@ -109,7 +109,7 @@ async def test_unreachable_webhook_is_not_ready_and_reports_pending_updates(tele
 
 
 async def test_profile_check_raises_only_for_a_revoked_token(telegram, bot):
-    record = BotRecord(bot, None)
+    record = ProfileMonitor(bot, None)
     telegram.fail_next("getMe", status=502)
     running = asyncio.create_task(record.run())
     await until(lambda: _true(len(telegram.requests) >= 2), "it has asked")
@@ -119,4 +119,4 @@ async def test_profile_check_raises_only_for_a_revoked_token(telegram, bot):
     telegram.fail_next("getMe", status=401)
 
     with pytest.raises(InvalidToken):
-        await BotRecord(bot, None).run()
+        await ProfileMonitor(bot, None).run()

@@ -49,7 +49,7 @@ async def test_descriptions_and_the_group_menu_are_published_in_each_language(te
         assert telegram.person("P", language_code=code).description == texts_in(code).about()
         language = None if code == "en" else code
         shown = (await bot.get_my_short_description(language)).short_description
-        assert shown == texts_in(code).about_in_short()
+        assert shown == texts_in(code).about_short()
         listed = [
             each.command for each in await bot.get_my_commands(BotCommandScopeAllGroupChats(), language)
         ]
@@ -80,7 +80,7 @@ async def test_profile_set_in_botfather_is_kept_for_every_language(telegram, bot
     shown = {telegram.person("P", language_code=code).description for code in ("en", "ru")}
     assert shown == {"Our club's game"}
     assert (await bot.get_my_short_description("ru")).short_description == "Игра клуба"
-    assert (await bot.get_my_short_description()).short_description == texts_in("en").about_in_short()
+    assert (await bot.get_my_short_description()).short_description == texts_in("en").about_short()
     assert (await bot.get_chat_menu_button()).text == "Club"
 
 
@@ -92,7 +92,7 @@ async def test_texts_that_the_bot_published_earlier_are_updated(telegram, bot, s
     await bot.set_my_short_description(
         "Crack the hidden code of emojis: alone, with friends, in groups, and a new one every day for everybody."
     )
-    monkeypatch.setattr(Texts, "about_in_short", lambda _: "A later short description")
+    monkeypatch.setattr(Texts, "about_short", lambda _: "A later short description")
 
     await publish_profile(bot, store, polls=True)
 

@@ -44,7 +44,7 @@ async def test_a_redelivered_batch_takes_effect_once(desk: Desk, script: str) ->
 async def test_held_updates_are_processed_after_maintenance(desk: Desk, healthy: int, fault: str) -> None:
     await desk.private(ADA, "/new")
     await desk.store.transact(lambda tx: set_maintenance(tx, desk.now))
-    await desk.intake._ask()
+    await desk.intake._refresh_gate()
     await desk.private(ADA, NEAR)
     await desk.store.transact(lambda tx: set_maintenance(tx, None))
     assert await desk.guesses() == []
@@ -52,7 +52,7 @@ async def test_held_updates_are_processed_after_maintenance(desk: Desk, healthy:
     with FaultyCommits(desk.store, SUCCEEDS * healthy + fault):
         for _ in range(len(fault) + 1):
             with suppress(StoreDown):
-                await desk.intake._ask()  # as `Intake.run` does every few seconds
+                await desk.intake._refresh_gate()  # as `Intake.run` does every few seconds
 
     assert await desk.guesses() == [NEAR]
 

@@ -30,7 +30,7 @@ SECRET = "aSecretOfThisTest"
 UPDATE = {"update_id": 7, "message": {"text": "🍎"}}
 
 
-class Book:
+class FakeIntake:
     """A fake intake that records batches, blocks until ``open`` is set, and raises any queued ``errors``."""
 
     def __init__(self) -> None:
@@ -70,7 +70,7 @@ def free_port() -> int:
 
 @asynccontextmanager
 async def listening(
-    telegram: LocalTelegram, intake: Book, token: str | None = None
+    telegram: LocalTelegram, intake: FakeIntake, token: str | None = None
 ) -> AsyncIterator[WebhookAddress]:
     """Run a webhook and yield its address."""
     port = free_port()
@@ -116,7 +116,7 @@ async def _true(value: bool) -> bool:
 
 async def test_webhook_receives_pending_and_new_updates(telegram):
     # This message is sent before the webhook is running.
-    ada, intake = telegram.person("Ada"), Book()
+    ada, intake = telegram.person("Ada"), FakeIntake()
     await ada.send("before")
 
     async with listening(telegram, intake):
@@ -129,11 +129,11 @@ async def test_webhook_receives_pending_and_new_updates(telegram):
 
 
 async def test_webhook_stays_registered_after_shutdown(telegram):
-    async with listening(telegram, Book()) as address:
-        await until(lambda: _true(telegram.world.courier.webhook is not None), "the webhook is set")
+    async with listening(telegram, FakeIntake()) as address:
+        await until(lambda: _true(telegram.world.webhook_pusher.webhook is not None), "the webhook is set")
 
-    assert telegram.world.courier.webhook is not None
-    assert telegram.world.courier.webhook.url == address.url
+    assert telegram.world.webhook_pusher.webhook is not None
+    assert telegram.world.webhook_pusher.webhook.url == address.url
 
 
 @pytest.mark.parametrize(
@@ -151,7 +151,7 @@ async def test_webhook_stays_registered_after_shutdown(telegram):
     ids=str,
 )
 async def test_webhook_checks_the_secret_and_the_content_type(telegram, headers, status):
-    intake = Book()
+    intake = FakeIntake()
     async with listening(telegram, intake) as address:
         assert (await post(address, **headers)).status_code == status
     assert intake.taken == ([7] if status == 200 else [])
@@ -171,14 +171,14 @@ async def test_webhook_checks_the_secret_and_the_content_type(telegram, headers,
     ids=lambda value: str(value) if isinstance(value, int) else repr(value[:24]),
 )
 async def test_webhook_rejects_invalid_and_oversized_bodies(telegram, body, status):
-    intake = Book()
+    intake = FakeIntake()
     async with listening(telegram, intake) as address:
         assert (await post(address, body)).status_code == status
     assert intake.taken == ([7] if status == 200 else [])
 
 
 async def test_webhook_serves_only_post_on_its_own_path(telegram):
-    async with listening(telegram, Book()) as address:
+    async with listening(telegram, FakeIntake()) as address:
         assert (await post(address, path="/")).status_code == 404
         assert (await post(address, path="/hook/7")).status_code == 404
         async with httpx.AsyncClient(timeout=60, verify=False) as http:
@@ -187,7 +187,7 @@ async def test_webhook_serves_only_post_on_its_own_path(telegram):
 
 async def test_webhook_responds_only_after_the_commit(telegram):
     # Block the commit.
-    intake = Book()
+    intake = FakeIntake()
     intake.open.clear()
     async with listening(telegram, intake) as address:
         posting = asyncio.create_task(post(address))
@@ -199,14 +199,14 @@ async def test_webhook_responds_only_after_the_commit(telegram):
 
 
 async def test_updates_that_arrive_during_a_commit_are_batched(telegram, monkeypatch):
-    intake, asked = Book(), []
-    ask = Batcher.ask
+    intake, asked = FakeIntake(), []
+    ask = Batcher.submit
 
     async def spy(self, item):
         asked.append(item)
         return await ask(self, item)
 
-    monkeypatch.setattr(Batcher, "ask", spy)
+    monkeypatch.setattr(Batcher, "submit", spy)
     intake.open.clear()
     async with listening(telegram, intake) as address:
         first = asyncio.create_task(post(address))
@@ -225,7 +225,7 @@ async def test_updates_that_arrive_during_a_commit_are_batched(telegram, monkeyp
 
 
 async def test_database_outage_returns_503_and_the_update_is_resent(telegram):
-    ada, intake = telegram.person("Ada"), Book()
+    ada, intake = telegram.person("Ada"), FakeIntake()
     intake.errors = [StoreDown("away")]
 
     with capture_logs() as logs:
@@ -238,7 +238,7 @@ async def test_database_outage_returns_503_and_the_update_is_resent(telegram):
 
 
 async def test_intake_error_returns_500_and_the_webhook_keeps_serving(telegram):
-    intake = Book()
+    intake = FakeIntake()
     intake.errors = [RuntimeError("a bug")]
 
     async with listening(telegram, intake) as address:
@@ -247,7 +247,7 @@ async def test_intake_error_returns_500_and_the_webhook_keeps_serving(telegram):
 
 
 async def test_shutdown_commits_and_answers_requests_in_flight(telegram):
-    intake = Book()
+    intake = FakeIntake()
     intake.open.clear()
     async with listening(telegram, intake) as address:
         posting = asyncio.create_task(post(address))
@@ -263,7 +263,7 @@ async def test_shutdown_commits_and_answers_requests_in_flight(telegram):
 @pytest.mark.parametrize("fault", [{"status": 500}, {"status": 429, "retry_after": 1}], ids=str)
 async def test_webhook_registration_is_retried_after_telegram_errors(telegram, fault):
     telegram.fail_next("setWebhook", **fault)
-    ada, intake = telegram.person("Ada"), Book()
+    ada, intake = telegram.person("Ada"), FakeIntake()
 
     async with listening(telegram, intake):
         await ada.send("hello")
@@ -277,7 +277,7 @@ async def test_listen_address_in_use_raises_bad_settings(telegram):
         address = WebhookAddress("http://127.0.0.1/hook", "127.0.0.1", port, SECRET)
 
         with pytest.raises(BadSettings, match=rf"WEBHOOK_LISTEN: cannot listen on 127.0.0.1:{port}"):
-            await Webhook(None, Book().handle, address).run()  # type: ignore[arg-type]
+            await Webhook(None, FakeIntake().handle, address).run()  # type: ignore[arg-type]
 
 
 async def test_webhook_raises_for_an_invalid_token(telegram):
@@ -287,7 +287,7 @@ async def test_webhook_raises_for_an_invalid_token(telegram):
 
     with pytest.raises(InvalidToken):
         await Webhook(
-            bot, Book().handle, WebhookAddress("http://127.0.0.1/hook", "127.0.0.1", port, SECRET)
+            bot, FakeIntake().handle, WebhookAddress("http://127.0.0.1/hook", "127.0.0.1", port, SECRET)
         ).run()
     await bot.request.shutdown()
 

@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 
-from tests.commands import codemojex_here
+from tests.commands import run_codemojex
 
 
 @pytest.fixture
@@ -13,7 +13,7 @@ def cli(short_folder, database_url):
 
     async def run(*words, code=0, **options):
         options = {"DATABASE_URL": database_url, "TELEGRAM_TOKEN": "7:token"} | options
-        done = await asyncio.to_thread(codemojex_here, *words, home=short_folder, **options)
+        done = await asyncio.to_thread(run_codemojex, *words, home=short_folder, **options)
         assert done.returncode == code, done
         assert "Traceback" not in done.stderr
         return done

@@ -7,8 +7,8 @@ import pytest
 from typer.main import get_command
 
 from codemojex.cli.main import app
-from tests.commands import codemojex_here
-from tests.play.makers import ADA, seat
+from tests.commands import run_codemojex
+from tests.play.makers import ADA, open_table
 
 
 def _commands(group, prefix=""):
@@ -58,7 +58,7 @@ def test_every_command_that_prints_a_result_has_json():
 def test_bad_argument_gives_a_one_line_error(short_folder, sqlite_url, line):
     (short_folder / "notes.txt").write_text("Buy more fruit.\n")
 
-    done = codemojex_here(*line.split(), home=short_folder, DATABASE_URL=sqlite_url)
+    done = run_codemojex(*line.split(), home=short_folder, DATABASE_URL=sqlite_url)
 
     assert done.returncode in (1, 2)
     assert done.stderr.startswith("codemojex: ")
@@ -78,7 +78,7 @@ async def test_the_largest_accepted_integer_is_valid_in_the_database(cli):
 
 
 async def test_commands_that_change_data_report_the_result_as_json(cli, store):
-    table = await seat(store)
+    table = await open_table(store)
     await table.score(await table.guess())
 
     for line, expected in {

@@ -9,7 +9,7 @@ import sys
 import pytest
 
 from codemojex.upkeep.queries import broadcasts
-from tests.play.makers import seat
+from tests.play.makers import open_table
 
 
 @pytest.fixture
@@ -23,11 +23,11 @@ async def test_a_text_like_a_subcommand_needs_yes(cli, store, word):
     assert await store.read(broadcasts.latest) is None
 
     await cli("broadcast", word, "--yes")
-    assert await store.read(broadcasts.is_going_on)
+    assert await store.read(broadcasts.is_running)
 
 
 async def test_a_script_broadcasts_without_confirmation(cli, store):
-    await seat(store)
+    await open_table(store)
 
     async def run(*words):
         return json.loads((await cli("broadcast", *words, "--json")).stdout)
@@ -43,13 +43,13 @@ async def test_a_script_broadcasts_without_confirmation(cli, store):
 @pytest.mark.usefixtures("starts_processes")
 @pytest.mark.parametrize(("answer", "sent"), [(b"y\n", True), (b"\n", False)], ids=["yes", "enter"])
 async def test_a_terminal_shows_a_preview_and_asks(short_folder, store, database_url, answer, sent):
-    await seat(store)
+    await open_table(store)
 
     code, screen = await asyncio.to_thread(_broadcast_on_terminal, short_folder, database_url, answer)
 
     assert b"We move on Sunday" in screen
     assert b"Send to 1 player?" in screen
-    assert (code, await store.read(broadcasts.is_going_on)) == (0 if sent else 1, sent)
+    assert (code, await store.read(broadcasts.is_running)) == (0 if sent else 1, sent)
 
 
 def _broadcast_on_terminal(folder, database_url, answer):

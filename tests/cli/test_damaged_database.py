@@ -6,17 +6,17 @@ from contextlib import closing
 
 import pytest
 
-from tests.commands import codemojex_here
+from tests.commands import run_codemojex
 
 
 @pytest.fixture
 def database(tmp_path):
-    assert codemojex_here("db", "upgrade", home=tmp_path).returncode == 0
+    assert run_codemojex("db", "upgrade", home=tmp_path).returncode == 0
     return tmp_path / "codemojex.sqlite3"
 
 
 def assert_recommends_restore(command, database):
-    done = codemojex_here(*command.split(), "--json", home=database.parent)
+    done = run_codemojex(*command.split(), "--json", home=database.parent)
     assert done.returncode == 1
     assert json.loads(done.stdout)["ok"] is False
     assert "codemojex restore" in done.stdout

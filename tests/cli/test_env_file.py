@@ -7,7 +7,7 @@ import pytest
 from dotenv import dotenv_values
 
 from codemojex.config.env_file import EnvFile
-from codemojex.config.settings import BadSettings, read_settings, unread_names
+from codemojex.config.settings import BadSettings, read_settings, unknown_names
 from codemojex.store.urls import database_url
 
 URL = "postgresql://me:hush@127.0.0.1/game"
@@ -133,7 +133,7 @@ def test_a_virtual_environment_named_env_is_ignored(tmp_path, monkeypatch):
 
 def test_a_secret_pasted_on_its_own_line_is_not_listed_as_a_name(read):
     read(f"123:hush\nhush\n{URL}?a=b\nTELEGRAM_TOKN=x\n")
-    assert [each.name for each in unread_names()] == ["TELEGRAM_TOKN"]
+    assert [each.name for each in unknown_names()] == ["TELEGRAM_TOKN"]
 
 
 def test_quotes_and_carriage_returns_passed_on_by_docker_are_removed(read):
@@ -143,14 +143,18 @@ def test_quotes_and_carriage_returns_passed_on_by_docker_are_removed(read):
 
 def test_port_in_the_environment_is_the_default_for_webhook_listen(read):
     assert read("", PORT="5000").webhook_listen == "0.0.0.0:5000"
-    assert read("WEBHOOK_LISTEN=127.0.0.1:81", PORT="5000").listen_on == ("127.0.0.1", 81)
-    assert read("", PORT="/dev/ttyS0").listen_on == read("PORT=5000").listen_on == ("127.0.0.1", 8080)
+    assert read("WEBHOOK_LISTEN=127.0.0.1:81", PORT="5000").webhook_address == ("127.0.0.1", 81)
+    assert (
+        read("", PORT="/dev/ttyS0").webhook_address
+        == read("PORT=5000").webhook_address
+        == ("127.0.0.1", 8080)
+    )
 
 
 def test_port_goes_to_the_mini_app_unless_there_is_a_webhook(read):
     app = "MINIAPP_URL=https://play.example.org/\n"
     assert read(f"{app}WEBHOOK_URL=", PORT="5000").miniapp_listen == "0.0.0.0:5000"
-    assert read(f"{app}MINIAPP_LISTEN=127.0.0.1:81", PORT="5000").miniapp_on == ("127.0.0.1", 81)
+    assert read(f"{app}MINIAPP_LISTEN=127.0.0.1:81", PORT="5000").miniapp_address == ("127.0.0.1", 81)
     both = read(f"{app}WEBHOOK_URL=https://example.org/hook", PORT="5000")
     assert (both.webhook_listen, both.miniapp_listen) == ("0.0.0.0:5000", "127.0.0.1:8090")
 

@@ -4,18 +4,16 @@ import sys
 
 import pytest
 
-from tests.commands import codemojex_here
+from tests.commands import run_codemojex
 
 
 @pytest.mark.parametrize("command", ["maintenance on", "player forget 1 --yes", "player trace 1", "audit"])
 def test_default_database_is_announced_once(tmp_path, command):
     unconfigured = {"CODEMOJEX_HOME": "", "XDG_DATA_HOME": str(tmp_path), "TELEGRAM_TOKEN": "7:token"}
-    codemojex_here("db", "upgrade", home=tmp_path, **unconfigured)
+    run_codemojex("db", "upgrade", home=tmp_path, **unconfigured)
 
     def warnings():
-        return codemojex_here(*command.split(), home=tmp_path, **unconfigured).stderr.count(
-            "no settings file"
-        )
+        return run_codemojex(*command.split(), home=tmp_path, **unconfigured).stderr.count("no settings file")
 
     assert warnings() == 1
     (tmp_path / ".env").touch()
@@ -25,7 +23,7 @@ def test_default_database_is_announced_once(tmp_path, command):
 def test_missing_database_suggests_env_file(tmp_path):
     home = tmp_path / "мой бот"
     home.mkdir()
-    error = codemojex_here("maintenance", home=home).stderr
+    error = run_codemojex("maintenance", home=home).stderr
     assert "--env-file" in error
     assert str(home) in error
 
@@ -33,7 +31,7 @@ def test_missing_database_suggests_env_file(tmp_path):
 @pytest.mark.parametrize("path", [r"C:\Bot\data", "C:/Bot/data", r"\\server\bot"])
 @pytest.mark.parametrize(("name", "form"), [("CODEMOJEX_HOME", "{}"), ("DATABASE_URL", "sqlite:///{}")])
 def test_windows_path_is_refused(tmp_path, path, name, form):
-    done = codemojex_here("db", "upgrade", home=tmp_path, **{name: form.format(path)})
+    done = run_codemojex("db", "upgrade", home=tmp_path, **{name: form.format(path)})
     assert done.returncode == 1
     assert name in done.stderr
     assert "Windows path" in done.stderr
@@ -42,19 +40,19 @@ def test_windows_path_is_refused(tmp_path, path, name, form):
 
 def test_existing_folder_with_a_windows_name_still_works(tmp_path):
     (tmp_path / r"C:\Bot").mkdir()
-    assert codemojex_here("db", "upgrade", home=tmp_path, CODEMOJEX_HOME=r"C:\Bot").returncode == 0
+    assert run_codemojex("db", "upgrade", home=tmp_path, CODEMOJEX_HOME=r"C:\Bot").returncode == 0
 
 
 @pytest.mark.parametrize("command", ["ban", "pause", "forget"])
 def test_name_instead_of_an_id_points_to_player_find(tmp_path, command):
-    done = codemojex_here("player", command, "@ada", home=tmp_path)
+    done = run_codemojex("player", command, "@ada", home=tmp_path)
     assert done.returncode == 2
     assert "player find" in done.stderr
 
 
 def test_effective_settings_are_shown_without_sentry_sdk(tmp_path, monkeypatch):
     monkeypatch.setitem(sys.modules, "codemojex.telemetry.sentry", None)
-    done = codemojex_here("settings", "--effective", home=tmp_path, SENTRY_DSN="http://hush@127.0.0.1/1")
+    done = run_codemojex("settings", "--effective", home=tmp_path, SENTRY_DSN="http://hush@127.0.0.1/1")
     assert "SENTRY_DSN" in done.stdout
     assert "sentry-sdk" in done.stderr
     assert "hush" not in done.stdout + done.stderr

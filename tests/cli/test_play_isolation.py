@@ -12,7 +12,7 @@ from codemojex.local.play_isolation import isolating_overrides
 from codemojex.process.connections import usage_of
 from codemojex.store import deployment
 from codemojex.store.usage import Usage
-from tests.commands import codemojex_here
+from tests.commands import run_codemojex
 
 
 @pytest.fixture
@@ -25,7 +25,7 @@ def old_database(short_folder):
 
 
 async def test_play_and_swarm_refuse_a_database_claimed_by_a_bot(cli, store, database_url):
-    await store.transact(lambda tx: deployment.owner(tx, 7))
+    await store.transact(lambda tx: deployment.claim_owner(tx, 7))
 
     for words in (["play"], ["play", "--ephemeral"], ["swarm", "--seconds", "1", "--database", database_url]):
         assert "real bot" in (await cli(*words, stdin="/new\n", code=1)).stderr
@@ -34,7 +34,7 @@ async def test_play_and_swarm_refuse_a_database_claimed_by_a_bot(cli, store, dat
 
 
 def test_play_does_not_migrate_an_unclaimed_database_with_real_players(short_folder, old_database):
-    done = codemojex_here("play", home=short_folder, DATABASE_URL=f"sqlite:///{old_database}")
+    done = run_codemojex("play", home=short_folder, DATABASE_URL=f"sqlite:///{old_database}")
 
     assert "real bot" in done.stderr
     with closing(sqlite3.connect(old_database)) as connection:
@@ -44,7 +44,7 @@ def test_play_does_not_migrate_an_unclaimed_database_with_real_players(short_fol
 @pytest.mark.usefixtures("starts_processes")
 def test_play_uses_and_reopens_a_database_of_its_own(short_folder, database_url):
     for _ in range(2):
-        done = codemojex_here("play", home=short_folder, stdin="/new\n", DATABASE_URL=database_url)
+        done = run_codemojex("play", home=short_folder, stdin="/new\n", DATABASE_URL=database_url)
         assert done.returncode == 0, done.stderr
 
     assert runtime.run(lambda: usage_of(database_url)) == Usage(players=1)

@@ -5,11 +5,11 @@ import json
 from codemojex.monitoring.queries import player_lookup
 from codemojex.play.people import players
 from codemojex.play.people.players import Person
-from tests.play.makers import ADA, BO, SECRET, T0, seat
+from tests.play.makers import ADA, BO, SECRET, T0, open_table
 
 
 async def _add(store, *people):
-    await store.transact(lambda tx: [players.seen(tx, person, T0) for person in people])
+    await store.transact(lambda tx: [players.upsert_player(tx, person, T0) for person in people])
 
 
 def _rows(done):
@@ -48,7 +48,7 @@ async def test_find_escapes_names_and_reports_a_truncated_list(cli, store):
 
 
 async def test_trace_shows_progress_without_revealing_a_correct_guess(cli, store):
-    table = await seat(store)
+    table = await open_table(store)
     first = await table.guess(seconds=1)
     await table.score(first, seconds=5)
     second = await table.guess(SECRET, seconds=6)
@@ -63,7 +63,7 @@ async def test_trace_shows_progress_without_revealing_a_correct_guess(cli, store
 
 
 async def test_trace_prefers_the_only_exact_name(cli, store):
-    table = await seat(store)
+    table = await open_table(store)
     guess = await table.guess(seconds=1)
     await _add(store, Person(1, "Ada Lovelace II"))
 

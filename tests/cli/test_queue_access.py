@@ -11,7 +11,7 @@ from codemojex.config.settings import read_settings
 from codemojex.local.play_isolation import isolating_overrides
 from codemojex.process.queue_owners import QueueOwners
 from codemojex.store import deployment
-from tests.commands import codemojex_here
+from tests.commands import run_codemojex
 from tests.system.deployment import on_sqlite
 
 OTHER_BOT = 9
@@ -67,7 +67,7 @@ async def test_doctor_fails_until_the_queues_are_released(run, valkey_url, queue
 async def test_the_owner_is_recognized_by_its_database_or_by_any_of_its_tokens(run, store, short_folder):
     await run("player", "pause", "5", TELEGRAM_TOKEN=f"{OTHER_BOT}:renewed")
 
-    await store.transact(lambda tx: deployment.owner(tx, OTHER_BOT))
+    await store.transact(lambda tx: deployment.claim_owner(tx, OTHER_BOT))
     await store.aclose()
     copy = f"sqlite:///{short_folder}/copy.sqlite3"
     await run("db", "copy", copy)
@@ -92,7 +92,7 @@ async def test_swarm_refuses_a_bots_server(own_real_server, short_folder):
         await QueueOwners(conn, read_settings(_env_file=None)).claim(OTHER_BOT)
 
     words = ("swarm", "--seconds", "1", "--redis", own_real_server.url)
-    done = await asyncio.to_thread(codemojex_here, *words, home=short_folder)
+    done = await asyncio.to_thread(run_codemojex, *words, home=short_folder)
 
     assert done.returncode == 1
     assert f"belongs to bot {OTHER_BOT}" in done.stderr

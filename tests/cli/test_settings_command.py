@@ -8,13 +8,13 @@ import pytest
 
 from codemojex.cli.redaction import redact_url
 from codemojex.config.settings import settings_file
-from tests.commands import codemojex_here
+from tests.commands import run_codemojex
 
 
 def test_plain_settings_prints_the_template_even_if_the_file_is_broken(tmp_path):
     (tmp_path / ".env").write_text('DATABASE_URL="')
     assert (
-        codemojex_here("settings", home=tmp_path).stdout
+        run_codemojex("settings", home=tmp_path).stdout
         == (Path(__file__).parents[2] / ".env.example").read_text()
     )
 
@@ -26,7 +26,7 @@ def test_effective_settings_show_sources_and_hide_secrets(tmp_path):
     given = {"LOG_LEVEL": "error", "PORT": "81", "WEBHOOK_URL": "https://localhost/hush"}
 
     text, as_json = (
-        codemojex_here("--env-file", "bot.env", "settings", flag, home=tmp_path, **given).stdout
+        run_codemojex("--env-file", "bot.env", "settings", flag, home=tmp_path, **given).stdout
         for flag in ("--effective", "--json")
     )
 
@@ -44,7 +44,7 @@ def test_env_file_may_be_a_pipe(tmp_path):
     reading, writing = os.pipe()
     os.write(writing, b"WORKER_BATCH=7\n")
     os.close(writing)
-    done = codemojex_here("--env-file", f"/dev/fd/{reading}", "settings", "--json", home=tmp_path)
+    done = run_codemojex("--env-file", f"/dev/fd/{reading}", "settings", "--json", home=tmp_path)
     os.close(reading)
     assert json.loads(done.stdout)["settings"]["WORKER_BATCH"]["value"] == 7
 
@@ -63,7 +63,7 @@ def test_env_file_may_be_a_pipe(tmp_path):
 def test_errors_and_warnings_name_the_line(tmp_path, line, command, code):
     (tmp_path / "bot.env").write_text(f"WEBHOOK_URL=https://localhost/x\n{line}\n")
 
-    done = codemojex_here("--env-file", "bot.env", *command.split(), home=tmp_path)
+    done = run_codemojex("--env-file", "bot.env", *command.split(), home=tmp_path)
 
     assert (done.returncode, done.stderr.count("\n")) == (code, 1)
     assert "bot.env, line 2" in done.stderr

@@ -24,7 +24,12 @@ WITHOUT_EFFECTS = sorted(
 NO_LONGER_REGISTER = re.compile(r"71dd5f3: group \| the menus \| /(daily|new \?|rules).* \| registered = 1")
 NOT_UNDERSTOOD = {
     refusal.reason
-    for refusal in (refusals.BadOption, refusals.OneOfAKind, refusals.NotASetting, refusals.UnknownArgument)
+    for refusal in (
+        refusals.BadOption,
+        refusals.ConflictingOptions,
+        refusals.NotASetting,
+        refusals.UnknownArgument,
+    )
 }
 
 

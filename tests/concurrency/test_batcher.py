@@ -20,9 +20,9 @@ async def test_first_call_runs_at_once_and_calls_made_meanwhile_are_batched() ->
 
     batcher = Batcher(serve, max_size=3)
 
-    first = asyncio.create_task(batcher.ask(1))
+    first = asyncio.create_task(batcher.submit(1))
     await asyncio.sleep(0)
-    others = [asyncio.create_task(batcher.ask(n)) for n in range(2, 7)]
+    others = [asyncio.create_task(batcher.submit(n)) for n in range(2, 7)]
     await asyncio.sleep(0)
     release.set()
 
@@ -41,10 +41,10 @@ async def test_outage_fails_its_whole_batch_but_not_the_next() -> None:
 
     batcher = Batcher(serve, 10, lambda error: isinstance(error, ConnectionError))
 
-    failed = await asyncio.gather(batcher.ask(1), batcher.ask(2), return_exceptions=True)
+    failed = await asyncio.gather(batcher.submit(1), batcher.submit(2), return_exceptions=True)
 
     assert [type(error) for error in failed] == [ConnectionError, ConnectionError]
-    assert await batcher.ask(3) == 3
+    assert await batcher.submit(3) == 3
     assert batch_sizes == [2, 1]
 
 
@@ -56,7 +56,7 @@ async def test_faulty_call_fails_without_affecting_its_batch() -> None:
 
     batcher = Batcher(serve, 10)
 
-    results = await asyncio.gather(*(batcher.ask(n) for n in range(4)), return_exceptions=True)
+    results = await asyncio.gather(*(batcher.submit(n) for n in range(4)), return_exceptions=True)
 
     assert [type(result) if n == 2 else result for n, result in enumerate(results)] == [0, 1, ValueError, 3]
 
@@ -68,7 +68,7 @@ async def test_cancelled_batch_cancels_its_callers() -> None:
     batcher = Batcher(serve, 10)
 
     results = await asyncio.wait_for(
-        asyncio.gather(batcher.ask(1), batcher.ask(2), return_exceptions=True), 60
+        asyncio.gather(batcher.submit(1), batcher.submit(2), return_exceptions=True), 60
     )
 
     assert [type(result) for result in results] == [asyncio.CancelledError] * 2
@@ -83,7 +83,7 @@ async def test_cancelled_call_is_left_out_of_its_batch() -> None:
         return items
 
     batcher = Batcher(serve, max_size=1)
-    calls = [asyncio.create_task(batcher.ask(n)) for n in range(3)]
+    calls = [asyncio.create_task(batcher.submit(n)) for n in range(3)]
     await asyncio.sleep(0)
 
     calls[1].cancel()
@@ -101,9 +101,9 @@ async def test_an_interval_delays_neither_the_first_batch_nor_a_full_one(monkeyp
 
     batcher = Batcher(serve, max_size=2, interval_s=3_600)
 
-    await batcher.ask(1)
-    await asyncio.gather(batcher.ask(2), batcher.ask(3))
-    early = asyncio.create_task(batcher.ask(4))
+    await batcher.submit(1)
+    await asyncio.gather(batcher.submit(2), batcher.submit(3))
+    early = asyncio.create_task(batcher.submit(4))
     await asyncio.wait([early], timeout=0.01)
 
     assert (batches, batcher.waiting) == ([[1], [2, 3]], 1)

@@ -9,7 +9,7 @@ from codemojex.concurrency.retry import Retry
 
 
 def test_delay_doubles_up_to_the_maximum_and_resets_after_a_success():
-    retry = Retry(0.5, 3.0, dice=lambda: 1.0)
+    retry = Retry(0.5, 3.0, rng=lambda: 1.0)
 
     assert [retry.next_s() for _ in range(5)] == [0.5, 1.0, 2.0, 3.0, 3.0]
     assert retry.failures == 5
@@ -24,7 +24,7 @@ def test_delays_have_jitter():
 
 
 def test_delay_does_not_overflow_after_many_failures():
-    retry = Retry(0.1, 5.0, dice=lambda: 0.0)
+    retry = Retry(0.1, 5.0, rng=lambda: 0.0)
     assert [retry.next_s() for _ in range(5_000)][-1] == 2.5
 
 

@@ -126,7 +126,7 @@ def test_unknown_time_zone_error_gives_an_example(monkeypatch):
 )
 def test_webhook_listen_is_parsed_into_host_and_port(monkeypatch, value, where):
     monkeypatch.setenv("WEBHOOK_LISTEN", value)
-    assert read_settings(_env_file=None).listen_on == where
+    assert read_settings(_env_file=None).webhook_address == where
 
 
 @pytest.mark.parametrize(
@@ -134,7 +134,7 @@ def test_webhook_listen_is_parsed_into_host_and_port(monkeypatch, value, where):
 )
 def test_ops_listen_is_parsed_into_host_and_port_or_none(monkeypatch, value, where):
     monkeypatch.setenv("OPS_LISTEN", value)
-    assert read_settings(_env_file=None).ops_on == where
+    assert read_settings(_env_file=None).ops_address == where
 
 
 @pytest.mark.parametrize(
@@ -142,7 +142,7 @@ def test_ops_listen_is_parsed_into_host_and_port_or_none(monkeypatch, value, whe
     ["https://play.example.org", "https://example.org:8443/app/", "http://localhost:8090/", "http://[::1]/"],
 )
 def test_miniapp_url_is_https_or_on_loopback(url):
-    assert read_settings(_env_file=None, miniapp_url=url).miniapp_on == ("127.0.0.1", 8090)
+    assert read_settings(_env_file=None, miniapp_url=url).miniapp_address == ("127.0.0.1", 8090)
 
 
 _APP = {"miniapp_url": "https://play.example.org/"}
@@ -160,7 +160,7 @@ _WEBHOOK = {"webhook_url": "https://example.org/hook"}
 def test_miniapp_cannot_share_a_port(given, other):
     with pytest.raises(BadSettings, match=f"MINIAPP_LISTEN and {other} both use port"):
         read_settings(_env_file=None, **_APP, **given)
-    assert read_settings(_env_file=None, **given).miniapp_on is None
+    assert read_settings(_env_file=None, **given).miniapp_address is None
 
 
 @pytest.mark.parametrize(
@@ -173,7 +173,7 @@ def test_miniapp_cannot_share_a_port(given, other):
     ],
 )
 def test_listeners_that_can_coexist_are_accepted(given):
-    assert read_settings(_env_file=None, **_APP, **given).miniapp_on is not None
+    assert read_settings(_env_file=None, **_APP, **given).miniapp_address is not None
 
 
 def test_webhook_secret_is_hidden_from_repr_and_logs(monkeypatch):

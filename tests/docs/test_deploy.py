@@ -60,7 +60,7 @@ def test_container_environment_holds_valid_settings():
         "redis://valkey:6379/0",
         "postgres/codemojex",
     }
-    assert settings.miniapp_on is None
+    assert settings.miniapp_address is None
     assert {"valkey", "postgres"} < set(SERVICES)
 
 

@@ -15,7 +15,7 @@ def job(payload: str = "") -> tuple[str, str]:
     return emq.mint("JOB"), payload
 
 
-async def work_off(*queues: emq.Queue, deliver: bool = True) -> Counter[str]:
+async def process_all(*queues: emq.Queue, deliver: bool = True) -> Counter[str]:
     """Complete every claimable job with the result "did <payload>", and return the number of claims per id."""
     handed_out: Counter[str] = Counter()
     busy = True

@@ -9,7 +9,7 @@ from typing import Any
 
 from sqlalchemy import exists, func, select
 
-from codemojex.play.outbox.outbox import ANSWER_LOST, MOST_SENDS
+from codemojex.play.outbox.outbox import ANSWER_LOST, MAX_SENDS
 from codemojex.store import schema
 from tests.faults.crowd import Sent, rows_of
 from tests.faults.stage import Stage
@@ -119,7 +119,7 @@ async def findings(stage: Stage, sent: list[Sent], baseline: Mapping[int, int] |
 async def _unconfirmed(stage: Stage) -> set[str]:
     """Return the guesses that count as delivered because their last send attempt got no response."""
     notices = schema.notices.c
-    query = select(notices.guess_id).where(notices.failure == ANSWER_LOST, notices.sends >= MOST_SENDS)
+    query = select(notices.guess_id).where(notices.failure == ANSWER_LOST, notices.sends >= MAX_SENDS)
     return {row.guess_id for row in await stage.store.read(lambda tx: rows_of(tx, query))}
 
 

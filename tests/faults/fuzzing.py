@@ -178,7 +178,7 @@ async def process_admitted(desk: Desk, conn: emq.Connector, queue: str) -> None:
     verdicts = await GuessLanes(conn, queue).enqueue_many(desk.queued)
     assert set(verdicts) == {emq.ENQUEUED}
     await desk.score()
-    assert not await desk.store.read(sweep.left_untold)
+    assert not await desk.store.read(sweep.any_missing_notice)
 
 
 async def send_fuzzed(desk: Desk, neighbour: int, updates: int, rng: random.Random) -> list[Raw]:

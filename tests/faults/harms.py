@@ -14,7 +14,7 @@ import psycopg
 from sqlalchemy import make_url
 
 import emq
-from codemojex.store.postgres import LOCK_S
+from codemojex.store.postgres import LOCK_TIMEOUT_S
 from emq.embedded.server import EmbeddedServer
 from tests.faults.actors import Actor
 from tests.faults.stage import LEASE_MS, Stage
@@ -22,7 +22,7 @@ from tests.servers import binary_of
 
 _FREEZE_S = LEASE_MS / 1000 + 0.6
 _BUSY_S = 0.7
-_ROW_LOCK_S = LOCK_S + 1.0  # longer than any statement waits for a lock
+_ROW_LOCK_S = LOCK_TIMEOUT_S + 1.0  # longer than any statement waits for a lock
 _SILENT_S = 5.0  # longer than two send timeouts
 
 

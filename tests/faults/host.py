@@ -62,12 +62,12 @@ def hurry() -> None:
     from codemojex.store import postgres
 
     bot.NotifierOptions = functools.partial(  # type: ignore[misc,assignment]
-        bot.NotifierOptions, send_limit_s=1.5, abandoned_s=ABANDONED_S, refill_s=1.0
+        bot.NotifierOptions, send_timeout_s=1.5, claim_timeout_s=ABANDONED_S, poll_interval_s=1.0
     )
     emq.WorkerOptions = functools.partial(emq.WorkerOptions, beat_ms=200)  # type: ignore[misc,assignment]
     notifier.REPEAT_AFTER_S = 0.5
     polling._STANDBY_S = (0.5, 1.0)
-    postgres.ANSWER_S = 5.0
+    postgres.RESPONSE_TIMEOUT_S = 5.0
     polling._LEADER_AFTER_S = 2.0
     assert polling.UpdateSource.__init__.__kwdefaults__ is not None
     polling.UpdateSource.__init__.__kwdefaults__["poll_s"] = 2

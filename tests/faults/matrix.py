@@ -134,7 +134,7 @@ class Matrix:
 
     async def _reach(self, case: Case) -> None:
         child = self._stage.actors[case.seam.who].now
-        await child.until_it_stands(REACHED_WITHIN_S)
+        await child.wait_until_stopped(REACHED_WITHIN_S)
 
     async def _check(self, found: Findings, resent: int) -> None:
         assert not found.broken, found.broken

@@ -42,7 +42,7 @@ class Balancer(FaultProxy):
 
     async def _dial(self) -> Stream:
         for bot in self._bots:
-            if listening := re.search(r"miniapp\.listening.*?port\W+(\d+)", bot.now.said):
+            if listening := re.search(r"miniapp\.listening.*?port\W+(\d+)", bot.now.output):
                 with contextlib.suppress(OSError):
                     return await asyncio.open_connection("127.0.0.1", int(listening[1]))
         raise ConnectionRefusedError
@@ -77,7 +77,7 @@ class Case:
         """Start `guess`, and return once the bot has frozen at ``step``."""
         self.stage.bot.order(step, "stop")
         sending = self.guess()
-        await self.stage.bot.now.until_it_stands(_WITHIN_S)
+        await self.stage.bot.now.wait_until_stopped(_WITHIN_S)
         return sending
 
 

@@ -91,7 +91,7 @@ class Stage:
             if child is not None:
                 child.kill()
             if child is not None and not quiet:
-                print(f"--- {child.name}\n{child.said[-2500:]}")
+                print(f"--- {child.name}\n{child.output[-2500:]}")
         for actor in self.actors.values():
             for proxy in actor.proxies.all:
                 await proxy.close()
@@ -105,8 +105,8 @@ class Stage:
         child = actor.child
 
         async def running() -> bool:
-            assert child.code is None, f"{actor.name} ended with {child.code}:\n{child.said[-3000:]}"
-            return "process.running" in child.said
+            assert child.code is None, f"{actor.name} ended with {child.code}:\n{child.output[-3000:]}"
+            return "process.running" in child.output
 
         await until(running, f"{actor.name} runs", 45)
 
@@ -116,7 +116,7 @@ class Stage:
             actor.now.signal(signal.SIGCONT)
             actor.now.signal(signal.SIGUSR1)
         await asyncio.sleep(1.0)
-        return "\n".join(f"--- {actor.name}\n{actor.now.said[-6000:]}" for actor in self.actors.values())
+        return "\n".join(f"--- {actor.name}\n{actor.now.output[-6000:]}" for actor in self.actors.values())
 
     async def repair(self) -> None:
         """Recover from a failed case: clear all orders and faults, and restart every process."""
@@ -167,7 +167,7 @@ class Stage:
     async def run_command(self, *words: str) -> tuple[int, str]:
         """Run a command in a subprocess, and return its exit code and output."""
         child = self._spawn(words[0], list(words), self._environment(None))
-        return await asyncio.to_thread(child.wait), child.said
+        return await asyncio.to_thread(child.wait), child.output
 
     async def examine(self) -> AuditReport:
         """Run the audit in this process, which is faster than `audit`."""
@@ -179,8 +179,8 @@ class Stage:
         self.telegram = child = self._spawn("telegram", words, environment)
 
         async def answers() -> bool:
-            assert child.code is None, child.said
-            line = child.said.partition("\n")[0]
+            assert child.code is None, child.output
+            line = child.output.partition("\n")[0]
             if not line.endswith("}"):
                 return False
             addresses = json.loads(line)

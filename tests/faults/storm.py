@@ -59,7 +59,7 @@ class Storm:
         if actor.now.code is None:
             return
         if actor.now.code != -signal.SIGKILL:
-            self.failures.append(f"{actor.name} ended with {actor.now.code}: {actor.now.said[-1500:]}")
+            self.failures.append(f"{actor.name} ended with {actor.now.code}: {actor.now.output[-1500:]}")
         self.stage.kills += 1
         await self.stage.start(actor)
 

@@ -44,7 +44,7 @@ async def test_worker_frozen_past_its_lease_writes_no_score_winner_or_notice(sta
         first.order(step, "stop")
         sent = [*await together(*(player.guess() for player in players for _ in range(3)))]
         sent += [await player.guess_exactly(await player.secret()) for player in players]
-        await first.now.until_it_stands(45)
+        await first.now.wait_until_stopped(45)
 
         # Its leases expire, and the second worker does everything.
         await stage.start(second)
@@ -70,7 +70,7 @@ async def test_frozen_worker_holding_row_locks_is_disconnected_and_writes_nothin
     await asyncio.to_thread(stage.actors["worker2"].now.stop)
     stage.worker.order("scored", "stop")
     sent = [await player.guess() for _ in range(3)]
-    await stage.worker.now.until_it_stands(45)
+    await stage.worker.now.wait_until_stopped(45)
 
     await stage.start(stage.actors["worker2"])
     await wait_until_delivered(stage, sent)

@@ -12,8 +12,8 @@ from pathlib import Path
 import pytest
 
 import emq
-from tests.emq.core.makers import load_scripts, said
-from tests.emq.flows import job, work_off
+from tests.emq.core.makers import as_strings, load_scripts
+from tests.emq.flows import job, process_all
 from tests.emq.lanes.books import A
 from tests.emq.runtime.working import WorkerProcess
 from tests.faults.lengths import SEED, WHOLE
@@ -62,13 +62,13 @@ async def test_flows_enqueue_many_converges_on_resend_after_a_cut_at_any_command
             except emq.Uncertain as error:
                 verdicts = error.verdicts
             proxy.heal()
-            claimed = await work_off(*queues)
+            claimed = await process_all(*queues)
             again = await conn.queue(name).flows.enqueue_many(flows)
-            claimed += await work_off(*queues)
+            claimed += await process_all(*queues)
 
             assert claimed == Counter(ids), step
             assert all(before in (None, emq.ENQUEUED) for before in verdicts)
-            assert set(said(again)) <= {"enqueued", "duplicate"}
+            assert set(as_strings(again)) <= {"enqueued", "duplicate"}
             step += 1
         assert step > 4
 
@@ -86,7 +86,7 @@ async def test_flows_deliver_reaches_the_parent_after_a_cut_at_any_command(
             ]
             await above.flows.enqueue_many(flows)
             await conn.command("RPUSH", f"emq:{{{below.name}}}:flow:outbox", "nonsense")
-            assert len(await work_off(below, deliver=False)) == 6
+            assert len(await process_all(below, deliver=False)) == 6
 
             await cut.command("GET", below.name)
             proxy.cut_after_commands(step, deliver=True)
@@ -97,7 +97,7 @@ async def test_flows_deliver_reaches_the_parent_after_a_cut_at_any_command(
                 pass
             proxy.heal()
 
-            assert await work_off(above, below) == Counter(flow.job[0] for flow in flows), step
+            assert await process_all(above, below) == Counter(flow.job[0] for flow in flows), step
             assert await conn.command("EXISTS", f"emq:{{{below.name}}}:flow:outbox") == 0
             step += 1
         assert step > 3
@@ -139,7 +139,7 @@ async def test_flows_complete_once_despite_killed_workers_and_cut_connections(
         print(f"{count} flows in {time.monotonic() - began:.1f} s; FAULTS_SEED={SEED}")
 
         # Each job was completed once, and nothing is left.
-        assert set(said(await sending)) <= {"enqueued", "duplicate"}
+        assert set(as_strings(await sending)) <= {"enqueued", "duplicate"}
         assert completed == 11 * count
-        assert set(said(await conn.queue(queue).flows.enqueue_many(flows))) == {"duplicate"}
+        assert set(as_strings(await conn.queue(queue).flows.enqueue_many(flows))) == {"duplicate"}
         assert [await conn.queue(name).claim() for name in queues] == [None, None]

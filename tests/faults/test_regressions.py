@@ -8,7 +8,7 @@ import time
 import pytest
 
 import emq
-from codemojex.bot.admins import wanted
+from codemojex.bot.admins import groups_needing_admins
 from codemojex.bot.raw_updates import read_plain
 from codemojex.scoring.bursts import BurstLimits, Bursts
 from codemojex.scoring.guess_lanes import GuessLanes
@@ -19,8 +19,8 @@ from emq.worker.dispatcher import Dispatcher
 from emq.worker.lease import Lease
 from emq.worker.policy import Policies
 from tests.bot.desk import ADA, Desk
-from tests.play.makers import rows, seat
-from tests.scoring.test_bursts import admitted, running
+from tests.play.makers import open_table, rows
+from tests.scoring.test_bursts import admit_guesses, running
 from tests.system.deployment import until
 
 QUICK = BurstLimits(first_wait_s=0.01, longest_wait_s=0.05)
@@ -43,8 +43,8 @@ class UnavailableStore:
 
 async def test_bursts_retry_reading_unqueued_guesses_without_a_new_guess(store, valkey_url, queue):
     # Guesses are left from an earlier run, and the database is unavailable for the first reads.
-    table = await seat(store)
-    items = await admitted(table, 3)
+    table = await open_table(store)
+    items = await admit_guesses(table, 3)
 
     async with await emq.connect(valkey_url) as conn:
         bursts = Bursts(GuessLanes(conn, queue), UnavailableStore(store, times=2), QUICK)
@@ -67,7 +67,7 @@ async def test_malformed_chat_type_does_not_affect_other_updates_in_the_batch(st
     await desk.take(malformed, guess)
 
     assert len(await desk.guesses()) == 1
-    assert wanted([malformed]) == []
+    assert groups_needing_admins([malformed]) == []
     assert read_plain(malformed) is None
 
 

@@ -7,11 +7,11 @@ from pathlib import Path
 
 import pytest
 
-from codemojex.game.rating import START
+from codemojex.game.rating import INITIAL_RATING
 from codemojex.local.telegram import EventKind, message_methods
 from codemojex.local.terminal.incoming import InboxReader
 from codemojex.local.terminal.letters import Letters
-from codemojex.local.terminal.output import plain
+from codemojex.local.terminal.output import render_plain
 
 SECRET, WRONG, OTHER = "🍌🍎🍇🍓", "🍎🍌🍇🍒", "🍌🍇🍍🍓"
 TIP = "👉"
@@ -103,7 +103,7 @@ async def test_a_win_has_an_effect_and_the_rating_change(game):
 
     assert message_methods.EFFECTS[win.raw["effect_id"]] == "🎉"
     rating, gain = map(int, re.search(r"(\d+) \(\+(\d+)\)", win.text).groups())
-    assert rating == START + gain
+    assert rating == INITIAL_RATING + gain
     assert "effect_id" not in ada.chat.messages[-1].raw
 
 
@@ -137,11 +137,11 @@ async def test_a_screen_reader_gets_each_result_first_in_one_new_message(game):
 async def test_the_terminal_explains_each_of_several_equal_results(game, mode, explanation):
     ada = await playing(game, f"/new {mode}")
     terminal = InboxReader(ada.person, Letters([("a", each, each) for each in ada.chat.played.keyboard]))
-    list(terminal.news())
+    list(terminal.read_new())
 
     for guess in ("🍎🍌🍒🍍", "🍎🍌🍍🍒", "🍎🍒🍌🍍"):  # the board is edited, sent again, and edited
         await ada.guesses(guess)
-        [printed] = [plain(each, "edited") for each in terminal.news()]
+        [printed] = [render_plain(each, "edited") for each in terminal.read_new()]
 
         assert explanation in printed.partition(guess)[2]
 

@@ -15,7 +15,7 @@ async def test_a_broadcast_reaches_each_subscribed_player_once(game):
     await cy.says("/settings news off")
     messages = {code: texts_in(code).news(f"<{code}>") for code in ("en", "ru")}
 
-    reached = await game.app.store.read(broadcasts.reach)
+    reached = await game.app.store.read(broadcasts.count_recipients)
     assert await game.app.store.transact(lambda tx: broadcasts.begin(tx, messages, game.clock()))
     assert not await game.app.store.transact(lambda tx: broadcasts.begin(tx, messages, game.clock()))
     for _ in range(2):

@@ -17,12 +17,12 @@ from codemojex.store.schema import notices
 from codemojex.testing.game import Game
 from codemojex.testing.groups import Group
 from codemojex.testing.setup import SECRET
-from tests.outbound.desk import SteeredClock, until
+from tests.outbound.desk import ManualClock, until
 
 CODES = ["".join(order) for order in itertools.permutations("🍋🍉🥝🍑🍈🍐")]
 
 
-class GroupDriver(SteeredClock):
+class GroupDriver(ManualClock):
     """The notifier's clock, and the steps of a test that drives one group with it."""
 
     game: Game

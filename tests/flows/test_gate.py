@@ -14,8 +14,8 @@ async def _change(game, change):
     """Apply an operator's change, and make the bot read it now instead of at its next poll."""
     await game.app.store.transact(lambda tx: change(tx, game.clock()))
     intake = game.app.watched.bot.intake
-    async with intake._turn:
-        await intake._ask()
+    async with intake._lock:
+        await intake._refresh_gate()
     await game.rest()
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from codemojex.local.play import CurrentGame
-from codemojex.play.rooms.game_options import Wishes
+from codemojex.play.rooms.game_options import RequestedOptions
 
 pytestmark = pytest.mark.game(usual="", secret=None, dice=3)
 
@@ -33,7 +33,7 @@ async def test_new_defaults_to_the_first_level_and_then_to_the_level_played_last
 
     # The terminal's key letters match the level of the next game.
     await ada.says("/giveup")
-    assert len((await CurrentGame.of(game.app, ada.person, Wishes())).keys()) == 8
+    assert len((await CurrentGame.load(game.app, ada.person, RequestedOptions())).keys()) == 8
 
 
 async def test_a_group_and_its_members_remember_their_levels_separately(game):

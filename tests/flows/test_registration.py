@@ -6,7 +6,7 @@ import pytest
 
 from codemojex.bot.handlers import command_table
 from codemojex.compat.buttons import COMMANDS as OLD_BUTTONS
-from codemojex.play.outbox.buttons import Action, Tap, tap_data
+from codemojex.play.outbox.buttons import ButtonAction, Tap, tap_data
 from codemojex.play.people.players import is_known
 
 STARTS = {"start", "new", "daily", "invite"}
@@ -40,7 +40,7 @@ def commands(*, without):
 
 
 def keys_of(played):
-    return [tap_data(Tap(played.id, key, None)) for key in (0, *Action)]
+    return [tap_data(Tap(played.id, key, None)) for key in (0, *ButtonAction)]
 
 
 async def is_registered(game, person):

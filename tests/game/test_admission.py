@@ -7,7 +7,15 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from codemojex.game.admission import Facts, GameFacts, Guess, Pace, Rate, Tried, judge
+from codemojex.game.admission import (
+    AdmissionFacts,
+    EarlierGuess,
+    GameFacts,
+    Guess,
+    RateLimit,
+    TokenBucket,
+    judge,
+)
 from codemojex.game.modes import Mode
 from codemojex.game.refusals import AlreadyTried, TooFast
 
@@ -18,11 +26,11 @@ GUESS = Guess(T0, TODAY)
 GAME = GameFacts(open=True, day=None, mode=Mode.CLASSIC, guess_limit=12)
 CLOSED = replace(GAME, open=False)
 DAILY = replace(GAME, day=TODAY, guess_limit=8)
-FIRST = Facts(GAME, guesses=0, tried=None, solved=False, pace=Pace(), rate=Rate(1, 3))
+FIRST = AdmissionFacts(GAME, guesses=0, tried=None, solved=False, bucket=TokenBucket(), rate=RateLimit(1, 3))
 
-EMPTY_BUCKET = Pace(tokens=0.5, at=T0)
-WARNED_BUCKET = Pace(tokens=0.5, at=T0, told=True)
-REPEAT = Tried(2)
+EMPTY_BUCKET = TokenBucket(tokens=0.5, at=T0)
+WARNED_BUCKET = TokenBucket(tokens=0.5, at=T0, warned=True)
+REPEAT = EarlierGuess(2)
 
 
 @pytest.mark.parametrize(
@@ -33,19 +41,19 @@ REPEAT = Tried(2)
         ({"guesses": 12}, "out_of_guesses"),
         ({"game": CLOSED}, "game_over"),
         ({"tried": REPEAT}, "already_tried"),
-        ({"pace": EMPTY_BUCKET}, "too_fast"),
-        ({"pace": EMPTY_BUCKET, "rate": Rate(0, 0)}, None),
+        ({"bucket": EMPTY_BUCKET}, "too_fast"),
+        ({"bucket": EMPTY_BUCKET, "rate": RateLimit(0, 0)}, None),
         ({"solved": True}, None),  # outside the daily, a guess after the crack is admitted and marked late
         ({"game": DAILY}, None),
         ({"game": DAILY, "solved": True}, "already_solved"),
         ({"game": replace(DAILY, day=YESTERDAY)}, "day_over"),
         ({"game": replace(DAILY, open=False)}, "day_over"),
         # If several refusals apply, the first check wins.
-        ({"game": CLOSED, "guesses": 12, "pace": EMPTY_BUCKET, "tried": REPEAT}, "game_over"),
+        ({"game": CLOSED, "guesses": 12, "bucket": EMPTY_BUCKET, "tried": REPEAT}, "game_over"),
         ({"game": replace(DAILY, day=YESTERDAY), "solved": True}, "day_over"),
         ({"game": DAILY, "solved": True, "guesses": 8}, "already_solved"),
-        ({"guesses": 12, "pace": EMPTY_BUCKET, "tried": REPEAT}, "out_of_guesses"),
-        ({"pace": EMPTY_BUCKET, "tried": REPEAT}, "too_fast"),
+        ({"guesses": 12, "bucket": EMPTY_BUCKET, "tried": REPEAT}, "out_of_guesses"),
+        ({"bucket": EMPTY_BUCKET, "tried": REPEAT}, "too_fast"),
     ],
     ids=str,
 )
@@ -59,28 +67,28 @@ def test_judge_admits_a_guess_or_returns_the_first_applicable_refusal(changes, r
     [
         ({}, 2),
         ({"tried": REPEAT}, 2),  # repeating one guess is a flood too
-        ({"pace": EMPTY_BUCKET}, 0.5),
+        ({"bucket": EMPTY_BUCKET}, 0.5),
         ({"game": CLOSED}, None),
         ({"guesses": 12}, None),
         ({"game": DAILY, "solved": True}, None),
-        ({"rate": Rate(0, 0)}, None),
+        ({"rate": RateLimit(0, 0)}, None),
     ],
     ids=str,
 )
 def test_judge_takes_a_token_only_after_the_game_and_guess_limit_checks_pass(changes, tokens_left):
-    assert judge(replace(FIRST, **changes), GUESS).pace.tokens == tokens_left
+    assert judge(replace(FIRST, **changes), GUESS).bucket.tokens == tokens_left
 
 
-@pytest.mark.parametrize(("pace", "tell"), [(EMPTY_BUCKET, True), (WARNED_BUCKET, False)])
-def test_judge_warns_once_per_flood_and_reports_the_rate(pace, tell):
-    refusal = judge(replace(FIRST, pace=pace), GUESS).refusal
+@pytest.mark.parametrize(("bucket", "tell"), [(EMPTY_BUCKET, True), (WARNED_BUCKET, False)])
+def test_judge_warns_once_per_flood_and_reports_the_rate(bucket, tell):
+    refusal = judge(replace(FIRST, bucket=bucket), GUESS).refusal
     assert isinstance(refusal, TooFast)
     assert (refusal.per_second, refusal.tell) == (1, tell)
 
 
 def test_judge_refills_the_bucket_by_message_time():
     later = Guess(T0 + timedelta(seconds=1), TODAY)
-    assert judge(replace(FIRST, pace=WARNED_BUCKET), later).refusal is None
+    assert judge(replace(FIRST, bucket=WARNED_BUCKET), later).refusal is None
 
 
 @pytest.mark.parametrize(
@@ -88,7 +96,7 @@ def test_judge_refills_the_bucket_by_message_time():
     [(Mode.CLASSIC, (560, None, None)), (Mode.PEGS, (None, 4, 2)), (Mode.BLIND, (None, None, None))],
 )
 def test_judge_restates_only_the_visible_feedback_for_a_repeated_guess(mode, shown):
-    tried = Tried(2, points=560, exact=4, misplaced=2)
+    tried = EarlierGuess(2, points=560, exact=4, misplaced=2)
     refusal = judge(replace(FIRST, game=replace(GAME, mode=mode), tried=tried), GUESS).refusal
     assert isinstance(refusal, AlreadyTried)
     assert (refusal.number, (refusal.total, refusal.exact, refusal.misplaced)) == (2, shown)

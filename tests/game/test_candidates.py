@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from codemojex.game.candidates import Code, Pegs, Total, everything
+from codemojex.game.candidates import Code, Pegs, Total, all_codes
 from codemojex.game.scoring import distances, points
 
 
@@ -35,7 +35,7 @@ def random_games(draw: st.DrawFn):
 @given(random_games())
 def test_candidates_match_a_brute_force_search(case):
     symbols, places, secret, guesses, kind = case
-    left = everything(symbols, places)
+    left = all_codes(symbols, places)
     codes = list(permutations(range(symbols), places))
 
     for guess in guesses:
@@ -56,12 +56,12 @@ def test_candidates_match_a_brute_force_search(case):
 
 @pytest.mark.parametrize("feedback", [Pegs(3, 0), Pegs(0, 5), Total(130), Total(700), Total(-20)])
 def test_after_leaves_no_codes_for_impossible_feedback(feedback):
-    assert len(everything(6, 4).after((0, 1, 2, 3), feedback)) == (0 if feedback != Pegs(3, 0) else 8)
+    assert len(all_codes(6, 4).after((0, 1, 2, 3), feedback)) == (0 if feedback != Pegs(3, 0) else 8)
 
 
 @pytest.mark.parametrize(("symbols", "count"), [(8, 20_160), (12, 665_280), (18, 13_366_080)])
 def test_all_codes_are_counted_and_sampled_for_every_keyboard_size(symbols, count):
-    codes = everything(symbols, 6)
+    codes = all_codes(symbols, 6)
 
     drawn = codes.sample(500, random.Random(1))
 

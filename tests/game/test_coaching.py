@@ -9,15 +9,15 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from codemojex.game.candidates import Pegs, Total, everything
-from codemojex.game.coaching import CountFact, Placed, Turn, consequence, review
+from codemojex.game.candidates import Pegs, Total, all_codes
+from codemojex.game.coaching import CountFact, GuessResult, PositionFact, deduce, review
 from tests.game.test_candidates import answer, random_games
 
 
 def holds(fact, code) -> bool:
     """Return whether ``fact`` is true of ``code``."""
-    if isinstance(fact, Placed):
-        return (code[fact.place] == fact.symbol) is fact.there
+    if isinstance(fact, PositionFact):
+        return (code[fact.place] == fact.symbol) is fact.is_there
     return len(set(fact.symbols) & set(code)) == fact.number
 
 
@@ -25,17 +25,17 @@ def holds(fact, code) -> bool:
 @given(random_games(), st.integers(0, 99))
 def test_a_deduction_holds_for_every_possible_code(case, seed):
     symbols, places, secret, guesses, kind = case
-    turns = [Turn(guess, answer(secret, guess, kind)) for guess in guesses]
+    turns = [GuessResult(guess, answer(secret, guess, kind)) for guess in guesses]
     possible = [
         code
         for code in permutations(range(symbols), places)
         if all(answer(code, turn.guess, kind) == turn.answer for turn in turns)
     ]
-    before = left = everything(symbols, places)
+    before = left = all_codes(symbols, places)
     for turn in turns:
         before, left = left, left.after(turn.guess, turn.answer)
 
-    fact = consequence(left, before, turns, random.Random(seed))
+    fact = deduce(left, before, turns, random.Random(seed))
 
     assert len(left) == len(possible)
     assert fact is None or all(holds(fact, code) for code in possible)
@@ -45,18 +45,18 @@ def test_a_deduction_holds_for_every_possible_code(case, seed):
     ("turns", "fact"),
     [
         # Two of the four guessed symbols are in the code, so both of the other two must be.
-        ([Turn((0, 1, 2, 3), Pegs(1, 1))], CountFact((4,), 1)),
+        ([GuessResult((0, 1, 2, 3), Pegs(1, 1))], CountFact((4,), 1)),
         # Three of the four are in the code, so exactly one of the other two is.
-        ([Turn((0, 1, 2, 3), Pegs(1, 2))], CountFact((4, 5), 1)),
-        ([Turn((0, 1, 2, 3), Pegs(0, 3)), Turn((4, 1, 2, 3), Pegs(0, 4))], CountFact((0,), 0)),
+        ([GuessResult((0, 1, 2, 3), Pegs(1, 2))], CountFact((4, 5), 1)),
+        ([GuessResult((0, 1, 2, 3), Pegs(0, 3)), GuessResult((4, 1, 2, 3), Pegs(0, 4))], CountFact((0,), 0)),
     ],
 )
 def test_deductions_prefer_facts_that_no_single_result_states(turns, fact):
-    before = left = everything(6, 4)
+    before = left = all_codes(6, 4)
     for turn in turns:
         before, left = left, left.after(turn.guess, turn.answer)
 
-    deduced = consequence(left, before, turns, random.Random(1))
+    deduced = deduce(left, before, turns, random.Random(1))
 
     assert deduced == fact
 
@@ -65,27 +65,33 @@ def test_review_rates_a_guess_by_what_was_known_before_it():
     secret = (0, 1, 2, 3)
     guesses = [(4, 1, 0, 5), (4, 1, 0, 5), (0, 1, 2, 3)]
 
-    first, again, last = review(6, [Turn(g, answer(secret, g, Pegs)) for g in guesses], random.Random(1))
+    first, again, last = review(
+        6, [GuessResult(g, answer(secret, g, Pegs)) for g in guesses], random.Random(1)
+    )
 
     # Repeating a guess gives no information, and contradicts its first result.
     assert (first.before, first.skill, first.best) == (360, None, None)
     assert (again.before, again.after) == (first.after, first.after)
-    assert (again.skill, again.against) == (0, 0)
+    assert (again.skill, again.contradicts) == (0, 0)
     assert again.best is not None
-    assert (last.before, last.after, last.against) == (first.after, 1, None)
+    assert (last.before, last.after, last.contradicts) == (first.after, 1, None)
     assert last.skill > 50
     assert all(0 <= each.luck <= 99 for each in (first, again, last))
 
 
 def test_review_lists_guessed_symbols_that_were_already_ruled_out():
     # No symbol of the first guess is in the code.
-    turns = [Turn((0, 1, 2), Total(0)), Turn((0, 3, 4), Total(100)), Turn((3, 4, 1), Total(180))]
+    turns = [
+        GuessResult((0, 1, 2), Total(0)),
+        GuessResult((0, 3, 4), Total(100)),
+        GuessResult((3, 4, 1), Total(180)),
+    ]
     secret = next(
         code
         for code in permutations(range(7), 3)
         if all(answer(code, turn.guess, Total) == turn.answer for turn in turns[:2])
     )
-    turns[2] = Turn(turns[2].guess, answer(secret, turns[2].guess, Total))
+    turns[2] = GuessResult(turns[2].guess, answer(secret, turns[2].guess, Total))
 
     verdicts = review(7, turns, random.Random(1))
 

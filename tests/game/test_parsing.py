@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 from codemojex.game.keyboards import Level, keyboard
 from codemojex.game.parsing import MAX_CODE_POINTS, check_guess, clusters, looks_like_guess, parse_guess
-from codemojex.game.refusals import Empty, NotSix, Repeated, TooLong, Unknown
+from codemojex.game.refusals import Empty, Repeated, TooLong, Unknown, WrongLength
 
 FRUIT = keyboard(level=Level.HARD)
 SIX = ("🍎", "🍌", "🍇", "🍓", "🍒", "🍍")
@@ -97,7 +97,7 @@ def test_any_six_distinct_symbols_are_read_back_in_their_order(chars, noise):
 def test_parse_guess_returns_a_valid_guess_or_raises_a_refusal_for_any_text(text):
     try:
         guess = parse_guess(text, FRUIT)
-    except (NotSix, Unknown, Repeated):
+    except (WrongLength, Unknown, Repeated):
         return
     assert len(set(guess)) == 6
     assert set(guess) <= set(FRUIT.chars)
@@ -114,7 +114,7 @@ def test_parse_guess_raises_empty_for_invisible_text(text):
     ("text", "count"), [("🍎🍌🍇🍓🍒🍍🥝", 7), ("🍎🍌🍇🍓🍒", 5), ("🍎", 1), ("hello you", 8)]
 )
 def test_parse_guess_reports_the_count_of_a_guess_with_the_wrong_length(text, count):
-    with pytest.raises(NotSix) as refusal:
+    with pytest.raises(WrongLength) as refusal:
         parse_guess(text, FRUIT)
     assert (refusal.value.reason, refusal.value.count, refusal.value.places) == ("not_six", count, 6)
 
@@ -124,7 +124,7 @@ def test_a_guess_has_as_many_symbols_as_the_codes_of_its_level(level):
     board = keyboard("fruit", level)
     assert parse_guess("".join(board.chars[: board.places]), board) == board.chars[: board.places]
     for count in (board.places - 1, board.places + 1):
-        with pytest.raises(NotSix) as refusal:
+        with pytest.raises(WrongLength) as refusal:
             parse_guess("🍎" * count, board)
         assert (refusal.value.count, refusal.value.places) == (count, board.places)
 
@@ -134,7 +134,7 @@ def test_parse_guess_raises_too_long_above_the_limit(length):
     with pytest.raises(TooLong) as refusal:
         parse_guess("🍎" * length, FRUIT)
     assert (refusal.value.reason, refusal.value.length, refusal.value.limit) == ("too_long", length, 256)
-    assert isinstance(refusal.value, NotSix)
+    assert isinstance(refusal.value, WrongLength)
 
 
 def test_parse_guess_accepts_a_message_of_256_code_points():
@@ -147,7 +147,7 @@ def test_a_long_joiner_chain_is_refused_quickly(text):
     costs = []
     for _ in range(5):
         began = time.thread_time()
-        with pytest.raises(NotSix):
+        with pytest.raises(WrongLength):
             parse_guess(text, FRUIT)
         looks_like_guess(text)
         costs.append(time.thread_time() - began)

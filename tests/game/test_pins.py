@@ -8,19 +8,19 @@ from hypothesis import strategies as st
 
 from codemojex.game.keyboards import Level, keyboard
 from codemojex.game.parsing import check_guess
-from codemojex.game.pins import merge, no_pins, placed, read_guess
+from codemojex.game.pins import merge, no_pins, read_guess, with_pin
 from codemojex.game.refusals import (
     BadPosition,
     Empty,
     GuessRefused,
-    NotFilling,
     NotOneSymbol,
     NotOnKeyboard,
-    NotSix,
     PinTaken,
     Repeated,
     TooLong,
     Unknown,
+    WrongLength,
+    WrongLengthWithPins,
 )
 
 KEYS = keyboard(level=Level.HARD)
@@ -48,10 +48,10 @@ def test_merge_does_not_validate_symbols_that_pins_override():
 
 @pytest.mark.parametrize("count", [1, 2, 3, 5, 7, 12])
 def test_merge_refuses_any_other_length_and_reports_the_free_positions(count):
-    with pytest.raises(NotFilling) as refusal:
+    with pytest.raises(WrongLengthWithPins) as refusal:
         merge(KEYS.chars[:count], TWO_PINS, KEYS)
     assert (refusal.value.count, refusal.value.free) == (count, 4)
-    assert isinstance(refusal.value, NotSix)
+    assert isinstance(refusal.value, WrongLength)
 
 
 def test_merge_reports_errors_at_positions_in_the_merged_guess():
@@ -76,46 +76,46 @@ def test_read_guess_parses_text_and_merges_the_pins():
 
 
 def test_pinning_sets_a_position_and_replaces_its_previous_pin():
-    assert placed(NO_PINS, 3, f" {A} ", KEYS) == (None, None, A, None, None, None)
-    assert placed(TWO_PINS, 2, C, KEYS) == (None, C, None, None, E, None)
-    assert placed(TWO_PINS, 2, B, KEYS) == TWO_PINS
-    assert placed(TWO_PINS, 6, F, KEYS) == (None, B, None, None, E, F)
+    assert with_pin(NO_PINS, 3, f" {A} ", KEYS) == (None, None, A, None, None, None)
+    assert with_pin(TWO_PINS, 2, C, KEYS) == (None, C, None, None, E, None)
+    assert with_pin(TWO_PINS, 2, B, KEYS) == TWO_PINS
+    assert with_pin(TWO_PINS, 6, F, KEYS) == (None, B, None, None, E, F)
 
 
 @pytest.mark.parametrize("position", [-1, 0, 7, 99])
 def test_pinning_refuses_a_position_outside_the_code(position):
     with pytest.raises(BadPosition) as refusal:
-        placed(NO_PINS, position, A, KEYS)
+        with_pin(NO_PINS, position, A, KEYS)
     assert (refusal.value.position, refusal.value.places) == (str(position), 6)
 
 
 def test_pins_follow_the_code_length_of_the_level():
     first = keyboard(level=Level.FIRST)
     assert merge([A, C, D], (None, B, None, None), first) == (A, B, C, D)
-    with pytest.raises(NotFilling) as other:
+    with pytest.raises(WrongLengthWithPins) as other:
         merge([A, C, D, E, F], (None, B, None, None), first)
     assert (other.value.count, other.value.places, other.value.free) == (5, 4, 3)
     with pytest.raises(BadPosition):
-        placed(no_pins(4), 5, A, first)
+        with_pin(no_pins(4), 5, A, first)
 
 
 @pytest.mark.parametrize(("text", "count"), [("", 0), (" \u200b", 0), (A + B, 2), ("x" * 300, 256)])
 def test_pinning_requires_exactly_one_symbol(text, count):
     with pytest.raises(NotOneSymbol) as refusal:
-        placed(NO_PINS, 1, text, KEYS)
+        with_pin(NO_PINS, 1, text, KEYS)
     assert refusal.value.count == count
 
 
 @pytest.mark.parametrize("symbol", ["🚀", "x", "🥕"])
 def test_pinning_refuses_a_symbol_that_is_not_on_the_keyboard(symbol):
     with pytest.raises(NotOnKeyboard) as refusal:
-        placed(NO_PINS, 1, symbol, KEYS)
+        with_pin(NO_PINS, 1, symbol, KEYS)
     assert refusal.value.shown == symbol
 
 
 def test_pinning_refuses_a_symbol_that_is_pinned_elsewhere():
     with pytest.raises(PinTaken) as refusal:
-        placed(TWO_PINS, 1, E, KEYS)
+        with_pin(TWO_PINS, 1, E, KEYS)
     assert (refusal.value.symbol, refusal.value.position) == (E, 5)
 
 

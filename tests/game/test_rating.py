@@ -7,10 +7,10 @@ from dataclasses import replace
 
 import pytest
 
-from codemojex.game.difficulty import MEASURED, OF
+from codemojex.game.difficulty import MEASURED, SAMPLE_SIZE
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
-from codemojex.game.rating import PROVISIONAL, START, Attempt, Puzzle, change
+from codemojex.game.rating import INITIAL_RATING, PROVISIONAL_GAMES, Attempt, Puzzle, change
 
 CAREFUL, PERFECT = 0, 1
 _LEVELS = [(level, mode) for level in Level for mode in (Mode.PEGS, Mode.CLASSIC)]
@@ -21,12 +21,12 @@ def puzzle(level=Level.EASY, mode=Mode.PEGS):
     return Puzzle(level.places, level.size, level.guesses, mode)
 
 
-def simulate_rating(played, skill, games, rating=START, before=0, seed=1):
+def simulate_rating(played, skill, games, rating=INITIAL_RATING, before=0, seed=1):
     """Return a simulated player's rating after ``games`` games."""
     rng = random.Random(seed)
     shares = MEASURED[played.places, played.symbols, played.mode][skill]
     for number in range(before, before + games):
-        used = rng.choices(range(len(shares) + 1), [*shares, OF - sum(shares)])[0] + 1
+        used = rng.choices(range(len(shares) + 1), [*shares, SAMPLE_SIZE - sum(shares)])[0] + 1
         cracked = used <= played.guesses
         rating += change(rating, number, played, Attempt(min(used, played.guesses), cracked))
     return rating
@@ -35,14 +35,14 @@ def simulate_rating(played, skill, games, rating=START, before=0, seed=1):
 @pytest.mark.parametrize(("level", "mode"), _LEVELS)
 def test_a_careful_player_stays_near_the_initial_rating_on_every_level(level, mode):
     mean = sum(simulate_rating(puzzle(level, mode), CAREFUL, 300, seed=seed) for seed in range(10)) / 10
-    assert START - 40 < mean < START + 40
+    assert INITIAL_RATING - 40 < mean < INITIAL_RATING + 40
 
 
 def test_many_easy_wins_earn_far_less_rating_than_a_hundred_hard_ones():
     """Perfect play on the first level, however often, stays far below a hundred hard games."""
     easy = [simulate_rating(puzzle(Level.FIRST), PERFECT, games) for games in (100, 1_000, 5_000)]
     hard = simulate_rating(puzzle(Level.HARD), PERFECT, 100)
-    assert max(easy) < START + 100
+    assert max(easy) < INITIAL_RATING + 100
     assert hard > max(easy) + 150
 
 
@@ -52,42 +52,44 @@ def test_easy_games_do_not_lower_a_rating_above_their_cap():
 
 
 def test_fewer_guesses_earn_more_rating():
-    moved = [change(START, 20, puzzle(), Attempt(used, cracked=True)) for used in range(1, 11)]
+    moved = [change(INITIAL_RATING, 20, puzzle(), Attempt(used, cracked=True)) for used in range(1, 11)]
     assert moved == sorted(moved, reverse=True)
-    assert moved[0] > 0 > moved[-1] >= change(START, 20, puzzle(), Attempt(10, cracked=False))
+    assert moved[0] > 0 > moved[-1] >= change(INITIAL_RATING, 20, puzzle(), Attempt(10, cracked=False))
     # Hints beyond the guess limit cost nothing more.
-    assert change(START, 20, puzzle(), Attempt(12, cracked=True)) == moved[-1]
+    assert change(INITIAL_RATING, 20, puzzle(), Attempt(12, cracked=True)) == moved[-1]
 
 
 def test_a_game_with_more_guesses_than_were_measured_is_rated_like_the_longest():
     long = replace(puzzle(), guesses=99)
-    assert change(START, 20, long, Attempt(60, cracked=True)) == change(
-        START, 20, long, Attempt(16, cracked=True)
+    assert change(INITIAL_RATING, 20, long, Attempt(60, cracked=True)) == change(
+        INITIAL_RATING, 20, long, Attempt(16, cracked=True)
     )
-    assert change(START, 20, long, Attempt(60, cracked=False, stopped=True)) < 0
+    assert change(INITIAL_RATING, 20, long, Attempt(60, cracked=False, stopped=True)) < 0
 
 
 def test_giving_up_a_solo_game_loses_rating():
-    assert change(START, 20, puzzle(), Attempt(1, cracked=False)) < 0
+    assert change(INITIAL_RATING, 20, puzzle(), Attempt(1, cracked=False)) < 0
 
 
 def test_a_game_stopped_by_others_is_rated_only_if_a_loss_was_certain():
     """Otherwise players in a room would avoid making an uncertain last guess."""
     stopped = [
-        change(START, 20, puzzle(), Attempt(used, cracked=False, stopped=True)) for used in range(1, 11)
+        change(INITIAL_RATING, 20, puzzle(), Attempt(used, cracked=False, stopped=True))
+        for used in range(1, 11)
     ]
     assert stopped[:3] == [None] * 3
     for used, moved in enumerate(stopped[:-1], 1):
-        best = change(START, 20, puzzle(), Attempt(used + 1, cracked=True))
+        best = change(INITIAL_RATING, 20, puzzle(), Attempt(used + 1, cracked=True))
         assert moved == (None if best >= 0 else best)
 
 
 def test_early_games_change_the_rating_most():
     moved = [
-        change(START, games, puzzle(), Attempt(3, cracked=True)) for games in (0, PROVISIONAL, 100, 1_000)
+        change(INITIAL_RATING, games, puzzle(), Attempt(3, cracked=True))
+        for games in (0, PROVISIONAL_GAMES, 100, 1_000)
     ]
     assert moved[0] > 2 * moved[1] > 2 * moved[2] == 2 * moved[3] > 0
 
 
 def test_blind_games_are_unrated():
-    assert change(START, 0, puzzle(mode=Mode.BLIND), Attempt(1, cracked=True)) is None
+    assert change(INITIAL_RATING, 0, puzzle(mode=Mode.BLIND), Attempt(1, cracked=True)) is None

@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from codemojex.game.keyboards import LENGTHS, Level, keyboard
-from codemojex.game.scoring import crack, distances, net, percent, points, score
+from codemojex.game.scoring import distances, max_points, net_points, percent, points, score
 
 VECTORS = json.loads((Path(__file__).parent / "scores.json").read_text(encoding="utf-8"))
 
@@ -48,7 +48,7 @@ def test_a_total_is_a_multiple_of_20_up_to_600_and_never_540_or_580(secret, gues
 def test_only_the_secret_earns_the_maximum_score_at_every_level(pair):
     secret, guess = pair
     earned = score(secret, guess)
-    assert (earned.total == crack(len(secret))) == (earned.percent == 100) == (secret == guess)
+    assert (earned.total == max_points(len(secret))) == (earned.percent == 100) == (secret == guess)
     assert (earned.exact == len(secret)) == (secret == guess)
 
 
@@ -59,7 +59,11 @@ def test_score_is_symmetric_in_secret_and_guess(pair):
 
 
 def test_percent_never_has_to_round_a_tie():
-    assert all(200 * total % (2 * crack(n)) != crack(n) for n in LENGTHS for total in range(0, crack(n), 20))
+    assert all(
+        200 * total % (2 * max_points(n)) != max_points(n)
+        for n in LENGTHS
+        for total in range(0, max_points(n), 20)
+    )
     assert [percent(total, 6) for total in (0, 20, 240, 400, 500, 560, 600)] == [0, 3, 40, 67, 83, 93, 100]
     assert [percent(total, 4) for total in (0, 20, 200, 400)] == [0, 5, 50, 100]
 
@@ -69,4 +73,4 @@ def test_percent_never_has_to_round_a_tie():
     [(480, 0, 480), (480, 1, 420), (600, 2, 480), (100, 2, 0), (60, 1, 0), (0, 2, 0), (None, 1, 0)],
 )
 def test_each_hint_costs_sixty_points_down_to_zero(best, hints, worth):
-    assert net(best, hints) == worth
+    assert net_points(best, hints) == worth

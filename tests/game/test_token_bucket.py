@@ -4,17 +4,17 @@ from __future__ import annotations
 
 from datetime import UTC, datetime, timedelta
 
-from codemojex.game.admission import Pace, step
+from codemojex.game.admission import TokenBucket, take_token
 
 T0 = datetime(2026, 12, 1, 12, tzinfo=UTC)
 
 
 def _run(seconds, per_second=1.0, burst=3):
-    pace, outcomes = Pace(), []
+    pace, outcomes = TokenBucket(), []
     for at in seconds:
-        decision = step(pace, T0 + timedelta(seconds=at), per_second, burst)
-        pace = decision.pace
-        outcomes.append("ok" if decision.allowed else "warned" if decision.tell else "silent")
+        decision = take_token(pace, T0 + timedelta(seconds=at), per_second, burst)
+        pace = decision.bucket
+        outcomes.append("ok" if decision.allowed else "warned" if decision.should_warn else "silent")
     return outcomes
 
 
@@ -51,7 +51,7 @@ def test_an_out_of_order_message_does_not_refill_the_bucket():
 
 def test_a_rate_of_zero_allows_everything_and_stores_nothing():
     assert _run([0] * 100, per_second=0) == ["ok"] * 100
-    assert step(Pace(), T0, 0, 3).pace == Pace()
+    assert take_token(TokenBucket(), T0, 0, 3).bucket == TokenBucket()
 
 
 def test_a_stored_time_far_in_the_future_does_not_block_guesses():

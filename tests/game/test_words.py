@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 
 from codemojex.game.keyboards import Level, keyboard
 from codemojex.game.parsing import looks_like_guess
-from codemojex.game.words import Reading, Sense, read, symbol
+from codemojex.game.words import Reading, TextKind, read, symbol
 from codemojex.texts.symbols import vocabulary
 
 FRUIT = keyboard().chars[:6]
@@ -64,7 +64,7 @@ def read_text(text: str, places: int = 4, free: int | None = None, chars: tuple[
     ],
 )
 def test_read_accepts_emojis_names_prefixes_letters_and_numbers(text: str) -> None:
-    assert read_text(text) == Reading(Sense.GUESS, ("🍎", "🍌", "🍇", "🍓"))
+    assert read_text(text) == Reading(TextKind.GUESS, ("🍎", "🍌", "🍇", "🍓"))
 
 
 @pytest.mark.parametrize(
@@ -83,14 +83,14 @@ def test_read_accepts_emojis_names_prefixes_letters_and_numbers(text: str) -> No
 )
 def test_a_full_guess_among_other_words_needs_confirmation(text: str) -> None:
     reading = read_text(text)
-    assert (reading.sense, reading.symbols) == (Sense.PERHAPS, ("🍎", "🍌", "🍇", "🍓"))
+    assert (reading.kind, reading.symbols) == (TextKind.POSSIBLE_GUESS, ("🍎", "🍌", "🍇", "🍓"))
 
 
 @pytest.mark.parametrize(("word", "places", "level"), [("face", 4, Level.EASY), ("friend", 6, Level.EXPERT)])
 def test_an_ordinary_word_made_of_key_letters_needs_confirmation(
     word: str, places: int, level: Level
 ) -> None:
-    assert read_text(word, places, chars=keyboard("fruit", level).chars).sense is Sense.PERHAPS
+    assert read_text(word, places, chars=keyboard("fruit", level).chars).kind is TextKind.POSSIBLE_GUESS
 
 
 @pytest.mark.parametrize(
@@ -129,7 +129,7 @@ def test_an_ordinary_word_made_of_key_letters_needs_confirmation(
 )
 @pytest.mark.parametrize(("places", "level"), [(4, Level.EASY), (6, Level.EXPERT)])
 def test_conversation_is_not_a_guess(text: str, places: int, level: Level) -> None:
-    assert read_text(text, places, chars=keyboard("fruit", level).chars).sense is Sense.CONVERSATION
+    assert read_text(text, places, chars=keyboard("fruit", level).chars).kind is TextKind.CONVERSATION
 
 
 @pytest.mark.parametrize(
@@ -147,12 +147,12 @@ def test_conversation_is_not_a_guess(text: str, places: int, level: Level) -> No
     ],
 )
 def test_an_invalid_guess_is_still_read_as_a_guess(text: str, symbols: str, strange: tuple[str, ...]) -> None:
-    assert read_text(text) == Reading(Sense.GUESS, tuple(symbols), strange)
+    assert read_text(text) == Reading(TextKind.GUESS, tuple(symbols), strange)
 
 
 @pytest.mark.parametrize("text", ["c d", "grapes strawberry", "34", "🍇🍓", "my guess: grapes strawberry"])
 def test_with_pins_a_guess_may_name_only_the_unpinned_positions(text: str) -> None:
-    assert read_text(text, free=2) == Reading(Sense.GUESS, ("🍇", "🍓"))
+    assert read_text(text, free=2) == Reading(TextKind.GUESS, ("🍇", "🍓"))
 
 
 @pytest.mark.parametrize(
@@ -167,14 +167,14 @@ def test_with_pins_a_guess_may_name_only_the_unpinned_positions(text: str) -> No
 )
 def test_typos_are_corrected_only_as_a_suggestion(text: str, theme: str, meant: str) -> None:
     reading = read_text(text, chars=keyboard(theme, Level.EXPERT).chars)
-    assert (reading.sense, "".join(reading.suggestion)) == (Sense.GUESS, meant)
-    assert reading.strange
+    assert (reading.kind, "".join(reading.suggestion)) == (TextKind.GUESS, meant)
+    assert reading.unknown_words
 
 
 def test_an_ambiguous_prefix_is_an_unknown_word() -> None:
     chars = keyboard("fruit", Level.EXPERT).chars  # with a watermelon and a melon
     assert read_text("wat mel app ban", chars=chars).symbols == ("🍉", "🍈", "🍎", "🍌")
-    assert read_text("pea pin app ban", chars=chars).strange == ("pea",)  # a peach or a pear
+    assert read_text("pea pin app ban", chars=chars).unknown_words == ("pea",)  # a peach or a pear
 
 
 @pytest.mark.parametrize(
@@ -204,10 +204,10 @@ def test_a_shared_name_resolves_to_the_emoji_on_the_keyboard() -> None:
 )
 def test_text_that_looks_like_a_guess_is_never_read_as_conversation(text: str) -> None:
     if looks_like_guess(text) and len(text) > 3:
-        assert read_text(text).sense is not Sense.CONVERSATION
+        assert read_text(text).kind is not TextKind.CONVERSATION
 
 
 @given(st.text(max_size=300))
 def test_read_classifies_any_text_without_raising(text: str) -> None:
     reading = read_text(text)
-    assert reading.sense in Sense
+    assert reading.kind in TextKind

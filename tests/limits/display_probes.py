@@ -73,7 +73,7 @@ async def stored_values(case: Case) -> None:
     assert peak < len(value), f"{peak:,} bytes: a view read a whole value"
 
 
-@exceeds("emq.console.history.MOST_QUEUES")
+@exceeds("emq.console.history.MAX_QUEUES")
 async def discovered_queues(case: Case) -> None:
     conn = case.queue.conn
     for number in range(case.limit + 1):

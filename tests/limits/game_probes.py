@@ -16,8 +16,8 @@ from codemojex.local.telegram import LocalTelegram
 from codemojex.local.terminal import ChatContext
 from codemojex.local.terminal.buttons import prepare
 from codemojex.local.terminal.letters import Letters
-from codemojex.local.terminal.pipe import lines
-from tests.commands import codemojex_here
+from codemojex.local.terminal.pipe import read_lines
+from tests.commands import run_codemojex
 from tests.limits.registry import HUGE_TEXT, Case, exceeds
 
 
@@ -34,7 +34,7 @@ async def refusal(*words: str, stdin: str = "") -> str:
     async with LocalTelegram() as telegram:
         with TemporaryDirectory() as home:
             done = await asyncio.to_thread(
-                codemojex_here, *words, home=Path(home), stdin=stdin, TELEGRAM_API_URL=telegram.url
+                run_codemojex, *words, home=Path(home), stdin=stdin, TELEGRAM_API_URL=telegram.url
             )
     assert (done.returncode, "Traceback" in done.stderr) == (1, False), done.stderr
     return done.stderr
@@ -46,10 +46,10 @@ async def guess(case: Case) -> None:
         parse_guess(HUGE_TEXT, keyboard())
 
 
-@exceeds("codemojex.local.terminal.buttons.LONGEST")
+@exceeds("codemojex.local.terminal.buttons.MAX_MESSAGE_LENGTH")
 async def piped_line(case: Case) -> None:
     with huge_file() as path, await asyncio.to_thread(Path(path).open) as file:
-        (line,) = [line async for line in lines(file)]
+        (line,) = [line async for line in read_lines(file)]
     context = ChatContext()
     message, notice = prepare(line, Letters([], context.pins, context.names, context.words))
     assert len(message) == case.limit

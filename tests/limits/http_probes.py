@@ -22,9 +22,9 @@ from codemojex.miniapp.auth import Authenticator
 from codemojex.miniapp.server import MiniAppServer
 from codemojex.miniapp.site import Site as MiniAppSite
 from codemojex.miniapp.stats import MiniAppStats
-from codemojex.net.bot_api import Calls, NotTelegram
+from codemojex.net.bot_api import AiohttpRequest, NotTelegram
 from emq import console
-from tests.bot.test_webhook import SECRET, Book, listening, post
+from tests.bot.test_webhook import SECRET, FakeIntake, listening, post
 from tests.limits.registry import Case, exceeds
 
 BLOCK = b" " * 2**16
@@ -72,7 +72,7 @@ async def mini_app() -> AsyncIterator[str]:
 async def assert_each_listener_refuses(status: int, **request) -> None:
     async with console.serving(console.Site(None)) as url, mini_app() as app_url:
         assert await flood(url, **request) == await flood(app_url, **request) == status
-    async with LocalTelegram() as telegram, listening(telegram, Book()) as webhook:
+    async with LocalTelegram() as telegram, listening(telegram, FakeIntake()) as webhook:
         assert await flood(webhook.url, **request) == 400
 
 
@@ -108,7 +108,7 @@ async def chunk_count(case: Case) -> None:
         for _ in range(case.limit + 1):
             yield b" "
 
-    async with LocalTelegram() as telegram, listening(telegram, Book()) as webhook:
+    async with LocalTelegram() as telegram, listening(telegram, FakeIntake()) as webhook:
         assert (await post(webhook, chunks())).status_code == 413
 
 
@@ -129,7 +129,7 @@ async def page_header(case: Case) -> None:
         assert await flood(url, case.limit) == 400
 
 
-@exceeds("codemojex.local.web.site.BODY_BYTES")
+@exceeds("codemojex.local.web.site.MAX_BODY_BYTES")
 async def page_body(case: Case) -> None:
     async with local_page() as url:
         assert await flood(url) == 413
@@ -137,13 +137,13 @@ async def page_body(case: Case) -> None:
 
 @exceeds("codemojex.bot.raw_updates.MAX_BYTES")
 async def webhook_body(case: Case) -> None:
-    async with LocalTelegram() as telegram, listening(telegram, Book()) as webhook:
+    async with LocalTelegram() as telegram, listening(telegram, FakeIntake()) as webhook:
         assert await flood(webhook.url) == 413
 
 
 @exceeds("codemojex.bot.raw_updates.MAX_DEPTH")
 async def webhook_nesting(case: Case) -> None:
-    async with LocalTelegram() as telegram, listening(telegram, Book()) as webhook:
+    async with LocalTelegram() as telegram, listening(telegram, FakeIntake()) as webhook:
         for depth in (case.limit, 100_000):
             body = b'{"update_id": 1, "message": %b%b}' % (b"[" * depth, b"]" * depth)
             assert (await post(webhook, body)).status_code == 400
@@ -151,7 +151,7 @@ async def webhook_nesting(case: Case) -> None:
 
 @exceeds("codemojex.bot.raw_updates.MAX_SYNTAX_BYTES")
 async def webhook_values(case: Case) -> None:
-    async with LocalTelegram() as telegram, listening(telegram, Book()) as webhook:
+    async with LocalTelegram() as telegram, listening(telegram, FakeIntake()) as webhook:
         body = b'{"update_id": 1, "message": [%b0]}' % (b"0," * (case.limit // 2))
         assert (await post(webhook, body)).status_code == 400
 
@@ -185,6 +185,6 @@ async def bot_api_response(case: Case) -> None:
                 await response.write(BLOCK)
         return response
 
-    async with RawTestServer(endless) as server, Calls(connect_s=60, read_s=60) as calls:
+    async with RawTestServer(endless) as server, AiohttpRequest(connect_s=60, read_s=60) as calls:
         with pytest.raises(NotTelegram, match="larger than"):
             await calls.do_request(str(server.make_url("/bot1:x/getMe")), "POST")

@@ -11,7 +11,7 @@ import emq
 from emq.errors import MalformedArgument, MalformedPayload, MalformedQueue
 from emq.ids import mint_many
 from emq.limits import VALUE_BYTES
-from tests.emq.core.makers import said
+from tests.emq.core.makers import as_strings
 from tests.emq.runtime.test_large_input import chain
 from tests.limits.registry import HUGE_TEXT, Case, exceeds
 
@@ -28,7 +28,7 @@ async def claimed(queue: emq.Queue) -> emq.Claim:
 async def values(case: Case) -> None:
     queue, job = case.queue, await claimed(case.queue)
     verdicts = await queue.enqueue_many([(emq.mint("JOB"), OVERSIZED), (emq.mint("JOB"), "")])
-    assert said(verdicts) == ["refused:size", "enqueued"]
+    assert as_strings(verdicts) == ["refused:size", "enqueued"]
     for call in (
         queue.complete(job.id, job.token, OVERSIZED),
         queue.complete_many([job], {job.id: OVERSIZED}),
@@ -129,29 +129,29 @@ async def repeat_name_and_expression(case: Case) -> None:
 @exceeds("emq.limits.FLOW_DEPTH")
 async def flow_depth(case: Case) -> None:
     verdicts = await case.queue.flows.enqueue_many([chain(case.limit + 1), chain(2)])
-    assert said(verdicts) == ["refused:size", "enqueued"]
+    assert as_strings(verdicts) == ["refused:size", "enqueued"]
     assert (await case.queue.counts()).parents == 1
 
 
 @exceeds("emq.limits.FLOW_JOBS")
 async def flow_size(case: Case) -> None:
     flow = emq.Flow((emq.mint("JOB"), ""), [(emq.mint("JOB"), "")] * case.limit)
-    assert said(await case.queue.flows.enqueue_many([flow])) == ["refused:size"]
+    assert as_strings(await case.queue.flows.enqueue_many([flow])) == ["refused:size"]
 
 
-@exceeds("emq.ids.MOST_AT_ONCE")
+@exceeds("emq.ids.MAX_MINT_COUNT")
 async def minted_ids(case: Case) -> None:
     with pytest.raises(MalformedArgument):
         mint_many("JOB", case.limit + 1)
 
 
-@exceeds("emq.queue.batches.MOST_ITEMS")
+@exceeds("emq.queue.batches.MAX_CHUNK")
 async def chunk(case: Case) -> None:
     with pytest.raises(MalformedArgument):
         emq.Queue(case.queue.conn, "mail", chunk=case.limit + 1)
 
 
-@exceeds("emq.queue.admin.LONGEST_PAGE")
+@exceeds("emq.queue.admin.MAX_PAGE_SIZE")
 async def page_size(case: Case) -> None:
     with pytest.raises(MalformedArgument):
         await case.queue.admin.browse(limit=case.limit + 1)

@@ -9,7 +9,7 @@ import pytest
 from codemojex.config.locales import LANGUAGES
 from codemojex.miniapp.errors import error_object
 from codemojex.texts.language import language
-from tests.texts.refused import REFUSED
+from tests.texts.refused import SAMPLE_REFUSALS
 
 # Only commands and typed guesses cause these.
 CHAT_ONLY = {
@@ -27,7 +27,7 @@ CHAT_ONLY = {
 def test_no_message_tells_a_player_in_the_app_to_send_a_command(code):
     messages = {
         refusal.reason: error_object(refusal, language(code))["message"]
-        for refusal in REFUSED
+        for refusal in SAMPLE_REFUSALS
         if refusal.reason not in CHAT_ONLY
     }
     assert all(messages.values())

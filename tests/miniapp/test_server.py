@@ -16,7 +16,7 @@ from codemojex.miniapp import bodies, server
 from codemojex.miniapp.push.stream import Stream
 from codemojex.miniapp.routes import ROUTES
 from codemojex.miniapp.site import File
-from codemojex.process.run import EVERYTHING, open_parts
+from codemojex.process.run import ALL_ROLES, open_parts
 from codemojex.store.errors import StoreDown
 from tests.miniapp.raw import Api
 
@@ -271,7 +271,7 @@ async def test_a_port_in_use_is_a_startup_error(game, api):
     async with contextlib.AsyncExitStack() as stack:
         message = rf"MINIAPP_LISTEN: cannot listen on {api.host}:{api.port} \(Address already in use\)"
         with pytest.raises(BadSettings, match=message):
-            await open_parts(stack, settings, EVERYTHING, game.app.overrides)
+            await open_parts(stack, settings, ALL_ROLES, game.app.overrides)
 
 
 @pytest.mark.game(miniapp_url=None)

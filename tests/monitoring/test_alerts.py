@@ -18,7 +18,7 @@ import yaml
 from sqlalchemy import text
 
 import emq
-from codemojex.bot.batch import Outcome
+from codemojex.bot.batch import UpdateOutcome
 from codemojex.monitoring import health, metrics
 from codemojex.monitoring.prober import Prober
 from codemojex.monitoring.queries.backlog import Backlog
@@ -162,7 +162,7 @@ ALERT_TRIGGERS: dict[str, Trigger] = {
     "MiniAppFailing": _miniapp_error("internal_error"),
     "MiniAppFull": _set("miniapp.services.hub.capacity", 1),
     "MessagesLate": lambda scene: scene.parts.bot.intake.message_age.add(40, times=50),
-    "AnswersLate": lambda scene: scene.parts.outbound.notifier.answering.add(40, times=50),
+    "AnswersLate": lambda scene: scene.parts.outbound.notifier.answer_latency.add(40, times=50),
     "UpdatesWait": _set("bot.record.pending", 5_000),
     "ScoresStop": _set("bot.intake.admitted", 100),
     "GuessesWait": _old_backlog,
@@ -171,7 +171,7 @@ ALERT_TRIGGERS: dict[str, Trigger] = {
     "VersionsDiffer": lambda scene: setattr(scene, "others", ("0.0.1",)),
     "SendsFail": _set("outbound.notifier.counts.unknown", 50),
     "FloodWaits": _set("outbound.notifier.counts.flood_waits", 100),
-    "UpdatesSetAside": lambda scene: scene.parts.bot.intake.counts.update({Outcome.POISON: 1}),
+    "UpdatesSetAside": lambda scene: scene.parts.bot.intake.counts.update({UpdateOutcome.POISON: 1}),
     "StrangeJobs": _unrelated_job,
     "JobsDead": lambda _: None,  # StrangeJobs has left a dead letter
     "QueueForgot": _set("sweeper.counts.requeued", 3),
@@ -206,7 +206,7 @@ def _queue(counts: Counts, **ages: int) -> Trigger:
     return trigger
 
 
-def _update(outcome: Outcome) -> Trigger:
+def _update(outcome: UpdateOutcome) -> Trigger:
     return lambda scene: scene.patch.setitem(scene.parts.bot.intake.counts, outcome, 1)
 
 
@@ -231,19 +231,19 @@ METRIC_TRIGGERS: dict[tuple[str, ...], Trigger] = {
         for reason in ("auth_missing", "auth_invalid", "auth_expired", "unavailable", "server_full")
     },
     ("codemojex_reactions_total",): _set("outbound.notifier.counts.reactions", 1),
-    ("codemojex_reassured_total",): _set("bot.outage_notifier.told", 1),
+    ("codemojex_reassured_total",): _set("bot.outage_notifier.notified", 1),
     ("codemojex_send_backoffs_total",): _set("outbound.notifier.throttle.backoffs", 1),
     ("codemojex_send_rate_limit",): _set("outbound.notifier.throttle.limit", lambda: lambda: 25.0),
     ("codemojex_sweep_mended_total", "game"): _set("sweeper.counts.settled", 1),
-    ("codemojex_sweep_mended_total", "notice"): _set("sweeper.counts.noticed", 1),
+    ("codemojex_sweep_mended_total", "notice"): _set("sweeper.counts.notices_written", 1),
     ("codemojex_taps_total", "dropped"): _set("bot.answers.dropped", 1),
     ("codemojex_taps_total", "failed"): _set("bot.answers.failed", 1),
     ("codemojex_taps_total", "sent"): _set("bot.answers.sent", 1),
-    ("codemojex_updates_total", "duplicate"): _update(Outcome.DUPLICATE),
-    ("codemojex_updates_total", "ignored"): _update(Outcome.IGNORED),
-    ("codemojex_updates_total", "refused"): _update(Outcome.REFUSED),
-    ("codemojex_updates_total", "unknown"): _update(Outcome.UNKNOWN),
-    ("codemojex_updates_total", "waiting"): _update(Outcome.WAITING),
+    ("codemojex_updates_total", "duplicate"): _update(UpdateOutcome.DUPLICATE),
+    ("codemojex_updates_total", "ignored"): _update(UpdateOutcome.IGNORED),
+    ("codemojex_updates_total", "refused"): _update(UpdateOutcome.REFUSED),
+    ("codemojex_updates_total", "unknown"): _update(UpdateOutcome.UNKNOWN),
+    ("codemojex_updates_total", "waiting"): _update(UpdateOutcome.WAITING),
     ("codemojex_webhook_failure_age_seconds",): _set(
         "bot.record.unposted_at", datetime(2026, 1, 1, tzinfo=UTC)
     ),

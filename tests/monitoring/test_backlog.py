@@ -7,7 +7,7 @@ from codemojex.play.admission import enqueued
 from codemojex.store.engine import open_store
 from codemojex.store.schema import notices
 from codemojex.upkeep.queries import sweep
-from tests.play.makers import ADA, NEAR, WRONG, rows, seat
+from tests.play.makers import ADA, NEAR, WRONG, open_table, rows
 from tests.statements import sent_by
 
 
@@ -17,7 +17,7 @@ async def test_an_empty_database_has_no_backlog(store):
 
 async def test_backlog_counts_pending_work_and_dates_the_oldest(store):
     # Of three guesses, the first is enqueued, the second is also scored, and the third is only admitted.
-    table = await seat(store)
+    table = await open_table(store)
     first, second, third = await table.admit(*((wrong, ADA) for wrong in WRONG[:3]))
     await store.transact(lambda tx: enqueued.mark_enqueued(tx, [first.id, second.id], table.at(5)))
     await table.score(second)
@@ -28,14 +28,14 @@ async def test_backlog_counts_pending_work_and_dates_the_oldest(store):
     waiting = [row for row in await rows(store, notices) if row.sent_at is None]
     assert (found.games_open, found.unqueued, found.unscored) == (1, 1, 2)
     assert found.unscored_since == min(admitted[first.id], admitted[third.id])
-    assert found.untold == len(waiting) > 0
+    assert found.pending_notices == len(waiting) > 0
     assert found.pending_since == min(row.created_at for row in waiting)
 
 
 async def test_backlog_queries_do_not_scan_the_history(own_postgres_url):
     """With many delivered guesses and few pending ones, the planner must choose the partial indexes."""
     store = open_store(own_postgres_url)
-    table = await seat(store)
+    table = await open_table(store)
     [receipt] = await table.admit((NEAR, ADA))
     await table.score(receipt)
     await store.transact(_add_history, long=True)

@@ -9,7 +9,7 @@ from codemojex.bot.commit_watch import BLOCKED_S, EXPIRES_S, CommitWatch
 from codemojex.bot.webhook import Webhook, WebhookAddress
 from codemojex.monitoring.readiness import SILENT_S, of_updates
 from codemojex.store.errors import StoreDown
-from tests.bot.test_webhook import UPDATE, Book
+from tests.bot.test_webhook import UPDATE, FakeIntake
 
 DAMAGED = "The database is damaged"
 
@@ -20,7 +20,7 @@ def fail(watch, error):
 
 
 async def test_poller_blames_the_database_and_recovers(monkeypatch):
-    book = Book()
+    book = FakeIntake()
     book.errors.append(StoreDown(DAMAGED))
     poller = polling.Poller(None, book)
     poller.last_good_at = time.monotonic() - 2 * SILENT_S
@@ -30,7 +30,7 @@ async def test_poller_blames_the_database_and_recovers(monkeypatch):
         states.append(of_updates(poller, time.monotonic()))
 
     monkeypatch.setattr(commit_watch, "BLOCKED_S", 0)
-    monkeypatch.setattr(polling, "rest", observe)
+    monkeypatch.setattr(polling, "sleep_unless_stopped", observe)
     await poller._commit([UPDATE])
 
     (blocked,) = states
@@ -41,7 +41,7 @@ async def test_poller_blames_the_database_and_recovers(monkeypatch):
 
 async def test_webhook_blames_the_database_and_recovers(monkeypatch):
     monkeypatch.setattr(commit_watch, "BLOCKED_S", 0)
-    book = Book()
+    book = FakeIntake()
     book.errors.append(StoreDown(DAMAGED))
     webhook = Webhook(None, book.handle, WebhookAddress("http://127.0.0.1/hook", "127.0.0.1", 0, "s"))
     webhook.is_set = True

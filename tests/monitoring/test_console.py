@@ -20,7 +20,7 @@ from codemojex.store.engine import open_store
 from emq import console
 from tests.emq.control.test_console import ask, get, press
 from tests.forks import Program
-from tests.play.makers import ADA, NEAR, SECRET, T0, seat
+from tests.play.makers import ADA, NEAR, SECRET, T0, open_table
 
 
 async def test_console_shows_pending_work_traces_a_guess_and_runs_operator_actions(
@@ -28,16 +28,18 @@ async def test_console_shows_pending_work_traces_a_guess_and_runs_operator_actio
 ) -> None:
     # One guess is scored, one is not enqueued yet, and one update is quarantined.
     store = open_store(sqlite_url)
-    table = await seat(store)
+    table = await open_table(store)
     scored, waiting = await table.guess(update_id=77), await table.guess("🍍🍒🍓🍇🍌🍎")
     await store.transact(lambda tx: enqueued.mark_enqueued(tx, [scored.id], table.at(2)))
     await table.score(scored)
-    await store.transact(lambda tx: updates.poisoned(tx, 78, "ValueError", '{"update_id": 78}', T0, ADA.id))
+    await store.transact(
+        lambda tx: updates.quarantine_update(tx, 78, "ValueError", '{"update_id": 78}', T0, ADA.id)
+    )
     await store.transact(lambda tx: set_maintenance(tx, T0))
     settings = Settings(_env_file=None, guess_queue=queue, notify_queue=f"{queue}.notify")  # type: ignore[call-arg]
     async with emq.connect(valkey_url) as conn:
         site = console.Site(conn, [queue])
-        site.add(*GamePages(site.known, store, settings).sections())
+        site.add(*GamePages(site.history, store, settings).sections())
 
         number = str(table.game.id)
         health, games, guesses = [await get(site, path) for path in ("health", "games", "guesses")]
@@ -97,10 +99,10 @@ async def test_console_command_serves_pages_while_the_database_is_unavailable(
     program = Program.start("console", words, {"PATH": os.environ["PATH"], **settings}, short_folder, log)
     try:
         async with asyncio.timeout(60):
-            while '"url"' not in program.said:
-                assert program.code is None, program.said
+            while '"url"' not in program.output:
+                assert program.code is None, program.output
                 await asyncio.sleep(0.02)
-        (line,) = [line for line in program.said.splitlines() if '"url"' in line]
+        (line,) = [line for line in program.output.splitlines() if '"url"' in line]
 
         page = await asyncio.to_thread(ask, json.loads(line)["url"])
 

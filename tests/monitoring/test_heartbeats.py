@@ -21,7 +21,7 @@ from codemojex.store.engine import Store, StoreDown
 from codemojex.store.heartbeats import Heartbeat, Role
 from emq.console.history import History
 from tests.monitoring.makers import heartbeat
-from tests.play.makers import seat
+from tests.play.makers import open_table
 from tests.system.deployment import on_sqlite, until
 
 
@@ -60,7 +60,7 @@ async def test_a_bot_needs_the_other_roles_after_a_grace_period(store, started_s
 
 
 async def test_a_worker_of_an_older_release_is_unknown_until_the_first_heartbeat(store):
-    table = await seat(store)
+    table = await open_table(store)
     await table.score(await table.guess())
 
     assert (await states_after(store, heartbeat("bot")))["worker"] == "unknown"
@@ -129,7 +129,7 @@ async def test_the_banner_is_green_only_while_players_are_served(store, database
         assert styles(healthy, History(None, [queue])) == ["note bad"]
 
         await conn.queue(queue).admin.pause()
-        await queues.look_at_all()
+        await queues.sample_all()
         assert styles(healthy, queues) == ["note"]
 
 

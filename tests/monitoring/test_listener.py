@@ -88,11 +88,11 @@ async def test_metrics_format_follows_the_accept_header(client):
 async def test_listening_accepts_an_ipv6_address(monkeypatch):
     monkeypatch.setenv("OPS_LISTEN", "[::1]:0")
     settings = read_settings(_env_file=None)
-    assert settings.ops_on == ("::1", 0)
-    async with listening(settings, settings.ops_on, asyncio.Event()) as listener:
+    assert settings.ops_address == ("::1", 0)
+    async with listening(settings, settings.ops_address, asyncio.Event()) as listener:
         assert listener is not None
 
 
 def test_ops_listener_has_no_address_by_default(monkeypatch):
     monkeypatch.delenv("OPS_LISTEN", raising=False)
-    assert read_settings(_env_file=None).ops_on is None
+    assert read_settings(_env_file=None).ops_address is None

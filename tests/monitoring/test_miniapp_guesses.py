@@ -42,7 +42,7 @@ async def test_a_bot_with_only_app_traffic_is_monitored(game, monkeypatch):
     assert evaluate(ALERTS["MiniAppFailing"], after, await scene.scrape())
 
     [guess] = await game.app.store.read(lambda tx: reports.latest_guesses(tx, 5))
-    steps = await game.app.store.read(lambda tx: reports.steps_of(tx, guess.id))
+    steps = await game.app.store.read(lambda tx: reports.trace_guess(tx, guess.id))
     assert steps[0].about == f"player {guess.player_id}, game {guess.game_id}, in the Mini App"
     assert (steps[-1].label, steps[-1].about) == ("delivered", "shown by the Mini App; no message is sent")
     assert ">in the app<" in str(console.guesses([guess]))

@@ -27,7 +27,7 @@ HEALTHY = of_server("queue", "", NOW - 1)
 
 def poller(last_good_at: float | None, trouble: str = "", *, standby: bool = False) -> Poller:
     result = Poller(None, None)  # type: ignore[arg-type]  # it does not run
-    result.last_good_at, result.trouble, result.standby = last_good_at, trouble, standby
+    result.last_good_at, result.last_error, result.standby = last_good_at, trouble, standby
     return result
 
 
@@ -64,15 +64,15 @@ def test_webhook_is_ready_once_telegram_has_accepted_it():
     webhook = Webhook(None, None, WebhookAddress("https://example.org/x", "127.0.0.1", 0, "s"))  # type: ignore[arg-type]
 
     assert of_updates(webhook, NOW).state == "starting"
-    webhook.trouble = "bad webhook: port"
+    webhook.last_error = "bad webhook: port"
     assert "bad webhook: port" in of_updates(webhook, NOW).reason
-    webhook.is_set, webhook.trouble = True, ""
+    webhook.is_set, webhook.last_error = True, ""
     assert of_updates(webhook, NOW) == PartState("updates", True, "webhook set")
-    webhook.trouble = "Connection refused"
+    webhook.last_error = "Connection refused"
     unreached = of_updates(webhook, NOW)
     assert (unreached.ready, unreached.state) == (False, "unreached")
     assert "Connection refused" in unreached.reason
-    webhook.checked_at, webhook.trouble = NOW - 61, ""
+    webhook.checked_at, webhook.last_error = NOW - 61, ""
     assert (of_updates(webhook, NOW).ready, of_updates(webhook, NOW).state) == (False, "silent")
 
 

@@ -86,7 +86,7 @@ def test_every_readiness_state_is_covered(uncovered_lines):
 async def _run_doctor(**settings: Any) -> dict[str, list[doctor.Finding]]:
     """Run `doctor` and return its findings by subject."""
     found: dict[str, list[doctor.Finding]] = {}
-    for finding in await doctor.examine(read_settings(_env_file=None, **settings)):
+    for finding in await doctor.run_checks(read_settings(_env_file=None, **settings)):
         found.setdefault(finding.what, []).append(finding)
     return found
 
@@ -95,7 +95,7 @@ async def _corrupt(store: Store) -> None:
     """Give the database another owner, turn on maintenance mode, drop an index and add an invalid room."""
 
     def write(tx: Connection) -> None:
-        deployment.owner(tx, 7)
+        deployment.claim_owner(tx, 7)
         deployment.set_maintenance(tx, T0)
         tx.execute(text("DROP INDEX uq_games_open_room"))
         tx.execute(insert(rooms).values(kind="link", title="", created_at=T0))
@@ -114,7 +114,7 @@ async def test_every_doctor_finding_is_covered(
     uncovered = uncovered_lines(doctor, doctor.Finding)
     assert uncovered
     _run_all(test_doctor)
-    for free in (0, doctor.CONNECTIONS):
+    for free in (0, doctor.DEFAULT_POOL_SIZE):
         doctor.connections_finding(free)
     monkeypatch.chdir(tmp_path)
 
@@ -133,7 +133,7 @@ async def test_every_doctor_finding_is_covered(
         raise BadSettings("ALL_PROXY must be an HTTP or SOCKS5 URL")
 
     with monkeypatch.context() as patch:
-        patch.setattr(doctor, "look_up", no_program)
+        patch.setattr(doctor, "find_programs", no_program)
         unreachable = {"telegram_token": "8:notOfThisDatabase", "telegram_api_url": "http://127.0.0.1:9"}
         bare = await _run_doctor(codemojex_home=tmp_path, **unreachable)
         patch.setattr(doctor.connections, "make_bot", invalid_proxy)

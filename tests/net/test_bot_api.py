@@ -13,7 +13,7 @@ from telegram.error import BadRequest, InvalidToken, NetworkError, TimedOut
 
 from codemojex.local.telegram import Fault, FaultKind, LocalTelegram
 from codemojex.net import bot_api
-from codemojex.net.bot_api import NO_CONNECTION, Calls, NotTelegram
+from codemojex.net.bot_api import NO_CONNECTION, AiohttpRequest, NotTelegram
 from codemojex.process import bot
 from tests.log_events import events
 
@@ -28,7 +28,9 @@ async def telegram():
 
 @contextlib.asynccontextmanager
 async def bot_at(url: str, token: str = TOKEN, **options: float) -> AsyncIterator[Bot]:
-    bot = Bot(token, base_url=f"{url}/bot", request=Calls(**options), get_updates_request=Calls())
+    bot = Bot(
+        token, base_url=f"{url}/bot", request=AiohttpRequest(**options), get_updates_request=AiohttpRequest()
+    )
     try:
         await bot.initialize()
         yield bot
@@ -106,7 +108,7 @@ async def test_refused_connection_counts_as_not_sent_and_hides_the_token():
 
     assert isinstance(refused.value.__cause__, NO_CONNECTION)
     assert TOKEN not in f"{refused.value} {refused.value.__cause__}"
-    assert bot_api.trouble(refused.value) == f"NetworkError: Connection refused at 127.0.0.1:{port}"
+    assert bot_api.describe_error(refused.value) == f"NetworkError: Connection refused at 127.0.0.1:{port}"
 
 
 @pytest.mark.parametrize(
@@ -119,7 +121,7 @@ async def test_refused_connection_counts_as_not_sent_and_hides_the_token():
     ],
 )
 def test_error_description_has_the_type_and_cause_but_no_token(error, expected):
-    assert bot_api.trouble(error) == expected
+    assert bot_api.describe_error(error) == expected
 
 
 async def test_dns_and_tls_failures_have_distinct_messages(telegram):
@@ -148,7 +150,7 @@ async def test_unreachable_telegram_at_startup_is_logged_less_and_less_often(mon
     monkeypatch.setattr(bot, "_LONGEST_WAIT_S", 0.0)
 
     with structlog.testing.capture_logs() as lines:
-        await bot._introduced(UnreachableBot())
+        await bot._initialize_with_retry(UnreachableBot())
 
     assert [line["tries"] for line in events(lines, "startup.telegram_unreachable")] == [1, 2, 4, 8, 16]
     assert lines[0]["error"] == "NetworkError: Connection refused at 127.0.0.1:1"
@@ -179,7 +181,7 @@ async def test_a_request_that_finds_the_pool_full_fails_as_not_sent():
     connections = []
     server = await asyncio.start_server(lambda _, writer: connections.append(writer), "127.0.0.1", 0)
     url = f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}/bot1:x/getMe"
-    async with server, Calls(read_s=60, connections=1) as calls:
+    async with server, AiohttpRequest(read_s=60, connections=1) as calls:
         unanswered = asyncio.create_task(calls.do_request(url, "POST"))
         while not connections:
             await asyncio.sleep(0.001)

@@ -15,14 +15,14 @@ from telegram import Bot
 import emq
 from codemojex.local.telegram import LocalTelegram
 from codemojex.local.telegram.people import Person
-from codemojex.net.bot_api import Calls
+from codemojex.net.bot_api import AiohttpRequest
 from codemojex.outbound.claims import Outbox
-from codemojex.outbound.limits.rate_limits import Budgets, Rate
+from codemojex.outbound.limits.rate_limits import Budgets, SendRate
 from codemojex.outbound.limits.shared_rate_limits import SharedBudgets
 from codemojex.outbound.notifier import Notifier
 from codemojex.outbound.options import NotifierOptions
 from codemojex.play.outbox import outbox
-from codemojex.play.outbox.outbox import Draft, Notice, NoticeRef
+from codemojex.play.outbox.outbox import NewNotice, Notice, NoticeRef
 from codemojex.play.people import players
 from codemojex.store import schema
 from codemojex.store.clock import Clock
@@ -32,7 +32,7 @@ from codemojex.texts import texts_in
 T = TypeVar("T")
 
 NOON = datetime(2026, 11, 29, 12, 0, tzinfo=UTC)
-ANY_RATE = Rate(per_second=1e6, burst=10**6)
+ANY_RATE = SendRate(per_second=1e6, burst=10**6)
 UNLIMITED = Budgets(
     private=ANY_RATE, group=ANY_RATE, bulk=ANY_RATE, drafts=ANY_RATE, draft_delay_s=0.0, draft_interval_s=0.0
 )
@@ -46,7 +46,7 @@ def max_jitter() -> float:
 OPTIONS = NotifierOptions(budgets=UNLIMITED, grace_s=2.0, rng=max_jitter)
 
 
-class SteeredClock(Clock):
+class ManualClock(Clock):
     """A clock that moves only when the test advances it."""
 
     def __init__(self) -> None:
@@ -112,7 +112,7 @@ class Harness:
     store: FailingStore
     observer: Store
     """A second connection to the same database, which never fails. Tests use it for their checks."""
-    clock: SteeredClock = field(default_factory=SteeredClock)
+    clock: ManualClock = field(default_factory=ManualClock)
 
     def notifier(
         self,
@@ -143,7 +143,7 @@ class Harness:
 
     async def register(self, person: Person) -> None:
         seen = players.Person(id=person.id, first_name=person.name)
-        await self.store.transact(lambda tx: players.seen(tx, seen, self.clock.now()))
+        await self.store.transact(lambda tx: players.upsert_player(tx, seen, self.clock.now()))
 
     async def write_text(self, chat_id: int, text: str, **extra: Any) -> NoticeRef:
         """Commit a text notice."""
@@ -157,7 +157,7 @@ class Harness:
 
     async def write_texts(self, notices: Sequence[tuple[int, str]], **extra: Any) -> list[NoticeRef]:
         """Commit a text notice for each (chat id, text) pair, in one transaction."""
-        drafts = [Draft(chat_id, "text", {"text": text, **extra}) for chat_id, text in notices]
+        drafts = [NewNotice(chat_id, "text", {"text": text, **extra}) for chat_id, text in notices]
         now = self.clock.now()
         return await self.store.transact(lambda tx: outbox.write_many(tx, emq.mint, now, drafts))
 
@@ -181,7 +181,7 @@ class Harness:
         )
 
     async def waiting(self, chat_id: int) -> list[Notice]:
-        return await self.observer.read(lambda tx: outbox.waiting(tx, chat_id, 1_000))
+        return await self.observer.read(lambda tx: outbox.pending_notices(tx, chat_id, 1_000))
 
     async def has_claim(self, chat_id: int) -> bool:
         """Return whether a chat has a claimed notice."""
@@ -247,6 +247,6 @@ def make_bot(tg: LocalTelegram, token: str | None = None) -> Bot:
     return Bot(
         token or tg.token,
         base_url=f"{tg.url}/bot",
-        request=Calls(connect_s=60, read_s=60),
-        get_updates_request=Calls(),
+        request=AiohttpRequest(connect_s=60, read_s=60),
+        get_updates_request=AiohttpRequest(),
     )

@@ -22,7 +22,7 @@ from tests.play import makers
 from tests.play.makers import Table, rows
 
 EDIT, SEND = "editMessageText", "sendMessage"
-MANY = dataclasses.replace(makers.EASY_GOING, group=1_000)
+MANY = dataclasses.replace(makers.NO_RATE_LIMIT, group=1_000)
 
 
 @dataclass
@@ -91,8 +91,10 @@ async def group_match(
     """Create a group with an open game whose board has not been sent yet."""
     group = harness.tg.group("Fruit", people, supergroup=supergroup, known=True)
     chat = ChatRef(group.id, "supergroup" if supergroup else "group", "Fruit")
-    table = await makers.seat(harness.store, [_as_player(person) for person in people], chat=chat, **options)
-    card_id = await harness.store.transact(lambda tx: cards.board_card(tx, table.game.id, group.id))
+    table = await makers.open_table(
+        harness.store, [_as_player(person) for person in people], chat=chat, **options
+    )
+    card_id = await harness.store.transact(lambda tx: cards.get_or_create_board(tx, table.game.id, group.id))
     return group, Match(harness, table, card_id, group.id)
 
 
@@ -109,7 +111,7 @@ async def shown_match(harness: Harness, people: Sequence[Person], **options: Any
 
 async def solo_match(harness: Harness, person: Person, **options: Any) -> Match:
     """Create a private chat with an open game whose composer has not been sent yet."""
-    table = await makers.seat(harness.store, [_as_player(person)], **options)
+    table = await makers.open_table(harness.store, [_as_player(person)], **options)
     card_id = await makers.composer(harness.store, table.game.id, person.id)
     return Match(harness, table, card_id, person.id)
 

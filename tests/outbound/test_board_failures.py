@@ -187,7 +187,7 @@ async def test_edit_is_repeated_without_a_second_message_after_the_sender_crashe
     await deliver(harness.bot, claimed.message, 5.0)
 
     async with harness.running():
-        harness.clock.advance(OPTIONS.abandoned_s)
+        harness.clock.advance(OPTIONS.claim_timeout_s)
         await harness.wait_settled(*refs)
 
     assert len([message for message in group.messages if message.sender_id == harness.bot.id]) == 1

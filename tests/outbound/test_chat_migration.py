@@ -77,7 +77,7 @@ async def test_claimed_result_is_delivered_if_the_group_migrates_meanwhile(harne
     await harness.store.transact(
         lambda tx: migration.move_chat(tx, group.id, supergroup.id, harness.clock.now(), mint)
     )
-    harness.clock.advance(OPTIONS.abandoned_s)
+    harness.clock.advance(OPTIONS.claim_timeout_s)
     async with harness.running():
         await harness.wait_settled(*refs)
 

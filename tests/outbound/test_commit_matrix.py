@@ -27,7 +27,9 @@ FAULTS = ("F", "L", "FFF", "LLL", "LF.L.L")
 # Timing must not change the steps: the notifier does not poll, and no backoff is long enough to let a board move.
 BACKOFF_S, BOARD_LAG_S, NEVER_S = 60.0, 1e7, 1e9
 STEADY = replace(
-    OPTIONS, refill_s=NEVER_S, budgets=replace(OPTIONS.budgets, board_lag_s=BOARD_LAG_S, board_move_s=NEVER_S)
+    OPTIONS,
+    poll_interval_s=NEVER_S,
+    budgets=replace(OPTIONS.budgets, board_lag_s=BOARD_LAG_S, board_move_s=NEVER_S),
 )
 DRAW_ONCE = cache(pictures.draw)
 

@@ -14,7 +14,7 @@ from codemojex.outbound.limits.throttle import Throttle
 from codemojex.outbound.messages import Expired
 from codemojex.outbound.next_message import ChatSelection, MessageGroup
 from codemojex.outbound.outage import Outage
-from codemojex.outbound.send import Sender, deliver
+from codemojex.outbound.send import MessageSender, deliver
 from codemojex.play.outbox.outbox import ANSWER_LOST
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.engine import open_store
@@ -36,7 +36,7 @@ async def test_message_is_repeated_once_if_its_sender_crashes_after_telegram_acc
     await send_and_die(harness, ada.id)
 
     async with harness.running():
-        harness.clock.advance(OPTIONS.abandoned_s)
+        harness.clock.advance(OPTIONS.claim_timeout_s)
         await harness.wait_settled(ref)
 
     assert harness.sent_to(ada.id) == ["hello", "hello"]
@@ -47,11 +47,11 @@ async def test_message_is_sent_at_most_twice_if_two_senders_crash(harness: Harne
     ada = await harness.person()
     ref = await harness.write_text(ada.id, "hello")
     await send_and_die(harness, ada.id)
-    harness.clock.advance(OPTIONS.abandoned_s)
+    harness.clock.advance(OPTIONS.claim_timeout_s)
     await send_and_die(harness, ada.id)
 
     async with harness.running():
-        harness.clock.advance(OPTIONS.abandoned_s)
+        harness.clock.advance(OPTIONS.claim_timeout_s)
         await harness.wait_settled(ref)
 
     assert harness.sent_to(ada.id) == ["hello", "hello"]
@@ -77,7 +77,7 @@ async def test_next_notifier_resends_a_message_whose_send_was_cancelled(harness:
         await harness.wait_settled(sentinel)
         assert harness.sent_to(ada.id) == []
 
-        harness.clock.advance(OPTIONS.abandoned_s)
+        harness.clock.advance(OPTIONS.claim_timeout_s)
         await harness.wait_settled(ref)
     assert harness.sent_to(ada.id) == ["hello"]
 
@@ -89,7 +89,7 @@ async def test_later_messages_wait_for_a_message_in_doubt(harness: Harness) -> N
     second = await harness.write_text(ada.id, "second")
 
     async with harness.running():
-        harness.clock.advance(OPTIONS.abandoned_s)
+        harness.clock.advance(OPTIONS.claim_timeout_s)
         await harness.wait_settled(first, second)
 
     assert harness.sent_to(ada.id) == ["first", "first", "second"]
@@ -103,18 +103,18 @@ async def test_stalled_sender_does_not_send_after_its_claim_expires(harness: Har
 
     async def claim_and_stall(chat_id: int, priority: Priority):  # type: ignore[no-untyped-def]
         claimed = await original(chat_id, priority)
-        harness.clock.advance(OPTIONS.abandoned_s)
+        harness.clock.advance(OPTIONS.claim_timeout_s)
         return claimed
 
     slow.claim = claim_and_stall  # type: ignore[method-assign]
     throttle = Throttle(BotBudget(OPTIONS.budgets), harness.clock, None)
-    sender = Sender(
+    sender = MessageSender(
         harness.bot,
         slow,
         Outage("Telegram"),
         Outage("the database"),
         harness.clock,
-        OPTIONS.send_limit_s,
+        OPTIONS.send_timeout_s,
         throttle,
     )
 
@@ -140,7 +140,7 @@ async def test_expired_claims_are_retried_without_backoff(harness: Harness) -> N
         claimed = await original(chat_id, priority)
         if slow:
             slow.pop()
-            harness.clock.advance(OPTIONS.abandoned_s)
+            harness.clock.advance(OPTIONS.claim_timeout_s)
         return claimed
 
     notifier._outbox.claim = slow_claim  # type: ignore[method-assign]
@@ -150,7 +150,7 @@ async def test_expired_claims_are_retried_without_backoff(harness: Harness) -> N
 
         # The clock does not advance after the last slow claim, so any backoff would block this.
         await harness.wait_settled(ref)
-    assert harness.clock.at_s == 8 * OPTIONS.abandoned_s
+    assert harness.clock.at_s == 8 * OPTIONS.claim_timeout_s
     assert harness.sent_to(ada.id) == ["hello"]
     assert notifier.counts.expired == 8
 
@@ -164,13 +164,13 @@ async def test_slow_read_does_not_shorten_the_time_allowed_for_sending(harness: 
 
     def slow_choose(selection: ChatSelection, groups: Sequence[MessageGroup]) -> None:
         original(selection, groups)
-        harness.clock.advance(OPTIONS.abandoned_s - 1)
+        harness.clock.advance(OPTIONS.claim_timeout_s - 1)
 
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(ChatSelection, "choose", slow_choose)
         claimed = await outbox.claim(ada.id)
 
-    assert claimed.send_by - harness.clock.monotonic() == OPTIONS.abandoned_s - OPTIONS.send_limit_s
+    assert claimed.send_by - harness.clock.monotonic() == OPTIONS.claim_timeout_s - OPTIONS.send_timeout_s
     assert (await harness.row(ref)).sending_at == harness.clock.now()
 
 
@@ -179,7 +179,7 @@ async def test_late_outcome_does_not_change_the_claim_of_another_sender(harness:
     ref = await harness.write_text(ada.id, "hello")
     slow, fast = harness.outbox(), harness.outbox()
     mine = (await slow.claim(ada.id)).message
-    harness.clock.advance(OPTIONS.abandoned_s)
+    harness.clock.advance(OPTIONS.claim_timeout_s)
     theirs = (await fast.claim(ada.id)).message
     assert mine is not None
     assert theirs is not None
@@ -208,7 +208,7 @@ async def test_several_notifiers_on_one_database_deliver_each_message_once_and_i
             notifier.wake([person.id for person in people])
 
         async def all_delivered() -> bool:
-            harness.clock.advance(OPTIONS.abandoned_s / 50)
+            harness.clock.advance(OPTIONS.claim_timeout_s / 50)
             return not any([await harness.waiting(person.id) for person in people])
 
         await until(all_delivered)

@@ -11,7 +11,7 @@ from sqlalchemy import Connection, select, update
 from sqlalchemy.util import await_
 from structlog.testing import capture_logs
 
-from codemojex.local.telegram.rate_limits import LONGEST_HOLD_S
+from codemojex.local.telegram.rate_limits import MAX_HOLD_S
 from codemojex.outbound import claims
 from codemojex.outbound.claims import UNREACHABLE
 from codemojex.outbound.notifier import REPEAT_AFTER_S
@@ -20,7 +20,7 @@ from codemojex.outbound.send import TokenRefused
 from codemojex.play.outbox.outbox import ANSWER_LOST
 from codemojex.play.people import players
 from codemojex.process.bot import NOTIFIER_GRACE_S
-from codemojex.process.run import _LAST_MOMENT_S
+from codemojex.process.run import _FORCED_EXIT_S
 from codemojex.store import postgres, schema
 from codemojex.upkeep.queries import sweep
 from tests.log_events import events
@@ -155,7 +155,7 @@ async def test_a_server_error_delays_no_other_chat_while_a_send_is_held(harness:
     await harness.write_texts([(ada.id, "hello"), (cy.id, "hello")])
 
     async with harness.running(
-        replace(OPTIONS, grace_s=0.0, send_limit_s=600.0, abandoned_s=900.0)
+        replace(OPTIONS, grace_s=0.0, send_timeout_s=600.0, claim_timeout_s=900.0)
     ) as notifier:
         await until(lambda: notifier.counts.unknown == 1)
         ref = await harness.write_text(bo.id, "hello")
@@ -166,8 +166,8 @@ async def test_a_server_error_delays_no_other_chat_while_a_send_is_held(harness:
 
 def test_timeouts_outlast_a_send_that_telegram_holds() -> None:
     options = NotifierOptions()
-    assert 2 * LONGEST_HOLD_S <= options.send_limit_s <= options.abandoned_s - 5
-    assert LONGEST_HOLD_S < options.grace_s < NOTIFIER_GRACE_S < _LAST_MOMENT_S < 10
+    assert 2 * MAX_HOLD_S <= options.send_timeout_s <= options.claim_timeout_s - 5
+    assert MAX_HOLD_S < options.grace_s < NOTIFIER_GRACE_S < _FORCED_EXIT_S < 10
 
 
 async def test_unparsable_markup_is_resent_as_plain_text(harness: Harness) -> None:
@@ -315,7 +315,7 @@ async def test_response_that_times_out_counts_as_lost(harness: Harness) -> None:
     harness.tg.hang("sendMessage", ada.id)
     ref = await harness.write_text(ada.id, "hello")
 
-    async with harness.running(dataclasses.replace(OPTIONS, send_limit_s=2)) as notifier:
+    async with harness.running(dataclasses.replace(OPTIONS, send_timeout_s=2)) as notifier:
         await until(lambda: notifier.counts.unknown == 1)
         harness.clock.advance(REPEAT_AFTER_S)
         await harness.wait_settled(ref)
@@ -546,14 +546,14 @@ async def test_unexpected_error_in_one_chat_does_not_stop_delivery_to_others(
     ada, bo = await harness.person("Ada"), await harness.person("Bo")
     await ada.block()
     broken = True
-    original = players.unreachable
+    original = players.mark_unreachable
 
     def unreachable(*args: object) -> None:
         if broken:
             raise RuntimeError("a bug")
         original(*args)  # type: ignore[arg-type]
 
-    monkeypatch.setattr(players, "unreachable", unreachable)
+    monkeypatch.setattr(players, "mark_unreachable", unreachable)
     first = await harness.write_text(ada.id, "hello Ada")
 
     async with harness.running(NotifierOptions(budgets=OPTIONS.budgets, parallel=1)) as notifier:
@@ -576,7 +576,7 @@ async def test_locked_notice_delays_only_its_own_chat(
     ada, bo = await harness.person("Ada"), await harness.person("Bo")
     refs = await harness.write_texts([(ada.id, "hello Ada"), (bo.id, "hello Bo")])
     await harness.store.aclose()
-    monkeypatch.setattr(postgres, "LOCK_S", 0.2)  # applies to new connections
+    monkeypatch.setattr(postgres, "LOCK_TIMEOUT_S", 0.2)  # applies to new connections
     locked, released = asyncio.Event(), asyncio.Event()
 
     def hold_lock(tx: Connection) -> None:
@@ -636,7 +636,7 @@ async def test_failure_to_record_one_outcome_does_not_resend_other_messages(
             # Wait until the chat's backoff is set. If the clock advanced first, the backoff would never end.
             await until(lambda: any(entry["log_level"] == "error" for entry in logs))
             monkeypatch.undo()
-            harness.clock.advance(OPTIONS.abandoned_s)
+            harness.clock.advance(OPTIONS.claim_timeout_s)
             await harness.wait_settled(refs[2])
 
     assert [len(harness.sent_to(person.id)) for person in people] == [1, 1, 2, 1, 1]

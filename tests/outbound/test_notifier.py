@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
-from codemojex.outbound.limits.rate_limits import Budgets, Rate
+from codemojex.outbound.limits.rate_limits import Budgets, SendRate
 from codemojex.outbound.options import NotifierOptions
 from codemojex.texts.markup import MAX_CODE_POINTS
 from tests.outbound.desk import OPTIONS, Harness, until
@@ -94,7 +94,7 @@ async def test_notices_without_a_wakeup_are_found_at_startup_and_by_polling(harn
         await harness.wait_settled(before)
 
         after = await harness.write_text(bo.id, "after the start")
-        harness.clock.advance(OPTIONS.refill_s)
+        harness.clock.advance(OPTIONS.poll_interval_s)
 
         await harness.wait_settled(after)
 
@@ -106,14 +106,14 @@ async def test_poll_skips_recent_notices(harness: Harness) -> None:
     async with harness.running():
         await harness.wait_settled(seen)
         early = await harness.write_text(ada.id, "nobody wakes me")
-        harness.clock.advance(OPTIONS.refill_s / 2)
+        harness.clock.advance(OPTIONS.poll_interval_s / 2)
         late = await harness.write_text(bo.id, "nor me")
 
-        harness.clock.advance(OPTIONS.refill_s / 2)
+        harness.clock.advance(OPTIONS.poll_interval_s / 2)
         await harness.wait_settled(early)
 
         assert harness.sent_to(bo.id) == []
-        harness.clock.advance(OPTIONS.refill_s)
+        harness.clock.advance(OPTIONS.poll_interval_s)
         await harness.wait_settled(late)
 
 
@@ -180,7 +180,7 @@ async def test_all_chats_together_stay_below_the_ceiling(harness: Harness) -> No
     def sent_count() -> int:
         return sum(len(harness.sent_to(person.id)) for person in people)
 
-    rate = Rate(per_second=16.0, burst=2)
+    rate = SendRate(per_second=16.0, burst=2)
     options = NotifierOptions(Budgets(overall=rate))
 
     async with harness.running(options):

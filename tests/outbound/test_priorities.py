@@ -7,7 +7,7 @@ from codemojex.outbound.notifier import Notifier
 from codemojex.outbound.options import NotifierOptions
 from codemojex.play.aids import drafts
 from codemojex.play.outbox import cards
-from codemojex.play.outbox.outbox import Draft, write_many
+from codemojex.play.outbox.outbox import NewNotice, write_many
 from codemojex.play.outbox.priority import Priority
 from tests.outbound.desk import Harness, until
 from tests.outbound.matches import Match, deliver_now, solo_match
@@ -20,7 +20,7 @@ async def tap(match: Match, symbol: str) -> None:
 
     def edit(tx):
         drafts.tap(tx, game, player, game.keyboard.chars.index(symbol), None, now)
-        cards.redraw(tx, emq.mint, now, game.id, player.id, priority=Priority.DRAFT)
+        cards.refresh_composer(tx, emq.mint, now, game.id, player.id, priority=Priority.DRAFT)
 
     await match.harness.store.transact(edit)
 
@@ -61,10 +61,10 @@ async def test_claim_returns_the_most_urgent_message_and_none_below_the_given_pr
 ) -> None:
     ada = await harness.person()
     match, outbox = await solo_match(harness, ada), harness.outbox()
-    bulk = Draft(ada.id, "text", {"text": "news"}, priority=Priority.BULK)
+    bulk = NewNotice(ada.id, "text", {"text": "news"}, priority=Priority.BULK)
     (news,) = await harness.store.transact(lambda tx: write_many(tx, emq.mint, harness.clock.now(), [bulk]))
     await tap(match, NEAR[0])
-    assert await outbox.chats(10, None) == {ada.id: Priority.DRAFT}
+    assert await outbox.pending_chats(10, None) == {ada.id: Priority.DRAFT}
 
     too_urgent = await outbox.claim(ada.id, Priority.REPLY)
     first = await outbox.claim(ada.id, Priority.BULK)

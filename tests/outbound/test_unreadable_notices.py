@@ -11,7 +11,7 @@ from codemojex.cli.doctor.roles import check_roles
 from codemojex.config.settings import Settings
 from codemojex.outbound import next_message
 from codemojex.play.outbox import cards, outbox, unreadable, version_0_2
-from codemojex.play.outbox.outbox import MAX_PENDING_BULK, Draft
+from codemojex.play.outbox.outbox import MAX_PENDING_BULK, NewNotice
 from codemojex.play.outbox.priority import Priority
 from codemojex.store import heartbeats, schema
 from codemojex.store.heartbeats import release_number
@@ -20,7 +20,7 @@ from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
 from tests.monitoring.makers import heartbeat
 from tests.outbound.matches import shown_match, solo_match
 from tests.outbound.test_pictures import CARD
-from tests.system.test_pausing import Away, Idle
+from tests.system.test_pausing import NoOpReconciler, UnreachableLanes
 
 RELEASE = release_number(emq.__version__)
 
@@ -37,7 +37,14 @@ async def start_sender(harness, version, **more):
 
 
 def sweeper(harness):
-    return Sweeper(harness.observer, Away(), lambda refs: None, SweepIntervals(), Idle(), harness.clock.now)
+    return Sweeper(
+        harness.observer,
+        UnreachableLanes(),
+        lambda refs: None,
+        SweepIntervals(),
+        NoOpReconciler(),
+        harness.clock.now,
+    )
 
 
 @pytest.fixture
@@ -69,7 +76,7 @@ async def test_notices_that_cannot_be_rendered_stay_pending_and_later_ones_are_s
 
 async def test_a_long_backlog_of_unknown_notices_blocks_neither_replies_nor_broadcasts(harness):
     ada = await harness.person()
-    drafts = [Draft(ada.id, "new_kind", {}, priority=Priority.BULK)] * (MAX_PENDING_BULK + 1)
+    drafts = [NewNotice(ada.id, "new_kind", {}, priority=Priority.BULK)] * (MAX_PENDING_BULK + 1)
     await harness.store.transact(lambda tx: outbox.write_many(tx, emq.mint, harness.clock.now(), drafts))
     good = await harness.write_text(ada.id, "hello")
 
@@ -77,7 +84,7 @@ async def test_a_long_backlog_of_unknown_notices_blocks_neither_replies_nor_broa
         await harness.wait_settled(good)
 
     assert await harness.store.read(unreadable.count_pending) == len(drafts)
-    assert await harness.store.read(outbox.bulk_room) == MAX_PENDING_BULK
+    assert await harness.store.read(outbox.bulk_capacity) == MAX_PENDING_BULK
 
 
 async def test_unknown_fields_and_priorities_are_ignored(harness):
@@ -106,7 +113,7 @@ async def test_a_card_request_with_an_unknown_field_keeps_its_meaning(harness):
     before = [(await match.card()).message_id for match in (solo, group)]
     refs = [await solo.repost(), await group.repost()]
     for ref in refs:
-        await change(harness, ref, data=outbox.dumped(cards.REPOST | {"new": 1}))
+        await change(harness, ref, data=outbox.dump_data(cards.REPOST | {"new": 1}))
 
     async with harness.running():
         await harness.wait_settled(*refs)
@@ -138,7 +145,7 @@ async def test_a_newer_release_restores_what_an_older_one_skipped(harness, monke
     ref, twin = [await harness.write(ada.id, "put_out", {}) for _ in range(2)]
     with monkeypatch.context() as older:
         older.setattr(next_message, "_RELEASE", RELEASE - 1)
-        older.setattr(Texts, "was_put_out", lambda _: {}["an unknown kind"])
+        older.setattr(Texts, "removed_from_room", lambda _: {}["an unknown kind"])
         await harness.outbox().claim(ada.id)
     assert await harness.is_skipped(ref)
     await change(harness, twin, unreadable_by=0)

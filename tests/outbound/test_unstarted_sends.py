@@ -230,7 +230,7 @@ async def test_repeating_an_outcome_leaves_the_claim_of_another_process(
 ) -> None:
     chat_id, mine, theirs = await pending(harness), harness.outbox(), harness.outbox()
     await mine.claim(chat_id)  # abandoned, so that both outcomes give the next attempt back
-    harness.clock.advance(OPTIONS.abandoned_s)
+    harness.clock.advance(OPTIONS.claim_timeout_s)
     message = (await mine.claim(chat_id)).message
     assert message is not None
     await mine.settle(message, outcome)

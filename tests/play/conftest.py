@@ -8,14 +8,14 @@ from contextlib import AbstractContextManager, contextmanager
 import pytest
 
 from codemojex.store.engine import Store, open_store
-from tests.play.makers import Table, seat
+from tests.play.makers import Table, open_table
 from tests.statements import sent_by
 
 
 @pytest.fixture
 async def table(store: Store) -> Table:
     """Ada's private chat with an open classic game whose secret is 🍎🍌🍇🍓🍒🍍."""
-    return await seat(store)
+    return await open_table(store)
 
 
 @pytest.fixture

@@ -21,7 +21,7 @@ from codemojex.play.rooms import games, members, rooms
 from codemojex.play.rooms.games import EndReason, GameOptions
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema
-from tests.play.makers import ADA, BO, CY, EASY_GOING, GROUP, NONCE, T0, mint
+from tests.play.makers import ADA, BO, CY, GROUP, NO_RATE_LIMIT, NONCE, T0, mint
 
 PEOPLE = (ADA, BO, CY)
 TZ = "Pacific/Auckland"  # half of all times fall on another date than in UTC
@@ -31,7 +31,7 @@ _messages = itertools.count(1)
 def play_history(tx: Connection, seed: int, count: int) -> datetime:
     """Play ``count`` games of every room kind, mode and ending, about one a day, and return when the last ended."""
     rng, now = random.Random(seed), T0
-    everyone = [players.seen(tx, person, now) for person in PEOPLE]
+    everyone = [players.upsert_player(tx, person, now) for person in PEOPLE]
     friends = members.open_link(tx, everyone[0], now, rng)
     for player in everyone[1:]:
         members.join(tx, player, friends.code, now)
@@ -61,11 +61,11 @@ def _play_game(tx, rng, room, playing, ending, now):
     )
     secret, *wrong = rng.sample(codes, 3)
     game = games.open_game(
-        tx, room, playing[0], GameOptions(level, mode, fixed_secret=secret), now, rng, NONCE, EASY_GOING
+        tx, room, playing[0], GameOptions(level, mode, fixed_secret=secret), now, rng, NONCE, NO_RATE_LIMIT
     )
     if room.alone and rng.random() < 0.2:
         hints.ask(tx, game, playing[0], now, rng)
-    admission = Guesses(tx, now, mint, EASY_GOING, tz=TZ)
+    admission = Guesses(tx, now, mint, NO_RATE_LIMIT, tz=TZ)
     ids = [
         admission.submit(game, player, list(code), Source(room.chat_id or player.id, next(_messages), now)).id
         for player in playing
@@ -73,5 +73,7 @@ def _play_game(tx, rng, room, playing, ending, now):
     ]
     scores.score(tx, ids, now, mint, TZ)
     settlement.settle(tx, game.id, now, mint, ending, TZ)
-    outbox.sent(tx, list(tx.execute(select(schema.notices.c.id).where(outbox.WAITS)).scalars()), 5, now)
+    outbox.mark_delivered(
+        tx, list(tx.execute(select(schema.notices.c.id).where(outbox.PENDING)).scalars()), 5, now
+    )
     tx.execute(update(schema.guesses).filter_by(game_id=game.id).values(enqueued_at=now))

@@ -43,7 +43,7 @@ BO = Person(5_000_000_102, "Bo")
 CY = Person(5_000_000_103, "Cy")
 GROUP = -1_009_000_000_001
 
-EASY_GOING = Limits(per_second=0)
+NO_RATE_LIMIT = Limits(per_second=0)
 
 _ids = itertools.count(1)
 
@@ -61,7 +61,7 @@ class Table:
     room: Room
     game: GameView
     people: dict[int, Player]
-    limits: Limits = EASY_GOING
+    limits: Limits = NO_RATE_LIMIT
     now: datetime = T0
     messages: itertools.count[int] = field(default_factory=lambda: itertools.count(1))
 
@@ -80,7 +80,9 @@ class Table:
 
     async def join(self, person: Person) -> None:
         """Register another player."""
-        self.people[person.id] = await self.store.transact(lambda tx: players.seen(tx, person, self.now))
+        self.people[person.id] = await self.store.transact(
+            lambda tx: players.upsert_player(tx, person, self.now)
+        )
 
     async def guess(
         self,
@@ -152,7 +154,7 @@ class Table:
         return sorted(found, key=lambda row: row.ordinal)
 
 
-async def seat(
+async def open_table(
     store: Store,
     people: Sequence[Person] = (ADA,),
     *,
@@ -160,7 +162,7 @@ async def seat(
     level: Level = Level.HARD,
     secret: str = SECRET,
     minutes: int | None = None,
-    limits: Limits = EASY_GOING,
+    limits: Limits = NO_RATE_LIMIT,
     chat: ChatRef | None = None,
     room: Room | None = None,
 ) -> Table:
@@ -168,7 +170,7 @@ async def seat(
     chat_ref = chat or ChatRef(people[0].id, "private", people[0].first_name)
 
     def make(tx):
-        known = {person.id: players.seen(tx, person, T0) for person in people}
+        known = {person.id: players.upsert_player(tx, person, T0) for person in people}
         game_room = room or rooms.enter(tx, chat_ref, T0)
         options = GameOptions(level, mode, minutes=minutes, fixed_secret=tuple(secret))
         first = known[people[0].id]
@@ -180,20 +182,20 @@ async def seat(
 
 async def group(store: Store, people: Sequence[Person] = (ADA, BO, CY), **options: Any) -> Table:
     """Open a game in a group."""
-    return await seat(store, people, chat=ChatRef(GROUP, "supergroup", "Fruit"), **options)
+    return await open_table(store, people, chat=ChatRef(GROUP, "supergroup", "Fruit"), **options)
 
 
-async def circle(store: Store, people: Sequence[Person] = (ADA, BO, CY), **options: Any) -> Table:
+async def friends_room(store: Store, people: Sequence[Person] = (ADA, BO, CY), **options: Any) -> Table:
     """Open a game in a friends' room, where each member plays in their private chat."""
 
     def create_room(tx):
-        known = [players.seen(tx, person, T0) for person in people]
+        known = [players.upsert_player(tx, person, T0) for person in people]
         room = members.open_link(tx, known[0], T0, random.Random(people[0].id))
         for player in known[1:]:
             members.join(tx, player, room.code, T0)
         return room
 
-    return await seat(store, people, room=await store.transact(create_room), **options)
+    return await open_table(store, people, room=await store.transact(create_room), **options)
 
 
 async def puzzle(store: Store, people: Sequence[Person] = (ADA, BO, CY), **options: Any) -> Table:
@@ -205,7 +207,7 @@ async def puzzle(store: Store, people: Sequence[Person] = (ADA, BO, CY), **optio
         tx.execute(schema.rooms.insert(), {"kind": "daily", "title": day, "day": day, "created_at": T0})
         return daily.room_of(tx, day)
 
-    return await seat(store, people, room=await store.transact(create_room), **options)
+    return await open_table(store, people, room=await store.transact(create_room), **options)
 
 
 def finish_days(tx: Connection, player_id: int, *days: str) -> None:

@@ -32,7 +32,7 @@ Sent = dict[str, Any]
 
 
 @contextlib.contextmanager
-def noted(store: Store) -> Iterator[Sent]:
+def record_statements(store: Store) -> Iterator[Sent]:
     """Collect each statement that looks up rows, with one set of its parameters. The dict is filled on exit."""
     found: Sent = {}
     with sent_by(store) as sent:
@@ -42,7 +42,7 @@ def noted(store: Store) -> Iterator[Sent]:
             found[statement] = parameters[0] if isinstance(parameters, list) else parameters
 
 
-async def whole(store: Store, sent: Sent, *, as_configured: bool = False) -> set[tuple[str, str]]:
+async def full_scans(store: Store, sent: Sent, *, as_configured: bool = False) -> set[tuple[str, str]]:
     """Return a (step, statement) pair for every step that scans a whole table.
 
     Args:

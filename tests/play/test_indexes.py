@@ -9,7 +9,7 @@ from datetime import timedelta
 import pytest
 
 from bench.growth.filling import fill
-from bench.growth.game import OF_WHAT_WAITS
+from bench.growth.game import PENDING_WORK_CHECKS
 from codemojex import audit
 from codemojex.monitoring.queries import backlog
 from codemojex.play.actions.miniapp import games as app_games
@@ -22,7 +22,7 @@ from codemojex.play.aids import drafts, hints
 from codemojex.play.daily import daily, reminders, streaks, unsettled
 from codemojex.play.lifecycle import settlement
 from codemojex.play.outbox import addressees, once, outbox
-from codemojex.play.outbox.outbox import Draft
+from codemojex.play.outbox.outbox import NewNotice
 from codemojex.play.people import players
 from codemojex.play.privacy import forget
 from codemojex.play.privacy.export import export
@@ -48,11 +48,11 @@ from tests.play.makers import (
     NONCE,
     SECRET,
     T0,
-    circle,
     finish_days,
+    friends_room,
     mint,
+    open_table,
     puzzle,
-    seat,
 )
 
 STRANGER = 5_000_000_999
@@ -61,8 +61,8 @@ STRANGER = 5_000_000_999
 async def _bot(table):
     def take(tx):
         key = UpdateKey(1, "message", ADA.id, 999)
-        updates.seen(tx, [key])
-        players.seen(tx, ADA, T0)
+        updates.find_processed(tx, [key])
+        players.upsert_player(tx, ADA, T0)
         room = rooms.enter(tx, ChatRef(ADA.id, "private", "Ada"), T0)
         games.running(tx, room)
         games.latest(tx, room)
@@ -84,25 +84,25 @@ async def _worker(table):
 
 async def _notifier(table):
     await table.score(*await table.admit((NEAR, ADA)))
-    waiting = await table.store.read(lambda tx: outbox.waiting(tx, ADA.id, 10))
-    await table.store.read(lambda tx: outbox.chats_waiting(tx, 10))
-    await table.store.transact(lambda tx: outbox.sending(tx, waiting, T0))
+    waiting = await table.store.read(lambda tx: outbox.pending_notices(tx, ADA.id, 10))
+    await table.store.read(lambda tx: outbox.pending_chats(tx, 10))
+    await table.store.transact(lambda tx: outbox.claim(tx, waiting, T0))
     await table.store.transact(lambda tx: outbox.release(tx, [n.id for n in waiting], 1, T0, 0))
-    await table.store.transact(lambda tx: outbox.sent(tx, [n.id for n in waiting], 1, T0))
+    await table.store.transact(lambda tx: outbox.mark_delivered(tx, [n.id for n in waiting], 1, T0))
     await table.store.transact(lambda tx: outbox.drop_chat(tx, ADA.id, "gone", T0))
 
 
 async def _sweeper(table):
     await table.admit((NEAR, ADA))
     await table.store.read(backlog.backlog)
-    await table.store.read(lambda tx: enqueued.unqueued(tx, 10))
-    await table.store.read(lambda tx: sweep.stuck(tx, T0, 10))
-    await table.store.read(lambda tx: sweep.unsettled(tx, T0))
+    await table.store.read(lambda tx: enqueued.find_unqueued(tx, 10))
+    await table.store.read(lambda tx: sweep.stuck_guesses(tx, T0, 10))
+    await table.store.read(lambda tx: sweep.games_to_settle(tx, T0))
     await table.store.transact(lambda tx: future_times.reschedule(tx, T0, "UTC", 10))
-    await table.store.transact(lambda tx: sweep.untold(tx, 10, T0, mint))
-    await table.store.transact(lambda tx: retention.forget_updates(tx, T0, 10))
+    await table.store.transact(lambda tx: sweep.write_missing_notices(tx, 10, T0, mint))
+    await table.store.transact(lambda tx: retention.delete_old_updates(tx, T0, 10))
     await table.settle(EndReason.CLOCK)
-    await table.store.transact(lambda tx: retention.forget_notices(tx, T0 + timedelta(days=1), 10))
+    await table.store.transact(lambda tx: retention.delete_old_notices(tx, T0 + timedelta(days=1), 10))
 
     def fold(tx):
         retention.fold_games(tx, T0 + timedelta(days=1), 10)
@@ -116,20 +116,20 @@ async def _sweeper(table):
 async def _stranger(table):
     def answered(tx):
         updates.record(tx, UpdateKey(1, "message", STRANGER, 1), "handled", T0)
-        (ref,) = outbox.write_many(tx, mint, T0, [Draft(STRANGER, "text", {"text": "Help!"})])
-        outbox.sent(tx, [ref.id], 1, T0)
+        (ref,) = outbox.write_many(tx, mint, T0, [NewNotice(STRANGER, "text", {"text": "Help!"})])
+        outbox.mark_delivered(tx, [ref.id], 1, T0)
 
     await table.store.transact(answered)
-    result = await table.store.transact(lambda tx: sweep.forget_strangers(tx, 10))
+    result = await table.store.transact(lambda tx: sweep.forget_unregistered(tx, 10))
     assert result.people == 1
 
 
 async def _operator(table):
-    await table.store.read(backlog.unfinished)
+    await table.store.read(backlog.has_pending_work)
     await table.score(*await table.admit((NEAR, ADA)))
-    await table.store.read(backlog.unfinished)
+    await table.store.read(backlog.has_pending_work)
     for check in audit.checks():
-        if check.name in OF_WHAT_WAITS:
+        if check.name in PENDING_WORK_CHECKS:
             await table.store.read(lambda tx, check=check: tx.execute(check.query, audit.parameters(T0)))
 
 
@@ -148,7 +148,7 @@ async def _player(table):
 
 
 async def _company(table):
-    friends = await circle(table.store)
+    friends = await friends_room(table.store)
     for person in (ADA, BO, CY):
         await friends.guess(NEAR, person, message_id=50)
     await friends.give_up(ADA)
@@ -166,10 +166,10 @@ async def _people(table):
     day = daily.local_day(T0, "UTC")
 
     def ask(tx):
-        daily.today(tx, T0, "UTC", T0, random.Random(1), NONCE, table.ada)
+        daily.get_or_open(tx, T0, "UTC", T0, random.Random(1), NONCE, table.ada)
         daily.begin(tx, table.ada, day)
         routing.find_room(tx, table.ada.id, table.room, T0, "UTC")
-        daily.shared(tx, ADA.id, day)
+        daily.shareable_result(tx, ADA.id, day)
         daily.end(tx, ADA.id)
         finish_days(tx, ADA.id, day)
         streaks.of(tx, ADA.id, day)
@@ -183,8 +183,8 @@ async def _people(table):
         points.is_behind(tx)
         points.catch_up(tx, "UTC", 9)
         stats.history(tx, ADA.id, 1)
-        leaderboards.board_of_everybody(tx, leaderboards.Period.ALL, T0, "UTC", ADA.id)
-        leaderboards.board_of_group(tx, GROUP, leaderboards.Period.MONTH, T0, "UTC", ADA.id)
+        leaderboards.global_leaderboard(tx, leaderboards.Period.ALL, T0, "UTC", ADA.id)
+        leaderboards.group_leaderboard(tx, GROUP, leaderboards.Period.MONTH, T0, "UTC", ADA.id)
         room = members.open_link(tx, table.ada, T0, random.Random(1))
         members.chats_of(tx, room.id)
         members.join(tx, table.ada, room.code, T0)
@@ -194,7 +194,7 @@ async def _people(table):
         preferences.choose(tx, ADA.id, PERSONAL["language"], "ru")
         preferences.choose(tx, GROUP, SHARED["level"], "hard", 7)
         preferences.chosen(tx, GROUP)
-        once.first_time(tx, ADA.id, "edited", T0)
+        once.record_if_new(tx, ADA.id, "edited", T0)
 
     await table.store.transact(ask)
 
@@ -206,8 +206,8 @@ async def _rivals(table):
     def accept(tx):
         code = challenges.code_of(tx, table.ada, table.game, T0, random.Random(1))
         room = rooms.enter(tx, ChatRef(BO.id, "private", "Bo"), T0)
-        game = challenges.accept(tx, players.seen(tx, BO, T0), room, code, T0, random.Random(1)).game
-        challenges.code_behind(tx, game.id)
+        game = challenges.accept(tx, players.upsert_player(tx, BO, T0), room, code, T0, random.Random(1)).game
+        challenges.challenge_code_of(tx, game.id)
         settlement.settle(tx, game.id, T0, mint, EndReason.GAVE_UP)
         assert rivalries.latest(tx, ADA.id, 5)
         rivalries.pending_rematches(tx, ADA.id, BO.id)
@@ -275,12 +275,12 @@ async def test_the_apps_reads_use_indexes_when_planned_on_a_new_postgresql_datab
     store = open_store(own_postgres_url)
     app = App(new_runner(store, dispatched := Dispatched()), dispatched)
     solo, group = await app.solo(), await app.group()
-    with plans.noted(store) as sent:
+    with plans.record_statements(store) as sent:
         await app.batch(app_views.games_of, [(in_app.ADA, solo), (in_app.in_group(in_app.ADA), group)])
         await app.batch(app_views.versions, [(in_app.ADA, solo)])
-        await store.read(lambda tx: app_keys.admitted(tx, [(1, 1)]))
+        await store.read(lambda tx: app_keys.find_admitted(tx, [(1, 1)]))
 
-    found = await plans.whole(store, sent, as_configured=True)
+    found = await plans.full_scans(store, sent, as_configured=True)
     await store.aclose()
 
     assert found == set()
@@ -301,13 +301,13 @@ def _add_bulk_rows(tx):
 
 async def _full_scans(url, run, history_size=0):
     store = open_store(url)
-    table = await seat(store)
-    with plans.noted(store) as sent:
+    table = await open_table(store)
+    with plans.record_statements(store) as sent:
         await run(table)
     assert sent
     if history_size:
         await fill(store, 100_000, 100_000 + history_size)
         await store.transact(_add_bulk_rows, long=True)
-    found = await plans.whole(store, sent)
+    found = await plans.full_scans(store, sent)
     await store.aclose()
     return {(step, statement) for step, statement in found if not set(step.split()) & set(SMALL_TABLES)}

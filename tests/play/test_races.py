@@ -13,7 +13,19 @@ from codemojex.game.refusals import GameOver, NothingToGiveUp
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema
-from tests.play.makers import ADA, FAR, GROUP, MISS, NEAR, SECRET, Person, circle, group, rows, seat
+from tests.play.makers import (
+    ADA,
+    FAR,
+    GROUP,
+    MISS,
+    NEAR,
+    SECRET,
+    Person,
+    friends_room,
+    group,
+    open_table,
+    rows,
+)
 
 # SQLite allows one writer at a time, so it has fewer interleavings to explore.
 ROUNDS = {"PostgreSQL": 70, "SQLite": 40}
@@ -50,7 +62,7 @@ async def test_earliest_admitted_crack_is_the_only_winner_in_any_scoring_order(c
         # Five guesses in random order, at least one of them a crack.
         rng = random.Random(round_)
         people = [Person(7_000_000_000 + 10 * round_ + n, f"P{n}") for n in range(3)]
-        table = await seat(crowd, people)
+        table = await open_table(crowd, people)
         crack = SECRET, rng.choice(people)
         others = [(code, who) for code in (SECRET, NEAR, FAR, MISS) for who in people if (code, who) != crack]
         entries = rng.sample([crack, *rng.sample(others, 4)], 5)
@@ -81,7 +93,7 @@ async def test_first_admitted_of_two_simultaneous_cracks_wins(crowd):
         # Alternate between a group and a friends' room. A third player's guess arrives at any point.
         rng = random.Random(round_)
         chat = ChatRef(GROUP - round_, "supergroup", "Fruit")
-        table = await (seat(crowd, people, chat=chat) if round_ % 2 else circle(crowd, people))
+        table = await (open_table(crowd, people, chat=chat) if round_ % 2 else friends_room(crowd, people))
         duel = [(SECRET, people[0]), (SECRET, people[1]), (NEAR, people[2])]
         table.messages = itertools.count(10 * round_ + 1)
         receipts = await _run_shuffled(rng, *(table.guess(*entry) for entry in duel))
@@ -116,7 +128,7 @@ async def test_a_crack_that_races_another_ending_wins_or_was_never_admitted(crow
     for round_ in range(25):
         rng = random.Random(round_)
         person = Person(7_100_000_000 + round_, "Ada")
-        table = await seat(crowd, [person], minutes=None if rival == "give_up" else 1)
+        table = await open_table(crowd, [person], minutes=None if rival == "give_up" else 1)
         end = 6 if rival == "give_up" else 61
 
         async def crack(table=table, person=person):
@@ -140,7 +152,7 @@ async def test_a_crack_that_races_another_ending_wins_or_was_never_admitted(crow
 
 
 async def test_concurrent_give_ups_end_the_game_once(crowd):
-    table = await seat(crowd, [ADA])
+    table = await open_table(crowd, [ADA])
     outcomes = await asyncio.gather(*(table.give_up() for _ in range(4)), return_exceptions=True)
     assert sum(isinstance(outcome, NothingToGiveUp) for outcome in outcomes) == 3
     assert len(await rows(crowd, schema.notices, kind="ended")) == 1
@@ -149,7 +161,7 @@ async def test_concurrent_give_ups_end_the_game_once(crowd):
 async def test_audit_passes_after_concurrent_play_in_many_rooms(crowd):
     rng = random.Random(3)
     people = [Person(7_200_000_000 + n, f"P{n}") for n in range(6)]
-    tables = [await seat(crowd, [person]) for person in people]
+    tables = [await open_table(crowd, [person]) for person in people]
     tables.append(await group(crowd, people))
 
     async def play(table, person):

@@ -86,7 +86,7 @@ async def test_a_process_without_files_does_not_create_the_home_folder(tmp_path)
 @pytest.fixture
 async def upgraded(starts_processes, short_folder, database_url, store):
     """The settings of bot 7, which has used its database and has no token in its environment."""
-    await store.transact(lambda tx: deployment.owner(tx, 7))
+    await store.transact(lambda tx: deployment.claim_owner(tx, 7))
     return read_settings(
         _env_file=None, codemojex_home=short_folder, database_url=database_url, redis_url=None
     )

@@ -154,7 +154,7 @@ async def test_read_claimant_knows_a_stopped_deployment_only_by_its_heartbeats(s
         return await store.read(lambda tx: read_claimant(tx, TEST))
 
     assert await claimant_after(None) == Claimant(TEST, has_database=True, is_new=True, is_stopped=True)
-    await store.transact(lambda tx: deployment.owner(tx, LIVE))
+    await store.transact(lambda tx: deployment.claim_owner(tx, LIVE))
     assert await claimant_after(None) == Claimant(LIVE, has_database=True, is_stopped=False)
     assert await claimant_after(ProcessState.RUNNING) == Claimant(LIVE, has_database=True, is_stopped=False)
     assert await claimant_after(ProcessState.STOPPED) == Claimant(LIVE, has_database=True, is_stopped=True)
@@ -172,7 +172,7 @@ async def test_the_guard_claims_for_the_databases_bot_and_restores_lost_claims(c
         return await owners_of(conn, settings) == [LIVE] * 3
 
     running = asyncio.create_task(guard.run())
-    await store.transact(lambda tx: deployment.owner(tx, LIVE))
+    await store.transact(lambda tx: deployment.claim_owner(tx, LIVE))
     await until(is_claimed, "the queues are claimed")
     await obliterate(conn, settings)
     await until(is_claimed, "the queues are claimed again")
@@ -195,7 +195,7 @@ async def test_a_process_without_a_bot_stops_when_another_bot_claims_its_queue(c
 
 @on_sqlite
 async def test_a_full_server_does_not_stop_the_owner(own_real_server, store, queue):
-    await store.transact(lambda tx: deployment.owner(tx, LIVE))
+    await store.transact(lambda tx: deployment.claim_owner(tx, LIVE))
     async with await emq.connect(own_real_server.url) as conn:
         guard = QueueGuard(named(queue), Connections(store, conn, None), simulated=False)
         own_real_server.command("CONFIG", "SET", "maxmemory", 1)

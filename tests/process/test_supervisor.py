@@ -7,7 +7,7 @@ import asyncio
 import pytest
 from structlog.testing import capture_logs
 
-from codemojex.concurrency.retry import rest
+from codemojex.concurrency.retry import sleep_unless_stopped
 from codemojex.process import server_guard, supervisor
 from codemojex.process.supervisor import Part, Supervisor
 from emq.errors import NoServer
@@ -131,7 +131,7 @@ async def test_cancellation_is_not_lost_when_it_coincides_with_the_stop_event():
     stop = asyncio.Event()
 
     async def work() -> None:
-        await rest(stop, 60)
+        await sleep_unless_stopped(stop, 60)
         await asyncio.Event().wait()
 
     working = asyncio.create_task(work())

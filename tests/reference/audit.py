@@ -5,7 +5,7 @@ from __future__ import annotations
 from codemojex.audit import checks
 from codemojex.audit.rules import RULES
 from codemojex.cli.audit_fixes import FIXES
-from codemojex.upkeep.queue_audit import PROMISES
+from codemojex.upkeep.queue_audit import QUEUE_CHECKS
 from tests.reference.markdown import code, page, table
 
 INTRO = """\
@@ -24,7 +24,7 @@ def database_rules() -> dict[str, str]:
 
 def render() -> str:
     blocks = [INTRO]
-    for heading, rules in (("Database", database_rules()), ("Queue", PROMISES)):
+    for heading, rules in (("Database", database_rules()), ("Queue", QUEUE_CHECKS)):
         rows = [(code(name), rule, FIXES[name]) for name, rule in rules.items()]
         blocks += [f"## {heading}", table(COLUMNS, rows)]
     return page("Audit checks", "the checks and codemojex/cli/audit_fixes.py", *blocks)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from codemojex.cli.audit_fixes import FIXES
-from codemojex.upkeep.queue_audit import PROMISES
+from codemojex.upkeep.queue_audit import QUEUE_CHECKS
 from tests.reference.audit import database_rules
 from tests.reference.log_advice import ADVICE
 from tests.reference.log_events import log_calls
@@ -19,7 +19,7 @@ def test_generated_page_is_up_to_date(name):
 
 
 def test_every_audit_check_has_a_fix():
-    assert set(FIXES) == {*database_rules(), *PROMISES}
+    assert set(FIXES) == {*database_rules(), *QUEUE_CHECKS}
 
 
 def test_an_event_key_identifies_one_message():

@@ -18,14 +18,14 @@ from codemojex.scoring.worker import ScoreWorker
 from codemojex.store import schema
 from codemojex.store.engine import Store
 from codemojex.upkeep import outage_notices
-from tests.play.makers import WRONG, Table, group, rows, seat
+from tests.play.makers import WRONG, Table, group, open_table, rows
 from tests.proxy import FaultProxy
 from tests.system.deployment import until
 
 FAST_RETRIES = BurstLimits(first_wait_s=0.01, longest_wait_s=0.05)
 
 
-async def admitted(table: Table, count: int) -> list[GuessJob]:
+async def admit_guesses(table: Table, count: int) -> list[GuessJob]:
     """Admit ``count`` guesses and return their jobs."""
     receipts = [await table.guess(WRONG[n]) for n in range(count)]
     return [receipt.item for receipt in receipts]
@@ -99,8 +99,8 @@ CUTS = {
 async def test_burst_cut_at_any_point_is_resent_and_each_guess_is_scored_once(
     store, real_server_url, queue, where
 ):
-    table = await group(store, limits=_many())
-    items = await admitted(table, 60)
+    table = await group(store, limits=_high_limits())
+    items = await admit_guesses(table, 60)
     async with FaultProxy(real_server_url) as proxy, await emq.connect(proxy.url) as conn:
         # Connect and load the script first, so that the cut happens during the burst.
         await SmallChunkLanes(conn, f"{queue}.other").enqueue_many([GuessJob(emq.mint("JOB"), 1, b"{}")])
@@ -120,12 +120,12 @@ async def test_burst_cut_at_any_point_is_resent_and_each_guess_is_scored_once(
 
 
 async def test_guesses_are_enqueued_after_a_queue_outage(store, real_server_url, queue):
-    table = await group(store, limits=_many())
+    table = await group(store, limits=_high_limits())
     async with FaultProxy(real_server_url) as proxy, await emq.connect(proxy.url) as conn:
         bursts = Bursts(GuessLanes(conn, queue), store, FAST_RETRIES)
         async with running(bursts):
             await proxy.stop()
-            items = await admitted(table, 20)
+            items = await admit_guesses(table, 20)
             bursts.add(items)
             await until(lambda: _true(bursts.counts.resent >= 40), "the burst has been resent twice")
             assert bursts.held() == 20
@@ -137,8 +137,8 @@ async def test_guesses_are_enqueued_after_a_queue_outage(store, real_server_url,
 
 
 async def test_guesses_that_overflow_the_buffer_are_read_from_the_database(store, valkey_url, queue):
-    table = await group(store, limits=_many())
-    items = await admitted(table, 90)
+    table = await group(store, limits=_high_limits())
+    items = await admit_guesses(table, 90)
     async with await emq.connect(valkey_url) as conn:
         bursts = Bursts(GuessLanes(conn, queue), store, BurstLimits(held=20, flush=7))
 
@@ -153,8 +153,8 @@ async def test_guesses_that_overflow_the_buffer_are_read_from_the_database(store
 
 
 async def test_guess_enqueued_again_after_completion_is_not_scored_twice(store, server_url, queue):
-    table = await seat(store)
-    [item] = await admitted(table, 1)
+    table = await open_table(store)
+    [item] = await admit_guesses(table, 1)
     async with await emq.connect(server_url, remember_ms=0) as conn:  # as the game does
         lanes = GuessLanes(conn, queue)
         assert await lanes.enqueue_many([item]) == [emq.ENQUEUED]
@@ -173,8 +173,8 @@ async def test_guess_enqueued_again_after_completion_is_not_scored_twice(store, 
 
 
 async def test_job_without_a_guess_is_dead_lettered_and_the_others_are_scored(store, real_server_url, queue):
-    table = await seat(store)
-    items = await admitted(table, 2)
+    table = await open_table(store)
+    items = await admit_guesses(table, 2)
     async with await emq.connect(real_server_url) as conn:
         stray = GuessJob(emq.mint("JOB"), items[0].player_id, b"\x00garbage")
         await GuessLanes(conn, queue).enqueue_many([items[0], stray, items[1]])
@@ -193,8 +193,8 @@ async def test_job_without_a_guess_is_dead_lettered_and_the_others_are_scored(st
 
 async def test_bursts_enqueues_guesses_left_by_an_earlier_process(store, valkey_url, queue):
     # The process that admitted these guesses died before its first flush.
-    table = await seat(store)
-    items = await admitted(table, 5)
+    table = await open_table(store)
+    items = await admit_guesses(table, 5)
 
     async with await emq.connect(valkey_url) as conn:
         bursts = Bursts(GuessLanes(conn, queue), store, FAST_RETRIES)
@@ -207,7 +207,7 @@ async def test_bursts_enqueues_guesses_left_by_an_earlier_process(store, valkey_
         assert {claim.group for claim in claims} == {lane}
 
 
-def _many():
+def _high_limits():
     from codemojex.play.admission.guesses import Limits
 
     return Limits(alone=1_000, group=1_000, per_second=0)
@@ -218,12 +218,12 @@ async def _true(value: bool) -> bool:
 
 
 async def _all_enqueued(store: Store) -> bool:
-    return not await store.read(lambda tx: enqueued.unqueued(tx, 1))
+    return not await store.read(lambda tx: enqueued.find_unqueued(tx, 1))
 
 
 async def test_a_scoring_worker_that_failed_can_be_run_again(store, valkey_url, queue, monkeypatch):
-    table = await seat(store)
-    items = await admitted(table, 1)
+    table = await open_table(store)
+    items = await admit_guesses(table, 1)
     async with await emq.connect(valkey_url) as conn:
         await GuessLanes(conn, queue).enqueue_many(items)
         worker = ScoreWorker(GuessLanes(conn, queue), store, lambda refs: None, emq.WorkerOptions())
@@ -250,7 +250,7 @@ class RefusingQueue:
 
 
 async def test_only_a_transient_refusal_is_resent(store):
-    transient, permanent = await admitted(await seat(store), 2)
+    transient, permanent = await admit_guesses(await open_table(store), 2)
     refusals = {transient.id: emq.Refused("OOM"), permanent.id: emq.Refused("payload")}
     sent: list[list[str]] = []
 
@@ -272,14 +272,14 @@ async def test_only_a_transient_refusal_is_resent(store):
 
 async def test_players_are_notified_if_the_queue_refuses_their_guesses(store, monkeypatch):
     monkeypatch.setattr(outage_notices, "_NOTIFY_AFTER_S", 0.0)
-    table = await seat(store)
+    table = await open_table(store)
     bursts = Bursts(RefusingQueue(), store, FAST_RETRIES)
     assert not bursts.is_troubled()
     announced: list[int] = []
     notifier = outage_notices.OutageNotifier(store, bursts.is_troubled, announced.extend)
 
     async with running(bursts), running(notifier):
-        bursts.add(await admitted(table, 1))
+        bursts.add(await admit_guesses(table, 1))
 
         async def notified() -> bool:
             return bool(announced)

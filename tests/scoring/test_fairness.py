@@ -20,7 +20,7 @@ from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.scoring.worker import ScoreWorker
 from codemojex.store.engine import Store
 from emq.queue.admin import Admin
-from tests.play.makers import ADA, MISS, SECRET, WRONG, seat
+from tests.play.makers import ADA, MISS, SECRET, WRONG, open_table
 from tests.system.deployment import until
 
 FLOOD = 2_000
@@ -109,7 +109,7 @@ async def flood_then_others(store: Store, pipeline: Scoring, flood: int) -> int:
 
     Return the number of batches scored so far.
     """
-    flooder = await seat(store, (ADA,), limits=NO_LIMITS)
+    flooder = await open_table(store, (ADA,), limits=NO_LIMITS)
     pipeline.bursts.add(
         [
             receipt.item
@@ -120,7 +120,7 @@ async def flood_then_others(store: Store, pipeline: Scoring, flood: int) -> int:
     await pipeline.wait_scored(2 * BATCH)
     await pipeline.pause()
     for person in OTHERS:
-        table = await seat(store, (person,), limits=NO_LIMITS)
+        table = await open_table(store, (person,), limits=NO_LIMITS)
         pipeline.bursts.add([(await table.guess(MISS, person)).item])
     await pipeline.wait_enqueued(flood + len(OTHERS))
     return len(pipeline.batches)
@@ -159,7 +159,7 @@ async def test_guesses_enqueued_without_a_lane_by_an_earlier_version_are_scored(
     store: Store, valkey_url: str, queue: str, lane: bool
 ) -> None:
     # Three guesses wait outside lanes and three in lanes, and then all six are resent.
-    table = await seat(store, (ADA,), limits=NO_LIMITS)
+    table = await open_table(store, (ADA,), limits=NO_LIMITS)
     items = [receipt.item for receipt in await table.admit(*((wrong, ADA) for wrong in WRONG[:6]))]
     async with await emq.connect(valkey_url) as conn:
         old, new = FifoQueue(conn, queue), GuessLanes(conn, queue)

@@ -16,11 +16,11 @@ from codemojex.scoring.worker import ScoreWorker
 from codemojex.store import postgres
 from codemojex.store.engine import open_store
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
-from tests.play.makers import ADA, BO, FAR, MISS, NEAR, SECRET, group, seat
+from tests.play.makers import ADA, BO, FAR, MISS, NEAR, SECRET, group, open_table
 from tests.scoring.test_bursts import running
 from tests.system.deployment import until
-from tests.system.test_hardships import plain
-from tests.system.test_pausing import LATER, Away, Idle, put
+from tests.system.test_hardships import psycopg_url
+from tests.system.test_pausing import LATER, NoOpReconciler, UnreachableLanes, admit_and_enqueue
 
 TOO_LARGE = 2**62
 
@@ -74,12 +74,12 @@ async def test_guess_that_cannot_be_scored_does_not_fail_its_batch(store, valkey
 
 
 async def test_locked_row_delays_only_its_own_guess(own_postgres_url, valkey_url, queue, monkeypatch):
-    monkeypatch.setattr(postgres, "LOCK_S", 0.2)
+    monkeypatch.setattr(postgres, "LOCK_TIMEOUT_S", 0.2)
     monkeypatch.setattr(scoring, "_LOCKED_RETRY_MS", 200)
     store = open_store(own_postgres_url)
     table = await group(store)
     async with await emq.connect(valkey_url) as conn:
-        await put(table, GuessLanes(conn, queue), ADA, BO, ADA)
+        await admit_and_enqueue(table, GuessLanes(conn, queue), ADA, BO, ADA)
         locked_id = (await table.guesses())[1].id
         worker = ScoreWorker(
             GuessLanes(conn, queue), store, lambda refs: None, emq.WorkerOptions(beat_ms=100)
@@ -88,7 +88,7 @@ async def test_locked_row_delays_only_its_own_guess(own_postgres_url, valkey_url
         async def scored(*expected: bool) -> bool:
             return [row.scored_at is not None for row in await table.guesses()] == list(expected)
 
-        with psycopg.connect(plain(own_postgres_url)) as other:
+        with psycopg.connect(psycopg_url(own_postgres_url)) as other:
             other.execute("SELECT * FROM guesses WHERE id = %s FOR UPDATE", [locked_id])
             async with running(worker):
                 await until(lambda: scored(True, False, True), "the neighbours have their score")
@@ -99,7 +99,7 @@ async def test_locked_row_delays_only_its_own_guess(own_postgres_url, valkey_url
 
 async def test_game_that_cannot_be_settled_does_not_stop_the_sweep(store, monkeypatch):
     # Two games are cracked but not settled.
-    first, second = await seat(store, [ADA]), await seat(store, [BO])
+    first, second = await open_table(store, [ADA]), await open_table(store, [BO])
     await first.score(*await first.admit((SECRET, ADA)))
     await second.score(*await second.admit((SECRET, BO)))
     settle = settlement.settle
@@ -110,7 +110,9 @@ async def test_game_that_cannot_be_settled_does_not_stop_the_sweep(store, monkey
         return settle(tx, game_id, *more, **options)
 
     monkeypatch.setattr(settlement, "settle", fail)
-    sweeper = Sweeper(store, Away(), lambda refs: None, SweepIntervals(), Idle(), lambda: LATER)
+    sweeper = Sweeper(
+        store, UnreachableLanes(), lambda refs: None, SweepIntervals(), NoOpReconciler(), lambda: LATER
+    )
 
     with pytest.raises(ValueError, match="a corrupt row"):
         await sweeper.once()

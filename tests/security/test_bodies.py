@@ -18,7 +18,7 @@ from codemojex.local.telegram import LocalTelegram
 from codemojex.local.web import People, Site, Symbols
 from codemojex.monitoring.listener import Listener
 from codemojex.net.http_listener import Budget, HttpListener
-from tests.bot.test_webhook import Book, listening
+from tests.bot.test_webhook import FakeIntake, listening
 
 LENGTH = 64_000_000
 CHUNK = bytes(1_000_000)
@@ -34,7 +34,7 @@ async def _served(app) -> AsyncIterator[int]:
 
 @contextlib.asynccontextmanager
 async def _webhook() -> AsyncIterator[int]:
-    async with LocalTelegram() as telegram, listening(telegram, Book()) as address:
+    async with LocalTelegram() as telegram, listening(telegram, FakeIntake()) as address:
         yield address.port
 
 

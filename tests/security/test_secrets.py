@@ -24,7 +24,7 @@ from codemojex.cli import main
 from codemojex.local.telegram import LocalTelegram
 from codemojex.store.engine import open_store
 from codemojex.store.schema import games
-from tests.play.makers import NONCE, SECRET, seat
+from tests.play.makers import NONCE, SECRET, open_table
 from tests.servers import Kind, ServerProcess, binary_of
 
 TOKEN = "7000000001:plantedTokenOfNoBotInTheWorld0000"
@@ -261,7 +261,7 @@ def test_no_secret_is_printed_when_telegram_rejects_the_token(
 async def _create_game(url: str) -> None:
     """Create an open game with a pending guess and a wrong commitment."""
     opened = open_store(url)
-    table = await seat(opened)
+    table = await open_table(opened)
     await table.guess()
     await opened.transact(lambda tx: tx.execute(update(games).values(commitment="0" * 64)))
     await opened.aclose()

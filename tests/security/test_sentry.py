@@ -14,7 +14,7 @@ from sentry_sdk.envelope import Envelope
 from sentry_sdk.transport import Transport
 
 from codemojex.config.settings import BadSettings, Settings, read_settings
-from codemojex.telemetry.logs import named, start_logs
+from codemojex.telemetry.logs import id_fields, start_logs
 from codemojex.telemetry.redaction import secrets_of
 from codemojex.telemetry.sentry import SentryHandler
 
@@ -63,7 +63,7 @@ def test_sentry_event_has_the_stack_trace_but_no_secrets_or_player_data() -> Non
 
     # Log sensitive data in a field, the message, a chained traceback with locals, and another library's logger.
     log.warning("this is no error")
-    with structlog.contextvars.bound_contextvars(**named(guess=["JOB0KHTOWnGLuA"])):
+    with structlog.contextvars.bound_contextvars(**id_fields(guess=["JOB0KHTOWnGLuA"])):
         try:
             _fail(PLAYER_TEXT)
         except RuntimeError:

@@ -33,7 +33,7 @@ async def test_check_owner_accepts_the_first_bot_and_rejects_another(store):
 
 async def test_concurrent_claims_agree_on_one_owner(store):
     owners = await asyncio.gather(
-        *(store.transact(lambda tx, id=id: deployment.owner(tx, id)) for id in (7, 8, 7, 8))
+        *(store.transact(lambda tx, id=id: deployment.claim_owner(tx, id)) for id in (7, 8, 7, 8))
     )
     assert len(set(owners)) == 1
 

@@ -17,7 +17,7 @@ from codemojex.store.engine import open_store
 from codemojex.store.errors import SchemaError
 from codemojex.store.version_table import read_revision
 from codemojex.upkeep.retention import Retention, RetentionTimes
-from tests.commands import codemojex_here
+from tests.commands import run_codemojex
 from tests.play.histories import TZ, play_history
 from tests.play.makers import mint, rows
 
@@ -50,9 +50,13 @@ async def test_downgrade_turns_pending_pictures_into_text(store, own_database_ur
         "text": "Cracked",
         "card": {"rows": [[4, 0]], "places": 4, "limit": 10, "cracked": True, "hints": 1},
     }
-    drafts = [outbox.Draft(7, "picture", data), outbox.Draft(8, "picture", data), outbox.Draft(9, "safe", {})]
+    drafts = [
+        outbox.NewNotice(7, "picture", data),
+        outbox.NewNotice(8, "picture", data),
+        outbox.NewNotice(9, "safe", {}),
+    ]
     _, sent, _ = await store.transact(lambda tx: outbox.write_many(tx, mint, now, drafts))
-    await store.transact(lambda tx: outbox.sent(tx, [sent.id], 1, now))
+    await store.transact(lambda tx: outbox.mark_delivered(tx, [sent.id], 1, now))
 
     await asyncio.to_thread(revision.downgrade, own_database_url)
 
@@ -64,7 +68,7 @@ async def test_downgrade_turns_pending_pictures_into_text(store, own_database_ur
 
 async def test_upgrade_estimates_the_points_of_deleted_games(store, own_database_url):
     now = await store.transact(lambda tx: play_history(tx, 3, 30))
-    await Retention(store, RetentionTimes(games=timedelta(days=10))).let_go(now)
+    await Retention(store, RetentionTimes(games=timedelta(days=10))).delete_expired(now)
     with pytest.raises(SchemaError, match="--force"):
         await asyncio.to_thread(revision.downgrade, own_database_url)
     await asyncio.to_thread(revision.downgrade, own_database_url, force=True)
@@ -91,7 +95,7 @@ async def test_downgrade_refuses_another_revision(store, own_database_url):
 
 def test_downgrade_command_refuses_a_database_in_use(own_database_url, tmp_path):
     def downgrade():
-        return codemojex_here("db", "downgrade", home=tmp_path, DATABASE_URL=own_database_url)
+        return run_codemojex("db", "downgrade", home=tmp_path, DATABASE_URL=own_database_url)
 
     engine = create_engine(own_database_url, poolclass=NullPool)
     with engine.connect() as other:

@@ -26,7 +26,7 @@ async def _names(store):
 
 def _add_players(tx: Connection, *people: Person):
     for person in people:
-        players.seen(tx, person, T0)
+        players.upsert_player(tx, person, T0)
 
 
 def _person(n):

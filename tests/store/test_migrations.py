@@ -11,7 +11,7 @@ from sqlalchemy import inspect, text
 from alembic import command
 from codemojex.audit import audit
 from codemojex.game.keyboards import THEMES
-from codemojex.game.rating import START
+from codemojex.game.rating import INITIAL_RATING
 from codemojex.game.secret import commitment
 from codemojex.play.admission.guesses import Guesses, Limits, Source
 from codemojex.play.lifecycle import scores, settlement
@@ -102,7 +102,7 @@ async def test_upgrade_from_0001_backfills_results_and_leaderboards(old_database
     moved = [row.moved for row in await rows(store, schema.finishes)]
     assert set(board) == {"2026-11", "all"}
     assert {(row.scope, row.player_id, row.rating, row.games, row.wins) for row in board.values()} == {
-        (0, 1, START + sum(moved), 2, 1)
+        (0, 1, INITIAL_RATING + sum(moved), 2, 1)
     }
     assert moved[0] > 0 > moved[1]
     report = await store.read(lambda tx: audit(tx, MONDAY))
@@ -169,7 +169,7 @@ async def test_upgrade_marks_dropped_guesses_and_erases_sent_replies(old_databas
 
     [guess] = await rows(store, schema.guesses)
     assert guess.dropped_at == MONDAY.replace(hour=0)
-    assert not await store.read(sweep.left_untold)
+    assert not await store.read(sweep.any_missing_notice)
     assert [row.data for row in await rows(store, schema.notices)] == ["{}", "{}", '"Ada"']
 
 

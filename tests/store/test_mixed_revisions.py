@@ -14,7 +14,7 @@ from codemojex.store.engine import open_store
 from codemojex.store.errors import SchemaAhead
 from codemojex.store.urls import database_url
 from codemojex.store.version_table import OLDEST_COMPATIBLE
-from tests.commands import codemojex_here
+from tests.commands import run_codemojex
 from tests.store.backups.support import add_history, connected, contents, execute
 
 
@@ -94,13 +94,13 @@ def version_num(url):
 def test_version_0_2_finds_its_own_revision_in_a_new_or_upgraded_database(empty_database_url):
     url = empty_database_url
     revision.upgrade(url)
-    assert (version_num(url), revision.of(url)) == ("0030", revision.head())
+    assert (version_num(url), revision.revision_at(url)) == ("0030", revision.head())
 
     revision.downgrade(url, to="0030")
-    assert (version_num(url), revision.of(url)) == ("0030", "0030")
+    assert (version_num(url), revision.revision_at(url)) == ("0030", "0030")
 
     revision.upgrade(url)
-    assert (version_num(url), revision.of(url)) == ("0030", revision.head())
+    assert (version_num(url), revision.revision_at(url)) == ("0030", revision.head())
 
 
 def test_upgrade_follows_a_downgrade_by_version_0_2(own_database_url):
@@ -108,7 +108,7 @@ def test_upgrade_follows_a_downgrade_by_version_0_2(own_database_url):
     with connected(own_database_url) as tx:
         command.downgrade(revision._config(connection=tx), "0024")
         tx.commit()
-    assert revision.of(own_database_url) == "0024"
+    assert revision.revision_at(own_database_url) == "0024"
 
     revision.upgrade(own_database_url)
 
@@ -145,9 +145,9 @@ def test_commands_run_on_a_newer_compatible_revision(own_database_url, oldest_co
     migrate_to_the_future(own_database_url, oldest_compatible)
 
     for name in ("upgrade", "check"):
-        done = codemojex_here("db", name, "--json", home=tmp_path, DATABASE_URL=own_database_url)
+        done = run_codemojex("db", name, "--json", home=tmp_path, DATABASE_URL=own_database_url)
         assert (done.returncode, json.loads(done.stdout)["revision"]) == (0, "0999")
-    assert codemojex_here("stats", home=tmp_path, DATABASE_URL=own_database_url).returncode == 0
+    assert run_codemojex("stats", home=tmp_path, DATABASE_URL=own_database_url).returncode == 0
 
 
 async def test_a_newer_revision_that_removed_something_is_refused(own_database_url):
@@ -169,9 +169,13 @@ def test_backup_refuses_to_leave_out_the_tables_of_a_newer_revision(own_postgres
 
 def test_downgrade_command_takes_a_version(sqlite_url, tmp_path):
     def downgrade(*words):
-        return codemojex_here("db", "downgrade", "--json", *words, home=tmp_path, DATABASE_URL=sqlite_url)
+        return run_codemojex("db", "downgrade", "--json", *words, home=tmp_path, DATABASE_URL=sqlite_url)
 
     assert downgrade("--to", "0.2").returncode == 2
-    assert json.loads(downgrade("--to", "0.2.0").stdout)["revision"] == revision.of(sqlite_url) == "0030"
-    assert json.loads(downgrade().stdout)["revision"] == revision.of(sqlite_url) == "0024"
+    assert (
+        json.loads(downgrade("--to", "0.2.0").stdout)["revision"]
+        == revision.revision_at(sqlite_url)
+        == "0030"
+    )
+    assert json.loads(downgrade().stdout)["revision"] == revision.revision_at(sqlite_url) == "0024"
     assert downgrade("--to", "0.2.0").returncode == 1

@@ -43,7 +43,7 @@ async def _outage_message(url: str, statement: str = "SELECT 1", **options: int)
 @pytest.fixture
 def locked_url(postgres_url: str, monkeypatch: pytest.MonkeyPatch) -> Iterator[str]:
     """The URL of a database in which another session holds a lock on player 1."""
-    monkeypatch.setattr(postgres, "LOCK_S", 0.2)
+    monkeypatch.setattr(postgres, "LOCK_TIMEOUT_S", 0.2)
     with psycopg.connect(_libpq_url(postgres_url)) as other:
         people = "INSERT INTO players (id, first_name, created_at, seen_at) VALUES (%s, 'P', now(), now())"
         other.cursor().executemany(people, [(1,), (2,)])

@@ -8,10 +8,10 @@ from sqlalchemy import select, text
 from codemojex.store import postgres
 from codemojex.store.engine import open_store
 from codemojex.store.schema import players, rooms
-from codemojex.store.statements import listed
+from codemojex.store.statements import in_list
 
 _WITH_ROOMS = (
-    select(players.c.id).join(rooms, rooms.c.chat_id == players.c.id).where(listed(players.c.id, "ids"))
+    select(players.c.id).join(rooms, rooms.c.chat_id == players.c.id).where(in_list(players.c.id, "ids"))
 )
 _ROWS_READ = text("SELECT sum(seq_tup_read + idx_tup_fetch) FROM pg_stat_xact_user_tables")
 

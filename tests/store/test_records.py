@@ -11,7 +11,7 @@ from tests.play.makers import ADA, T0
 
 
 async def test_fetch_converts_values_and_names_them_by_label(store):
-    await store.transact(lambda tx: players.seen(tx, ADA, T0))
+    await store.transact(lambda tx: players.upsert_player(tx, ADA, T0))
     row = schema.players.c
     query = select(row.id.label("player"), row.seen_at, row.named, row.locale)
 

@@ -157,7 +157,7 @@ async def test_datetimes_are_read_back_in_utc_with_microseconds(store):
     east = timezone(timedelta(hours=5, minutes=30))
     moment = datetime(2026, 3, 29, 2, 30, 0, 123_456, tzinfo=east)
 
-    await store.transact(lambda tx: players.seen(tx, ADA, moment))
+    await store.transact(lambda tx: players.upsert_player(tx, ADA, moment))
 
     [row] = await rows(store, schema.players)
     assert row.created_at == moment
@@ -166,7 +166,7 @@ async def test_datetimes_are_read_back_in_utc_with_microseconds(store):
 
 
 async def test_datetimes_compare_correctly_with_and_without_microseconds(store):
-    await store.transact(lambda tx: players.seen(tx, ADA, T0))
+    await store.transact(lambda tx: players.upsert_player(tx, ADA, T0))
     later = update(schema.players).where(schema.players.c.seen_at < T0 + timedelta(microseconds=1))
     changed = await store.transact(lambda tx: tx.execute(later.values(username="x")))
     assert changed.rowcount == 1
@@ -192,7 +192,7 @@ async def test_an_upgrade_works_inside_a_running_event_loop_too(empty):
 
 
 async def test_a_second_upgrade_changes_nothing_and_says_so(store):
-    await store.transact(lambda tx: players.seen(tx, ADA, T0))
+    await store.transact(lambda tx: players.upsert_player(tx, ADA, T0))
     assert "already" in await asyncio.to_thread(revision.upgrade, _url(store))
     assert len(await rows(store, schema.players)) == 1
 

@@ -22,7 +22,7 @@ def path(sqlite_url: str) -> Path:
 
 
 def _add_player(store, person):
-    return store.transact(lambda tx: players.seen(tx, person, T0))
+    return store.transact(lambda tx: players.upsert_player(tx, person, T0))
 
 
 def _move_a_copy_over(path: Path) -> None:
@@ -79,7 +79,7 @@ async def test_transaction_commits_if_the_store_is_closed_meanwhile(sqlite_url):
     store = open_store(sqlite_url)
 
     def write(tx):
-        players.seen(tx, ADA, T0)
+        players.upsert_player(tx, ADA, T0)
         await_(store.aclose())
 
     await store.transact(write)

@@ -12,7 +12,7 @@ from sqlalchemy.exc import StatementError
 
 from codemojex.store.engine import Store, open_store
 from codemojex.store.schema import JobId, TelegramId, UtcDateTime
-from codemojex.store.statements import given
+from codemojex.store.statements import rows_from_json
 
 _THINGS = Table(
     "things",
@@ -54,7 +54,7 @@ async def store(empty_database_url: str) -> AsyncIterator[Store]:
 
 
 def _insert(tx: Any, rows: list[dict[str, Any]]) -> None:
-    row = given(tx.dialect.name, "rows", **_TYPES)
+    row = rows_from_json(tx.dialect.name, "rows", **_TYPES)
     tx.execute(_THINGS.insert().from_select(list(row), select(*row.values())), {"rows": rows})
 
 
@@ -102,7 +102,7 @@ async def test_bulk_update_applies_each_row_to_its_own_target(store: Store) -> N
     await store.transact(lambda tx: _insert(tx, _ROWS))
 
     def change(tx: Any) -> None:
-        row = given(tx.dialect.name, "new", which=JobId, number=Integer())
+        row = rows_from_json(tx.dialect.name, "new", which=JobId, number=Integer())
         changed = update(_THINGS).where(_THINGS.c.id == row["which"]).values(chat_id=row["number"])
         tx.execute(changed, {"new": [{"which": _ROWS[n]["id"], "number": n + 7} for n in (2, 0)]})
         tx.execute(changed, {"new": []})

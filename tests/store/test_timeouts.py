@@ -20,7 +20,7 @@ pytestmark = pytest.mark.timeout(120)
 
 @pytest.fixture(autouse=True)
 def short_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(postgres, "ANSWER_S", 2.0)
+    monkeypatch.setattr(postgres, "RESPONSE_TIMEOUT_S", 2.0)
 
 
 @pytest.fixture

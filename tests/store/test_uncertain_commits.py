@@ -6,7 +6,7 @@ import pytest
 from sqlalchemy import Connection, text
 
 from codemojex.store import schema
-from codemojex.store.engine import StoreDown, is_cut_off, open_store
+from codemojex.store.engine import StoreDown, is_disconnect, open_store
 from codemojex.store.errors import UncertainCommit
 from tests.play.makers import T0, rows
 from tests.proxy import FaultProxy
@@ -33,7 +33,7 @@ async def test_a_broken_connection_is_uncertain_only_at_the_commit(
         await store.aclose()
 
     assert isinstance(raised.value, UncertainCommit) == at_commit
-    assert is_cut_off(raised.value)
+    assert is_disconnect(raised.value)
 
 
 async def test_any_failure_after_the_commit_is_uncertain(

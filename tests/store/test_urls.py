@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from codemojex.store.engine import MalformedDatabaseUrl, open_store
-from codemojex.store.urls import database_url, shown
+from codemojex.store.urls import database_url, display_url
 
 
 @pytest.mark.parametrize(
@@ -59,4 +59,4 @@ def test_invalid_url_error_has_the_fix_but_no_password(text, fix):
 
 def test_a_url_is_shown_without_its_password_and_options():
     url = database_url("postgresql://ada:s3cret@host/game?sslpassword=alsosecret")
-    assert shown(url) == "postgresql+psycopg://ada:***@host/game"
+    assert display_url(url) == "postgresql+psycopg://ada:***@host/game"

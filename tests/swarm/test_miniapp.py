@@ -23,7 +23,7 @@ from codemojex.swarm.miniapp.solver import Solver
 from codemojex.swarm.options import Shares, SwarmOptions
 from codemojex.swarm.report import MiniAppActivity
 from codemojex.swarm.running import swarm
-from tests.commands import codemojex_here
+from tests.commands import run_codemojex
 from tests.swarm.test_parts import GOOD
 from tests.swarm.test_swarm import RecordingDisplay
 
@@ -66,7 +66,7 @@ def test_the_solver_cracks_codes_without_repeating_a_guess():
     ],
 )
 def test_options_that_do_not_apply_are_refused(words, named, short_folder):
-    run = codemojex_here("swarm", "--miniapp", *words.split(), home=short_folder)
+    run = run_codemojex("swarm", "--miniapp", *words.split(), home=short_folder)
 
     assert run.returncode == 1
     assert named in run.stderr

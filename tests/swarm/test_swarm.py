@@ -13,7 +13,7 @@ from codemojex.store import revision
 from codemojex.swarm.options import Shares, SwarmOptions
 from codemojex.swarm.report import Snapshot
 from codemojex.swarm.running import swarm
-from tests.commands import codemojex_here
+from tests.commands import run_codemojex
 from tests.system.deployment import on_sqlite
 
 
@@ -102,7 +102,7 @@ async def test_swarm_runs_against_an_external_system(deployment):
     ],
 )
 def test_command_rejects_bad_options_without_a_traceback(words, expected, short_folder):
-    run = codemojex_here("swarm", *words, home=short_folder)
+    run = run_codemojex("swarm", *words, home=short_folder)
     assert run.returncode == 1
     assert expected in run.stderr
     assert "Traceback" not in run.stderr

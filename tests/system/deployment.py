@@ -80,8 +80,8 @@ class Deployment:
         process = self.run("telegram", "codemojex.local.telegram", "--port", "0", "--token", TOKEN, *options)
 
         async def answers() -> bool:
-            assert process.code is None, process.said
-            line = process.said.partition("\n")[0]
+            assert process.code is None, process.output
+            line = process.output.partition("\n")[0]
             if not line.endswith("}"):
                 return False
             addresses = json.loads(line)
@@ -95,9 +95,9 @@ class Deployment:
         assert reply.status_code == 200, reply.text
         return reply.json()
 
-    async def person(self, name: str) -> Someone:
+    async def person(self, name: str) -> SimulatedUser:
         made = await self.control("POST", "people", {"name": name, "language_code": "en"})
-        return Someone(self, made["id"], name)
+        return SimulatedUser(self, made["id"], name)
 
     async def pending(self) -> int:
         return int((await self.control("GET", "health"))["pending"])
@@ -116,13 +116,13 @@ class Deployment:
         for process in self.processes:
             process.kill()
             # pytest shows this only if the test failed.
-            print(f"--- {process.name}: {process.code}\n{process.said[-3000:]}")
+            print(f"--- {process.name}: {process.code}\n{process.output[-3000:]}")
         with contextlib.suppress(RuntimeError):
             await self.http.aclose()
 
 
 @dataclass(frozen=True)
-class Someone:
+class SimulatedUser:
     """A simulated user in a private chat with the bot."""
 
     deployment: Deployment
@@ -137,7 +137,7 @@ class Someone:
         events = await self.deployment.control("GET", f"people/{self.id}/inbox")
         return [event["text"] for event in events if event["kind"] in ("message", "edited") and event["text"]]
 
-    async def hears(self, words: str, within_s: float = 90.0) -> str:
+    async def wait_for_message(self, words: str, within_s: float = 90.0) -> str:
         """Wait for a message with ``words``."""
 
         async def received() -> bool:

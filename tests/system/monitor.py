@@ -30,11 +30,11 @@ class Monitor:
         address = re.compile(r'"url": ?"([^"]+)"')
 
         async def listens() -> bool:
-            assert console.code is None, console.said
-            return bool(address.search(console.said))
+            assert console.code is None, console.output
+            return bool(address.search(console.output))
 
         await until(listens, "the console listens")
-        return cls(deployment, address.findall(console.said)[0])
+        return cls(deployment, address.findall(console.output)[0])
 
     async def page(self) -> str:
         return (await self.deployment.http.get(self.url)).text
@@ -49,7 +49,7 @@ class Monitor:
         """Run `doctor --json`, check its exit code, and return the names of the failed checks and the roles."""
         process = self.deployment.start("doctor", "--json", *options)
         code = await asyncio.to_thread(process.wait)
-        report, _ = json.JSONDecoder().raw_decode(process.said, process.said.index("{"))
+        report, _ = json.JSONDecoder().raw_decode(process.output, process.output.index("{"))
         failed = [finding["what"] for finding in report["findings"] if finding["level"] == "failed"]
         assert (code, report["ok"]) == ((1, False) if failed else (0, True))
         return failed, report["roles"]

@@ -32,7 +32,7 @@ class ReadyResponse:
 
 
 @dataclass(frozen=True)
-class Operator:
+class OpsClient:
     """A client for the monitoring endpoints of one process."""
 
     url: str
@@ -45,7 +45,7 @@ class Operator:
         reply = await self.get("/ready")
         return ReadyResponse(reply.status_code, json.loads(reply.text))
 
-    async def figures(self) -> dict[str, float]:
+    async def metrics(self) -> dict[str, float]:
         """Return every metric sample, keyed as ``name{a,b}`` with the label values sorted by label name."""
         reply = await self.get("/metrics")
         assert reply.status_code == 200, reply.text
@@ -71,17 +71,17 @@ class Operator:
         return answer
 
 
-async def operator(deployment: Deployment, process: Program) -> Operator:
+async def operator(deployment: Deployment, process: Program) -> OpsClient:
     """Wait until ``process`` listens, and return a client for it. It needs ``OPS_LISTEN=127.0.0.1:0``."""
 
     async def listens() -> bool:
-        assert process.code is None, process.said
-        return _ADDRESS.search(process.said) is not None
+        assert process.code is None, process.output
+        return _ADDRESS.search(process.output) is not None
 
     await until(listens, f"{process.name} serves its monitoring endpoints")
-    found = _ADDRESS.search(process.said)
+    found = _ADDRESS.search(process.output)
     assert found is not None
-    return Operator(found[1], deployment.http)
+    return OpsClient(found[1], deployment.http)
 
 
 def _label_suffix(labels: dict[str, str]) -> str:

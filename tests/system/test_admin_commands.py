@@ -8,20 +8,22 @@ from functools import partial
 
 from codemojex.play.admission import updates
 from codemojex.store.engine import open_store
-from tests.commands import codemojex_here
-from tests.play.makers import ADA, SECRET, T0, seat
+from tests.commands import run_codemojex
+from tests.play.makers import ADA, SECRET, T0, open_table
 
 
 async def test_operator_can_trace_a_guess_and_manage_games_notices_and_updates(sqlite_url, short_folder):
     # A game with a scored guess, and a quarantined update.
     store = open_store(sqlite_url)
-    table = await seat(store)
+    table = await open_table(store)
     guess = await table.guess(update_id=77)
     await table.score(guess)
-    await store.transact(lambda tx: updates.poisoned(tx, 78, "ValueError", '{"update_id": 78}', T0, ADA.id))
+    await store.transact(
+        lambda tx: updates.quarantine_update(tx, 78, "ValueError", '{"update_id": 78}', T0, ADA.id)
+    )
 
     async def run_command(*words: str) -> str:
-        run = partial(codemojex_here, *words, home=short_folder, DATABASE_URL=sqlite_url)
+        run = partial(run_codemojex, *words, home=short_folder, DATABASE_URL=sqlite_url)
         done = await asyncio.to_thread(run)
         assert done.returncode == 0, done.stderr
         return done.stdout
@@ -49,19 +51,17 @@ async def test_operator_can_trace_a_guess_and_manage_games_notices_and_updates(s
     assert await run_command("game", "list") == "No open games.\n"
     assert await run_command("notices", "list") == "No pending messages.\n"
     assert await run_command("updates", "list") == "No failed updates.\n"
-    assert await store.read(updates.waiting) == ['{"update_id": 78}']
+    assert await store.read(updates.held_updates) == ['{"update_id": 78}']
     await store.aclose()
 
 
 async def test_operator_can_broadcast_toggle_maintenance_and_ban(sqlite_url, short_folder):
     store = open_store(sqlite_url)
-    await seat(store)
+    await open_table(store)
     await store.aclose()
 
     async def run_command(*words: str, code: int = 0) -> str:
-        run = partial(
-            codemojex_here, *words, home=short_folder, DATABASE_URL=sqlite_url, TELEGRAM_TOKEN="7:x"
-        )
+        run = partial(run_codemojex, *words, home=short_folder, DATABASE_URL=sqlite_url, TELEGRAM_TOKEN="7:x")
         done = await asyncio.to_thread(run)
         assert done.returncode == code, done
         return done.stdout + done.stderr

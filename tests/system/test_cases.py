@@ -316,19 +316,19 @@ async def test_second_bot_stands_by_logs_once_and_takes_over(watched):
     assert (await standby.ready()).of("updates") == (False, "standing by")
     assert "another process is polling" in answer.reason("updates")
     assert (await leader.ready()).status == 200
-    assert second.said.count("polling.standby") == 1
-    assert "polling.standby" not in first.said
-    assert (await standby.figures())["codemojex_ready{updates}"] == 0
+    assert second.output.count("polling.standby") == 1
+    assert "polling.standby" not in first.output
+    assert (await standby.metrics())["codemojex_ready{updates}"] == 0
 
     # The leader stops.
     assert first.stop() == 0
     ada = await watched.person("Ada")
     await ada.send("/ping")
 
-    await ada.hears("I'm here")
+    await ada.wait_for_message("I'm here")
     await standby.waits_for(200, "updates", "polling")
-    assert second.said.count("polling.handover") + second.said.count("polling.takeover") == 1
-    assert (await standby.figures())["codemojex_ready{updates}"] == 1
+    assert second.output.count("polling.handover") + second.output.count("polling.takeover") == 1
+    assert (await standby.metrics())["codemojex_ready{updates}"] == 1
 
 
 async def test_telegrams_conflict_response_puts_the_poller_on_standby(desk):

@@ -17,7 +17,7 @@ from sqlalchemy import create_engine, make_url, text
 
 import emq
 from codemojex.cli import main
-from tests.commands import codemojex_here
+from tests.commands import run_codemojex
 
 ROOT = Path(__file__).parents[2]
 TOKEN = "7000000001:cliTestTokenOfNoBotInTheWorld000000"
@@ -75,7 +75,7 @@ BAD_SETTINGS = [
 def test_invalid_or_unreachable_server_gives_a_one_line_error_with_the_fix(
     migrated, command, settings, words
 ):
-    run = codemojex_here(command, home=migrated, TELEGRAM_TOKEN=TOKEN, **settings)
+    run = run_codemojex(command, home=migrated, TELEGRAM_TOKEN=TOKEN, **settings)
 
     _assert_one_line_error(run, *words)
     assert "hush-hush" not in run.stderr
@@ -83,13 +83,13 @@ def test_invalid_or_unreachable_server_gives_a_one_line_error_with_the_fix(
 
 @pytest.mark.parametrize("command", ["bot", "up"])
 def test_a_bot_without_a_token_says_where_to_get_one(migrated, command):
-    _assert_one_line_error(codemojex_here(command, home=migrated), "TELEGRAM_TOKEN", "@BotFather")
+    _assert_one_line_error(run_codemojex(command, home=migrated), "TELEGRAM_TOKEN", "@BotFather")
 
 
 @pytest.mark.usefixtures("starts_processes")
 @pytest.mark.parametrize("words", [("worker",), ("audit", "--json"), ("db", "check")])
 def test_database_without_tables_suggests_db_upgrade(short_folder, words):
-    _assert_one_line_error(codemojex_here(*words, home=short_folder), "codemojex db upgrade")
+    _assert_one_line_error(run_codemojex(*words, home=short_folder), "codemojex db upgrade")
 
 
 @pytest.mark.usefixtures("starts_processes")
@@ -100,11 +100,11 @@ def test_newer_schema_asks_for_a_newer_version(migrated, words):
         tx.execute(text("UPDATE alembic_version SET version_num = 'fff9'"))
     engine.dispose()
 
-    _assert_one_line_error(codemojex_here(*words, home=migrated), "newer")
+    _assert_one_line_error(run_codemojex(*words, home=migrated), "newer")
 
 
 def test_audit_of_an_empty_database_reports_no_violations(migrated):
-    run = codemojex_here("audit", "--json", home=migrated)
+    run = run_codemojex("audit", "--json", home=migrated)
 
     report = json.loads(run.stdout)
     assert run.returncode == 0
@@ -114,7 +114,7 @@ def test_audit_of_an_empty_database_reports_no_violations(migrated):
 
 
 def test_doctor_passes_in_a_fresh_home_and_suggests_play(migrated):
-    run = codemojex_here("doctor", home=migrated)
+    run = run_codemojex("doctor", home=migrated)
 
     assert run.returncode == 0, run.stdout + run.stderr
     assert "database" in run.stdout
@@ -126,14 +126,14 @@ def test_doctor_reports_why_the_embedded_queue_cannot_start(migrated):
     # The queue folder exists, but its log file cannot be opened.
     (migrated / "queue" / "server.log").mkdir(parents=True)
 
-    run = codemojex_here("doctor", home=migrated)
+    run = run_codemojex("doctor", home=migrated)
 
     assert run.returncode == 1
     assert "cannot start the queue server in" in run.stdout
 
 
 def test_doctor_reports_all_failures_in_one_run(short_folder):
-    run = codemojex_here(
+    run = run_codemojex(
         "doctor",
         home=short_folder,
         TELEGRAM_TOKEN=TOKEN,
@@ -148,8 +148,8 @@ def test_doctor_reports_all_failures_in_one_run(short_folder):
 
 
 def test_doctor_json_reports_the_findings_and_the_result(migrated):
-    healthy = codemojex_here("doctor", "--json", home=migrated)
-    broken = codemojex_here("doctor", "--json", home=migrated, REDIS_URL="redis://127.0.0.1:1")
+    healthy = run_codemojex("doctor", "--json", home=migrated)
+    broken = run_codemojex("doctor", "--json", home=migrated, REDIS_URL="redis://127.0.0.1:1")
 
     report = json.loads(healthy.stdout)
     assert (healthy.returncode, report["ok"]) == (0, True)
@@ -170,7 +170,7 @@ def test_doctor_json_reports_the_findings_and_the_result(migrated):
     ],
 )
 def test_usage_error_is_one_line_with_exit_code_2(short_folder, words, expected):
-    run = codemojex_here(*words, home=short_folder)
+    run = run_codemojex(*words, home=short_folder)
     _assert_one_line_error(run, expected)
     assert run.returncode == 2
     assert run.stderr.startswith("codemojex: ")
@@ -190,8 +190,8 @@ def test_help_lists_every_command_in_section_order(short_folder):
 def test_misspelled_setting_in_the_env_file_gets_a_suggestion(migrated):
     (migrated / ".env").write_text(f"TELEGRAM_TOKN={TOKEN}\nPOSTGRES_PASSWORD=hush-hush\n")
 
-    checked = codemojex_here("db", "check", home=migrated)
-    examined = codemojex_here("doctor", home=migrated)
+    checked = run_codemojex("db", "check", home=migrated)
+    examined = run_codemojex("doctor", home=migrated)
 
     assert checked.returncode == examined.returncode == 0
     assert "TELEGRAM_TOKN" in checked.stderr
@@ -208,9 +208,9 @@ def test_doctor_warns_about_a_world_readable_env_file(migrated):
     file.write_text("LOG_LEVEL=INFO\n")
 
     file.chmod(0o644)
-    open_ = codemojex_here("doctor", home=migrated)
+    open_ = run_codemojex("doctor", home=migrated)
     file.chmod(0o640)
-    closed = codemojex_here("doctor", home=migrated)
+    closed = run_codemojex("doctor", home=migrated)
 
     assert "chmod 600 .env" in open_.stdout
     assert "chmod" not in closed.stdout
@@ -221,9 +221,9 @@ def test_queue_command_uses_the_configured_server(migrated, valkey_url, queue):
     # With REDIS_URL in .env, which emq itself does not read, and then with the embedded server.
     (migrated / ".env").write_text(f"REDIS_URL={valkey_url}\n")
 
-    there = codemojex_here("queue", "pause", queue, home=migrated)
+    there = run_codemojex("queue", "pause", queue, home=migrated)
     (migrated / ".env").unlink()
-    at_home = codemojex_here("queue", "stats", queue, "--json", home=migrated)
+    at_home = run_codemojex("queue", "stats", queue, "--json", home=migrated)
 
     assert (there.returncode, there.stdout) == (0, f"Paused {queue}.\n")
     assert valkey_url.partition("?")[0] in there.stderr
@@ -238,14 +238,14 @@ async def _is_paused(url: str, queue: str) -> bool:
 
 
 def test_home_folder_is_created_only_when_needed_and_is_reported(short_folder):
-    elsewhere = codemojex_here(
+    elsewhere = run_codemojex(
         "db",
         "upgrade",
         home=short_folder,
         CODEMOJEX_HOME=str(short_folder / "not" / "needed"),
         DATABASE_URL=f"sqlite+aiosqlite:///{short_folder}/game.sqlite3",
     )
-    deep = codemojex_here(
+    deep = run_codemojex(
         "db", "upgrade", home=short_folder, CODEMOJEX_HOME=str(short_folder / "tpyo" / "home")
     )
 
@@ -282,7 +282,7 @@ def test_pausing_an_unknown_player_prints_a_warning(migrated, valkey_url, queue)
 @pytest.mark.usefixtures("starts_processes")
 def test_bash_completes_queue_subcommands(short_folder):
     # The script that --install-completion installs for bash.
-    script = codemojex_here(home=short_folder, _CODEMOJEX_COMPLETE="source_bash").stdout
+    script = run_codemojex(home=short_folder, _CODEMOJEX_COMPLETE="source_bash").stdout
     program = Path(sys.executable).with_name("codemojex")
 
     typed = f"COMP_WORDS=(codemojex queue requ) COMP_CWORD=2; _codemojex_completion {program}; echo ${{COMPREPLY[@]}}"

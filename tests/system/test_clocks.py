@@ -32,20 +32,20 @@ async def test_worker_with_a_fast_clock_does_not_end_games_early(deployment: Dep
     deployment.start("bot")
     ada = await deployment.person("Ada")
     await ada.send("/new hard classic 5")
-    await ada.hears("Crack the code")
+    await ada.wait_for_message("Crack the code")
 
     # This worker, which also runs the sweep, has a clock that is two hours ahead.
     deployment.settings[CLOCK] = "7200"
     worker = deployment.run("worker", "tests.faults.host", "codemojex", "worker")
     await ada.send("🍌🍎🍇🍓🍒🍍")
-    await ada.hears("/600")
+    await ada.wait_for_message("/600")
 
     async def complained() -> bool:
-        return "clock.skew" in worker.said
+        return "clock.skew" in worker.output
 
     await until(complained, "the worker says that its clock is off")
     await ada.send("🍎🍌🍇🍓🍒🍍")
 
-    await ada.hears("10 guesses left")
+    await ada.wait_for_message("10 guesses left")
     assert not any("Time's up" in text for text in await ada.inbox())
     assert (await deployment.audit()).violations == []

@@ -55,9 +55,9 @@ def crowd(clients, port):
 async def play(deployment, name):
     player = await deployment.person(name)
     await player.send("/new hard classic")
-    await player.hears("Crack the code")
+    await player.wait_for_message("Crack the code")
     await player.send("🍎🍌🍇🍓🍒🍍")
-    await player.hears("🍎🍌🍇🍓🍒🍍")
+    await player.wait_for_message("🍎🍌🍇🍓🍒🍍")
 
 
 @pytest.mark.usefixtures("many_files")
@@ -94,6 +94,6 @@ async def test_players_are_answered_during_a_flood_of_connections(deployment, in
 
     assert (session["player"]["name"], live.status_code) == ("Ada", 200)
     assert growth < 50
-    assert "emq.http.listener_full" in bot.said
-    assert "Too many open files" not in bot.said
-    assert "Traceback" not in bot.said
+    assert "emq.http.listener_full" in bot.output
+    assert "Too many open files" not in bot.output
+    assert "Traceback" not in bot.output

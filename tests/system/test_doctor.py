@@ -12,9 +12,9 @@ from telegram import WebhookInfo
 from codemojex.cli.doctor.checks import (
     Level,
     connections_finding,
-    examine,
     inline_finding,
     privacy_finding,
+    run_checks,
     webhook_finding,
 )
 from codemojex.config.settings import Settings, read_settings
@@ -22,7 +22,7 @@ from codemojex.local.telegram import LocalTelegram
 from codemojex.store import deployment, revision
 from codemojex.store.engine import open_store
 from tests.databases import own_postgres_url, sqlite_url  # noqa: F401  fixtures by import
-from tests.play.makers import seat
+from tests.play.makers import open_table
 
 HOOK_URL = "https://example.org/hook"
 
@@ -89,7 +89,7 @@ async def test_doctor_checks_telegram_and_the_daily_time_zone(tmp_path):
             daily_tz="Pacific/Kiritimati",
         )
 
-        findings = {finding.what: finding for finding in await examine(config)}
+        findings = {finding.what: finding for finding in await run_checks(config)}
 
     assert findings["updates"].seen == "long polling; 0 waiting"
     assert "privacy mode" in findings
@@ -98,7 +98,7 @@ async def test_doctor_checks_telegram_and_the_daily_time_zone(tmp_path):
 
 async def test_doctor_reports_missing_indexes_and_a_different_owner(sqlite_url, tmp_path):  # noqa: F811
     store = open_store(sqlite_url)
-    await store.transact(lambda tx: deployment.owner(tx, 7))
+    await store.transact(lambda tx: deployment.claim_owner(tx, 7))
     await store.transact(lambda tx: tx.execute(text("DROP INDEX uq_games_open_room")))
     await store.aclose()
 
@@ -108,7 +108,7 @@ async def test_doctor_reports_missing_indexes_and_a_different_owner(sqlite_url, 
         telegram_token="8:notOfThisDatabase",
         telegram_api_url="http://127.0.0.1:9",
     )
-    findings = {finding.what: finding for finding in await examine(config)}
+    findings = {finding.what: finding for finding in await run_checks(config)}
 
     assert findings["indexes"].seen == "missing: uq_games_open_room"
     assert "codemojex db upgrade" in findings["indexes"].cure
@@ -118,7 +118,7 @@ async def test_doctor_reports_missing_indexes_and_a_different_owner(sqlite_url, 
 
 async def test_doctor_reports_free_postgresql_connections(own_postgres_url, tmp_path):  # noqa: F811
     config = settings(codemojex_home=tmp_path, database_url=own_postgres_url)
-    findings = {finding.what: finding for finding in await examine(config)}
+    findings = {finding.what: finding for finding in await run_checks(config)}
 
     assert findings["connections"].seen.startswith("PostgreSQL has ")
     few = connections_finding(7)
@@ -128,11 +128,11 @@ async def test_doctor_reports_free_postgresql_connections(own_postgres_url, tmp_
 async def test_doctor_warns_about_players_left_in_the_default_database(sqlite_url, tmp_path):  # noqa: F811
     async def add_player(url: str) -> None:
         store = open_store(url)
-        await seat(store)
+        await open_table(store)
         await store.aclose()
 
     async def advice(url: str | None) -> str:
-        findings = await examine(settings(codemojex_home=home, database_url=url))
+        findings = await run_checks(settings(codemojex_home=home, database_url=url))
         return "".join(finding.cure for finding in findings if finding.what == "previous database")
 
     home = tmp_path / "home"

@@ -27,7 +27,7 @@ async def test_a_guess_sent_to_the_bot_is_scored_by_the_worker_and_answered(depl
 
     await ada.send("/start")
     await ada.send("/new hard classic")
-    await ada.hears("Crack the code")
+    await ada.wait_for_message("Crack the code")
     for guess in GUESSES[:3]:
         await ada.send(guess)
 
@@ -42,7 +42,7 @@ async def test_a_guess_sent_to_the_bot_is_scored_by_the_worker_and_answered(depl
         woken = (await conn.queue(deployment.settings["NOTIFY_QUEUE"]).admin.counts()).completed
     assert woken > 0, "the worker has no notifier, so the queue wakes the bot's"
 
-    assert (bot.stop(), worker.stop()) == (0, 0), bot.said + worker.said
+    assert (bot.stop(), worker.stop()) == (0, 0), bot.output + worker.output
 
 
 async def test_repeatedly_killed_bot_neither_loses_nor_duplicates_guesses(deployment):
@@ -85,14 +85,14 @@ async def test_stopped_process_exits_with_code_zero(deployment, command):
     process = deployment.start(command)
 
     async def runs() -> bool:
-        assert process.code is None, process.said
-        return "process.running" in process.said
+        assert process.code is None, process.output
+        return "process.running" in process.output
 
     await until(runs, f"{command} says that it runs")
 
     code = process.stop(within_s=10)
 
-    assert code == 0, process.said
+    assert code == 0, process.output
 
 
 @on_sqlite
@@ -103,10 +103,10 @@ async def test_token_never_appears_in_the_log(deployment):
     await deployment.control("POST", "faults", {"kind": "refuse", "method": "sendMessage", "status": 500})
 
     await ada.send("/start")
-    await ada.hears("Ada")
+    await ada.wait_for_message("Ada")
     both.stop()
 
-    assert "systemTestToken" not in both.said
+    assert "systemTestToken" not in both.output
 
 
 @on_sqlite
@@ -118,7 +118,7 @@ async def test_rejected_token_exits_with_an_error_that_does_not_quote_it(deploym
     code = await asyncio.to_thread(bot.wait, 60)
 
     assert code == 1
-    assert wrong not in bot.said
-    assert bot.said.strip().endswith(
+    assert wrong not in bot.output
+    assert bot.output.strip().endswith(
         "TELEGRAM_TOKEN: Telegram rejects this token. Ask @BotFather for the current one."
     )

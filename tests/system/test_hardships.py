@@ -19,9 +19,9 @@ from codemojex.store import schema
 from codemojex.store.engine import StoreDown, open_store
 from tests.bot.desk import ADA, Desk
 from tests.databases import own_postgres_url  # noqa: F401  a fixture by import
-from tests.play.makers import NONCE, SECRET, rows, seat
+from tests.play.makers import NONCE, SECRET, open_table, rows
 from tests.proxy import FaultProxy
-from tests.scoring.test_bursts import admitted
+from tests.scoring.test_bursts import admit_guesses
 from tests.system.deployment import TOKEN, Deployment, Program, until
 
 
@@ -42,7 +42,7 @@ def private_message(text: str, update_id: int, message_id: int) -> dict[str, Any
 STATEMENT_TIMEOUT_OPTION = "%20-cstatement_timeout%3D3000"  # appended to the URL's `options`
 
 
-def plain(url: str) -> str:
+def psycopg_url(url: str) -> str:
     """Convert a SQLAlchemy URL to one that psycopg accepts."""
     return make_url(url).set(drivername="postgresql", query={}).render_as_string(hide_password=False)
 
@@ -50,7 +50,7 @@ def plain(url: str) -> str:
 @contextlib.contextmanager
 def locked(url: str, statement: str) -> Iterator[None]:
     """Run ``statement`` in another PostgreSQL transaction, and hold its locks during the block."""
-    with psycopg.connect(plain(url)) as other:
+    with psycopg.connect(psycopg_url(url)) as other:
         other.execute(statement)
         yield
         other.rollback()
@@ -58,8 +58,8 @@ def locked(url: str, statement: str) -> Iterator[None]:
 
 async def wait_until_running(process: Program) -> None:
     async def running() -> bool:
-        assert process.code is None, process.said
-        return "process.running" in process.said
+        assert process.code is None, process.output
+        return "process.running" in process.output
 
     await until(running, f"{process.name} runs")
 
@@ -96,7 +96,7 @@ async def test_statement_timeout_does_not_quarantine_the_update(own_postgres_url
 async def test_traceback_of_a_failed_statement_does_not_reveal_the_code(own_postgres_url):  # noqa: F811
     # The game is won, but a table lock prevents writing its ending.
     store = open_store(own_postgres_url + STATEMENT_TIMEOUT_OPTION)
-    table = await seat(store)
+    table = await open_table(store)
     await table.score(await table.guess(SECRET))
 
     try:
@@ -120,8 +120,8 @@ async def test_failure_to_mark_guesses_as_enqueued_is_not_silent(store):
         async def enqueue_many(self, items):
             return [emq.ENQUEUED for _ in items]
 
-    table = await seat(store)
-    items = await admitted(table, 3)
+    table = await open_table(store)
+    items = await admit_guesses(table, 3)
     transact, failures = store.transact, iter([RuntimeError("a statement was cancelled")])
 
     async def fail_once(fn, **options):
@@ -160,7 +160,7 @@ async def test_process_stops_in_time_while_the_sqlite_file_is_locked(sqlite_depl
         other.execute("ROLLBACK")
         other.close()
 
-    assert code == 0, process.said
+    assert code == 0, process.output
 
 
 @pytest.mark.parametrize("unresponsive", ["the database", "the queue"])
@@ -184,7 +184,7 @@ async def test_process_stops_in_time_while_a_server_is_unresponsive(
 
         code = await asyncio.to_thread(process.stop, 10)
 
-        assert code == 0, process.said
+        assert code == 0, process.output
 
 
 async def test_a_bot_that_waits_for_telegram_stops_with_exit_code_zero(sqlite_deployment):
@@ -192,11 +192,11 @@ async def test_a_bot_that_waits_for_telegram_stops_with_exit_code_zero(sqlite_de
     bot = sqlite_deployment.start("bot")
 
     async def waits() -> bool:
-        return "startup.telegram_unreachable" in bot.said
+        return "startup.telegram_unreachable" in bot.output
 
     await until(waits, "the bot waits for Telegram")
 
-    assert bot.stop() == 0, bot.said
+    assert bot.stop() == 0, bot.output
 
 
 async def test_bot_starts_after_a_flood_wait(sqlite_deployment):
@@ -215,8 +215,8 @@ async def test_a_refused_token_is_not_printed(sqlite_deployment):
     await asyncio.to_thread(bot.wait, 60)
 
     assert bot.code == 1
-    assert wrong not in bot.said
-    assert "@BotFather" in bot.said
+    assert wrong not in bot.output
+    assert "@BotFather" in bot.output
 
 
 async def test_update_with_an_out_of_range_id_does_not_block_the_batch(store):

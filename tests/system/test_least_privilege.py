@@ -65,9 +65,9 @@ async def test_game_and_commands_run_with_least_privilege_accounts(
         ada = await deployment.person("Ada")
 
         await ada.send("/new hard classic")
-        await ada.hears("Crack the code")
+        await ada.wait_for_message("Crack the code")
         await ada.send("🍌🍎🍇🍓🍒🍍")
-        await ada.hears("/600")
+        await ada.wait_for_message("/600")
         tools = {
             words: deployment.run("tool", "codemojex.cli.main", *words.split())
             for words in ("doctor", "audit", "player paused", f"queue stats {queue}", f"queue pause {queue}")

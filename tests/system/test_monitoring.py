@@ -12,7 +12,7 @@ import emq
 from codemojex.store.deployment import set_maintenance
 from codemojex.store.heartbeats import Role
 from codemojex.store.schema import heartbeats
-from tests.commands import codemojex_here
+from tests.commands import run_codemojex
 from tests.system.deployment import on_sqlite, until
 from tests.system.monitor import Monitor, start_role
 
@@ -48,7 +48,7 @@ async def test_console_and_doctor_report_each_killed_role(deployment, store):
 @on_sqlite
 async def test_the_bot_logs_maintenance_mode_once_per_change(deployment, store):
     async def logged(event: str) -> bool:
-        return event in bot.said
+        return event in bot.output
 
     await store.transact(lambda tx: set_maintenance(tx, datetime.now(UTC)))
     bot = deployment.start("bot")
@@ -56,13 +56,13 @@ async def test_the_bot_logs_maintenance_mode_once_per_change(deployment, store):
     await store.transact(lambda tx: set_maintenance(tx, None))
     await until(partial(logged, "maintenance.off"), "the end is logged")
 
-    assert bot.said.count("event_key=maintenance.") == 2
+    assert bot.output.count("event_key=maintenance.") == 2
 
 
 def test_local_play_leaves_no_heartbeat(starts_processes, short_folder):
-    assert codemojex_here("play", home=short_folder, stdin="/new\n").returncode == 0
+    assert run_codemojex("play", home=short_folder, stdin="/new\n").returncode == 0
 
-    doctor = codemojex_here("doctor", "--json", home=short_folder / "play")
+    doctor = run_codemojex("doctor", "--json", home=short_folder / "play")
 
     assert doctor.returncode == 0, doctor.stdout
     assert [role["processes"] for role in json.loads(doctor.stdout)["roles"].values()] == [[], [], []]

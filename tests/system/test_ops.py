@@ -49,20 +49,20 @@ async def test_metrics_count_a_guess_without_revealing_secrets(watched):
     await bot.waits_for(200, "updates", "webhook set")
     ada = await watched.person("Ada")
     await ada.send("/new hard classic")
-    await ada.hears("Crack the code")
+    await ada.wait_for_message("Crack the code")
 
     await ada.send(GUESS)
-    await ada.hears("/600")
+    await ada.wait_for_message("/600")
 
     async def counted() -> bool:
-        bot_metrics = await bot.figures()
-        of_worker = await worker.figures()
+        bot_metrics = await bot.metrics()
+        of_worker = await worker.metrics()
         waits = [bot_metrics["codemojex_notices_untold"], of_worker["codemojex_guesses_unscored"]]
         open_ = {bot_metrics["codemojex_games_open"], of_worker["codemojex_games_open"]}
         return bot_metrics["codemojex_notices_told_total"] == 2 and waits == [0, 0] and open_ == {1}
 
     await until(counted, "the metrics show the reply as delivered")
-    of_bot, of_worker = await bot.figures(), await worker.figures()
+    of_bot, of_worker = await bot.metrics(), await worker.metrics()
     queue = watched.settings["GUESS_QUEUE"]
     assert of_bot["codemojex_updates_total{handled}"] == 2
     assert of_bot["codemojex_guesses_admitted_total"] == 1
@@ -103,13 +103,13 @@ async def test_ready_reports_a_database_outage_until_it_ends(watched, own_postgr
 
         assert "not responding" in outage.reason("database")
         assert outage.of("queue") == (True, "answers")
-        samples = await process.figures()
+        samples = await process.metrics()
         assert samples["codemojex_ready{database}"] == 0
         assert "codemojex_guesses_unscored" not in samples
 
         await proxy.start()
         await process.waits_for(200, "database", "answers")
-        assert (await process.figures())["codemojex_database_outages_total"] > 0
+        assert (await process.metrics())["codemojex_database_outages_total"] > 0
 
 
 @pytest.mark.parametrize("fault", ["killed", "paused"])
@@ -129,7 +129,7 @@ async def test_ready_reports_a_queue_outage_until_it_ends(watched, short_folder,
         assert {answer.status for answer in answers} == {503}
         assert outage.reason("queue")
         assert outage.of("database") == (True, "answers")
-        assert (await process.figures())["codemojex_ready{queue}"] == 0
+        assert (await process.metrics())["codemojex_ready{queue}"] == 0
 
         server.restart() if fault == "killed" else server.resume()
         await process.waits_for(200, "queue", "answers")
@@ -146,7 +146,7 @@ async def test_a_bot_that_cannot_reach_telegram_is_starting_and_alive(watched):
 
     assert (answer.status, answer.body["state"]) == (503, "starting")
     assert (await bot.get("/live")).status_code == 200
-    assert "process_cpu_seconds_total" in await bot.figures()
+    assert "process_cpu_seconds_total" in await bot.metrics()
     assert process.stop() == 0
 
 
@@ -159,8 +159,8 @@ async def test_ops_address_in_use_gives_a_one_line_error(watched):
     code = await asyncio.to_thread(second.wait, 20)
 
     assert code == 1
-    assert f"codemojex: OPS_LISTEN: cannot listen on {taken}" in second.said
-    assert len(second.said.splitlines()) == 1
+    assert f"codemojex: OPS_LISTEN: cannot listen on {taken}" in second.output
+    assert len(second.output.splitlines()) == 1
 
 
 async def test_ops_listener_is_off_without_ops_listen(watched):
@@ -169,7 +169,7 @@ async def test_ops_listener_is_off_without_ops_listen(watched):
     worker = watched.start("worker")
 
     async def runs() -> bool:
-        return "process.running" in worker.said
+        return "process.running" in worker.output
 
     await until(runs, "the worker runs")
-    assert "ops.listening" not in worker.said
+    assert "ops.listening" not in worker.output

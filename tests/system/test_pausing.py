@@ -11,25 +11,25 @@ from datetime import datetime, timedelta
 import pytest
 
 import emq
-from codemojex.cli.doctor.checks import examine as examine_all
+from codemojex.cli.doctor.checks import run_checks as examine_all
 from codemojex.config.settings import Settings
 from codemojex.play.admission import enqueued
 from codemojex.play.admission.guesses import GuessJob
-from codemojex.process.connections import examine
+from codemojex.process.connections import run_audit
 from codemojex.scoring.guess_lanes import GuessLanes, lane_of
 from codemojex.scoring.worker import ScoreWorker
 from codemojex.store.engine import Store
 from codemojex.upkeep.reconciler import Reconciler
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
 from emq.ids import group_number
-from tests.commands import codemojex_here
-from tests.play.makers import ADA, BO, MISS, SECRET, T0, WRONG, Table, group, seat
+from tests.commands import run_codemojex
+from tests.play.makers import ADA, BO, MISS, SECRET, T0, WRONG, Table, group, open_table
 from tests.system.deployment import until
 
 LATER = T0 + timedelta(hours=1)
 
 
-async def put(table: Table, lanes: GuessLanes, *people: object) -> list[str]:
+async def admit_and_enqueue(table: Table, lanes: GuessLanes, *people: object) -> list[str]:
     """Admit and enqueue one guess for each of ``people``, and return the verdicts."""
     fresh = WRONG[len(await table.guesses()) :]
     items = [(await table.guess(six, person)).item for person, six in zip(people, fresh, strict=False)]  # type: ignore[arg-type]
@@ -44,7 +44,7 @@ async def scored(table: Table) -> list[int]:
 
 
 @asynccontextmanager
-async def working(lanes: GuessLanes, store: Store) -> AsyncIterator[None]:
+async def running_worker(lanes: GuessLanes, store: Store) -> AsyncIterator[None]:
     worker = ScoreWorker(lanes, store, lambda refs: None, emq.WorkerOptions(beat_ms=100))
     running = asyncio.create_task(worker.run())
     try:
@@ -58,13 +58,13 @@ async def test_paused_players_guesses_wait_while_others_are_scored(
     store: Store, valkey_url: str, queue: str
 ) -> None:
     table = await group(store)
-    async with await emq.connect(valkey_url) as conn, working(GuessLanes(conn, queue), store):
+    async with await emq.connect(valkey_url) as conn, running_worker(GuessLanes(conn, queue), store):
         lanes = GuessLanes(conn, queue)
         assert await lanes.pause(ADA.id)
         assert not await lanes.pause(ADA.id)
         assert await lanes.paused() == [ADA.id]
 
-        assert await put(table, lanes, ADA, BO, ADA, BO) == ["enqueued"] * 4
+        assert await admit_and_enqueue(table, lanes, ADA, BO, ADA, BO) == ["enqueued"] * 4
 
         async def others_scored() -> bool:
             return await scored(table) == [BO.id, BO.id]
@@ -89,8 +89,10 @@ async def test_sweep_requeues_a_paused_players_lost_guess_only_after_resume(
     async with await emq.connect(valkey_url) as conn:
         lanes = GuessLanes(conn, queue)
         await lanes.pause(ADA.id)
-        await put(table, lanes, ADA, BO)
-        sweeper = Sweeper(store, lanes, lambda refs: None, SweepIntervals(), Idle(), lambda: table.at(60))
+        await admit_and_enqueue(table, lanes, ADA, BO)
+        sweeper = Sweeper(
+            store, lanes, lambda refs: None, SweepIntervals(), NoOpReconciler(), lambda: table.at(60)
+        )
         stamps = [row.enqueued_at for row in await table.guesses()]
         admin = conn.queue(queue).admin
         assert await admin.drain(lanes=True) == 2
@@ -109,7 +111,7 @@ async def test_sweep_requeues_a_paused_players_lost_guess_only_after_resume(
         assert await lanes.waiting(ADA.id) == 1
 
 
-class Idle(Reconciler):
+class NoOpReconciler(Reconciler):
     """A reconciler that repairs nothing."""
 
     def __init__(self) -> None:
@@ -121,11 +123,11 @@ class Idle(Reconciler):
     async def repair_jobs(self, now: datetime) -> None:
         pass
 
-    async def clear_astray(self, jobs: Sequence[GuessJob]) -> list[GuessJob]:
+    async def remove_orphans(self, jobs: Sequence[GuessJob]) -> list[GuessJob]:
         return []
 
 
-class Away(GuessLanes):
+class UnreachableLanes(GuessLanes):
     """Guess lanes on an unreachable queue server."""
 
     def __init__(self) -> None:
@@ -139,9 +141,11 @@ async def test_sweep_settles_games_while_the_queue_is_unreachable(store: Store) 
     # One game is won but not settled, and another has a guess that appears lost.
     table = await group(store)
     await table.score(await table.guess(SECRET))
-    lost = await seat(store, (BO,))
+    lost = await open_table(store, (BO,))
     await lost.guess(MISS, BO)
-    sweeper = Sweeper(store, Away(), lambda refs: None, SweepIntervals(), Idle(), lambda: LATER)
+    sweeper = Sweeper(
+        store, UnreachableLanes(), lambda refs: None, SweepIntervals(), NoOpReconciler(), lambda: LATER
+    )
 
     with pytest.raises(emq.NotSent):
         await sweeper.once()
@@ -161,9 +165,9 @@ async def test_audit_and_doctor_distinguish_a_paused_player_from_a_lost_guess(
     async with await emq.connect(valkey_url) as conn:
         lanes = GuessLanes(conn, queue)
         await lanes.pause(ADA.id)
-        await put(table, lanes, ADA, BO)
+        await admit_and_enqueue(table, lanes, ADA, BO)
 
-        report = await examine(store, settings, LATER)
+        report = await run_audit(store, settings, LATER)
         [late] = [bad for bad in report.violations if bad.name == "not_scored_in_time"]
         assert (late.count, late.samples) == (1, [(await table.guesses())[1].id])
         assert report.counts["waiting_paused"] == 1
@@ -173,7 +177,7 @@ async def test_audit_and_doctor_distinguish_a_paused_player_from_a_lost_guess(
 
     # If the queue is unreachable, no player counts as paused.
     nowhere = settings.model_copy(update={"redis_url": "redis://127.0.0.1:1"})
-    [late] = [bad for bad in (await examine(store, nowhere, LATER)).violations if "not_scored" in bad.name]
+    [late] = [bad for bad in (await run_audit(store, nowhere, LATER)).violations if "not_scored" in bad.name]
     assert late.count == 2
 
 
@@ -182,7 +186,7 @@ def test_an_operator_pauses_and_resumes_a_player_from_the_shell(
     short_folder, valkey_url: str, queue: str, player: int
 ) -> None:
     def run(*words: str) -> str:
-        done = codemojex_here("player", *words, home=short_folder, REDIS_URL=valkey_url, GUESS_QUEUE=queue)
+        done = run_codemojex("player", *words, home=short_folder, REDIS_URL=valkey_url, GUESS_QUEUE=queue)
         assert done.returncode == 0, done.stderr
         return done.stdout
 
@@ -194,7 +198,7 @@ def test_an_operator_pauses_and_resumes_a_player_from_the_shell(
 
 
 def test_player_pause_gives_a_one_line_error_if_the_queue_is_unreachable(short_folder) -> None:
-    done = codemojex_here("player", "pause", "5", home=short_folder, REDIS_URL="redis://127.0.0.1:1")
+    done = run_codemojex("player", "pause", "5", home=short_folder, REDIS_URL="redis://127.0.0.1:1")
     assert done.returncode == 1
     assert done.stderr.count("\n") == 1
     assert "REDIS_URL" in done.stderr

@@ -14,7 +14,7 @@ import pytest
 
 from codemojex.game.keyboards import THEMES
 from codemojex.play.daily.daily import local_day, theme_of
-from tests.commands import codemojex_here
+from tests.commands import run_codemojex
 from tests.system.test_cli import codemojex
 
 pytestmark = pytest.mark.usefixtures("starts_processes")
@@ -42,10 +42,10 @@ def test_a_round_is_played_from_a_pipe_in_a_locale_without_emojis(short_folder):
 
 
 def test_play_resumes_the_saved_game(short_folder):
-    first = codemojex_here(*CLASSIC, home=short_folder, stdin=f"/new\n{NEAR}\n")
+    first = run_codemojex(*CLASSIC, home=short_folder, stdin=f"/new\n{NEAR}\n")
     assert first.returncode == 0, first.stderr
 
-    second = codemojex_here(*CLASSIC, home=short_folder, stdin=f"/board\n{SECRET}\n")
+    second = run_codemojex(*CLASSIC, home=short_folder, stdin=f"/board\n{SECRET}\n")
 
     assert second.returncode == 0, second.stderr
     assert "560" in second.stdout
@@ -58,7 +58,7 @@ def test_letters_select_the_symbols_of_the_current_game(short_folder):
     daily = {theme_of(local_day(now + timedelta(days=days), "UTC")) for days in (0, 1)}
     own = next(theme for theme in THEMES if theme not in daily)
 
-    run = codemojex_here(
+    run = run_codemojex(
         "play",
         "--ephemeral",
         home=short_folder,
@@ -75,14 +75,14 @@ def test_letters_select_the_symbols_of_the_current_game(short_folder):
     "secret", ["abcdef", "ABC def", "apple banana grapes strawberry cherries pineapple", ":apple: b c d e f"]
 )
 def test_a_secret_may_be_letters_or_names(short_folder, secret):
-    run = codemojex_here("play", "--ephemeral", "--secret", secret, home=short_folder, stdin="/new\nabcdef\n")
+    run = run_codemojex("play", "--ephemeral", "--secret", secret, home=short_folder, stdin="/new\nabcdef\n")
     assert run.returncode == 0, run.stderr
     assert "The code:" in run.stdout
 
 
 def test_letters_work_in_pins_and_partial_guesses(short_folder):
     lines = ["/new", "/pin 1 a", "/pin 2 banana", "cdfe"]
-    run = codemojex_here(*CLASSIC, "--ephemeral", home=short_folder, stdin="\n".join(lines))
+    run = run_codemojex(*CLASSIC, "--ephemeral", home=short_folder, stdin="\n".join(lines))
 
     # The card is not printed again for each pin.
     assert run.returncode == 0, run.stderr
@@ -92,7 +92,7 @@ def test_letters_work_in_pins_and_partial_guesses(short_folder):
 
 
 def test_privacy_export_is_saved_with_owner_only_permissions(short_folder):
-    run = codemojex_here("play", home=short_folder, stdin="/new normal\nabcdef\n/privacy export\n")
+    run = run_codemojex("play", home=short_folder, stdin="/new normal\nabcdef\n/privacy export\n")
 
     export_file = short_folder / "play/downloads/codemojex.json"
     assert run.returncode == 0, run.stderr
@@ -106,8 +106,8 @@ def test_privacy_export_is_saved_with_owner_only_permissions(short_folder):
 
 def test_ephemeral_play_leaves_only_the_exported_file(short_folder):
     environment = {"TMPDIR": str(short_folder)}
-    quiet = codemojex_here("play", "--ephemeral", home=short_folder, stdin="/new\n", **environment)
-    asked = codemojex_here(
+    quiet = run_codemojex("play", "--ephemeral", home=short_folder, stdin="/new\n", **environment)
+    asked = run_codemojex(
         "play", "--ephemeral", home=short_folder, stdin="/new\n/privacy export\n", **environment
     )
 
@@ -120,8 +120,8 @@ def test_ephemeral_play_leaves_only_the_exported_file(short_folder):
     ("locale", "greeting"), [("ru_RU.UTF-8", "Разгадай код"), ("de_DE.UTF-8", "Crack the code")]
 )
 def test_language_follows_the_locale_until_it_is_set(short_folder, locale, greeting):
-    first = codemojex_here("play", home=short_folder, stdin="/new\n\n", LC_ALL=locale)
-    second = codemojex_here("play", home=short_folder, stdin="/settings language en\n\n", LC_ALL=locale)
+    first = run_codemojex("play", home=short_folder, stdin="/new\n\n", LC_ALL=locale)
+    second = run_codemojex("play", home=short_folder, stdin="/settings language en\n\n", LC_ALL=locale)
 
     assert (first.returncode, second.returncode) == (0, 0), first.stderr + second.stderr
     assert greeting in first.stdout
@@ -130,7 +130,7 @@ def test_language_follows_the_locale_until_it_is_set(short_folder, locale, greet
 
 
 def test_resumed_game_shows_its_guesses_and_pins(short_folder):
-    first = codemojex_here(*CLASSIC, home=short_folder, stdin=f"/new\n{NEAR}\n/pin 3 c\n")
+    first = run_codemojex(*CLASSIC, home=short_folder, stdin=f"/new\n{NEAR}\n/pin 3 c\n")
     assert first.returncode == 0, first.stderr
 
     # Resume in a dumb terminal, and exit at the first prompt.
@@ -167,7 +167,7 @@ def test_bad_input_is_explained_and_uses_no_guess(short_folder):
     }
 
     lines = ["/new", *bad, NEAR]
-    run = codemojex_here(*CLASSIC, "--ephemeral", home=short_folder, stdin="\n".join(lines))
+    run = run_codemojex(*CLASSIC, "--ephemeral", home=short_folder, stdin="\n".join(lines))
 
     # The valid guess at the end is the first of twelve.
     assert run.returncode == 0, run.stderr
@@ -189,7 +189,7 @@ def test_bad_input_is_explained_and_uses_no_guess(short_folder):
     ],
 )
 def test_invalid_option_gives_a_one_line_error(short_folder, option, value):
-    run = codemojex_here("play", "--ephemeral", option, value, home=short_folder, stdin="")
+    run = run_codemojex("play", "--ephemeral", option, value, home=short_folder, stdin="")
 
     assert run.returncode == 1
     assert len(run.stderr.strip().splitlines()) == 1, run.stderr
@@ -216,7 +216,7 @@ def test_second_play_in_the_same_folder_is_refused(short_folder):
     with (short_folder / "play/play.lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
 
-        run = codemojex_here("play", home=short_folder, stdin="/new\n")
+        run = run_codemojex("play", home=short_folder, stdin="/new\n")
 
     assert run.returncode == 1
     assert run.stderr.count("\n") == 1

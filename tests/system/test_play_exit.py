@@ -9,7 +9,7 @@ import sys
 
 import pytest
 
-from tests.commands import codemojex_here
+from tests.commands import run_codemojex
 
 pytestmark = pytest.mark.usefixtures("starts_processes")
 
@@ -83,7 +83,7 @@ def test_sigterm_with_pending_input_prints_no_error(short_folder):
     ],
 )
 def test_invalid_secret_option_is_explained(short_folder, secret, expected):
-    run = codemojex_here("play", "--ephemeral", "--secret", secret, home=short_folder, stdin="")
+    run = run_codemojex("play", "--ephemeral", "--secret", secret, home=short_folder, stdin="")
     assert run.returncode == 1
     assert run.stderr.startswith(expected)
     assert run.stderr.count("\n") == 1
@@ -100,7 +100,7 @@ def test_piped_play_shows_the_current_game_and_its_time_limit(short_folder):
         "/new hard animals 90",
     ]
 
-    run = codemojex_here(
+    run = run_codemojex(
         "play", "--ephemeral", home=short_folder, stdin="\n".join([*lines, "abcdef", "/board", "/verify"])
     )
 

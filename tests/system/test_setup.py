@@ -13,8 +13,8 @@ from dotenv import dotenv_values
 from codemojex.cli.settings import env_template
 from codemojex.local.telegram import LocalTelegram
 from codemojex.store.engine import open_store
-from tests.commands import codemojex_here
-from tests.play.makers import seat
+from tests.commands import run_codemojex
+from tests.play.makers import open_table
 from tests.system.deployment import until
 
 OTHER = "8000000001:anotherBotsTokenThatNobodyKnows0000"
@@ -25,7 +25,7 @@ SECRET = "whatTelegramRepeats"
 async def init(short_folder):
     """A valid token, and a function that runs `codemojex init` in an empty folder against a local Telegram."""
     async with LocalTelegram() as telegram:
-        run = partial(codemojex_here, "init", home=short_folder, TELEGRAM_API_URL=telegram.url)
+        run = partial(run_codemojex, "init", home=short_folder, TELEGRAM_API_URL=telegram.url)
         yield telegram.token, lambda *words, **more: asyncio.to_thread(partial(run, *words), **more)
 
 
@@ -122,7 +122,7 @@ async def test_init_writes_the_file_given_with_env_file(short_folder, sqlite_url
     async with LocalTelegram() as telegram:
         given = {"TELEGRAM_API_URL": telegram.url, "DATABASE_URL": sqlite_url, "stdin": telegram.token}
         done = await asyncio.to_thread(
-            codemojex_here, "--env-file", "bot.env", "init", "--json", home=short_folder, **given
+            run_codemojex, "--env-file", "bot.env", "init", "--json", home=short_folder, **given
         )
 
     assert json.loads(done.stdout).items() >= {"ok": True, "file": str(file), "data_left_in": None}.items()
@@ -138,7 +138,7 @@ async def test_init_points_to_db_copy_when_data_would_be_left_behind(
     token, run = init
     old = f"sqlite:///{shutil.copy(sqlite_url.partition(':///')[2], short_folder / old_name)}"
     store = open_store(old)
-    await seat(store)
+    await open_table(store)
     await store.aclose()
     if old_name == "named.sqlite3":
         (short_folder / ".env").write_text(f"DATABASE_URL={old}\n")
@@ -164,7 +164,7 @@ async def test_webhook_can_be_set_inspected_and_deleted(short_folder):
         here = {"home": short_folder, "TELEGRAM_API_URL": telegram.url, "TELEGRAM_TOKEN": telegram.token}
 
         async def run_command(*words: str, code: int = 0, **more: str) -> str:
-            done = await asyncio.to_thread(partial(codemojex_here, "webhook", *words, **(here | more)))
+            done = await asyncio.to_thread(partial(run_codemojex, "webhook", *words, **(here | more)))
             assert (done.returncode, telegram.token in done.stdout + done.stderr) == (code, False), done
             assert SECRET not in done.stdout + done.stderr
             return done.stdout + done.stderr
@@ -180,7 +180,7 @@ async def test_webhook_can_be_set_inspected_and_deleted(short_folder):
         }
 
         async def failed() -> bool:
-            return telegram.world.courier.last_error is not None
+            return telegram.world.webhook_pusher.last_error is not None
 
         await until(failed, "Telegram has tried to post")
 
@@ -188,7 +188,7 @@ async def test_webhook_can_be_set_inspected_and_deleted(short_folder):
         assert (found["url"], found["waiting"], "refused" in found["last_error"].lower()) == (HOOK, 1, True)
         assert "message" in found["allowed_updates"]
         assert "WEBHOOK_LISTEN" in await run_command("info", WEBHOOK_URL=HOOK)
-        assert telegram.world.courier.webhook.secret == SECRET
+        assert telegram.world.webhook_pusher.webhook.secret == SECRET
 
         kept, lost = await run_command("delete"), await run_command("delete", "--drop-waiting")
 

@@ -13,11 +13,11 @@ from codemojex.scoring.worker import ScoreWorker
 from codemojex.store.engine import Store
 from emq.keys import Keyspace, slot
 from tests.emq.core.constellations import clustered
-from tests.play.makers import ADA, BO, CY, MISS, NEAR, WRONG, seat
-from tests.scoring.test_bursts import _many, running
+from tests.play.makers import ADA, BO, CY, MISS, NEAR, WRONG, open_table
+from tests.scoring.test_bursts import _high_limits, running
 from tests.servers import Kind
 from tests.system.deployment import Deployment, until
-from tests.system.test_pausing import working
+from tests.system.test_pausing import running_worker
 
 GUESSES = ("🍌🍎🍇🍓🍒🍍", "🍎🍇🍌🍓🍒🍍", "🍎🍌🍓🍇🍒🍍")
 
@@ -34,18 +34,18 @@ async def test_shard_count_can_change_while_guesses_are_queued(
     store: Store, valkey_url: str, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # Ada is paused, and the guesses of three games are queued in three shards.
-    tables = [await seat(store, (person,)) for person in (ADA, BO, CY)]
+    tables = [await open_table(store, (person,)) for person in (ADA, BO, CY)]
     async with await emq.connect(valkey_url) as conn:
         one, three = GuessLanes(conn, queue), GuessLanes(conn, queue, 3)
         await one.pause(ADA.id)
-        await three.announce()
+        await three.register_shards()
         for table in tables:
             jobs = [(await table.guess(six, next(iter(table.people.values())))).item for six in (NEAR, MISS)]
             await three.enqueue_many(jobs)
         assert [(await shard.counts()).waiting for shard in three.queues] == [2, 2, 2]
 
         # A process that is configured for one shard discovers the others.
-        await one.look()
+        await one.discover_shards()
         assert (len(one.queues), await one.waiting(ADA.id)) == (3, 2)
 
         async def unscored() -> list[int]:
@@ -54,7 +54,7 @@ async def test_shard_count_can_change_while_guesses_are_queued(
         async def scored(*expected: int) -> bool:
             return await unscored() == list(expected)
 
-        async with working(one, store):
+        async with running_worker(one, store):
             await until(lambda: scored(2, 0, 0), "all but Ada's guesses are scored")
             await one.resume(ADA.id)
             await until(lambda: scored(0, 0, 0), "Ada's guesses are scored too")
@@ -62,13 +62,13 @@ async def test_shard_count_can_change_while_guesses_are_queued(
         # An empty shard that no process uses is dropped.
         monkeypatch.setattr(guess_lanes, "_UNUSED_S", -1)
         await one.drop_unused()
-        await one.look()
+        await one.discover_shards()
         assert [shard.name for shard in one.queues] == [queue]
 
 
 async def test_flood_in_one_shard_does_not_starve_another(store: Store, valkey_url: str, queue: str) -> None:
     # Ada has forty guesses in one shard, and Bo has one in another.
-    ada, bo = [await seat(store, (person,), limits=_many()) for person in (ADA, BO)]
+    ada, bo = [await open_table(store, (person,), limits=_high_limits()) for person in (ADA, BO)]
     jobs = [receipt.item for receipt in await ada.admit(*((six, ADA) for six in WRONG[:40]))]
     notified: list[int] = []
     async with await emq.connect(valkey_url) as conn:
@@ -101,7 +101,7 @@ async def test_games_are_spread_over_cluster_primaries_and_survive_killed_proces
             people = [await deployment.person(name) for name in ("Ada", "Bo", "Cy")]
             for person in people:
                 await person.send("/new hard classic")
-                await person.hears("Crack the code")
+                await person.wait_for_message("Crack the code")
 
             # Kill and restart every process partway through the guesses.
             for guess in GUESSES:

@@ -13,17 +13,17 @@ import pytest
 
 import emq
 from codemojex.cli.doctor import support as support_checks
-from codemojex.cli.doctor.checks import examine
+from codemojex.cli.doctor.checks import run_checks
 from codemojex.cli.doctor.findings import Level
 from codemojex.config import support
 from codemojex.config.settings import read_settings
-from tests.commands import codemojex_here
+from tests.commands import run_codemojex
 
 
 @pytest.fixture
 def doctor(tmp_path):
     async def findings(**settings):
-        found = await examine(read_settings(_env_file=None, codemojex_home=tmp_path, **settings))
+        found = await run_checks(read_settings(_env_file=None, codemojex_home=tmp_path, **settings))
         return {finding.what: finding for finding in found}
 
     return findings
@@ -50,7 +50,7 @@ runpy.run_module("codemojex", run_name="__main__")
 def test_old_sqlite_gives_a_one_line_error(command, short_folder, monkeypatch):
     monkeypatch.setattr(sqlite3, "sqlite_version", "3.34.1")
 
-    done = codemojex_here(*command.split(), home=short_folder)
+    done = run_codemojex(*command.split(), home=short_folder)
 
     assert done.returncode == 1
     assert re.fullmatch(r"codemojex: SQLite must be .+ but is 3\.34\.1: .+\n", done.stderr)

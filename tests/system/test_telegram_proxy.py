@@ -13,9 +13,9 @@ import pytest
 from telegram.error import NetworkError
 
 from codemojex.bot.polling import UpdateSource
-from codemojex.config.settings import BadSettings, Settings, read_settings, unread_names
+from codemojex.config.settings import BadSettings, Settings, read_settings, unknown_names
 from codemojex.local.telegram import LocalTelegram
-from codemojex.net.bot_api import NO_CONNECTION, trouble
+from codemojex.net.bot_api import NO_CONNECTION, describe_error
 from codemojex.process.connections import make_bot
 from codemojex.telemetry.redaction import redacted, secrets_of
 
@@ -113,7 +113,7 @@ async def test_polling_and_sending_use_the_proxy_in_the_env_file(telegram, tmp_p
             await bot.send_message(ada.id, updates[-1]["message"]["text"].upper())
 
     assert ada.messages[-1].text == "HELLO"
-    assert unread_names() == []
+    assert unknown_names() == []
 
 
 @pytest.mark.parametrize(("scheme", "cause"), [("http", "407"), ("socks5", "authentication")])
@@ -127,14 +127,14 @@ async def test_a_proxy_failure_proves_that_nothing_was_sent_and_hides_the_passwo
         refused = await failure_of(settings)
     stopped = await failure_of(settings)
 
-    assert cause in trouble(refused)
-    assert HOST in trouble(refused)
-    assert "Connection refused" in trouble(stopped)
-    assert HOST not in trouble(stopped)  # the proxy refused the connection, not Telegram
+    assert cause in describe_error(refused)
+    assert HOST in describe_error(refused)
+    assert "Connection refused" in describe_error(stopped)
+    assert HOST not in describe_error(stopped)  # the proxy refused the connection, not Telegram
     for error in (refused, stopped):
         assert isinstance(error.__cause__, NO_CONNECTION)
-        assert f"{scheme}://{address}" in trouble(error)
-        assert "hunter2" not in trouble(error)
+        assert f"{scheme}://{address}" in describe_error(error)
+        assert "hunter2" not in describe_error(error)
 
 
 @pytest.mark.parametrize(

@@ -34,8 +34,8 @@ class Bot(Deployment):
     async def command(self, *words: str, code: int = 0) -> str:
         """Run a command, check its exit code and return its output."""
         process = self.start(*words)
-        assert await asyncio.to_thread(process.wait) == code, process.said
-        return process.said
+        assert await asyncio.to_thread(process.wait) == code, process.output
+        return process.output
 
     async def serve(self, role: str = "up") -> Program:
         process = self.start(role)
@@ -49,14 +49,14 @@ class Bot(Deployment):
             await person.send("/new hard classic")
             await person.send("🍌🍎🍇🍓🍒🍍")
         for person in people:
-            await person.hears("/600", within_s=30)
-        assert not any("scoring.guess_missing" in process.said for process in self.processes)
+            await person.wait_for_message("/600", within_s=30)
+        assert not any("scoring.guess_missing" in process.output for process in self.processes)
 
 
 async def logs(process: Program, event_key: str) -> None:
     async def logged() -> bool:
-        assert process.code is None, process.said
-        return event_key in process.said
+        assert process.code is None, process.output
+        return event_key in process.output
 
     await until(logged, f"{process.name} logs {event_key}")
 

@@ -14,14 +14,14 @@ import emq
 from codemojex.store import schema
 from codemojex.store.engine import open_store
 from tests.play.makers import rows
-from tests.system.deployment import Deployment, Someone, until
+from tests.system.deployment import Deployment, SimulatedUser, until
 from tests.system.test_guess_path import GUESSES, all_delivered
 
 PEOPLE, EACH = 8, 5
 
 
 @pytest.fixture
-async def queued_players(deployment: Deployment) -> list[Someone]:
+async def queued_players(deployment: Deployment) -> list[SimulatedUser]:
     """The players, with forty guesses in the queue and no worker running."""
     deployment.settings |= {"WORKER_LEASE_MS": "3000", "GUESSES_PER_SECOND": "0", "SWEEP_AFTER_SECONDS": "60"}
     deployment.start("bot")
@@ -93,7 +93,7 @@ async def test_worker_resumed_after_its_lease_expired_changes_no_score(deploymen
     before = await _scores(deployment)
 
     sleeper.resume()
-    assert sleeper.stop() == 0, sleeper.said
+    assert sleeper.stop() == 0, sleeper.output
 
     assert await _scores(deployment) == before
     assert not (await deployment.audit()).violations

@@ -14,9 +14,9 @@ _WITHOUT_ARGUMENTS = [
     if kind not in (GuessRefused, GameRefused) and "__init__" not in vars(kind)
 ]
 
-REFUSED: list[GuessRefused | GameRefused] = [
+SAMPLE_REFUSALS: list[GuessRefused | GameRefused] = [
     *_WITHOUT_ARGUMENTS,
-    refusals.NotSix(7, 6),
+    refusals.WrongLength(7, 6),
     refusals.Empty(4),
     refusals.NotASetting("<b>", ("level",)),
     refusals.TooLong(4_000, 256, 5),
@@ -30,17 +30,17 @@ REFUSED: list[GuessRefused | GameRefused] = [
     refusals.AlreadyTried(3, total=480),
     refusals.AlreadyTried(3, exact=2, misplaced=1),
     refusals.TooFast(1.0, tell=True),
-    refusals.TooMuch(tell=True),
+    refusals.TooManyRequests(tell=True),
     refusals.Banned(tell=True),
     refusals.GameRunning(makers.NOON),
     *(refusals.GameRunning(makers.NOON, "hard pegs fruit", alone=alone) for alone in (True, False)),
     refusals.BadOption("<i>\u202e&" * 10),
-    refusals.OneOfAKind("level", "easy", "hard"),
-    refusals.OneOfAKind("mode", "pegs", "blind"),
-    refusals.OneOfAKind("theme", "fruit", "food"),
-    refusals.OneOfAKind("minutes", "10", "20"),
-    refusals.NotFilling(4, 6, 3),
-    refusals.NotFilling(4, 6, 0),
+    refusals.ConflictingOptions("level", "easy", "hard"),
+    refusals.ConflictingOptions("mode", "pegs", "blind"),
+    refusals.ConflictingOptions("theme", "fruit", "food"),
+    refusals.ConflictingOptions("minutes", "10", "20"),
+    refusals.WrongLengthWithPins(4, 6, 3),
+    refusals.WrongLengthWithPins(4, 6, 0),
     refusals.VoteCounted(2, 3),
     refusals.NoHintsLeft(2),
     refusals.NotCoached("daily"),

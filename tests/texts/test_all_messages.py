@@ -15,7 +15,7 @@ from codemojex.texts.language import language
 from codemojex.texts.markup import fits, plain
 from tests.texts import makers
 from tests.texts.catalogs import inspected, variables
-from tests.texts.refused import REFUSED
+from tests.texts.refused import SAMPLE_REFUSALS
 from tests.texts.samples import all_samples
 from tests.texts.samples.games import PINS
 from tests.texts.test_messages import visible_text
@@ -94,7 +94,7 @@ TAP_REFUSALS += ("no_such_game", "not_your_game")
 
 
 def test_toasts_fit_telegrams_limit_of_200_characters(texts: Texts) -> None:
-    refused = [texts.refused(refusal) for refusal in REFUSED if refusal.reason in TAP_REFUSALS]
+    refused = [texts.refused(refusal) for refusal in SAMPLE_REFUSALS if refusal.reason in TAP_REFUSALS]
     settings = [texts.setting_changed(name, word) for name, each in SHARED.items() for word in each.words]
     others = [texts.privacy_kept(), texts.forgotten()]
 

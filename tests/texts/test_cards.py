@@ -17,7 +17,7 @@ from codemojex.play.people.languages import LANGUAGES
 from codemojex.play.views.cards import CardView
 from codemojex.texts import Texts, texts_in
 from codemojex.texts.cards import MAX_FEED
-from codemojex.texts.markup import count_entities, fits, short
+from codemojex.texts.markup import count_entities, fits, short_name
 from tests.texts import makers
 from tests.texts.test_messages import visible_text
 
@@ -183,11 +183,11 @@ def test_fifty_guesses_fit_on_a_card_with_any_player_names(name: str, code: str,
 
 @given(st.text(max_size=200))
 def test_a_short_name_has_no_entities_and_no_unbalanced_bidi_controls(name: str) -> None:
-    text, found = parse_html(short(name), lambda _: None)
+    text, found = parse_html(short_name(name), lambda _: None)
 
     assert found == []
-    assert count_entities(short(name)) == 0
-    assert len(short(name)) <= 36
+    assert count_entities(short_name(name)) == 0
+    assert len(short_name(name)) <= 36
     assert "\u202e" not in text
     assert text.count("\u2068") == text.count("\u2069") <= 1
 
@@ -197,4 +197,4 @@ def test_a_short_name_has_no_entities_and_no_unbalanced_bidi_controls(name: str)
     [("Ada Lovelace", "Ada Lovelace"), ("Ada Lovelace of Ockham", "Ada Lovelace…"), ("&<>", "&<>")],
 )
 def test_a_short_name_is_truncated_to_twelve_characters(name: str, expected: str) -> None:
-    assert visible_text(short(name)) == expected
+    assert visible_text(short_name(name)) == expected

@@ -7,7 +7,7 @@ from itertools import permutations
 
 from codemojex.coach.replies import _review
 from codemojex.game.candidates import Pegs
-from codemojex.game.coaching import Turn
+from codemojex.game.coaching import GuessResult
 from codemojex.texts import coach
 from codemojex.texts.language import Language, language
 from codemojex.texts.markup import Html
@@ -43,7 +43,7 @@ def test_every_lesson_is_true() -> None:
             guess = rng.choice(possible[-1] if rng.random() < care else CODES) if game else secret
             guesses.append(guess)
             possible.append([code for code in possible[-1] if result(guess, code) == result(guess, secret)])
-        data = _review(SYMBOLS, [Turn(guess, result(guess, secret)) for guess in guesses], rng)
+        data = _review(SYMBOLS, [GuessResult(guess, result(guess, secret)) for guess in guesses], rng)
         lang = Recorder()
 
         text = coach.review(lang, data)

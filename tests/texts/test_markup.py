@@ -17,7 +17,7 @@ from codemojex.texts.markup import (
     count_entities,
     fits,
     plain,
-    short,
+    short_name,
     split_messages,
     truncate,
 )
@@ -64,8 +64,8 @@ def test_a_name_with_many_combining_marks_is_truncated_rather_than_dropped() -> 
     tower = "Z" + "\u0308" * 300
     assert shown(tower).startswith("Z\u0308")
     assert len(shown(tower)) <= 65
-    assert visible_text(short(tower)).startswith("Z\u0308")
-    assert len(short(tower)) <= 33
+    assert visible_text(short_name(tower)).startswith("Z\u0308")
+    assert len(short_name(tower)) <= 33
 
 
 def test_a_name_is_kept_on_one_line() -> None:

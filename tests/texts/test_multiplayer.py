@@ -159,7 +159,7 @@ def test_setting_labels_show_the_name_and_the_value() -> None:
     assert TEXTS.setting_button("clock", "45") == "Time limit: 45 min"
     assert TEXTS.setting_word("theme", "food", chosen=True) == "✓ food"
     assert RUSSIAN.setting_button("level", "hard") == "Уровень: сложный"
-    assert "Level: hard\nTime limit: 5 min" in TEXTS.settings_read({"level": "hard", "clock": "5"})
+    assert "Level: hard\nTime limit: 5 min" in TEXTS.settings_read_only({"level": "hard", "clock": "5"})
 
 
 @pytest.mark.parametrize("texts", [TEXTS, RUSSIAN])

@@ -8,7 +8,7 @@ from codemojex.game.duels import DuelScore
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 from codemojex.play.daily.streaks import Streak
-from codemojex.play.views.leaderboards import RANKED, Leader, LeaderBoard, Period
+from codemojex.play.views.leaderboards import MAX_RANK, Leader, LeaderBoard, Period
 from codemojex.play.views.stats import LevelStats, PlayedGame, StatsView, Totals
 from codemojex.texts import daily, texts_in
 from codemojex.texts.language import language
@@ -94,7 +94,7 @@ def test_stats_without_finished_games_still_show_the_streak() -> None:
 def test_the_history_shows_each_games_result_and_rating_change() -> None:
     game = PlayedGame(7, Level.EASY, Mode.PEGS, 5, 10, True, True, -4, makers.NOON, None)
     lost = replace(game, cracked=False, moved=None)
-    assert visible_text(TEXTS.played([game, lost])).splitlines()[1:] == [
+    assert visible_text(TEXTS.history([game, lost])).splitlines()[1:] == [
         "1. ✅ 5 guesses · easy · November 29 · −4",
         "2. ❌ Not cracked · easy · November 29",
     ]
@@ -108,8 +108,8 @@ def test_top_lists_the_leaders_and_the_readers_own_rank() -> None:
     assert visible_text(TEXTS.top(board, None, Period.MONTH)) == (
         "🏆 Leaderboard · this month\n\n⭐ Rating\n1. <Ada> · 1642\n2. 🎭 Anonymous · 1600\n\nYou: 31. Bob · 1400"
     )
-    far = LeaderBoard(board.rows, replace(board.rows[0], rank=RANKED + 1))
-    assert f"You: {RANKED}+. " in visible_text(TEXTS.top(far, None, Period.LAST))
+    far = LeaderBoard(board.rows, replace(board.rows[0], rank=MAX_RANK + 1))
+    assert f"You: {MAX_RANK}+. " in visible_text(TEXTS.top(far, None, Period.LAST))
     assert "No one has a rating yet" in TEXTS.top(LeaderBoard(()), None, Period.ALL)
 
 
@@ -117,7 +117,7 @@ def test_a_group_leaderboard_shows_wins_and_marks_provisional_ratings() -> None:
     board = LeaderBoard((Leader(1, 5, "Ada", 1_540, provisional=True), Leader(2, 6, "Bo", None, wins=3)))
     text = visible_text(TEXTS.top(board, "<Gang>", Period.ALL))
     assert text.startswith("🏆 <Gang> · all time\n\n⭐ Rating\n1. Ada · 1540?\n2. Bo · 3 wins\nA “?” marks")
-    buttons = TEXTS.top_buttons(Period.ALL, grouped=True, here=True)["inline_keyboard"]
+    buttons = TEXTS.top_buttons(Period.ALL, in_group=True, group_only=True)["inline_keyboard"]
     assert [[button["callback_data"] for button in row] for row in buttons] == [
         ["/top today", "/top week"],
         ["/top month", "/top last", "/top all"],

@@ -8,7 +8,7 @@ from codemojex.game import refusals
 from codemojex.game.refusals import GameRefused, GuessRefused
 from codemojex.texts import Texts
 from codemojex.texts.refusals import REFUSALS
-from tests.texts.refused import REFUSED
+from tests.texts.refused import SAMPLE_REFUSALS
 from tests.texts.test_messages import visible_text
 
 TEXTS = Texts()
@@ -26,11 +26,11 @@ def test_every_refusal_has_a_message_in_the_table() -> None:
     }
 
     assert {kind.reason for kind in kinds} == set(REFUSALS)
-    assert {refusal.reason for refusal in REFUSED} == set(REFUSALS)
+    assert {refusal.reason for refusal in SAMPLE_REFUSALS} == set(REFUSALS)
 
 
 def test_no_two_refusals_have_the_same_message() -> None:
-    messages = [TEXTS.refused(refusal) for refusal in REFUSED]
+    messages = [TEXTS.refused(refusal) for refusal in SAMPLE_REFUSALS]
     assert len(set(messages)) == len(messages)
 
 
@@ -44,7 +44,7 @@ def test_an_unknown_refusal_gets_a_generic_message() -> None:
 @pytest.mark.parametrize(
     ("refusal", "expected"),
     [
-        (refusals.NotSix(7, 6), "you sent 7"),
+        (refusals.WrongLength(7, 6), "you sent 7"),
         (refusals.Repeated(4, 1, "🍎"), "🍎 is in spots 1 and 4."),
         (refusals.Unknown(((3, "🥝"),)), "This game doesn't use 🥝 (spot 3)."),
         (refusals.Unknown(((1, "🐶"), (6, "<"))), "🐶 (spot 1), < (spot 6)."),
@@ -55,12 +55,12 @@ def test_an_unknown_refusal_gets_a_generic_message() -> None:
         (refusals.BadOption("fruits"), "“fruits”"),
         (refusals.BadOption("fruits"), "1 to 1440 minutes"),
         (
-            refusals.OneOfAKind("level", "easy", "hard"),
+            refusals.ConflictingOptions("level", "easy", "hard"),
             "Pick one level: easy or hard?",
         ),
-        (refusals.OneOfAKind("mode", "pegs", "blind"), "Pick one mode: pegs or blind?"),
-        (refusals.OneOfAKind("theme", "fruit", "food"), "Pick one theme: fruit or food?"),
-        (refusals.OneOfAKind("minutes", "10", "20"), "one time limit: 10 or 20 minutes?"),
+        (refusals.ConflictingOptions("mode", "pegs", "blind"), "Pick one mode: pegs or blind?"),
+        (refusals.ConflictingOptions("theme", "fruit", "food"), "Pick one theme: fruit or food?"),
+        (refusals.ConflictingOptions("minutes", "10", "20"), "one time limit: 10 or 20 minutes?"),
         (refusals.BadMinutes("0", 1, 1_440), "“0” isn't a valid time limit. Choose 1 to 1440 minutes"),
     ],
 )
@@ -71,4 +71,4 @@ def test_a_refusal_names_what_was_wrong(refusal: GuessRefused | GameRefused, exp
 def test_a_rate_limit_refusal_has_no_message_after_the_first_warning() -> None:
     assert TEXTS.refused(refusals.TooFast(1.0, tell=True)) is not None
     assert TEXTS.refused(refusals.TooFast(1.0, tell=False)) is None
-    assert TEXTS.refused(refusals.TooMuch(tell=False)) is None
+    assert TEXTS.refused(refusals.TooManyRequests(tell=False)) is None

@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 import pytest
 
 from codemojex.game import zones as rules
-from codemojex.game.calendar import clock
+from codemojex.game.calendar import format_clock
 from codemojex.texts import times, zones
 from codemojex.texts.language import language, languages
 from codemojex.texts.markup import plain
@@ -33,7 +33,7 @@ WINTER, SUMMER = datetime(2026, 1, 15, 12, tzinfo=UTC), datetime(2026, 7, 15, 12
 def test_read_time_accepts_common_formats_in_each_language(expected, typed):
     for each in typed.split("|"):
         minute, rest = times.read_time(times.keywords(each.split()))
-        assert (clock(minute), rest) == (expected, []), each
+        assert (format_clock(minute), rest) == (expected, []), each
 
 
 @pytest.mark.parametrize("typed", ["25", "20:60", "13am", "8:3", "-8", "tomorrow", "pm", "８"])
@@ -78,4 +78,4 @@ def test_every_offered_zone_exists_and_is_found_by_its_label(code):
     ],
 )
 def test_a_clock_implies_the_most_likely_zone(code, now, shows, expected):
-    assert rules.showing(shows, now, zones.likely(language(code))) == expected
+    assert rules.zone_for_clock(shows, now, zones.likely(language(code))) == expected

@@ -34,7 +34,7 @@ async def plan_everything(store, at: datetime, monkeypatch) -> Table:
     def plan(tx):
         outbox.write(tx, mint, at, ADA.id, "text", {"text": "Hello"})
         reminders.choose(tx, ADA.id, 19 * 60, at, "UTC")
-        schedules._plan(tx, table.room.id, ScheduleKind.ROUND, at + schedules.PAUSE)
+        schedules._schedule(tx, table.room.id, ScheduleKind.ROUND, at + schedules.ROUND_PAUSE)
         preferences.choose(tx, GROUP, preferences.SHARED["daily"], "09:00")
         schedules.plan_daily(tx, table.room, at, "UTC")
 
@@ -53,8 +53,8 @@ async def test_work_planned_in_the_future_becomes_due_as_usual(store, now, monke
 
     soon = now + timedelta(seconds=30)
     assert (await table.row()).closes_at == now + timedelta(minutes=15)
-    assert len(await store.read(lambda tx: sweep.stuck(tx, soon, 10))) == 1
-    assert ADA.id in await store.read(lambda tx: outbox.chats_waiting(tx, 10, since=soon))
+    assert len(await store.read(lambda tx: sweep.stuck_guesses(tx, soon, 10))) == 1
+    assert ADA.id in await store.read(lambda tx: outbox.pending_chats(tx, 10, since=soon))
     assert await store.read(lambda tx: reminders.any_due(tx, soon))
     due_at = {row.kind: row.due_at for row in await rows(store, schema.schedules)}
     assert due_at[ScheduleKind.ROUND] == now

@@ -17,7 +17,7 @@ from codemojex.play.admission import enqueued
 from codemojex.play.admission.guesses import guess_job
 from codemojex.play.outbox import outbox
 from codemojex.play.outbox.outbox import ANSWER_LOST, NoticeRef
-from codemojex.process.connections import examine
+from codemojex.process.connections import run_audit
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store import schema
 from codemojex.store.engine import Store
@@ -26,9 +26,9 @@ from codemojex.upkeep.reconciler import Reconciler
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
 from emq.keys import Keyspace
 from emq.queue.admin import Admin
-from tests.play.makers import ADA, BO, CY, FAR, MISS, NEAR, SECRET, T0, Table, group, rows, seat
+from tests.play.makers import ADA, BO, CY, FAR, MISS, NEAR, SECRET, T0, Table, group, open_table, rows
 from tests.system.deployment import until
-from tests.system.test_pausing import working
+from tests.system.test_pausing import running_worker
 
 guesses, notices, games = schema.guesses, schema.notices, schema.games
 LATER = T0 + timedelta(hours=3)
@@ -60,7 +60,7 @@ class Harness:
 
     async def audit(self, now: datetime = LATER) -> set[str]:
         """Return the names of the audit checks that fail."""
-        report = await examine(self.store, self.settings, now)
+        report = await run_audit(self.store, self.settings, now)
         assert report.unasked is None
         return {bad.name for bad in report.violations}
 
@@ -106,7 +106,7 @@ class Harness:
 
         def deliver(tx):
             ids = list(tx.execute(select(notices.c.id).where(notices.c.sent_at.is_(None))).scalars())
-            outbox.sent(tx, ids, 5, self.table.at(9))
+            outbox.mark_delivered(tx, ids, 5, self.table.at(9))
 
         await self.store.transact(deliver)
 
@@ -122,7 +122,7 @@ class Harness:
         async def scored() -> bool:
             return all(row.scored_at is not None for row in await self.table.guesses())
 
-        async with working(self.lanes, self.store):
+        async with running_worker(self.lanes, self.store):
             await until(scored, "every guess has its score")
 
 
@@ -308,13 +308,13 @@ async def test_reconciler_leaves_healthy_jobs_unchanged(harness: Harness) -> Non
 
     assert await harness.snapshot() == before
     assert harness.woken == []
-    report = await examine(harness.store, harness.settings, LATER)
+    report = await run_audit(harness.store, harness.settings, LATER)
     assert (report.counts["in_queue"], report.counts["in_hand"], report.counts["set_aside"]) == (2, 1, 0)
 
 
 async def test_concurrent_sweeps_make_each_repair_once(harness: Harness) -> None:
     await _lost(harness)
-    other = await seat(harness.store, (CY,), minutes=1)
+    other = await open_table(harness.store, (CY,), minutes=1)
 
     await asyncio.gather(*(harness.sweep() for _ in range(3)))
 
@@ -362,6 +362,6 @@ async def test_message_sent_twice_without_a_response_is_marked_as_delivered(harn
 
 async def test_audit_reports_an_unavailable_queue_without_a_violation(harness: Harness) -> None:
     unreachable = harness.settings.model_copy(update={"redis_url": "redis://127.0.0.1:1"})
-    report = await examine(harness.store, unreachable, LATER)
+    report = await run_audit(harness.store, unreachable, LATER)
     assert report.holds
     assert "127.0.0.1:1" in (report.unasked or "")

@@ -18,10 +18,10 @@ from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 from codemojex.play.admission import updates
 from codemojex.play.outbox import outbox
-from codemojex.play.outbox.outbox import Draft
+from codemojex.play.outbox.outbox import NewNotice
 from codemojex.play.privacy import forget
 from codemojex.play.results import trend
-from codemojex.play.results.periods import EVERYBODY
+from codemojex.play.results.periods import GLOBAL_SCOPE
 from codemojex.play.rooms import challenges, game_options
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.views import leaderboards, stats
@@ -42,9 +42,9 @@ from tests.play.makers import (
     WRONG,
     group,
     mint,
+    open_table,
     puzzle,
     rows,
-    seat,
 )
 
 LATER = T0 + timedelta(days=60)
@@ -62,9 +62,9 @@ async def _play(table, *guesses, cause=None):
 
 async def _deliver_all(store):
     def deliver(tx):
-        waiting = outbox.WAITS
+        waiting = outbox.PENDING
         ids = list(tx.execute(select(schema.notices.c.id).where(waiting)).scalars())
-        outbox.sent(tx, ids, 5, T0 + timedelta(seconds=9))
+        outbox.mark_delivered(tx, ids, 5, T0 + timedelta(seconds=9))
         tx.execute(update(schema.guesses).values(enqueued_at=T0))
 
     await store.transact(deliver)
@@ -77,11 +77,11 @@ async def _visible_stats(store, now=LATER):
     def read(tx):
         seen = [stats.stats(tx, who.id, today) for who in PEOPLE]
         for period in leaderboards.Period:
-            seen.append(leaderboards.board_of_everybody(tx, period, now, TZ, ADA.id))
-            seen.append(leaderboards.board_of_group(tx, GROUP, period, now, TZ, ADA.id))
-            seen += [points_board(tx, scope, period, today, ADA.id) for scope in (EVERYBODY, GROUP)]
+            seen.append(leaderboards.global_leaderboard(tx, period, now, TZ, ADA.id))
+            seen.append(leaderboards.group_leaderboard(tx, GROUP, period, now, TZ, ADA.id))
+            seen += [points_board(tx, scope, period, today, ADA.id) for scope in (GLOBAL_SCOPE, GROUP)]
         room_id = tx.scalar(select(schema.rooms.c.id).filter_by(chat_id=GROUP))
-        return seen, game_options.played_in(tx, room_id)
+        return seen, game_options.last_level_in_room(tx, room_id)
 
     return await store.read(read)
 
@@ -93,17 +93,17 @@ async def _violations(store, now):
 async def test_folding_old_games_does_not_change_stats_or_leaderboards(store, monkeypatch):
     # Old solo, group and daily games, one game shared as a challenge, and one that is still open.
     monkeypatch.setattr(retention, "_PLAYERS_PER_STEP", 2)  # so that the daily needs several steps
-    solo = await seat(store)
+    solo = await open_table(store)
     shared = await _play(solo, (NEAR, ADA), (SECRET, ADA))
     code = await store.transact(lambda tx: challenges.code_of(tx, solo.ada, shared, T0, random.Random(1)))
-    await _play(await seat(store), (FAR, ADA), (SECRET, ADA))
-    await _play(await seat(store), (FAR, ADA), cause=EndReason.GAVE_UP)
-    last = await _play(await seat(store), (SECRET, ADA))
+    await _play(await open_table(store), (FAR, ADA), (SECRET, ADA))
+    await _play(await open_table(store), (FAR, ADA), cause=EndReason.GAVE_UP)
+    last = await _play(await open_table(store), (SECRET, ADA))
     day = await puzzle(store)
     await _play(day, (FAR, BO), (SECRET, BO), (SECRET, ADA), (SECRET, CY), cause=EndReason.DAY_OVER)
     await _play(await group(store), (FAR, ADA), (SECRET, BO), (NEAR, CY))
     last_in_group = await _play(await group(store), (SECRET, ADA))
-    ongoing = await seat(store, [BO])
+    ongoing = await open_table(store, [BO])
     ongoing.messages = _messages
     await ongoing.score(*await ongoing.admit((WRONG[1], BO)))
     await _deliver_all(store)
@@ -112,7 +112,7 @@ async def test_folding_old_games_does_not_change_stats_or_leaderboards(store, mo
 
     cleaner = Retention(store, KEPT)
     for minutes in range(3):
-        await cleaner.let_go(LATER + timedelta(minutes=minutes))
+        await cleaner.delete_expired(LATER + timedelta(minutes=minutes))
 
     kept = {shared.id, last.id, last_in_group.id, ongoing.game.id}
     assert {row.id for row in await rows(store, schema.games)} == kept
@@ -124,7 +124,7 @@ async def test_folding_old_games_does_not_change_stats_or_leaderboards(store, mo
     assert (deployment.games_folded, deployment.guesses_folded) == (4, 10)
 
     # The challenge still works, and a privacy deletion also removes the folded results.
-    friend = await seat(store, [CY])
+    friend = await open_table(store, [CY])
     await friend.settle(EndReason.GAVE_UP)
     opened = await store.transact(
         lambda tx: challenges.accept(tx, friend.people[CY.id], friend.room, code, LATER, random.Random(1))
@@ -137,17 +137,17 @@ async def test_folding_old_games_does_not_change_stats_or_leaderboards(store, mo
 
 async def test_pending_and_recent_notices_are_kept(store):
     def write(tx):
-        old = outbox.write_many(tx, mint, T0, [Draft(ADA.id, "text", {"text": "told"})])
-        outbox.sent(tx, [old[0].id], 1, T0)
-        outbox.write_many(tx, mint, T0, [Draft(ADA.id, "text", {"text": "waits"})])
-        recent = outbox.write_many(tx, mint, LATER, [Draft(ADA.id, "text", {"text": "young"})])
-        outbox.sent(tx, [recent[0].id], 1, LATER)
+        old = outbox.write_many(tx, mint, T0, [NewNotice(ADA.id, "text", {"text": "told"})])
+        outbox.mark_delivered(tx, [old[0].id], 1, T0)
+        outbox.write_many(tx, mint, T0, [NewNotice(ADA.id, "text", {"text": "waits"})])
+        recent = outbox.write_many(tx, mint, LATER, [NewNotice(ADA.id, "text", {"text": "young"})])
+        outbox.mark_delivered(tx, [recent[0].id], 1, LATER)
 
     await store.transact(write)
 
-    await Retention(store, RetentionTimes()).let_go(LATER)
+    await Retention(store, RetentionTimes()).delete_expired(LATER)
     assert len(await rows(store, schema.notices)) == 3  # by default, notices are kept forever
-    await Retention(store, KEPT).let_go(LATER)
+    await Retention(store, KEPT).delete_expired(LATER)
 
     assert [(row.sent_at, row.created_at) for row in await rows(store, schema.notices)] == [
         (None, T0),
@@ -163,7 +163,7 @@ async def test_stats_and_leaderboards_are_the_same_after_deletion(store, monkeyp
     left = [len(await rows(store, schema.games))]
 
     for days in (40, 10, 1):
-        await Retention(store, RetentionTimes(timedelta(days), timedelta(days))).let_go(now)
+        await Retention(store, RetentionTimes(timedelta(days), timedelta(days))).delete_expired(now)
 
         left.append(len(await rows(store, schema.games)))
         assert await _visible_stats(store, now) == before
@@ -171,7 +171,7 @@ async def test_stats_and_leaderboards_are_the_same_after_deletion(store, monkeyp
     assert await _violations(store, now) == []
 
     # The summaries do not grow with the history.
-    rated = sum(row.games for row in await rows(store, schema.sums, scope=EVERYBODY, player_id=ADA.id))
+    rated = sum(row.games for row in await rows(store, schema.sums, scope=GLOBAL_SCOPE, player_id=ADA.id))
     assert len(await rows(store, schema.rating_changes, player_id=ADA.id)) == min(rated, trend.GAMES)
     assert {row.period for row in await rows(store, schema.points) if row.period.startswith("2026")} == {
         "2026-12"
@@ -180,10 +180,10 @@ async def test_stats_and_leaderboards_are_the_same_after_deletion(store, monkeyp
 
 async def test_deleted_solo_blind_games_stay_in_the_totals(store):
     for _ in range(3):
-        await _play(await seat(store, mode=Mode.BLIND), (NEAR, ADA), (SECRET, ADA))
+        await _play(await open_table(store, mode=Mode.BLIND), (NEAR, ADA), (SECRET, ADA))
     await _deliver_all(store)
 
-    await Retention(store, KEPT).let_go(LATER)
+    await Retention(store, KEPT).delete_expired(LATER)
 
     assert len(await rows(store, schema.games)) == 1
     view = await store.read(lambda tx: stats.stats(tx, ADA.id, "2027-01-30"))
@@ -191,22 +191,22 @@ async def test_deleted_solo_blind_games_stay_in_the_totals(store):
 
 
 async def test_a_player_keeps_their_level_when_their_last_game_was_never_played(store):
-    await _play(await seat(store), (SECRET, ADA))
-    await (await seat(store)).settle(EndReason.GAVE_UP)
+    await _play(await open_table(store), (SECRET, ADA))
+    await (await open_table(store)).settle(EndReason.GAVE_UP)
     await _deliver_all(store)
 
-    await Retention(store, KEPT).let_go(LATER)
+    await Retention(store, KEPT).delete_expired(LATER)
 
-    assert await store.read(lambda tx: game_options.standing_level(tx, ADA.id)) is Level.HARD
+    assert await store.read(lambda tx: game_options.last_level_of_player(tx, ADA.id)) is Level.HARD
 
 
 async def test_a_game_is_not_deleted_before_its_points_are_counted(store):
     for _ in range(2):
-        await _play(await seat(store), (SECRET, ADA))
+        await _play(await open_table(store), (SECRET, ADA))
     await _deliver_all(store)
     await store.transact(lambda tx: tx.execute(update(schema.finishes).values(counted=False)))
 
-    await Retention(store, KEPT).let_go(LATER)
+    await Retention(store, KEPT).delete_expired(LATER)
 
     assert len(await rows(store, schema.games)) == 2
 
@@ -214,17 +214,17 @@ async def test_a_game_is_not_deleted_before_its_points_are_counted(store):
 async def _old_data(store):
     """Store two games, a failed update and a held update."""
     for _ in range(2):
-        await _play(await seat(store), (NEAR, ADA), (SECRET, ADA))
+        await _play(await open_table(store), (NEAR, ADA), (SECRET, ADA))
     await _deliver_all(store)
-    await store.transact(lambda tx: updates.poisoned(tx, 1, "ValueError", "{}", T0))
-    await store.transact(lambda tx: updates.poisoned(tx, 2, updates.PUT_OFF, "held", T0))
+    await store.transact(lambda tx: updates.quarantine_update(tx, 1, "ValueError", "{}", T0))
+    await store.transact(lambda tx: updates.quarantine_update(tx, 2, updates.HELD, "held", T0))
 
 
 async def test_default_settings_delete_nothing(store):
     await _old_data(store)
     before = [await rows(store, table) for table in schema.metadata.sorted_tables]
 
-    await Retention(store, RetentionTimes.of(read_settings(_env_file=None))).let_go(
+    await Retention(store, RetentionTimes.of(read_settings(_env_file=None))).delete_expired(
         T0 + timedelta(days=3_650)
     )
 
@@ -238,8 +238,8 @@ async def test_deletions_are_logged_once_and_spare_held_updates(store):
     sweep = Retention(store, RetentionTimes.of(settings))
 
     with capture_logs() as logged:
-        await sweep.let_go(LATER)
-        await sweep.let_go(LATER)
+        await sweep.delete_expired(LATER)
+        await sweep.delete_expired(LATER)
 
     event = {"event": ANY, "event_key": "retention.deleted", "log_level": "info"}
     assert logged == [
@@ -247,4 +247,4 @@ async def test_deletions_are_logged_once_and_spare_held_updates(store):
         event | {"older_than": "2027-01-20T12:00:00+00:00", "notices": notices},
         event | {"older_than": "2027-01-10T12:00:00+00:00", "games": 1, "guesses": 2},
     ]
-    assert await store.read(updates.waiting) == ["held"]
+    assert await store.read(updates.held_updates) == ["held"]

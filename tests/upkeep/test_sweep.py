@@ -11,7 +11,7 @@ from codemojex.play.admission import enqueued, updates
 from codemojex.play.admission.guesses import Limits
 from codemojex.play.admission.updates import UpdateKey
 from codemojex.play.outbox import cards, once, outbox
-from codemojex.play.outbox.outbox import Draft
+from codemojex.play.outbox.outbox import NewNotice
 from codemojex.play.people import players
 from codemojex.store import schema
 from codemojex.upkeep.queries import retention, sweep
@@ -28,8 +28,8 @@ from tests.play.makers import (
     composer,
     group,
     mint,
+    open_table,
     rows,
-    seat,
 )
 
 STRANGER = 5_000_000_999
@@ -48,8 +48,8 @@ async def test_unmarked_guesses_are_listed_in_order_with_their_payloads(table):
     receipts = await table.admit(*((wrong, ADA) for wrong in WRONG[:4]))
     await _mark(table, receipts[1:2], 2)
 
-    found = await _read(table, enqueued.unqueued, 2)
-    rest = await _read(table, enqueued.unqueued, 10, found[-1].id)
+    found = await _read(table, enqueued.find_unqueued, 2)
+    rest = await _read(table, enqueued.find_unqueued, 10, found[-1].id)
 
     assert found == [receipts[0].item, receipts[2].item]
     assert [job.id for job in rest] == [receipts[3].id]
@@ -67,9 +67,9 @@ async def test_a_queued_guess_without_a_score_is_stuck_after_a_while(table):
     await _mark(table, receipts[:2], 10)
     await table.score(receipts[0])
 
-    assert await _read(table, sweep.stuck, table.at(1), 10) == []
-    assert [job.id for job in await _read(table, sweep.stuck, table.at(5), 10)] == [receipts[2].id]
-    assert [job.id for job in await _read(table, sweep.stuck, table.at(11), 10)] == [
+    assert await _read(table, sweep.stuck_guesses, table.at(1), 10) == []
+    assert [job.id for job in await _read(table, sweep.stuck_guesses, table.at(5), 10)] == [receipts[2].id]
+    assert [job.id for job in await _read(table, sweep.stuck_guesses, table.at(11), 10)] == [
         receipts[1].id, receipts[2].id,
     ]  # fmt: skip
 
@@ -81,7 +81,7 @@ async def test_enqueued_guesses_of_a_paused_player_are_not_stuck(store):
     await _mark(table, queued, 2)
     fresh = await table.admit((FAR, ADA), (FAR, BO))
 
-    found = await _read(table, sweep.stuck, table.at(60), 10, [ADA.id])
+    found = await _read(table, sweep.stuck_guesses, table.at(60), 10, [ADA.id])
 
     assert [job.id for job in found] == [queued[1].id, fresh[0].id, fresh[1].id]
     assert [job.player_id for job in found] == [BO.id, ADA.id, BO.id]
@@ -91,7 +91,7 @@ async def test_enqueueing_a_guess_again_restarts_its_stuck_timeout(table):
     receipts = await table.admit((NEAR, ADA))
     await _mark(table, receipts, 10)
     await _mark(table, receipts, 100)
-    assert await _read(table, sweep.stuck, table.at(50), 10) == []
+    assert await _read(table, sweep.stuck_guesses, table.at(50), 10) == []
 
 
 async def test_stuck_guesses_can_be_read_in_pages(table):
@@ -100,7 +100,7 @@ async def test_stuck_guesses_can_be_read_in_pages(table):
     ids = [receipt.id for receipt in receipts]
 
     found, after = [], ""
-    while lost := await _read(table, sweep.stuck, table.at(60), 2, (), after):
+    while lost := await _read(table, sweep.stuck_guesses, table.at(60), 2, (), after):
         after = lost[-1].id
         found += [job.id for job in lost]
 
@@ -108,34 +108,34 @@ async def test_stuck_guesses_can_be_read_in_pages(table):
 
 
 async def test_timed_out_cracked_and_exhausted_games_are_due_for_settlement(store):
-    timed = await seat(store, [ADA], minutes=1)
-    cracked = await seat(store, [BO])
-    exhausted = await seat(store, [CY], limits=Limits(alone=1, per_second=0))
+    timed = await open_table(store, [ADA], minutes=1)
+    cracked = await open_table(store, [BO])
+    exhausted = await open_table(store, [CY], limits=Limits(alone=1, per_second=0))
     crowd = await group(store, limits=Limits(group=1, per_second=0))
     await cracked.score(*await cracked.admit((SECRET, BO)))
     await exhausted.score(*await exhausted.admit((NEAR, CY)))
     await crowd.score(*await crowd.admit((NEAR, ADA)))
 
     due_now = [cracked.game.id, exhausted.game.id]
-    assert await _read(timed, sweep.unsettled, T0 + timedelta(seconds=59)) == sorted(due_now)
-    assert await _read(timed, sweep.unsettled, T0 + timedelta(seconds=60)) == sorted(
+    assert await _read(timed, sweep.games_to_settle, T0 + timedelta(seconds=59)) == sorted(due_now)
+    assert await _read(timed, sweep.games_to_settle, T0 + timedelta(seconds=60)) == sorted(
         [timed.game.id, *due_now]
     )
 
     for table in (timed, cracked, exhausted):
         assert await table.settle(seconds=60) is not None
 
-    assert await _read(timed, sweep.unsettled, T0 + timedelta(seconds=60)) == []
+    assert await _read(timed, sweep.games_to_settle, T0 + timedelta(seconds=60)) == []
 
 
 async def test_a_scored_guess_without_a_notice_gets_one(table):
     await table.score(*await table.admit((NEAR, ADA), (FAR, ADA)))
     await table.store.transact(lambda tx: tx.execute(delete(schema.notices)))
 
-    assert await table.store.read(sweep.left_untold)
-    refs = await table.store.transact(lambda tx: sweep.untold(tx, 10, table.at(60), mint))
-    again = await table.store.transact(lambda tx: sweep.untold(tx, 10, table.at(61), mint))
-    left = await table.store.read(sweep.left_untold)
+    assert await table.store.read(sweep.any_missing_notice)
+    refs = await table.store.transact(lambda tx: sweep.write_missing_notices(tx, 10, table.at(60), mint))
+    again = await table.store.transact(lambda tx: sweep.write_missing_notices(tx, 10, table.at(61), mint))
+    left = await table.store.read(sweep.any_missing_notice)
 
     notices = await rows(table.store, schema.notices)
     assert [json.loads(row.data)["total"] for row in notices] == [560, 240]
@@ -149,24 +149,26 @@ async def test_dropped_results_get_no_new_notice(table):
     await table.store.transact(lambda tx: outbox.drop_chat(tx, ADA.id, "blocked", T0))
     await table.store.transact(lambda tx: tx.execute(delete(schema.notices)))
 
-    assert not await table.store.read(sweep.left_untold)
-    assert await table.store.transact(lambda tx: sweep.untold(tx, 10, table.at(60), mint)) == []
+    assert not await table.store.read(sweep.any_missing_notice)
+    assert (
+        await table.store.transact(lambda tx: sweep.write_missing_notices(tx, 10, table.at(60), mint)) == []
+    )
 
 
 async def test_retry_restores_dropped_notices_but_not_delivered_or_exhausted_ones(store):
     # Five results, of which one is delivered and one has no attempts left, plus a card, a reminder and a reply whose
     # text is erased when it is dropped.
-    table = await seat(store)
+    table = await open_table(store)
     await table.score(*await table.admit(*((wrong, ADA) for wrong in WRONG[:5])))
     delivered, exhausted, *others = [notice.id for notice in await rows(store, schema.notices)]
     card = await composer(store, table.game.id, ADA.id)
 
     def drop(tx):
-        outbox.sent(tx, [delivered], None, T0, outbox.ANSWER_LOST)
+        outbox.mark_delivered(tx, [delivered], None, T0, outbox.ANSWER_LOST)
         tx.execute(update(schema.notices).where(schema.notices.c.id == exhausted).values(sends=2))
         drafts = [
-            Draft(ADA.id, "reminder", {"day": 1}, player_id=ADA.id),
-            Draft(ADA.id, "text", {"text": "Hi"}),
+            NewNotice(ADA.id, "reminder", {"day": 1}, player_id=ADA.id),
+            NewNotice(ADA.id, "text", {"text": "Hi"}),
         ]
         outbox.write_many(tx, mint, T0, drafts)
         cards.refresh(tx, mint, T0, card)
@@ -180,20 +182,20 @@ async def test_retry_restores_dropped_notices_but_not_delivered_or_exhausted_one
 
     # The card's dropped refresh is merged into its newer one.
     assert (one, rest) == (sweep.RetryResult(1, 0, 0), sweep.RetryResult(3, 0, 3))
-    waiting = await store.read(lambda tx: outbox.waiting(tx, ADA.id, 10))
+    waiting = await store.read(lambda tx: outbox.pending_notices(tx, ADA.id, 10))
     assert [notice.id for notice in waiting] == [*others, newer.id]
     assert [bool(guess.dropped_at) for guess in await table.guesses()] == [False, True, False, False, False]
 
     # Nothing is retried while the player is blocking the bot.
     await store.transact(lambda tx: outbox.drop_chat(tx, ADA.id, "blocked", T0))
-    await store.transact(lambda tx: players.unreachable(tx, ADA.id, T0))
+    await store.transact(lambda tx: players.mark_unreachable(tx, ADA.id, T0))
     assert await store.transact(lambda tx: sweep.retry(tx, [ADA.id], [])) == sweep.RetryResult(0, 4, 3)
 
 
 async def test_a_crack_that_is_not_settled_yet_gets_no_notice_from_the_sweep(store):
     table = await group(store)
     await table.score(*await table.admit((SECRET, ADA), (NEAR, BO)))
-    assert await store.transact(lambda tx: sweep.untold(tx, 10, table.at(60), mint)) == []
+    assert await store.transact(lambda tx: sweep.write_missing_notices(tx, 10, table.at(60), mint)) == []
     await table.settle()
     assert [row.kind for row in await rows(store, schema.notices)] == ["result", "late", "ended"]
 
@@ -203,7 +205,7 @@ async def test_late_guess_that_lost_its_notice_gets_a_late_notice(store):
     await table.score(*await table.admit((SECRET, ADA), (NEAR, BO)))
     await table.settle()
     await store.transact(lambda tx: tx.execute(delete(schema.notices)))
-    await store.transact(lambda tx: sweep.untold(tx, 10, table.at(60), mint))
+    await store.transact(lambda tx: sweep.write_missing_notices(tx, 10, table.at(60), mint))
     assert [row.kind for row in await rows(store, schema.notices)] == ["result", "late"]
 
 
@@ -211,12 +213,14 @@ async def test_delivered_guess_gets_no_new_notice(table):
     await table.score(*await table.admit((NEAR, ADA)))
     await table.store.transact(lambda tx: tx.execute(delete(schema.notices)))
     await table.store.transact(lambda tx: tx.execute(update(schema.guesses).values(told_at=T0)))
-    assert await table.store.transact(lambda tx: sweep.untold(tx, 10, table.at(60), mint)) == []
+    assert (
+        await table.store.transact(lambda tx: sweep.write_missing_notices(tx, 10, table.at(60), mint)) == []
+    )
 
 
 async def test_chats_with_pending_notices_are_listed(table):
     await table.score(*await table.admit((NEAR, ADA)))
-    assert list(await _read(table, outbox.chats_waiting, 10)) == [ADA.id]
+    assert list(await _read(table, outbox.pending_chats, 10)) == [ADA.id]
 
 
 async def test_old_update_records_are_deleted(store):
@@ -225,27 +229,27 @@ async def test_old_update_records_are_deleted(store):
             updates.record(tx, UpdateKey(n, "message", ADA.id, n), "handled", T0 + timedelta(days=n))
 
     await store.transact(record)
-    dropped = await store.transact(lambda tx: retention.forget_updates(tx, T0 + timedelta(days=1), 10))
+    dropped = await store.transact(lambda tx: retention.delete_old_updates(tx, T0 + timedelta(days=1), 10))
     assert dropped == 1
     assert [row.update_id for row in await rows(store, schema.updates)] == [1, 2]
 
 
 async def test_data_of_an_unregistered_person_is_erased_once_nothing_is_pending(store):
     # Only the stranger is affected: Ada is a registered player, and a group is not a person.
-    drafts = [Draft(chat_id, "text", {"text": "Help!"}) for chat_id in (STRANGER, ADA.id, GROUP)]
+    drafts = [NewNotice(chat_id, "text", {"text": "Help!"}) for chat_id in (STRANGER, ADA.id, GROUP)]
 
     def answer(tx):
-        players.seen(tx, ADA, T0)
+        players.upsert_player(tx, ADA, T0)
         for n, chat_id in enumerate((STRANGER, ADA.id, GROUP)):
             updates.record(tx, UpdateKey(n, "message", chat_id, 1), "handled", T0)
-        once.first_time(tx, STRANGER, "edited", T0)
+        once.record_if_new(tx, STRANGER, "edited", T0)
         return outbox.write_many(tx, mint, T0, drafts)
 
     refs = await store.transact(answer)
 
     # Nothing is erased while the reply is pending.
     assert await forget_strangers(store) == 0
-    await store.transact(lambda tx: outbox.sent(tx, [ref.id for ref in refs], 1, T0))
+    await store.transact(lambda tx: outbox.mark_delivered(tx, [ref.id for ref in refs], 1, T0))
     assert await forget_strangers(store) == 1
     assert await forget_strangers(store) == 0
 
@@ -259,7 +263,7 @@ async def test_data_of_an_unregistered_person_is_erased_once_nothing_is_pending(
 async def test_unregistered_people_are_scanned_in_pages(store):
     # Ada has many updates, and three strangers have one or two each.
     def record(tx):
-        players.seen(tx, ADA, T0)
+        players.upsert_player(tx, ADA, T0)
         for n, chat_id in enumerate(
             [ADA.id] * 5 + [STRANGER, STRANGER + 1, STRANGER + 1, STRANGER + 2, GROUP]
         ):
@@ -269,7 +273,7 @@ async def test_unregistered_people_are_scanned_in_pages(store):
 
     results, after = [], 0
     while after is not None:
-        result = await store.transact(lambda tx, after=after: sweep.forget_strangers(tx, 2, after))
+        result = await store.transact(lambda tx, after=after: sweep.forget_unregistered(tx, 2, after))
         results.append(result)
         after = result.last_id
 
@@ -283,7 +287,7 @@ async def test_unregistered_people_are_scanned_in_pages(store):
 
 async def forget_strangers(store):
     """Run one full scan and return the number of people forgotten."""
-    result = await store.transact(lambda tx: sweep.forget_strangers(tx, 100))
+    result = await store.transact(lambda tx: sweep.forget_unregistered(tx, 100))
     assert result.last_id is None
     return result.people
 
@@ -291,7 +295,9 @@ async def forget_strangers(store):
 async def test_old_failed_updates_are_deleted(store):
     for days in (0, 2):
         at = T0 + timedelta(days=days)
-        await store.transact(lambda tx, at=at: updates.poisoned(tx, 1, "ValueError", "{}", at, ADA.id))
+        await store.transact(
+            lambda tx, at=at: updates.quarantine_update(tx, 1, "ValueError", "{}", at, ADA.id)
+        )
 
     dropped = await store.transact(lambda tx: retention.delete_old_poison(tx, T0 + timedelta(days=1)))
 

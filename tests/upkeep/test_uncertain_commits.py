@@ -11,7 +11,7 @@ import emq
 from codemojex.coach.worker import CoachWorker
 from codemojex.game.modes import Mode
 from codemojex.play.aids import coaching
-from codemojex.play.outbox.outbox import Draft
+from codemojex.play.outbox.outbox import NewNotice
 from codemojex.play.privacy import requests
 from codemojex.play.privacy.requests import Request, RequestKind
 from codemojex.scoring.guess_lanes import GuessLanes
@@ -23,7 +23,7 @@ from codemojex.upkeep.queries import broadcasts
 from codemojex.upkeep.reconciler import Reconciler
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
 from tests.commits import FaultyCommits
-from tests.play.makers import ADA, NEAR, SECRET, T0, rows, seat
+from tests.play.makers import ADA, NEAR, SECRET, T0, open_table, rows
 from tests.scoring.test_bursts import empty, running
 from tests.system.deployment import until
 
@@ -41,7 +41,7 @@ async def notice_kinds(store: Store) -> list[str]:
 @pytest.mark.parametrize("script", [*SCRIPTS, "LLLL", ".F.F", ".L"])
 async def test_a_winning_guess_is_scored_and_settled_once(store, valkey_url, queue, script, monkeypatch):
     monkeypatch.setattr("codemojex.scoring.worker._FIRST_WAIT_S", 0.001)
-    table = await seat(store)
+    table = await open_table(store)
     receipts = await table.admit((NEAR, ADA), (SECRET, ADA))
 
     async with await emq.connect(valkey_url) as conn:
@@ -59,13 +59,13 @@ async def test_a_winning_guess_is_scored_and_settled_once(store, valkey_url, que
 async def test_the_coach_answers_once_and_does_not_give_up(store, valkey_url, queue, script, monkeypatch):
     monkeypatch.setattr("codemojex.coach.worker._OUTAGE_RETRY_MS", 0)
     monkeypatch.setattr("codemojex.coach.worker._HEARTBEAT_MS", 20)
-    monkeypatch.setattr("codemojex.coach.worker.compute_reply", lambda *_: Draft(ADA.id, "answer", {}))
-    table = await seat(store, mode=Mode.PEGS)
+    monkeypatch.setattr("codemojex.coach.worker.compute_reply", lambda *_: NewNotice(ADA.id, "answer", {}))
+    table = await open_table(store, mode=Mode.PEGS)
     question = coaching.Question(table.game.id, ADA.id, helps=True)
     await store.transact(lambda tx: coaching.ask(tx, question, emq.mint, T0))
 
     async with await emq.connect(valkey_url) as conn:
-        await GuessLanes(conn, queue).enqueue_many(await store.read(partial(coaching.waiting, limit=1)))
+        await GuessLanes(conn, queue).enqueue_many(await store.read(partial(coaching.pending_jobs, limit=1)))
         with FaultyCommits(store, script):
             async with running(CoachWorker(conn, queue, store, ignore)):
                 await until(partial(empty, conn, queue), "the job is completed")
@@ -75,7 +75,7 @@ async def test_the_coach_answers_once_and_does_not_give_up(store, valkey_url, qu
 
 @pytest.mark.parametrize("script", SCRIPTS)
 async def test_an_export_is_written_once(store, script):
-    await seat(store)
+    await open_table(store)
     await store.transact(lambda tx: requests.ask(tx, Request(ADA.id, RequestKind.EXPORT), T0))
     worker = PrivacyWorker(store, ignore, str)
 
@@ -89,7 +89,7 @@ async def test_an_export_is_written_once(store, script):
 
 @pytest.mark.parametrize("fault", ["F", "L"])
 async def test_a_broadcast_is_queued_once(store, valkey_url, queue, fault):
-    await seat(store)
+    await open_table(store)
     await store.transact(lambda tx: broadcasts.begin(tx, {"en": "news"}, T0))
 
     async with await emq.connect(valkey_url) as conn:

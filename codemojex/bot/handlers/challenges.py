@@ -36,13 +36,13 @@ def _reply(turn: Turn, result: Accepted | RematchStarted | RematchPending | Stil
     """Say what happened. ``retry`` is the command to offer if another game must be finished first."""
     texts = turn.texts
     if not isinstance(result, RematchPending) and result.left_room is not None:
-        turn.reply(texts.left(result.left_room))
+        turn.reply(texts.leave_confirmation(result.left_room))
     match result:
         case Accepted(challenge):
             turn.show(texts.challenged(challenge))
         case RematchStarted(rivalry):
             turn.show(texts.rematch_started(rivalry))
         case RematchPending(rivalry):
-            turn.reply(texts.rematch_pending(rivalry), texts.steps("new", "daily"))
+            turn.reply(texts.rematch_pending(rivalry), texts.step_buttons("new", "daily"))
         case StillPlaying(same=False):
-            turn.show(texts.challenge_waits(), texts.challenge_again(retry))
+            turn.show(texts.challenge_postponed(), texts.start_challenge_button(retry))

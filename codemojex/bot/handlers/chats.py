@@ -8,7 +8,7 @@ from telegram.ext import filters
 from codemojex.bot.filters import ChatMemberHandler, Handler, MessageHandler
 from codemojex.bot.turn import Turn
 from codemojex.play.actions import chats
-from codemojex.play.actions.types import Removal
+from codemojex.play.actions.types import MessageDeletion
 from codemojex.texts import texts_in
 
 
@@ -30,7 +30,9 @@ def handle_membership(turn: Turn) -> None:
         )
         if language is not None:
             texts = texts_in(language)
-            turn.reply(texts.greet_group(turn.bot.username, sees_all), texts.steps("new", "settings", "help"))
+            turn.reply(
+                texts.greet_group(turn.bot.username, sees_all), texts.step_buttons("new", "settings", "help")
+            )
 
 
 def handle_write_access(turn: Turn) -> None:
@@ -51,7 +53,7 @@ def delete_pin_notice(turn: Turn) -> None:
     """Delete Telegram's note that the bot pinned a message; the pin itself is visible."""
     message = turn.message
     if message.from_user is not None and message.from_user.id == turn.bot.id:
-        turn.answer(Removal(message.chat_id, message.message_id))
+        turn.answer(MessageDeletion(message.chat_id, message.message_id))
 
 
 def _is_member(member: ChatMember) -> bool:

@@ -38,7 +38,7 @@ def ask_coach(turn: Turn) -> None:
 def _acknowledge(turn: Turn, asked: Asked) -> None:
     """Say where the answer will arrive. A command typed in private needs nothing, as the answer follows."""
     texts = turn.texts
-    text = texts.coach_counting() if turn.private else texts.coach_in_private(reachable=asked.reachable)
+    text = texts.coach_thinking() if turn.private else texts.coach_in_private(reachable=asked.reachable)
     if turn.pressed is not None:
         turn.toast(plain(text))
     elif not turn.private:

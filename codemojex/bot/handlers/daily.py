@@ -81,6 +81,6 @@ def play(turn: Turn) -> None:
     if not isinstance(result, Finished):
         return
     if result.summary is None:
-        turn.reply(turn.texts.daily_already())
+        turn.reply(turn.texts.daily_already_finished())
     else:
         turn.send("daily_done", result.summary)

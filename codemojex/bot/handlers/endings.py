@@ -23,7 +23,7 @@ def give_up(turn: Turn) -> None:
     confirmed, game_id = False, None
     match [] if turn.ctx.actor.person is None else turn.words:
         case ["no"]:
-            turn.show(turn.texts.plays_on())
+            turn.show(turn.texts.give_up_cancelled())
             return
         case ["yes"]:
             confirmed = True

@@ -40,11 +40,11 @@ def invite(turn: Turn) -> None:
             raise UnknownArgument("/invite", turn.words[0])
     match result:
         case None:
-            turn.reply(turn.texts.left(None), turn.texts.steps("invite"))
+            turn.reply(turn.texts.leave_confirmation(None), turn.texts.step_buttons("invite"))
         case Lobby():
             _show_lobby(turn, result)
         case Started(left_daily=True):
-            turn.reply(turn.texts.daily_left(), turn.texts.daily_left_button())
+            turn.reply(turn.texts.daily_paused(), turn.texts.daily_paused_button())
 
 
 @command("join", order=110, in_groups=only_in_private, cost=friend_rooms.join.cost)
@@ -60,11 +60,11 @@ def leave(turn: Turn) -> None:
     """Leave the daily or the room of friends."""
     left = friend_rooms.leave(turn.ctx)
     if left.daily:
-        turn.reply(turn.texts.daily_left(), turn.texts.daily_left_button())
+        turn.reply(turn.texts.daily_paused(), turn.texts.daily_paused_button())
     elif left.room is None:
-        turn.reply(turn.texts.left(None), turn.texts.steps("invite"))
+        turn.reply(turn.texts.leave_confirmation(None), turn.texts.step_buttons("invite"))
     else:
-        turn.show(turn.texts.left(left.room), turn.texts.steps("new", "daily"))
+        turn.show(turn.texts.leave_confirmation(left.room), turn.texts.step_buttons("new", "daily"))
 
 
 def enter(turn: Turn, code: str) -> None:
@@ -77,6 +77,6 @@ def enter(turn: Turn, code: str) -> None:
 def _show_lobby(turn: Turn, lobby: Lobby) -> None:
     texts, code = turn.texts, lobby.room.code or lobby.room.title
     link = room_link(turn.bot, code)
-    members = texts.in_room(lobby.present, lobby.in_daily, lobby.room.awaits, decides=lobby.owner)
+    members = texts.in_room(lobby.present, lobby.in_daily, lobby.room.awaits, is_owner=lobby.owner)
     buttons = texts.lobby_buttons(link, lobby.present, lobby.room.awaits, owner=lobby.owner)
     turn.show(blocks(texts.invite(code, link), members), buttons)

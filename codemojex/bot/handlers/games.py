@@ -12,16 +12,16 @@ from codemojex.bot.filters import ANYONE
 from codemojex.bot.turn import Turn
 from codemojex.game.keyboards import THEMES, Level
 from codemojex.game.modes import Mode
-from codemojex.game.refusals import BadMinutes, BadOption, OneOfAKind
+from codemojex.game.refusals import BadMinutes, BadOption, ConflictingOptions
 from codemojex.play.actions import games
 from codemojex.play.actions.games import IfRunning, Queued, Resumed, Started
 from codemojex.play.actions.types import (
     INSTEAD,
-    LEAST_MINUTES,
-    MOST_MINUTES,
+    MAX_MINUTES,
+    MIN_MINUTES,
     NEXT,
     GameOptions,
-    Wishes,
+    RequestedOptions,
     option_words,
 )
 from codemojex.texts import Texts
@@ -45,7 +45,7 @@ _INTEGER = re.compile(r"0*([0-9]{1,4})")
 def new(turn: Turn) -> None:
     """Start a game with the given options. With ``?``, offer the levels and modes instead."""
     words = [word for word in turn.args if word not in (_CHOOSE, INSTEAD, NEXT)]
-    requested = read_wishes(words)
+    requested = read_options(words)
     if _CHOOSE in turn.args:
         options = games.preview(turn.ctx, requested)
         # Only the chooser's own buttons carry options. Any other message with this button must stay.
@@ -54,14 +54,14 @@ def new(turn: Turn) -> None:
         return
     match games.start(turn.ctx, requested, _if_running(turn)):
         case Queued(options):
-            turn.show(turn.texts.is_next(options.level))
+            turn.show(turn.texts.next_level_queued(options.level))
         case Resumed(left_daily=True):
-            turn.reply(turn.texts.daily_left(), turn.texts.daily_left_button())
+            turn.reply(turn.texts.daily_paused(), turn.texts.daily_paused_button())
         case Started(room=room, left_daily=left_daily, dormant_room=dormant):
             if INSTEAD in turn.args and turn.pressed is not None and room.alone:
-                turn.show(turn.texts.instead())
+                turn.show(turn.texts.game_replaced())
             if left_daily:
-                turn.reply(turn.texts.daily_left(), turn.texts.daily_left_button())
+                turn.reply(turn.texts.daily_paused(), turn.texts.daily_paused_button())
             if dormant is not None:
                 turn.reply(turn.texts.room_dormant(dormant), turn.texts.room_dormant_button())
 
@@ -99,12 +99,12 @@ def _choices(texts: Texts, options: GameOptions) -> dict[str, Any]:
     return menu(levels[:3], levels[3:], modes)
 
 
-def read_wishes(words: Sequence[str]) -> Wishes:
+def read_options(words: Sequence[str]) -> RequestedOptions:
     """Parse the options of ``/new``, in any order.
 
     Raises:
         BadOption: a word is not an option.
-        OneOfAKind: two words give the same option different values.
+        ConflictingOptions: two words give the same option different values.
         BadMinutes: a number is not a valid time limit.
     """
     values: dict[str, Any] = {}
@@ -112,9 +112,9 @@ def read_wishes(words: Sequence[str]) -> Wishes:
     for word in words:
         kind, value = _read_option(word)
         if values.setdefault(kind, value) != value:
-            raise OneOfAKind(kind, first_word[kind], word)
+            raise ConflictingOptions(kind, first_word[kind], word)
         first_word.setdefault(kind, word)
-    return Wishes(**values)
+    return RequestedOptions(**values)
 
 
 def _read_option(word: str) -> tuple[str, object]:
@@ -133,6 +133,6 @@ def _read_option(word: str) -> tuple[str, object]:
 def _read_minutes(number: str) -> int:
     integer = _INTEGER.fullmatch(number)
     minutes = int(integer[1]) if integer else 0
-    if not LEAST_MINUTES <= minutes <= MOST_MINUTES:
-        raise BadMinutes(number, LEAST_MINUTES, MOST_MINUTES)
+    if not MIN_MINUTES <= minutes <= MAX_MINUTES:
+        raise BadMinutes(number, MIN_MINUTES, MAX_MINUTES)
     return minutes

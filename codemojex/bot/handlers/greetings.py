@@ -13,7 +13,7 @@ from codemojex.game.keyboards import THEMES
 from codemojex.game.spelling import closest
 from codemojex.play.actions import chats, games
 from codemojex.play.actions.friend_rooms import join
-from codemojex.play.actions.types import Act
+from codemojex.play.actions.types import RateLimitKind
 from codemojex.texts.deep_links import DAILY, challenge_in, code_in, group_link, has_code
 from codemojex.texts.greetings import HelpTab
 from codemojex.texts.options import closest_name, option
@@ -26,11 +26,12 @@ def _greet_group(turn: Turn) -> None:
     if not turn.args:
         sees_all = bool(turn.bot.bot.can_read_all_group_messages) or chats.bot_sees_all(turn.ctx)
         turn.reply(
-            turn.texts.greet_group(turn.bot.username, sees_all), turn.texts.steps("new", "settings", "help")
+            turn.texts.greet_group(turn.bot.username, sees_all),
+            turn.texts.step_buttons("new", "settings", "help"),
         )
 
 
-def _start_cost(payload: str) -> Sequence[Act]:
+def _start_cost(payload: str) -> Sequence[RateLimitKind]:
     return join.cost if has_code(payload) else chats.register.cost
 
 

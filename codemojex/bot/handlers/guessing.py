@@ -79,7 +79,7 @@ def _unknown_command(turn: Turn) -> None:
     if suggestion := texts.suggest_command(turn.text, turn.menu):
         turn.reply(*suggestion)
     else:
-        turn.reply(texts.unknown_command(turn.text.split()[0]), texts.steps("new", "help"))
+        turn.reply(texts.unknown_command(turn.text.split()[0]), texts.step_buttons("new", "help"))
 
 
 def _enter_room(turn: Turn) -> bool:
@@ -100,11 +100,11 @@ def _submit_words(turn: Turn) -> None:
         case NotAGuess(suggestion=None) if offer := texts.suggest_command(turn.text, turn.menu):
             turn.reply(*offer)
         case NotAGuess(game=None):
-            turn.reply(texts.not_a_guess(None), texts.steps("new", "daily", "help"))
+            turn.reply(texts.not_a_guess(None), texts.step_buttons("new", "daily", "help"))
         case NotAGuess(suggestion=suggestion) if suggestion is not None:
-            turn.reply(*texts.perhaps(suggestion))
+            turn.reply(*texts.confirm_guess(suggestion))
         case NotAGuess(game=game, foreign=foreign):
-            turn.reply(texts.not_a_guess(game, foreign), texts.steps("board", "help"))
+            turn.reply(texts.not_a_guess(game, foreign), texts.step_buttons("board", "help"))
 
 
 def handlers() -> list[Handler]:

@@ -22,4 +22,4 @@ def skip(turn: Turn) -> None:
     """Turn off the tips for newcomers."""
     hints.skip_tips(turn.ctx)
     if turn.pressed is None:
-        turn.reply(turn.texts.skipped())
+        turn.reply(turn.texts.tips_skipped())

@@ -7,12 +7,12 @@ from collections.abc import Sequence
 from codemojex.bot.commands import command, only_in_private
 from codemojex.bot.turn import Turn
 from codemojex.play.actions import privacy
-from codemojex.play.actions.types import Act, RequestKind
+from codemojex.play.actions.types import RateLimitKind, RequestKind
 from codemojex.texts.buttons import menu
 
 
-def _cost(argument: str) -> Sequence[Act]:
-    return privacy.request.cost if argument in set(RequestKind) else [Act.WORD]
+def _cost(argument: str) -> Sequence[RateLimitKind]:
+    return privacy.request.cost if argument in set(RequestKind) else [RateLimitKind.COMMAND]
 
 
 @command(
@@ -43,5 +43,7 @@ def privacy_(turn: Turn) -> None:
 def _request(turn: Turn, kind: RequestKind, confirmation: str = "") -> None:
     in_progress = privacy.request(turn.ctx, kind, confirmation)
     turn.show(
-        turn.texts.requested(kind) if in_progress is None else turn.texts.working_on_it(in_progress.rows)
+        turn.texts.request_started(kind)
+        if in_progress is None
+        else turn.texts.request_in_progress(in_progress.rows)
     )

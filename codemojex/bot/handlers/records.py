@@ -64,13 +64,13 @@ def top(turn: Turn) -> None:
     text = turn.texts.top(
         leaders.ratings, turn.message.chat.title if of_chat else None, period, leaders.points
     )
-    turn.show(text, turn.texts.top_buttons(period, grouped=in_group, here=of_chat))
+    turn.show(text, turn.texts.top_buttons(period, in_group=in_group, group_only=of_chat))
 
 
 def _show_history(turn: Turn, page: int) -> None:
     history = records.history(turn.ctx, page)
-    buttons = turn.texts.played_buttons(history.games, history.page, more=history.more)
-    turn.show(turn.texts.played(history.games, _name(turn)), buttons)
+    buttons = turn.texts.history_buttons(history.games, history.page, more=history.more)
+    turn.show(turn.texts.history(history.games, _name(turn)), buttons)
 
 
 def _read_level(turn: Turn) -> Level | None:

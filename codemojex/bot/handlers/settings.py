@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from codemojex.bot.commands import AdminLookup, Menu, command
 from codemojex.bot.filters import ANONYMOUS, PERSON
 from codemojex.bot.turn import Turn
-from codemojex.game.calendar import clock, minute_of
+from codemojex.game.calendar import format_clock, minute_of_day
 from codemojex.game.refusals import NotASetting
 from codemojex.play.actions import settings
 from codemojex.play.actions.settings import Current
@@ -78,7 +78,7 @@ def _is_under_more(turn: Turn, name: str) -> bool:
 
 def _show_all(turn: Turn, texts: Texts, current: Current, *, more: bool = False) -> None:
     if not current.editable:
-        turn.show(texts.settings_read(current.values))
+        turn.show(texts.settings_read_only(current.values))
         return
     buttons = [
         (texts.setting_button(name, word), f"/settings {name}")
@@ -98,6 +98,6 @@ def _show_choices(turn: Turn, setting: Setting, value: str) -> None:
         (texts.setting_word(setting.name, word, chosen=word == value), f"/settings {setting.name} {word}")
         for word in dict.fromkeys([*setting.words, value])
     ]
-    local_time = clock(minute_of(turn.ctx.now, turn.ctx.rules.tz))
+    local_time = format_clock(minute_of_day(turn.ctx.now, turn.ctx.rules.tz))
     back = texts.back(), f"/settings {_MORE}" if _is_under_more(turn, setting.name) else "/settings"
     turn.show(texts.setting(setting.name, local_time), menu(*grid(buttons), [back]))

@@ -11,7 +11,7 @@ from codemojex.bot.turn import Turn
 from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions import sharing
 from codemojex.play.actions.sharing import Shared
-from codemojex.play.actions.types import Offers
+from codemojex.play.actions.types import InlineAnswer
 from codemojex.texts.deep_links import daily_link, share_link
 from codemojex.texts.language import rows
 from codemojex.texts.sharing import ShareFormat
@@ -44,7 +44,7 @@ def inline_query(turn: Turn) -> None:
     if query is None:
         return
     offers = [texts.offer_result(each.card, _link(turn, each)) for each in sharing.shareable(turn.ctx)]
-    turn.answer(Offers(query.id, [*offers, texts.offer_puzzle(daily_link(turn.bot))]))
+    turn.answer(InlineAnswer(query.id, [*offers, texts.offer_puzzle(daily_link(turn.bot))]))
 
 
 def _show(turn: Turn, shared: Shared, requested: ShareFormat | None) -> None:

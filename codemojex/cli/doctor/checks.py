@@ -25,26 +25,26 @@ from codemojex.config.settings import (
     UnknownName,
     misspelt_names,
     settings_file,
-    unread_names,
+    unknown_names,
 )
 from codemojex.game.calendar import local_day
-from codemojex.net.bot_api import trouble
+from codemojex.net.bot_api import describe_error
 from codemojex.process import connections
 from codemojex.process.queue_owners import ForeignQueue, QueueOwners
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store import deployment, indexes, revision
 from codemojex.store.clock import SharedClock
-from codemojex.store.engine import CONNECTIONS
+from codemojex.store.engine import DEFAULT_POOL_SIZE
 from codemojex.store.errors import StoreError
 from codemojex.store.integrity import check_integrity
 from emq.display import printable
-from emq.embedded.programs import look_up
+from emq.embedded.programs import find_programs
 
 _MAX_LISTED_PLAYERS = 5
 _WEBHOOK_PORTS = {443, 80, 88, 8443}  # the webhook ports that the Bot API supports
 
 
-async def examine(settings: Settings) -> list[Finding]:
+async def run_checks(settings: Settings) -> list[Finding]:
     """Run every check that does not need the game to be running. One failure does not hide the others."""
     findings: list[Finding] = []
     checks: list[Callable[[Settings], Awaitable[list[Finding]]]] = [
@@ -82,7 +82,7 @@ async def _database(settings: Settings) -> list[Finding]:
             since = await store.read(deployment.maintenance_at)
             free = await store.read(deployment.free_connections)
             storage = await store.read(lambda tx: storage_findings(tx, settings, datetime.now(UTC)))
-            report = await connections.examine(store, settings, (await SharedClock.of(store))())
+            report = await connections.run_audit(store, settings, (await SharedClock.of(store))())
     except StoreError as error:
         return [Finding("database", Level.FAILED, str(error))]
     findings = [Finding("database", Level.OK, f"{store.name}, schema {schema}"), *storage]
@@ -121,10 +121,10 @@ async def _database(settings: Settings) -> list[Finding]:
 
 def connections_finding(free: int) -> Finding:
     """Check that PostgreSQL has enough free connections for another process."""
-    if free >= CONNECTIONS:
+    if free >= DEFAULT_POOL_SIZE:
         return Finding("connections", Level.OK, f"PostgreSQL has {free} free connections")
     fix = "raise max_connections or use PgBouncer; see docs/operating/scale.md"
-    detail = f"PostgreSQL has {free} free connections, and a process uses up to {CONNECTIONS}"
+    detail = f"PostgreSQL has {free} free connections, and a process uses up to {DEFAULT_POOL_SIZE}"
     return Finding("connections", Level.NOTE, detail, fix)
 
 
@@ -132,7 +132,7 @@ async def _queue(settings: Settings) -> list[Finding]:
     settings = await connections.with_own_folder(settings, create=False)
     if settings.redis_url is None and not (settings.home / "queue").exists():
         try:
-            program = look_up(None)[0]
+            program = find_programs(None)[0]
         except emq.EmqError as error:
             return [Finding("queue", Level.FAILED, str(error))]
         return [Finding("queue", Level.OK, f"embedded, not started yet: {program.path}")]
@@ -219,7 +219,7 @@ async def _telegram(settings: Settings) -> list[Finding]:
         return [Finding("telegram", Level.FAILED, "Telegram rejects the token", fix)]
     except TelegramError as error:
         fix = "check the network, TELEGRAM_PROXY and TELEGRAM_API_URL, and try again"
-        return [Finding("telegram", Level.FAILED, f"no response: {trouble(error)}", fix)]
+        return [Finding("telegram", Level.FAILED, f"no response: {describe_error(error)}", fix)]
     finally:
         await bot.shutdown()
 
@@ -281,7 +281,7 @@ async def _env_file(_: Settings) -> list[Finding]:
     """Check the settings file's permissions, and report unknown setting names."""
     return [
         *_readable_by_others(settings_file()),
-        *_unknown_settings(".env", unread_names()),
+        *_unknown_settings(".env", unknown_names()),
         *_unknown_settings("environment", misspelt_names()),
     ]
 

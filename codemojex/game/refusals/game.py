@@ -76,7 +76,7 @@ class NotYoursToGiveUp(GameRefused):
     reason = "not_yours_to_give_up"
 
 
-class DailyNotGivenUp(GameRefused):
+class CannotGiveUpDaily(GameRefused):
     """The daily puzzle cannot be given up; it ends with its day."""
 
     reason = "daily_not_given_up"
@@ -132,7 +132,7 @@ class NotCoached(GameRefused):
         self.where = where
 
 
-class BlindToCoach(GameRefused):
+class ModeNotCoached(GameRefused):
     """The coach does not support the game's mode."""
 
     reason = "blind_to_coach"
@@ -217,7 +217,7 @@ class BadOption(GameRefused):
         self.option = option[:32]
 
 
-class OneOfAKind(BadOption):
+class ConflictingOptions(BadOption):
     """Two options of the same kind were given, such as two levels.
 
     Attributes:
@@ -237,15 +237,15 @@ class BadMinutes(BadOption):
     """The time limit is out of range.
 
     Attributes:
-        least, most: the allowed range, in minutes.
+        minimum, maximum: the allowed range, in minutes.
     """
 
     reason = "bad_minutes"
 
-    def __init__(self, option: str, least: int, most: int) -> None:
+    def __init__(self, option: str, minimum: int, maximum: int) -> None:
         super().__init__(option)
-        self.least = least
-        self.most = most
+        self.minimum = minimum
+        self.maximum = maximum
 
 
 class NoSuchRoom(GameRefused):
@@ -294,7 +294,7 @@ class Banned(GameRefused):
         self.tell = tell
 
 
-class TooMuch(GameRefused):
+class TooManyRequests(GameRefused):
     """The player has exceeded the rate limit for commands, taps, join codes or invalid input.
 
     Attributes:
@@ -316,7 +316,7 @@ class AdminsOnly(GameRefused):
     reason = "admins_only"
 
 
-class OpenedByAdmins(GameRefused):
+class OnlyAdminsStartGames(GameRefused):
     """The group's settings allow only admins to start games."""
 
     reason = "opened_by_admins"

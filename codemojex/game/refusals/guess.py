@@ -18,7 +18,7 @@ class GuessRefused(Exception):
     tell: bool = True
 
 
-class NotSix(GuessRefused):
+class WrongLength(GuessRefused):
     """The guess does not have as many symbols as the code.
 
     Attributes:
@@ -34,7 +34,7 @@ class NotSix(GuessRefused):
         self.places = places
 
 
-class Empty(NotSix):
+class Empty(WrongLength):
     """The guess contains only whitespace and invisible characters."""
 
     reason = "empty"
@@ -43,7 +43,7 @@ class Empty(NotSix):
         super().__init__(0, places)
 
 
-class TooLong(NotSix):
+class TooLong(WrongLength):
     """The message is too long to be a guess, and was not parsed.
 
     Attributes:
@@ -171,7 +171,7 @@ class AlreadyTried(GuessRefused):
         self.misplaced = misplaced
 
 
-class NotFilling(NotSix):
+class WrongLengthWithPins(WrongLength):
     """With pins, a guess must have one symbol for every position, or one for every unpinned position.
 
     Attributes:

@@ -159,18 +159,18 @@ def set_webhook(world: World, values: Values) -> bool:
         raise bad_request("max_connections must be between 1 and 100")
     _apply_update_options(world, values)
     world.updates.end_poll(WEBHOOK_SET)
-    world.courier.set_webhook(Webhook(url, secret, connections, values.get("ip_address", "")))
+    world.webhook_pusher.set_webhook(Webhook(url, secret, connections, values.get("ip_address", "")))
     return True
 
 
 def delete_webhook(world: World, values: Values) -> bool:
     _apply_update_options(world, values)
-    world.courier.remove()
+    world.webhook_pusher.remove()
     return True
 
 
 def get_webhook_info(world: World, values: Values) -> Raw:
-    webhook, failure = world.courier.webhook, world.courier.last_error
+    webhook, failure = world.webhook_pusher.webhook, world.webhook_pusher.last_error
     info: Raw = {
         "url": "" if webhook is None else webhook.url,
         "has_custom_certificate": False,

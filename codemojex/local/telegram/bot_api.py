@@ -31,7 +31,7 @@ from codemojex.local.telegram import (
 from codemojex.local.telegram.faults import Fault, FaultKind, Faults
 from codemojex.local.telegram.files import Upload, make_upload, resolve_attachments
 from codemojex.local.telegram.parameters import Reader, Values, array, integer
-from codemojex.local.telegram.rate_limits import LONGEST_HOLD_S, Budgets
+from codemojex.local.telegram.rate_limits import MAX_HOLD_S, Budgets
 from codemojex.local.telegram.refusals import CannotDo, Refusal, bad_request
 from codemojex.local.telegram.world import World
 from codemojex.net.http_server import media_type
@@ -247,7 +247,7 @@ class BotApi:
             except Refusal as refusal:
                 wait_s = (refusal.parameters or {})["retry_after"]
                 held_s += wait_s
-                if not options.hold_floods or held_s > LONGEST_HOLD_S or self.closing.is_set():
+                if not options.hold_floods or held_s > MAX_HOLD_S or self.closing.is_set():
                     raise
             await self._wait_unless_closing(options.sleep(wait_s))
 

@@ -8,7 +8,7 @@ from collections.abc import Callable
 
 from codemojex.local.telegram.refusals import Refusal, too_many_requests
 
-LONGEST_HOLD_S = 8
+MAX_HOLD_S = 8
 """The Bot API server waits out this many seconds of flood waits per request before it returns 429."""
 
 _PRIVATE_BURST = 3

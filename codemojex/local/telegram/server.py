@@ -67,14 +67,14 @@ class LocalTelegram(Simulator):
         self._url = f"http://{host}:{bound_port}"
         if self._control is not None:
             self._control.access.open(bound_port, anywhere=not is_loopback(host))
-        self.world.courier.resume()
+        self.world.webhook_pusher.resume()
 
     async def stop(self) -> None:
         """Finish held requests and close all connections. People and unconfirmed updates are kept."""
         if self._runner is not None:
             self._api.closing.set()
             self.world.updates.release_poll()
-            await self.world.courier.close()
+            await self.world.webhook_pusher.close()
             runner, self._runner = self._runner, None
             await runner.cleanup()
             await self._api.cancel_in_flight()

@@ -85,7 +85,7 @@ class Simulator(Fixtures, FaultInjector):
     @property
     def deliveries(self) -> list[Delivery]:
         """The webhook delivery attempts, oldest first."""
-        return list(self.world.courier.deliveries)
+        return list(self.world.webhook_pusher.deliveries)
 
     def set_privacy(self, on: bool) -> None:
         """Set privacy mode, as BotFather does. Existing groups keep the old setting until the bot is added again."""

@@ -310,7 +310,7 @@ class WebhookPusher:
 
     async def _deliver(self, webhook: Webhook, update: Raw) -> None:
         """Post the update, retrying with backoff until the webhook accepts it."""
-        retry = Retry(self._retries.pause_s, self._retries.longest_pause_s, dice=lambda: 1.0)
+        retry = Retry(self._retries.pause_s, self._retries.longest_pause_s, rng=lambda: 1.0)
         while True:
             async with self._slots:
                 delivery = await self._post(webhook, update)

@@ -188,7 +188,7 @@ class World:
         self.counters = counters
         self.options = options
         self.updates = UpdateQueue()
-        self.courier = WebhookPusher(self.updates, options.patience)
+        self.webhook_pusher = WebhookPusher(self.updates, options.patience)
         self.users: dict[int, User] = {}
         self.chats: dict[int, Chat] = {}
         self.commands: dict[tuple[str, str], list[Raw]] = {}

@@ -130,7 +130,7 @@ def _latest_with_buttons(before: Message | None, message: Message, has_buttons: 
     )
 
 
-LONGEST = 4096
+MAX_MESSAGE_LENGTH = 4096
 """The maximum length of a Telegram message in code points."""
 
 # A pasted deep link is sent as /start, as if it were opened. /join takes a code, but people paste whole links there.
@@ -144,7 +144,10 @@ def explain_typo(line: str, letters: Letters, commands: Iterable[tuple[str, str]
 
     A command name without its slash is sent, because the bot has its own reply for that.
     """
-    if len(line) > LONGEST or line.strip().lower() in {*dict(commands), *letters.words().commands()}:
+    if len(line) > MAX_MESSAGE_LENGTH or line.strip().lower() in {
+        *dict(commands),
+        *letters.words().commands(),
+    }:
         return None
     return letters.explain_typo(line)
 
@@ -152,8 +155,8 @@ def explain_typo(line: str, letters: Letters, commands: Iterable[tuple[str, str]
 def prepare(line: str, letters: Letters) -> tuple[str, str | None]:
     """Return the text to send for ``line``, and a note for the user if it was truncated."""
     text = line.strip()
-    if len(text) > LONGEST:
-        return text[:LONGEST], letters.words().cut(LONGEST)
+    if len(text) > MAX_MESSAGE_LENGTH:
+        return text[:MAX_MESSAGE_LENGTH], letters.words().truncated(MAX_MESSAGE_LENGTH)
     link = _LINK.fullmatch(text)
     return (letters.translate(text) if link is None else f"/start {link[1]}"), None
 

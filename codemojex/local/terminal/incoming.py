@@ -13,7 +13,7 @@ from pathlib import Path
 from codemojex.local.telegram import Event, EventKind, Message, Person
 from codemojex.local.terminal.buttons import Buttons
 from codemojex.local.terminal.letters import Letters
-from codemojex.texts.symbols import DRAFT, is_unbegun
+from codemojex.texts.symbols import DRAFT_PREFIX, is_empty_draft
 
 
 def save_file(folder: Path, name: str, content: bytes) -> Path:
@@ -83,7 +83,7 @@ class InboxReader:
         """Whether every event in the inbox has been read."""
         return self._read_count == len(self._person.inbox)
 
-    def news(self) -> Iterator[ShownMessage]:
+    def read_new(self) -> Iterator[ShownMessage]:
         """Yield the events since the previous call. Of several edits to one message, only the last is included."""
         events = self._person.inbox[self._read_count :]
         self._read_count += len(events)
@@ -119,9 +119,9 @@ class InboxReader:
     def _visible_lines(self, message: Message) -> frozenset[int] | None:
         """Return the indexes of the lines to show, or None for all. An empty draft is hidden, as guesses are typed."""
         lines = message.text.split("\n")
-        if not self.buttons.is_composer(message) or not any(map(is_unbegun, lines)):
+        if not self.buttons.is_composer(message) or not any(map(is_empty_draft, lines)):
             return None
-        visible = [index for index, line in enumerate(lines) if not is_unbegun(line)]
+        visible = [index for index, line in enumerate(lines) if not is_empty_draft(line)]
         while visible and not lines[visible[-1]]:
             visible.pop()
         return frozenset(visible)
@@ -141,7 +141,7 @@ class InboxReader:
                 file = self._person.document(message)
                 remarks.append(words.saved(str(save_file(self._downloads, file.name, file.content))))
             except OSError as error:
-                remarks.append(words.unsaved(error.strerror or type(error).__name__))
+                remarks.append(words.save_failed(error.strerror or type(error).__name__))
         if self._show_hints and self.buttons.labels(message):
             remarks.append(words.press())
         if self._show_hints and not self._link_hint_shown and _LINK.search(message.text):
@@ -155,7 +155,7 @@ class InboxReader:
         The lines under a new guess explain it, so they count as new even if they also applied to the previous guess.
         """
         lines = after.split("\n")
-        end = next((index for index, line in enumerate(lines) if line.startswith(DRAFT)), len(lines))
+        end = next((index for index, line in enumerate(lines) if line.startswith(DRAFT_PREFIX)), len(lines))
         new_lines = {index for index in changed_lines(before, after) if index < end}
         newest = max((index for index in new_lines if self._letters.is_symbol(lines[index][0])), default=end)
         return frozenset(new_lines | {index for index in range(newest, end) if lines[index]})

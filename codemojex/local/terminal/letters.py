@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from string import ascii_lowercase
 from types import MappingProxyType
 
-from codemojex.game.words import Sense, Vocabulary, plainly, read, symbols
+from codemojex.game.words import TextKind, Vocabulary, normalize_name, read, symbols
 from codemojex.texts.console import ConsoleTexts, console
 
 Key = tuple[str, str, str]
@@ -49,7 +49,7 @@ class Letters:
     ) -> None:
         self._keyboard = keyboard
         self._pins = pins
-        self._names = {plainly(name): char for name, char in names.items()}
+        self._names = {normalize_name(name): char for name, char in names.items()}
         self._chars = frozenset(names.values())
         self.words = words
 
@@ -118,7 +118,7 @@ class Letters:
                 else self.words().wrong_length(word, free, places)
             )
         fits = len(word) in (places, free)
-        return self.words().strange(
+        return self.words().unknown_letters(
             list(dict.fromkeys(unknown)), self.letter_range(), None if fits else free, places
         )
 
@@ -138,12 +138,18 @@ class Letters:
         return [char for _, char, _ in self.current_keys()]
 
     def _vocabulary(self) -> Vocabulary:
-        return Vocabulary({**self._names, **{plainly(name): char for _, char, name in self.current_keys()}})
+        return Vocabulary(
+            {**self._names, **{normalize_name(name): char for _, char, name in self.current_keys()}}
+        )
 
     def _explain_unknown_name(self, text: str) -> str | None:
         reading = read(text, self._current_emojis(), self._guess_lengths(), self._vocabulary())
-        is_name_list = reading.sense is Sense.GUESS and not reading.suggestion and not text.startswith("/")
-        return self.words().no_name(reading.strange) if is_name_list and reading.strange else None
+        is_name_list = reading.kind is TextKind.GUESS and not reading.suggestion and not text.startswith("/")
+        return (
+            self.words().unknown_names(reading.unknown_words)
+            if is_name_list and reading.unknown_words
+            else None
+        )
 
     def _is_near_guess_length(self, symbols: int) -> bool:
         """Return whether the length is within one of a guess. Text of any other length is treated as a word."""

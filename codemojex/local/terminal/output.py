@@ -52,7 +52,7 @@ def sanitize(text: str) -> str:
     return text.translate(_CONTROL)
 
 
-def plain(shown: ShownMessage, edited: str) -> str:
+def render_plain(shown: ShownMessage, edited: str) -> str:
     """Render an event as plain text for a pipe. ``edited`` is the label for a change to an earlier message."""
     event, message = shown.event, shown.event.message
     if message is None:
@@ -193,7 +193,7 @@ class Output:
     def header(self, greeting: str) -> None:
         """Print the welcome panel with the first step, followed by the running game's status, if any."""
         words = self._letters.words()
-        body = Text(f"{words.welcome()}\n{words.begin(self._letters.example(), playing=bool(greeting))}")
+        body = Text(f"{words.welcome()}\n{words.first_step(self._letters.example(), playing=bool(greeting))}")
         self._highlight(body)
         with self._console() as console:
             console.print(
@@ -206,7 +206,7 @@ class Output:
         """Echo a line that the user sent, after a blank line that separates turns."""
         shown = sanitize(text)
         if len(shown) > _MAX_ECHO_LENGTH:
-            shown = self._letters.words().long(shown[:_MAX_ECHO_LENGTH], len(shown))
+            shown = self._letters.words().long_line(shown[:_MAX_ECHO_LENGTH], len(shown))
         self._write("\n")
         self._print_block(Text(shown, "bold"), datetime.now().astimezone(), _USER_GUTTER)
 

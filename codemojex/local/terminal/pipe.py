@@ -14,7 +14,7 @@ from codemojex.local.telegram import Person
 from codemojex.local.terminal.buttons import explain_typo, prepare, press, send
 from codemojex.local.terminal.incoming import InboxReader
 from codemojex.local.terminal.letters import Letters
-from codemojex.local.terminal.output import plain, sanitize
+from codemojex.local.terminal.output import render_plain, sanitize
 
 _CHUNK_SIZE = 65_536
 _MAX_LINES_AHEAD = 64
@@ -38,7 +38,7 @@ async def run_pipe(
     try:
         await settled()
         printer.print_new()
-        async for line in lines(stdin):
+        async for line in read_lines(stdin):
             remarks = await submit_line(person, line, letters, reader)
             await settled()
             printer.print_new()
@@ -73,8 +73,8 @@ class Printer:
 
     def print_new(self) -> None:
         """Print the events that have not been printed yet."""
-        for shown in self._reader.news():
-            self.write(plain(shown, self._letters.words().edited()))
+        for shown in self._reader.read_new():
+            self.write(render_plain(shown, self._letters.words().edited()))
 
     def write(self, text: str) -> None:
         """Print one message, separated from the previous one by a blank line."""
@@ -91,7 +91,7 @@ class Printer:
         self._stdout.flush()
 
 
-async def lines(stdin: TextIO) -> AsyncIterator[str]:
+async def read_lines(stdin: TextIO) -> AsyncIterator[str]:
     """Yield the lines of ``stdin`` without blocking the event loop or its shutdown.
 
     A daemon thread reads the file descriptor directly, because a thread blocked in a buffered reader would hold its
@@ -179,14 +179,14 @@ async def run_dumb_terminal(
     """
     printer, legend = Printer(reader, letters, stdout), _Legend(letters)
     with contextlib.suppress(BrokenPipeError):
-        printer.write(letters.words().line(letters.example()))
+        printer.write(letters.words().line_mode_intro(letters.example()))
         if greeting:
             printer.write(sanitize(greeting))
         await settled()
         printer.print_new()
         printer.write(legend.render())
         printer.print_prompt(_PROMPT)
-        async for line in lines(stdin):
+        async for line in read_lines(stdin):
             typo = explain_typo(line, letters, person.commands)
             remarks = [typo] if typo else await _submit_unless_blank(person, line, letters, reader)
             await settled()

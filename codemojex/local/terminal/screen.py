@@ -61,7 +61,7 @@ def footer(letters: Letters, typed: str, quit_pending: bool) -> StyleAndTextTupl
         fragments.append(("", " "))
     words = letters.words()
     fragments.append(
-        ("class:leave", f"\n {words.leave()}") if quit_pending else ("class:keys", f"\n {words.keys()}")
+        ("class:leave", f"\n {words.quit_hint()}") if quit_pending else ("class:keys", f"\n {words.keys()}")
     )
     return fragments
 
@@ -222,7 +222,7 @@ class Screen:
             await anext(stream)
 
     def _catch_up(self) -> None:
-        for shown in self._reader.news():
+        for shown in self._reader.read_new():
             self._output.print_event(shown)
             if self._help_due and shown.event.kind is EventKind.MESSAGE:
                 self._help_due = False

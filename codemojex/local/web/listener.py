@@ -5,7 +5,7 @@ from __future__ import annotations
 import socket
 from pathlib import Path
 
-from codemojex.local.access import Address, recall, save_address
+from codemojex.local.access import Address, load_address, save_address
 
 HOST = "127.0.0.1"
 
@@ -21,7 +21,7 @@ class Listener:
     """
 
     def __init__(self, saved: Path | None = None) -> None:
-        address = recall(saved)
+        address = load_address(saved)
         try:
             self.socket = socket.create_server((HOST, address.port))
         except OSError:

@@ -26,7 +26,7 @@ _STATIC = Path(__file__).parent / "static"
 _APP_SCRIPT = "/js/telegram-web-app.js"
 _HEARTBEAT_S = 20.0
 _SHUTDOWN_TIMEOUT_S = 2.0
-BODY_BYTES = 100_000
+MAX_BODY_BYTES = 100_000
 _INLINE_TYPES = frozenset({"image/png"})  # served inline, because no browser treats this type as a page
 # Load resources only from this server, and never let a string be interpreted as markup or script.
 _POLICY = "; ".join(
@@ -97,7 +97,7 @@ class Site:
                 request.transport.abort()
 
     def _app(self) -> web.Application:
-        app = web.Application(middlewares=[self._guard], client_max_size=BODY_BYTES)
+        app = web.Application(middlewares=[self._guard], client_max_size=MAX_BODY_BYTES)
         app.on_response_prepare.append(self._add_headers)
         root = f"/{self._access.token}"
         app.router.add_get(_APP_SCRIPT, self._app_script)
@@ -167,7 +167,7 @@ class Site:
             raise web.HTTPBadRequest(text="`after` must be a number\n") from None
         if request.query.get("life") != self.feed.run_id:
             after = NO_ENTRY  # the sequence number belongs to an earlier run
-        socket = web.WebSocketResponse(heartbeat=_HEARTBEAT_S, max_msg_size=BODY_BYTES)
+        socket = web.WebSocketResponse(heartbeat=_HEARTBEAT_S, max_msg_size=MAX_BODY_BYTES)
         await socket.prepare(request)
         self._sockets[socket] = request
         sender = asyncio.create_task(self._stream_entries(socket, after))

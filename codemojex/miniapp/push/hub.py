@@ -10,7 +10,7 @@ from datetime import datetime
 from functools import partial
 
 from codemojex.concurrency.batcher import Batcher
-from codemojex.concurrency.retry import rest
+from codemojex.concurrency.retry import sleep_unless_stopped
 from codemojex.game.refusals import GameRefused
 from codemojex.miniapp.errors import ApiError
 from codemojex.miniapp.push import reads
@@ -93,7 +93,7 @@ class Hub:
         """
         batcher = self._urgent if stream.begin_read() else self._background
         try:
-            snapshot = await batcher.ask(stream.watch)
+            snapshot = await batcher.submit(stream.watch)
         except StoreDown:
             stream.outline = None
             raise
@@ -113,7 +113,7 @@ class Hub:
         while not self._stop.is_set():
             with contextlib.suppress(StoreDown):  # requests and the sweep log the outage
                 await self._poll()
-            await rest(self._stop, _TICK_S)
+            await sleep_unless_stopped(self._stop, _TICK_S)
 
     def stop(self) -> None:
         """End every stream, refuse new ones, and make `run` return."""

@@ -7,7 +7,7 @@ import time
 from dataclasses import dataclass, field
 from datetime import datetime
 
-from codemojex.concurrency.retry import rest
+from codemojex.concurrency.retry import sleep_unless_stopped
 from codemojex.miniapp.push.reads import Outline, Watch
 from codemojex.store.changes import Topic
 
@@ -53,9 +53,9 @@ class Stream:
 
     async def wait(self, timeout_s: float) -> bool:
         """Wait for a wake-up, and return False if there was none in time."""
-        await rest(self._woken, timeout_s)
+        await sleep_unless_stopped(self._woken, timeout_s)
         if self._woken.is_set() and not self._urgent.is_set():
-            await rest(self._urgent, self._read_at + BACKGROUND_GAP_S - time.monotonic())
+            await sleep_unless_stopped(self._urgent, self._read_at + BACKGROUND_GAP_S - time.monotonic())
         return self._woken.is_set()
 
     def begin_read(self) -> bool:

@@ -14,7 +14,7 @@ from codemojex.miniapp.errors import ApiError, error_object
 from codemojex.miniapp.push.reads import Watch
 from codemojex.miniapp.push.stream import Stream
 from codemojex.miniapp.responses import HEADERS, dumps
-from codemojex.play.actions.types import Act
+from codemojex.play.actions.types import RateLimitKind
 from codemojex.store.errors import StoreDown
 
 PING_S = 15.0
@@ -36,7 +36,7 @@ async def stream_events(call: Call) -> web.StreamResponse:
     """Send the current snapshots, and then each one that changes. A refusal before the first is an HTTP error."""
     services, game = call.services, call.request.query.get("game")
     game_id = None if game is None else parse_id("game", game)
-    services.runner.charge(call.actor, [Act.TAP])
+    services.runner.charge(call.actor, [RateLimitKind.TAP])
     watch = Watch(call.actor, game_id)
     with services.hub.open(watch, call.launch.expires_at) as stream:
         sender = _Sender(call, stream)

@@ -18,7 +18,7 @@ from codemojex.miniapp.errors import ApiError
 from codemojex.miniapp.responses import json_response, no_content
 from codemojex.play.actions.miniapp import games, guesses, views
 from codemojex.play.actions.miniapp.types import Entered, GameSnapshot, Notes
-from codemojex.play.actions.types import Wishes
+from codemojex.play.actions.types import RequestedOptions
 
 _IDEMPOTENCY_KEY = re.compile(r"[A-Za-z0-9_-]{8,64}")
 
@@ -52,7 +52,7 @@ async def start_game(call: Call) -> web.Response:
     if body.group and call.actor.private:
         raise ApiError("bad_request", "group: the app must have been opened from a group's board")
     return game_response(
-        call, await call.run(games.start, Wishes(body.level, body.mode), in_group=body.group)
+        call, await call.run(games.start, RequestedOptions(body.level, body.mode), in_group=body.group)
     )
 
 

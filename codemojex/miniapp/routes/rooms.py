@@ -12,7 +12,7 @@ from codemojex.miniapp.responses import json_response, no_content
 from codemojex.miniapp.routes.games import game_response
 from codemojex.play.actions.miniapp import rooms
 from codemojex.play.actions.miniapp.types import RoomSnapshot
-from codemojex.play.actions.types import Wishes
+from codemojex.play.actions.types import RequestedOptions
 
 
 class NewRoomGame(Body):
@@ -39,7 +39,7 @@ async def leave_room(call: Call) -> web.Response:
 
 async def start_room_game(call: Call) -> web.Response:
     """Start a game for everyone in the room, or resume the open one."""
-    return game_response(call, await call.run(rooms.start, Wishes(call.body(NewRoomGame).level)))
+    return game_response(call, await call.run(rooms.start, RequestedOptions(call.body(NewRoomGame).level)))
 
 
 def _room(call: Call, room: RoomSnapshot) -> web.Response:

@@ -11,7 +11,7 @@ from telegram.error import TelegramError
 from codemojex.miniapp.call import Call
 from codemojex.miniapp.responses import json_response
 from codemojex.miniapp.serializers import Json, links_open_app
-from codemojex.net.bot_api import trouble
+from codemojex.net.bot_api import describe_error
 from codemojex.play.actions.miniapp import games
 from codemojex.texts import texts_in
 from codemojex.texts.deep_links import share_link
@@ -54,7 +54,7 @@ async def _prepare(call: Call, result: Json) -> str | None:
         log.warning(
             "cannot prepare a message to share",
             event_key="miniapp.prepare_share_failed",
-            error=trouble(error),
+            error=describe_error(error),
         )
         return None
     return prepared.id

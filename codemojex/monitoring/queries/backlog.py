@@ -13,7 +13,7 @@ from sqlalchemy import (
     select,
 )
 
-from codemojex.play.outbox.outbox import SENDABLE, WAITS
+from codemojex.play.outbox.outbox import PENDING, SENDABLE
 from codemojex.store.predicates import IS_OPEN, is_waiting
 from codemojex.store.schema import (
     coachings,
@@ -33,7 +33,7 @@ class Backlog:
         unqueued: the number of guesses not yet confirmed as enqueued.
         unscored: the number of unscored guesses, including those of paused players.
         unscored_since: when the oldest unscored guess was admitted, or None.
-        untold: the number of pending notices.
+        pending_notices: the number of pending notices.
         pending_since: when the oldest pending notice was written, or None.
     """
 
@@ -41,7 +41,7 @@ class Backlog:
     unqueued: int
     unscored: int
     unscored_since: datetime | None
-    untold: int
+    pending_notices: int
     pending_since: datetime | None
 
 
@@ -51,7 +51,7 @@ def backlog(tx: Connection) -> Backlog:
     unscored = select(func.count(), func.min(guesses.c.admitted_at)).where(
         is_waiting(), guesses.c.scored_at.is_(None)
     )
-    pending = select(func.count(), func.min(notices.c.created_at)).where(WAITS)
+    pending = select(func.count(), func.min(notices.c.created_at)).where(PENDING)
     return Backlog(
         tx.execute(select(func.count()).where(games.c.state == IS_OPEN)).scalar_one(),
         tx.execute(select(func.count()).where(is_waiting(), guesses.c.enqueued_at.is_(None))).scalar_one(),
@@ -60,7 +60,7 @@ def backlog(tx: Connection) -> Backlog:
     )
 
 
-def unfinished(tx: Connection) -> bool:
+def has_pending_work(tx: Connection) -> bool:
     """Return whether any guess, notice, privacy request or coach request is still pending.
 
     A guess whose result cannot be delivered, because its player blocked the bot, is marked as dropped and does not

@@ -7,8 +7,8 @@ from datetime import datetime, timedelta
 
 from sqlalchemy import Connection, func, select
 
-from codemojex.play.admission.updates import PUT_OFF
-from codemojex.play.outbox.outbox import DROPPED, WAITS
+from codemojex.play.admission.updates import HELD
+from codemojex.play.outbox.outbox import DROPPED, PENDING
 from codemojex.play.people.pseudonyms import LOWEST_CHAT
 from codemojex.store.deployment import size
 from codemojex.store.predicates import IS_OPEN
@@ -163,7 +163,7 @@ def open_games(tx: Connection, limit: int, game_id: int | None = None) -> list[O
 def waiting_chats(tx: Connection, limit: int) -> list[WaitingChat]:
     """Return the chats with pending notices, longest wait first."""
     since = func.min(notices.c.created_at)
-    query = select(notices.c.chat_id, func.count(), since, func.max(notices.c.sends)).where(WAITS)
+    query = select(notices.c.chat_id, func.count(), since, func.max(notices.c.sends)).where(PENDING)
     return [WaitingChat(*row) for row in tx.execute(query.group_by("chat_id").order_by(since).limit(limit))]
 
 
@@ -180,7 +180,7 @@ def dropped_notices(tx: Connection, limit: int) -> list[DroppedNotice]:
 def poisoned_updates(tx: Connection, limit: int) -> list[PoisonedUpdate]:
     """Return the quarantined updates, newest first."""
     query = select(poison.c.update_id, poison.c.player_id, poison.c.at, poison.c.error)
-    quarantined = query.where(poison.c.error != PUT_OFF).order_by(poison.c.id.desc()).limit(limit)
+    quarantined = query.where(poison.c.error != HELD).order_by(poison.c.id.desc()).limit(limit)
     return [PoisonedUpdate(*row) for row in tx.execute(quarantined)]
 
 
@@ -220,7 +220,7 @@ def last_seen(tx: Connection) -> datetime | None:
     return found
 
 
-def steps_of(tx: Connection, guess_id: str) -> list[Step]:
+def trace_guess(tx: Connection, guess_id: str) -> list[Step]:
     """Return the steps of a guess from update to reply, or an empty list if the guess is unknown."""
     guess = tx.execute(select(guesses).where(guesses.c.id == guess_id)).one_or_none()
     if guess is None:

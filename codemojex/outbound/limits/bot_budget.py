@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 
 from codemojex.outbound.limits.adaptive_rate import AdaptiveRate
-from codemojex.outbound.limits.rate_limits import Budgets, Rate, TokenBucket
+from codemojex.outbound.limits.rate_limits import Budgets, SendRate, TokenBucket
 from codemojex.play.outbox.priority import Priority
 
 
@@ -26,11 +26,11 @@ class BotBudget:
         }
         self._not_before = dict.fromkeys(Priority, -math.inf)
 
-    def limit(self, now: float) -> Rate | None:
+    def limit(self, now: float) -> SendRate | None:
         """Return the current limit on all messages, or None if there is none."""
         adaptive = self.adaptive.limit(now)
         if adaptive < (math.inf if self._ceiling is None else self._ceiling.per_second):
-            return Rate.smooth(adaptive)
+            return SendRate.smooth(adaptive)
         return self._ceiling
 
     def ready_at(self, priority: Priority) -> float:

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 
 
 @dataclass(frozen=True, slots=True)
-class Rate:
+class SendRate:
     """A sustained rate and the burst on top of it.
 
     Attributes:
@@ -24,7 +24,7 @@ class Rate:
     burst: int = 1
 
     @classmethod
-    def smooth(cls, per_second: float) -> Rate:
+    def smooth(cls, per_second: float) -> SendRate:
         """Return a rate whose burst only makes up for timers that fire up to 50 ms late."""
         return cls(per_second, burst=1 + math.ceil(per_second / 20))
 
@@ -44,27 +44,27 @@ class Budgets:
         board_cooldown_s: how long a group's board is left alone after it was shown.
         board_move_s: the least time between two moves of a board that typed guesses cause.
         board_lag_s: how long a board may lack results that were sent as replies, or ignore a request to move again.
-        at_once: messages in flight. 500 a second need about 200 at a round trip of 150 ms, including database time.
+        max_in_flight: 500 messages a second need about 200 at a round trip of 150 ms, including database time.
         shared: other processes may send with the same token.
     """
 
-    overall: Rate | None = None
-    private: Rate = Rate(per_second=1.0, burst=3)
-    group: Rate = Rate(per_second=0.25, burst=5)
-    bulk: Rate = Rate(per_second=20.0, burst=2)
-    drafts: Rate = Rate(per_second=50.0, burst=10)
+    overall: SendRate | None = None
+    private: SendRate = SendRate(per_second=1.0, burst=3)
+    group: SendRate = SendRate(per_second=0.25, burst=5)
+    bulk: SendRate = SendRate(per_second=20.0, burst=2)
+    drafts: SendRate = SendRate(per_second=50.0, burst=10)
     draft_delay_s: float = 0.3
     draft_interval_s: float = 2.0
     board_cooldown_s: float = 3.0
     board_move_s: float = 30.0
     board_lag_s: float = 30.0
-    at_once: int = 512
+    max_in_flight: int = 512
     shared: bool = True
 
     @classmethod
     def loopback(cls) -> Budgets:
         """Return budgets that delay nothing, for a local Telegram server without rate limits."""
-        rate = Rate(per_second=10_000.0, burst=10_000)
+        rate = SendRate(per_second=10_000.0, burst=10_000)
         return cls(
             private=rate,
             group=rate,
@@ -77,7 +77,7 @@ class Budgets:
             shared=False,
         )
 
-    def of(self, chat_id: int) -> Rate:
+    def of(self, chat_id: int) -> SendRate:
         """Return a chat's rate limit. Groups and channels have negative ids."""
         return self.private if chat_id > 0 else self.group
 
@@ -86,7 +86,7 @@ class Budgets:
 class TokenBucket:
     """A token bucket that enforces one rate. Times are the caller's monotonic seconds."""
 
-    rate: Rate
+    rate: SendRate
     _due: float = field(default=float("-inf"))
 
     def ready_at(self, reserve: int = 0) -> float:

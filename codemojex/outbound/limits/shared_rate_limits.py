@@ -18,7 +18,7 @@ import structlog
 
 import emq
 from codemojex.concurrency.retry import Retry
-from codemojex.outbound.limits.rate_limits import Budgets, Rate
+from codemojex.outbound.limits.rate_limits import Budgets, SendRate
 from codemojex.play.outbox.priority import Priority
 from emq.keys import Script
 
@@ -79,7 +79,7 @@ class SharedBudgets:
         self._unavailable_until = float("-inf")
 
     async def request(
-        self, messages: Sequence[tuple[int, Priority]], limit: Rate | None = None, accepted: float = 0.0
+        self, messages: Sequence[tuple[int, Priority]], limit: SendRate | None = None, accepted: float = 0.0
     ) -> Grant | None:
         """Request a permit for each chat id and priority. Return None while the queue server is unavailable.
 
@@ -155,7 +155,7 @@ class SharedBudgets:
         return reply
 
 
-def _interval_and_burst_ms(rate: Rate) -> tuple[int, int]:
+def _interval_and_burst_ms(rate: SendRate) -> tuple[int, int]:
     """Return a rate's interval between messages and its burst allowance, in ms."""
     interval = math.ceil(1000 / rate.per_second)
     return interval, interval * (rate.burst - 1)

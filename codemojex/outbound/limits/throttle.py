@@ -52,7 +52,7 @@ class Throttle:
 
     async def permit(self, chat_id: int, priority: Priority) -> Delayed | None:
         """Wait until a claimed message may be sent. Return `Delayed` if it must be released instead."""
-        permit = Permit() if self._shared is None else await self._requests.ask((chat_id, priority))
+        permit = Permit() if self._shared is None else await self._requests.submit((chat_id, priority))
         now = self._clock.monotonic()
         if not permit.granted and not permit.bot_wide:
             return Delayed(permit.wait_s)

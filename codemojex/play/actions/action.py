@@ -9,7 +9,7 @@ from typing import Concatenate, Generic, ParamSpec, Protocol, TypeVar
 
 from codemojex.game.refusals import NotYourGame, PrivateOnly
 from codemojex.play.context import Context
-from codemojex.play.context.rate_limits import Act
+from codemojex.play.context.rate_limits import RateLimitKind
 
 P = ParamSpec("P")
 R = TypeVar("R")
@@ -20,7 +20,7 @@ class Action(Generic[P, R]):
     """A use case. Every call checks access first; see `action` for the attributes."""
 
     apply: Callable[Concatenate[Context, P], R]
-    cost: Sequence[Act]
+    cost: Sequence[RateLimitKind]
     private_only: bool
     open_to_banned: bool
     keeps_cache: bool
@@ -58,7 +58,7 @@ class _Decorator(Protocol):
 
 def action(
     *,
-    cost: Sequence[Act] = (Act.WORD,),
+    cost: Sequence[RateLimitKind] = (RateLimitKind.COMMAND,),
     private_only: bool = False,
     open_to_banned: bool = False,
     keeps_cache: bool = False,

@@ -31,11 +31,11 @@ class SharedTransactions(Generic[T, R]):
     def __init__(
         self,
         commit: Callable[[Sequence[T]], Awaitable[Sequence[R]]],
-        most: int,
+        batch_size: int,
         interval_s: float = 0.0,
         concurrency: int = 1,
     ) -> None:
-        self._batchers = [Batcher(commit, most, is_outage, interval_s) for _ in range(concurrency)]
+        self._batchers = [Batcher(commit, batch_size, is_outage, interval_s) for _ in range(concurrency)]
         self._single_batcher = Batcher(commit, 1, is_outage)
         self._blocked: set[int] = set()  # players whose last request timed out waiting for a lock
 
@@ -62,4 +62,4 @@ class SharedTransactions(Generic[T, R]):
 async def _submit(batcher: Batcher[T, R], request: T) -> R:
     if batcher.waiting >= MAX_WAITING:
         raise StoreDown(f"The database is too busy: {MAX_WAITING} requests are waiting for it.")
-    return await batcher.ask(request)
+    return await batcher.submit(request)

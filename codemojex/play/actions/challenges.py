@@ -9,7 +9,7 @@ from codemojex.play.actions.action import action
 from codemojex.play.actions.friend_rooms import leave_room
 from codemojex.play.actions.games import open_game
 from codemojex.play.context import Context
-from codemojex.play.context.rate_limits import Act
+from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.daily import daily
 from codemojex.play.people import players
 from codemojex.play.rooms import challenges, games, members, rivalries
@@ -58,7 +58,7 @@ class StillPlaying:
     left_room: Room | None
 
 
-@action(cost=(Act.WORD, Act.CODE), private_only=True)
+@action(cost=(RateLimitKind.COMMAND, RateLimitKind.JOIN_CODE), private_only=True)
 def accept(ctx: Context, code: str) -> Accepted | StillPlaying:
     """Start a solo game with a friend's secret, leaving the daily and any active room.
 
@@ -68,7 +68,7 @@ def accept(ctx: Context, code: str) -> Accepted | StillPlaying:
     """
     ctx.register()
     running = ctx.running(ctx.room())
-    if running is not None and challenges.code_behind(ctx.tx, running.id) == code.upper():
+    if running is not None and challenges.challenge_code_of(ctx.tx, running.id) == code.upper():
         return _resume(ctx, running, same=True)
     try:
         return _accept(ctx, code)
@@ -108,13 +108,13 @@ def rematch(ctx: Context, game_id: int) -> Accepted | RematchStarted | RematchPe
 
 
 def _accept(ctx: Context, code: str) -> Accepted:
-    challenge = challenges.accept(ctx.tx, ctx.player(), ctx.room(), code, ctx.now, ctx.rules.dice)
-    ctx.deal(challenge.game, ctx.actor.id, fresh=True)
+    challenge = challenges.accept(ctx.tx, ctx.player(), ctx.room(), code, ctx.now, ctx.rules.rng)
+    ctx.send_card(challenge.game, ctx.actor.id, fresh=True)
     return Accepted(challenge, _go_solo(ctx))
 
 
 def _resume(ctx: Context, game: GameView, *, same: bool) -> StillPlaying:
-    ctx.deal(game, ctx.actor.id)
+    ctx.send_card(game, ctx.actor.id)
     return StillPlaying(same, _go_solo(ctx))
 
 
@@ -128,7 +128,7 @@ def _code_of(ctx: Context, rival_id: int, game_id: int) -> str:
     rival = players.known_player(ctx.tx, rival_id)
     if rival is None:
         raise NoSuchChallenge(str(game_id))
-    return challenges.code_of(ctx.tx, rival, _game(ctx, game_id), ctx.now, ctx.rules.dice)
+    return challenges.code_of(ctx.tx, rival, _game(ctx, game_id), ctx.now, ctx.rules.rng)
 
 
 def _game(ctx: Context, game_id: int) -> GameView:

@@ -30,7 +30,7 @@ def set_reachable(ctx: Context, *, reachable: bool) -> None:
     if reachable:
         ctx.find_player()
     else:
-        players.unreachable(ctx.tx, ctx.actor.id, ctx.now)
+        players.mark_unreachable(ctx.tx, ctx.actor.id, ctx.now)
 
 
 @action()
@@ -44,20 +44,20 @@ def bot_in_group(ctx: Context, *, added: bool, sees_all: bool) -> str | None:
     if ctx.actor.private:
         return None
     chat, person, language = ctx.actor.chat, ctx.actor.person, None
-    new = not rooms.is_in(ctx.tx, chat.id)
+    new = not rooms.is_bot_in_group(ctx.tx, chat.id)
     if new:  # also on a promotion: the bot may have joined before this database was created
-        rooms.met(ctx.tx, chat, ctx.now)
+        rooms.upsert_group(ctx.tx, chat, ctx.now)
     if new and added:
         languages.adopt_language(ctx.tx, chat.id, None if person is None else person.language)
         language = addressees.languages_of(ctx.tx, [chat.id])[chat.id]
-    rooms.sees(ctx.tx, chat.id, sees_all)
+    rooms.set_sees_all(ctx.tx, chat.id, sees_all)
     return language
 
 
 @action()
 def bot_removed(ctx: Context) -> None:
     """Record that the bot is no longer in the group."""
-    rooms.unreachable(ctx.tx, ctx.actor.chat.id, ctx.now)
+    rooms.mark_unreachable(ctx.tx, ctx.actor.chat.id, ctx.now)
 
 
 @action()
@@ -85,4 +85,4 @@ def migrate(ctx: Context, old_id: int, new_id: int) -> None:
 @action(keeps_cache=True)
 def first_warning(ctx: Context, subject: str) -> bool:
     """Return True only the first time that the actor is to be warned about ``subject`` in this chat."""
-    return once.first_time(ctx.tx, ctx.actor.chat.id, once.subject_for(subject, ctx.actor.id), ctx.now)
+    return once.record_if_new(ctx.tx, ctx.actor.chat.id, once.subject_for(subject, ctx.actor.id), ctx.now)

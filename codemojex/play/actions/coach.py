@@ -4,17 +4,17 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from codemojex.game.refusals import BlindToCoach, NotCoached, NothingToReview
+from codemojex.game.refusals import ModeNotCoached, NotCoached, NothingToReview
 from codemojex.play.actions.action import action
 from codemojex.play.aids import coaching
 from codemojex.play.aids.coaching import Question
 from codemojex.play.context import Context
-from codemojex.play.context.rate_limits import Act
+from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.rooms import games, preferences, rooms
 from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.rooms import Room, RoomKind
 
-_COST = (Act.WORD, Act.COUNT)
+_COST = (RateLimitKind.COMMAND, RateLimitKind.COACH)
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,10 +41,10 @@ def ask(ctx: Context, *, agreed: bool = False, replaces: int | None = None) -> A
 
     Raises:
         NotCoached: the player competes with others, and no group admin has allowed the coach.
-        BlindToCoach: the game's mode has no coach.
+        ModeNotCoached: the game's mode has no coach.
         NothingToReview: the player has neither an open nor a finished game.
     """
-    player_id, room = ctx.player_id(), ctx.watching()
+    player_id, room = ctx.player_id(), ctx.watched_room()
     game = ctx.running(room)
     if game is None:
         return _review(ctx, _last_game(ctx))
@@ -62,7 +62,7 @@ def review(ctx: Context, game_id: int | None = None) -> Asked:
 
     Raises:
         NothingToReview: the player did not guess in that game, or has not finished it.
-        BlindToCoach: the game's mode has no coach.
+        ModeNotCoached: the game's mode has no coach.
     """
     ctx.find_player()
     return _review(ctx, _last_game(ctx) if game_id is None else games.game(ctx.tx, game_id))
@@ -86,7 +86,7 @@ def _review(ctx: Context, game: GameView | None) -> Asked:
 def _check_help_allowed(ctx: Context, game: GameView, room: Room) -> None:
     if room.kind is RoomKind.DAILY:
         raise NotCoached("daily")
-    if room.kind is RoomKind.LINK or coaching.competes(ctx.tx, game.id):
+    if room.kind is RoomKind.LINK or coaching.is_challenge(ctx.tx, game.id):
         raise NotCoached("link")
     if (
         room.group_id is not None
@@ -97,11 +97,11 @@ def _check_help_allowed(ctx: Context, game: GameView, room: Room) -> None:
 
 def _check_mode(game: GameView) -> None:
     if game.mode.spec.coach is None:
-        raise BlindToCoach
+        raise ModeNotCoached
 
 
 def _store_question(ctx: Context, question: Question) -> Asked:
-    reachable = ctx.actor.private or rooms.met_in_private(ctx.tx, question.player_id)
+    reachable = ctx.actor.private or rooms.has_private_chat(ctx.tx, question.player_id)
     if reachable:
         coaching.ask(ctx.tx, question, ctx.rules.mint, ctx.now)
         ctx.effects.requests = True

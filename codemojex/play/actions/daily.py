@@ -39,11 +39,11 @@ def start(ctx: Context) -> GameView | Finished:
     """
     player, rules = ctx.register(), ctx.rules
     ctx.room()  # results are sent to this chat, so it must be known
-    game = daily.today(ctx.tx, ctx.at, rules.tz, ctx.now, rules.dice, secrets.token_hex(16), player)
-    if daily.finished(ctx.tx, player.id, ctx.today):
-        return Finished(daily.told(ctx.tx, player.id, ctx.now, rules.tz, ctx.today), game)
+    game = daily.get_or_open(ctx.tx, ctx.at, rules.tz, ctx.now, rules.rng, secrets.token_hex(16), player)
+    if daily.has_finished(ctx.tx, player.id, ctx.today):
+        return Finished(daily.done_notice_data(ctx.tx, player.id, ctx.now, rules.tz, ctx.today), game)
     daily.begin(ctx.tx, player, ctx.today)
-    ctx.deal(game, player.id)
+    ctx.send_card(game, player.id)
     return game
 
 
@@ -108,7 +108,7 @@ def set_clock(ctx: Context, minute: int, likely: Sequence[str] = zones.POPULAR) 
     # UTC is skipped as a candidate, because hardly anyone lives in it all year.
     known = [zone for zone in (_reminder(ctx, player_id).zone, ctx.rules.tz) if zone != "UTC"]
     reminders.set_zone(
-        ctx.tx, player_id, zones.showing(minute, ctx.at, [*known, *likely]), ctx.now, ctx.rules.tz
+        ctx.tx, player_id, zones.zone_for_clock(minute, ctx.at, [*known, *likely]), ctx.now, ctx.rules.tz
     )
     return _reminder(ctx, player_id)
 

@@ -13,8 +13,8 @@ from codemojex.play.lifecycle import votes
 from codemojex.play.lifecycle.settlement import SettledGame
 from codemojex.play.lifecycle.votes import Vote
 from codemojex.play.outbox import cards
-from codemojex.play.outbox.buttons import Removal
-from codemojex.play.outbox.outbox import Draft
+from codemojex.play.outbox.buttons import MessageDeletion
+from codemojex.play.outbox.outbox import NewNotice
 from codemojex.play.rooms import games, members
 from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.rooms import Room, RoomKind
@@ -88,19 +88,19 @@ def last_game(ctx: Context) -> LastGame:
     room = ctx.room()
     if not room.alone:
         return LastGame(games.latest(ctx.tx, room), ctx.running(room))
-    joined = members.joined(ctx.tx, ctx.actor.id)
+    joined = members.joined_room(ctx.tx, ctx.actor.id)
     rooms = [room] if joined is None else [room, joined]
     game = stats.last_ended(ctx.tx, ctx.actor.id, [each.id for each in rooms])
-    return LastGame(game, ctx.running(ctx.watching()))
+    return LastGame(game, ctx.running(ctx.watched_room()))
 
 
 def _room_of(ctx: Context, game_id: int | None) -> Room:
     """Return the player's own room or room of friends if this game is open in it, otherwise the current one."""
     if game_id is not None and ctx.actor.private:
-        for room in (ctx.room(), members.joined(ctx.tx, ctx.actor.id)):
+        for room in (ctx.room(), members.joined_room(ctx.tx, ctx.actor.id)):
             if room is not None and (game := ctx.running(room)) is not None and game.id == game_id:
                 return room
-    return ctx.focus()
+    return ctx.target_room()
 
 
 def _announce_vote(
@@ -111,15 +111,19 @@ def _announce_vote(
     data: dict[str, Any] = {"votes": vote.votes, "needed": vote.needed, "game": game.id}
     data |= {"name": player.name, "player_id": player.id}
     own_data = data if replaces is None else data | {"edits": replaces}
-    outdated = [message for message in votes.asked(ctx.tx, game.id) if message != (own_chat, replaces)]
-    ctx.effects.answers += [Removal(*message) for message in outdated]
+    outdated = [
+        message for message in votes.vote_messages(ctx.tx, game.id) if message != (own_chat, replaces)
+    ]
+    ctx.effects.answers += [MessageDeletion(*message) for message in outdated]
     if room.kind is RoomKind.LINK:
         voted = votes.voters(ctx.tx, game.id)
         for chat in members.chats_of(ctx.tx, room.id):
             chat_data = (own_data if chat == own_chat else data) | {"voted": chat in voted}
-            ctx.write(Draft(chat, "vote", chat_data, player_id=player.id, game_id=game.id))
+            ctx.write(NewNotice(chat, "vote", chat_data, player_id=player.id, game_id=game.id))
     else:
         ctx.write(
-            Draft(own_chat, "vote", own_data, ctx.actor.reply_thread, player.id, game.id, reply_to=reply_to)
+            NewNotice(
+                own_chat, "vote", own_data, ctx.actor.reply_thread, player.id, game.id, reply_to=reply_to
+            )
         )
         ctx.announce(*cards.refresh_games(ctx.tx, ctx.rules.mint, ctx.now, [game.id]))

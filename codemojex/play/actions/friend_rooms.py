@@ -12,12 +12,12 @@ from codemojex.game.refusals import NoSuchRoom, RoomNotYours, UnknownArgument
 from codemojex.play.actions.action import action
 from codemojex.play.actions.games import Resumed, Started, open_game
 from codemojex.play.context import Context
-from codemojex.play.context.rate_limits import Act
+from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.daily import daily
-from codemojex.play.outbox.outbox import Draft
+from codemojex.play.outbox.outbox import NewNotice
 from codemojex.play.people import players
 from codemojex.play.rooms import members
-from codemojex.play.rooms.game_options import Wishes, complete_wishes
+from codemojex.play.rooms.game_options import RequestedOptions, resolve_options
 from codemojex.play.rooms.members import Member
 from codemojex.play.rooms.rooms import Room
 
@@ -68,22 +68,25 @@ def invite(ctx: Context) -> Lobby | Started:
 
 
 @action(private_only=True)
-def start(ctx: Context, requested: Wishes | None = None) -> Started | Resumed | None:
+def start(ctx: Context, requested: RequestedOptions | None = None) -> Started | Resumed | None:
     """Start a game for everyone in the player's room, even if it is dormant, or return to its open game.
 
     Returns:
         None if the player is in no room.
     """
-    room = members.joined(ctx.tx, ctx.player_id())
+    room = members.joined_room(ctx.tx, ctx.player_id())
     if room is None:
         return None
     player = ctx.player()
     if (game := ctx.running(room)) is not None:
         daily.end(ctx.tx, player.id)
-        ctx.deal(game, player.id)
+        ctx.send_card(game, player.id)
         return Resumed(game)
     return open_game(
-        ctx, room, player, complete_wishes(ctx.tx, requested or Wishes(), room, player, ctx.rules.usual)
+        ctx,
+        room,
+        player,
+        resolve_options(ctx.tx, requested or RequestedOptions(), room, player, ctx.rules.defaults),
     )
 
 
@@ -98,7 +101,7 @@ def wait_for(ctx: Context, friends: int) -> Lobby | Started:
     """
     if friends != 0 and not 2 <= friends <= MAX_AWAITED:
         raise UnknownArgument("/invite", str(friends))
-    if members.joined(ctx.tx, ctx.player_id()) is None:
+    if members.joined_room(ctx.tx, ctx.player_id()) is None:
         _enter_own_room(ctx)
     room = replace(_owned(ctx)[0], awaits=friends or None)
     members.wait_for(ctx.tx, room, room.awaits)
@@ -112,16 +115,16 @@ def change_code(ctx: Context, *, remove: int | None = None) -> Lobby | Started |
     Returns:
         None if the player is in no room.
     """
-    if members.joined(ctx.tx, ctx.player_id()) is None:
+    if members.joined_room(ctx.tx, ctx.player_id()) is None:
         return None
     room, others = _owned(ctx)
     if remove is not None and remove in {other.player_id for other in others}:
-        members.put_out(ctx.tx, remove, ctx.now)
-        ctx.write(Draft(remove, "put_out", {}, player_id=remove))
-    return _lobby(ctx, replace(room, code=members.change_code(ctx.tx, room, ctx.rules.dice)))
+        members.remove_member(ctx.tx, remove, ctx.now)
+        ctx.write(NewNotice(remove, "put_out", {}, player_id=remove))
+    return _lobby(ctx, replace(room, code=members.change_code(ctx.tx, room, ctx.rules.rng)))
 
 
-@action(cost=(Act.WORD, Act.CODE), private_only=True)
+@action(cost=(RateLimitKind.COMMAND, RateLimitKind.JOIN_CODE), private_only=True)
 def join(ctx: Context, code: str) -> Joined:
     """Enter the room with this code, leave the previous one, and notify the members of both.
 
@@ -131,7 +134,7 @@ def join(ctx: Context, code: str) -> Joined:
     if ctx.find_player() is None and not members.has_room(ctx.tx, code):
         raise NoSuchRoom(code)  # before registering, because any word of six letters is tried as a code
     player = ctx.register()
-    before = members.joined(ctx.tx, player.id)
+    before = members.joined_room(ctx.tx, player.id)
     room = members.join(ctx.tx, player, code, ctx.now)
     daily.end(ctx.tx, player.id)
     present = members.present(ctx.tx, room.id)
@@ -142,7 +145,7 @@ def join(ctx: Context, code: str) -> Joined:
         if before is not None:
             _notify(ctx, members.present(ctx.tx, before.id), "left")
     if game is not None:
-        ctx.deal(game, player.id)
+        ctx.send_card(game, player.id)
     playing = game is not None or _start_if_complete(ctx, room, present) is not None
     return Joined(room, others, playing)
 
@@ -153,7 +156,7 @@ def leave(ctx: Context) -> Left:
     player = ctx.find_player()
     if player is None:
         return Left()
-    if daily.begun(ctx.tx, player.id) == ctx.today:
+    if daily.started_day(ctx.tx, player.id) == ctx.today:
         daily.end(ctx.tx, player.id)
         return Left(daily=True)
     return Left(room=leave_room(ctx))
@@ -169,13 +172,13 @@ def leave_room(ctx: Context) -> Room | None:
 
 def _enter_own_room(ctx: Context) -> Room:
     """Open the player's room, creating it if necessary, and route their guesses there."""
-    room = members.open_link(ctx.tx, ctx.register(), ctx.now, ctx.rules.dice)
+    room = members.open_link(ctx.tx, ctx.register(), ctx.now, ctx.rules.rng)
     daily.end(ctx.tx, ctx.actor.id)
     return room
 
 
 def _owned(ctx: Context) -> tuple[Room, list[Member]]:
-    owned = members.owned(ctx.tx, ctx.player().id)
+    owned = members.owned_room(ctx.tx, ctx.player().id)
     if owned is None:
         raise RoomNotYours
     return owned
@@ -186,7 +189,7 @@ def _lobby(ctx: Context, room: Room) -> Lobby | Started:
     started = _start_if_complete(ctx, room, present)
     if started is not None:
         return started
-    in_daily = daily.busy(ctx.tx, [member.player_id for member in present], ctx.today)
+    in_daily = daily.still_playing(ctx.tx, [member.player_id for member in present], ctx.today)
     return Lobby(room, present, in_daily, owner=present[0].player_id == ctx.actor.id)
 
 
@@ -197,10 +200,12 @@ def _start_if_complete(ctx: Context, room: Room, present: Sequence[Member]) -> S
     owner = players.known_player(ctx.tx, present[0].player_id)
     if owner is None:
         return None
-    return open_game(ctx, room, owner, complete_wishes(ctx.tx, Wishes(), room, owner, ctx.rules.usual))
+    return open_game(
+        ctx, room, owner, resolve_options(ctx.tx, RequestedOptions(), room, owner, ctx.rules.defaults)
+    )
 
 
 def _notify(ctx: Context, others: Sequence[Member], kind: str, **details: int | None) -> None:
     player = ctx.player()
     data = {"name": player.name, "id": player.id, **details}
-    ctx.write(*(Draft(other.player_id, kind, data, player_id=player.id) for other in others))
+    ctx.write(*(NewNotice(other.player_id, kind, data, player_id=player.id) for other in others))

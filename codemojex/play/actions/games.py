@@ -9,18 +9,18 @@ from enum import Flag, auto
 from functools import partial
 
 from codemojex.game.keyboards import fits
-from codemojex.game.refusals import NoGame, OpenedByAdmins
+from codemojex.game.refusals import NoGame, OnlyAdminsStartGames
 from codemojex.play.actions.action import action
 from codemojex.play.context import Context
 from codemojex.play.daily import daily
 from codemojex.play.lifecycle import settlement, votes
 from codemojex.play.lifecycle.settlement import SettledGame
 from codemojex.play.outbox import cards
-from codemojex.play.outbox.outbox import Draft
+from codemojex.play.outbox.outbox import NewNotice
 from codemojex.play.people import languages
 from codemojex.play.people.players import Player
 from codemojex.play.rooms import games, members, preferences
-from codemojex.play.rooms.game_options import Wishes, complete_wishes, options_for
+from codemojex.play.rooms.game_options import RequestedOptions, options_for, resolve_options
 from codemojex.play.rooms.games import EndReason, GameOptions, GameView
 from codemojex.play.rooms.members import Membership
 from codemojex.play.rooms.rooms import Room, RoomKind
@@ -76,12 +76,12 @@ class Queued:
 
 @action()
 def start(
-    ctx: Context, requested: Wishes, if_running: IfRunning = IfRunning.REFUSE
+    ctx: Context, requested: RequestedOptions, if_running: IfRunning = IfRunning.REFUSE
 ) -> Started | Resumed | Queued:
     """Open a game in the group, in the player's room of friends unless it is dormant, or alone.
 
     Raises:
-        OpenedByAdmins: the group lets only admins start games.
+        OnlyAdminsStartGames: the group lets only admins start games.
         GameRunning: a game is open and ``if_running`` does not apply.
         BadOption, BadMinutes: the options are invalid. An open game is left as it is.
     """
@@ -93,11 +93,11 @@ def start(
     if IfRunning.RESUME in if_running and (game := ctx.running(room)) is not None:
         left_daily = False
         if ctx.actor.private and player.daily is not None:
-            left_daily = bool(daily.busy(ctx.tx, [player.id], ctx.today))
+            left_daily = bool(daily.still_playing(ctx.tx, [player.id], ctx.today))
             daily.end(ctx.tx, player.id)
         _send_card_again(ctx, room, game)
         return Resumed(game, left_daily)
-    options = complete_wishes(ctx.tx, requested, room, player, ctx.rules.usual)
+    options = resolve_options(ctx.tx, requested, room, player, ctx.rules.defaults)
     if IfRunning.QUEUE in if_running and room.group_id is not None:
         if games.plan_next(ctx.tx, room, options):
             return Queued(options)
@@ -112,19 +112,19 @@ def start(
 
 
 @action()
-def preview(ctx: Context, requested: Wishes) -> GameOptions:
+def preview(ctx: Context, requested: RequestedOptions) -> GameOptions:
     """Return the options that `start` would use. Refuses non-admins and invalid options as `start` does."""
     requested.check()
     player = ctx.find_player()
     room, _ = _room_to_open(ctx)
     chosen_mode = None if player is None else player.mode
-    return options_for(ctx.tx, room, ctx.actor.id, chosen_mode, ctx.rules.usual, requested)
+    return options_for(ctx.tx, room, ctx.actor.id, chosen_mode, ctx.rules.defaults, requested)
 
 
 @action()
 def current(ctx: Context) -> GameView | None:
     """Return the open game that the actor plays or watches."""
-    return ctx.running(ctx.watching())
+    return ctx.running(ctx.watched_room())
 
 
 @action()
@@ -134,7 +134,7 @@ def show_board(ctx: Context) -> BoardView | None:
     Raises:
         NoGame: the room has never had a game.
     """
-    room = ctx.watching()
+    room = ctx.watched_room()
     game = ctx.running(room) or games.latest(ctx.tx, room)
     if game is None:
         raise NoGame
@@ -146,9 +146,9 @@ def show_board(ctx: Context) -> BoardView | None:
 
 def _send_card_again(ctx: Context, room: Room, game: GameView) -> None:
     if room.group_id is None:
-        ctx.deal(game, ctx.actor.id)
+        ctx.send_card(game, ctx.actor.id)
     else:
-        card = cards.board_card(ctx.tx, game.id, room.group_id, room.thread_id)
+        card = cards.get_or_create_board(ctx.tx, game.id, room.group_id, room.thread_id)
         ctx.announce(cards.repost(ctx.tx, ctx.rules.mint, ctx.now, card, ctx.actor.reply_thread))
 
 
@@ -162,15 +162,15 @@ def open_game(ctx: Context, room: Room, opener: Player, options: GameOptions) ->
     if secret is not None and fits(secret, options.level, options.theme):
         options = replace(options, fixed_secret=secret)
     nonce = secrets.token_hex(16)
-    game = games.open_game(ctx.tx, room, opener, options, ctx.now, rules.dice, nonce, rules.limits)
+    game = games.open_game(ctx.tx, room, opener, options, ctx.now, rules.rng, nonce, rules.limits)
     if room.awaits is not None:
         members.wait_for(ctx.tx, room, None)
     if room.kind is RoomKind.LINK:
-        members.wake(ctx.tx, room, ctx.actor.id, ctx.now)
+        members.mark_active(ctx.tx, room, ctx.actor.id, ctx.now)
     if room.group_id is None:
         return Started(game, room, left_daily=_send_cards_to_members(ctx, room, game, opener))
     languages.adopt_language(ctx.tx, room.group_id, opener.language)
-    card = cards.board_card(ctx.tx, game.id, room.group_id, room.thread_id)
+    card = cards.get_or_create_board(ctx.tx, game.id, room.group_id, room.thread_id)
     ctx.announce(cards.refresh(ctx.tx, rules.mint, ctx.now, card, thread_id=ctx.actor.reply_thread))
     return Started(game, room)
 
@@ -181,12 +181,12 @@ def _send_cards_to_members(ctx: Context, room: Room, game: GameView, opener: Pla
     player_ids = members.chats_of(ctx.tx, room.id) if room.kind is RoomKind.LINK else [actor_id]
     in_daily: set[int] = set()
     if opener.daily is not None or len(player_ids) > 1:
-        in_daily = daily.busy(ctx.tx, player_ids, ctx.today)
+        in_daily = daily.still_playing(ctx.tx, player_ids, ctx.today)
         daily.end(ctx.tx, actor_id)
     for player_id in player_ids:
-        ctx.deal(game, player_id, fresh=True)
+        ctx.send_card(game, player_id, fresh=True)
         if player_id in in_daily and player_id != actor_id:
-            reminder = Draft(player_id, "in_daily", {}, player_id=player_id, game_id=game.id)
+            reminder = NewNotice(player_id, "in_daily", {}, player_id=player_id, game_id=game.id)
             ctx.after_reply(partial(ctx.write, reminder))
     return actor_id in in_daily
 
@@ -195,14 +195,14 @@ def _room_to_open(ctx: Context) -> tuple[Room, Membership | None]:
     """Return the room for the actor's new game, which is never the daily's, and their membership if it is dormant.
 
     Raises:
-        OpenedByAdmins: the group lets only admins start games.
+        OnlyAdminsStartGames: the group lets only admins start games.
     """
     room = ctx.room()
     if room.group_id is None:
         joined = members.membership(ctx.tx, ctx.actor.id)
         return (room, joined) if joined is None or joined.is_dormant(ctx.now) else (joined.room, None)
     if not ctx.actor.admin and preferences.opened_by_admins(ctx.tx, [room.group_id]):
-        raise OpenedByAdmins
+        raise OnlyAdminsStartGames
     return room, None
 
 
@@ -218,7 +218,7 @@ def _give_up(ctx: Context, room: Room, player: Player) -> None:
             ctx.announce(*ended.notices)
 
 
-def _differs(game: GameView | None, requested: Wishes) -> bool:
+def _differs(game: GameView | None, requested: RequestedOptions) -> bool:
     return game is not None and (
         requested.level not in (None, game.level) or requested.mode not in (None, game.mode)
     )

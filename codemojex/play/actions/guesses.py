@@ -10,13 +10,13 @@ from codemojex.game.overheard import overhear
 from codemojex.game.parsing import MAX_CODE_POINTS, looks_like_guess
 from codemojex.game.pins import Slots, read_guess
 from codemojex.game.refusals import Forwarded, GameOver, NotAName
-from codemojex.game.words import Reading, Sense, Vocabulary
+from codemojex.game.words import Reading, TextKind, Vocabulary
 from codemojex.play.actions.action import action
 from codemojex.play.admission import routing
 from codemojex.play.admission.guesses import Receipt, Source
 from codemojex.play.admission.routing import Intent
 from codemojex.play.context import Context
-from codemojex.play.context.rate_limits import Act
+from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.rooms import games
 from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.rooms import Room
@@ -66,7 +66,7 @@ class NotAGuess:
     foreign: tuple[str, ...] = ()
 
 
-@action(cost=(Act.GUESS,), keeps_cache=True)
+@action(cost=(RateLimitKind.GUESS,), keeps_cache=True)
 def submit(ctx: Context, typed: Typed, game_id: int | None = None) -> Submitted:
     """Submit emojis, or their names, to the player's current game or to ``game_id``.
 
@@ -81,20 +81,23 @@ def submit(ctx: Context, typed: Typed, game_id: int | None = None) -> Submitted:
 @action(keeps_cache=True)
 def submit_words(ctx: Context, typed: Typed) -> Submitted | NotAGuess:
     """Submit free text if it clearly is a guess. Raises as `submit` does."""
-    game = ctx.running(ctx.focus())
+    game = ctx.running(ctx.target_room())
     if game is None:
         return NotAGuess()
     reading, keys = _read(typed, game, ctx.pinned(game)), game.keyboard.chars
     # A single name is a guess that is too short, like the emoji it stands for.
-    if reading.sense is Sense.GUESS or typed.vocabulary.names.get(words.plainly(typed.text.strip())) in keys:
+    if (
+        reading.kind is TextKind.GUESS
+        or typed.vocabulary.names.get(words.normalize_name(typed.text.strip())) in keys
+    ):
         return _submit(ctx, typed)
-    if reading.sense is Sense.PERHAPS:
+    if reading.kind is TextKind.POSSIBLE_GUESS:
         return NotAGuess(game, suggestion=reading.symbols)
-    named = () if reading.strange else reading.symbols
+    named = () if reading.unknown_words else reading.symbols
     return NotAGuess(game, foreign=tuple(symbol for symbol in named if symbol not in keys))
 
 
-@action(cost=(Act.GUESS,), keeps_cache=True)
+@action(cost=(RateLimitKind.GUESS,), keeps_cache=True)
 def submit_overheard(ctx: Context, typed: Typed) -> Submitted | None:
     """Submit a group message if it is plainly a guess for the group's game. Return None for conversation.
 
@@ -131,7 +134,7 @@ def _submit(ctx: Context, typed: Typed, game_id: int | None = None) -> Submitted
     if typed.forwarded:
         raise Forwarded
     if game_id is None:
-        game, thread_id = ctx.playing(), ctx.actor.reply_thread
+        game, thread_id = ctx.current_game(), ctx.actor.reply_thread
     else:
         game, room = ctx.game(game_id)
         thread_id = ctx.actor.thread_id if ctx.actor.private else room.thread_id
@@ -150,8 +153,8 @@ def _as_emojis(typed: Typed, game: GameView, pins: Slots) -> str:
     if len(typed.text) > MAX_CODE_POINTS or looks_like_guess(typed.text):
         return typed.text
     reading = _read(typed, game, pins)
-    if reading.strange and reading.sense is not Sense.PERHAPS:
-        raise NotAName(reading.strange, reading.suggestion)
+    if reading.unknown_words and reading.kind is not TextKind.POSSIBLE_GUESS:
+        raise NotAName(reading.unknown_words, reading.suggestion)
     return "".join(reading.symbols)
 
 

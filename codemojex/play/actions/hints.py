@@ -7,7 +7,7 @@ from codemojex.play.aids import hints
 from codemojex.play.aids.hints import Hint
 from codemojex.play.context import Context
 from codemojex.play.outbox import once
-from codemojex.play.outbox.outbox import Draft
+from codemojex.play.outbox.outbox import NewNotice
 from codemojex.play.rooms import rooms
 
 
@@ -21,15 +21,15 @@ def ask(ctx: Context, game_id: int | None = None) -> Hint | None:
     Returns:
         None, without spending a hint, if the player asks in a group and has no private chat with the bot.
     """
-    game = ctx.playing() if game_id is None else ctx.game(game_id)[0]
+    game = ctx.current_game() if game_id is None else ctx.game(game_id)[0]
     player_id, private = ctx.player_id(), ctx.actor.private
-    if not (private or ctx.actor.in_app) and not rooms.met_in_private(ctx.tx, player_id):
+    if not (private or ctx.actor.in_app) and not rooms.has_private_chat(ctx.tx, player_id):
         return None
     player = ctx.player_in(game)
-    hint = hints.ask(ctx.tx, game, player, ctx.now, ctx.rules.dice)
+    hint = hints.ask(ctx.tx, game, player, ctx.now, ctx.rules.rng)
     data = {"symbol": hint.symbol, "number": hint.number, "left": hint.left}
     data |= {"mode": str(game.mode), "in_group": not private}
-    ctx.write(Draft(player.id, "hint", data, player_id=player.id, game_id=game.id))
+    ctx.write(NewNotice(player.id, "hint", data, player_id=player.id, game_id=game.id))
     if not hint.left:
         ctx.redraw(game)  # without the Hint button
     return hint
@@ -38,7 +38,7 @@ def ask(ctx: Context, game_id: int | None = None) -> Hint | None:
 @action()
 def skip_tips(ctx: Context) -> None:
     """Stop showing the player tips for newcomers."""
-    once.first_time(ctx.tx, ctx.player().id, once.NO_TIPS, ctx.now)
-    game = ctx.running(ctx.focus())
+    once.record_if_new(ctx.tx, ctx.player().id, once.NO_TIPS, ctx.now)
+    game = ctx.running(ctx.target_room())
     if game is not None:
         ctx.redraw(game)

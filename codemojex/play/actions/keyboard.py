@@ -13,7 +13,7 @@ from codemojex.play.actions.guesses import Submitted, admit
 from codemojex.play.admission.guesses import Source
 from codemojex.play.aids import drafts
 from codemojex.play.context import Context
-from codemojex.play.context.rate_limits import Act
+from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.outbox import cards
 from codemojex.play.outbox.priority import Priority
 
@@ -28,7 +28,7 @@ class Composed:
     pins: Slots
 
 
-@action(cost=(Act.TAP,))
+@action(cost=(RateLimitKind.TAP,))
 def edit_draft(ctx: Context, game_id: int, key: drafts.Key, version: int | None) -> Composed:
     """Add a symbol to the player's draft, or remove some. See `drafts.tap` for arguments and refusals."""
     game, _ = ctx.game(game_id)
@@ -38,7 +38,7 @@ def edit_draft(ctx: Context, game_id: int, key: drafts.Key, version: int | None)
     return Composed(draft.symbols, drafts.pinned(ctx.tx, game, player.id))
 
 
-@action(cost=(Act.TAP,))
+@action(cost=(RateLimitKind.TAP,))
 def submit_draft(ctx: Context, game_id: int, version: int | None, update_id: int | None = None) -> Submitted:
     """Submit the draft with the player's pins, and start the next version of it.
 
@@ -47,7 +47,7 @@ def submit_draft(ctx: Context, game_id: int, version: int | None, update_id: int
         GuessRefused: the draft is incomplete, or `Guesses.submit` refused it.
     """
     game, room = ctx.game(game_id)
-    symbols, draft = drafts.ready(ctx.tx, game, ctx.player_in(game), version, ctx.now)
+    symbols, draft = drafts.build_guess(ctx.tx, game, ctx.player_in(game), version, ctx.now)
     thread_id = ctx.actor.thread_id if ctx.actor.private else room.thread_id
     source = Source(ctx.actor.chat.id, draft.message_id, ctx.now, thread_id, update_id)
     submitted = admit(ctx, game, symbols, source)
@@ -56,7 +56,7 @@ def submit_draft(ctx: Context, game_id: int, version: int | None, update_id: int
     return submitted
 
 
-@action(cost=(Act.TAP,))
+@action(cost=(RateLimitKind.TAP,))
 def turn_page(ctx: Context, game_id: int, page: int) -> None:
     """Show a page of the card in the actor's chat; ``page`` is clamped to `LAST_PAGE`.
 
@@ -64,4 +64,4 @@ def turn_page(ctx: Context, game_id: int, page: int) -> None:
     """
     game, _ = ctx.game(game_id)
     page = max(1, min(page, LAST_PAGE))
-    ctx.announce(*cards.turn_to(ctx.tx, ctx.rules.mint, ctx.now, game.id, ctx.actor.chat.id, page))
+    ctx.announce(*cards.show_page(ctx.tx, ctx.rules.mint, ctx.now, game.id, ctx.actor.chat.id, page))

@@ -15,7 +15,7 @@ from codemojex.play.rooms.games import GameView
 @action()
 def show(ctx: Context) -> Slots:
     """Return the pins unchanged."""
-    game = ctx.playing()
+    game = ctx.current_game()
     ctx.redraw(game)
     return drafts.pinned(ctx.tx, game, ctx.actor.id)
 
@@ -27,7 +27,7 @@ def pin(ctx: Context, position: str, symbol: str, vocabulary: Vocabulary) -> Slo
     Args:
         position, symbol: as the player typed them; what they mean depends on the game.
     """
-    game = ctx.playing()
+    game = ctx.current_game()
     place, emoji = _parse_position(position, game), words.symbol(symbol, game.keyboard.chars, vocabulary)
     if emoji.isalpha():  # an unknown name, rather than several symbols
         raise NotOnKeyboard(emoji)
@@ -39,7 +39,7 @@ def pin(ctx: Context, position: str, symbol: str, vocabulary: Vocabulary) -> Slo
 @action()
 def unpin(ctx: Context, position: str | None = None) -> Slots:
     """Free one position, or all of them."""
-    game = ctx.playing()
+    game = ctx.current_game()
     slots = drafts.unpin(
         ctx.tx, game, ctx.player_in(game), None if position is None else _parse_position(position, game)
     )

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from codemojex.play.actions.action import action
 from codemojex.play.context import Context
-from codemojex.play.context.rate_limits import Act
+from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.privacy import requests
 from codemojex.play.privacy.requests import Request, RequestKind
 
 
-@action(cost=(Act.WORD, Act.EXPORT), private_only=True, open_to_banned=True)
+@action(cost=(RateLimitKind.COMMAND, RateLimitKind.EXPORT), private_only=True, open_to_banned=True)
 def request(ctx: Context, kind: RequestKind, confirmation: str = "") -> Request | None:
     """Store a privacy request. If the same one is already in progress, return that instead.
 

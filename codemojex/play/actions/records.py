@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from codemojex.game.refusals import NotASetting
 from codemojex.play.actions.action import action
 from codemojex.play.context import Context
-from codemojex.play.results.periods import EVERYBODY
+from codemojex.play.results.periods import GLOBAL_SCOPE
 from codemojex.play.rooms import preferences, rivalries
 from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.rivalries import Rivalry
@@ -80,8 +80,8 @@ def leaderboard(ctx: Context, period: Period, *, of_chat: bool = False, name: st
     if not period.has_ratings:
         ratings = LeaderBoard(())
     elif of_chat:
-        ratings = leaderboards.board_of_group(ctx.tx, actor.chat.id, period, ctx.at, tz, actor.id)
+        ratings = leaderboards.group_leaderboard(ctx.tx, actor.chat.id, period, ctx.at, tz, actor.id)
     else:
-        ratings = leaderboards.board_of_everybody(ctx.tx, period, ctx.at, tz, actor.id)
-    scope = actor.chat.id if of_chat else EVERYBODY
+        ratings = leaderboards.global_leaderboard(ctx.tx, period, ctx.at, tz, actor.id)
+    scope = actor.chat.id if of_chat else GLOBAL_SCOPE
     return Leaders(ratings, points_board(ctx.tx, scope, period, ctx.today, actor.id))

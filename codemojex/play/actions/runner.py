@@ -12,7 +12,7 @@ from typing import Any, ParamSpec, TypeVar
 
 from sqlalchemy import Connection
 
-from codemojex.game.admission import Rate
+from codemojex.game.admission import RateLimit
 from codemojex.game.refusals import Banned, GameRefused, GuessRefused
 from codemojex.play.actions.action import Action
 from codemojex.play.actions.batching import SharedTransactions
@@ -20,7 +20,7 @@ from codemojex.play.actions.miniapp import guesses as app_guesses
 from codemojex.play.actions.miniapp.guesses import AppGuess
 from codemojex.play.admission.guesses import Receipt
 from codemojex.play.context import Actor, AfterCommit, Context, Rules, Session
-from codemojex.play.context.rate_limits import Act, RateLimiter, Refusal, rates
+from codemojex.play.context.rate_limits import RateLimiter, RateLimitKind, Refusal, rates
 from codemojex.play.people import access
 from codemojex.play.people.access import Gate
 from codemojex.store.engine import Store, StoreDown
@@ -48,7 +48,7 @@ class Runner:
         self.store = store
         self.rules = rules
         self.after = after
-        guesses = Rate(rules.limits.per_second, rules.limits.burst)
+        guesses = RateLimit(rules.limits.per_second, rules.limits.burst)
         self._limiter = RateLimiter(rates(rules.acts_per_second, guesses))
         self._gate, self._gate_loaded_at = Gate(), -math.inf
         self._may_have_committed = False
@@ -101,12 +101,12 @@ class Runner:
         Raises:
             TooMuch, Banned: the request is refused.
         """
-        self._charge(player_id, [Act.REQUEST])
+        self._charge(player_id, [RateLimitKind.REQUEST])
         recent = time.monotonic() - self._gate_loaded_at <= GATE_MAX_AGE_S
         if recent and self._gate.closed_at is None and self._gate.refuses(player_id, self.rules.mark):
             raise Banned(tell=True)
 
-    def charge(self, actor: Actor, cost: Sequence[Act]) -> datetime:
+    def charge(self, actor: Actor, cost: Sequence[RateLimitKind]) -> datetime:
         """Count a request against the actor's rate limits, and return its time.
 
         It counts at once, so that concurrent requests count against each other and a flood costs no query.
@@ -151,16 +151,16 @@ class Runner:
         if self._may_have_committed:
             self._may_have_committed = False
             self.after.reread()
-        self._limiter.keep(session.rates)
+        self._limiter.commit(session.rates)
         self.after.dispatch(session.effects)
         return result
 
-    def _charge(self, player_id: int, cost: Sequence[Act]) -> datetime:
+    def _charge(self, player_id: int, cost: Sequence[RateLimitKind]) -> datetime:
         at, check = self.rules.clock(), self._limiter.begin()
         try:
             check.charge(player_id, cost, at)
         finally:
-            self._limiter.keep(check)
+            self._limiter.commit(check)
         return at
 
     async def _commit(self, apply: Callable[[Session, Sequence[T]], R], requests: Sequence[T]) -> R:

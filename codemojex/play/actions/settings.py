@@ -88,7 +88,7 @@ def _editable_setting(ctx: Context, chat_id: int, name: str) -> Setting:
 
 
 def _current(ctx: Context, chat_id: int) -> Current:
-    defaults = ctx.rules.usual
+    defaults = ctx.rules.defaults
     configured = {"level": defaults.level, "mode": defaults.mode, "theme": defaults.theme}
     chosen = {name: str(word) for name, word in configured.items() if word is not None}
     chosen |= preferences.chosen(ctx.tx, chat_id, ctx.actor.thread_id)

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from codemojex.game.refusals import NothingToShare
 from codemojex.play.actions.action import action
 from codemojex.play.context import Context
-from codemojex.play.context.rate_limits import Act
+from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.daily import daily
 from codemojex.play.people import players
 from codemojex.play.people.players import Player
@@ -50,20 +50,20 @@ def share(ctx: Context, game: int | str | None = None) -> Shared | None:
     return found
 
 
-@action(cost=(Act.TAP,))
+@action(cost=(RateLimitKind.TAP,))
 def shareable(ctx: Context) -> list[Shared]:
     """Return the player's last game if it was solo, and today's daily if finished. Registers no new player."""
     player = players.known_player(ctx.tx, ctx.actor.id)
     if player is None:
         return []
-    finished = challenges.finished(ctx.tx, player.id)
+    finished = challenges.find_finished(ctx.tx, player.id)
     solo = _shared(ctx, player, finished) if finished is not None and finished.alone else None
     return [each for each in (solo, _daily(ctx, ctx.today)) if each is not None]
 
 
 def _latest(ctx: Context) -> Shared | None:
     """Return the player's most recent result. A daily counts from their last guess, not from the end of its day."""
-    finished = challenges.finished(ctx.tx, ctx.actor.id)
+    finished = challenges.find_finished(ctx.tx, ctx.actor.id)
     day = daily.last_finished(ctx.tx, ctx.actor.id, None if finished is None else finished.game.closed_at)
     if day is not None and (puzzle := _daily(ctx, day)) is not None:
         return puzzle
@@ -71,12 +71,12 @@ def _latest(ctx: Context) -> Shared | None:
 
 
 def _daily(ctx: Context, day: str) -> Shared | None:
-    puzzle = daily.shared(ctx.tx, ctx.actor.id, day)
+    puzzle = daily.shareable_result(ctx.tx, ctx.actor.id, day)
     return None if puzzle is None else Shared(scorecards.of_daily(puzzle))
 
 
 def _game(ctx: Context, game_id: int) -> Shared | None:
-    finished = challenges.finished(ctx.tx, ctx.actor.id, game_id)
+    finished = challenges.find_finished(ctx.tx, ctx.actor.id, game_id)
     return None if finished is None else _shared(ctx, ctx.player(), finished)
 
 
@@ -84,7 +84,7 @@ def _shared(ctx: Context, player: Player, finished: FinishedGame) -> Shared:
     card = scorecards.of_game(ctx.tx, finished, player.id)
     if not finished.alone:
         return Shared(card)
-    return Shared(card, challenges.code_of(ctx.tx, player, finished.game, ctx.now, ctx.rules.dice))
+    return Shared(card, challenges.code_of(ctx.tx, player, finished.game, ctx.now, ctx.rules.rng))
 
 
 def _watched(ctx: Context, game_id: int) -> Shared | None:

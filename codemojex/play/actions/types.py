@@ -6,42 +6,42 @@ Front ends import them from here, because the modules that define them also writ
 from codemojex.play.aids.drafts import Key as DraftKey
 from codemojex.play.aids.drafts import Remove
 from codemojex.play.context import Actor
-from codemojex.play.context.rate_limits import Act
+from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.context.session import Session
-from codemojex.play.outbox.buttons import Action as Key
-from codemojex.play.outbox.buttons import Offers, Removal, Tap, read_tap
+from codemojex.play.outbox.buttons import ButtonAction as Key
+from codemojex.play.outbox.buttons import InlineAnswer, MessageDeletion, Tap, read_tap
 from codemojex.play.people.languages import language_for
 from codemojex.play.people.players import Person, full_name
 from codemojex.play.privacy.requests import RequestKind
-from codemojex.play.rooms.game_options import Wishes
-from codemojex.play.rooms.games import INSTEAD, LEAST_MINUTES, MOST_MINUTES, NEXT, GameOptions
-from codemojex.play.rooms.games import words as option_words
+from codemojex.play.rooms.game_options import RequestedOptions
+from codemojex.play.rooms.games import INSTEAD, MAX_MINUTES, MIN_MINUTES, NEXT, GameOptions
+from codemojex.play.rooms.games import format_options as option_words
 from codemojex.play.rooms.preferences import PERSONAL, Setting, settings_of
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.play.views.leaderboards import Period
 
 __all__ = [
     "INSTEAD",
-    "LEAST_MINUTES",
-    "MOST_MINUTES",
+    "MAX_MINUTES",
+    "MIN_MINUTES",
     "NEXT",
     "PERSONAL",
-    "Act",
     "Actor",
     "ChatRef",
     "DraftKey",
     "GameOptions",
+    "InlineAnswer",
     "Key",
-    "Offers",
+    "MessageDeletion",
     "Period",
     "Person",
-    "Removal",
+    "RateLimitKind",
     "Remove",
     "RequestKind",
+    "RequestedOptions",
     "Session",
     "Setting",
     "Tap",
-    "Wishes",
     "full_name",
     "language_for",
     "option_words",

@@ -16,7 +16,7 @@ from sqlalchemy import Connection, select
 from codemojex.play.admission.guesses import Receipt, Source
 from codemojex.store.records import fetch
 from codemojex.store.schema import guesses
-from codemojex.store.statements import pair_looked_up
+from codemojex.store.statements import pair_in_list_by_index
 
 HIGHEST_ID: Final = -(1 << 52)
 """The app's message ids are the 2**52 numbers from this one down, which JSON can carry exactly.
@@ -38,7 +38,7 @@ def source(player_id: int, key: str, at: datetime) -> Source:
     return Source(player_id, HIGHEST_ID - int.from_bytes(digest[:8]) % -HIGHEST_ID, at, in_app=True)
 
 
-def admitted(tx: Connection, ids: Collection[tuple[int, int]]) -> dict[tuple[int, int], Admitted]:
+def find_admitted(tx: Connection, ids: Collection[tuple[int, int]]) -> dict[tuple[int, int], Admitted]:
     """Return the guesses that these (chat id, message id) pairs have already admitted, with duplicate receipts."""
     return {
         (row.chat_id, row.message_id): Admitted(
@@ -51,5 +51,5 @@ def admitted(tx: Connection, ids: Collection[tuple[int, int]]) -> dict[tuple[int
 _ADMITTED = (
     select(guesses.c.chat_id, guesses.c.message_id, guesses.c.id, guesses.c.number)
     .add_columns(guesses.c.game_id, guesses.c.player_id, guesses.c.symbols)
-    .where(pair_looked_up(guesses.c.chat_id, guesses.c.message_id, "ids"))
+    .where(pair_in_list_by_index(guesses.c.chat_id, guesses.c.message_id, "ids"))
 )

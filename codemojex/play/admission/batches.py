@@ -21,14 +21,14 @@ from codemojex.game.parsing import check_guess
 from codemojex.game.refusals import AlreadySolved, DayOver, GuessRefused, OutOfGuesses
 from codemojex.play.admission.guesses import Guesses, Receipt, Source, Submission
 from codemojex.play.admission.routing import Destination, Intent, destinations, intent
-from codemojex.play.admission.senders import Sender, senders
+from codemojex.play.admission.senders import SenderState, senders
 from codemojex.play.people import pseudonyms
-from codemojex.play.people.players import Person, told_of
+from codemojex.play.people.players import Person, profile_of
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store.predicates import IS_OPEN
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, AnySelect, chats, games, players, rooms
-from codemojex.store.statements import listed, upsert
+from codemojex.store.statements import in_list, upsert
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,20 +48,20 @@ class PlainMessage:
     symbols: Sequence[str]
 
 
-class Left(Enum):
+class Skipped(Enum):
     """Why the fast path neither submits nor refuses a message."""
 
     CHATTER = auto()
     """It is not meant for the group's game."""
-    UNUSUAL = auto()
+    NEEDS_HANDLER = auto()
     """It needs the regular handler."""
 
 
-Reading = Submission | GuessRefused | Left
+Reading = Submission | GuessRefused | Skipped
 
 
 @dataclass(frozen=True, slots=True)
-class Snapshot:
+class BatchSnapshot:
     """The senders and chats of a batch of plain messages.
 
     Attributes:
@@ -71,13 +71,13 @@ class Snapshot:
         returning: an unknown sender may be a forgotten player with guesses to restore.
     """
 
-    senders: Mapping[int, Sender] = field(default_factory=dict)
+    senders: Mapping[int, SenderState] = field(default_factory=dict)
     rooms: Mapping[int | str, AnyRow] = field(default_factory=dict)
     tz: str = "UTC"
     returning: bool = False
 
     @classmethod
-    def of(cls, tx: Connection, messages: Collection[PlainMessage], tz: str) -> Snapshot:
+    def of(cls, tx: Connection, messages: Collection[PlainMessage], tz: str) -> BatchSnapshot:
         """Read the snapshot in a constant number of statements, and lock the senders' rows."""
         if not messages:
             return cls()
@@ -85,43 +85,45 @@ class Snapshot:
         known = senders(tx, people, lock=True)
         days = {sender.daily for sender in known.values() if sender.daily is not None}
         rooms = _load_rooms(tx, {message.chat.id for message in messages}, days)
-        return cls(known, rooms, tz, len(known) < len(people) and pseudonyms.any_left(tx))
+        return cls(known, rooms, tz, len(known) < len(people) and pseudonyms.any_progress(tx))
 
     def read(self, message: PlainMessage) -> Reading:
         """Return the guess that a message submits, or the reason why it submits none here."""
         person, chat = message.person, message.chat
         private, sender = chat.id > 0, self.senders.get(person.id, _UNKNOWN_SENDER)
         if (private or self.returning) if sender is _UNKNOWN_SENDER else not sender.is_ordinary(person):
-            return Left.UNUSUAL
+            return Skipped.NEEDS_HANDLER
         room = self.rooms.get(chat.id)
         # If the first destination refuses the guess, the regular handler tries the next one.
         destination = destinations(sender, message.at, self.tz, private=private)[0]
         target = self._room_of(destination, sender, room)
         if room is None or not _is_unchanged(room, chat) or target is None or target.game_id is None:
-            return Left.UNUSUAL
+            return Skipped.NEEDS_HANDLER
         keyboard = keyboard_of(target.theme, Level(target.level), target.keyboard)
         if not private and (guess_intent := intent(message.symbols, keyboard)) is not Intent.GUESS:
-            return Left.CHATTER if guess_intent is Intent.CHATTER else Left.UNUSUAL
+            return Skipped.CHATTER if guess_intent is Intent.CHATTER else Skipped.NEEDS_HANDLER
         try:
             guess = "".join(check_guess(message.symbols, keyboard))
         except GuessRefused as refusal:
-            return refusal if destination is Destination.CHAT else Left.UNUSUAL
+            return refusal if destination is Destination.CHAT else Skipped.NEEDS_HANDLER
         source = Source(chat.id, message.message_id, message.at, update_id=message.update_id)
         return Submission(target.game_id, person.id, guess, source)
 
-    def _room_of(self, destination: Destination, sender: Sender, chat: AnyRow | None) -> AnyRow | None:
+    def _room_of(self, destination: Destination, sender: SenderState, chat: AnyRow | None) -> AnyRow | None:
         if destination is Destination.DAILY and sender.daily is not None:
             return self.rooms.get(sender.daily)
         return chat if destination is Destination.CHAT else None
 
 
 def submit_plain(
-    admission: Guesses, snapshot: Snapshot, readings: Sequence[tuple[PlainMessage, Submission | GuessRefused]]
-) -> list[Receipt | GuessRefused | Left]:
+    admission: Guesses,
+    snapshot: BatchSnapshot,
+    readings: Sequence[tuple[PlainMessage, Submission | GuessRefused]],
+) -> list[Receipt | GuessRefused | Skipped]:
     """Pass the readings of ``snapshot`` to `Guesses.submit_many`, and record that their senders were seen.
 
     Returns:
-        The result for each message, in order. `Left.UNUSUAL` means that it may belong to another game.
+        The result for each message, in order. `Skipped.NEEDS_HANDLER` means that it may belong to another game.
     """
     tx, now = admission.tx, admission.now
     people = {message.person.id: message.person for message, _ in readings}
@@ -136,11 +138,11 @@ def submit_plain(
         }
     if people.keys() - already_marked:
         tx.execute(_MARK_SEEN, {"players": sorted(people.keys() - already_marked), "now": now})
-    found = iter(Left.UNUSUAL if isinstance(each, _DAILY_FINISHED) else each for each in results)
+    found = iter(Skipped.NEEDS_HANDLER if isinstance(each, _DAILY_FINISHED) else each for each in results)
     return [next(found) if isinstance(each, Submission) else each for _, each in readings]
 
 
-_UNKNOWN_SENDER = Sender()
+_UNKNOWN_SENDER = SenderState()
 # After these refusals from the daily, the guess may belong to the player's other game.
 _DAILY_FINISHED = (OutOfGuesses, AlreadySolved, DayOver)
 
@@ -169,7 +171,7 @@ def _create_players(tx: Connection, people: Collection[Person], now: datetime) -
         timestamps = {"created_at": now, "seen_at": now}
         tx.execute(
             _insert_players(tx.dialect.name),
-            [{"id": person.id, **told_of(person), **timestamps} for person in people],
+            [{"id": person.id, **profile_of(person), **timestamps} for person in people],
         )
 
 
@@ -195,7 +197,7 @@ def _rooms_with_games_query() -> AnySelect:
 
 
 _CHAT_ROOMS = _rooms_with_games_query().where(
-    listed(rooms.c.chat_id, "chats"), rooms.c.thread_id == literal(0)
+    in_list(rooms.c.chat_id, "chats"), rooms.c.thread_id == literal(0)
 )
-_DAILY_ROOMS = _rooms_with_games_query().where(listed(rooms.c.day, "days"))
-_MARK_SEEN = update(players).where(listed(players.c.id, "players")).values(seen_at=bindparam("now"))
+_DAILY_ROOMS = _rooms_with_games_query().where(in_list(rooms.c.day, "days"))
+_MARK_SEEN = update(players).where(in_list(players.c.id, "players")).values(seen_at=bindparam("now"))

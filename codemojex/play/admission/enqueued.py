@@ -10,10 +10,10 @@ from sqlalchemy import Connection, bindparam, select, update
 from codemojex.play.admission.guesses import GuessJob, guess_job
 from codemojex.store.predicates import is_waiting
 from codemojex.store.schema import AnySelect, guesses
-from codemojex.store.statements import chunks, listed
+from codemojex.store.statements import chunks, in_list
 
 
-def unqueued(tx: Connection, limit: int, after_id: str = "") -> list[GuessJob]:
+def find_unqueued(tx: Connection, limit: int, after_id: str = "") -> list[GuessJob]:
     """Return up to ``limit`` guesses after ``after_id`` that are not known to be in the queue, in id order."""
     return read_jobs(
         tx, select_jobs(limit).where(is_waiting(), guesses.c.enqueued_at.is_(None), guesses.c.id > after_id)
@@ -40,8 +40,8 @@ def mark_enqueued(tx: Connection, ids: Sequence[str], now: datetime) -> None:
 
 _LOCK_UNSCORED = (
     select(guesses.c.id)
-    .where(listed(guesses.c.id, "ids"), guesses.c.scored_at.is_(None))
+    .where(in_list(guesses.c.id, "ids"), guesses.c.scored_at.is_(None))
     .order_by(guesses.c.id)
     .with_for_update(key_share=True)
 )
-_MARK_ENQUEUED = update(guesses).where(listed(guesses.c.id, "ids")).values(enqueued_at=bindparam("now"))
+_MARK_ENQUEUED = update(guesses).where(in_list(guesses.c.id, "ids")).values(enqueued_at=bindparam("now"))

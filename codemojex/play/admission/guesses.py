@@ -17,7 +17,15 @@ from typing import Any, NamedTuple
 
 from sqlalchemy import Connection, Integer, bindparam, exists, func, select, true, update
 
-from codemojex.game.admission import Facts, GameFacts, Guess, Pace, Rate, Tried, judge
+from codemojex.game.admission import (
+    AdmissionFacts,
+    EarlierGuess,
+    GameFacts,
+    Guess,
+    RateLimit,
+    TokenBucket,
+    judge,
+)
 from codemojex.game.calendar import local_day
 from codemojex.game.parsing import check_guess
 from codemojex.game.refusals import GuessRefused
@@ -28,7 +36,7 @@ from codemojex.store.engine import TryAgain
 from codemojex.store.locks import lock_games
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, UtcDateTime, games, guesses, players
-from codemojex.store.statements import given, listed, upsert
+from codemojex.store.statements import in_list, rows_from_json, upsert
 
 __all__ = ["GuessJob", "Guesses", "Limits", "Receipt", "Source", "Submission", "guess_job"]
 
@@ -153,7 +161,7 @@ class Guesses:
         """
         state = _BatchState(
             lock_games(self.tx, {each.game_id for each in submissions}, self.now),
-            Rate(self.limits.per_second, self.limits.burst),
+            RateLimit(self.limits.per_second, self.limits.burst),
         )
         rows = [_row(place, each) for place, each in enumerate(submissions)]
         stored_rows = fetch(self.tx, _stored_state_query(self.tx.dialect.name), {"submitted": rows})
@@ -173,8 +181,8 @@ class Guesses:
                 continue
             facts = state.facts(each, stored, earlier.get(stored.tried))
             decision = judge(facts, Guess(each.source.at, local_day(each.source.at, self.tz)))
-            if decision.pace != facts.pace:
-                state.buckets[each.player_id] = decision.pace
+            if decision.bucket != facts.bucket:
+                state.buckets[each.player_id] = decision.bucket
             if decision.refusal is not None:
                 results.append(decision.refusal)
                 continue
@@ -194,11 +202,11 @@ class Guesses:
             return {}
         return {row.id: row for row in self.tx.execute(_EARLIER_GUESSES, {"ids": ids})}
 
-    def _save_buckets(self, buckets: Mapping[int, Pace]) -> None:
+    def _save_buckets(self, buckets: Mapping[int, TokenBucket]) -> None:
         """Save the players' rate limit state, and mark them as seen."""
         if self.limits.per_second > 0 and buckets:
             rows = [
-                {"id": id, "pace_tokens": bucket.tokens, "pace_at": bucket.at, "pace_told": bucket.told}
+                {"id": id, "pace_tokens": bucket.tokens, "pace_at": bucket.at, "pace_told": bucket.warned}
                 for id, bucket in sorted(buckets.items())
             ]
             self.tx.execute(_update_buckets(self.tx.dialect.name), {"paces": rows, "now": self.now})
@@ -227,25 +235,27 @@ class _BatchState:
     """
 
     games: Mapping[int, GameFacts]
-    rate: Rate
+    rate: RateLimit
     ordinals: dict[int, int] = field(default_factory=dict)
     numbers: dict[tuple[int, int], int] = field(default_factory=dict)
-    tried: dict[tuple[int, int, str], Tried] = field(default_factory=dict)
+    tried: dict[tuple[int, int, str], EarlierGuess] = field(default_factory=dict)
     solved: set[tuple[int, int]] = field(default_factory=set)
     cracks: set[tuple[int, str]] = field(default_factory=set)
-    buckets: dict[int, Pace] = field(default_factory=dict)
+    buckets: dict[int, TokenBucket] = field(default_factory=dict)
 
-    def facts(self, submission: Submission, stored: AnyRow, earlier: AnyRow | None) -> Facts:
+    def facts(self, submission: Submission, stored: AnyRow, earlier: AnyRow | None) -> AdmissionFacts:
         """Return the input for `judge`. ``earlier`` is the player's first guess with the same symbols."""
         key = submission.game_id, submission.player_id
         tried = self.tried.get((*key, submission.symbols))
         if tried is None and earlier is not None:
-            tried = Tried(earlier.number, earlier.points, earlier.exact, earlier.misplaced)
-        bucket = self.buckets.get(submission.player_id) or Pace(
+            tried = EarlierGuess(earlier.number, earlier.points, earlier.exact, earlier.misplaced)
+        bucket = self.buckets.get(submission.player_id) or TokenBucket(
             stored.pace_tokens, stored.pace_at, stored.pace_told
         )
         number = self.numbers.get(key, stored.number)
-        return Facts(self.games[submission.game_id], number, tried, key in self.solved, bucket, self.rate)
+        return AdmissionFacts(
+            self.games[submission.game_id], number, tried, key in self.solved, bucket, self.rate
+        )
 
     def add(self, submission: Submission, stored: AnyRow) -> tuple[int, int]:
         """Count an admitted guess, and return its ordinal and number."""
@@ -254,7 +264,7 @@ class _BatchState:
             self.ordinals.get(submission.game_id, stored.ordinal) + 1
         )
         number = self.numbers[key] = self.numbers.get(key, stored.number) + 1
-        self.tried[*key, submission.symbols] = Tried(number)
+        self.tried[*key, submission.symbols] = EarlierGuess(number)
         if (submission.game_id, submission.symbols) in self.cracks:
             self.solved.add(key)
         return ordinal, number
@@ -283,7 +293,7 @@ _INSERT_COLUMNS = (*_LOOKUP_COLUMNS, "id", "thread_id", "update_id", "ordinal", 
 @cache
 def _stored_state_query(dialect: str) -> Any:
     """Build the query for the stored state of each submission's message, player and game, in order."""
-    row = given(
+    row = rows_from_json(
         dialect, "submitted", place=Integer(), **{name: guesses.c[name].type for name in _LOOKUP_COLUMNS}
     )
     # OFFSET 0 makes SQLite parse the JSON once, instead of once per column reference.
@@ -312,13 +322,13 @@ def _stored_state_query(dialect: str) -> Any:
 
 _EARLIER_GUESSES = select(
     guesses.c.id, guesses.c.game_id, guesses.c.number, guesses.c.points, guesses.c.exact, guesses.c.misplaced
-).where(listed(guesses.c.id, "ids"))
+).where(in_list(guesses.c.id, "ids"))
 
 
 @cache
 def _cracks_query(dialect: str) -> Any:
     """Build the query for which submissions crack their game, and whose player already has. It returns no secret."""
-    row = given(dialect, "submitted", **{name: guesses.c[name].type for name in _LOOKUP_COLUMNS})
+    row = rows_from_json(dialect, "submitted", **{name: guesses.c[name].type for name in _LOOKUP_COLUMNS})
     submitted = select(*row.values()).offset(0).subquery("submitted").c
     solved = exists().where(
         guesses.c.game_id == submitted.game_id,
@@ -341,13 +351,13 @@ _BUCKET_COLUMNS = ("id", "pace_tokens", "pace_at", "pace_told")
 
 @cache
 def _update_buckets(dialect: str) -> Any:
-    row = given(dialect, "paces", **{name: players.c[name].type for name in _BUCKET_COLUMNS})
+    row = rows_from_json(dialect, "paces", **{name: players.c[name].type for name in _BUCKET_COLUMNS})
     return update(players).where(players.c.id == row.pop("id")).values(seen_at=bindparam("now"), **row)
 
 
 @cache
 def _insert_guesses(dialect: str) -> Any:
-    row = given(dialect, "admitted", **{name: guesses.c[name].type for name in _INSERT_COLUMNS})
+    row = rows_from_json(dialect, "admitted", **{name: guesses.c[name].type for name in _INSERT_COLUMNS})
     row["admitted_at"] = bindparam("now", type_=UtcDateTime)
     # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
     written = upsert(dialect, guesses).from_select(list(row), select(*row.values()).where(true()))

@@ -10,7 +10,7 @@ from sqlalchemy import Connection, exists, select
 
 from codemojex.game.calendar import local_day
 from codemojex.game.keyboards import Keyboard
-from codemojex.play.admission.senders import Sender, senders
+from codemojex.play.admission.senders import SenderState, senders
 from codemojex.play.daily import daily
 from codemojex.play.rooms import members
 from codemojex.play.rooms.rooms import Room
@@ -28,7 +28,7 @@ class Destination(Enum):
     """The room of the chat that the guess was sent in."""
 
 
-def destinations(sender: Sender, at: datetime, tz: str, *, private: bool) -> list[Destination]:
+def destinations(sender: SenderState, at: datetime, tz: str, *, private: bool) -> list[Destination]:
     """Return the candidates for a guess sent at the given time, in order of precedence."""
     found = []
     if private and sender.daily is not None and sender.daily == local_day(at, tz):
@@ -40,18 +40,18 @@ def destinations(sender: Sender, at: datetime, tz: str, *, private: bool) -> lis
 
 
 def find_room(
-    tx: Connection, player_id: int, chat: Room, at: datetime, tz: str, sender: Sender | None = None
+    tx: Connection, player_id: int, chat: Room, at: datetime, tz: str, sender: SenderState | None = None
 ) -> Room:
     """Return the first of `destinations` that takes the player's guesses.
 
     Args:
         chat: the room of the chat that the guess was sent in.
-        sender: the player's `Sender`, if it has already been read.
+        sender: the player's `SenderState`, if it has already been read.
 
     Raises:
         DayOver: the guess is for a daily that closed before it arrived.
     """
-    sender = sender or senders(tx, [player_id]).get(player_id, Sender())
+    sender = sender or senders(tx, [player_id]).get(player_id, SenderState())
     for destination in destinations(sender, at, tz, private=chat.alone):
         room = None
         if destination is Destination.DAILY:

@@ -8,26 +8,26 @@ from typing import Any
 
 from sqlalchemy import Connection, exists, select
 
-from codemojex.play.people.players import Person, told_of
+from codemojex.play.people.players import Person, profile_of
 from codemojex.store.predicates import IS_OPEN
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnySelect, games, members, pins, players
-from codemojex.store.statements import listed
+from codemojex.store.statements import in_list
 
 
 @dataclass(frozen=True, slots=True)
-class Sender:
+class SenderState:
     """A player's state, as far as it affects their next guess.
 
     Attributes:
-        told: the stored name and language; None for an unknown player.
+        profile: the stored name and language; None for an unknown player.
         reachable: they have not blocked the bot.
         daily: the day of the daily that they have started and not left.
         joined: they are in a room of friends.
         pinned: they have pins in an open game.
     """
 
-    told: Mapping[str, Any] | None = None
+    profile: Mapping[str, Any] | None = None
     reachable: bool = True
     daily: str | None = None
     joined: bool = False
@@ -35,10 +35,10 @@ class Sender:
 
     def is_ordinary(self, person: Person) -> bool:
         """Return whether the player is unchanged, and has neither pins nor a room of friends."""
-        return self.reachable and not (self.joined or self.pinned) and self.told == told_of(person)
+        return self.reachable and not (self.joined or self.pinned) and self.profile == profile_of(person)
 
 
-def senders(tx: Connection, ids: Collection[int], *, lock: bool = False) -> dict[int, Sender]:
+def senders(tx: Connection, ids: Collection[int], *, lock: bool = False) -> dict[int, SenderState]:
     """Return the known players among ``ids``, in one statement.
 
     Args:
@@ -46,7 +46,7 @@ def senders(tx: Connection, ids: Collection[int], *, lock: bool = False) -> dict
     """
     found = fetch(tx, _LOCKED_SENDERS if lock else _SENDERS, {"players": sorted(ids)})
     return {
-        row.id: Sender(
+        row.id: SenderState(
             {name: getattr(row, name) for name in ("first_name", "last_name", "username", "language")},
             row.unreachable_at is None,
             row.daily,
@@ -68,7 +68,7 @@ def _senders_query() -> AnySelect:
             row.id, row.first_name, row.last_name, row.username, row.language, row.unreachable_at, row.daily
         )
         .add_columns(joined.label("joined"), pinned.label("pinned"))
-        .where(listed(row.id, "players"))
+        .where(in_list(row.id, "players"))
         .order_by(row.id)
     )
 

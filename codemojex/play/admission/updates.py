@@ -12,7 +12,7 @@ from sqlalchemy import Connection, bindparam, delete, select, true, update
 
 from codemojex.store.engine import TryAgain
 from codemojex.store.schema import UtcDateTime, poison, updates
-from codemojex.store.statements import given, listed, pair_listed, upsert
+from codemojex.store.statements import in_list, pair_in_list, rows_from_json, upsert
 
 _MAX_KIND_LENGTH = 64
 _MAX_RAW_LENGTH = 100_000
@@ -61,7 +61,7 @@ class SeenUpdates:
             self.messages.add(key.message)
 
 
-def seen(tx: Connection, keys: Sequence[UpdateKey]) -> SeenUpdates:
+def find_processed(tx: Connection, keys: Sequence[UpdateKey]) -> SeenUpdates:
     """Return which of ``keys`` were processed."""
     params = {
         "ids": [key.update_id for key in keys],
@@ -86,7 +86,7 @@ def record_all(tx: Connection, keys: Sequence[tuple[UpdateKey, str, str | None]]
         keys: each key with its outcome and, if it was refused, the reason.
 
     Raises:
-        TryAgain: another transaction processed one of them first. `Store.transact` retries, and `seen` finds it.
+        TryAgain: another transaction processed one of them first. The retry finds it with `find_processed`.
     """
     if not keys:
         return
@@ -96,7 +96,7 @@ def record_all(tx: Connection, keys: Sequence[tuple[UpdateKey, str, str | None]]
         raise TryAgain("an update was processed by another transaction")
 
 
-def poisoned(
+def quarantine_update(
     tx: Connection, update_id: int, error: str, raw: str, now: datetime, player_id: int | None = None
 ) -> None:
     """Store an update that could not be processed, for an operator to inspect. Long values are truncated.
@@ -114,27 +114,27 @@ def poisoned(
     tx.execute(query)
 
 
-PUT_OFF = "waits for a lock that somebody keeps"
+HELD = "waits for a lock that somebody keeps"
 """The stored ``error`` that marks a row of `poison` as held for later processing."""
 
 
-def put_off(tx: Connection, key: UpdateKey, raw: str, now: datetime) -> None:
+def hold_update(tx: Connection, key: UpdateKey, raw: str, now: datetime) -> None:
     """Hold an update in the database until it can be processed, so that it can be acknowledged now."""
     record(tx, key, "waiting", now)
-    poisoned(tx, key.update_id, PUT_OFF, raw, now)
+    quarantine_update(tx, key.update_id, HELD, raw, now)
 
 
-def waiting(tx: Connection) -> list[str]:
+def held_updates(tx: Connection) -> list[str]:
     """Return the held updates, oldest first."""
-    found = tx.execute(select(poison.c.raw).where(poison.c.error == PUT_OFF).order_by(poison.c.id))
+    found = tx.execute(select(poison.c.raw).where(poison.c.error == HELD).order_by(poison.c.id))
     return list(found.scalars())
 
 
-def take_up(tx: Connection, ids: Collection[int]) -> None:
+def release_held(tx: Connection, ids: Collection[int]) -> None:
     """Release these updates if they are held, so that they can be processed as new ones."""
-    held = delete(poison).where(poison.c.error == PUT_OFF, listed(poison.c.update_id, "ids"))
+    held = delete(poison).where(poison.c.error == HELD, in_list(poison.c.update_id, "ids"))
     found = list(tx.execute(held.returning(poison.c.update_id), {"ids": ids}).scalars())
-    tx.execute(delete(updates).where(listed(updates.c.update_id, "ids")), {"ids": found})
+    tx.execute(delete(updates).where(in_list(updates.c.update_id, "ids")), {"ids": found})
 
 
 def replay(tx: Connection, ids: Collection[int] = ()) -> int:
@@ -144,16 +144,16 @@ def replay(tx: Connection, ids: Collection[int] = ()) -> int:
         ids: the updates to replay; all if empty.
     """
     # The updates of a forgotten player have been emptied.
-    statement = update(poison).where(poison.c.error != PUT_OFF, poison.c.raw != "")
+    statement = update(poison).where(poison.c.error != HELD, poison.c.raw != "")
     if ids:
         statement = statement.where(poison.c.update_id.in_(ids))
-    return tx.execute(statement.values(error=PUT_OFF)).rowcount
+    return tx.execute(statement.values(error=HELD)).rowcount
 
 
 _SELECT_KEYS = select(updates.c.update_id, updates.c.chat_id, updates.c.message_id)
 # A union, so that each half uses its own index.
-_PROCESSED = _SELECT_KEYS.where(listed(updates.c.update_id, "ids")).union_all(
-    _SELECT_KEYS.where(pair_listed(updates.c.chat_id, updates.c.message_id, "messages"))
+_PROCESSED = _SELECT_KEYS.where(in_list(updates.c.update_id, "ids")).union_all(
+    _SELECT_KEYS.where(pair_in_list(updates.c.chat_id, updates.c.message_id, "messages"))
 )
 
 
@@ -172,7 +172,7 @@ def _values(key: UpdateKey, outcome: str, reason: str | None) -> dict[str, Any]:
 @cache
 def _insert_updates(dialect: str) -> Any:
     columns = (column for column in updates.c if column is not updates.c.seen_at)
-    row = given(dialect, "marks", **{column.name: column.type for column in columns})
+    row = rows_from_json(dialect, "marks", **{column.name: column.type for column in columns})
     row["seen_at"] = bindparam("now", type_=UtcDateTime)
     # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
     written = upsert(dialect, updates).from_select(list(row), select(*row.values()).where(true()))

@@ -20,11 +20,11 @@ from codemojex.game.modes import Mode
 from codemojex.play.admission.guesses import GuessJob, guess_job
 from codemojex.play.daily import daily
 from codemojex.play.outbox import outbox
-from codemojex.play.outbox.outbox import Draft, Mint, NoticeRef
+from codemojex.play.outbox.outbox import Mint, NewNotice, NoticeRef
 from codemojex.play.rooms import games as games_
 from codemojex.play.rooms.games import GameState, GameView
 from codemojex.store.schema import coachings, finishes, games, guesses, rooms
-from codemojex.store.statements import listed, upsert
+from codemojex.store.statements import in_list, upsert
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,7 +47,7 @@ class Question:
 
 
 @dataclass(frozen=True, slots=True)
-class Told:
+class ScoredGuess:
     """A guess and its score. The game's mode decides which fields its player has seen."""
 
     symbols: str
@@ -62,13 +62,13 @@ class OpenQuestion:
 
     Attributes:
         symbols: the game's keyboard.
-        told: the player's scored guesses, in order.
+        guesses: the player's scored guesses, in order.
     """
 
     question: Question
     mode: Mode
     symbols: str
-    told: Sequence[Told]
+    guesses: Sequence[ScoredGuess]
 
 
 @dataclass(frozen=True, slots=True)
@@ -104,27 +104,27 @@ def ask(tx: Connection, question: Question, mint: Mint, now: datetime) -> None:
     tx.execute(_upsert_question(tx.dialect.name), values)
 
 
-def waiting(tx: Connection, limit: int) -> list[GuessJob]:
+def pending_jobs(tx: Connection, limit: int) -> list[GuessJob]:
     """Return the jobs of unanswered questions, oldest first. Their ids are stable."""
     found = tx.execute(_UNANSWERED_JOBS, {"limit": limit})
     return [guess_job(row.job_id, row.player_id, row.game_id) for row in found]
 
 
-def asked(tx: Connection, job_id: str) -> OpenQuestion | None:
+def find_question(tx: Connection, job_id: str) -> OpenQuestion | None:
     """Return the question of a job; None if it has been answered or asked again since."""
     row = tx.execute(_OPEN_QUESTION, {"job": job_id}).one_or_none()
     if row is None:
         return None
     found = tx.execute(_SCORED_GUESSES, {"game": row.game_id, "player": row.player_id})
-    scored = [Told(each.symbols, each.points, each.exact, each.misplaced) for each in found]
+    scored = [ScoredGuess(each.symbols, each.points, each.exact, each.misplaced) for each in found]
     is_review = row.state == GameState.CLOSED or row.day is not None
     question = Question(row.game_id, row.player_id, not is_review, row.thread_id, row.edits)
     return OpenQuestion(question, Mode(row.mode), row.keyboard, scored)
 
 
-def answer(tx: Connection, job_id: str, draft: Draft, mint: Mint, now: datetime) -> list[NoticeRef]:
+def answer(tx: Connection, job_id: str, draft: NewNotice, mint: Mint, now: datetime) -> list[NoticeRef]:
     """Write an answer to the outbox, unless another worker already has. A review is also stored for the app."""
-    review = outbox.dumped(draft.data) if draft.kind == "coach_reviews" else None
+    review = outbox.dump_data(draft.data) if draft.kind == "coach_reviews" else None
     answered = tx.execute(_MARK_ANSWERED, {"job": job_id, "now": now, "new_review": review}).one_or_none()
     return [] if answered is None or answered.in_app else outbox.write_many(tx, mint, now, [draft])
 
@@ -146,17 +146,17 @@ def clear_failure(tx: Connection, game_id: int, player_id: int) -> None:
     )
 
 
-def helped(tx: Connection, game_ids: Collection[int]) -> set[tuple[int, int]]:
+def helped_players(tx: Connection, game_ids: Collection[int]) -> set[tuple[int, int]]:
     """Return the game and player ids of those who were helped while playing these games."""
     return {(row.game_id, row.player_id) for row in tx.execute(_HELPED, {"games": game_ids})}
 
 
 def is_helped(tx: Connection, game_id: int, player_id: int) -> bool:
     """Return whether a player was helped in a game."""
-    return (game_id, player_id) in helped(tx, [game_id])
+    return (game_id, player_id) in helped_players(tx, [game_id])
 
 
-def competes(tx: Connection, game_id: int) -> bool:
+def is_challenge(tx: Connection, game_id: int) -> bool:
     """Return whether a game is a friend's challenge or a rematch."""
     return bool(tx.execute(_CHALLENGE_GAME, {"game": game_id}).first())
 
@@ -164,7 +164,7 @@ def competes(tx: Connection, game_id: int) -> bool:
 def last_played(tx: Connection, player_id: int, today: str) -> GameView | None:
     """Return the game that a player finished last, counting today's daily once they have finished it."""
     row = tx.execute(_LAST_FINISHED_GAME, {"player": player_id}).one_or_none()
-    if daily.finished(tx, player_id, today):
+    if daily.has_finished(tx, player_id, today):
         room = daily.room_of(tx, today)
         puzzle = None if room is None else games_.running(tx, room)
         if puzzle is not None:
@@ -183,7 +183,7 @@ def is_over(tx: Connection, game: GameView, player_id: int, today: str) -> bool:
     for day in (today, day_before(today)):  # a daily stays open for `daily.GRACE` after its day
         room = daily.room_of(tx, day)
         if room is not None and room.id == game.room_id:
-            return daily.finished(tx, player_id, day)
+            return daily.has_finished(tx, player_id, day)
     return False
 
 
@@ -229,7 +229,7 @@ _MARK_ANSWERED = (
 _PLAYER_ROW = coachings.c.game_id == bindparam("game"), coachings.c.player_id == bindparam("player")
 _REVIEW = select(coachings.c.review, coachings.c.in_app, _IS_UNANSWERED.label("pending")).where(*_PLAYER_ROW)
 _HELPED = select(coachings.c.game_id, coachings.c.player_id).where(
-    listed(coachings.c.game_id, "games"), coachings.c.helped
+    in_list(coachings.c.game_id, "games"), coachings.c.helped
 )
 _CHALLENGE_GAME = select(games.c.id).where(
     games.c.id == bindparam("game"), or_(games.c.challenge_id.is_not(None), games.c.rematch_of.is_not(None))

@@ -13,8 +13,8 @@ from typing import Any, Final, Literal
 
 from sqlalchemy import Connection, bindparam, delete, insert, select, update
 
-from codemojex.game.pins import Slots, check_position, merge, placed
-from codemojex.game.refusals import GameOver, NotFilling, NotOnKeyboard, NotSix, StaleDraft
+from codemojex.game.pins import Slots, check_position, merge, with_pin
+from codemojex.game.refusals import GameOver, NotOnKeyboard, StaleDraft, WrongLength, WrongLengthWithPins
 from codemojex.play.people.players import Player
 from codemojex.play.rooms.games import GameView
 from codemojex.store.locks import lock_player
@@ -32,7 +32,7 @@ def pin(tx: Connection, game: GameView, player: Player, position: int, text: str
     if not game.takes_guesses(now):
         raise GameOver
     lock_player(tx, player.id)
-    slots = placed(pinned(tx, game, player.id), position, text, game.keyboard)
+    slots = with_pin(pinned(tx, game, player.id), position, text, game.keyboard)
     values = {"game_id": game.id, "player_id": player.id, "position": position, "pinned_at": now}
     tx.execute(_upsert_pin(tx.dialect.name), {**values, "symbol": slots[position - 1]})
     return slots
@@ -135,21 +135,23 @@ def tap(
     return replace(draft, symbols=symbols)
 
 
-def ready(
+def build_guess(
     tx: Connection, game: GameView, player: Player, version: int | None, now: datetime
 ) -> tuple[tuple[str, ...], DraftView]:
     """Return the guess made of the draft and the player's pins. Submit it, then `bump` the draft.
 
     Raises:
         StaleDraft: that version was already submitted, or the same guess of pins only just was.
-        Empty, NotSix, NotFilling, Repeated: the draft is not a valid guess.
+        Empty, WrongLength, WrongLengthWithPins, Repeated: the draft is not a valid guess.
     """
     draft = _lock_draft(tx, game, player, version, now)
     slots = pinned(tx, game, player.id)
     if GAP in draft.symbols:
         chosen = len(draft.symbols) - draft.symbols.count(GAP)
         raise (
-            NotFilling(chosen, game.places, slots.count(None)) if any(slots) else NotSix(chosen, game.places)
+            WrongLengthWithPins(chosen, game.places, slots.count(None))
+            if any(slots)
+            else WrongLength(chosen, game.places)
         )
     guess = merge(draft.symbols, slots, game.keyboard)
     if version is None and not draft.symbols and _last_submitted(tx, draft) == "".join(guess):

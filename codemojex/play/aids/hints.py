@@ -10,14 +10,14 @@ from typing import Final
 from sqlalchemy import Connection, exists, func, insert, select
 
 from codemojex.game.refusals import AlreadySolved, GameOver, NoHintsLeft, OutOfGuesses
-from codemojex.game.secret import Dice
+from codemojex.game.secret import RandomSource
 from codemojex.play.people.players import Player
 from codemojex.play.rooms.games import GameView
 from codemojex.store import changes
 from codemojex.store.locks import lock_game
 from codemojex.store.schema import games, guesses, hints
 
-EACH: Final = 2
+MAX_HINTS: Final = 2
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,7 +34,7 @@ class Hint:
     left: int
 
 
-def ask(tx: Connection, game: GameView, player: Player, now: datetime, rng: Dice) -> Hint:
+def ask(tx: Connection, game: GameView, player: Player, now: datetime, rng: RandomSource) -> Hint:
     """Give the player a symbol of the secret that they have not been given yet.
 
     Raises:
@@ -45,9 +45,9 @@ def ask(tx: Connection, game: GameView, player: Player, now: datetime, rng: Dice
     # The lock ensures that no hint is given, or charged, after the game is settled.
     locked = lock_game(tx, game.id, now)
     locked.check_open()
-    revealed = given(tx, game.id, player.id)
-    if len(revealed) >= EACH:
-        raise NoHintsLeft(EACH)
+    revealed = revealed_symbols(tx, game.id, player.id)
+    if len(revealed) >= MAX_HINTS:
+        raise NoHintsLeft(MAX_HINTS)
     if _count_guesses(tx, game.id, player.id) >= game.guess_limit:
         raise OutOfGuesses(game.guess_limit)
     if locked.day is None and _is_cracked(tx, game.id):
@@ -60,10 +60,10 @@ def ask(tx: Connection, game: GameView, player: Player, now: datetime, rng: Dice
     tx.execute(insert(hints), values)
     # In a shared game, a hint can change everyone's rank.
     changes.note(tx, changes.game(game.id) if locked.day is None else changes.player(player.id))
-    return Hint(symbol, number, EACH - number)
+    return Hint(symbol, number, MAX_HINTS - number)
 
 
-def given(tx: Connection, game_id: int, player_id: int) -> list[str]:
+def revealed_symbols(tx: Connection, game_id: int, player_id: int) -> list[str]:
     """Return the symbols that a player was given in a game, in order."""
     query = select(hints.c.symbol).where(hints.c.game_id == game_id, hints.c.player_id == player_id)
     return list(tx.execute(query.order_by(hints.c.number)).scalars())
@@ -86,7 +86,7 @@ def _count_guesses(tx: Connection, game_id: int, player_id: int) -> int:
     return tx.execute(query).scalar_one()
 
 
-def _draw(tx: Connection, game: GameView, revealed: Collection[str], rng: Dice) -> str:
+def _draw(tx: Connection, game: GameView, revealed: Collection[str], rng: RandomSource) -> str:
     """Draw another symbol of the secret. Candidates are in keyboard order, so the draw reveals no position.
 
     This reads the secret of an open game, which must not leave this function.

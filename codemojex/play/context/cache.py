@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from codemojex.play.admission.senders import Sender
+from codemojex.play.admission.senders import SenderState
 from codemojex.play.people.players import Player
 from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.rooms import Room
@@ -15,7 +15,7 @@ class ReadCache:
     """Cached reads. Guesses leave them valid; every other action, and a rollback, must clear them.
 
     Attributes:
-        expected: ids of the people who may guess in this transaction; their `Sender` rows are read together.
+        expected: ids of the people who may guess in this transaction; their `SenderState` rows are read together.
         senders: by player id.
         players: by id and whether they were seen in private.
         rooms: by chat and topic.
@@ -23,7 +23,7 @@ class ReadCache:
     """
 
     expected: frozenset[int] = frozenset()
-    senders: dict[int, Sender] = field(default_factory=dict)
+    senders: dict[int, SenderState] = field(default_factory=dict)
     players: dict[tuple[int, bool], Player] = field(default_factory=dict)
     rooms: dict[tuple[int, int], Room] = field(default_factory=dict)
     games: dict[int, GameView | None] = field(default_factory=dict)

@@ -19,14 +19,14 @@ from codemojex.game.refusals import (
     NotYourGame,
 )
 from codemojex.play.admission import routing
-from codemojex.play.admission.senders import Sender, senders
+from codemojex.play.admission.senders import SenderState, senders
 from codemojex.play.aids import drafts
 from codemojex.play.context.actor import Actor
 from codemojex.play.context.effects import Effects
 from codemojex.play.context.session import Session
 from codemojex.play.daily import daily
 from codemojex.play.outbox import cards, outbox
-from codemojex.play.outbox.outbox import Draft, NoticeRef
+from codemojex.play.outbox.outbox import NewNotice, NoticeRef
 from codemojex.play.outbox.priority import Priority
 from codemojex.play.people import players, pseudonyms
 from codemojex.play.people.players import Person, Player
@@ -81,9 +81,9 @@ class Context:
         """
         if (player := self._cached_player()) is not None:
             return player
-        player = players.seen(self.tx, self._person(), self.now, private=self._reachable_here)
+        player = players.upsert_player(self.tx, self._person(), self.now, private=self._reachable_here)
         if player.created_at == self.now:
-            pseudonyms.take_back(self.tx, player.id, self.rules.mark(player.id), self.now)
+            pseudonyms.restore_progress(self.tx, player.id, self.rules.mark(player.id), self.now)
         return self._cache_player(player)
 
     def find_player(self) -> Player | None:
@@ -94,7 +94,7 @@ class Context:
         """
         if (player := self._cached_player()) is not None:
             return player
-        player = players.seen_again(self.tx, self._person(), self.now, private=self._reachable_here)
+        player = players.update_player(self.tx, self._person(), self.now, private=self._reachable_here)
         return None if player is None else self._cache_player(player)
 
     def player(self) -> Player:
@@ -125,7 +125,7 @@ class Context:
                 which may be resending an old one.
         """
         actor = self.actor
-        if actor.private or (actor.in_app and pseudonyms.has_left(self.tx, self.rules.mark(actor.id))):
+        if actor.private or (actor.in_app and pseudonyms.has_progress(self.tx, self.rules.mark(actor.id))):
             raise NotRegistered
         if not game.open:
             raise GameOver
@@ -145,7 +145,7 @@ class Context:
             self._cache.rooms[key] = rooms.enter(self.tx, actor.chat, self.now)
         return self._cache.rooms[key]
 
-    def focus(self) -> Room:
+    def target_room(self) -> Room:
         """Return the room that the player's guesses go to.
 
         Raises:
@@ -156,12 +156,12 @@ class Context:
             return room
         return routing.find_room(self.tx, player_id, room, self.at, self.rules.tz, self._sender())
 
-    def watching(self) -> Room:
-        """Return `focus`, or the chat's own room for an anonymous actor or after the daily has closed."""
+    def watched_room(self) -> Room:
+        """Return `target_room`, or the chat's own room for an anonymous actor or after the daily has closed."""
         if self.actor.person is None:
             return self.room()
         try:
-            return self.focus()
+            return self.target_room()
         except DayOver:
             return self.room()
 
@@ -171,17 +171,21 @@ class Context:
             self._cache.games[room.id] = games.running(self.tx, room)
         return self._cache.games[room.id]
 
-    def playing(self) -> GameView:
+    def current_game(self) -> GameView:
         """Return the open game that the player's guesses go to.
 
         Raises:
             DayOver: there is none, and the player left an earlier daily unfinished.
             NoGame: there is none.
         """
-        game = self.running(self.focus())
+        game = self.running(self.target_room())
         if game is not None:
             return game
-        day = daily.over(self.tx, self.actor.id, self.at, self.rules.tz) if self.actor.private else None
+        day = (
+            daily.abandoned_day(self.tx, self.actor.id, self.at, self.rules.tz)
+            if self.actor.private
+            else None
+        )
         raise NoGame if day is None else DayOver(day)
 
     def game(self, game_id: int) -> tuple[GameView, Room]:
@@ -205,7 +209,7 @@ class Context:
             return no_pins(game.places)
         return drafts.pinned(self.tx, game, self.actor.id)
 
-    def write(self, *messages: Draft) -> None:
+    def write(self, *messages: NewNotice) -> None:
         """Put messages into the outbox. Those for the actor's private chat go to the topic they wrote in.
 
         An actor in the Mini App gets none.
@@ -225,7 +229,7 @@ class Context:
         """Call ``write`` once the front end has replied. A chat receives messages in the order written."""
         self._after_reply.append(write)
 
-    def deal(self, game: GameView, player_id: int, *, fresh: bool = False) -> None:
+    def send_card(self, game: GameView, player_id: int, *, fresh: bool = False) -> None:
         """Send the game's card to a player's private chat, below the reply.
 
         For an actor in the Mini App the card is only reserved, and appears with their first guess in the chat.
@@ -239,7 +243,7 @@ class Context:
         mint, topic = self.rules.mint, self.actor.topic_in(player_id)
         self.after_reply(
             lambda: self.announce(
-                cards.deal(self.tx, mint, self.now, game.id, player_id, topic=topic, fresh=fresh)
+                cards.send_composer(self.tx, mint, self.now, game.id, player_id, topic=topic, fresh=fresh)
             )
         )
 
@@ -248,7 +252,9 @@ class Context:
         actor = self.actor
         if actor.private and not actor.in_app:
             self.announce(
-                cards.redraw(self.tx, self.rules.mint, self.now, game.id, actor.id, actor.thread_id, priority)
+                cards.refresh_composer(
+                    self.tx, self.rules.mint, self.now, game.id, actor.id, actor.thread_id, priority
+                )
             )
 
     @property
@@ -264,7 +270,7 @@ class Context:
     def _cached_player(self) -> Player | None:
         person = self._person()
         player = self._cache.players.get((person.id, self._reachable_here))
-        return player if player is not None and player.is_told_as(person) else None
+        return player if player is not None and player.matches_profile(person) else None
 
     def _cache_player(self, player: Player) -> Player:
         self._cache.players.pop((player.id, not self._reachable_here), None)  # it may hold an outdated name
@@ -276,8 +282,8 @@ class Context:
 
     def _mark_unreachable_if_new(self) -> None:
         """Keep a room that only the app has created from counting as a private chat that the bot can write to."""
-        if not rooms.met_in_private(self.tx, self.actor.id):
-            players.unreachable(self.tx, self.actor.id, self.now)
+        if not rooms.has_private_chat(self.tx, self.actor.id):
+            players.mark_unreachable(self.tx, self.actor.id, self.now)
 
     def _may_play_in(self, room: Room) -> bool:
         if room.chat_id is not None:
@@ -286,12 +292,12 @@ class Context:
             return False
         if room.kind is RoomKind.DAILY:
             return True
-        joined = members.joined(self.tx, self.actor.id)
+        joined = members.joined_room(self.tx, self.actor.id)
         return joined is not None and joined.id == room.id
 
-    def _sender(self) -> Sender:
+    def _sender(self) -> SenderState:
         cache, player_id = self._cache, self.actor.id
         if player_id not in cache.senders:
             ids = cache.expected if player_id in cache.expected else {player_id}
-            cache.senders |= dict.fromkeys(ids, Sender()) | senders(self.tx, ids)
+            cache.senders |= dict.fromkeys(ids, SenderState()) | senders(self.tx, ids)
         return cache.senders[player_id]

@@ -12,24 +12,24 @@ from datetime import datetime
 from enum import StrEnum
 from itertools import islice
 
-from codemojex.game.admission import Pace, Rate, step
-from codemojex.game.refusals import GameRefused, GuessRefused, TooFast, TooMuch
+from codemojex.game.admission import RateLimit, TokenBucket, take_token
+from codemojex.game.refusals import GameRefused, GuessRefused, TooFast, TooManyRequests
 
 Refusal = GuessRefused | GameRefused
 
 
-class Act(StrEnum):
+class RateLimitKind(StrEnum):
     """A kind of request with its own rate limit."""
 
-    WORD = "word"
+    COMMAND = "word"
     """A command, or text that gets an answer."""
     TAP = "tap"
     """A tap on a game's keyboard, or an inline query."""
-    CODE = "code"
+    JOIN_CODE = "code"
     """An attempt at a room or challenge code, which must not be open to brute force."""
     EXPORT = "export"
     """Exporting or deleting all of a player's data."""
-    COUNT = "count"
+    COACH = "count"
     """A question to the coach, which can take seconds of CPU time."""
     GUESS = "guess"
     """Anything that looks like a guess. This limit only protects the database; admission has a stricter one."""
@@ -39,13 +39,13 @@ class Act(StrEnum):
     """Any request to the Mini App, including a malformed one. A player reaches the limit for its action first."""
 
 
-_DEFAULT_GUESS_RATE = Rate(1.0, 3)
+_DEFAULT_GUESS_RATE = RateLimit(1.0, 3)
 _MAX_TRACKED = 50_000
 
-_Key = tuple[int, Act]
+_Key = tuple[int, RateLimitKind]
 
 
-def rates(per_second: float, guesses: Rate = _DEFAULT_GUESS_RATE) -> Mapping[Act, Rate]:
+def rates(per_second: float, guesses: RateLimit = _DEFAULT_GUESS_RATE) -> Mapping[RateLimitKind, RateLimit]:
     """Return the limit for each kind of request. At one command a second, a million codes take almost a year.
 
     Args:
@@ -53,46 +53,53 @@ def rates(per_second: float, guesses: Rate = _DEFAULT_GUESS_RATE) -> Mapping[Act
         guesses: the rate at which guesses are admitted.
     """
     limits = {
-        Act.WORD: Rate(per_second, 10),
-        Act.TAP: Rate(per_second * 5, 30),
-        Act.CODE: Rate(per_second / 30, 5),
-        Act.EXPORT: Rate(per_second / 60, 3),
-        Act.COUNT: Rate(per_second / 20, 5),
-        Act.GUESS: Rate(guesses.per_second * 5 if per_second else 0.0, guesses.burst * 10),
-        Act.MISTAKE: Rate(per_second, 10),
+        RateLimitKind.COMMAND: RateLimit(per_second, 10),
+        RateLimitKind.TAP: RateLimit(per_second * 5, 30),
+        RateLimitKind.JOIN_CODE: RateLimit(per_second / 30, 5),
+        RateLimitKind.EXPORT: RateLimit(per_second / 60, 3),
+        RateLimitKind.COACH: RateLimit(per_second / 20, 5),
+        RateLimitKind.GUESS: RateLimit(guesses.per_second * 5 if per_second else 0.0, guesses.burst * 10),
+        RateLimitKind.MISTAKE: RateLimit(per_second, 10),
     }
-    actions = [limits[kind] for kind in (Act.WORD, Act.TAP, Act.GUESS)]
+    actions = [limits[kind] for kind in (RateLimitKind.COMMAND, RateLimitKind.TAP, RateLimitKind.GUESS)]
     sustained = sum(rate.per_second for rate in actions) if all(rate.per_second for rate in actions) else 0.0
-    return {**limits, Act.REQUEST: Rate(2 * sustained, 2 * sum(rate.burst for rate in actions))}
+    return {
+        **limits,
+        RateLimitKind.REQUEST: RateLimit(2 * sustained, 2 * sum(rate.burst for rate in actions)),
+    }
 
 
 @dataclass(slots=True)
 class RateCheck:
-    """Tentative charges, which count only after `RateLimiter.keep`, so a retried transaction pays once."""
+    """Tentative charges, which count only after `RateLimiter.commit`, so a retried transaction pays once."""
 
-    rates: Mapping[Act, Rate]
-    before: Mapping[_Key, Pace]
-    after: dict[_Key, Pace] = field(default_factory=dict)
+    rates: Mapping[RateLimitKind, RateLimit]
+    before: Mapping[_Key, TokenBucket]
+    after: dict[_Key, TokenBucket] = field(default_factory=dict)
 
-    def charge(self, actor: int, kinds: Iterable[Act], at: datetime) -> None:
+    def charge(self, actor: int, kinds: Iterable[RateLimitKind], at: datetime) -> None:
         """Count a request that ``actor`` made at the given time.
 
         Raises:
-            TooMuch: a limit is exceeded. Only the first refusal of a flood has ``tell`` set.
+            TooManyRequests: a limit is exceeded. Only the first refusal of a flood has ``tell`` set.
         """
         for kind in kinds:
             rate, bucket = self.rates[kind], self.after.get((actor, kind)) or self.before.get((actor, kind))
-            charged = step(bucket or Pace(), at, rate.per_second, rate.burst)
-            self.after[actor, kind] = charged.pace
+            charged = take_token(bucket or TokenBucket(), at, rate.per_second, rate.burst)
+            self.after[actor, kind] = charged.bucket
             if not charged.allowed:
-                raise TooMuch(charged.tell, (1 - (charged.pace.tokens or 0)) / rate.per_second)
+                raise TooManyRequests(
+                    charged.should_warn, (1 - (charged.bucket.tokens or 0)) / rate.per_second
+                )
 
-    def charge_refusal(self, actor: int, kinds: Sequence[Act], at: datetime, refusal: Refusal) -> Refusal:
-        """Count a refused guess as a mistake. Return the refusal to report: `TooMuch` after too many."""
-        if Act.GUESS in kinds and not isinstance(refusal, TooFast):
+    def charge_refusal(
+        self, actor: int, kinds: Sequence[RateLimitKind], at: datetime, refusal: Refusal
+    ) -> Refusal:
+        """Count a refused guess as a mistake. Return the refusal to report: `TooManyRequests` after too many."""
+        if RateLimitKind.GUESS in kinds and not isinstance(refusal, TooFast):
             try:
-                self.charge(actor, [Act.MISTAKE], at)
-            except TooMuch as error:
+                self.charge(actor, [RateLimitKind.MISTAKE], at)
+            except TooManyRequests as error:
                 return error
         return refusal
 
@@ -100,15 +107,15 @@ class RateCheck:
 class RateLimiter:
     """The token buckets of recently active people."""
 
-    def __init__(self, rates: Mapping[Act, Rate]) -> None:
+    def __init__(self, rates: Mapping[RateLimitKind, RateLimit]) -> None:
         self._rates = rates
-        self._buckets: dict[_Key, Pace] = {}
+        self._buckets: dict[_Key, TokenBucket] = {}
 
     def begin(self) -> RateCheck:
         """Start a set of tentative charges."""
         return RateCheck(self._rates, self._buckets)
 
-    def keep(self, check: RateCheck) -> None:
+    def commit(self, check: RateCheck) -> None:
         """Apply the charges, and evict the least recently used buckets if there are too many."""
         for key, bucket in check.after.items():
             self._buckets.pop(key, None)

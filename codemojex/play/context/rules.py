@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from datetime import datetime
 
 from codemojex.play.people import pseudonyms
-from codemojex.play.rooms.game_options import Wishes
+from codemojex.play.rooms.game_options import RequestedOptions
 from codemojex.play.rooms.games import Limits
 from codemojex.play.views.boards import SharedBoard
 from codemojex.store.clock import machine_time
@@ -22,8 +22,8 @@ class Rules:
     Attributes:
         limits: how many guesses a player has, and how fast they may send them.
         mint: returns the next id of a namespace.
-        dice: draws secrets, room codes and hints; `random.SystemRandom` in production.
-        usual: the options of a new game where neither the request nor a setting gives one.
+        rng: draws secrets, room codes and hints; `random.SystemRandom` in production.
+        defaults: the options of a new game where neither the request nor a setting gives one.
         fixed_secret: the secret of every new game that it fits; for local play only.
         clock: returns the time, in aware UTC.
         tz: DAILY_TZ, the time zone of the daily and the leaderboards.
@@ -35,8 +35,8 @@ class Rules:
 
     limits: Limits
     mint: Callable[[str], str]
-    dice: random.Random
-    usual: Wishes = field(default_factory=Wishes)
+    rng: random.Random
+    defaults: RequestedOptions = field(default_factory=RequestedOptions)
     fixed_secret: tuple[str, ...] | None = None
     clock: Callable[[], datetime] = machine_time
     tz: str = "UTC"

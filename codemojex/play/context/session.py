@@ -13,7 +13,7 @@ from codemojex.play.context.cache import ReadCache
 from codemojex.play.context.effects import Effects
 from codemojex.play.context.rate_limits import RateCheck
 from codemojex.play.context.rules import Rules
-from codemojex.play.outbox.once import first_time
+from codemojex.play.outbox.once import record_if_new
 from codemojex.play.people.access import Gate
 
 
@@ -58,4 +58,6 @@ class Session:
         if self.gate.closed_at is not None:
             raise UnderMaintenance
         if self.gate.refuses(actor_id, self.rules.mark) and not (private and open_to_banned):
-            raise Banned(tell=in_app or (private and first_time(self.tx, actor_id, Banned.reason, self.now)))
+            raise Banned(
+                tell=in_app or (private and record_if_new(self.tx, actor_id, Banned.reason, self.now))
+            )

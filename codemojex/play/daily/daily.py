@@ -17,30 +17,30 @@ from codemojex.game.calendar import day_end, local_day
 from codemojex.game.keyboards import THEMES, Level
 from codemojex.game.modes import Mode
 from codemojex.game.refusals import DayOver
-from codemojex.game.secret import Dice
+from codemojex.game.secret import RandomSource
 from codemojex.play.daily import puzzles, streaks
-from codemojex.play.daily.puzzles import SharedDaily, Solved
+from codemojex.play.daily.puzzles import FinishedDaily, SharedDaily
 from codemojex.play.people.players import Player
 from codemojex.play.rooms import games as games_
 from codemojex.play.rooms.games import GameOptions, GameState, GameView, Limits
 from codemojex.play.rooms.rooms import COLUMNS, Room, RoomKind, as_room
 from codemojex.store.predicates import is_crack
 from codemojex.store.schema import AnyRow, days, games, guesses, players, rooms
-from codemojex.store.statements import listed, upsert
+from codemojex.store.statements import in_list, upsert
 
 __all__ = [
     "GRACE",
     "SharedDaily",
+    "abandoned_day",
     "begin",
-    "busy",
     "end",
+    "get_or_open",
     "in_progress",
     "last_finished",
     "local_day",
     "oldest_day",
-    "over",
-    "shared",
-    "today",
+    "shareable_result",
+    "still_playing",
 ]
 
 # A message sent before midnight may arrive this much later.
@@ -48,8 +48,8 @@ GRACE = timedelta(minutes=10)
 _SATURDAY = 5
 
 
-def today(
-    tx: Connection, at: datetime, tz: str, now: datetime, rng: Dice, nonce: str, opener: Player
+def get_or_open(
+    tx: Connection, at: datetime, tz: str, now: datetime, rng: RandomSource, nonce: str, opener: Player
 ) -> GameView:
     """Return the daily of the day that ``at`` falls on, opening it if necessary.
 
@@ -106,15 +106,15 @@ def route(tx: Connection, player_id: int, day: str | None) -> None:
     tx.execute(_SET_DAILY, {"player": player_id, "day": day})
 
 
-def begun(tx: Connection, player_id: int) -> str | None:
+def started_day(tx: Connection, player_id: int) -> str | None:
     """Return the day of the daily that a player has started and not left, if any."""
     return tx.execute(_STARTED_DAY, {"player": player_id}).scalar_one_or_none()
 
 
-def busy(tx: Connection, player_ids: Iterable[int], day: str) -> set[int]:
+def still_playing(tx: Connection, player_ids: Iterable[int], day: str) -> set[int]:
     """Return those of these players who have started the daily of ``day`` and not finished it."""
     started = tx.execute(_STARTED_PLAYERS, {"players": sorted(player_ids), "day": day})
-    return {id for id in started.scalars() if not finished(tx, id, day)}
+    return {id for id in started.scalars() if not has_finished(tx, id, day)}
 
 
 def in_progress(tx: Connection, player_id: int, day: str) -> Room | None:
@@ -131,21 +131,21 @@ def in_progress(tx: Connection, player_id: int, day: str) -> Room | None:
     return as_room(progress)
 
 
-def over(tx: Connection, player_id: int, at: datetime, tz: str) -> str | None:
+def abandoned_day(tx: Connection, player_id: int, at: datetime, tz: str) -> str | None:
     """Return the day of a daily that the player left unfinished before the day of ``at``, if any."""
-    day = begun(tx, player_id)
-    if day is None or day >= local_day(at, tz) or finished(tx, player_id, day):
+    day = started_day(tx, player_id)
+    if day is None or day >= local_day(at, tz) or has_finished(tx, player_id, day):
         return None
     return day
 
 
-def finished(tx: Connection, player_id: int, day: str) -> bool:
+def has_finished(tx: Connection, player_id: int, day: str) -> bool:
     """Return whether a player has cracked the daily of ``day`` or used all their guesses."""
     return progress(tx, player_id, day)[1]
 
 
 def progress(tx: Connection, player_id: int, day: str) -> tuple[int, bool]:
-    """Return how many guesses a player has made in the daily of ``day``, and whether they have `finished` it."""
+    """Return how many guesses a player has made in the daily of ``day``, and whether they have `has_finished` it."""
     row = _progress(tx, player_id, day)
     return (0, False) if row is None else (row.used, _is_finished(row))
 
@@ -156,27 +156,29 @@ def last_finished(tx: Connection, player_id: int, after: datetime | None = None)
     return None if row is None or (after is not None and row.finished_at < after) else str(row.day)
 
 
-def solved(tx: Connection, player_id: int, day: str) -> Solved | None:
+def result_of(tx: Connection, player_id: int, day: str) -> FinishedDaily | None:
     """Return a player's result on ``day``; None until they have finished and all their guesses are scored."""
     progress = _progress(tx, player_id, day)
     if progress is None or not _is_finished(progress):
         return None
     key = player_id, progress.game_id
-    return puzzles.solved_by(tx, [key]).get(key)
+    return puzzles.finished_dailies_of(tx, [key]).get(key)
 
 
-def shared(tx: Connection, player_id: int, day: str) -> SharedDaily | None:
-    """Return `solved` without any symbols, so that others may see it."""
-    found = solved(tx, player_id, day)
+def shareable_result(tx: Connection, player_id: int, day: str) -> SharedDaily | None:
+    """Return `result_of` without any symbols, so that others may see it."""
+    found = result_of(tx, player_id, day)
     return None if found is None else found.shared
 
 
-def told(tx: Connection, player_id: int, now: datetime, tz: str, day: str) -> dict[str, Any] | None:
+def done_notice_data(
+    tx: Connection, player_id: int, now: datetime, tz: str, day: str
+) -> dict[str, Any] | None:
     """Return the data of a ``daily_done`` notice for ``day``; None until there is a result."""
-    found = solved(tx, player_id, day)
+    found = result_of(tx, player_id, day)
     if found is None:
         return None
-    return found.told(streaks.calendar(tx, player_id, local_day(now, tz)), now, tz)
+    return found.notice_data(streaks.calendar(tx, player_id, local_day(now, tz)), now, tz)
 
 
 def oldest_day(now: datetime, tz: str) -> str:
@@ -205,7 +207,7 @@ _ROOM_BY_DAY = select(*COLUMNS).where(rooms.c.day == bindparam("day"))
 _SET_DAILY = update(players).where(players.c.id == bindparam("player")).values(daily=bindparam("day"))
 _STARTED_DAY = select(players.c.daily).where(players.c.id == bindparam("player"))
 _STARTED_PLAYERS = select(players.c.id).where(
-    listed(players.c.id, "players"), players.c.daily == bindparam("day")
+    in_list(players.c.id, "players"), players.c.daily == bindparam("day")
 )
 _LAST_FINISHED = (
     select(days.c.day, days.c.finished_at)

@@ -15,7 +15,7 @@ from typing import Any
 from sqlalchemy import Connection, bindparam, select
 
 from codemojex.game.refusals import DayOver
-from codemojex.game.secret import Dice
+from codemojex.game.secret import RandomSource
 from codemojex.play.daily import daily
 from codemojex.play.outbox import cards
 from codemojex.play.outbox.cards import CardKind
@@ -25,11 +25,11 @@ from codemojex.play.people.players import Player
 from codemojex.play.rooms.rooms import Room
 from codemojex.store.schema import cards as cards_
 from codemojex.store.schema import entrants
-from codemojex.store.statements import pair_listed, upsert
+from codemojex.store.statements import pair_in_list, upsert
 
 
 def publish(
-    tx: Connection, room: Room, opener: Player, now: datetime, mint: Mint, rng: Dice, tz: str
+    tx: Connection, room: Room, opener: Player, now: datetime, mint: Mint, rng: RandomSource, tz: str
 ) -> list[NoticeRef]:
     """Post today's daily in a group or topic, unless it is already posted there.
 
@@ -40,10 +40,10 @@ def publish(
     if room.chat_id is None:
         return []
     try:
-        game = daily.today(tx, now, tz, now, rng, secrets.token_hex(16), opener)
+        game = daily.get_or_open(tx, now, tz, now, rng, secrets.token_hex(16), opener)
     except DayOver:  # DAILY_TZ was changed today
         return []
-    post = cards.post_card(tx, game.id, room.chat_id, room.thread_id)
+    post = cards.get_or_create_post(tx, game.id, room.chat_id, room.thread_id)
     if post.message_id is not None:
         return []
     notice = cards.refresh(tx, mint, now, post.id, Priority.BULK)
@@ -76,7 +76,7 @@ def refresh(
     if not finished:
         return []
     entrant_cards = select(entrants.c.card_id).join(cards_, cards_.c.id == entrants.c.card_id)
-    query = entrant_cards.where(pair_listed(entrants.c.player_id, cards_.c.game_id, "finished"))
+    query = entrant_cards.where(pair_in_list(entrants.c.player_id, cards_.c.game_id, "finished"))
     ids = list(tx.execute(query, {"finished": finished}).scalars())
     return cards.refresh_all(tx, mint, now, ids) if ids else []
 

@@ -19,12 +19,12 @@ from codemojex.game.calendar import day_end, local_date, local_day
 from codemojex.game.streaks import Run
 from codemojex.play.daily import streaks
 from codemojex.play.daily.streaks import Finish
-from codemojex.play.outbox.outbox import Draft
+from codemojex.play.outbox.outbox import NewNotice
 from codemojex.play.results.result import Result
-from codemojex.play.results.standings import Place, Standings, among
+from codemojex.play.results.standings import PlayerStanding, Standings, standings_among
 from codemojex.store.locks import lock_finishers
 from codemojex.store.schema import AnyRow, days, games, guesses, hints, reminders, rooms, tallies
-from codemojex.store.statements import given, pair_looked_up, upsert
+from codemojex.store.statements import pair_in_list_by_index, rows_from_json, upsert
 
 _ONE_DAY = timedelta(days=1)
 
@@ -52,14 +52,14 @@ class SharedDaily:
 
 
 @dataclass(frozen=True, slots=True)
-class Solved:
+class FinishedDaily:
     """What a player may see of a daily once they have finished it, although it is open for others.
 
     Attributes:
         players: how many have finished it so far, including this player; 0 if the player has no rank because they
             deleted their data after finishing.
         ahead: how many of them cracked it in fewer guesses or, after a loss, at all.
-        kept: a freeze covered the day before.
+        freeze_used: a freeze covered the day before.
         reminded: the player's reminder is on.
     """
 
@@ -67,11 +67,11 @@ class Solved:
     code: str
     players: int
     ahead: int
-    kept: bool
+    freeze_used: bool
     reminded: bool
     game_id: int | None = None
 
-    def told(self, calendar: str, now: datetime, tz: str) -> dict[str, Any]:
+    def notice_data(self, calendar: str, now: datetime, tz: str) -> dict[str, Any]:
         """Return the data of a ``daily_done`` notice.
 
         Args:
@@ -88,7 +88,7 @@ class Solved:
             "code": self.code,
             "players": self.players,
             "ahead": self.ahead,
-            "kept": self.kept,
+            "kept": self.freeze_used,
             "reminded": self.reminded,
             "today": today,
             "now": int(now.timestamp()),
@@ -105,7 +105,7 @@ def lock_standings(tx: Connection, results: Sequence[Result]) -> dict[int, Stand
         return {}
     player_ids = {result.player_id for result in results}
     lock_finishers(tx, player_ids)
-    return among(tx, {r.game_id for r in results}, player_ids, [r.id for r in results])
+    return standings_among(tx, {r.game_id for r in results}, player_ids, [r.id for r in results])
 
 
 def finish_puzzles(
@@ -114,7 +114,7 @@ def finish_puzzles(
     standings_by_game: Mapping[int, Standings],
     now: datetime,
     tz: str,
-) -> list[Draft]:
+) -> list[NewNotice]:
     """Record the players who finish a daily with ``results``, and return their ``daily_done`` notices.
 
     The number of statements is constant.
@@ -139,17 +139,17 @@ def finish_puzzles(
     recent: dict[int, list[Finish]] = {}
     for finish in known:
         recent.setdefault(finish.player_id, []).append(finish)
-    solved = solved_by(tx, list(last_results))
+    solved = finished_dailies_of(tx, list(last_results))
     notices = []
     for key, result in last_results.items():
         calendar = streaks.marks(recent[result.player_id], local_date(now, tz))
-        notices.append(_draft(result, "daily_done", solved[key].told(calendar, now, tz)))
+        notices.append(_draft(result, "daily_done", solved[key].notice_data(calendar, now, tz)))
     return notices
 
 
-def _draft(last: Result, kind: str, data: Mapping[str, Any]) -> Draft:
+def _draft(last: Result, kind: str, data: Mapping[str, Any]) -> NewNotice:
     """Return a notice to send after the result of a player's last guess."""
-    return Draft(
+    return NewNotice(
         last.chat_id,
         kind,
         data,
@@ -160,7 +160,7 @@ def _draft(last: Result, kind: str, data: Mapping[str, Any]) -> Draft:
     )
 
 
-def _has_finished(standing: Place, limit: int) -> bool:
+def _has_finished(standing: PlayerStanding, limit: int) -> bool:
     """Return whether a player has cracked the code or used every guess, and all their guesses are scored."""
     return standing.scored == standing.guesses and (standing.cracked or standing.guesses >= limit)
 
@@ -173,7 +173,9 @@ def _add_to_tallies(tx: Connection, new: Iterable[Finish]) -> None:
         tx.execute(_upsert_tallies(tx.dialect.name), {"tallies": rows})
 
 
-def solved_by(tx: Connection, keys: Collection[tuple[int, int]]) -> dict[tuple[int, int], Solved]:
+def finished_dailies_of(
+    tx: Connection, keys: Collection[tuple[int, int]]
+) -> dict[tuple[int, int], FinishedDaily]:
     """Return the results of finished dailies. Unfinished ones and those with an unscored guess are left out.
 
     Args:
@@ -184,7 +186,7 @@ def solved_by(tx: Connection, keys: Collection[tuple[int, int]]) -> dict[tuple[i
     return {key: solved for key, solved in results.items() if solved is not None}
 
 
-def _build_result(rows: Sequence[AnyRow]) -> Solved | None:
+def _build_result(rows: Sequence[AnyRow]) -> FinishedDaily | None:
     """Build a result from a player's guesses in one daily, in order. Return None if it is not final yet."""
     row = rows[0]
     if row.secret is None:
@@ -208,7 +210,7 @@ def _build_result(rows: Sequence[AnyRow]) -> Solved | None:
         row.freeze is not None and date.fromisoformat(row.day) - date.fromisoformat(row.freeze) == _ONE_DAY
     )
     players = 0 if row.streak is None else row.finished or 0
-    return Solved(shared, row.secret, players, row.ahead or 0, frozen, row.reminded, row.game_id)
+    return FinishedDaily(shared, row.secret, players, row.ahead or 0, frozen, row.reminded, row.game_id)
 
 
 def _solved_query() -> Any:
@@ -245,7 +247,7 @@ def _solved_query() -> Any:
         .join(rooms, rooms.c.id == games.c.room_id)
         .outerjoin(days, (days.c.player_id == guesses.c.player_id) & (days.c.day == rooms.c.day))
         .outerjoin(reminders, reminders.c.player_id == guesses.c.player_id)
-        .where(pair_looked_up(guesses.c.player_id, guesses.c.game_id, "who"), rooms.c.day.is_not(None))
+        .where(pair_in_list_by_index(guesses.c.player_id, guesses.c.game_id, "who"), rooms.c.day.is_not(None))
         .order_by(guesses.c.player_id, guesses.c.game_id, guesses.c.number)
     )
 
@@ -255,7 +257,7 @@ _SOLVED = _solved_query()
 
 @cache
 def _upsert_tallies(dialect: str) -> Any:
-    row = given(dialect, "tallies", day=String(10), guesses=Integer(), players=Integer())
+    row = rows_from_json(dialect, "tallies", day=String(10), guesses=Integer(), players=Integer())
     # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
     statement = upsert(dialect, tallies).from_select(list(row), select(*row.values()).where(true()))
     changes = {"players": tallies.c.players + statement.excluded.players}

@@ -17,17 +17,25 @@ from sqlalchemy import Connection, Integer, String, bindparam, select, update
 from sqlalchemy.types import TypeEngine
 
 from codemojex.game import zones
-from codemojex.game.calendar import at_minute, day_before, day_end, local_date, local_day, minute_of, next_at
+from codemojex.game.calendar import (
+    at_minute,
+    day_before,
+    day_end,
+    local_date,
+    local_day,
+    minute_of_day,
+    next_at,
+)
 from codemojex.play.daily import streaks
 from codemojex.play.daily.streaks import Finish
 from codemojex.play.outbox import outbox
-from codemojex.play.outbox.outbox import Draft, Mint, NoticeRef
+from codemojex.play.outbox.outbox import Mint, NewNotice, NoticeRef
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.schema import AnyRow, TelegramId, UtcDateTime, players, reminders
-from codemojex.store.statements import given, upsert
+from codemojex.store.statements import rows_from_json, upsert
 
 KIND = "reminder"
-MOST_UNANSWERED = 3
+MAX_UNANSWERED = 3
 """Reminders stop after this many in a row were not followed by a finished puzzle."""
 
 _MINUTES_PER_DAY = 24 * 60
@@ -77,7 +85,7 @@ class _Settings:
         """Return the player's time zone, as far as it is known."""
         if self.zone is not None or not self.ahead:
             return self.zone or tz
-        return zones.showing(minute_of(now, tz) + self.ahead, now, ())
+        return zones.zone_for_clock(minute_of_day(now, tz) + self.ahead, now, ())
 
     def schedule(self, finishes: Iterable[Finish], tz: str) -> tuple[int, str]:
         """Return the reminder's minute of the day, and the zone of that minute."""
@@ -92,7 +100,7 @@ def chosen(tx: Connection, player_id: int, now: datetime, tz: str) -> Reminder:
     """Return a player's reminder settings."""
     settings = _load_settings(tx, player_id)
     at, zone = _next_due_at(tx, player_id, settings, now, tz), settings.zone_at(now, tz)
-    minute = minute_of(at, zone) if settings.local_minute is None else settings.local_minute
+    minute = minute_of_day(at, zone) if settings.local_minute is None else settings.local_minute
     return Reminder(
         at if settings.on else None, settings.minute is None, minute, zone, settings.ahead is not None
     )
@@ -129,7 +137,7 @@ def set_zone(tx: Connection, player_id: int, zone: str, now: datetime, tz: str) 
 
 def usual_minute(finishes: Iterable[Finish], tz: str) -> int:
     """Return the minute of the puzzle's day that is 30 to 60 minutes after a player usually finishes."""
-    minutes = [minute_of(finish.at, tz) for finish in finishes][-7:]
+    minutes = [minute_of_day(finish.at, tz) for finish in finishes][-7:]
     return (
         min((median_high(minutes) // _STEP_MINUTES + 2) * _STEP_MINUTES, _LATEST_MINUTE)
         if minutes
@@ -142,7 +150,7 @@ def _load_settings(tx: Connection, player_id: int) -> _Settings:
 
 
 def _next_due_at(tx: Connection, player_id: int, settings: _Settings, now: datetime, tz: str) -> datetime:
-    minute, zone = settings.schedule(streaks.lately(tx, [player_id], local_date(now, tz)), tz)
+    minute, zone = settings.schedule(streaks.recent_finishes(tx, [player_id], local_date(now, tz)), tz)
     return next_at(minute, now, zone)
 
 
@@ -151,7 +159,7 @@ def any_due(tx: Connection, now: datetime) -> bool:
     due = select(reminders.c.player_id).where(reminders.c.due_at <= now).limit(1)
     if tx.execute(due).first() is None:
         return False
-    return outbox.bulk_room(tx) > 0
+    return outbox.bulk_capacity(tx) > 0
 
 
 def remind(tx: Connection, mint: Mint, now: datetime, tz: str, limit: int) -> list[NoticeRef]:
@@ -164,7 +172,7 @@ def remind(tx: Connection, mint: Mint, now: datetime, tz: str, limit: int) -> li
     if not due:
         return []
     finishes: dict[int, list[Finish]] = {row.player_id: [] for row in due}
-    for finish in streaks.lately(tx, finishes, local_date(now, tz)):
+    for finish in streaks.recent_finishes(tx, finishes, local_date(now, tz)):
         finishes[finish.player_id].append(finish)
     checked = [_check_due(row, finishes[row.player_id], now, tz) for row in due]
     tx.execute(_update_reminders(tx.dialect.name), {"reminders": [each for each, _ in checked]})
@@ -173,13 +181,13 @@ def remind(tx: Connection, mint: Mint, now: datetime, tz: str, limit: int) -> li
 
 def _check_due(
     row: AnyRow, finishes: Sequence[Finish], now: datetime, tz: str
-) -> tuple[dict[str, Any], Draft | None]:
+) -> tuple[dict[str, Any], NewNotice | None]:
     """Return the new values of a due row, and the reminder to send, if any."""
     today = local_day(now, tz)
     last = finishes[-1].day.isoformat() if finishes else ""
     unanswered = 0 if row.reminded is None or last >= row.reminded else row.unanswered
     values = {"player_id": row.player_id, "reminded": row.reminded, "unanswered": unanswered}
-    if unanswered >= MOST_UNANSWERED:
+    if unanswered >= MAX_UNANSWERED:
         return values | {"due_at": None}, None
     settings = _Settings.of(row)
     minute, zone = settings.schedule(finishes, tz)
@@ -195,16 +203,18 @@ def _check_due(
         "streak": finishes[-1].run.as_of(local_date(now, tz)) if finishes else 0,
         "now": int(now.timestamp()),
         "ends_at": int(day_end(today, tz).timestamp()),
-        "last": unanswered + 1 == MOST_UNANSWERED,
+        "last": unanswered + 1 == MAX_UNANSWERED,
     }
-    reminder = Draft(row.player_id, KIND, data, player_id=row.player_id, priority=Priority.BULK)
+    reminder = NewNotice(row.player_id, KIND, data, player_id=row.player_id, priority=Priority.BULK)
     return values | {"reminded": today, "unanswered": unanswered + 1}, reminder
 
 
 def _last_dawn(now: datetime, zone: str) -> datetime:
     """Return when the player's own day began. A new puzzle may have come out since."""
     today = local_day(now, zone)
-    return at_minute(today if minute_of(now, zone) >= _DAWN_MINUTE else day_before(today), _DAWN_MINUTE, zone)
+    return at_minute(
+        today if minute_of_day(now, zone) >= _DAWN_MINUTE else day_before(today), _DAWN_MINUTE, zone
+    )
 
 
 def _save(tx: Connection, player_id: int, **values: Any) -> None:
@@ -232,6 +242,6 @@ def _update_reminders(dialect: str) -> Any:
         "reminded": String(10),
         "unanswered": Integer(),
     }
-    row = given(dialect, "reminders", player_id=TelegramId(), **types)
+    row = rows_from_json(dialect, "reminders", player_id=TelegramId(), **types)
     changed = {name: row[name] for name in types}
     return update(reminders).where(reminders.c.player_id == row["player_id"]).values(**changed)

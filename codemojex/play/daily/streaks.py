@@ -11,9 +11,9 @@ from typing import Any
 
 from sqlalchemy import Connection, bindparam, func, select, true
 
-from codemojex.game.streaks import Run, follow
+from codemojex.game.streaks import Run, extend_run
 from codemojex.store.schema import AnyRow, days
-from codemojex.store.statements import given, listed, upsert
+from codemojex.store.statements import in_list, rows_from_json, upsert
 
 WEEKS = 5
 """The number of weeks in a calendar, including the current one."""
@@ -98,7 +98,7 @@ def _with_streaks(finishes: Sequence[Finish]) -> list[Finish]:
     result: list[Finish] = []
     for finish in finishes:
         before = result[-1] if result and result[-1].player_id == finish.player_id else None
-        run = finish.run if before is None else follow(before.run, finish.day)
+        run = finish.run if before is None else extend_run(before.run, finish.day)
         result.append(replace(finish, run=run))
     return result
 
@@ -114,10 +114,10 @@ def of(tx: Connection, player_id: int, today: str) -> Streak:
 def calendar(tx: Connection, player_id: int, today: str) -> str:
     """Return a `Mark` for each day from the player's first finish in the last `WEEKS` weeks to ``today``."""
     until = date.fromisoformat(today)
-    return marks(lately(tx, [player_id], until), until)
+    return marks(recent_finishes(tx, [player_id], until), until)
 
 
-def lately(tx: Connection, player_ids: Collection[int], today: date) -> list[Finish]:
+def recent_finishes(tx: Connection, player_ids: Collection[int], today: date) -> list[Finish]:
     """Return these players' finishes in the last `WEEKS` weeks, ordered by player and day."""
     rows = tx.execute(_FINISHES_SINCE, {"players": player_ids, "since": (today - _CALENDAR_SPAN).isoformat()})
     return [_as_finish(row) for row in rows]
@@ -168,7 +168,7 @@ def _as_row(finish: Finish) -> Mapping[str, Any]:
 # Built once, because building them takes longer than running them.
 _FINISHES_SINCE = (
     select(days)
-    .where(listed(days.c.player_id, "players"), days.c.day > bindparam("since"))
+    .where(in_list(days.c.player_id, "players"), days.c.day > bindparam("since"))
     .order_by(days.c.player_id, days.c.day)
 )
 _ALL_DAYS = days.alias()
@@ -185,7 +185,7 @@ _LATEST_STREAK = (
 
 @cache
 def _upsert_days(dialect: str) -> Any:
-    row = given(dialect, "days", **{column.name: column.type for column in days.columns})
+    row = rows_from_json(dialect, "days", **{column.name: column.type for column in days.columns})
     # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
     statement = upsert(dialect, days).from_select(list(row), select(*row.values()).where(true()))
     counted = {name: statement.excluded[name] for name in ("streak", "freeze")}

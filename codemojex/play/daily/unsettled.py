@@ -14,7 +14,7 @@ from sqlalchemy import Connection, bindparam, select
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 from codemojex.game.rating import Attempt, Puzzle, change
-from codemojex.play.results.standings import Place, among
+from codemojex.play.results.standings import PlayerStanding, standings_among
 from codemojex.store.predicates import IS_OPEN
 from codemojex.store.schema import days, games, rooms
 
@@ -31,13 +31,13 @@ class UnsettledDaily:
     mode: Mode
     limit: int
     finished_at: datetime
-    place: Place
+    place: PlayerStanding
 
 
 def of(tx: Connection, player_id: int) -> list[UnsettledDaily]:
     """Return a player's unsettled dailies, oldest first."""
     rows = tx.execute(_UNSETTLED, {"player": player_id}).all()
-    standings = among(tx, [row.id for row in rows], [player_id], ()) if rows else {}
+    standings = standings_among(tx, [row.id for row in rows], [player_id], ()) if rows else {}
     return [
         UnsettledDaily(row.id, row.day, Level(row.level), Mode(row.mode), row.guess_limit, row.at, place)
         for row in rows

@@ -7,14 +7,14 @@ from typing import Any
 
 from sqlalchemy import Connection
 
-from codemojex.play.outbox.outbox import Draft
+from codemojex.play.outbox.outbox import NewNotice
 from codemojex.play.people import players
 from codemojex.play.results.standings import Standings
 from codemojex.play.rooms import rivalries
 from codemojex.store.schema import AnyRow
 
 
-def endings(tx: Connection, game: AnyRow, standings: Standings) -> list[Draft]:
+def endings(tx: Connection, game: AnyRow, standings: Standings) -> list[NewNotice]:
     """Return one notice for each rival, or none if either was forgotten. An ordinary game costs no query.
 
     Call this after the game is closed and its results are written.
@@ -46,6 +46,6 @@ def endings(tx: Connection, game: AnyRow, standings: Standings) -> list[Draft]:
     else:  # a rematch that ended without a guess has no result to beat
         return []
     return [
-        Draft(player.id, kinds[0], to_player, player_id=rivalry.rival_id, game_id=game.id),
-        Draft(rivalry.rival_id, kinds[1], to_rival, player_id=player.id, game_id=game.id),
+        NewNotice(player.id, kinds[0], to_player, player_id=rivalry.rival_id, game_id=game.id),
+        NewNotice(rivalry.rival_id, kinds[1], to_rival, player_id=player.id, game_id=game.id),
     ]

@@ -15,7 +15,7 @@ from sqlalchemy import Connection, Table, bindparam, delete, exists, func, selec
 
 from codemojex.play.lifecycle import settlement
 from codemojex.play.outbox import cards as cards_
-from codemojex.play.outbox.outbox import WAITS, Mint, NoticeRef
+from codemojex.play.outbox.outbox import PENDING, Mint, NoticeRef
 from codemojex.play.rooms import rooms as rooms_
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import ChatRef, Room, as_room
@@ -139,7 +139,7 @@ def _move_once_flags(tx: Connection, old: int, new: int) -> bool:
 
 def _move_notices(tx: Connection, old: int, new: int) -> list[NoticeRef]:
     """Redirect pending notices to the new id. They lose ``reply_to``, because that message is not in the new chat."""
-    pending = notices.c.chat_id == old, WAITS
+    pending = notices.c.chat_id == old, PENDING
     moved = update(notices).where(*pending).values(chat_id=new, reply_to=None).returning(notices.c.id)
     return [NoticeRef(id, new) for id in sorted(tx.execute(moved).scalars())]
 

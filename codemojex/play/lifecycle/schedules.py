@@ -25,13 +25,13 @@ from codemojex.play.outbox.outbox import Mint, NoticeRef
 from codemojex.play.people import pseudonyms
 from codemojex.play.people.players import Player
 from codemojex.play.rooms import game_options, games, preferences, rooms
-from codemojex.play.rooms.game_options import Wishes
+from codemojex.play.rooms.game_options import RequestedOptions
 from codemojex.play.rooms.games import Limits
 from codemojex.play.rooms.rooms import Room, RoomKind
 from codemojex.store.schema import AnyRow, players, schedules
 from codemojex.store.statements import upsert
 
-PAUSE = timedelta(minutes=1)
+ROUND_PAUSE = timedelta(minutes=1)
 _MAX_DELAY = timedelta(minutes=30)  # a round that is overdue by more than this is dropped
 
 
@@ -52,20 +52,20 @@ class Scheduled:
 
 
 @dataclass(frozen=True, slots=True)
-class Opening:
+class AutoStartConfig:
     """The configuration of games that start automatically.
 
     Attributes:
-        usual: the options for a group that has chosen none.
-        dice: draws the secrets; `random.SystemRandom` in production.
+        defaults: the options for a group that has chosen none.
+        rng: draws the secrets; `random.SystemRandom` in production.
     """
 
-    usual: Wishes = field(default_factory=Wishes)
+    defaults: RequestedOptions = field(default_factory=RequestedOptions)
     limits: Limits = field(default_factory=Limits)
-    dice: random.Random = field(default_factory=random.SystemRandom)
+    rng: random.Random = field(default_factory=random.SystemRandom)
 
 
-def after_rounds(tx: Connection, played: Sequence[AnyRow], now: datetime) -> set[int]:
+def schedule_next_rounds(tx: Connection, played: Sequence[AnyRow], now: datetime) -> set[int]:
     """Schedule the next round after these games, in the groups that want one.
 
     Args:
@@ -80,7 +80,7 @@ def after_rounds(tx: Connection, played: Sequence[AnyRow], now: datetime) -> set
         game for game in group_games if game.next or preferences.is_chosen(game, "next", "on", game.thread_id)
     ]
     for game in wanted:
-        _plan(tx, game.room_id, ScheduleKind.ROUND, now + PAUSE)
+        _schedule(tx, game.room_id, ScheduleKind.ROUND, now + ROUND_PAUSE)
     return {game.id for game in wanted}
 
 
@@ -103,11 +103,11 @@ def plan_daily(tx: Connection, room: Room, now: datetime, tz: str) -> None:
     if minute is None:
         tx.execute(_CANCEL, {"room": room.id, "kind": ScheduleKind.DAILY})
     else:
-        _plan(tx, room.id, ScheduleKind.DAILY, next_at(minute, now, tz))
+        _schedule(tx, room.id, ScheduleKind.DAILY, next_at(minute, now, tz))
 
 
-def take(
-    tx: Connection, scheduled: Scheduled, now: datetime, mint: Mint, opening: Opening, tz: str = "UTC"
+def run_scheduled(
+    tx: Connection, scheduled: Scheduled, now: datetime, mint: Mint, opening: AutoStartConfig, tz: str = "UTC"
 ) -> list[NoticeRef]:
     """Carry out a scheduled start, unless another process already has, and return the resulting notices.
 
@@ -122,42 +122,42 @@ def take(
         return []
     if scheduled.kind is ScheduleKind.DAILY:
         plan_daily(tx, room, now + timedelta.resolution, tz)  # even if today's post is skipped
-    if not rooms.is_in(tx, room.chat_id):
+    if not rooms.is_bot_in_group(tx, room.chat_id):
         return []  # the bot was removed from the group
     if scheduled.kind is ScheduleKind.DAILY:
         if local_day(scheduled.due_at, tz) != local_day(now, tz):
             return []
-        return posts.publish(tx, room, _placeholder_player(tx, now), now, mint, opening.dice, tz)
+        return posts.publish(tx, room, _placeholder_player(tx, now), now, mint, opening.rng, tz)
     if now - scheduled.due_at > _MAX_DELAY:
         return []
     return _open_next_round(tx, room, room.chat_id, now, mint, opening)
 
 
 def _open_next_round(
-    tx: Connection, room: Room, chat_id: int, now: datetime, mint: Mint, opening: Opening
+    tx: Connection, room: Room, chat_id: int, now: datetime, mint: Mint, opening: AutoStartConfig
 ) -> list[NoticeRef]:
     """Open the next round. It has no real opener, so any member may end it before the first guess."""
     player = _placeholder_player(tx, now)
-    requested = game_options.wishes_said(games.planned(tx, room))
-    options = game_options.complete_wishes(tx, requested, room, player, opening.usual)
+    requested = game_options.parse_options(games.planned(tx, room))
+    options = game_options.resolve_options(tx, requested, room, player, opening.defaults)
     nonce = secrets.token_hex(16)
     try:
-        game = games.open_game(tx, room, player, options, now, opening.dice, nonce, opening.limits)
+        game = games.open_game(tx, room, player, options, now, opening.rng, nonce, opening.limits)
     except GameRunning:
         return []  # a player has already started a game
-    card = cards.board_card(tx, game.id, chat_id, room.thread_id)
+    card = cards.get_or_create_board(tx, game.id, chat_id, room.thread_id)
     notice = cards.refresh(tx, mint, now, card)
     return [] if notice is None else [notice]
 
 
 def _placeholder_player(tx: Connection, now: datetime) -> Player:
     """Return the placeholder player who opens automatic games, creating their row if necessary."""
-    values = {"id": pseudonyms.NOBODY, "first_name": "", "created_at": now, "seen_at": now}
+    values = {"id": pseudonyms.SYSTEM_PLAYER_ID, "first_name": "", "created_at": now, "seen_at": now}
     tx.execute(_insert_player(tx.dialect.name), values)
-    return Player(pseudonyms.NOBODY, "", None, None, None, created_at=now, seen_at=now)
+    return Player(pseudonyms.SYSTEM_PLAYER_ID, "", None, None, None, created_at=now, seen_at=now)
 
 
-def _plan(tx: Connection, room_id: int, kind: ScheduleKind, at: datetime) -> None:
+def _schedule(tx: Connection, room_id: int, kind: ScheduleKind, at: datetime) -> None:
     tx.execute(_upsert_schedule(tx.dialect.name), {"room_id": room_id, "kind": kind, "due_at": at})
 
 

@@ -19,7 +19,7 @@ from codemojex.game.scoring import Score, percent
 from codemojex.game.scoring import score as score_guess
 from codemojex.play.daily import posts, puzzles
 from codemojex.play.outbox import cards, outbox
-from codemojex.play.outbox.outbox import Draft, Mint, NoticeRef
+from codemojex.play.outbox.outbox import Mint, NewNotice, NoticeRef
 from codemojex.play.people.players import full_name
 from codemojex.play.people.pseudonyms import LOWEST_CHAT
 from codemojex.play.results.result import Result
@@ -30,7 +30,7 @@ from codemojex.store import changes
 from codemojex.store.predicates import is_crack
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, AnySelect, JobId, UtcDateTime, games, guesses, players, rooms
-from codemojex.store.statements import given, listed
+from codemojex.store.statements import in_list, rows_from_json
 
 
 def as_result(row: AnyRow, score: Score) -> Result:
@@ -62,9 +62,9 @@ def stored_result(row: AnyRow) -> Result:
     return as_result(row, Score(row.points, percent(row.points, len(row.symbols)), row.exact, row.misplaced))
 
 
-def result_draft(result: Result, standings: Standings) -> Draft:
+def result_draft(result: Result, standings: Standings) -> NewNotice:
     """Return the notice for a guess, with only the fields that its mode reveals."""
-    return Draft(
+    return NewNotice(
         chat_id=result.chat_id,
         kind="late" if result.late else "result",
         data=result_data(result, standings),
@@ -77,7 +77,7 @@ def result_draft(result: Result, standings: Standings) -> Draft:
     )
 
 
-def result_drafts(results: Sequence[Result], standings: Mapping[int, Standings]) -> list[Draft]:
+def result_drafts(results: Sequence[Result], standings: Mapping[int, Standings]) -> list[NewNotice]:
     """Return the notices for these guesses, in order. Only modes that report points need ``standings``."""
     return [result_draft(result, standings.get(result.game_id, Standings())) for result in results]
 
@@ -89,7 +89,7 @@ def result_data(result: Result, standings: Standings) -> dict[str, Any]:
     ``hints``, and ``rank`` after it.
     """
     shown = feedback(result.mode, result.score.total, result.score.exact, result.score.misplaced)
-    before = standings.before.get(result.id)
+    before = standings.previous_best.get(result.id)
     data: dict[str, Any] = {
         "name": result.name,
         "player_id": result.player_id,
@@ -114,7 +114,7 @@ def result_data(result: Result, standings: Standings) -> dict[str, Any]:
             "best": standing.best,
             "hints": standing.hints,
             "rank": standing.rank,
-            "of": standings.placed,
+            "of": standings.ranked_count,
         }
         data["new_best"] = before is not None and result.score.total > before
     return data
@@ -220,7 +220,7 @@ def _sole_app_guessers(results: Sequence[Result]) -> set[tuple[int, int]]:
     return {(each.game_id, each.player_id) for each in results if guessers[each.game_id] == {each.player_id}}
 
 
-def score_rest(tx: Connection, game_ids: Collection[int], now: datetime) -> list[Result]:
+def score_remaining(tx: Connection, game_ids: Collection[int], now: datetime) -> list[Result]:
     """Score all unscored guesses of these games. The caller must hold the games' row locks."""
     rows = fetch(tx, _UNSCORED_IN_GAMES, {"games": game_ids})
     return write_scores(tx, rows, now)
@@ -276,21 +276,21 @@ def _unscored_query(condition: ColumnElement[bool]) -> AnySelect:
 
 
 # Built once, because building them takes longer than running them.
-_UNSCORED = _unscored_query(listed(guesses.c.id, "ids"))
-_UNSCORED_IN_GAMES = _unscored_query(listed(guesses.c.game_id, "games"))
+_UNSCORED = _unscored_query(in_list(guesses.c.id, "ids"))
+_UNSCORED_IN_GAMES = _unscored_query(in_list(guesses.c.game_id, "games"))
 
 # For each game, the ordinal of the earliest crack and the highest guess number of any player.
 _GAME_PROGRESS = (
     select(guesses.c.game_id, func.max(guesses.c.number).label("number"))
     .add_columns(func.min(case((is_crack(), guesses.c.ordinal))).label("crack"))
-    .where(listed(guesses.c.game_id, "games"))
+    .where(in_list(guesses.c.game_id, "games"))
     .group_by(guesses.c.game_id)
 )
 
 
 @cache
 def _update_scores(dialect: str) -> Any:
-    row = given(dialect, "scores", guess=JobId, total=Integer(), ex=Integer(), mis=Integer())
+    row = rows_from_json(dialect, "scores", guess=JobId, total=Integer(), ex=Integer(), mis=Integer())
     return (
         update(guesses)
         .where(guesses.c.id == row["guess"])

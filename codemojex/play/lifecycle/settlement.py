@@ -20,13 +20,19 @@ from codemojex.game.calendar import day_end
 from codemojex.play.daily import puzzles
 from codemojex.play.daily.daily import GRACE
 from codemojex.play.lifecycle import duels, schedules
-from codemojex.play.lifecycle.scores import RESULTS, result_data, result_drafts, score_rest, stored_result
+from codemojex.play.lifecycle.scores import (
+    RESULTS,
+    result_data,
+    result_drafts,
+    score_remaining,
+    stored_result,
+)
 from codemojex.play.outbox import cards, outbox
-from codemojex.play.outbox.outbox import Draft, Mint, NoticeRef
+from codemojex.play.outbox.outbox import Mint, NewNotice, NoticeRef
 from codemojex.play.results import seasons
 from codemojex.play.results.result import Result
 from codemojex.play.results.seasons import Ended
-from codemojex.play.results.standings import Place, Standings, standings
+from codemojex.play.results.standings import PlayerStanding, Standings, standings
 from codemojex.play.rooms.games import EndReason, GameState
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store import changes
@@ -42,7 +48,7 @@ from codemojex.store.schema import (
     pseudonyms,
     rooms,
 )
-from codemojex.store.statements import listed
+from codemojex.store.statements import in_list
 
 
 def lock(tx: Connection, game_ids: Collection[int]) -> list[AnyRow]:
@@ -98,30 +104,30 @@ def close(
     return last_guess_at
 
 
-def untold_results(tx: Connection, game_ids: Collection[int]) -> list[Result]:
+def results_without_notice(tx: Connection, game_ids: Collection[int]) -> list[Result]:
     """Return the results that have no notice yet, ordered by game and admission."""
     return [stored_result(row) for row in tx.execute(_WITHOUT_NOTICE, {"games": game_ids})]
 
 
-def reword_late(
+def mark_notices_late(
     tx: Connection, game_ids: Collection[int], standings_by_game: Mapping[int, Standings]
 ) -> None:
     """Turn the result notices of late guesses into ``late`` notices, unless they were already passed to Telegram."""
     params = []
     for row in tx.execute(_LATE_NOTICES, {"games": game_ids}) if game_ids else ():
         data = result_data(stored_result(row), standings_by_game[row.game_id])
-        params.append({"notice": row.notice_id, "payload": outbox.dumped(data)})
+        params.append({"notice": row.notice_id, "payload": outbox.dump_data(data)})
     if params:
         tx.execute(_MARK_NOTICE_LATE, params)
 
 
-_IN_GAMES = listed(guesses.c.game_id, "games")
+_IN_GAMES = in_list(guesses.c.game_id, "games")
 
 _LOCK_OPEN_GAMES = (
     select(games, rooms.c.kind, rooms.c.chat_id, rooms.c.thread_id, rooms.c.day, chats.c.settings)
     .join(rooms, rooms.c.id == games.c.room_id)
     .outerjoin(chats, chats.c.id == rooms.c.chat_id)
-    .where(listed(games.c.id, "games"), games.c.state == IS_OPEN)
+    .where(in_list(games.c.id, "games"), games.c.state == IS_OPEN)
     .order_by(games.c.id)
     .with_for_update(of=games, key_share=True)
 )
@@ -156,7 +162,7 @@ _CLOSE = (
     )
 )
 # A forgotten player cannot return to a closed game, so the link to their pseudonym is deleted.
-_DELETE_PSEUDONYM_LINKS = delete(pseudonyms).where(listed(pseudonyms.c.game_id, "games"))
+_DELETE_PSEUDONYM_LINKS = delete(pseudonyms).where(in_list(pseudonyms.c.game_id, "games"))
 _WITHOUT_NOTICE = (
     RESULTS.outerjoin(notices, notices.c.guess_id == guesses.c.id)
     .where(_IN_GAMES, notices.c.id.is_(None))
@@ -178,11 +184,11 @@ def endings(
     tx: Connection,
     game: AnyRow,
     reason: EndReason,
-    winner: Place | None,
+    winner: PlayerStanding | None,
     final_standings: Standings,
     *,
     followed: bool = False,
-) -> list[Draft]:
+) -> list[NewNotice]:
     """Return the notices of a game's ending: one for the room's chat, or one for each of its players.
 
     Args:
@@ -208,9 +214,9 @@ def endings(
     }
     topics = {} if game.kind in (RoomKind.GROUP, RoomKind.TOPIC) else _topics(tx, game)
     # Telegram gives a private chat the id of the person in it.
-    by_player = {standing.player_id: standing for standing in final_standings.places}
+    by_player = {standing.player_id: standing for standing in final_standings.players}
     return [
-        Draft(
+        NewNotice(
             chat_id,
             "ended",
             data | _own_result(by_player.get(chat_id), winner, final_standings),
@@ -221,7 +227,9 @@ def endings(
     ]
 
 
-def _own_result(standing: Place | None, winner: Place | None, final_standings: Standings) -> dict[str, Any]:
+def _own_result(
+    standing: PlayerStanding | None, winner: PlayerStanding | None, final_standings: Standings
+) -> dict[str, Any]:
     """Return the recipient's own result for an ending. In a group, ``standing`` is None and the values are empty."""
     return {
         "you_won": winner is not None and winner is standing,
@@ -231,12 +239,12 @@ def _own_result(standing: Place | None, winner: Place | None, final_standings: S
         "misplaced": standing.misplaced if standing else None,
         "hints": standing.hints if standing else 0,
         "rank": standing.rank if standing else None,
-        "of": final_standings.placed,
+        "of": final_standings.ranked_count,
     }
 
 
 def _ending_recipients(
-    tx: Connection, game: AnyRow, winner: Place | None, final_standings: Standings
+    tx: Connection, game: AnyRow, winner: PlayerStanding | None, final_standings: Standings
 ) -> list[int]:
     """Return the chats that receive a game's ending. Forgotten players have negative ids and no chat.
 
@@ -248,7 +256,7 @@ def _ending_recipients(
     if game.kind == RoomKind.DAILY:
         recipients = (
             standing
-            for standing in final_standings.places
+            for standing in final_standings.players
             if standing is winner or not _has_finished(standing, game)
         )
         return sorted(standing.player_id for standing in recipients if standing.player_id > 0)
@@ -260,7 +268,7 @@ def _ending_recipients(
     return sorted(player_id for player_id in player_ids if player_id > 0)
 
 
-def _has_finished(standing: Place, game: AnyRow) -> bool:
+def _has_finished(standing: PlayerStanding, game: AnyRow) -> bool:
     return standing.cracked or standing.guesses >= game.guess_limit
 
 
@@ -340,17 +348,17 @@ def settle_all(
     causes |= dict.fromkeys(cracks, EndReason.CRACKED)
     last_guess_at = close(tx, causes, cracks, now)
     changes.note(tx, *map(changes.game, causes), *(changes.room(game.room_id) for game in games))
-    unreported = untold_results(tx, causes)
+    unreported = results_without_notice(tx, causes)
     standings_by_game = standings(tx, causes, [result.id for result in unreported])
-    reword_late(tx, [game.id for game in games if _ended_by_crack(game, cracks)], standings_by_game)
-    followed = schedules.after_rounds(
+    mark_notices_late(tx, [game.id for game in games if _ended_by_crack(game, cracks)], standings_by_game)
+    followed = schedules.schedule_next_rounds(
         tx, [each for each in games if _is_followed(each, causes[each.id], standings_by_game[each.id])], now
     )
     dailies = [result for result in scored if result.day is not None]
     if dailies:
         lock_finishers(tx, {result.player_id for result in dailies})
     finished = puzzles.finish_puzzles(tx, dailies, standings_by_game, now, tz)
-    drafts: list[Draft] = []
+    drafts: list[NewNotice] = []
     ended: list[Ended] = []
     for game in games:
         drafts += result_drafts(
@@ -394,12 +402,12 @@ _LAST_ALLOWED = select(guesses.c.game_id, guesses.c.player_id, guesses.c.in_app)
 )
 
 
-def _is_shown_in_app(draft: Draft, ended: Collection[tuple[int | None, int | None]]) -> bool:
+def _is_shown_in_app(draft: NewNotice, ended: Collection[tuple[int | None, int | None]]) -> bool:
     """Return whether a notice goes to the player who ended its game in the app. A chat guess still gets its result."""
     return draft.guess_id is None and (draft.game_id, draft.chat_id) in ended
 
 
-def _with_rating(draft: Draft, recorded: seasons.Recorded) -> Draft:
+def _with_rating(draft: NewNotice, recorded: seasons.Recorded) -> NewNotice:
     """Add the reader's rating change to the ending of a rated game."""
     change = recorded.ratings.get((draft.game_id, draft.chat_id)) if draft.kind == "ended" else None
     return draft if change is None else replace(draft, data={**draft.data, **change})
@@ -407,7 +415,7 @@ def _with_rating(draft: Draft, recorded: seasons.Recorded) -> Draft:
 
 def _is_followed(game: AnyRow, cause: EndReason, final_standings: Standings) -> bool:
     """Return whether another round may follow: the game had players, or a next game was requested."""
-    return cause is not EndReason.MOVED and bool(final_standings.places or game.next)
+    return cause is not EndReason.MOVED and bool(final_standings.players or game.next)
 
 
 def _ended_at(game: AnyRow, cause: EndReason, last: datetime, closed_at: datetime) -> datetime:
@@ -446,7 +454,7 @@ def _finish_scoring(
     """Score the remaining guesses and mark the late ones. Return the new results, and the winning guess by game."""
     non_daily = [game.id for game in games if game.kind != RoomKind.DAILY]
     lock_guesses_of(tx, non_daily)
-    scored = score_rest(tx, [game.id for game in games], now)
+    scored = score_remaining(tx, [game.id for game in games], now)
     cracks = earliest_cracks(tx, [game.id for game in games])
     mark_late(tx, {id: cracks[id] for id in non_daily if id in cracks})
     return scored, cracks

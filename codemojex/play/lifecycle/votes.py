@@ -15,7 +15,7 @@ from typing import Any
 from sqlalchemy import ColumnElement, Connection, bindparam, exists, func, select, union
 
 from codemojex.game.refusals import (
-    DailyNotGivenUp,
+    CannotGiveUpDaily,
     NotAPlayer,
     NothingToGiveUp,
     NotYoursToGiveUp,
@@ -31,7 +31,7 @@ from codemojex.play.rooms.rooms import Room, RoomKind
 from codemojex.store import changes, schema
 from codemojex.store.locks import lock_game
 from codemojex.store.schema import guesses, notices, votes
-from codemojex.store.statements import listed, upsert
+from codemojex.store.statements import in_list, upsert
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,13 +70,13 @@ def give_up(
 
     Raises:
         NothingToGiveUp: the room has no open game.
-        DailyNotGivenUp: it is the daily.
+        CannotGiveUpDaily: it is the daily.
         NotYoursToGiveUp: others are playing, and this player has not guessed.
         NotAPlayer: others are playing, and the voter is anonymous.
         VoteCounted: the player has already voted, and more votes are needed.
     """
     if room.kind is RoomKind.DAILY:
-        raise DailyNotGivenUp
+        raise CannotGiveUpDaily
     game = games.running(tx, room)
     if game is None:
         raise NothingToGiveUp
@@ -104,7 +104,7 @@ def end(tx: Connection, game_id: int, now: datetime, mint: Mint, tz: str = "UTC"
     return settle(tx, game_id, now, mint, EndReason.GAVE_UP, tz)
 
 
-def so_far(tx: Connection, game_ids: Collection[int]) -> dict[int, Vote]:
+def count_votes(tx: Connection, game_ids: Collection[int]) -> dict[int, Vote]:
     """Return the vote count of each of these group games that has any votes."""
     found = {}
     for game_id, voter_ids in voters_of(tx, game_ids).items():
@@ -132,7 +132,7 @@ def has_voted(game_id: ColumnElement[int], player_id: ColumnElement[int]) -> Col
     return exists().where(votes.c.game_id == game_id, votes.c.player_id == player_id)
 
 
-def asked(tx: Connection, game_id: int) -> list[tuple[int, int]]:
+def vote_messages(tx: Connection, game_id: int) -> list[tuple[int, int]]:
     """Return the chat and message ids of the vote counts sent for a game."""
     return [(row.chat_id, row.message_id) for row in tx.execute(_VOTE_MESSAGES, {"game": game_id})]
 
@@ -205,7 +205,7 @@ _ELIGIBLE_VOTERS = union(
         for table in (guesses, votes)
     )
 )
-_VOTERS = select(votes.c.game_id, votes.c.player_id).where(listed(votes.c.game_id, "games"))
+_VOTERS = select(votes.c.game_id, votes.c.player_id).where(in_list(votes.c.game_id, "games"))
 
 
 @cache

@@ -10,11 +10,11 @@ from datetime import datetime
 from sqlalchemy import Connection, select
 
 from codemojex.play.people import players as player_queries
-from codemojex.play.people.languages import DEFAULT, IN_WORDS, language_for
+from codemojex.play.people.languages import DEFAULT, SCREEN_READER_SUFFIX, language_for
 from codemojex.play.rooms import rooms
 from codemojex.store.records import fetch
 from codemojex.store.schema import chats, players, updates
-from codemojex.store.statements import listed
+from codemojex.store.statements import in_list
 
 
 def for_chats(tx: Connection, chat_ids: Collection[int]) -> dict[int, Addressee]:
@@ -36,9 +36,9 @@ def note_unreachable(tx: Connection, chat_id: int, since: datetime, now: datetim
     if tx.execute(later_update.limit(1)).first() is not None:
         return
     if chat_id > 0:
-        player_queries.unreachable(tx, chat_id, now)
+        player_queries.mark_unreachable(tx, chat_id, now)
     else:
-        rooms.unreachable(tx, chat_id, now)
+        rooms.mark_unreachable(tx, chat_id, now)
 
 
 def languages_of(tx: Connection, ids: Collection[int]) -> dict[int, str]:
@@ -47,10 +47,10 @@ def languages_of(tx: Connection, ids: Collection[int]) -> dict[int, str]:
     Args:
         ids: private chat ids, which equal user ids, and group ids, which are negative.
     """
-    return dict.fromkeys(ids, DEFAULT) | known(tx, ids)
+    return dict.fromkeys(ids, DEFAULT) | known_languages(tx, ids)
 
 
-def known(tx: Connection, ids: Collection[int]) -> dict[int, str]:
+def known_languages(tx: Connection, ids: Collection[int]) -> dict[int, str]:
     """Return the language of each chat, omitting unknown chats."""
     return {id: each.language for id, each in addressees(tx, ids).items()}
 
@@ -60,7 +60,7 @@ class Addressee:
     """The properties of a chat that a sender needs.
 
     Attributes:
-        language: a supported language, followed by `IN_WORDS` in screen reader mode.
+        language: a supported language, followed by `SCREEN_READER_SUFFIX` in screen reader mode.
         reachable: False if the chat has blocked or removed the bot.
         sees_all: the bot receives every message of this group, according to Telegram's last report.
         settings: the group's stored settings, for `preferences.is_chosen`.
@@ -79,7 +79,7 @@ def addressees(tx: Connection, ids: Collection[int]) -> dict[int, Addressee]:
     if people:
         for person in fetch(tx, _PEOPLE, {"ids": people}):
             language = person.locale or language_for(person.language)
-            language += IN_WORDS if _uses_screen_reader(person.settings) else ""
+            language += SCREEN_READER_SUFFIX if _uses_screen_reader(person.settings) else ""
             result[person.id] = Addressee(language, person.unreachable_at is None)
     if groups:
         for group in fetch(tx, _GROUPS, {"ids": groups}):
@@ -97,7 +97,7 @@ def _uses_screen_reader(settings: str | None) -> bool:
 
 _PEOPLE = select(
     players.c.id, players.c.locale, players.c.language, players.c.settings, players.c.unreachable_at
-).where(listed(players.c.id, "ids"))
+).where(in_list(players.c.id, "ids"))
 _GROUPS = select(
     chats.c.id, chats.c.locale, chats.c.unreachable_at, chats.c.sees_all, chats.c.settings
-).where(listed(chats.c.id, "ids"))
+).where(in_list(chats.c.id, "ids"))

@@ -14,14 +14,14 @@ from typing import Any, NamedTuple
 
 from codemojex.game.keyboards import Keyboard
 
-MOST_BYTES = 64  # Telegram's limit for callback data
+MAX_CALLBACK_BYTES = 64  # Telegram's limit for callback data
 _MAX_ROW_WIDTH = 6
 _TAP_PATTERN = re.compile(
     r"g:([1-9]\d{0,18}):(\d{1,2}|del|clear|submit|page|last|hint):(\d{1,9}|-)(:x)?", re.ASCII
 )
 
 
-class Action(StrEnum):
+class ButtonAction(StrEnum):
     """A button other than a symbol."""
 
     DELETE = "del"
@@ -32,7 +32,7 @@ class Action(StrEnum):
     HINT = "hint"
 
 
-USED = "primary"
+USED_STYLE = "primary"
 """The ``style`` of a key whose symbol is in the draft or pinned. Telegram shows it in blue."""
 _READY_STYLE = "success"  # green
 
@@ -48,7 +48,7 @@ class Tap(NamedTuple):
     """
 
     game_id: int
-    key: int | Action
+    key: int | ButtonAction
     version: int | None
     removes: bool = False
 
@@ -71,7 +71,7 @@ class CallbackAnswer:
 
 
 @dataclass(frozen=True, slots=True)
-class Offers:
+class InlineAnswer:
     """The response to an inline query: the messages that a user can share after typing the bot's name.
 
     Attributes:
@@ -84,22 +84,22 @@ class Offers:
 
 
 @dataclass(frozen=True, slots=True)
-class Removal:
+class MessageDeletion:
     """A request to delete a message that is no longer needed."""
 
     chat_id: int
     message_id: int
 
 
-Answer = CallbackAnswer | Offers | Removal
+Answer = CallbackAnswer | InlineAnswer | MessageDeletion
 
 
 def tap_data(tap: Tap) -> str:
     """Encode a tap as callback data."""
     version = "-" if tap.version is None else tap.version
     data = f"g:{tap.game_id}:{tap.key}:{version}{':x' if tap.removes else ''}"
-    if len(data.encode()) > MOST_BYTES:
-        raise ValueError(f"callback data must be at most {MOST_BYTES} bytes")
+    if len(data.encode()) > MAX_CALLBACK_BYTES:
+        raise ValueError(f"callback data must be at most {MAX_CALLBACK_BYTES} bytes")
     return data
 
 
@@ -111,7 +111,7 @@ def read_tap(data: str | None) -> Tap | None:
     game, key, version, removes = match.groups()
     if int(game) >= 2**63 or (removes and not key.isdigit()):
         return None
-    pressed = int(key) if key.isdigit() else Action(key)
+    pressed = int(key) if key.isdigit() else ButtonAction(key)
     return Tap(int(game), pressed, None if version == "-" else int(version), bool(removes))
 
 
@@ -133,20 +133,20 @@ def key_rows(
         complete: the draft can be submitted.
     """
     symbols = [
-        button(char, Tap(game_id, index, version, char in removable), USED if char in used else None)
+        button(char, Tap(game_id, index, version, char in removable), USED_STYLE if char in used else None)
         for index, char in enumerate(keyboard.chars)
     ]
     actions = [
-        button("⌫", Tap(game_id, Action.DELETE, version)),
-        button("🗑", Tap(game_id, Action.CLEAR, version)),
-        button("✅", Tap(game_id, Action.SUBMIT, version), _READY_STYLE if complete else None),
+        button("⌫", Tap(game_id, ButtonAction.DELETE, version)),
+        button("🗑", Tap(game_id, ButtonAction.CLEAR, version)),
+        button("✅", Tap(game_id, ButtonAction.SUBMIT, version), _READY_STYLE if complete else None),
     ]
     return {"inline_keyboard": [*_rows(symbols), actions]}
 
 
 def page_row(game_id: int, *pages: tuple[str, int]) -> list[dict[str, str]]:
     """Return a row of buttons that turn to other pages of a card, given their labels and page numbers."""
-    return [button(label, Tap(game_id, Action.PAGE, page)) for label, page in pages]
+    return [button(label, Tap(game_id, ButtonAction.PAGE, page)) for label, page in pages]
 
 
 def button(label: str, tap: Tap, style: str | None = None) -> dict[str, str]:

@@ -36,18 +36,18 @@ from codemojex.play.outbox.outbox import (
     Notice,
     NoticeRef,
     as_notice,
-    dumped,
+    dump_data,
 )
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.predicates import any_row
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, AnySelect, TelegramId, cards, guesses, notices
-from codemojex.store.statements import listed, pair_looked_up, upsert
+from codemojex.store.statements import in_list, pair_in_list_by_index, upsert
 
 KIND = "card"  # the kind of a notice that sends or edits a card
 # Notice data: send the card as a new message that replaces its current one.
 REPOST = {"anew": True}
-LAST = {"last": True}  # notice data: the game is over, so this is the card's final update
+FINAL = {"last": True}  # notice data: the game is over, so this is the card's final update
 
 # This must match the condition of uq_notices_card_waiting exactly, or the database will not use that index.
 _NEVER_SENT = "card_id IS NOT NULL AND sent_at IS NULL AND failure IS NULL AND sends = 0"
@@ -89,20 +89,20 @@ def asks_to_repost(notice: Notice) -> bool:
 
 def is_final(notice: Notice) -> bool:
     """Return whether a notice shows its card for the last time, because the game is over."""
-    return notice.kind == KIND and notice.data.items() >= LAST.items()
+    return notice.kind == KIND and notice.data.items() >= FINAL.items()
 
 
-def board_card(tx: Connection, game_id: int, chat_id: int, thread_id: int = 0) -> int:
+def get_or_create_board(tx: Connection, game_id: int, chat_id: int, thread_id: int = 0) -> int:
     """Return the id of a game's board in a group, creating the card if necessary. Nothing is sent."""
     return _get_or_create(tx, CardKind.BOARD, chat_id, thread_id, game_id, None).id
 
 
-def post_card(tx: Connection, game_id: int, chat_id: int, thread_id: int = 0) -> Card:
+def get_or_create_post(tx: Connection, game_id: int, chat_id: int, thread_id: int = 0) -> Card:
     """Return a daily puzzle's post in a group, creating the card if necessary. Nothing is sent."""
     return _get_or_create(tx, CardKind.POST, chat_id, thread_id, game_id, None)
 
 
-def deal(
+def send_composer(
     tx: Connection,
     mint: Mint,
     now: datetime,
@@ -126,12 +126,12 @@ def deal(
 def reserve(tx: Connection, game_id: int, player_id: int) -> None:
     """Create the composer of a player in the Mini App without sending it.
 
-    It is sent with the first result of a guess in the chat, or by `deal`. Until then nothing refreshes it.
+    It is sent with the first result of a guess in the chat, or by `send_composer`. Until then nothing refreshes it.
     """
     _composer(tx, game_id, player_id, 0)
 
 
-def redraw(
+def refresh_composer(
     tx: Connection,
     mint: Mint,
     now: datetime,
@@ -198,7 +198,7 @@ def refresh_all(tx: Connection, mint: Mint, now: datetime, card_ids: Collection[
     return _write_notices(tx, mint, now, targets)
 
 
-def turn_to(
+def show_page(
     tx: Connection, mint: Mint, now: datetime, game_id: int, chat_id: int, page: int
 ) -> list[NoticeRef]:
     """Request that a game's card in a group show the given page of guesses, until the next guess.
@@ -217,7 +217,7 @@ def retire(tx: Connection, mint: Mint, now: datetime, game_ids: Collection[int])
     """
     targets = [_in_its_topic(card) for card in _of_games(tx, game_ids)]
     _withdraw(tx, [card for card in targets if card.shown_at is not None])
-    return _write_notices(tx, mint, now, targets, LAST)
+    return _write_notices(tx, mint, now, targets, FINAL)
 
 
 def _in_its_topic(card: Card) -> Card:
@@ -313,7 +313,7 @@ def _notice_row(card: Card, id: str, now: datetime, data: dict[str, Any]) -> dic
         "player_id": card.player_id,
         "game_id": card.game_id,
         "card_id": card.id,
-        "data": dumped(data),
+        "data": dump_data(data),
         "created_at": now,
     }
 
@@ -332,15 +332,15 @@ _RESERVED = (
     )
 )
 _OF_GAMES = (
-    select(cards).where(listed(cards.c.game_id, "games"), ~_RESERVED).order_by(cards.c.chat_id, cards.c.id)
+    select(cards).where(in_list(cards.c.game_id, "games"), ~_RESERVED).order_by(cards.c.chat_id, cards.c.id)
 )
 _OF_SEATS = (
     select(cards)
-    .where(pair_looked_up(cards.c.player_id, cards.c.game_id, "seats"), ~_RESERVED)
+    .where(pair_in_list_by_index(cards.c.player_id, cards.c.game_id, "seats"), ~_RESERVED)
     .order_by(cards.c.chat_id, cards.c.id)
 )
-_OF_IDS = select(cards).where(listed(cards.c.id, "ids")).order_by(cards.c.chat_id, cards.c.id)
-_WITHDRAW = delete(notices).where(listed(notices.c.card_id, "cards"), text(_NEVER_SENT))
+_OF_IDS = select(cards).where(in_list(cards.c.id, "ids")).order_by(cards.c.chat_id, cards.c.id)
+_WITHDRAW = delete(notices).where(in_list(notices.c.card_id, "cards"), text(_NEVER_SENT))
 
 
 @cache
@@ -377,7 +377,7 @@ class PendingNotice(NamedTuple):
     card: Card | None
 
 
-def waiting_each(tx: Connection, chat_ids: Collection[int], limit: int) -> dict[int, list[PendingNotice]]:
+def pending_by_chat(tx: Connection, chat_ids: Collection[int], limit: int) -> dict[int, list[PendingNotice]]:
     """Return the pending notices of each chat, oldest first.
 
     Args:
@@ -431,7 +431,7 @@ def _select_pending_by_chat() -> AnySelect:
     return (
         select(notices, *card_columns)
         .outerjoin(cards, same_chat & (cards.c.game_id == notices.c.game_id) & shows)
-        .where(listed(notices.c.chat_id, "chats"), SENDABLE)
+        .where(in_list(notices.c.chat_id, "chats"), SENDABLE)
         .order_by(notices.c.chat_id, notices.c.id)
         .limit(bindparam("most"))
     )
@@ -477,7 +477,7 @@ def claim(tx: Connection, seen: Collection[Card], now: datetime) -> dict[int, Ca
 
 # Always lock cards in chat order, to avoid deadlocks.
 _LOCK = _OF_IDS.with_for_update(key_share=True)
-_CLAIM = update(cards).where(listed(cards.c.id, "ids")).values(shown_at=bindparam("now"))
+_CLAIM = update(cards).where(in_list(cards.c.id, "ids")).values(shown_at=bindparam("now"))
 
 
 class Delivery(NamedTuple):
@@ -532,7 +532,7 @@ def retry(tx: Connection, ids: Sequence[str]) -> None:
     _reinsert(tx, tx.execute(_TAKE_DROPPED, {"ids": ids}), {"failure": None, "failed_at": None})
 
 
-_TAKE = delete(notices).where(listed(notices.c.id, "ids"), notices.c.card_id.is_not(None)).returning(notices)
+_TAKE = delete(notices).where(in_list(notices.c.id, "ids"), notices.c.card_id.is_not(None)).returning(notices)
 _TAKE_UNSENT = _TAKE.where(CLAIMED)
 _TAKE_DROPPED = _TAKE.where(DROPPED)
 
@@ -540,5 +540,6 @@ _TAKE_DROPPED = _TAKE.where(DROPPED)
 def _reinsert(tx: Connection, deleted: Result[*tuple[Any, ...]], changes: dict[str, Any]) -> None:
     for mapping in deleted.mappings().all():
         tx.execute(
-            upsert_notice(tx.dialect.name, replace_data=mapping["data"] != dumped({})), {**mapping, **changes}
+            upsert_notice(tx.dialect.name, replace_data=mapping["data"] != dump_data({})),
+            {**mapping, **changes},
         )

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from sqlalchemy import Connection, bindparam, select
 
-from codemojex.store.schema import BESIDE, notices
+from codemojex.store.schema import STANDALONE_MESSAGES, notices
 
 MENU_KINDS = frozenset({"text", "vote", "remind_ask", "reminder", "ranked", "rematch"})
 """The kinds of notices that only reply to a command or ask a question."""
@@ -20,5 +20,5 @@ def is_menu(tx: Connection, chat_id: int, message_id: int) -> bool:
 
 
 _KINDS = select(notices.c.kind).where(
-    notices.c.chat_id == bindparam("chat"), notices.c.message_id == bindparam("message"), BESIDE
+    notices.c.chat_id == bindparam("chat"), notices.c.message_id == bindparam("message"), STANDALONE_MESSAGES
 )

@@ -12,12 +12,12 @@ from codemojex.store.schema import told_once
 from codemojex.store.statements import upsert
 
 # Subjects that are recorded once for each player in a group; see `subject_for`.
-OF_EACH = ("edited", "disguise")
+PER_PLAYER_SUBJECTS = ("edited", "disguise")
 NO_TIPS = "no_tips"
 """The subject that records that a player has skipped the tips for newcomers."""
 
 
-def first_time(tx: Connection, chat_id: int, subject: str, now: datetime) -> bool:
+def record_if_new(tx: Connection, chat_id: int, subject: str, now: datetime) -> bool:
     """Return True on the first call for this ``chat_id`` and ``subject``, and False afterwards.
 
     Args:
@@ -28,24 +28,24 @@ def first_time(tx: Connection, chat_id: int, subject: str, now: datetime) -> boo
 
 
 def is_recorded(tx: Connection, chat_id: int, subject: str) -> bool:
-    """Return whether `first_time` has been called for this ``chat_id`` and ``subject``."""
+    """Return whether `record_if_new` has been called for this ``chat_id`` and ``subject``."""
     query = select(told_once.c.subject).where(told_once.c.chat_id == chat_id, told_once.c.subject == subject)
     return tx.execute(query).first() is not None
 
 
 def subjects(tx: Connection, chat_id: int) -> set[str]:
-    """Return every subject that `first_time` has recorded for ``chat_id``."""
+    """Return every subject that `record_if_new` has recorded for ``chat_id``."""
     return set(tx.execute(select(told_once.c.subject).where(told_once.c.chat_id == chat_id)).scalars())
 
 
 def subject_for(subject: str, player_id: int) -> str:
-    """Return the key that records ``subject``, one of `OF_EACH`, for one player.
+    """Return the key that records ``subject``, one of `PER_PLAYER_SUBJECTS`, for one player.
 
     Raises:
-        ValueError: the subject is not in `OF_EACH`, so a privacy deletion would not find the record.
+        ValueError: the subject is not in `PER_PLAYER_SUBJECTS`, so a privacy deletion would not find the record.
     """
-    if subject not in OF_EACH:
-        raise ValueError(f"{subject!r} is not a per-player subject; add it to OF_EACH")
+    if subject not in PER_PLAYER_SUBJECTS:
+        raise ValueError(f"{subject!r} is not a per-player subject; add it to PER_PLAYER_SUBJECTS")
     return f"{subject}:{player_id}"
 
 

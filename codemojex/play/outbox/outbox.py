@@ -22,12 +22,12 @@ from codemojex.play.outbox import version_0_2
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.locks import lock_guess_ids
 from codemojex.store.schema import AnyRow, JobId, TelegramId, UtcDateTime, broadcasts, guesses, notices
-from codemojex.store.statements import chunks, given, listed, upsert
+from codemojex.store.statements import chunks, in_list, rows_from_json, upsert
 
 # Takes a namespace such as "JOB", and returns an id that sorts after all earlier ids from this process.
 Mint = Callable[[str], str]
 
-MOST_SENDS = 2
+MAX_SENDS = 2
 """The maximum number of times a notice is sent. It is resent only if the first send may have been lost."""
 NEVER_RESENT = ("reminder",)
 """Kinds that are never resent, because losing one is better than repeating it."""
@@ -36,11 +36,11 @@ UNREADABLE = "unreadable"
 MAX_PENDING_BULK = 100
 """Reminders and broadcasts are written only as fast as they are sent, so that they stay current."""
 
-WAITS = notices.c.sent_at.is_(None) & notices.c.failure.is_(None)
-SENDABLE = WAITS & (notices.c.unreadable_by == literal_column("0"))
+PENDING = notices.c.sent_at.is_(None) & notices.c.failure.is_(None)
+SENDABLE = PENDING & (notices.c.unreadable_by == literal_column("0"))
 """The notice is pending, and no sender has failed to render it."""
 DROPPED = notices.c.sent_at.is_(None) & notices.c.failure.is_not(None)
-EXHAUSTED = (notices.c.sends >= MOST_SENDS) | ((notices.c.sends > 0) & notices.c.kind.in_(NEVER_RESENT))
+EXHAUSTED = (notices.c.sends >= MAX_SENDS) | ((notices.c.sends > 0) & notices.c.kind.in_(NEVER_RESENT))
 CLAIMED = (notices.c.sends == bindparam("attempt")) & (notices.c.sending_at == bindparam("claimed_at"))
 """The notice is still under a given claim. Every way to end a claim clears ``sending_at``."""
 
@@ -55,7 +55,7 @@ class NoticeRef:
 
 
 @dataclass(frozen=True, slots=True)
-class Draft:
+class NewNotice:
     """A notice that has not been stored yet.
 
     Attributes:
@@ -108,9 +108,9 @@ class Notice(NamedTuple):
     priority: int = Priority.REPLY
 
     @property
-    def spent(self) -> bool:
+    def exhausted(self) -> bool:
         """Whether the notice has used up its send attempts."""
-        return self.sends >= (1 if self.kind in NEVER_RESENT else MOST_SENDS)
+        return self.sends >= (1 if self.kind in NEVER_RESENT else MAX_SENDS)
 
 
 def write(
@@ -127,11 +127,11 @@ def write(
     reply_to: int | None = None,
 ) -> NoticeRef:
     """Store one notice for ``chat_id``."""
-    draft = Draft(chat_id, kind, data, thread_id, player_id, game_id, None, reply_to)
+    draft = NewNotice(chat_id, kind, data, thread_id, player_id, game_id, None, reply_to)
     return write_many(tx, mint, now, [draft])[0]
 
 
-def write_many(tx: Connection, mint: Mint, now: datetime, drafts: Sequence[Draft]) -> list[NoticeRef]:
+def write_many(tx: Connection, mint: Mint, now: datetime, drafts: Sequence[NewNotice]) -> list[NoticeRef]:
     """Store notices. Within a chat, they are delivered in the order given.
 
     Returns:
@@ -157,11 +157,11 @@ def _hide_from_version_0_2(tx: Connection, ids: Sequence[str], now: datetime) ->
     """Keep notices from senders that would drop them. The sweep then restores them as text; see `unreadable`."""
     if version_0_2.is_sending(tx):
         for chunk in chunks(ids):
-            statement = update(notices).where(notices.c.id.in_(chunk), WAITS)
+            statement = update(notices).where(notices.c.id.in_(chunk), PENDING)
             tx.execute(statement.values(failure=UNREADABLE, failed_at=now))
 
 
-def dumped(data: Mapping[str, Any]) -> str:
+def dump_data(data: Mapping[str, Any]) -> str:
     """Serialize a notice's data for storage."""
     return _ENCODER.encode(data)
 
@@ -169,13 +169,15 @@ def dumped(data: Mapping[str, Any]) -> str:
 _ENCODER = json.JSONEncoder(ensure_ascii=False)  # `json.dumps` would create one for each call
 
 
-def waiting(tx: Connection, chat_id: int, limit: int, *conditions: ColumnElement[bool]) -> list[Notice]:
+def pending_notices(
+    tx: Connection, chat_id: int, limit: int, *conditions: ColumnElement[bool]
+) -> list[Notice]:
     """Return up to ``limit`` pending notices of a chat that match the conditions, oldest first."""
     query = select(notices).where(notices.c.chat_id == chat_id, SENDABLE, *conditions).order_by(notices.c.id)
     return [as_notice(row) for row in tx.execute(query.limit(limit))]
 
 
-def chats_waiting(
+def pending_chats(
     tx: Connection, limit: int, after: int | None = None, since: datetime | None = None
 ) -> dict[int, Priority]:
     """Return up to ``limit`` chats with pending notices, ordered by id, each with its most urgent priority.
@@ -195,7 +197,7 @@ def chats_waiting(
     return {chat_id: Priority(priority) for chat_id, priority in tx.execute(query)}
 
 
-def bulk_room(tx: Connection) -> int:
+def bulk_capacity(tx: Connection) -> int:
     """Return how many more bulk notices may be written now."""
     pending = (
         select(notices.c.id).where(SENDABLE, notices.c.priority == Priority.BULK).limit(MAX_PENDING_BULK)
@@ -212,7 +214,7 @@ def any_in_doubt(tx: Connection) -> bool:
 
 @cache
 def _insert_notices(dialect: str) -> Any:
-    row = given(dialect, "notices", **{name: notices.c[name].type for name in _INSERTED_COLUMNS})
+    row = rows_from_json(dialect, "notices", **{name: notices.c[name].type for name in _INSERTED_COLUMNS})
     row["created_at"] = bindparam("now", type_=UtcDateTime)
     # Without a WHERE clause, SQLite would parse ON CONFLICT as part of a join.
     source = select(*row.values()).where(true())
@@ -236,7 +238,7 @@ _INSERTED_COLUMNS = (
 )
 
 
-def _row(draft: Draft, id: str, now: datetime) -> dict[str, Any]:
+def _row(draft: NewNotice, id: str, now: datetime) -> dict[str, Any]:
     return {
         "id": id,
         "chat_id": draft.chat_id,
@@ -246,7 +248,7 @@ def _row(draft: Draft, id: str, now: datetime) -> dict[str, Any]:
         "game_id": draft.game_id,
         "guess_id": draft.guess_id,
         "reply_to": draft.reply_to,
-        "data": dumped({} if draft.in_app else draft.data),
+        "data": dump_data({} if draft.in_app else draft.data),
         "priority": draft.priority.value,
         "broadcast_id": draft.broadcast_id,
         "sent_at": now if draft.in_app else None,
@@ -270,7 +272,7 @@ _RETAINED_DATA = case(
 )
 
 
-def sending(tx: Connection, seen: Iterable[Notice], now: datetime) -> list[Notice]:
+def claim(tx: Connection, seen: Iterable[Notice], now: datetime) -> list[Notice]:
     """Claim notices for one send, incrementing ``sends`` of each that is unchanged since it was read.
 
     Returns:
@@ -289,7 +291,7 @@ def sending(tx: Connection, seen: Iterable[Notice], now: datetime) -> list[Notic
     ]
 
 
-def sent(
+def mark_delivered(
     tx: Connection,
     ids: Sequence[str],
     message_id: int | None,
@@ -401,7 +403,7 @@ def _drop(
     }
     if refused:
         values["sends"] = notices.c.sends - 1
-    dropped = update(notices).where(condition, WAITS).values(values)
+    dropped = update(notices).where(condition, PENDING).values(values)
     rows = tx.execute(dropped.returning(notices.c.guess_id, notices.c.broadcast_id)).all()
     for chunk in chunks(sorted(row.guess_id for row in rows if row.guess_id is not None)):
         lock_guess_ids(tx, chunk)
@@ -422,7 +424,7 @@ def _with_lock_order(
     return id.in_(locked.correlate(None))
 
 
-_IN_IDS = listed(notices.c.id, "ids")
+_IN_IDS = in_list(notices.c.id, "ids")
 _LOCK_ORDER = notices.c.chat_id, notices.c.card_id  # the order in which card refreshes lock notices
 
 
@@ -433,7 +435,7 @@ def _update_claimed(dialect: str) -> Any:
         .where(
             _with_lock_order(dialect, _IN_IDS, notices.c.id, *_LOCK_ORDER),
             notices.c.sends == bindparam("seen"),
-            WAITS,
+            PENDING,
         )
         .values(sends=bindparam("next"), sending_at=bindparam("now"))
         .returning(notices.c.id)
@@ -462,14 +464,14 @@ _ADD_FAILURES = (
 )
 _MARK_GUESSES_DROPPED = (
     update(guesses)
-    .where(listed(guesses.c.id, "ids"), guesses.c.told_at.is_(None))
+    .where(in_list(guesses.c.id, "ids"), guesses.c.told_at.is_(None))
     .values(dropped_at=bindparam("now"))
 )
 
 
 @cache
 def _update_notices_delivered(dialect: str) -> Any:
-    row = given(dialect, "deliveries", notice=JobId, message=TelegramId())
+    row = rows_from_json(dialect, "deliveries", notice=JobId, message=TelegramId())
     values = {"sent_at": bindparam("now"), "sending_at": None, "message_id": row["message"], "failure": None}
     return (
         update(notices)

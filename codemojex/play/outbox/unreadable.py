@@ -16,7 +16,7 @@ from typing import Any
 from sqlalchemy import ColumnElement, Connection, and_, func, or_, select, update
 
 from codemojex.play.outbox import cards, outbox
-from codemojex.play.outbox.outbox import Notice, as_notice, dumped
+from codemojex.play.outbox.outbox import Notice, as_notice, dump_data
 from codemojex.play.people.pseudonyms import LOWEST_CHAT
 from codemojex.store.schema import UNREADABLE_NOTICES, notices
 
@@ -64,7 +64,7 @@ def restore(tx: Connection, notice: Notice, as_text: Mapping[str, Any] | None = 
     Args:
         as_text: the data of a ``text`` notice that replaces its content.
     """
-    values = {} if as_text is None else {"kind": "text", "data": dumped(as_text)}
+    values = {} if as_text is None else {"kind": "text", "data": dump_data(as_text)}
     tx.execute(update(notices).where(notices.c.id == notice.id).values(unreadable_by=0, **values))
     if notice.failure is not None:
         (outbox.retry if notice.card_id is None else cards.retry)(tx, [notice.id])

@@ -7,9 +7,9 @@ from sqlalchemy import Connection, update
 from codemojex.config.locales import DEFAULT, LANGUAGES
 from codemojex.store.schema import chats
 
-__all__ = ["DEFAULT", "IN_WORDS", "LANGUAGES", "adopt_language", "language_for"]
+__all__ = ["DEFAULT", "LANGUAGES", "SCREEN_READER_SUFFIX", "adopt_language", "language_for"]
 
-IN_WORDS = "-x-words"
+SCREEN_READER_SUFFIX = "-x-words"
 """The suffix of a language tag that selects screen reader output, without bars or rows of marks."""
 
 

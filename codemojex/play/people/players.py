@@ -50,9 +50,9 @@ class Player:
         """The full name, untruncated. It may look blank."""
         return full_name(self.first_name, self.last_name)
 
-    def is_told_as(self, person: Person) -> bool:
+    def matches_profile(self, person: Person) -> bool:
         """Return whether the stored name and language match ``person``."""
-        return all(getattr(self, name) == value for name, value in told_of(person).items())
+        return all(getattr(self, name) == value for name, value in profile_of(person).items())
 
 
 def full_name(first: str, last: str | None) -> str:
@@ -60,7 +60,7 @@ def full_name(first: str, last: str | None) -> str:
     return f"{first} {last}" if last else first
 
 
-def told_of(person: Person) -> dict[str, Any]:
+def profile_of(person: Person) -> dict[str, Any]:
     """Return a person's name and language as column values."""
     return {
         "first_name": person.first_name,
@@ -70,23 +70,23 @@ def told_of(person: Person) -> dict[str, Any]:
     }
 
 
-def seen(tx: Connection, person: Person, now: datetime, *, private: bool = True) -> Player:
+def upsert_player(tx: Connection, person: Person, now: datetime, *, private: bool = True) -> Player:
     """Create or update the player for ``person``, and return them.
 
     Args:
         private: they wrote in private, so they are reachable again. A player who has blocked the bot can still
             be seen in a group.
     """
-    profile = told_of(person) | {"seen_at": now}
+    profile = profile_of(person) | {"seen_at": now}
     result = tx.execute(
         _upsert_player(tx.dialect.name, private), {"id": person.id, "created_at": now, **profile}
     )
     return Player(id=person.id, **result.one()._mapping, **profile)
 
 
-def seen_again(tx: Connection, person: Person, now: datetime, *, private: bool) -> Player | None:
-    """Update a stored player as `seen` does. Return None, and store nothing, for an unknown person."""
-    profile = told_of(person) | {"seen_at": now}
+def update_player(tx: Connection, person: Person, now: datetime, *, private: bool) -> Player | None:
+    """Update a stored player as `upsert_player` does. Return None, and store nothing, for an unknown person."""
+    profile = profile_of(person) | {"seen_at": now}
     reachable = {"unreachable_at": None} if private else {}
     row = tx.execute(_UPDATE, {"player": person.id, **profile, **reachable}).one_or_none()
     return None if row is None else Player(id=person.id, **row._mapping, **profile)
@@ -104,12 +104,12 @@ def is_known(tx: Connection, player_id: int) -> bool:
     return tx.scalar(select(players.c.id).where(players.c.id == player_id)) is not None
 
 
-def unreachable(tx: Connection, player_id: int, now: datetime) -> None:
+def mark_unreachable(tx: Connection, player_id: int, now: datetime) -> None:
     """Mark a player as unreachable until they next write in private. An unknown id is ignored."""
     tx.execute(_UNREACHABLE, {"player": player_id, "now": now})
 
 
-def reachable(tx: Connection, player_id: int) -> None:
+def mark_reachable(tx: Connection, player_id: int) -> None:
     """Record that the bot may write to a player. An unknown id is ignored."""
     tx.execute(update(players).where(players.c.id == player_id).values(unreachable_at=None))
 

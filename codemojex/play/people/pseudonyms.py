@@ -23,7 +23,7 @@ from codemojex.store.schema import drafts, games, guesses, hints, pseudonyms, vo
 LOWEST_CHAT = -(1 << 53)
 _ID_RANGE = 1 << 60
 # The opener of games that start automatically.
-NOBODY = LOWEST_CHAT - 1 - _ID_RANGE
+SYSTEM_PLAYER_ID = LOWEST_CHAT - 1 - _ID_RANGE
 
 
 def pseudonym() -> int:
@@ -45,7 +45,7 @@ def mark_of(player_id: int, key: bytes) -> str:
 _PROGRESS_TABLES = (guesses, hints, votes, drafts)
 
 
-def keep(tx: Connection, player_id: int, pseudonym_id: int, mark: str) -> None:
+def link_open_games(tx: Connection, player_id: int, pseudonym_id: int, mark: str) -> None:
     """Record the open games in which the pseudonym ``pseudonym_id`` is about to replace a player."""
     played = union(
         *(select(table.c.game_id).where(table.c.player_id == player_id) for table in _PROGRESS_TABLES)
@@ -58,7 +58,7 @@ def keep(tx: Connection, player_id: int, pseudonym_id: int, mark: str) -> None:
         tx.execute(insert(pseudonyms), links)
 
 
-def take_back(tx: Connection, player_id: int, mark: str, now: datetime) -> None:
+def restore_progress(tx: Connection, player_id: int, mark: str, now: datetime) -> None:
     """Restore a returning player's guesses, hints, votes and drafts in games that are still open."""
     game_ids = list(tx.execute(_GAMES_BY_MARK, {"mark": mark}).scalars())
     if not game_ids:
@@ -74,12 +74,12 @@ def take_back(tx: Connection, player_id: int, mark: str, now: datetime) -> None:
             tx.execute(update(table).where(*conditions).values(player_id=player_id))
 
 
-def has_left(tx: Connection, mark: str) -> bool:
+def has_progress(tx: Connection, mark: str) -> bool:
     """Return whether the forgotten player with this mark has something to restore."""
     return tx.execute(_GAMES_BY_MARK, {"mark": mark}).first() is not None
 
 
-def any_left(tx: Connection) -> bool:
+def any_progress(tx: Connection) -> bool:
     """Return whether any forgotten player has something to restore."""
     return bool(tx.execute(_ANY_LINK).scalar_one())
 

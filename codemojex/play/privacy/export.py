@@ -30,7 +30,7 @@ from sqlalchemy import (
 from codemojex.store.postgres import plan_each_call
 from codemojex.store.predicates import IS_CLOSED, IS_OPEN
 from codemojex.store.schema import (
-    OF_OTHERS,
+    NOT_FOR_CHAT_OWNER,
     AnySelect,
     UtcDateTime,
     challenges,
@@ -258,7 +258,7 @@ _SUBJECTS = (
         [notices.c.id],
         _for_player(_MESSAGES, notices.c.player_id, *_NOT_ABOUT_A_GUESS),
     ),
-    _Subject("messages", [notices.c.id], _for_player(_MESSAGES, notices.c.chat_id, OF_OTHERS)),
+    _Subject("messages", [notices.c.id], _for_player(_MESSAGES, notices.c.chat_id, NOT_FOR_CHAT_OWNER)),
     _Subject(
         "set_aside",
         [poison.c.id],

@@ -33,7 +33,7 @@ from sqlalchemy import (
 
 from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.outbox import once, outbox
-from codemojex.play.outbox.outbox import WAITS, Mint, NoticeRef, dumped
+from codemojex.play.outbox.outbox import PENDING, Mint, NoticeRef, dump_data
 from codemojex.play.people import pseudonyms
 from codemojex.play.people.players import Player
 from codemojex.play.rooms.games import EndReason
@@ -43,7 +43,7 @@ from codemojex.store.locks import lock_player
 from codemojex.store.postgres import plan_each_call
 from codemojex.store.predicates import IS_CLOSED, IS_OPEN
 from codemojex.store.schema import (
-    OF_OTHERS,
+    NOT_FOR_CHAT_OWNER,
     AnySelect,
     cards,
     challenges,
@@ -69,7 +69,7 @@ from codemojex.store.schema import (
     updates,
     votes,
 )
-from codemojex.store.statements import listed, pair_listed
+from codemojex.store.statements import in_list, pair_in_list
 
 REASON = "forgotten"
 _NAMES = ("name", "winner")  # the keys of notice data that hold a player's name
@@ -82,19 +82,19 @@ def erase_notices(tx: Connection, player: Player, pseudonym_id: int, now: dateti
     their data is cleared.
     """
     in_their_chat = notices.c.chat_id == player.id
-    tx.execute(delete(notices).where(in_their_chat, WAITS, notices.c.guess_id.is_(None)))
+    tx.execute(delete(notices).where(in_their_chat, PENDING, notices.c.guess_id.is_(None)))
     outbox.drop_chat(tx, player.id, REASON, now)
     by_id = notices.c.player_id == player.id
     _anonymize_pending(tx, player, pseudonym_id, by_id | _mentions(player, pseudonym_id))
     in_their_games = notices.c.game_id.in_(_shared_games(pseudonym_id)) & _contains_id_or_name(player)
-    for condition in (by_id, in_their_chat & OF_OTHERS, in_their_games):
-        tx.execute(update(notices).where(~WAITS, condition).values(data="{}"))
+    for condition in (by_id, in_their_chat & NOT_FOR_CHAT_OWNER, in_their_games):
+        tx.execute(update(notices).where(~PENDING, condition).values(data="{}"))
     own_cards = select(cards.c.id).where(cards.c.player_id == player.id)
     tx.execute(update(notices).where(notices.c.card_id.in_(own_cards)).values(card_id=None))
     tx.execute(update(notices).where(by_id).values(player_id=pseudonym_id))
-    # No notice belongs to the player any more, so the partial index `OF_OTHERS` covers all that remain in their chat.
+    # No notice belongs to the player any more, so a partial index covers all that remain in their chat.
     detached = {"chat_id": pseudonym_id, "reply_to": None, "message_id": None}
-    tx.execute(update(notices).where(in_their_chat, OF_OTHERS).values(**detached))
+    tx.execute(update(notices).where(in_their_chat, NOT_FOR_CHAT_OWNER).values(**detached))
 
 
 def erase_traces(tx: Connection, player_id: int) -> None:
@@ -105,7 +105,9 @@ def erase_traces(tx: Connection, player_id: int) -> None:
     id_text = str(player_id)
     cleared = {"chat_id": None, "message_id": None}
     tx.execute(update(updates).where(updates.c.chat_id == player_id).values(**cleared))
-    about_player = told_once.c.subject.in_([once.subject_for(subject, player_id) for subject in once.OF_EACH])
+    about_player = told_once.c.subject.in_(
+        [once.subject_for(subject, player_id) for subject in once.PER_PLAYER_SUBJECTS]
+    )
     for condition in (told_once.c.chat_id == player_id, about_player):
         tx.execute(delete(told_once).where(condition))
     mentions_player = or_(
@@ -144,12 +146,12 @@ def _anonymize_pending(
     tx: Connection, player: Player, pseudonym_id: int, condition: ColumnElement[bool]
 ) -> None:
     """Remove a person from the data of the pending notices that match ``condition``."""
-    found = tx.execute(select(notices.c.id, notices.c.data).where(WAITS, condition)).all()
+    found = tx.execute(select(notices.c.id, notices.c.data).where(PENDING, condition)).all()
     if found:
         statement = (
             update(notices).where(notices.c.id == bindparam("notice")).values(data=bindparam("payload"))
         )
-        cleaned = [dumped(_anonymize(json.loads(row.data), player, pseudonym_id)) for row in found]
+        cleaned = [dump_data(_anonymize(json.loads(row.data), player, pseudonym_id)) for row in found]
         tx.execute(
             statement, [{"notice": row.id, "payload": data} for row, data in zip(found, cleaned, strict=True)]
         )
@@ -209,7 +211,7 @@ def forget(
     """Forget a person, so that no row of any table holds their id, name or settings.
 
     Their solo game is given up. Shared games, open or finished, keep their guesses under a pseudonym. Rows that the
-    caller writes afterwards, such as a confirmation, are erased by `sweep.forget_strangers` once they are sent.
+    caller writes afterwards, such as a confirmation, are erased by `sweep.forget_unregistered` once they are sent.
 
     Args:
         mark: their keyed hash; see `pseudonyms`. If they return, their guesses and hints in open games still count.
@@ -221,7 +223,7 @@ def forget(
     _refresh_live_views(tx, player.id)
     pseudonym_id = pseudonyms.pseudonym()
     tx.execute(players.insert().values(id=pseudonym_id, first_name="", created_at=now, seen_at=now))
-    pseudonyms.keep(tx, player.id, pseudonym_id, mark)
+    pseudonyms.link_open_games(tx, player.id, pseudonym_id, mark)
     for column in _PSEUDONYMIZED_COLUMNS:
         tx.execute(update(column.table).where(column == player.id).values({column.name: pseudonym_id}))
     for column in (guesses.c.chat_id, rooms.c.chat_id):
@@ -251,28 +253,28 @@ def _refresh_live_views(tx: Connection, player_id: int) -> None:
     changes.note(tx, *map(changes.game, tx.scalars(played.union(accepted))))
 
 
-SOME = 100  # small enough that other writers do not notice the wait
+FORGET_BATCH_SIZE = 100  # small enough that other writers do not notice the wait
 
 
 def forget_some(tx: Connection, player: Player, now: datetime) -> int:
-    """Forget about `SOME` rows of a person's history and return that number, or 0 if `forget` can do the rest.
+    """Forget a batch of a person's history and return its number of rows, or 0 if `forget` can do the rest.
 
     Each step uses a new pseudonym, so that nothing links all those games to one person.
     """
     plan_each_call(tx)
     lock_player(tx, player.id)
-    params = {"player": player.id, "limit": SOME}
+    params = {"player": player.id, "limit": FORGET_BATCH_SIZE}
     for query in (_GUESSED_GAMES, _OPENED_GAMES):
         found = list(tx.execute(query, params).scalars())
-        if len(found) == SOME:
+        if len(found) == FORGET_BATCH_SIZE:
             _forget_games(tx, player, sorted(set(found)), now)
-            return SOME
+            return FORGET_BATCH_SIZE
     for ids_query, *statements in _OTHER_STEPS:
         found = list(tx.execute(ids_query, params).scalars())
-        if len(found) == SOME:
+        if len(found) == FORGET_BATCH_SIZE:
             for statement in statements:
                 tx.execute(statement, {"ids": found})
-            return SOME
+            return FORGET_BATCH_SIZE
     return 0
 
 
@@ -289,17 +291,17 @@ _OPENED_GAMES = _select_batch(games.c.id, games.c.opened_by == bindparam("player
 # Each step is a query for ids, followed by the statements to run on them. The steps cover cards of finished games, sent
 # notices that report no guess (about the player to others, about them to them, about others to them), and processed
 # updates.
-_SENT_WITHOUT_GUESS = (notices.c.guess_id.is_(None), ~WAITS)
+_SENT_WITHOUT_GUESS = (notices.c.guess_id.is_(None), ~PENDING)
 _ABOUT_PLAYER = notices.c.player_id == bindparam("player")
 _TO_PLAYER = notices.c.chat_id == bindparam("player")
-_LISTED_NOTICES = listed(notices.c.id, "ids")
+_LISTED_NOTICES = in_list(notices.c.id, "ids")
 _OTHER_STEPS = (
     (
         _select_batch(cards.c.id, cards.c.player_id == bindparam("player"), _IS_OVER).join(
             games, games.c.id == cards.c.game_id
         ),
-        update(notices).where(listed(notices.c.card_id, "ids")).values(card_id=None),
-        delete(cards).where(listed(cards.c.id, "ids")),
+        update(notices).where(in_list(notices.c.card_id, "ids")).values(card_id=None),
+        delete(cards).where(in_list(cards.c.id, "ids")),
     ),
     (
         _select_batch(notices.c.id, _ABOUT_PLAYER, ~_TO_PLAYER, *_SENT_WITHOUT_GUESS),
@@ -310,12 +312,12 @@ _OTHER_STEPS = (
         delete(notices).where(_LISTED_NOTICES),
     ),
     (
-        _select_batch(notices.c.id, _TO_PLAYER, OF_OTHERS, *_SENT_WITHOUT_GUESS),
+        _select_batch(notices.c.id, _TO_PLAYER, NOT_FOR_CHAT_OWNER, *_SENT_WITHOUT_GUESS),
         delete(notices).where(_LISTED_NOTICES),
     ),
     (
         _select_batch(updates.c.update_id, updates.c.chat_id == bindparam("player")),
-        update(updates).where(listed(updates.c.update_id, "ids")).values(chat_id=None, message_id=None),
+        update(updates).where(in_list(updates.c.update_id, "ids")).values(chat_id=None, message_id=None),
     ),
 )
 
@@ -335,7 +337,7 @@ def _forget_games(tx: Connection, player: Player, game_ids: Sequence[int], now: 
     # Pending notices are left to `forget`, which drops them or removes the name.
     tx.execute(_CLEAR_SENT_RESULTS, {"guesses": moved, **params})
     tx.execute(
-        update(notices).where(~WAITS, _NOTICES_OF_GAMES, _contains_id_or_name(player)).values(data="{}"),
+        update(notices).where(~PENDING, _NOTICES_OF_GAMES, _contains_id_or_name(player)).values(data="{}"),
         params,
     )
 
@@ -347,14 +349,14 @@ def _with_pseudonym(column: Column[Any]) -> ColumnElement[Any]:
 
 def _player_rows(table: Table) -> ColumnElement[bool]:
     """Match a player's rows in these games. Matching pairs keeps the planner from scanning all the player's rows."""
-    return pair_listed(table.c.game_id, table.c.player_id, "pairs")
+    return pair_in_list(table.c.game_id, table.c.player_id, "pairs")
 
 
 # Look up by game and not by player, because PostgreSQL assumes that the player has many games.
 _NOTICES_OF_GAMES = notices.c.game_id.in_(
     select(games.c.id)
     .join(rooms, rooms.c.id == games.c.room_id)
-    .where(listed(games.c.id, "games"), rooms.c.kind != RoomKind.DAILY)
+    .where(in_list(games.c.id, "games"), rooms.c.kind != RoomKind.DAILY)
 )
 
 # Pending questions to the coach are closed. The record that the player was helped remains.
@@ -374,7 +376,7 @@ _MOVE_GUESSES = (
 )
 _GAME_STATEMENTS = (
     update(games)
-    .where(listed(games.c.id, "games"))
+    .where(in_list(games.c.id, "games"))
     .values(opened_by=_with_pseudonym(games.c.opened_by), winner_id=_with_pseudonym(games.c.winner_id)),
     *(
         update(table).where(_player_rows(table)).values(player_id=bindparam("pseudonym"))
@@ -388,7 +390,7 @@ _GAME_STATEMENTS = (
 )
 _CLEAR_SENT_RESULTS = (
     update(notices)
-    .where(listed(notices.c.guess_id, "guesses"), ~WAITS)
+    .where(in_list(notices.c.guess_id, "guesses"), ~PENDING)
     .values(player_id=bindparam("pseudonym"), chat_id=_with_pseudonym(notices.c.chat_id), data="{}")
 )
 

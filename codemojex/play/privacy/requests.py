@@ -13,7 +13,7 @@ from enum import StrEnum
 from sqlalchemy import ColumnElement, Connection, delete, exists, select, update
 
 from codemojex.play.outbox import outbox
-from codemojex.play.outbox.outbox import WAITS, Draft, Mint, NoticeRef
+from codemojex.play.outbox.outbox import PENDING, Mint, NewNotice, NoticeRef
 from codemojex.store.schema import AnyRow, notices, requests
 from codemojex.store.statements import upsert
 
@@ -61,13 +61,13 @@ def ask(tx: Connection, request: Request, now: datetime) -> Request | None:
 def pending(tx: Connection, limit: int) -> list[Request]:
     """Return the requests that can proceed, oldest first. A request waits while its player has an unsent file."""
     unsent_file = select(notices.c.id).where(
-        notices.c.chat_id == requests.c.player_id, WAITS, notices.c.kind == "document"
+        notices.c.chat_id == requests.c.player_id, PENDING, notices.c.kind == "document"
     )
     query = select(*_COLUMNS).where(~unsent_file.exists()).order_by(requests.c.asked_at, requests.c.player_id)
     return [_as_request(row) for row in tx.execute(query.limit(limit))]
 
 
-def any_left(tx: Connection) -> bool:
+def any_unfinished(tx: Connection) -> bool:
     """Return whether any request is unfinished."""
     return bool(tx.execute(select(exists(select(requests.c.player_id)))).scalar_one())
 
@@ -79,7 +79,7 @@ def advance(tx: Connection, request: Request, rows: int, after: str | None = Non
     return tx.execute(update(requests).where(*_matches(request), *unchanged).values(values)).rowcount > 0
 
 
-def hand_over(
+def send_export_file(
     tx: Connection,
     request: Request,
     packed: str,
@@ -100,7 +100,7 @@ def hand_over(
     single_file, part = after is None and not request.files, request.files + 1
     name = "codemojex.json" if single_file else f"codemojex-{part}.json"
     data = {"name": name, "packed": packed, "part": None if single_file else part, "more": after is not None}
-    return outbox.write_many(tx, mint, now, [Draft(request.player_id, "document", data)])
+    return outbox.write_many(tx, mint, now, [NewNotice(request.player_id, "document", data)])
 
 
 _COLUMNS = tuple(requests.c[name] for name in Request.__dataclass_fields__)

@@ -6,11 +6,11 @@ from datetime import date
 
 from codemojex.play.rooms.rooms import RoomKind
 
-EVERYBODY = 0
+GLOBAL_SCOPE = 0
 """The scope of the global leaderboard. A group's scope is its chat id."""
 SHARED = (RoomKind.GROUP, RoomKind.TOPIC)
 """Rooms in which players see each other's guesses; their games count on the group's leaderboard."""
-EVER = "all"
+ALL_TIME = "all"
 
 
 def week_of(day: str) -> str:
@@ -26,4 +26,4 @@ def month_of(day: str) -> str:
 
 def periods_of(day: str) -> tuple[str, ...]:
     """Return the keys of every period that contains a day."""
-    return day, week_of(day), month_of(day), EVER
+    return day, week_of(day), month_of(day), ALL_TIME

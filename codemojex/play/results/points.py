@@ -18,10 +18,10 @@ from typing import Any, NamedTuple
 from sqlalchemy import Connection, Table, and_, bindparam, case, delete, or_, select, true, update
 
 from codemojex.game.calendar import local_day
-from codemojex.play.results.periods import EVERYBODY, SHARED, periods_of, week_of
+from codemojex.play.results.periods import GLOBAL_SCOPE, SHARED, periods_of, week_of
 from codemojex.play.rooms.games import EndReason
 from codemojex.store.schema import UNCOUNTED, finishes, games, points, rooms, totals
-from codemojex.store.statements import given, listed, pair_listed, upsert
+from codemojex.store.statements import in_list, pair_in_list, rows_from_json, upsert
 
 
 class Result(NamedTuple):
@@ -54,7 +54,7 @@ def record(tx: Connection, results: Iterable[Result], tz: str) -> None:
     for result in results:
         earned = {"points": result.points, "wins": int(result.won), "games": 1}
         for period in periods_of(local_day(result.closed_at, tz)):
-            boards[EVERYBODY, period, result.player_id].update(earned)
+            boards[GLOBAL_SCOPE, period, result.player_id].update(earned)
             if result.group_id is not None:
                 boards[result.group_id, period, result.player_id].update(earned)
         total = players[result.player_id,]
@@ -89,7 +89,7 @@ def expire(tx: Connection, player_ids: Collection[int], before: datetime) -> Non
 
 @cache
 def _upsert_sums(dialect: str, table: Table) -> Any:
-    row = given(dialect, "rows", **{column.name: column.type for column in table.c})
+    row = rows_from_json(dialect, "rows", **{column.name: column.type for column in table.c})
     # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
     insert = upsert(dialect, table).from_select(list(row), select(*row.values()).where(true()))
     new = insert.excluded
@@ -111,10 +111,12 @@ _UNCOUNTED = (
     .with_for_update(of=finishes, skip_locked=True)
 )
 _MARK_COUNTED = (
-    update(finishes).where(pair_listed(finishes.c.game_id, finishes.c.player_id, "keys")).values(counted=True)
+    update(finishes)
+    .where(pair_in_list(finishes.c.game_id, finishes.c.player_id, "keys"))
+    .values(counted=True)
 )
 _EXPIRE = delete(points).where(
-    listed(points.c.player_id, "players"),
+    in_list(points.c.player_id, "players"),
     or_(
         and_(points.c.period.like("____-__-__"), points.c.period < bindparam("day")),
         and_(points.c.period.like("____-W__"), points.c.period < bindparam("week")),

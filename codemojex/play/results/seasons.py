@@ -18,15 +18,15 @@ from sqlalchemy import Connection, bindparam, case, func, select
 
 from codemojex.game.calendar import local_day
 from codemojex.game.modes import Mode
-from codemojex.game.rating import PROVISIONAL, START, Attempt, Puzzle, change
-from codemojex.play.outbox.outbox import Draft
+from codemojex.game.rating import INITIAL_RATING, PROVISIONAL_GAMES, Attempt, Puzzle, change
+from codemojex.play.outbox.outbox import NewNotice
 from codemojex.play.results import points
-from codemojex.play.results.periods import EVER, EVERYBODY, SHARED, month_of
-from codemojex.play.results.standings import Place, Standings
+from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE, SHARED, month_of
+from codemojex.play.results.standings import PlayerStanding, Standings
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store.schema import AnyRow, coachings, finishes, players, seasons
-from codemojex.store.statements import listed, upsert
+from codemojex.store.statements import in_list, upsert
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,14 +37,14 @@ class Ended:
         game: its row, with the ``kind``, ``chat_id`` and ``day`` of its room.
         winner_id: the first player to crack it.
         over_at: when it actually ended; it may have been closed hours later.
-        table: the final standings.
+        standings: the final standings.
     """
 
     game: AnyRow
     winner_id: int | None
     over_at: datetime
     closed_at: datetime
-    table: Standings
+    standings: Standings
     reason: EndReason
 
 
@@ -71,7 +71,7 @@ class Recorded(NamedTuple):
         ratings: the new ``rating`` and how far it ``moved``, by game and player. Unrated games are left out.
     """
 
-    questions: list[Draft]
+    questions: list[NewNotice]
     ratings: dict[tuple[int | None, int], dict[str, int]]
 
 
@@ -103,14 +103,18 @@ def record(tx: Connection, ended: Sequence[Ended], tz: str) -> Recorded:
                     sums, ending.game.chat_id, month, standing, won=standing.player_id == ending.winner_id
                 )
             elif rated is not None and delta is not None:
-                _add_to_sums(sums, EVERYBODY, month, standing, won=standing.cracked, delta=delta, rated=rated)
+                _add_to_sums(
+                    sums, GLOBAL_SCOPE, month, standing, won=standing.cracked, delta=delta, rated=rated
+                )
                 recorded.ratings[ending.game.id, standing.player_id] = {
                     "rating": rated.rating,
                     "moved": delta,
                 }
-                if rated.games == PROVISIONAL and not rated.named:
+                if rated.games == PROVISIONAL_GAMES and not rated.named:
                     # It names no game, so it is sent even after a game in the Mini App, which cannot ask it.
-                    recorded.questions.append(Draft(standing.player_id, "ranked", {"rating": rated.rating}))
+                    recorded.questions.append(
+                        NewNotice(standing.player_id, "ranked", {"rating": rated.rating})
+                    )
     if finish_rows:
         tx.execute(_INSERT_FINISH, finish_rows)
     if sums:
@@ -122,8 +126,8 @@ def record(tx: Connection, ended: Sequence[Ended], tz: str) -> Recorded:
     return recorded
 
 
-def _known_players(ending: Ended) -> list[Place]:
-    return [standing for standing in ending.table.places if standing.player_id > 0]
+def _known_players(ending: Ended) -> list[PlayerStanding]:
+    return [standing for standing in ending.standings.players if standing.player_id > 0]
 
 
 def _load_ratings(tx: Connection, ended: Sequence[Ended]) -> dict[int, _Rating]:
@@ -137,14 +141,14 @@ def _load_ratings(tx: Connection, ended: Sequence[Ended]) -> dict[int, _Rating]:
     return found
 
 
-def _apply_rating(rated: _Rating, ending: Ended, standing: Place) -> int | None:
+def _apply_rating(rated: _Rating, ending: Ended, standing: PlayerStanding) -> int | None:
     """Apply a game to a player's rating and return the change, or None if the game is unrated."""
     game = ending.game
     if game.challenge_id is not None:  # the challenger knows the code
         return None
     puzzle = Puzzle(len(game.secret), len(game.keyboard), game.guess_limit, Mode(game.mode))
     # A game can be cut short by another player, and a daily by midnight.
-    interruptible = len(ending.table.places) > 1 or game.kind == RoomKind.DAILY
+    interruptible = len(ending.standings.players) > 1 or game.kind == RoomKind.DAILY
     stopped = interruptible and standing.guesses < game.guess_limit
     attempt = Attempt(
         standing.guesses + standing.hints, standing.cracked, stopped, coached=game.id in rated.coached
@@ -155,7 +159,7 @@ def _apply_rating(rated: _Rating, ending: Ended, standing: Place) -> int | None:
     return delta
 
 
-def _finish_row(ending: Ended, standing: Place, delta: int | None) -> dict[str, Any]:
+def _finish_row(ending: Ended, standing: PlayerStanding, delta: int | None) -> dict[str, Any]:
     return {
         "game_id": ending.game.id,
         "player_id": standing.player_id,
@@ -171,7 +175,7 @@ def _finish_row(ending: Ended, standing: Place, delta: int | None) -> dict[str, 
     }
 
 
-def _result(ending: Ended, standing: Place) -> points.Result:
+def _result(ending: Ended, standing: PlayerStanding) -> points.Result:
     return points.Result(
         player_id=standing.player_id,
         group_id=ending.game.chat_id if ending.game.kind in SHARED else None,
@@ -188,36 +192,38 @@ def _add_to_sums(
     sums: dict[tuple[int, str, int], dict[str, Any]],
     scope: int,
     month: str,
-    standing: Place,
+    standing: PlayerStanding,
     *,
     won: bool,
     delta: int = 0,
     rated: _Rating | None = None,
 ) -> None:
     """Add a game to its month and to all time."""
-    for period in (month, EVER):
+    for period in (month, ALL_TIME):
         key = {"scope": scope, "period": period, "player_id": standing.player_id}
         row = sums.setdefault((scope, period, standing.player_id), key | {"games": 0, "wins": 0, "by": 0})
         row["games"] += 1
         row["wins"] += won
         row["by"] += delta
         row["rating"] = None if rated is None else rated.rating
-        row["ranked"] = rated is not None and rated.games >= PROVISIONAL
+        row["ranked"] = rated is not None and rated.games >= PROVISIONAL_GAMES
 
 
 _RATINGS = (
     select(players.c.id, players.c.named, coachings.c.game_id.label("coached"))
-    .add_columns(func.coalesce(seasons.c.rating, START).label("rating"))
+    .add_columns(func.coalesce(seasons.c.rating, INITIAL_RATING).label("rating"))
     .add_columns(func.coalesce(seasons.c.games, 0).label("games"))
     .outerjoin(
         seasons,
-        (seasons.c.player_id == players.c.id) & (seasons.c.scope == EVERYBODY) & (seasons.c.period == EVER),
+        (seasons.c.player_id == players.c.id)
+        & (seasons.c.scope == GLOBAL_SCOPE)
+        & (seasons.c.period == ALL_TIME),
     )
     .outerjoin(
         coachings,
-        (coachings.c.player_id == players.c.id) & coachings.c.helped & listed(coachings.c.game_id, "games"),
+        (coachings.c.player_id == players.c.id) & coachings.c.helped & in_list(coachings.c.game_id, "games"),
     )
-    .where(listed(players.c.id, "players"))
+    .where(in_list(players.c.id, "players"))
 )
 _INSERT_FINISH = finishes.insert()
 
@@ -227,6 +233,8 @@ def _upsert_seasons(dialect: str) -> Any:
     """Build the upsert of season totals. The all-time rating is incremented, so concurrent settlements both count."""
     new = upsert(dialect, seasons)
     summed = {name: seasons.c[name] + new.excluded[name] for name in ("games", "wins")}
-    moved = case((seasons.c.period == EVER, seasons.c.rating + bindparam("by")), else_=new.excluded.rating)
+    moved = case(
+        (seasons.c.period == ALL_TIME, seasons.c.rating + bindparam("by")), else_=new.excluded.rating
+    )
     changed = summed | {"rating": moved, "ranked": new.excluded.ranked}
     return new.on_conflict_do_update(index_elements=["scope", "period", "player_id"], set_=changed)

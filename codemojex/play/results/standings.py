@@ -26,15 +26,15 @@ from sqlalchemy import (
 )
 
 from codemojex.game.modes import MODES, ModeSpec
-from codemojex.game.scoring import IN_PLACE, net
+from codemojex.game.scoring import EXACT_POINTS, net_points
 from codemojex.play.people.players import full_name
 from codemojex.store.predicates import is_crack, is_published
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, AnySelect, games, guesses, hints, players
-from codemojex.store.statements import listed
+from codemojex.store.statements import in_list
 
 
-class Place(NamedTuple):
+class PlayerStanding(NamedTuple):
     """A player's standing in a game. It includes scores that the mode may hide, so it must not be shown as it is.
 
     Attributes:
@@ -61,7 +61,7 @@ class Place(NamedTuple):
     @property
     def net(self) -> int:
         """The value of the best guess less the cost of hints, by which players are ranked."""
-        return net(self.best, self.hints)
+        return net_points(self.best, self.hints)
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,22 +69,22 @@ class Standings:
     """The players of one game, best first, followed by those without points.
 
     Attributes:
-        before: for each requested guess id, the total that it must beat to be a new best. This is the player's best
-            among their earlier guesses and those already reported. While an earlier guess is unscored, it is the
+        previous_best: for each requested guess id, the total that it must beat to be a new best. This is the player's
+            best among their earlier guesses and those already reported. While an earlier guess is unscored, it is the
             highest possible total.
     """
 
-    places: tuple[Place, ...] = ()
-    before: Mapping[str, int] = field(default_factory=dict)
+    players: tuple[PlayerStanding, ...] = ()
+    previous_best: Mapping[str, int] = field(default_factory=dict)
 
     @property
-    def placed(self) -> int:
+    def ranked_count(self) -> int:
         """The number of players who have a rank."""
-        return sum(standing.rank is not None for standing in self.places)
+        return sum(standing.rank is not None for standing in self.players)
 
-    def of(self, player_id: int) -> Place | None:
+    def of(self, player_id: int) -> PlayerStanding | None:
         """Return a player's standing; None before their first guess."""
-        return next((standing for standing in self.places if standing.player_id == player_id), None)
+        return next((standing for standing in self.players if standing.player_id == player_id), None)
 
 
 def standings(
@@ -93,13 +93,13 @@ def standings(
     """Return the standings of these games, in at most two statements. A game without guesses has empty standings.
 
     Args:
-        unreported: the guesses about to be reported, for which `Standings.before` is filled in.
+        unreported: the guesses about to be reported, for which `Standings.previous_best` is filled in.
     """
     found = {game_id: Standings() for game_id in game_ids}
     return found | _read(tx, {"games": found.keys()}, unreported)
 
 
-def published(tx: Connection, game_ids: Collection[int]) -> dict[int, Standings]:
+def published_standings(tx: Connection, game_ids: Collection[int]) -> dict[int, Standings]:
     """Return `standings` as players may see them at any moment: a crack counts only once its game is settled."""
     rows = fetch(tx, _best_guesses_query(some_players=False, only_published=True), {"games": game_ids})
     return {
@@ -107,7 +107,7 @@ def published(tx: Connection, game_ids: Collection[int]) -> dict[int, Standings]
     }
 
 
-def among(
+def standings_among(
     tx: Connection, game_ids: Collection[int], player_ids: Collection[int], unreported: Collection[str]
 ) -> dict[int, Standings]:
     """Return `standings` for these players only, ranked among themselves. A daily can have thousands of players."""
@@ -141,7 +141,7 @@ def _guess_value(spec: ModeSpec) -> ColumnElement[int]:
 
 
 # The value of a guess for ranking. The query must join the guess to its game.
-WORTH: ColumnElement[int] = case(
+GUESS_VALUE: ColumnElement[int] = case(
     *((games.c.mode == mode, _guess_value(spec)) for mode, spec in MODES.items())
 )
 
@@ -153,10 +153,10 @@ def _best_guesses_query(some_players: bool, only_published: bool = False) -> Any
     Value and ordinal are packed into one number, whose maximum is the earliest guess with the highest value. This reads
     each guess once in index order, whereas a window function would sort and copy them all.
     """
-    condition = listed(games.c.id, "games")
+    condition = in_list(games.c.id, "games")
     if some_players:
-        condition &= listed(guesses.c.player_id, "players")
-    raw_value = case((is_published(), WORTH)) if only_published else WORTH
+        condition &= in_list(guesses.c.player_id, "players")
+    raw_value = case((is_published(), GUESS_VALUE)) if only_published else GUESS_VALUE
     value = cast(func.coalesce(raw_value, -1) + 1, BigInteger)
     ordinal = cast(guesses.c.ordinal, BigInteger)
     per_player = (
@@ -195,20 +195,20 @@ def _best_guesses_query(some_players: bool, only_published: bool = False) -> Any
 
 
 def _previous_best_query() -> AnySelect:
-    """Build the query for `Standings.before`. Scores arrive in any order, so reported later guesses count too."""
+    """Build the query for `Standings.previous_best`. Scores arrive in any order, so later guesses count too."""
     requested, earlier, reported = guesses.alias(), guesses.alias(), guesses.alias()
     earlier_best = select(
-        func.max(func.coalesce(earlier.c.points, func.length(earlier.c.symbols) * IN_PLACE))
+        func.max(func.coalesce(earlier.c.points, func.length(earlier.c.symbols) * EXACT_POINTS))
     ).where(*_same_player_and_game(earlier, requested), earlier.c.number < requested.c.number)
     reported_best = select(func.max(func.coalesce(reported.c.points, 0))).where(
-        *_same_player_and_game(reported, requested), not_(listed(reported.c.id, "unreported"))
+        *_same_player_and_game(reported, requested), not_(in_list(reported.c.id, "unreported"))
     )
     return select(
         requested.c.game_id,
         requested.c.id,
         func.coalesce(earlier_best.scalar_subquery(), 0).label("earlier_best"),
         func.coalesce(reported_best.scalar_subquery(), 0).label("reported_best"),
-    ).where(listed(requested.c.id, "unreported"), requested.c.late.is_(False))
+    ).where(in_list(requested.c.id, "unreported"), requested.c.late.is_(False))
 
 
 def _same_player_and_game(one: FromClause, other: FromClause) -> tuple[ColumnElement[bool], ...]:
@@ -223,13 +223,13 @@ def _same_player_and_game(one: FromClause, other: FromClause) -> tuple[ColumnEle
 _PREVIOUS_BEST = _previous_best_query()
 
 
-def _rank_players(bests: Iterable[AnyRow]) -> Iterator[Place]:
+def _rank_players(bests: Iterable[AnyRow]) -> Iterator[PlayerStanding]:
     """Turn each player's best guess into a standing, best first."""
     for rank, row in enumerate(sorted(bests, key=_rank_key), 1):
-        yield Place(
+        yield PlayerStanding(
             player_id=row.player_id,
             name=full_name(row.first_name, row.last_name),
-            rank=rank if net(row.best, row.hints) else None,
+            rank=rank if net_points(row.best, row.hints) else None,
             best=row.best,
             exact=None if row.best is None else row.exact,
             misplaced=None if row.best is None else row.misplaced,
@@ -241,4 +241,4 @@ def _rank_players(bests: Iterable[AnyRow]) -> Iterator[Place]:
 
 
 def _rank_key(row: AnyRow) -> tuple[int, bool, int, int]:
-    return -net(row.best, row.hints), row.best is None, row.ordinal, row.player_id
+    return -net_points(row.best, row.hints), row.best is None, row.ordinal, row.player_id

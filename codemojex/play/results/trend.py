@@ -7,7 +7,7 @@ from collections.abc import Collection
 from sqlalchemy import Connection, FromClause, Subquery, bindparam, delete, func, select, tuple_, union_all
 
 from codemojex.store.schema import AnySelect, finishes, rating_changes
-from codemojex.store.statements import listed
+from codemojex.store.statements import in_list
 
 GAMES = 10
 
@@ -36,11 +36,11 @@ _recent = _latest(union_all(select(_latest(finishes)), select(_latest(rating_cha
 _TREND = select(func.coalesce(func.sum(_recent.c.moved), 0))
 _SAVE = rating_changes.insert().from_select(
     list(rating_changes.c),
-    _changes(finishes).where(listed(finishes.c.game_id, "games"), listed(finishes.c.player_id, "players")),
+    _changes(finishes).where(in_list(finishes.c.game_id, "games"), in_list(finishes.c.player_id, "players")),
 )
 _saved, _other = rating_changes.c, rating_changes.alias().c
 _newer = select(func.count()).where(
     _other.player_id == _saved.player_id,
     tuple_(_other.closed_at, _other.game_id) > tuple_(_saved.closed_at, _saved.game_id),
 )
-_TRIM = delete(rating_changes).where(listed(_saved.player_id, "players"), _newer.scalar_subquery() >= GAMES)
+_TRIM = delete(rating_changes).where(in_list(_saved.player_id, "players"), _newer.scalar_subquery() >= GAMES)

@@ -15,7 +15,7 @@ from sqlalchemy import Connection, bindparam, exists, or_, select, update
 from codemojex.game.duels import DuelResult
 from codemojex.game.keyboards import keyboard
 from codemojex.game.refusals import CodeKnown, NoSuchChallenge
-from codemojex.game.secret import Dice
+from codemojex.game.secret import RandomSource
 from codemojex.play.people.players import Player, full_name
 from codemojex.play.rooms import games as games_
 from codemojex.play.rooms.games import GameOptions, GameView, Limits
@@ -57,7 +57,7 @@ class Challenge:
     result: DuelResult
 
 
-def finished(tx: Connection, player_id: int, game_id: int | None = None) -> FinishedGame | None:
+def find_finished(tx: Connection, player_id: int, game_id: int | None = None) -> FinishedGame | None:
     """Return a player's result in the given game or their last one, dailies excluded; None if there is none."""
     if game_id is not None and not games_.is_valid_id(game_id):
         return None
@@ -77,7 +77,7 @@ def _can_reopen(game: GameView) -> bool:
     return keyboard(game.theme, game.level).chars == game.keyboard.chars
 
 
-def code_of(tx: Connection, player: Player, game: GameView, now: datetime, rng: Dice) -> str:
+def code_of(tx: Connection, player: Player, game: GameView, now: datetime, rng: RandomSource) -> str:
     """Return the challenge code for a solo game that ``player`` has finished. It is the same on every call."""
     existing_code = select(challenges.c.code).where(challenges.c.game_id == game.id)
     root = tx.execute(_ROOT, {"game": game.id}).scalar_one_or_none() or game.id
@@ -91,12 +91,14 @@ def code_of(tx: Connection, player: Player, game: GameView, now: datetime, rng: 
     raise TryAgain("cannot generate an unused challenge code")
 
 
-def code_behind(tx: Connection, game_id: int) -> str | None:
+def challenge_code_of(tx: Connection, game_id: int) -> str | None:
     """Return the code of the challenge that a game was opened from, if any."""
     return tx.execute(_ROOT.with_only_columns(challenges.c.code), {"game": game_id}).scalar_one_or_none()
 
 
-def accept(tx: Connection, player: Player, room: Room, code: str, now: datetime, rng: Dice) -> Challenge:
+def accept(
+    tx: Connection, player: Player, room: Room, code: str, now: datetime, rng: RandomSource
+) -> Challenge:
     """Open a solo game without a time limit, with the secret of a challenge.
 
     Args:

@@ -17,7 +17,7 @@ from codemojex.store.schema import finishes, games, rooms
 
 
 @dataclass(frozen=True, slots=True)
-class Wishes:
+class RequestedOptions:
     """The options requested for a new game, as in `GameOptions`. None leaves an option unset."""
 
     level: Level | None = None
@@ -32,9 +32,9 @@ class Wishes:
         if self.minutes is not None:
             check_minutes(self.minutes)
 
-    def before(self, others: Wishes) -> Wishes:
+    def with_defaults(self, others: RequestedOptions) -> RequestedOptions:
         """Return these options, with the unset ones taken from ``others``."""
-        return Wishes(
+        return RequestedOptions(
             self.level or others.level,
             self.mode or others.mode,
             self.theme or others.theme,
@@ -42,16 +42,16 @@ class Wishes:
         )
 
 
-def wishes_said(words: str | None) -> Wishes:
-    """Parse the output of `games.words`. None leaves every option unset."""
+def parse_options(words: str | None) -> RequestedOptions:
+    """Parse the output of `games.format_options`. None leaves every option unset."""
     if words is None:
-        return Wishes()
+        return RequestedOptions()
     level, mode, theme, *minutes = words.split()
-    return Wishes(Level(level), Mode(mode), theme, int(minutes[0]) if minutes else None)
+    return RequestedOptions(Level(level), Mode(mode), theme, int(minutes[0]) if minutes else None)
 
 
-def complete_wishes(
-    tx: Connection, requested: Wishes, room: Room, player: Player, defaults: Wishes
+def resolve_options(
+    tx: Connection, requested: RequestedOptions, room: Room, player: Player, defaults: RequestedOptions
 ) -> GameOptions:
     """Return the options of the game that ``player`` gets in ``room``.
 
@@ -66,24 +66,26 @@ def options_for(
     room: Room,
     player_id: int,
     chosen_mode: str | None,
-    defaults: Wishes,
-    requested: Wishes | None = None,
+    defaults: RequestedOptions,
+    requested: RequestedOptions | None = None,
 ) -> GameOptions:
-    """Return what `complete_wishes` does, for a player or a room that may not be stored yet."""
+    """Return what `resolve_options` does, for a player or a room that may not be stored yet."""
     in_group = room.chat_id is not None and not room.alone
     if in_group and room.chat_id is not None:
         settings = chosen(tx, room.chat_id, room.thread_id)
     else:
         settings = {} if chosen_mode is None else {"mode": chosen_mode}
-    merged = (requested or Wishes()).before(_from_settings(settings)).before(defaults)
-    level = merged.level or (played_in(tx, room.id) if in_group else standing_level(tx, player_id))
+    merged = (requested or RequestedOptions()).with_defaults(_from_settings(settings)).with_defaults(defaults)
+    level = merged.level or (
+        last_level_in_room(tx, room.id) if in_group else last_level_of_player(tx, player_id)
+    )
     return GameOptions(level, merged.mode or DEFAULT_MODE, merged.theme or DEFAULT_THEME, merged.minutes)
 
 
-def _from_settings(chosen: Chosen) -> Wishes:
+def _from_settings(chosen: Chosen) -> RequestedOptions:
     """Return the game options among a chat's settings."""
     level, mode, clock = (chosen.get(name) for name in ("level", "mode", "clock"))
-    return Wishes(
+    return RequestedOptions(
         None if level is None else Level(level),
         None if mode is None else Mode(mode),
         chosen.get("theme"),
@@ -91,13 +93,13 @@ def _from_settings(chosen: Chosen) -> Wishes:
     )
 
 
-def standing_level(tx: Connection, player_id: int) -> Level:
+def last_level_of_player(tx: Connection, player_id: int) -> Level:
     """Return the level of the player's last finished game alone or with friends, or the first level."""
     found = tx.execute(_LAST_LEVEL_OF_PLAYER, {"player": player_id}).scalar_one_or_none()
     return Level.FIRST if found is None else Level(found)
 
 
-def played_in(tx: Connection, room_id: int) -> Level:
+def last_level_in_room(tx: Connection, room_id: int) -> Level:
     """Return the level of the last game played in a group, or the first level."""
     found = tx.execute(_LAST_LEVEL_IN_ROOM, {"room": room_id}).scalar_one_or_none()
     return Level.FIRST if found is None else Level(found)

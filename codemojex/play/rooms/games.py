@@ -14,7 +14,7 @@ from codemojex.game.keyboards import DEFAULT_THEME, Keyboard, Level, keyboard, k
 from codemojex.game.modes import DEFAULT_MODE, Mode
 from codemojex.game.parsing import check_guess
 from codemojex.game.refusals import BadMinutes, BadOption, GameRunning, GuessRefused
-from codemojex.game.secret import Dice, commitment, draw
+from codemojex.game.secret import RandomSource, commitment, draw
 from codemojex.play.people.players import Player
 from codemojex.play.rooms.rooms import Room, RoomKind
 from codemojex.store import changes
@@ -52,7 +52,7 @@ class Limits:
                 return self.alone or level.guesses
 
 
-LEAST_MINUTES, MOST_MINUTES = 1, 24 * 60
+MIN_MINUTES, MAX_MINUTES = 1, 24 * 60
 INSTEAD = "instead"  # argument of `/new`: give up the open game
 NEXT = "next"  # argument of `/new`: start after the open game
 _DEFAULT_SHARED_MINUTES = 15
@@ -142,7 +142,7 @@ def open_game(
     player: Player,
     options: GameOptions,
     now: datetime,
-    rng: Dice,
+    rng: RandomSource,
     nonce: str,
     limits: Limits,
 ) -> GameView:
@@ -176,7 +176,7 @@ def open_game(
     existing = running(tx, room)
     if existing is None:
         raise TryAgain("the conflicting game has just ended")
-    wanted = words(options) if room.alone or room.chat_id is not None else None
+    wanted = format_options(options) if room.alone or room.chat_id is not None else None
     raise GameRunning(existing.opened_at, wanted, alone=room.alone)
 
 
@@ -193,12 +193,12 @@ def unplayed(tx: Connection, room: Room) -> int | None:
 def plan_next(tx: Connection, room: Room, options: GameOptions) -> bool:
     """Schedule a game to follow the room's open one. Return False if none is open."""
     conditions = games.c.room_id == room.id, games.c.state == IS_OPEN
-    planned = update(games).where(*conditions).values(next=words(options)).returning(games.c.id)
+    planned = update(games).where(*conditions).values(next=format_options(options)).returning(games.c.id)
     return tx.execute(planned).one_or_none() is not None
 
 
 def planned(tx: Connection, room: Room) -> str | None:
-    """Return the `words` of the game scheduled to follow the room's last closed game, if any."""
+    """Return the `format_options` of the game scheduled to follow the room's last closed game, if any."""
     return tx.execute(_PLANNED, {"room": room.id}).scalar_one_or_none()
 
 
@@ -217,7 +217,7 @@ def is_valid_id(game_id: int) -> bool:
     return 0 < game_id < 2**63
 
 
-def words(options: GameOptions) -> str:
+def format_options(options: GameOptions) -> str:
     """Return the arguments of `/new` that give these options."""
     arguments = [options.level, options.mode, options.theme]
     return " ".join(arguments if options.minutes is None else [*arguments, str(options.minutes)])
@@ -225,8 +225,8 @@ def words(options: GameOptions) -> str:
 
 def check_minutes(minutes: int) -> None:
     """Raise `BadMinutes` unless a game can have this time limit."""
-    if not LEAST_MINUTES <= minutes <= MOST_MINUTES:
-        raise BadMinutes(str(minutes), LEAST_MINUTES, MOST_MINUTES)
+    if not MIN_MINUTES <= minutes <= MAX_MINUTES:
+        raise BadMinutes(str(minutes), MIN_MINUTES, MAX_MINUTES)
 
 
 def _closes_at(room: Room, options: GameOptions, now: datetime) -> datetime | None:
@@ -239,7 +239,7 @@ def _closes_at(room: Room, options: GameOptions, now: datetime) -> datetime | No
     return now + timedelta(minutes=minutes)
 
 
-def _secret(options: GameOptions, game_keyboard: Keyboard, rng: Dice) -> tuple[str, ...]:
+def _secret(options: GameOptions, game_keyboard: Keyboard, rng: RandomSource) -> tuple[str, ...]:
     if options.fixed_secret is None:
         return draw(game_keyboard, rng)
     try:

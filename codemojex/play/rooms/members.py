@@ -1,7 +1,7 @@
 """Membership of link rooms, which friends join by a code. A player is in one at most.
 
-A room goes dormant for a member who has not used it for `IDLE`. They remain a member, but play solo until a game is
-started there or they open the room again.
+A room goes dormant for a member who has not used it for `DORMANT_AFTER`. They remain a member, but play solo until a
+game is started there or they open the room again.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from typing import Any
 from sqlalchemy import Connection, bindparam, delete, exists, null, or_, select, update
 
 from codemojex.game.refusals import NoSuchRoom
-from codemojex.game.secret import Dice
+from codemojex.game.secret import RandomSource
 from codemojex.play.people.players import Player, full_name
 from codemojex.play.rooms.rooms import COLUMNS, Room, RoomKind, as_room
 from codemojex.store import changes
@@ -23,12 +23,12 @@ from codemojex.store.engine import TryAgain
 from codemojex.store.predicates import IS_OPEN
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnySelect, finishes, games, members, players, rooms
-from codemojex.store.statements import listed, upsert
+from codemojex.store.statements import in_list, upsert
 
 # Without the easily confused 0, O, 1, I and L.
 ALPHABET = "23456789ABCDEFGHJKMNPQRSTUVWXYZ"
 CODE_LENGTH = 6
-IDLE = timedelta(hours=24)
+DORMANT_AFTER = timedelta(hours=24)
 _MAX_CODE_ATTEMPTS = 5
 
 
@@ -55,15 +55,15 @@ class Membership:
 
     def is_dormant(self, now: datetime) -> bool:
         """Return whether the player's new games and guesses are solo."""
-        return not self.playing and now - self.used_at >= IDLE
+        return not self.playing and now - self.used_at >= DORMANT_AFTER
 
 
-def open_link(tx: Connection, player: Player, now: datetime, rng: Dice) -> Room:
+def open_link(tx: Connection, player: Player, now: datetime, rng: RandomSource) -> Room:
     """Return the player's link room, creating and joining one if they are in none."""
     _lock_player(tx, player.id)
-    current = joined(tx, player.id)
+    current = joined_room(tx, player.id)
     if current is not None:
-        wake(tx, current, player.id, now)
+        mark_active(tx, current, player.id, now)
         return current
     room = _create_room(tx, now, rng)
     _add_member(tx, room, player.id, now)
@@ -91,18 +91,18 @@ def join(tx: Connection, player: Player, code: str, now: datetime) -> Room:
         raise NoSuchRoom(code)
     room = as_room(row)
     _lock_player(tx, player.id)
-    current = joined(tx, player.id)
+    current = joined_room(tx, player.id)
     if current is None or current.id != room.id:
         _remove_member(tx, player.id, now)
         _add_member(tx, room, player.id, now)
         if current is not None:
             _delete_if_unused(tx, current)
     else:
-        wake(tx, room, player.id, now)
+        mark_active(tx, room, player.id, now)
     return room
 
 
-def wake(tx: Connection, room: Room, player_id: int, now: datetime) -> None:
+def mark_active(tx: Connection, room: Room, player_id: int, now: datetime) -> None:
     """Record that a member has used their room, which keeps it from being dormant for them."""
     conditions = members.c.room_id == room.id, members.c.player_id == player_id
     tx.execute(update(members).where(*conditions).values(active_at=now))
@@ -111,21 +111,21 @@ def wake(tx: Connection, room: Room, player_id: int, now: datetime) -> None:
 def leave(tx: Connection, player: Player, now: datetime) -> Room | None:
     """Take the player out of their link room, and return it; None if they were in none."""
     _lock_player(tx, player.id)
-    current = joined(tx, player.id)
+    current = joined_room(tx, player.id)
     if current is not None:
         _remove_member(tx, player.id, now)
         _delete_if_unused(tx, current)
     return current
 
 
-def owned(tx: Connection, player_id: int) -> tuple[Room, list[Member]] | None:
+def owned_room(tx: Connection, player_id: int) -> tuple[Room, list[Member]] | None:
     """Return the link room that a player owns, and its other members. The longest-standing member is the owner."""
-    room = joined(tx, player_id)
+    room = joined_room(tx, player_id)
     room_members = [] if room is None else present(tx, room.id)
     return (room, room_members[1:]) if room is not None and room_members[0].player_id == player_id else None
 
 
-def put_out(tx: Connection, player_id: int, now: datetime) -> None:
+def remove_member(tx: Connection, player_id: int, now: datetime) -> None:
     """Remove a player from their link room. Call `change_code` too, or they can rejoin."""
     _lock_player(tx, player_id)
     _remove_member(tx, player_id, now)
@@ -136,7 +136,7 @@ def wait_for(tx: Connection, room: Room, friends: int | None) -> None:
     tx.execute(update(rooms).where(rooms.c.id == room.id).values(awaits=friends))
 
 
-def change_code(tx: Connection, room: Room, rng: Dice) -> str:
+def change_code(tx: Connection, room: Room, rng: RandomSource) -> str:
     """Give a link room a new code, which invalidates the old one."""
     for _ in range(_MAX_CODE_ATTEMPTS):
         code = _draw_code(rng)
@@ -147,7 +147,7 @@ def change_code(tx: Connection, room: Room, rng: Dice) -> str:
     raise TryAgain("cannot generate an unused room code")
 
 
-def _draw_code(rng: Dice) -> str:
+def _draw_code(rng: RandomSource) -> str:
     """Draw a code with both letters and digits, because either alone could be read as a guess."""
     while True:
         code = "".join(rng.sample(ALPHABET, CODE_LENGTH))
@@ -167,7 +167,7 @@ def _delete_if_unused(tx: Connection, room: Room) -> None:
         tx.execute(delete(rooms).where(rooms.c.id == room.id))
 
 
-def joined(tx: Connection, player_id: int) -> Room | None:
+def joined_room(tx: Connection, player_id: int) -> Room | None:
     """Return the link room that a player is in."""
     row = tx.execute(_JOINED, {"player": player_id}).one_or_none()
     return None if row is None else as_room(row)
@@ -210,7 +210,7 @@ _PRESENT = members.c.left_at.is_(None)
 _PRESENT_IN = (
     select(members.c.room_id, players.c.id, players.c.first_name, players.c.last_name)
     .join(players, players.c.id == members.c.player_id)
-    .where(listed(members.c.room_id, "rooms"), _PRESENT)
+    .where(in_list(members.c.room_id, "rooms"), _PRESENT)
     .order_by(members.c.joined_at, players.c.id)
 )
 _LINK: AnySelect = select(*COLUMNS).where(rooms.c.kind == RoomKind.LINK)
@@ -240,7 +240,7 @@ def _lock_player(tx: Connection, player_id: int) -> None:
     tx.execute(select(players.c.id).where(players.c.id == player_id).with_for_update(key_share=True))
 
 
-def _create_room(tx: Connection, now: datetime, rng: Dice) -> Room:
+def _create_room(tx: Connection, now: datetime, rng: RandomSource) -> Room:
     for _ in range(_MAX_CODE_ATTEMPTS):
         code = _draw_code(rng)
         # The title must not be a person's name, which would survive their being forgotten.

@@ -15,13 +15,13 @@ from typing import Any, Protocol
 
 from sqlalchemy import Connection, Table, bindparam, select, update
 
-from codemojex.game.calendar import clock, read_clock
+from codemojex.game.calendar import format_clock, read_clock
 from codemojex.game.keyboards import DEFAULT_THEME, THEMES, Level
 from codemojex.game.modes import DEFAULT_MODE, Mode
 from codemojex.play.people.languages import LANGUAGES
-from codemojex.play.rooms.games import LEAST_MINUTES, MOST_MINUTES
+from codemojex.play.rooms.games import MAX_MINUTES, MIN_MINUTES
 from codemojex.store.schema import AnyRow, chats, players
-from codemojex.store.statements import listed
+from codemojex.store.statements import in_list
 
 # The chosen value of each setting, by name. Settings that were never changed are missing.
 Chosen = Mapping[str, str]
@@ -69,7 +69,7 @@ def _words(words: Iterable[str]) -> dict[str, Any]:
 def _parse_minutes(typed: str) -> str | None:
     if not (typed.isascii() and typed.isdigit()) or len(typed) > 4:
         return None
-    return str(int(typed)) if LEAST_MINUTES <= int(typed) <= MOST_MINUTES else None
+    return str(int(typed)) if MIN_MINUTES <= int(typed) <= MAX_MINUTES else None
 
 
 _HOURS = ("08:00", "09:00", "10:00", "12:00", "15:00", "18:00", "19:00", "20:00", "21:00")
@@ -77,7 +77,7 @@ _HOURS = ("08:00", "09:00", "10:00", "12:00", "15:00", "18:00", "19:00", "20:00"
 
 def _parse_time(typed: str) -> str | None:
     minute = read_clock(typed)
-    return None if minute is None else clock(minute)
+    return None if minute is None else format_clock(minute)
 
 
 def _by_name(*settings: Setting) -> Mapping[str, Setting]:
@@ -177,7 +177,7 @@ def is_chosen(group: _HasSettings, name: str, word: str, thread_id: int = 0) -> 
 
 
 _GROUP_SETTINGS = select(chats.c.id, chats.c.settings).where(
-    listed(chats.c.id, "ids"), chats.c.settings.is_not(None)
+    in_list(chats.c.id, "ids"), chats.c.settings.is_not(None)
 )
 
 

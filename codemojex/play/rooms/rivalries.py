@@ -34,7 +34,7 @@ from codemojex.play.people.players import full_name
 from codemojex.play.rooms.games import is_valid_id
 from codemojex.store.predicates import IS_CLOSED
 from codemojex.store.schema import AnyRow, AnySelect, challenges, finishes, games, players
-from codemojex.store.statements import listed
+from codemojex.store.statements import in_list
 
 
 @dataclass(frozen=True, slots=True)
@@ -181,7 +181,7 @@ def _duels(*, pair: bool, many: bool = False) -> Subquery:
     """
 
     def named(column: ColumnElement[int], name: str) -> ColumnElement[bool]:
-        return listed(column, f"{name}s") if many else column == bindparam(name)
+        return in_list(column, f"{name}s") if many else column == bindparam(name)
 
     sent, answered = finishes.alias("sent"), finishes.alias("answered")
     tables = (
@@ -261,7 +261,7 @@ def _duel_details() -> AnySelect:
         select(duels, games.c.opened_by, players.c.first_name, players.c.last_name)
         .join_from(duels, games, games.c.id == duels.c.game_id)
         .join(players, players.c.id == duels.c.rival_id)
-        .where(listed(duels.c.game_id, "games"))
+        .where(in_list(duels.c.game_id, "games"))
     )
 
 

@@ -12,7 +12,7 @@ from typing import Any
 from sqlalchemy import Connection, bindparam, null, select, update
 
 from codemojex.store.schema import AnyRow, chats, players, rooms
-from codemojex.store.statements import listed, upsert
+from codemojex.store.statements import in_list, upsert
 
 
 class RoomKind(StrEnum):
@@ -81,7 +81,7 @@ def enter(tx: Connection, chat: ChatRef, now: datetime) -> Room:
     thread_id = 0 if chat.type == "private" else chat.thread_id or 0
     kind = RoomKind.PRIVATE if chat.type == "private" else RoomKind.TOPIC if thread_id else RoomKind.GROUP
     if kind is not RoomKind.PRIVATE:
-        chat_id = met(tx, chat, now)
+        chat_id = upsert_group(tx, chat, now)
     values = {"kind": kind, "chat_id": chat_id, "thread_id": thread_id, "title": title, "created_at": now}
     entered = tx.execute(_upsert_room(tx.dialect.name), values)
     return Room(entered.scalar_one(), kind, chat_id, thread_id, title)
@@ -101,7 +101,7 @@ def supergroups_of(tx: Connection, chat_ids: Iterable[int]) -> dict[int, int]:
     return {row.id: row.moved_to for row in tx.execute(_MOVED, {"chats": groups})} if groups else {}
 
 
-def met(tx: Connection, group: ChatRef, now: datetime) -> int:
+def upsert_group(tx: Connection, group: ChatRef, now: datetime) -> int:
     """Store a group with its current title, and mark it as reachable.
 
     Returns:
@@ -121,13 +121,13 @@ def met(tx: Connection, group: ChatRef, now: datetime) -> int:
     return group.id
 
 
-def is_in(tx: Connection, chat_id: int) -> bool:
+def is_bot_in_group(tx: Connection, chat_id: int) -> bool:
     """Return whether the bot is known to be in a group."""
     stored = tx.execute(_GROUP_BY_ID, {"chat": chat_id}).one_or_none()
     return stored is not None and stored.unreachable_at is None and stored.moved_to is None
 
 
-def sees(tx: Connection, chat_id: int, everything: bool) -> None:
+def set_sees_all(tx: Connection, chat_id: int, everything: bool) -> None:
     """Record whether the bot receives every message in a group. An unknown id is ignored."""
     tx.execute(update(chats).where(chats.c.id == chat_id).values(sees_all=everything))
 
@@ -137,13 +137,13 @@ def sees_all(tx: Connection, chat_id: int) -> bool:
     return bool(tx.execute(_SEES_ALL, {"chat": chat_id}).scalar_one_or_none())
 
 
-def unreachable(tx: Connection, chat_id: int, now: datetime) -> None:
+def mark_unreachable(tx: Connection, chat_id: int, now: datetime) -> None:
     """Mark a group as unreachable until it is seen again. An unknown id is ignored."""
     conditions = chats.c.id == chat_id, chats.c.unreachable_at.is_(None)
     tx.execute(update(chats).where(*conditions).values(unreachable_at=now))
 
 
-def met_in_private(tx: Connection, person_id: int) -> bool:
+def has_private_chat(tx: Connection, person_id: int) -> bool:
     """Return whether a person has a private chat with the bot, and the bot may write to it."""
     return tx.execute(_MET_IN_PRIVATE, {"person": person_id}).first() is not None
 
@@ -201,7 +201,7 @@ _MET_IN_PRIVATE = (
     .where(rooms.c.kind == RoomKind.PRIVATE)
 )
 _MOVED = select(chats.c.id, chats.c.moved_to).where(
-    listed(chats.c.id, "chats"), chats.c.moved_to.is_not(None)
+    in_list(chats.c.id, "chats"), chats.c.moved_to.is_not(None)
 )
 _SEES_ALL = select(chats.c.sees_all).where(chats.c.id == bindparam("chat"))
 _GROUP_BY_ID = select(chats.c.kind, chats.c.title, chats.c.unreachable_at, chats.c.moved_to).where(

@@ -15,12 +15,12 @@ from sqlalchemy import Connection, bindparam, func, or_, select
 from codemojex.game.modes import Feedback, feedback
 from codemojex.play.aids import hints
 from codemojex.play.people.players import full_name
-from codemojex.play.results.standings import Place, Standings, among, standings
+from codemojex.play.results.standings import PlayerStanding, Standings, standings, standings_among
 from codemojex.play.rooms import games
 from codemojex.play.rooms.games import GameView
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, AnySelect, cards, guesses, notices, players
-from codemojex.store.statements import listed
+from codemojex.store.statements import in_list
 
 
 class BoardRow(NamedTuple):
@@ -111,9 +111,13 @@ def board(
     cached = None if cache is None else cache.get((game_id, view.open))
     if cached is not None and now is not None and abs(now - cached.at) < _CACHE_TTL:
         mine = None if viewer_id is None else _standing(tx, view, cached.table, viewer_id)
-        own_standings = None if viewer_id is None else among(tx, [game_id], [viewer_id], ()).get(game_id)
+        own_standings = (
+            None if viewer_id is None else standings_among(tx, [game_id], [viewer_id], ()).get(game_id)
+        )
         if mine is not None and own_standings is not None:
-            mine = replace(mine, guesses=own_standings.places[0].guesses, hints=own_standings.places[0].hints)
+            mine = replace(
+                mine, guesses=own_standings.players[0].guesses, hints=own_standings.players[0].hints
+            )
         return BoardView(view, cached.rows, mine)
     game_standings = standings(tx, [game_id])[game_id]
     rows = board_rows(view, game_standings)
@@ -138,13 +142,13 @@ def _is_ranking_hidden(view: GameView) -> bool:
 
 def board_rows(view: GameView, game_standings: Standings) -> tuple[BoardRow, ...]:
     """Return the standings as the game's mode shows them, in an order that reveals nothing more."""
-    rows = [_row(standing, view) for standing in game_standings.places]
+    rows = [_row(standing, view) for standing in game_standings.players]
     if _is_ranking_hidden(view):
         rows.sort(key=lambda row: row.player_id)
     return tuple(rows)
 
 
-def _row(standing: Place, view: GameView) -> BoardRow:
+def _row(standing: PlayerStanding, view: GameView) -> BoardRow:
     best = Feedback()
     if not _is_ranking_hidden(view):
         best = feedback(view.mode, standing.best, standing.exact, standing.misplaced, over=not view.open)
@@ -161,9 +165,12 @@ def _row(standing: Place, view: GameView) -> BoardRow:
 
 
 def _standing(tx: Connection, view: GameView, game_standings: Standings, player_id: int) -> Standing:
-    standing, of = game_standings.of(player_id), 0 if _is_ranking_hidden(view) else game_standings.placed
+    standing, of = (
+        game_standings.of(player_id),
+        0 if _is_ranking_hidden(view) else game_standings.ranked_count,
+    )
     if standing is None:
-        return Standing(None, None, of, hints=len(hints.given(tx, view.id, player_id)))
+        return Standing(None, None, of, hints=len(hints.revealed_symbols(tx, view.id, player_id)))
     row = _row(standing, view)
     return Standing(row.best, row.rank, of, standing.guesses, standing.hints)
 
@@ -225,7 +232,7 @@ def guesses_on(tx: Connection, games_by_card: Mapping[int, GameView]) -> dict[in
     return found
 
 
-def told_guesses(tx: Connection, game: GameView, player_id: int) -> list[FeedLine]:
+def delivered_guesses(tx: Connection, game: GameView, player_id: int) -> list[FeedLine]:
     """Return a player's guesses whose results were delivered, in admission order."""
     query = (
         select(*_LINE_COLUMNS)
@@ -251,7 +258,7 @@ _REPORTED: AnySelect = (
 _ON_CARDS = (
     _REPORTED.add_columns(cards.c.id.label("card"))
     .join(cards, (cards.c.game_id == guesses.c.game_id) & (cards.c.player_id == guesses.c.player_id))
-    .where(listed(cards.c.id, "cards"))
+    .where(in_list(cards.c.id, "cards"))
     .order_by(guesses.c.ordinal)
 )
 
@@ -266,7 +273,7 @@ def _page_query() -> AnySelect:
     on_page = (guesses.c.ordinal <= top) & (guesses.c.ordinal > top - bindparam("max_rows"))
     return (
         _REPORTED.add_columns(last.label("last"))
-        .where(in_game, or_(listed(guesses.c.id, "carried"), on_page))
+        .where(in_game, or_(in_list(guesses.c.id, "carried"), on_page))
         .order_by(guesses.c.ordinal.desc())
     )
 

@@ -31,9 +31,9 @@ from codemojex.store.schema import (
     told_once,
     updates,
 )
-from codemojex.store.statements import listed
+from codemojex.store.statements import in_list
 
-FAR = 3
+OUT_OF_SIGHT = 3
 """The number of messages below a group's card that push it out of sight."""
 _OUT_OF_SIGHT_IN_PRIVATE = (
     2  # with a phone's keyboard open, only one message fits under the newest result and the keys
@@ -56,7 +56,7 @@ class CardView(NamedTuple):
         day: the day of a daily, as YYYY-MM-DD.
         vote: the votes to give up; None if there are none.
         page, pages: start at 1. A group's first page has the newest guesses; a player's second has the More menu.
-        far: later messages have pushed the card out of sight.
+        out_of_sight: later messages have pushed the card out of sight.
         topic: the topic that the card is in.
         learning: the player has guessed in no other game in private, and has not turned tips off.
         hints: the number of hints that the player has taken.
@@ -80,7 +80,7 @@ class CardView(NamedTuple):
     vote: Vote | None = None
     page: int = 1
     pages: int = 1
-    far: bool = False
+    out_of_sight: bool = False
     topic: int = 0
     learning: bool = False
     hints: int = 0
@@ -107,7 +107,7 @@ def card_views(tx: Connection, requested: Collection[Card]) -> dict[int, CardVie
     votable = [
         row.id for row in rows if row.id in shared_ids and row.player_id is None and games[row.id].open
     ]
-    vote_counts: Mapping[int, Vote] = votes.so_far(tx, votable) if votable else {}
+    vote_counts: Mapping[int, Vote] = votes.count_votes(tx, votable) if votable else {}
     views = {}
     for row in rows:
         game = games[row.id]
@@ -125,7 +125,8 @@ def card_views(tx: Connection, requested: Collection[Card]) -> dict[int, CardVie
             code=row.code,
             day=row.day,
             vote=vote_counts.get(game.id),
-            far=row.received + row.sent >= (FAR if row.player_id is None else _OUT_OF_SIGHT_IN_PRIVATE),
+            out_of_sight=row.received + row.sent
+            >= (OUT_OF_SIGHT if row.player_id is None else _OUT_OF_SIGHT_IN_PRIVATE),
             topic=row.topic,
             learning=row.learning,
             hints=row.hints,
@@ -171,16 +172,16 @@ def _card_query() -> AnySelect:
         .join(games, games.c.id == game)
         .join(rooms, rooms.c.id == games.c.room_id)
         .outerjoin(drafts, (drafts.c.game_id == game) & (drafts.c.player_id == player))
-        .where(listed(cards.c.id, "cards"))
+        .where(in_list(cards.c.id, "cards"))
     )
 
 
 def _count_below(table: FromClause, *conditions: ColumnElement[bool]) -> ColumnElement[int]:
-    """Count the messages in ``table`` that come after a card, up to `FAR`."""
+    """Count the messages in ``table`` that come after a card, up to `OUT_OF_SIGHT`."""
     row = table.c
     lower = row.chat_id == cards.c.chat_id, row.message_id > cards.c.message_id
     later = select(row.message_id).where(*lower, row.thread_id == cards.c.topic, *conditions)
-    limited = later.distinct().limit(FAR).correlate(cards).subquery()
+    limited = later.distinct().limit(OUT_OF_SIGHT).correlate(cards).subquery()
     return select(func.count()).select_from(limited).scalar_subquery()
 
 

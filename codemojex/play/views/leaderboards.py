@@ -11,12 +11,12 @@ from sqlalchemy import Connection, and_, bindparam, func, literal, or_, select
 
 from codemojex.game.calendar import day_before, local_day
 from codemojex.play.people.players import full_name
-from codemojex.play.results.periods import EVER, EVERYBODY, month_of, week_of
+from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE, month_of, week_of
 from codemojex.store.schema import AnyRow, players, seasons
 
-FIRST = 10
+TOP_SIZE = 10
 # Ranks are counted only this far, which bounds the query.
-RANKED = 10_000
+MAX_RANK = 10_000
 
 
 class Period(StrEnum):
@@ -39,7 +39,7 @@ class Leader:
     """One player on a rating leaderboard.
 
     Attributes:
-        rank: starts at 1, and ties share a rank, as in 1, 2, 2, 4. `RANKED` + 1 stands for every later rank.
+        rank: starts at 1, and ties share a rank, as in 1, 2, 2, 4. `MAX_RANK` + 1 stands for every later rank.
         name: untrusted text that must be escaped; None if the player has not agreed to be named.
         rating: the rating at the end of the period; None if the player has none.
         provisional: the player has too few rated games.
@@ -74,11 +74,11 @@ def period_key(period: Period, day: str) -> str:
         Period.WEEK: week_of(day),
         Period.MONTH: month_of(day),
         Period.LAST: month_of(day_before(f"{month_of(day)}-01")),
-        Period.ALL: EVER,
+        Period.ALL: ALL_TIME,
     }[period]
 
 
-def board_of_everybody(
+def global_leaderboard(
     tx: Connection, period: Period, at: datetime, tz: str, viewer_id: int | None = None
 ) -> LeaderBoard:
     """Return the global rating leaderboard. It names only the viewer and the players who agreed to be named."""
@@ -90,17 +90,17 @@ def board_of_everybody(
         return Leader(rank, row.player_id, _name(row) if named else None, row.rating)
 
     top = tuple(as_leader(row, 1 + sum(other.rating > row.rating for other in best)) for row in best)
-    if viewer_id is None or len(top) < FIRST or any(row.player_id == viewer_id for row in top):
+    if viewer_id is None or len(top) < TOP_SIZE or any(row.player_id == viewer_id for row in top):
         return LeaderBoard(top)
     mine = tx.execute(_VIEWER_ROW, params | {"player": viewer_id}).one_or_none()
     if mine is None:
         return LeaderBoard(top)
-    ahead = tx.execute(_COUNT_AHEAD, params | {"rating": mine.rating, "max_rows": RANKED}).scalar_one()
+    ahead = tx.execute(_COUNT_AHEAD, params | {"rating": mine.rating, "max_rows": MAX_RANK}).scalar_one()
     ahead -= tx.execute(_BANNED_AHEAD, params | {"rating": mine.rating}).scalar_one()
     return LeaderBoard(top, as_leader(mine, ahead + 1))
 
 
-def board_of_group(
+def group_leaderboard(
     tx: Connection, chat_id: int, period: Period, at: datetime, tz: str, viewer_id: int | None = None
 ) -> LeaderBoard:
     """Return a group's leaderboard, ordered by rating and then by wins in the group."""
@@ -116,8 +116,8 @@ def board_of_group(
         )
         for row in tx.execute(_GROUP, params)
     ]
-    mine = rows[FIRST] if len(rows) > FIRST else None
-    return LeaderBoard(tuple(rows[:FIRST]), mine)
+    mine = rows[TOP_SIZE] if len(rows) > TOP_SIZE else None
+    return LeaderBoard(tuple(rows[:TOP_SIZE]), mine)
 
 
 def _name(row: AnyRow) -> str:
@@ -131,9 +131,9 @@ _ROWS = (
     .where(players.c.banned_at.is_(None))
 )
 _GLOBAL = and_(
-    seasons.c.scope == EVERYBODY, seasons.c.period == bindparam("period"), seasons.c.ranked.is_(True)
+    seasons.c.scope == GLOBAL_SCOPE, seasons.c.period == bindparam("period"), seasons.c.ranked.is_(True)
 )
-_TOP = _ROWS.where(_GLOBAL).order_by(seasons.c.rating.desc(), seasons.c.player_id).limit(FIRST)
+_TOP = _ROWS.where(_GLOBAL).order_by(seasons.c.rating.desc(), seasons.c.player_id).limit(TOP_SIZE)
 _VIEWER_ROW = _ROWS.where(_GLOBAL, seasons.c.player_id == bindparam("player"))
 _COUNT_AHEAD = select(func.count()).select_from(
     select(literal(1))
@@ -160,7 +160,7 @@ def _group_query() -> Any:
 
     def same_player(rated: Any, period: Any) -> Any:
         return and_(
-            rated.c.scope == EVERYBODY, rated.c.period == period, rated.c.player_id == in_group.c.player_id
+            rated.c.scope == GLOBAL_SCOPE, rated.c.period == period, rated.c.player_id == in_group.c.player_id
         )
 
     rating = func.coalesce(in_period.c.rating, all_time.c.rating)
@@ -172,12 +172,12 @@ def _group_query() -> Any:
         .add_columns(func.row_number().over(order_by=(*order, in_group.c.player_id)).label("nth"))
         .join(players, players.c.id == in_group.c.player_id)
         .outerjoin(in_period, same_player(in_period, bindparam("period")))
-        .outerjoin(all_time, same_player(all_time, EVER))
+        .outerjoin(all_time, same_player(all_time, ALL_TIME))
         .where(in_group.c.scope == bindparam("chat"), in_group.c.period == bindparam("period"))
         .where(players.c.banned_at.is_(None))
         .subquery()
     )
-    wanted = or_(candidates.c.nth <= FIRST, candidates.c.player_id == bindparam("viewer"))
+    wanted = or_(candidates.c.nth <= TOP_SIZE, candidates.c.player_id == bindparam("viewer"))
     return select(candidates).where(wanted).order_by(candidates.c.nth)
 
 

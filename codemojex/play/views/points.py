@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from sqlalchemy import ColumnElement, Connection, bindparam, func, select
 
 from codemojex.play.people.players import full_name
-from codemojex.play.results.periods import EVERYBODY
-from codemojex.play.views.leaderboards import FIRST, RANKED, Period, period_key
+from codemojex.play.results.periods import GLOBAL_SCOPE
+from codemojex.play.views.leaderboards import MAX_RANK, TOP_SIZE, Period, period_key
 from codemojex.store.schema import AnyRow, players, points
 
 
@@ -17,7 +17,7 @@ class PointsRow:
     """One player on a points leaderboard.
 
     Attributes:
-        rank: from 1, by points and then player id. `RANKED` + 1 stands for every later rank.
+        rank: from 1, by points and then player id. `MAX_RANK` + 1 stands for every later rank.
         name: unescaped; None if the player has not agreed to be named on the global leaderboard.
     """
 
@@ -37,24 +37,24 @@ class PointsBoard:
 
 
 def points_board(tx: Connection, scope: int, period: Period, today: str, viewer_id: int) -> PointsBoard:
-    """Return the leaderboard of a group's chat id or of `EVERYBODY`, without banned players."""
+    """Return the leaderboard of a group's chat id or of `GLOBAL_SCOPE`, without banned players."""
     params = {"scope": scope, "period": period_key(period, today)}
 
     def as_row(row: AnyRow, rank: int) -> PointsRow:
-        named = scope != EVERYBODY or row.named or row.player_id == viewer_id
+        named = scope != GLOBAL_SCOPE or row.named or row.player_id == viewer_id
         name = full_name(row.first_name, row.last_name) if named else None
         return PointsRow(rank, row.player_id, name, row.points, row.wins)
 
     top = tuple(as_row(row, rank) for rank, row in enumerate(tx.execute(_TOP, params), 1))
-    if len(top) < FIRST or any(row.player_id == viewer_id for row in top):
+    if len(top) < TOP_SIZE or any(row.player_id == viewer_id for row in top):
         return PointsBoard(top)
     mine = tx.execute(_VIEWER_ROW, params | {"player": viewer_id}).one_or_none()
     if mine is None:
         return PointsBoard(top)
     ahead = tx.execute(
-        _COUNT_AHEAD, params | {"player": viewer_id, "points": mine.points, "max_rows": RANKED}
+        _COUNT_AHEAD, params | {"player": viewer_id, "points": mine.points, "max_rows": MAX_RANK}
     ).scalar_one()
-    return PointsBoard(top, as_row(mine, min(ahead, RANKED) + 1))
+    return PointsBoard(top, as_row(mine, min(ahead, MAX_RANK) + 1))
 
 
 _BANNED = select(players.c.id).where(players.c.banned_at.is_not(None)).correlate(None)
@@ -70,7 +70,7 @@ _ROWS = (
     .join(players, players.c.id == points.c.player_id)
     .where(points.c.points > 0)
 )
-_TOP = _ROWS.order_by(points.c.points.desc(), points.c.player_id).limit(FIRST)
+_TOP = _ROWS.order_by(points.c.points.desc(), points.c.player_id).limit(TOP_SIZE)
 _VIEWER_ROW = _ROWS.where(points.c.player_id == bindparam("player"))
 
 

@@ -14,7 +14,7 @@ from codemojex.play.rooms.challenges import FinishedGame
 from codemojex.play.rooms.games import GameView
 from codemojex.store.schema import guesses, rooms
 
-MOST_ROWS = 14
+MAX_ROWS = 14
 """A longer game shows only its last guesses."""
 
 
@@ -23,7 +23,7 @@ class Scorecard:
     """A result that is safe to show to players who do not know the code.
 
     Attributes:
-        rows: the numbers of exact and misplaced symbols in the last `MOST_ROWS` guesses.
+        rows: the numbers of exact and misplaced symbols in the last `MAX_ROWS` guesses.
         used: the number of guesses.
         limit: the number allowed; None for a group's game, whose rows are the guesses of all its players.
         places: the length of the code.
@@ -49,7 +49,7 @@ class Scorecard:
 def of_daily(daily: SharedDaily) -> Scorecard:
     """Return the scorecard of a player's daily."""
     return Scorecard(
-        rows=daily.guesses[-MOST_ROWS:],
+        rows=daily.guesses[-MAX_ROWS:],
         used=len(daily.guesses),
         limit=daily.limit,
         places=daily.places,
@@ -66,7 +66,7 @@ def of_game(tx: Connection, finished: FinishedGame, player_id: int) -> Scorecard
     if tx.execute(_ROOM_KIND, {"room": game.room_id}).scalar_one() in SHARED:
         return of_group(tx, game, player_id, finished.hints)
     return Scorecard(
-        rows=finished.guesses[-MOST_ROWS:],
+        rows=finished.guesses[-MAX_ROWS:],
         used=len(finished.guesses),
         limit=game.guess_limit,
         places=game.places,
@@ -100,5 +100,5 @@ _LATEST = (
     select(guesses.c.ordinal, guesses.c.exact, guesses.c.misplaced)
     .where(guesses.c.game_id == bindparam("game"), guesses.c.late.is_(False))
     .order_by(guesses.c.ordinal.desc())
-    .limit(MOST_ROWS)
+    .limit(MAX_ROWS)
 )

@@ -13,17 +13,17 @@ from sqlalchemy import Connection, bindparam, func, literal, or_, select, union_
 from codemojex.game.duels import DuelScore
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
-from codemojex.game.rating import PROVISIONAL, START
+from codemojex.game.rating import INITIAL_RATING, PROVISIONAL_GAMES
 from codemojex.play.daily import daily, streaks, unsettled
 from codemojex.play.daily.streaks import Streak
 from codemojex.play.daily.unsettled import UnsettledDaily
 from codemojex.play.results import trend
-from codemojex.play.results.periods import EVER, EVERYBODY
+from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE
 from codemojex.play.rooms import games as games_
 from codemojex.play.rooms import rivalries
 from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.rooms import RoomKind
-from codemojex.play.views.boards import FeedLine, told_guesses
+from codemojex.play.views.boards import FeedLine, delivered_guesses
 from codemojex.store.predicates import IS_CLOSED
 from codemojex.store.schema import AnyRow, finishes, games, rooms, seasons, sums, totals
 
@@ -73,7 +73,7 @@ class StatsView:
         pending_rating: the change that such a daily is expected to make when its day ends; None without one.
         trend: the net change over the last ten rated games.
         levels: the levels played, the easiest first.
-        together, first: the number of group games played, and won.
+        group_games, group_wins: the number of group games played, and won.
         duels: the score over all challenges, sent or accepted.
         unrated: how many of the games in ``levels`` were friends' challenges, which are not rated.
     """
@@ -81,8 +81,8 @@ class StatsView:
     rating: int | None = None
     trend: int = 0
     levels: tuple[LevelStats, ...] = ()
-    together: int = 0
-    first: int = 0
+    group_games: int = 0
+    group_wins: int = 0
     streak: Streak = field(default_factory=lambda: Streak(0, 0))
     totals: Totals = field(default_factory=Totals)
     pending_rating: int | None = None
@@ -111,9 +111,9 @@ class StatsView:
         return min(found, key=lambda crack: crack[0], default=None)
 
     @property
-    def missing(self) -> int:
+    def games_until_ranked(self) -> int:
         """The number of games left until the rating is no longer provisional."""
-        return max(0, PROVISIONAL - self.rated)
+        return max(0, PROVISIONAL_GAMES - self.rated)
 
 
 def stats(tx: Connection, player_id: int, today: str) -> StatsView:
@@ -124,7 +124,7 @@ def stats(tx: Connection, player_id: int, today: str) -> StatsView:
     """
     params = {"player": player_id}
     played = tx.execute(_ALL_TIME, params).all()
-    groups = [row for row in played if row.scope != EVERYBODY]
+    groups = [row for row in played if row.scope != GLOBAL_SCOPE]
     levels: dict[Level, tuple[dict[int, int], list[int]]] = {}
     by_level = tx.execute(_BY_LEVEL, params).all()
     for row in by_level:
@@ -134,13 +134,13 @@ def stats(tx: Connection, player_id: int, today: str) -> StatsView:
         else:
             missed.append(row.games)
     view = StatsView(
-        rating=next((row.rating for row in played if row.scope == EVERYBODY), None),
+        rating=next((row.rating for row in played if row.scope == GLOBAL_SCOPE), None),
         trend=trend.of(tx, player_id),
         levels=tuple(
             LevelStats(level, levels[level][0], sum(levels[level][1])) for level in Level if level in levels
         ),
-        together=sum(row.games for row in groups),
-        first=sum(row.wins for row in groups),
+        group_games=sum(row.games for row in groups),
+        group_wins=sum(row.wins for row in groups),
         streak=streaks.of(tx, player_id, today),
         totals=Totals(*tx.execute(_TOTALS, params).one_or_none() or ()),
         duels=rivalries.total(tx, player_id),
@@ -148,7 +148,7 @@ def stats(tx: Connection, player_id: int, today: str) -> StatsView:
     )
     if dailies := unsettled.of(tx, player_id):
         view = replace(
-            view, pending_rating=unsettled.rating_change(dailies, view.rating or START, view.rated)
+            view, pending_rating=unsettled.rating_change(dailies, view.rating or INITIAL_RATING, view.rated)
         )
     return reduce(_with_daily, dailies, view)
 
@@ -247,17 +247,17 @@ def replay(
     game = games_.game(tx, game_id)
     if game is not None and game.open and private:
         day = next((each.day for each in unsettled.of(tx, player_id) if each.game_id == game_id), None)
-        if day is not None and (solved := daily.solved(tx, player_id, day)) is not None:
-            return replace(game, secret=tuple(solved.code)), told_guesses(tx, game, player_id)
+        if day is not None and (solved := daily.result_of(tx, player_id, day)) is not None:
+            return replace(game, secret=tuple(solved.code)), delivered_guesses(tx, game, player_id)
     conditions = finishes.c.game_id == game_id, finishes.c.player_id == player_id
     if game is None or tx.execute(select(finishes.c.game_id).where(*conditions)).first() is None:
         return None
-    return game, told_guesses(tx, game, player_id)
+    return game, delivered_guesses(tx, game, player_id)
 
 
 _OF_PLAYER = finishes.c.player_id == bindparam("player")
 _ALL_TIME = select(seasons.c.scope, seasons.c.rating, seasons.c.games, seasons.c.wins).where(
-    seasons.c.player_id == bindparam("player"), seasons.c.period == EVER
+    seasons.c.player_id == bindparam("player"), seasons.c.period == ALL_TIME
 )
 _BY_LEVEL = union_all(
     select(games.c.level, finishes.c.cracked, finishes.c.guesses, func.count().label("games"))
@@ -267,7 +267,7 @@ _BY_LEVEL = union_all(
     .group_by(games.c.level, finishes.c.cracked, finishes.c.guesses),
     # Games that retention has deleted. It keeps challenge games.
     select(sums.c.level, sums.c.guesses > 0, sums.c.guesses, sums.c.games, literal(0)).where(
-        sums.c.scope == EVERYBODY, sums.c.player_id == bindparam("player")
+        sums.c.scope == GLOBAL_SCOPE, sums.c.player_id == bindparam("player")
     ),
 ).order_by("guesses")
 _TOTALS = select(*(totals.c[each.name] for each in fields(Totals))).where(

@@ -20,9 +20,9 @@ from sqlalchemy.exc import DBAPIError
 
 from codemojex.store import postgres, revision
 from codemojex.store.backups.errors import BadBackup, InUse
-from codemojex.store.driver_errors import Fault, explained, fault_of, reason_of
+from codemojex.store.driver_errors import Fault, describe_outage, fault_of, reason_of
 from codemojex.store.errors import StoreDown
-from codemojex.store.urls import database_url, shown
+from codemojex.store.urls import database_url, display_url
 
 # How long a client that is disconnecting may take to disappear.
 DISCONNECT_S = 2.0
@@ -66,8 +66,10 @@ def store_errors(url: URL) -> Iterator[None]:
     except (DBAPIError, psycopg.Error, sqlite3.Error) as caught:
         error = caught if isinstance(caught, DBAPIError) else DBAPIError(None, None, caught)
         if fault_of(error) in (Fault.STATEMENT, Fault.OPTION):
-            raise BadBackup(f"The database at {shown(url)} reported an error: {reason_of(error)}.") from None
-        raise StoreDown(explained(error, url)) from None
+            raise BadBackup(
+                f"The database at {display_url(url)} reported an error: {reason_of(error)}."
+            ) from None
+        raise StoreDown(describe_outage(error, url)) from None
 
 
 @contextmanager

@@ -24,7 +24,7 @@ from codemojex.store.backups.errors import BadBackup, NotEmpty
 from codemojex.store.backups.transfer import Progress, no_progress, transfer
 from codemojex.store.errors import SchemaBehind, SchemaMissing, StoreError
 from codemojex.store.schema import deployment
-from codemojex.store.urls import database_url, shown
+from codemojex.store.urls import database_url, display_url
 from codemojex.store.version_table import read_revision
 
 Audit: TypeAlias = Callable[[Connection], dict[str, int]]
@@ -64,7 +64,7 @@ def copy_database(
     path = sqlite_path(destination)
     if origin == destination or (path and path == sqlite_path(origin)):
         raise BadBackup(
-            f"Source and target are both {shown(origin)}; set DATABASE_URL to the database to copy from."
+            f"Source and target are both {display_url(origin)}; set DATABASE_URL to the database to copy from."
         )
     if path:
         require_folder(path)
@@ -105,17 +105,17 @@ def _naming_the_argument() -> Iterator[None]:
 def _frozen(url: URL) -> Iterator[Connection]:
     """Open the source and block writes to it, which the copy would miss."""
     if revision.is_missing(url):
-        raise SchemaMissing(f"There is no database to copy at {shown(url)}.")
+        raise SchemaMissing(f"There is no database to copy at {display_url(url)}.")
     # A separate transaction, so that the snapshot includes the last commit of a client that is disconnecting.
     with transaction(url) as tx:
         require_no_clients(tx)
         found, names = read_revision(tx), tables.existing(tx)
     if found is None:
-        raise SchemaMissing(f"The database at {shown(url)} has no tables to copy.")
+        raise SchemaMissing(f"The database at {display_url(url)} has no tables to copy.")
     if found != revision.head():
         revision.require_known(url, found)
         raise SchemaBehind(
-            f"The database at {shown(url)} is at revision {found}; run `codemojex db upgrade` first."
+            f"The database at {display_url(url)} is at revision {found}; run `codemojex db upgrade` first."
         )
     with transaction(url, exclusive=True) as tx:
         if tx.dialect.name == "postgresql":

@@ -13,7 +13,7 @@ from codemojex.store.backups.errors import BadBackup
 from codemojex.store.backups.staging import staged
 from codemojex.store.backups.transfer import transfer
 from codemojex.store.errors import SchemaAhead
-from codemojex.store.urls import database_url, shown
+from codemojex.store.urls import database_url, display_url
 from codemojex.store.version_table import read_revision
 
 
@@ -40,7 +40,7 @@ def back_up(url: str, file: Path, *, replace: bool = False) -> Backup:
     path = access.sqlite_path(source)
     access.require_folder(file)
     if revision.is_missing(source):
-        raise BadBackup(f"There is no database to back up at {shown(source)}.")
+        raise BadBackup(f"There is no database to back up at {display_url(source)}.")
     if path and Path(os.path.realpath(file)) in sqlite_files.files_of(path):
         raise BadBackup(f"{file} is part of the database itself; choose another file.")
     if file.exists() and not _is_replaceable(file):
@@ -52,11 +52,11 @@ def back_up(url: str, file: Path, *, replace: bool = False) -> Backup:
         with access.transaction(source) as tx:
             found, names = read_revision(tx), tables.existing(tx)
             if found is None:
-                raise BadBackup(f"The database at {shown(source)} has no tables to back up.")
+                raise BadBackup(f"The database at {display_url(source)} has no tables to back up.")
             if not path and found > revision.head():
                 raise SchemaAhead(
-                    f"The database at {shown(source)} is at the newer revision {found}, whose additional tables this "
-                    "version would leave out. Make the backup with the version that upgraded it."
+                    f"The database at {display_url(source)} is at the newer revision {found}, whose tables "
+                    "this version would leave out. Make the backup with the version that upgraded it."
                 )
             players = tables.count_rows(tx, "players")
             needs_pg_dump = not path and not access.is_pooled(tx)
@@ -69,7 +69,9 @@ def back_up(url: str, file: Path, *, replace: bool = False) -> Backup:
             pg_archives.dump(source, names, part)
             pg_archives.validate(part)
         elif damage := sqlite_files.find_damage(part):
-            raise BadBackup(f"No backup was written: the database at {shown(source)} is damaged ({damage}).")
+            raise BadBackup(
+                f"No backup was written: the database at {display_url(source)} is damaged ({damage})."
+            )
         else:
             checksum.append(part)
     return Backup("pg_dump" if needs_pg_dump else "sqlite", found, players, file.stat().st_size)

@@ -7,7 +7,7 @@ from pathlib import Path
 from sqlalchemy import URL
 
 from codemojex.store.errors import StoreError
-from codemojex.store.urls import shown
+from codemojex.store.urls import display_url
 
 
 class BadBackup(StoreError):
@@ -33,7 +33,7 @@ class InUse(BadBackup):
 
     def __init__(self, url: URL, reason: str) -> None:
         super().__init__(
-            f"The database at {shown(url)} is in use ({reason}). Stop bots, workers and other clients first."
+            f"The database at {display_url(url)} is in use ({reason}). Stop bots, workers and other clients first."
         )
 
 
@@ -41,4 +41,6 @@ class NotEmpty(BadBackup):
     """The target has data that would be overwritten."""
 
     def __init__(self, url: URL) -> None:
-        super().__init__(f"The database at {shown(url)} is not empty; add --replace to overwrite its data.")
+        super().__init__(
+            f"The database at {display_url(url)} is not empty; add --replace to overwrite its data."
+        )

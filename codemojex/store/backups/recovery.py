@@ -15,7 +15,7 @@ from codemojex.store.backups import access, pg_archives, sqlite_files, tables
 from codemojex.store.backups.errors import BadBackup, DamagedBackup, NotABackup, NotEmpty
 from codemojex.store.backups.transfer import transfer
 from codemojex.store.errors import SchemaAhead
-from codemojex.store.urls import database_url, shown
+from codemojex.store.urls import database_url, display_url
 from codemojex.store.version_table import read_revision
 
 
@@ -61,7 +61,9 @@ def restore(url: str, file: Path, *, replace: bool = False) -> Restored:
     if not pg_archives.is_archive(header):
         raise NotABackup(file)
     if path:
-        raise BadBackup(f"{file} is a PostgreSQL backup, but the configured database is {shown(target)}.")
+        raise BadBackup(
+            f"{file} is a PostgreSQL backup, but the configured database is {display_url(target)}."
+        )
     return _restore_archive(target, file, replace)
 
 

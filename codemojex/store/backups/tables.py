@@ -13,7 +13,7 @@ from codemojex.store import revision, version_table
 from codemojex.store.backups.access import driver_of, require_no_clients
 from codemojex.store.backups.errors import BadBackup
 from codemojex.store.schema import metadata
-from codemojex.store.urls import shown
+from codemojex.store.urls import display_url
 
 VERSION = version_table.NAME
 # Never carried over: the processes they describe would be reported as dead.
@@ -78,5 +78,6 @@ def drop_all(tx: Connection) -> None:
         except psycopg.errors.DependentObjectsStillExist as error:
             example = (error.diag.message_detail or "").partition("\n")[0]
             raise BadBackup(
-                f"Other objects in {shown(tx.engine.url)} depend on the game's tables ({example}); drop them first."
+                f"Other objects in {display_url(tx.engine.url)} depend on the game's tables ({example}); "
+                "drop them first."
             ) from None

@@ -15,7 +15,7 @@ from codemojex.store.backups import tables
 from codemojex.store.backups.access import driver_of, store_errors
 from codemojex.store.backups.errors import BadBackup
 from codemojex.store.schema import AnyRow, UtcDateTime
-from codemojex.store.urls import shown
+from codemojex.store.urls import display_url
 
 Progress: TypeAlias = Callable[[str, int, int], None]
 """Receives the current step, the rows copied so far, and the total."""
@@ -41,7 +41,7 @@ def transfer(
     with store_errors(source.engine.url):
         if different := tables.columns(source) ^ expected:
             raise BadBackup(
-                f"Cannot copy {shown(source.engine.url)}: column {min(different)} does not match schema {at}."
+                f"Cannot copy {display_url(source.engine.url)}: column {min(different)} does not match schema {at}."
             )
         counts = {name: tables.count_rows(source, name) for name in names}
 

@@ -14,7 +14,7 @@ from datetime import datetime
 from sqlalchemy import Connection, bindparam, exists, func, select, update
 
 from codemojex.play.outbox import outbox
-from codemojex.play.outbox.outbox import WAITS, Draft, Mint, NoticeRef
+from codemojex.play.outbox.outbox import PENDING, Mint, NewNotice, NoticeRef
 from codemojex.play.outbox.priority import Priority
 from codemojex.play.people.languages import language_for
 from codemojex.play.rooms.rooms import RoomKind
@@ -57,7 +57,7 @@ def begin(tx: Connection, texts: Mapping[str, str], now: datetime) -> bool:
     Args:
         texts: the message in each supported language, as Telegram HTML.
     """
-    if is_going_on(tx):
+    if is_running(tx):
         return False
     tx.execute(
         broadcasts.insert().values(words=json.dumps(texts, ensure_ascii=False), asked_at=now, failed=0)
@@ -70,34 +70,34 @@ def stop(tx: Connection, now: datetime) -> bool:
     return bool(tx.execute(update(broadcasts).where(_IS_RUNNING).values(ended_at=now)).rowcount)
 
 
-def is_going_on(tx: Connection) -> bool:
+def is_running(tx: Connection) -> bool:
     """Return whether a broadcast has messages left to queue."""
     return tx.execute(select(broadcasts.c.id).where(_IS_RUNNING).limit(1)).first() is not None
 
 
 def is_due(tx: Connection) -> bool:
     """Return whether a broadcast is running and the outbox has room for more of it."""
-    return is_going_on(tx) and outbox.bulk_room(tx) > 0
+    return is_running(tx) and outbox.bulk_capacity(tx) > 0
 
 
 def latest(tx: Connection) -> Broadcast | None:
     """Return the progress of the last broadcast, if there has been one."""
-    pending = select(func.count()).where(WAITS, notices.c.broadcast_id == broadcasts.c.id).scalar_subquery()
+    pending = select(func.count()).where(PENDING, notices.c.broadcast_id == broadcasts.c.id).scalar_subquery()
     last = select(broadcasts, pending.label("pending")).order_by(broadcasts.c.id.desc()).limit(1)
     row = tx.execute(last).one_or_none()
     if row is None:
         return None
-    left = sum(reach(tx, row.after).values()) if row.ended_at is None else 0
+    left = sum(count_recipients(tx, row.after).values()) if row.ended_at is None else 0
     return Broadcast(row.id, row.asked_at, row.told, row.failed or 0, row.pending, left, row.ended_at)
 
 
-def not_queued(tx: Connection) -> int:
+def count_unqueued(tx: Connection) -> int:
     """Count the recipients for whom the last broadcast has queued no message."""
     after = tx.scalar(select(broadcasts.c.after).order_by(broadcasts.c.id.desc()).limit(1))
-    return 0 if after is None else sum(reach(tx, after).values())
+    return 0 if after is None else sum(count_recipients(tx, after).values())
 
 
-def reach(tx: Connection, after: int = 0) -> dict[str, int]:
+def count_recipients(tx: Connection, after: int = 0) -> dict[str, int]:
     """Count the recipients with ids above ``after``, by language."""
     recipients = tx.execute(_REACHABLE, {"after": after, "limit": _NO_LIMIT})
     return dict(Counter(_language(player) for player in recipients if _wants_news(player)))
@@ -106,12 +106,12 @@ def reach(tx: Connection, after: int = 0) -> dict[str, int]:
 def queue_batch(tx: Connection, mint: Mint, now: datetime) -> list[NoticeRef]:
     """Queue the running broadcast for as many more players as the outbox has room for."""
     row = tx.execute(_NEXT).one_or_none()
-    if row is None or not (limit := outbox.bulk_room(tx)):
+    if row is None or not (limit := outbox.bulk_capacity(tx)):
         return []
     texts: dict[str, str] = json.loads(row.words)
     recipients = tx.execute(_REACHABLE, {"after": row.after, "limit": limit}).all()
     drafts = [
-        Draft(
+        NewNotice(
             player.id, "text", {"text": texts[_language(player)]}, priority=Priority.BULK, broadcast_id=row.id
         )
         for player in recipients

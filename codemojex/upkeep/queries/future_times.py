@@ -7,8 +7,8 @@ from datetime import datetime, timedelta
 from sqlalchemy import Connection, func, select, update
 
 from codemojex.play.admission.enqueued import mark_enqueued
-from codemojex.play.lifecycle.schedules import PAUSE, ScheduleKind, plan_daily
-from codemojex.play.outbox.outbox import WAITS
+from codemojex.play.lifecycle.schedules import ROUND_PAUSE, ScheduleKind, plan_daily
+from codemojex.play.outbox.outbox import PENDING
 from codemojex.play.rooms import rooms
 from codemojex.store import changes
 from codemojex.store.clock import database_time
@@ -55,7 +55,7 @@ def _redate_guesses(tx: Connection, now: datetime, future: datetime, limit: int)
 
 def _redate_notices(tx: Connection, now: datetime, future: datetime, limit: int) -> int:
     """Let the notifier find these messages if their wake-up was lost."""
-    query = select(notices.c.id).where(WAITS, notices.c.created_at > future).limit(limit)
+    query = select(notices.c.id).where(PENDING, notices.c.created_at > future).limit(limit)
     selected = notices.c.id.in_(query.with_for_update(skip_locked=True, key_share=True).correlate(None))
     return tx.execute(update(notices).where(selected).values(created_at=now)).rowcount
 
@@ -70,7 +70,7 @@ def _recheck_reminders(tx: Connection, now: datetime, future: datetime, limit: i
 
 
 def _start_rounds(tx: Connection, now: datetime, future: datetime, limit: int) -> int:
-    too_far_ahead = schedules.c.kind == ScheduleKind.ROUND, schedules.c.due_at > future + PAUSE
+    too_far_ahead = schedules.c.kind == ScheduleKind.ROUND, schedules.c.due_at > future + ROUND_PAUSE
     selected = schedules.c.room_id.in_(
         select(schedules.c.room_id).where(*too_far_ahead).limit(limit).correlate(None)
     )

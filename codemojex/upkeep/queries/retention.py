@@ -32,11 +32,11 @@ from sqlalchemy import (
     select,
 )
 
-from codemojex.play.admission.updates import PUT_OFF
-from codemojex.play.outbox.outbox import WAITS
+from codemojex.play.admission.updates import HELD
+from codemojex.play.outbox.outbox import PENDING
 from codemojex.play.results import points, trend
-from codemojex.play.results.periods import EVERYBODY, SHARED
-from codemojex.store.deployment import note_gone
+from codemojex.play.results.periods import GLOBAL_SCOPE, SHARED
+from codemojex.store.deployment import record_deletions
 from codemojex.store.predicates import IS_CLOSED, IS_OPEN
 from codemojex.store.schema import (
     UNCOUNTED,
@@ -58,7 +58,7 @@ from codemojex.store.schema import (
     updates,
     votes,
 )
-from codemojex.store.statements import listed, upsert
+from codemojex.store.statements import in_list, upsert
 
 Key = TypeVar("Key", int, str)
 
@@ -72,19 +72,19 @@ class Step(Generic[Key]):
     """The result of one retention step.
 
     Attributes:
-        gone: the number of rows or games deleted.
+        deleted: the number of rows or games deleted.
         after: the key after which the next step continues.
         increments: there may be more expired rows after that key.
         guesses: guesses deleted with the games.
     """
 
-    gone: int
+    deleted: int
     after: Key
     more: bool
     guesses: int = 0
 
 
-def forget_updates(tx: Connection, older_than: datetime, limit: int) -> int:
+def delete_old_updates(tx: Connection, older_than: datetime, limit: int) -> int:
     """Delete up to ``limit`` records of updates seen before ``older_than``, and return how many.
 
     The records detect duplicates, and Telegram redelivers an update for 24 hours.
@@ -100,11 +100,11 @@ def delete_old_poison(tx: Connection, older_than: datetime) -> int:
     """
     referenced = exists().where(updates.c.update_id == poison.c.update_id)
     return tx.execute(
-        delete(poison).where(poison.c.at < older_than, poison.c.error != PUT_OFF, ~referenced)
+        delete(poison).where(poison.c.at < older_than, poison.c.error != HELD, ~referenced)
     ).rowcount
 
 
-def forget_notices(tx: Connection, older_than: datetime, limit: int, after: str = "") -> Step[str]:
+def delete_old_notices(tx: Connection, older_than: datetime, limit: int, after: str = "") -> Step[str]:
     """Scan ``limit`` notices after the id ``after``, and delete the sent or dropped ones older than ``older_than``.
 
     The notices of an open game are kept, because its cards depend on them.
@@ -114,7 +114,7 @@ def forget_notices(tx: Connection, older_than: datetime, limit: int, after: str 
     ids = [row.id for row in old if row.settled]
     if ids:
         tx.execute(_DELETE_NOTICES, {"ids": ids})
-        note_gone(tx, notices_since=older_than)
+        record_deletions(tx, notices_since=older_than)
     return Step(len(ids), old[-1].id if old else after, len(old) == limit)
 
 
@@ -142,7 +142,7 @@ def fold_games(tx: Connection, older_than: datetime, limit: int, after: int = 0)
         guesses_deleted += _fold(tx, older_than, game_ids)
     if ready:
         days_since = (older_than + _ONE_DAY).date().isoformat()  # a day's margin covers every time zone
-        note_gone(tx, days_since=days_since, games=len(game_ids), guesses=guesses_deleted)
+        record_deletions(tx, days_since=days_since, games=len(game_ids), guesses=guesses_deleted)
     if crowded is not None:
         return Step(len(game_ids), crowded - 1, more=True, guesses=guesses_deleted)
     return Step(len(game_ids), old[-1].id if old else after, len(old) == limit, guesses_deleted)
@@ -171,7 +171,7 @@ def _fold(
 
 def _settled() -> ColumnElement[bool]:
     is_open = exists().where(games.c.id == notices.c.game_id, games.c.state == IS_OPEN)
-    return and_(~WAITS, ~is_open)
+    return and_(~PENDING, ~is_open)
 
 
 _NOTICES = (
@@ -180,7 +180,7 @@ _NOTICES = (
     .order_by(notices.c.id)
     .limit(bindparam("limit"))
 )
-_DELETE_NOTICES = delete(notices).where(listed(notices.c.id, "ids"))
+_DELETE_NOTICES = delete(notices).where(in_list(notices.c.id, "ids"))
 _UPDATES = delete(updates).where(
     updates.c.update_id.in_(
         select(updates.c.update_id)
@@ -211,7 +211,7 @@ def _can_fold() -> ColumnElement[bool]:
         or_(followed, exists().where(rooms.c.id == games.c.room_id, rooms.c.day.is_not(None))),
         games.c.challenge_id.is_(None),
         ~exists().where(challenges.c.game_id == games.c.id),
-        ~exists().where(notices.c.game_id == games.c.id, WAITS),
+        ~exists().where(notices.c.game_id == games.c.id, PENDING),
         ~exists().where(guesses.c.game_id == games.c.id, undelivered),
         ~exists().where(finishes.c.game_id == games.c.id, UNCOUNTED),
     )
@@ -225,7 +225,7 @@ _GAMES = (
 )
 _LOCK = (
     select(games.c.id, games.c.winner_id)
-    .where(listed(games.c.id, "games"))
+    .where(in_list(games.c.id, "games"))
     .order_by(games.c.id)
     .with_for_update(skip_locked=True)
 )
@@ -241,8 +241,8 @@ _NEXT_PLAYERS = (
 
 def _in_games(table: Table, *, by_player: bool) -> ColumnElement[bool]:
     """Build the condition for the rows of the given games, optionally restricted to the given players."""
-    of_games = listed(table.c.game_id, "games")
-    return and_(of_games, listed(table.c.player_id, "players")) if by_player else of_games
+    of_games = in_list(table.c.game_id, "games")
+    return and_(of_games, in_list(table.c.player_id, "players")) if by_player else of_games
 
 
 @cache
@@ -252,7 +252,7 @@ def _sum_upserts(dialect: str, *, by_player: bool) -> Sequence[Any]:
     return [
         _sum_upsert(
             dialect,
-            literal_column(str(EVERYBODY)),
+            literal_column(str(GLOBAL_SCOPE)),
             finishes.c.cracked,
             condition & finishes.c.moved.is_not(None),
         ),
@@ -308,4 +308,4 @@ def _build_deletes(*, by_player: bool) -> Iterator[Delete]:
     for table in (notices, cards, hints, pins, notes, votes, drafts, coachings, finishes, guesses):
         yield delete(table).where(_in_games(table, by_player=by_player))
     if not by_player:
-        yield delete(games).where(listed(games.c.id, "games"))
+        yield delete(games).where(in_list(games.c.id, "games"))

@@ -23,7 +23,7 @@ from sqlalchemy import (
     update,
 )
 
-from codemojex.audit import NOTICE_PATIENCE, PATIENCE
+from codemojex.audit import GRACE_PERIOD, NOTICE_GRACE_PERIOD
 from codemojex.play.admission.enqueued import read_jobs, select_jobs
 from codemojex.play.admission.guesses import GuessJob
 from codemojex.play.daily import daily
@@ -34,8 +34,8 @@ from codemojex.play.outbox.outbox import (
     DROPPED,
     EXHAUSTED,
     NEVER_RESENT,
+    PENDING,
     SENDABLE,
-    WAITS,
     Mint,
     NoticeRef,
 )
@@ -45,7 +45,7 @@ from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store.locks import lock_guess_ids
 from codemojex.store.predicates import IS_OPEN, is_crack, is_waiting
 from codemojex.store.schema import (
-    OF_OTHERS,
+    NOT_FOR_CHAT_OWNER,
     AnySelect,
     games,
     guesses,
@@ -62,7 +62,7 @@ FORGOTTEN = "forgotten"
 
 @dataclass(frozen=True, slots=True)
 class ForgetResult:
-    """The result of one call to `forget_strangers`.
+    """The result of one call to `forget_unregistered`.
 
     Attributes:
         people: the number of people whose data was erased.
@@ -73,7 +73,7 @@ class ForgetResult:
     last_id: int | None
 
 
-def stuck(
+def stuck_guesses(
     tx: Connection,
     older_than: datetime,
     limit: int,
@@ -141,7 +141,7 @@ def _select_unsettled() -> AnySelect:
 _UNSETTLED = _select_unsettled()
 
 
-def unsettled(tx: Connection, now: datetime, tz: str = "UTC") -> list[int]:
+def games_to_settle(tx: Connection, now: datetime, tz: str = "UTC") -> list[int]:
     """Return the ids of the open games that are due to end. Pass each to `settlement.settle`.
 
     Args:
@@ -152,12 +152,12 @@ def unsettled(tx: Connection, now: datetime, tz: str = "UTC") -> list[int]:
     return sorted(game_ids.scalars())
 
 
-def left_untold(tx: Connection) -> bool:
+def any_missing_notice(tx: Connection) -> bool:
     """Return whether any scored guess has no notice. This includes a crack whose game is not settled yet."""
     return tx.execute(select(guesses.c.id).where(*_WITHOUT_NOTICE).limit(1)).first() is not None
 
 
-def untold(tx: Connection, limit: int, now: datetime, mint: Mint) -> list[NoticeRef]:
+def write_missing_notices(tx: Connection, limit: int, now: datetime, mint: Mint) -> list[NoticeRef]:
     """Write notices for up to ``limit`` scored guesses that have none, and return them.
 
     In an open game, the first crack and all later guesses are left for the settlement.
@@ -205,7 +205,7 @@ def mark_sent_guesses_delivered(tx: Connection, limit: int) -> int:
 
 def drop_forgotten(tx: Connection, limit: int, now: datetime) -> int:
     """Drop up to ``limit`` pending notices to forgotten players, and return how many."""
-    query = select(notices.c.id).where(WAITS, notices.c.chat_id < LOWEST_CHAT).limit(limit)
+    query = select(notices.c.id).where(PENDING, notices.c.chat_id < LOWEST_CHAT).limit(limit)
     ids = sorted(tx.execute(query).scalars())
     outbox.drop(tx, ids, FORGOTTEN, now)
     return len(ids)
@@ -213,15 +213,15 @@ def drop_forgotten(tx: Connection, limit: int, now: datetime) -> int:
 
 def expire_future_claims(tx: Connection, now: datetime) -> int:
     """Backdate claims that are dated in the future so that they count as expired, and return how many."""
-    selected = WAITS & (notices.c.sending_at > now + PATIENCE)
-    return tx.execute(update(notices).where(selected).values(sending_at=now - PATIENCE)).rowcount
+    selected = PENDING & (notices.c.sending_at > now + GRACE_PERIOD)
+    return tx.execute(update(notices).where(selected).values(sending_at=now - GRACE_PERIOD)).rowcount
 
 
 def close_exhausted(tx: Connection, limit: int, now: datetime) -> int:
     """Mark notices as delivered if their last allowed attempt got no response in time, and return how many."""
-    exhausted = WAITS & EXHAUSTED & (notices.c.sending_at < now - PATIENCE)
+    exhausted = PENDING & EXHAUSTED & (notices.c.sending_at < now - GRACE_PERIOD)
     ids = sorted(tx.execute(select(notices.c.id).where(exhausted).limit(limit)).scalars())
-    outbox.sent(tx, ids, None, now, ANSWER_LOST)
+    outbox.mark_delivered(tx, ids, None, now, ANSWER_LOST)
     return len(ids)
 
 
@@ -230,20 +230,20 @@ class RetryResult:
     """The numbers of dropped notices, by the result of retrying them.
 
     Attributes:
-        waiting: are pending again.
+        queued: are pending again.
         unreachable: stay dropped, because their chats are unreachable.
-        over: stay dropped, because they have no attempts left, their text was erased or they are out of date.
+        not_retryable: stay dropped, because they have no attempts left, their text was erased or they are out of date.
     """
 
-    waiting: int
+    queued: int
     unreachable: int
-    over: int
+    not_retryable: int
 
 
 def retry(tx: Connection, chat_ids: Collection[int], notice_ids: Collection[str]) -> RetryResult:
     """Retry the dropped notices that belong to these chats or have these ids."""
     selected = or_(notices.c.chat_id.in_(chat_ids), notices.c.id.in_(notice_ids))
-    has_content = notices.c.card_id.is_not(None) | (notices.c.data != outbox.dumped({}))
+    has_content = notices.c.card_id.is_not(None) | (notices.c.data != outbox.dump_data({}))
     retryable = (
         has_content & ~EXHAUSTED & notices.c.kind.not_in(NEVER_RESENT) & (notices.c.chat_id >= LOWEST_CHAT)
     )
@@ -258,13 +258,13 @@ def retry(tx: Connection, chat_ids: Collection[int], notice_ids: Collection[str]
 
 
 def overdue_notices(tx: Connection, limit: int, now: datetime) -> list[NoticeRef]:
-    """Return up to ``limit`` notices that have been pending for longer than `NOTICE_PATIENCE`."""
-    late = SENDABLE & (notices.c.created_at < now - NOTICE_PATIENCE)
+    """Return up to ``limit`` notices that have been pending for longer than `NOTICE_GRACE_PERIOD`."""
+    late = SENDABLE & (notices.c.created_at < now - NOTICE_GRACE_PERIOD)
     rows = tx.execute(select(notices.c.id, notices.c.chat_id).where(late).limit(limit))
     return [NoticeRef(row.id, row.chat_id) for row in rows]
 
 
-def forget_strangers(tx: Connection, limit: int, after: int = 0) -> ForgetResult:
+def forget_unregistered(tx: Connection, limit: int, after: int = 0) -> ForgetResult:
     """Delete the messages sent to people who are not registered players, and anonymize their updates.
 
     These people have asked to be forgotten, or have only asked for help. A person with pending notices is skipped until
@@ -278,7 +278,7 @@ def forget_strangers(tx: Connection, limit: int, after: int = 0) -> ForgetResult
     unregistered = [row.id for row in rows if row.unregistered]
     for chunk in chunks(unregistered):
         finished = or_(notices.c.sent_at.is_not(None), notices.c.failure.is_not(None))
-        tx.execute(delete(notices).where(notices.c.chat_id.in_(chunk), OF_OTHERS, finished))
+        tx.execute(delete(notices).where(notices.c.chat_id.in_(chunk), NOT_FOR_CHAT_OWNER, finished))
         tx.execute(delete(told_once).where(told_once.c.chat_id.in_(chunk)))
         anonymized = {"chat_id": None, "message_id": None}
         tx.execute(update(updates).where(updates.c.chat_id.in_(chunk)).values(**anonymized))
@@ -296,7 +296,7 @@ def _select_recent_chats() -> AnySelect:
     step = select(next_id, chat.c.nth + 1).where(chat.c.id.is_not(None), chat.c.nth < bindparam("limit"))
     chat = chat.union_all(step)
     known = exists().where(players.c.id == chat.c.id)
-    has_pending = exists().where(notices.c.chat_id == chat.c.id, outbox.WAITS)
+    has_pending = exists().where(notices.c.chat_id == chat.c.id, outbox.PENDING)
     query = select(chat.c.id, (~known & ~has_pending).label("unregistered")).where(chat.c.id.is_not(None))
     return query.order_by(chat.c.nth)
 

@@ -10,7 +10,7 @@ from sqlalchemy import make_url
 from codemojex.testing.game import Game
 from codemojex.testing.groups import Group
 from codemojex.testing.setup import Servers
-from tests.commands import codemojex_here
+from tests.commands import run_codemojex
 from tests.compat.data import database_dump, queue_dump
 from tests.compat.data.changes import migrated
 from tests.compat.data.recorders.restart import restarted
@@ -43,7 +43,7 @@ class Installation:
 
     def command(self, *words: str) -> None:
         """Run `codemojex` and assert that it succeeds."""
-        run = codemojex_here(*words, home=self._servers.home, DATABASE_URL=self.database_url)
+        run = run_codemojex(*words, home=self._servers.home, DATABASE_URL=self.database_url)
         assert run.returncode == 0, run.stdout + run.stderr
 
     def running(self) -> AbstractAsyncContextManager[Game]:

@@ -6,7 +6,7 @@ import pytest
 
 from codemojex.config.settings import BadSettings
 from codemojex.local.play_options import PlayOptions, read_options
-from tests.commands import codemojex_here
+from tests.commands import run_codemojex
 
 SECRET = "🍎🍌🍇🍓🍒🍍"
 
@@ -30,7 +30,7 @@ SECRET = "🍎🍌🍇🍓🍒🍍"
 def test_read_options_picks_the_level_that_fits_the_secret(keyboard, typed, level, secret):
     setup = read_options(PlayOptions(typed, keyboard))
 
-    assert (setup.usual.level, setup.secret) == (level, tuple(secret))
+    assert (setup.defaults.level, setup.secret) == (level, tuple(secret))
 
 
 @pytest.mark.parametrize(
@@ -43,7 +43,7 @@ def test_read_options_rejects_a_secret_that_no_release_accepted(keyboard, secret
 
 @pytest.mark.parametrize("option", [("--keyboard", "easy"), ("--mode", "blind")], ids=" ".join)
 def test_play_with_options_of_the_first_release_reaches_a_win(option, short_folder, starts_processes):
-    run = codemojex_here(
+    run = run_codemojex(
         "play", *option, "--secret", SECRET, home=short_folder, stdin=f"/new\n{SECRET}\n/verify"
     )
 

@@ -13,12 +13,12 @@ from pathlib import Path
 import pytest
 
 from codemojex.config.settings import BadSettings
-from codemojex.local.access import recall
+from codemojex.local.access import load_address
 from codemojex.local.saved_games import adopt
 from codemojex.local.telegram import LocalTelegram, Message
 from codemojex.local.web import People, Storage
 from codemojex.store import revision
-from tests.commands import codemojex_here
+from tests.commands import run_codemojex
 from tests.compat.data.changes import migrated
 from tests.compat.data.record import PLAY_SECRET
 from tests.compat.data.recordings import data_of, read, read_json, unpack_saved_games
@@ -53,7 +53,7 @@ def saved_message_ids(person_or_group: dict) -> set[int]:
 
 def win_the_open_game(home: Path, **settings: str) -> str:
     """Send the recorded game's secret, assert that it wins as the second guess, and return stderr."""
-    run = codemojex_here("play", home=home, stdin=PLAY_SECRET, **settings)
+    run = run_codemojex("play", home=home, stdin=PLAY_SECRET, **settings)
     assert run.returncode == 0, run.stderr
     assert execute(home / "play", "SELECT guesses, won FROM finishes ORDER BY game_id") == [(1, 1), (2, 1)]
     return run.stderr
@@ -84,7 +84,7 @@ async def test_web_page_keeps_its_address_people_and_messages(release, tmp_path)
     assert message_ids(people.groups[saved_group["id"]].messages) == saved_message_ids(saved_group)
     for person in saved["people"]:
         assert message_ids(people.people[person["id"]].messages) == saved_message_ids(person)
-    assert recall(tmp_path / "play/page.key").key == address["key"]
+    assert load_address(tmp_path / "play/page.key").key == address["key"]
 
 
 def test_play_finds_saved_games_that_predate_xdg_data_home(short_folder, starts_processes):

@@ -7,7 +7,7 @@ from emq.connection.delivery import Delivery
 from emq.connection.resp import pack, pack_script
 from emq.keys import Keyspace, slot
 from emq.scripts import script
-from tests.emq.core.makers import Maker, ids, said
+from tests.emq.core.makers import Maker, as_strings, ids
 from tests.servers import ServerProcess
 
 
@@ -52,7 +52,7 @@ async def test_out_of_memory_server_refuses_new_jobs_but_processes_existing_ones
         own_real_server.command("CONFIG", "SET", "maxmemory", "1")
 
         verdicts = await jobs.enqueue_many([(id, b"x") for id in ids(3)])
-        assert said(verdicts) == ["refused:OOM"] * 3
+        assert as_strings(verdicts) == ["refused:OOM"] * 3
         assert all(isinstance(verdict, emq.Refused) and verdict.transient for verdict in verdicts)
 
         # Claiming, extending and settling must keep working, because they free memory.
@@ -74,5 +74,5 @@ async def test_read_only_replica_refuses_each_item_as_transient(replica_url: str
     async with await emq.connect(replica_url) as conn:
         verdicts = await emq.Jobs(conn, queue).enqueue_many([(id, b"x") for id in ids(2)])
 
-    assert said(verdicts) == ["refused:READONLY"] * 2
+    assert as_strings(verdicts) == ["refused:READONLY"] * 2
     assert all(isinstance(verdict, emq.Refused) and verdict.transient for verdict in verdicts)

@@ -9,7 +9,7 @@ import pytest
 import emq
 from emq.keys import Keyspace
 from emq.queue.views import State
-from tests.emq.core.makers import pairs, said
+from tests.emq.core.makers import as_strings, pairs
 from tests.emq.lanes.books import A
 from tests.emq.lanes.books import pairs as fields_of
 
@@ -29,10 +29,10 @@ async def test_resending_a_completed_burst_returns_duplicates(
     conn: emq.Connector, queue: str, chunk: int
 ) -> None:
     jobs, burst = emq.Jobs(conn, queue, chunk=chunk), pairs(30)
-    assert said(await jobs.enqueue_many(burst)) == ["enqueued"] * 30
+    assert as_strings(await jobs.enqueue_many(burst)) == ["enqueued"] * 30
     assert await _complete_pending(jobs, 30) == [id for id, _ in burst]
 
-    assert said(await jobs.enqueue_many(burst)) == ["duplicate"] * 30
+    assert as_strings(await jobs.enqueue_many(burst)) == ["duplicate"] * 30
 
     assert await jobs.claim() is None
 
@@ -45,7 +45,7 @@ async def test_completed_ids_are_duplicates_for_lane_and_scheduled_enqueues_too(
     await lanes.enqueue_many(burst)
     first, *_ = await _complete_pending(lanes, 3)
 
-    assert said(await lanes.enqueue_many(burst)) == ["duplicate"] * 3
+    assert as_strings(await lanes.enqueue_many(burst)) == ["duplicate"] * 3
     assert await jobs.enqueue(first, b"") is emq.DUPLICATE
     assert await jobs.enqueue_in(first, b"", delay_ms=5) is emq.DUPLICATE
 
@@ -75,7 +75,7 @@ async def test_completed_id_can_be_reused_at_once_if_remember_ms_is_zero(
     await jobs.enqueue_many(burst)
     await _complete_pending(jobs, 2)
 
-    assert said(await jobs.enqueue_many(burst)) == ["enqueued"] * 2
+    assert as_strings(await jobs.enqueue_many(burst)) == ["enqueued"] * 2
 
 
 async def test_lease_and_admin_methods_treat_a_completed_job_as_gone(conn: emq.Connector, queue: str) -> None:
@@ -107,7 +107,7 @@ async def test_enqueue_overwrites_leftover_fields_of_a_partial_row(conn: emq.Con
     for id, _ in burst:
         await conn.command("HSET", keys.job(id), "progress", "90", "group", A)
 
-    assert said(await jobs.enqueue_many(burst)) == ["enqueued"] * 2
+    assert as_strings(await jobs.enqueue_many(burst)) == ["enqueued"] * 2
 
     row = fields_of(await conn.command("HGETALL", keys.job(burst[0][0])))
     assert row == {"state": b"pending", "attempts": b"0", "payload": b"x"}

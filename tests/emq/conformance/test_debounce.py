@@ -65,7 +65,7 @@ async def test_the_new_job_needs_no_promotion_however_the_old_one_ends(jobs: emq
             for _ in range(enqueues):
                 _, id = await lanes.enqueue(A, emq.mint("JOB"), "new", key=KEY, debounce_ms=0)
             if reaped:
-                await make.lapse(old.id)
+                await make.expire_lease(old.id)
                 await jobs.reap()
 
             await end(old)
@@ -93,7 +93,7 @@ async def test_the_new_job_waits_for_the_retries_of_the_old_one(
 
     await jobs.retry(old.id, old.token, delay_ms=0)
     assert [claim.id for claim in await ready(jobs)] == [old.id]
-    await make.lapse(old.id)
+    await make.expire_lease(old.id)
     await jobs.reap()
     assert [claim.id for claim in await ready(jobs)] == [old.id]
 

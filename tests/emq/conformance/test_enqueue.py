@@ -12,7 +12,7 @@ from emq.errors import MalformedArgument, WrongKind
 from emq.keys import Keyspace
 from emq.scripts import script
 from tests.emq.conformance import sends_nothing
-from tests.emq.core.makers import Maker, ids, pairs, said
+from tests.emq.core.makers import Maker, as_strings, ids, pairs
 
 
 async def test_a_job_is_written_with_exactly_its_three_fields(
@@ -36,11 +36,11 @@ async def test_enqueue_many_returns_a_verdict_per_item_and_duplicates_on_resend(
 
     verdicts = await jobs.enqueue_many(burst)
 
-    assert said(verdicts) == ["enqueued", "enqueued", "duplicate", "enqueued", "refused:kind"]
+    assert as_strings(verdicts) == ["enqueued", "enqueued", "duplicate", "enqueued", "refused:kind"]
     assert await make.members(make.keys.pending) == sorted([known, *new])
     assert await make.field(known, "payload") == b"first"
 
-    assert said(await jobs.enqueue_many(burst)) == ["duplicate"] * 4 + ["refused:kind"]
+    assert as_strings(await jobs.enqueue_many(burst)) == ["duplicate"] * 4 + ["refused:kind"]
 
     # The id stays reserved after completion.
     claim = await jobs.claim()
@@ -54,7 +54,7 @@ async def test_one_id_twice_in_one_burst_is_enqueued_once(jobs: emq.Jobs, make: 
 
     verdicts = await jobs.enqueue_many([(one, "1"), (other, "2"), (one, "3"), (one, "4")])
 
-    assert said(verdicts) == ["enqueued", "enqueued", "duplicate", "duplicate"]
+    assert as_strings(verdicts) == ["enqueued", "enqueued", "duplicate", "duplicate"]
     assert await make.field(one, "payload") == b"1"
 
 
@@ -81,7 +81,7 @@ async def test_enqueue_many_refuses_only_the_items_with_an_invalid_id(
 
     verdicts = await jobs.enqueue_many([(id, b"x"), (good, b"x"), (id, b"x")])
 
-    assert said(verdicts) == ["refused:kind", "enqueued", "refused:kind"]
+    assert as_strings(verdicts) == ["refused:kind", "enqueued", "refused:kind"]
     assert isinstance(verdicts[0], emq.Refused)
     assert not verdicts[0].transient
     assert await make.members(make.keys.pending) == [good]
@@ -93,7 +93,7 @@ async def test_enqueue_many_sends_nothing_if_every_item_is_invalid(
 ) -> None:
     await conn.close()
 
-    assert said(await jobs.enqueue_many([("x", b""), ("y", b"")])) == ["refused:kind", "refused:kind"]
+    assert as_strings(await jobs.enqueue_many([("x", b""), ("y", b"")])) == ["refused:kind", "refused:kind"]
 
 
 @sends_nothing
@@ -109,7 +109,7 @@ async def test_enqueue_many_refuses_only_the_item_with_an_unencodable_payload(
 ) -> None:
     burst = [(emq.mint("JOB"), b"fine"), (emq.mint("JOB"), payload), (emq.mint("JOB"), "fine")]
 
-    assert said(await jobs.enqueue_many(burst)) == ["enqueued", "refused:payload", "enqueued"]
+    assert as_strings(await jobs.enqueue_many(burst)) == ["enqueued", "refused:payload", "enqueued"]
 
     with pytest.raises(emq.ServerRefused) as refused:
         await jobs.enqueue(emq.mint("JOB"), payload)
@@ -123,7 +123,7 @@ async def test_enqueue_many_refuses_only_the_item_with_an_oversized_payload(jobs
 
     verdicts = await jobs.enqueue_many([(emq.mint("JOB"), long), (emq.mint("JOB"), b"fine")])
 
-    assert said(verdicts) == ["refused:size", "enqueued"]
+    assert as_strings(verdicts) == ["refused:size", "enqueued"]
 
 
 @sends_nothing
@@ -156,7 +156,7 @@ async def test_a_burst_of_thousands_keeps_its_order(jobs: emq.Jobs) -> None:
     verdicts = await jobs.enqueue_many([(id, b"x") for id in many[::2]])
     verdicts = await jobs.enqueue_many([(id, b"x") for id in many])
 
-    assert said(verdicts) == ["duplicate", "enqueued"] * 2_500
+    assert as_strings(verdicts) == ["duplicate", "enqueued"] * 2_500
     assert await jobs.pending_size() == 5_000
 
 
@@ -166,7 +166,7 @@ async def test_job_key_of_the_wrong_type_refuses_only_its_item(jobs: emq.Jobs, m
 
     verdicts = await jobs.enqueue_many([(one, b""), (two, b""), (three, b"")])
 
-    assert said(verdicts) == ["enqueued", "refused:WRONGTYPE", "enqueued"]
+    assert as_strings(verdicts) == ["enqueued", "refused:WRONGTYPE", "enqueued"]
     assert isinstance(verdicts[1], emq.Refused)
     assert not verdicts[1].transient
     assert await make.members(make.keys.pending) == [one, three]

@@ -16,7 +16,7 @@ from emq.queue.flows import OnDeath
 from emq.queue.views import State
 from emq.scripts import script
 from tests.emq.conformance.test_flows import claimed, die
-from tests.emq.flows import job, work_off
+from tests.emq.flows import job, process_all
 from tests.emq.lanes.books import METRICS, A, find_inconsistencies, keys_of
 from tests.emq.runtime.working import running
 
@@ -51,7 +51,7 @@ async def test_cancelling_a_step_fails_the_later_steps(here: emq.Queue, where: e
     await where.cancel(charge[0])
 
     assert await here.flows.enqueue(flow) is emq.DUPLICATE
-    assert await work_off(where, here) == {}
+    assert await process_all(where, here) == {}
     letters = await here.dead_letters.browse()
     assert [letter.id for letter in letters] == [ship[0], receipt[0]]
     assert all(charge[0] in letter.reason and letter.reason.endswith("cancelled") for letter in letters)
@@ -115,7 +115,7 @@ async def test_an_error_that_ends_in_a_nul_leaves_the_parent_requeueable(
     await here.dead_letters.requeue(parent[0])
     await where.dead_letters.requeue(child[0])
 
-    assert await work_off(where, here) == {parent[0]: 1, child[0]: 1}
+    assert await process_all(where, here) == {parent[0]: 1, child[0]: 1}
 
 
 async def test_removing_a_dead_child_lets_its_requeued_parent_run(here: emq.Queue) -> None:
@@ -126,7 +126,7 @@ async def test_removing_a_dead_child_lets_its_requeued_parent_run(here: emq.Queu
     await here.admin.remove(child[0])
     await here.dead_letters.requeue(parent[0])
 
-    assert await work_off(here) == {parent[0]: 1}
+    assert await process_all(here) == {parent[0]: 1}
 
 
 async def test_obliterating_a_queue_ends_the_wait_of_parents_elsewhere(
@@ -134,7 +134,7 @@ async def test_obliterating_a_queue_ends_the_wait_of_parents_elsewhere(
 ) -> None:
     served, failing, ignoring = job(), job(), job()
     await here.flows.enqueue(emq.Flow(served, [emq.Child(job(), queue=there.name)]))
-    await work_off(there, deliver=False)
+    await process_all(there, deliver=False)
     await here.flows.enqueue(emq.Flow(failing, [emq.Child(job(), queue=there.name)]))
     await here.flows.enqueue(emq.Flow(ignoring, [emq.Child(job(), queue=there.name, on_death="ignore")]))
 
@@ -142,7 +142,7 @@ async def test_obliterating_a_queue_ends_the_wait_of_parents_elsewhere(
     assert await there.admin.obliterate()
 
     assert await keys_of(there.conn, there.name) == []
-    assert await work_off(here) == {served[0]: 1, ignoring[0]: 1}
+    assert await process_all(here) == {served[0]: 1, ignoring[0]: 1}
     assert await here.dead_letters.ids() == [failing[0]]
 
 
@@ -170,7 +170,7 @@ async def test_cancelling_a_parent_cancels_its_descendants_in_every_state(
     with pytest.raises(emq.WrongState, match="cancelled"):
         await here.dead_letters.requeue(dead[0])
     assert await here.flows.enqueue(flow) is emq.DUPLICATE
-    assert await work_off(here, where) == {}
+    assert await process_all(here, where) == {}
     await delete_dead(here, dead[0], "remove")
     for queue in (here, where):
         assert await find_inconsistencies(queue.conn, queue.name) == []
@@ -184,7 +184,7 @@ async def test_cancelling_reaches_the_children_of_a_dead_descendant(here: emq.Qu
 
     await here.cancel(root[0])
 
-    assert await work_off(here) == {}
+    assert await process_all(here) == {}
 
 
 async def test_cancelling_a_middle_step_cancels_earlier_steps_and_fails_later_ones(here: emq.Queue) -> None:
@@ -261,7 +261,7 @@ async def test_a_flow_cancelled_while_it_is_being_enqueued_runs_nothing(
 
     await flows.enqueue(emq.Flow(root, [job(), emq.Child(job(), [job()], queue=there.name)]))
 
-    assert await work_off(here, there) == {}
+    assert await process_all(here, there) == {}
 
 
 async def test_cancelling_spares_an_unrelated_job_with_the_id_of_a_child(
@@ -274,7 +274,7 @@ async def test_cancelling_spares_an_unrelated_job_with_the_id_of_a_child(
 
     await here.cancel(root[0])
 
-    assert await work_off(there) == {stranger[0]: 1}
+    assert await process_all(there) == {stranger[0]: 1}
 
 
 @pytest.mark.parametrize("on_death", ["fail", "ignore"])
@@ -308,10 +308,10 @@ async def test_the_id_of_a_deleted_parent_can_be_reused_for_a_plain_job(here: em
     parent, child = job(), job()
     await here.flows.enqueue(emq.Flow(parent, [child]))
     await here.admin.remove(parent[0])
-    await work_off(here)
+    await process_all(here)
     await here.enqueue(*parent)
     await die(here)
 
     await here.dead_letters.requeue(parent[0])
 
-    assert await work_off(here) == {parent[0]: 1}
+    assert await process_all(here) == {parent[0]: 1}

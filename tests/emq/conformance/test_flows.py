@@ -16,8 +16,8 @@ from emq.queue.views import State
 from emq.results import Children
 from tests.emq.conformance import sends_nothing
 from tests.emq.conformance.test_partial_failures import login
-from tests.emq.core.makers import Maker, said
-from tests.emq.flows import EchoMQ, job, work_off
+from tests.emq.core.makers import Maker, as_strings
+from tests.emq.flows import EchoMQ, job, process_all
 from tests.emq.lanes.books import METRICS, A, B, find_inconsistencies, keys_of
 from tests.servers import ServerProcess
 
@@ -101,7 +101,7 @@ async def test_flows_enqueue_many_returns_a_verdict_per_flow(here: emq.Queue) ->
         "refused:children",
         "refused:kind",
     ]
-    assert said(verdicts) == ["enqueued", "duplicate", *refused]
+    assert as_strings(verdicts) == ["enqueued", "duplicate", *refused]
     assert "twice" in verdicts[3].message  # type: ignore[union-attr]
     assert await here.pending_size() == 3
     with pytest.raises(emq.ServerRefused, match="no children"):
@@ -119,7 +119,7 @@ async def test_resending_a_flow_restarts_no_child(conn: emq.Connector, queue: st
 
     assert await here.counts() == emq.results.Counts(1, 1, 0, 0, completed=1, parents=1)
     await here.complete(running.id, running.token)
-    assert set(await work_off(here)) == {flow.job[0], flow.children[2][0]}  # type: ignore[index]
+    assert set(await process_all(here)) == {flow.job[0], flow.children[2][0]}  # type: ignore[index]
 
 
 async def test_resending_a_partly_written_flow_adds_the_missing_children(
@@ -130,19 +130,19 @@ async def test_resending_a_partly_written_flow_adds_the_missing_children(
     parent = job("p")
     await EchoMQ(here.conn, here.name).add(parent[0], [near[0]])
     await here.conn.command("SET", f"emq:{{{here.name}}}:job:{parent[0]}:dependencies", 3)
-    assert await work_off(here) == {near[0]: 1}
+    assert await process_all(here) == {near[0]: 1}
 
     flow = emq.Flow(parent, [near, emq.Child(far, queue=there.name), emq.Child(other, queue=there.name)])
     assert await here.flows.enqueue(flow) is emq.DUPLICATE
 
-    assert await work_off(here, there) == {far[0]: 1, other[0]: 1, parent[0]: 1}
+    assert await process_all(here, there) == {far[0]: 1, other[0]: 1, parent[0]: 1}
 
 
 async def test_a_late_completion_counts_once(here: emq.Queue, make: Maker) -> None:
     flow = emq.Flow(job("p"), [job("a"), job("b")])
     await here.flows.enqueue(flow)
     late = await claimed(here)
-    await make.lapse(late.id)
+    await make.expire_lease(late.id)
     assert await here.reap() == 1
 
     await here.complete(late.id, late.token)
@@ -150,7 +150,7 @@ async def test_a_late_completion_counts_once(here: emq.Queue, make: Maker) -> No
         await here.complete(late.id, late.token)
 
     assert await here.admin.state(flow.job[0]) is State.AWAITING_CHILDREN
-    assert len(await work_off(here)) == 2
+    assert len(await process_all(here)) == 2
 
 
 async def test_child_on_death_policy_decides_the_outcome_of_the_parent(here: emq.Queue) -> None:
@@ -185,7 +185,7 @@ async def test_requeued_parent_waits_again_for_its_requeued_child(
     assert await here.admin.state(flow.job[0]) is State.AWAITING_CHILDREN
     await here.dead_letters.requeue(child)
 
-    assert len(await work_off(here)) == 3
+    assert len(await process_all(here)) == 3
 
 
 async def test_child_death_propagates_to_all_ancestors_across_queues(
@@ -212,7 +212,7 @@ async def test_cross_queue_result_is_delivered_through_the_outbox_and_counted_on
     parent, child = job("p"), job("far")
     await here.flows.enqueue(emq.Flow(parent, [emq.Child(child, queue=there.name), job("near")]))
 
-    assert await work_off(there, deliver=False) == {child[0]: 1}
+    assert await process_all(there, deliver=False) == {child[0]: 1}
     outbox = f"emq:{{{there.name}}}:flow:outbox"
     (signal,) = await here.conn.command("LRANGE", outbox, 0, -1)
     assert signal == f"{here.name}\0{parent[0]}\0{child[0]}\0did far".encode()
@@ -224,7 +224,7 @@ async def test_cross_queue_result_is_delivered_through_the_outbox_and_counted_on
 
     # A duplicate is ignored, both before and after the parent completes.
     assert await here.admin.state(parent[0]) is State.AWAITING_CHILDREN
-    assert len(await work_off(here)) == 2
+    assert len(await process_all(here)) == 2
     await here.conn.command("RPUSH", outbox, signal)
     assert await there.flows.deliver() == 1
     assert await keys_of(here.conn, here.name) == ["metrics:completed"]
@@ -243,7 +243,7 @@ async def test_undeliverable_signals_are_quarantined_and_do_not_block_the_outbox
         await conn.command("RPUSH", base + "flow:outbox", signal)
     await here.flows.enqueue(emq.Flow(parent, [emq.Child(child, queue=there.name)]))
 
-    assert len(await work_off(there, here)) == 2
+    assert len(await process_all(there, here)) == 2
     assert await conn.command("LRANGE", base + "flow:poison", 0, -1) == bad
     assert await conn.command("EXISTS", base + "flow:outbox") == 0
 
@@ -255,7 +255,7 @@ async def test_parent_does_not_wait_for_removed_children(here: emq.Queue, there:
     await here.admin.remove(near[0])
     await there.admin.remove(far[0])
 
-    assert await work_off(there, here) == {parent[0]: 1}
+    assert await process_all(there, here) == {parent[0]: 1}
 
 
 async def test_resending_a_flow_does_not_restart_cancelled_children(
@@ -271,7 +271,7 @@ async def test_resending_a_flow_does_not_restart_cancelled_children(
     await there.cancel(far[0])
     assert await here.flows.enqueue(flow) is emq.DUPLICATE
 
-    assert await work_off(there, here) == {parent[0]: 1}
+    assert await process_all(there, here) == {parent[0]: 1}
 
 
 async def test_resending_a_forgotten_flow_treats_remembered_children_as_completed(
@@ -281,13 +281,13 @@ async def test_resending_a_forgotten_flow_treats_remembered_children_as_complete
     parent, far = job("p"), job("far")
     flow = emq.Flow(parent, [emq.Child(far, queue=there.name)])
     await here.flows.enqueue(flow)
-    assert len(await work_off(there, here)) == 2
+    assert len(await process_all(there, here)) == 2
 
     assert await here.flows.enqueue(flow) is emq.ENQUEUED
 
     assert await there.flows.deliver() == 1
     assert await here.flows.children(parent[0]) == Children({far[0]: b"did far"}, {})
-    assert await work_off(there, here) == {parent[0]: 1}
+    assert await process_all(there, here) == {parent[0]: 1}
 
 
 async def test_children_of_a_removed_parent_still_run(here: emq.Queue) -> None:
@@ -296,16 +296,16 @@ async def test_children_of_a_removed_parent_still_run(here: emq.Queue) -> None:
 
     await here.admin.remove(flow.job[0])
 
-    assert len(await work_off(here)) == 2
+    assert len(await process_all(here)) == 2
     assert not [key for key in await keys_of(here.conn, here.name) if key.startswith(f"job:{flow.job[0]}")]
 
 
 async def test_a_large_flow_waits_for_every_child(here: emq.Queue) -> None:
     flow = emq.Flow(job("p"), [job() for _ in range(450)])
 
-    assert said(await here.flows.enqueue_many([flow, flow])) == ["enqueued", "duplicate"]
+    assert as_strings(await here.flows.enqueue_many([flow, flow])) == ["enqueued", "duplicate"]
 
-    handed_out = await work_off(here)
+    handed_out = await process_all(here)
     assert handed_out == Counter([flow.job[0], *(id for id, _ in flow.children)])  # type: ignore[misc]
 
 
@@ -314,7 +314,7 @@ async def test_emq_processes_a_flow_added_by_echomq(here: emq.Queue, there: emq.
     parent, child = job()[0], job()[0]
     await EchoMQ(here.conn, here.name).add(parent, [child], queue=there.name if across else None)
 
-    handed_out = await work_off(there, here)
+    handed_out = await process_all(there, here)
 
     assert handed_out == {parent: 1, child: 1}
     assert set(await keys_of(here.conn, here.name)) <= METRICS
@@ -372,4 +372,4 @@ async def test_child_completion_interrupted_by_an_acl_error_counts_once(
                     await restricted.queue(where.name).flows.deliver()
             await where.complete_many(claims)
 
-            assert await work_off(where, here) == {parent[0]: 1}, (without, across, group)
+            assert await process_all(where, here) == {parent[0]: 1}, (without, across, group)

@@ -83,7 +83,7 @@ async def test_settling_a_reaped_job_removes_it_from_its_lane_and_the_empty_lane
     jobs: emq.Jobs, make: Maker, settle: Settle
 ) -> None:
     claim = await make.lane_active(GROUP)
-    await make.lapse(claim.id)
+    await make.expire_lease(claim.id)
     assert await jobs.reap() == 1
     assert await make.members(make.keys.lane(GROUP)) == [claim.id]
     assert await make.in_flight(GROUP) is None
@@ -102,7 +102,7 @@ async def test_settling_a_reaped_job_keeps_a_lane_with_other_work_in_the_ring(
 ) -> None:
     claim = await make.lane_active(GROUP)
     other = await make.in_lane(GROUP)
-    await make.lapse(claim.id)
+    await make.expire_lease(claim.id)
     await jobs.reap()
 
     await settle(jobs, claim)
@@ -127,7 +127,7 @@ async def test_grouped_job_in_pending_can_be_settled(jobs: emq.Jobs, make: Maker
 async def test_reap_returns_the_job_to_its_lane_and_the_lane_to_the_ring(jobs: emq.Jobs, make: Maker) -> None:
     lapsed, held = await make.lane_active(GROUP), await make.lane_active(GROUP)
     await make.conn.command("HSET", make.keys.glimit, GROUP, "2")
-    await make.lapse(lapsed.id)
+    await make.expire_lease(lapsed.id)
 
     assert await jobs.reap() == 1
 
@@ -170,7 +170,7 @@ async def test_wake_tokens_of_lanes_are_bounded(jobs: emq.Jobs, make: Maker) -> 
     for _ in range(80):
         claim = await make.lane_active(GROUP)
         await make.conn.command("DEL", make.keys.ring)
-        await make.lapse(claim.id)
+        await make.expire_lease(claim.id)
         await jobs.reap()
 
     assert await make.conn.command("LLEN", make.keys.wake) == 64

@@ -9,7 +9,7 @@ from emq.errors import MalformedArgument, MalformedId, WrongKind
 from emq.ids import group_number, is_valid
 from emq.scripts import script
 from tests.emq.conformance import sends_nothing
-from tests.emq.core.makers import Maker, said
+from tests.emq.core.makers import Maker, as_strings
 from tests.emq.lanes.books import A, B, fill, find_inconsistencies, ids
 
 
@@ -36,12 +36,21 @@ async def test_burst_across_lanes_returns_a_verdict_per_item(lanes: emq.Lanes, m
     ]  # fmt: skip
     verdicts = await lanes.enqueue_many(burst)
 
-    assert said(verdicts) == ["enqueued", "enqueued", "duplicate", "refused:kind", "refused:kind", "enqueued"]
+    assert as_strings(verdicts) == [
+        "enqueued",
+        "enqueued",
+        "duplicate",
+        "refused:kind",
+        "refused:kind",
+        "enqueued",
+    ]
     assert await make.members(make.keys.lane(A)) == sorted([one, three])
     assert await make.members(make.keys.lane(B)) == sorted([known, two])
 
     # Resending is idempotent.
-    assert said(await lanes.enqueue_many(burst)) == ["duplicate"] * 3 + ["refused:kind"] * 2 + ["duplicate"]
+    assert as_strings(await lanes.enqueue_many(burst)) == ["duplicate"] * 3 + ["refused:kind"] * 2 + [
+        "duplicate"
+    ]
     assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
@@ -56,7 +65,7 @@ async def test_invalid_group_refuses_only_its_item(
 
     verdicts = await lanes.enqueue_many([(group, emq.mint("JOB"), b""), (A, good, b"")])
 
-    assert said(verdicts) == ["refused:kind", "enqueued"]
+    assert as_strings(verdicts) == ["refused:kind", "enqueued"]
     assert await lanes.groups() == [A]
     with pytest.raises(emq.ServerRefused, match="kind"):
         await lanes.enqueue_in(group, emq.mint("JOB"), b"", 0)
@@ -75,15 +84,15 @@ async def test_lane_enqueue_many_rejects_an_empty_burst_and_an_unencodable_paylo
     assert await lanes.groups() == []
 
     burst = [(A, emq.mint("JOB"), b""), (A, emq.mint("JOB"), 7)]
-    assert said(await lanes.enqueue_many(burst)) == ["enqueued", "refused:payload"]  # type: ignore[arg-type]
+    assert as_strings(await lanes.enqueue_many(burst)) == ["enqueued", "refused:payload"]  # type: ignore[arg-type]
 
 
 async def test_a_burst_of_thousands_over_hundreds_of_lanes_keeps_its_order(lanes: emq.Lanes) -> None:
     groups = [emq.group("PLR", number) for number in range(300)]
     many = [(groups[at % 300], id, b"x") for at, id in enumerate(ids(3_000))]
 
-    assert said(await lanes.enqueue_many(many[::2])) == ["enqueued"] * 1_500
-    assert said(await lanes.enqueue_many(many)) == ["duplicate", "enqueued"] * 1_500
+    assert as_strings(await lanes.enqueue_many(many[::2])) == ["enqueued"] * 1_500
+    assert as_strings(await lanes.enqueue_many(many)) == ["duplicate", "enqueued"] * 1_500
     assert set((await lanes.depths()).values()) == {10}
 
 

@@ -98,7 +98,7 @@ async def test_token_is_invalid_after_a_delay(lanes: emq.Lanes, make: Maker, pla
 
 async def test_a_delay_after_a_reap_takes_the_job_out_of_its_lane(lanes: emq.Lanes, make: Maker) -> None:
     claim = await claim_from_limited_lane(lanes, more=0)
-    await make.lapse(claim.id)
+    await make.expire_lease(claim.id)
     assert await lanes.reap() == 1
 
     await lanes.delay(claim.id, 1, delay_ms=5)
@@ -134,7 +134,7 @@ async def test_reaped_job_returns_to_its_lane_and_its_holder_can_still_complete_
     lanes: emq.Lanes, make: Maker
 ) -> None:
     claim = await claim_from_limited_lane(lanes)
-    await make.lapse(claim.id)
+    await make.expire_lease(claim.id)
     assert await lanes.reap() == 1
     assert await lanes.depth(A) == 2
 

@@ -46,7 +46,7 @@ async def test_lane_missing_from_the_ring_is_restored_by_the_next_operation(
             await lanes.retry(claim.id, claim.token)
     elif verb == "reap":
         for claim in held:
-            await make.lapse(claim.id)
+            await make.expire_lease(claim.id)
         await lanes.reap()
     else:
         await lanes.promote()

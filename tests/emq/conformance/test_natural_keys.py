@@ -133,7 +133,7 @@ async def test_debounce_creates_a_new_job_if_the_previous_one_has_started(
     _, one = await jobs.enqueue("1", key=KEY)
     claim = await jobs.claim()
     assert claim is not None
-    await make.lapse(one)
+    await make.expire_lease(one)
     await jobs.reap()
 
     verdict, two = await jobs.enqueue("2", key=KEY, debounce_ms=0)

@@ -40,7 +40,7 @@ async def test_ordered_lane_keeps_its_order_through_retries_delays_releases_and_
         assert claim.id == expected[0]
         outcome = rng.choice(["complete", "die", "retry", "delay", "late retry", "release", "expire"])
         if outcome in ("late retry", "expire"):
-            await make.lapse(claim.id)
+            await make.expire_lease(claim.id)
             await lanes.reap()
         if outcome == "complete":
             await lanes.complete(expected.pop(0), claim.token)

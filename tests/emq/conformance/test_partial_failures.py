@@ -165,7 +165,7 @@ async def arrange_job(conn: emq.Connector, make: Maker, step: str) -> emq.Claim:
     """Return the claim of a lane job in the state that ``step`` acts on."""
     claim = await make.lane_active(GROUP)
     if step in ("reap", "reap_group", "reassign"):
-        await make.lapse(claim.id)
+        await make.expire_lease(claim.id)
     if step == "promote":
         await make.jobs.retry(claim.id, claim.token, delay_ms=0)
     if step == "reassign":

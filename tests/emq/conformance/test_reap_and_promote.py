@@ -31,7 +31,7 @@ async def test_reap_requeues_an_expired_lease_counts_it_and_wakes_a_worker(
 async def test_reap_counts_every_expired_lease(jobs: emq.Jobs, make: Maker) -> None:
     claim = await make.reaped()
     await jobs.claim()
-    await make.lapse(claim.id)
+    await make.expire_lease(claim.id)
     await jobs.reap()
 
     assert await make.field(claim.id, "lapses") == b"2"
@@ -109,7 +109,7 @@ async def test_reap_ignores_a_settled_job_that_another_client_put_back_into_acti
     claim: emq.Claim = await getattr(make, state)()
     counts = await jobs.counts()
     stalled = await make.field(claim.id, "lapses")
-    await make.lapse(claim.id)
+    await make.expire_lease(claim.id)
 
     assert await jobs.reap() == 0
 

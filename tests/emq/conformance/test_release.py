@@ -7,7 +7,7 @@ import pytest
 import emq
 from emq.results import Suspect
 from emq.scripts import script
-from tests.emq.core.makers import Maker, pairs, said
+from tests.emq.core.makers import Maker, as_strings, pairs
 from tests.emq.lanes.books import A, B, fill
 
 HOUR_MS = 3_600_000
@@ -19,7 +19,7 @@ async def test_released_jobs_keep_their_place_and_attempt_and_get_a_larger_token
     claims = await jobs.claim_batch(2)
     await make.clear_wake_tokens()
 
-    assert said(await jobs.release_many(claims[::-1])) == ["released"] * 2
+    assert as_strings(await jobs.release_many(claims[::-1])) == ["released"] * 2
 
     assert await make.wakes() == 1
     again = await jobs.claim_batch(2)
@@ -29,9 +29,9 @@ async def test_released_jobs_keep_their_place_and_attempt_and_get_a_larger_token
 async def test_a_released_token_is_fenced_before_the_next_claim(make: Maker) -> None:
     claim = await make.active()
 
-    assert said(await make.jobs.release_many([claim, claim])) == ["released", "stale"]
+    assert as_strings(await make.jobs.release_many([claim, claim])) == ["released", "stale"]
 
-    assert said(await make.jobs.complete_many([claim])) == ["stale"]
+    assert as_strings(await make.jobs.complete_many([claim])) == ["stale"]
     assert await make.jobs.extend_locks([claim], 5_000) == [claim.id]
     assert await make.field(claim.id, "uncounted") == b"1"
 
@@ -47,7 +47,7 @@ async def test_release_many_returns_an_outcome_per_job(make: Maker) -> None:
 
     answers = await make.jobs.release_many([*held, ("nonsense", 1)])
 
-    assert said(answers) == ["gone", "stale", "stale", "stale", "released", "refused:kind"]
+    assert as_strings(answers) == ["gone", "stale", "stale", "stale", "released", "refused:kind"]
     assert await make.members(make.keys.pending) == [held[-1].id]
     with pytest.raises(emq.EmptyPipeline):
         await make.jobs.release_many([])
@@ -117,14 +117,14 @@ async def reviewed(make: Maker) -> emq.Claim:
 
 async def test_expired_leases_count_only_after_the_job_has_crashed_alone(make: Maker) -> None:
     await make.lapsed()
-    await make.lapse((await reviewed(make)).id)
+    await make.expire_lease((await reviewed(make)).id)
     await make.jobs.release_many([await reviewed(make)])
     claim = await reviewed(make)
     assert isinstance(claim, Suspect)
     assert (claim.token, claim.attempt, claim.strikes) == (4, 1, 2)
 
     await make.jobs.isolate(claim.id, claim.token)
-    await make.lapse(claim.id)
+    await make.expire_lease(claim.id)
 
     claim = await reviewed(make)
     assert isinstance(claim, Suspect)

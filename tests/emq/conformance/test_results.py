@@ -62,7 +62,7 @@ async def test_result_is_stored_in_the_expiring_completed_row(jobs: emq.Queue, m
 async def test_result_falls_back_to_polling_if_no_event_arrives(
     jobs: emq.Queue, make: Maker, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(result_waiter, "LOOK_S", 0.05)
+    monkeypatch.setattr(result_waiter, "POLL_INTERVAL_S", 0.05)
     claim = await make.active()
     waits = asyncio.create_task(jobs.result(claim.id, within_s=WITHIN_S))
     await asyncio.sleep(0)

@@ -10,7 +10,7 @@ import emq
 from emq.keys import Keyspace
 from emq.queue.views import State
 from tests.emq.conformance.test_flows import claimed, die
-from tests.emq.flows import EchoMQ, job, work_off
+from tests.emq.flows import EchoMQ, job, process_all
 from tests.emq.lanes.books import METRICS, keys_of
 from tests.emq.runtime.working import running
 
@@ -35,7 +35,7 @@ async def test_a_parent_runs_after_echomq_adds_its_flow_again(
 
     await echomq.add(parent, children)
 
-    assert list(await work_off(shared)) == [*children, parent]
+    assert list(await process_all(shared)) == [*children, parent]
 
 
 async def test_a_flow_that_echomq_adds_after_its_completion_does_not_expire(
@@ -44,7 +44,7 @@ async def test_a_flow_that_echomq_adds_after_its_completion_does_not_expire(
     shared, keys = conn.queue(queue, remember_ms=0), Keyspace(queue)
     parent, children = job()[0], [job()[0], job()[0]]
     await echomq.add(parent, children)
-    await work_off(shared)
+    await process_all(shared)
 
     await echomq.add(parent, children)
     first = await claimed(shared)
@@ -52,7 +52,7 @@ async def test_a_flow_that_echomq_adds_after_its_completion_does_not_expire(
 
     live = [keys.job(parent), keys.job(children[1]), keys.heard(parent, "processed")]
     assert await conn.pipeline([("PTTL", key) for key in live]) == [-1] * 3
-    assert list(await work_off(shared)) == [children[1], parent]
+    assert list(await process_all(shared)) == [children[1], parent]
 
 
 @pytest.mark.parametrize("remember_ms", [0, 300_000])
@@ -61,10 +61,10 @@ async def test_a_signal_delivered_twice_does_not_revive_a_completed_parent(
 ) -> None:
     shared, parent, child = conn.queue(queue, remember_ms=remember_ms), job(), job()
     await shared.flows.enqueue(emq.Flow(parent, [emq.Child(child, queue=there.name)]))
-    await work_off(there, deliver=False)
+    await process_all(there, deliver=False)
     outbox = Keyspace(there.name).outbox
     (signal,) = await conn.command("LRANGE", outbox, 0, -1)
-    await work_off(there, shared)
+    await process_all(there, shared)
 
     await conn.command("RPUSH", outbox, signal)
     await EchoMQ(conn, there.name).pump()

@@ -11,7 +11,7 @@ from emq.errors import MalformedArgument, MalformedId, WrongState
 from emq.ids import encode
 from emq.queue.admin import Admin
 from emq.queue.dead_letters import DeadLetters
-from tests.emq.core.makers import Maker, ids, said
+from tests.emq.core.makers import Maker, as_strings, ids
 from tests.emq.lanes.books import A, fill, find_inconsistencies
 
 
@@ -157,7 +157,7 @@ async def test_requeue_many_returns_an_outcome_per_job(
 
     outcomes = await letters.requeue_many([one, waiting, unknown, two, one])
 
-    assert said(outcomes) == ["requeued", "not dead", "gone", "requeued", "not dead"]
+    assert as_strings(outcomes) == ["requeued", "not dead", "gone", "requeued", "not dead"]
     assert await lanes.depth(A) == 2
     with pytest.raises(MalformedId):
         await letters.requeue_many([one, "nobody"])

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from emq.queue.events import MOST_WAITING, Event, EventPublisher
+from emq.queue.events import MAX_BUFFERED_EVENTS, Event, EventPublisher
 
 
 class RecordingEvents:
@@ -23,7 +23,7 @@ class RecordingEvents:
 async def test_full_buffer_drops_the_oldest_events() -> None:
     events: Any = RecordingEvents()
     publisher = EventPublisher(events, on=True)
-    jobs = [str(number) for number in range(MOST_WAITING + 400)]
+    jobs = [str(number) for number in range(MAX_BUFFERED_EVENTS + 400)]
     for at in range(0, len(jobs), 200):
         publisher.publish_many("completed", jobs[at : at + 200])
     publisher.publish("failed", "last", error="no")
@@ -31,7 +31,7 @@ async def test_full_buffer_drops_the_oldest_events() -> None:
     await publisher.flush()
 
     published = [event.job for event in events.published]
-    assert MOST_WAITING - 200 <= len(published) <= MOST_WAITING
+    assert MAX_BUFFERED_EVENTS - 200 <= len(published) <= MAX_BUFFERED_EVENTS
     assert published == [*jobs, "last"][-len(published) :]
     assert events.published[-1] == Event("failed", "last", {"error": "no"})
     await publisher.flush()

@@ -264,7 +264,7 @@ async def test_subscription_heartbeat_detects_a_frozen_server(
 ) -> None:
     async with await emq.connect(own_real_server.url) as conn:
         server = await conn._topology.server(0)
-        subscription = Subscription(server, await server.take(), beat_s=0.05)
+        subscription = Subscription(server, await server.take(), ping_interval_s=0.05)
         await subscription.subscribe(Keyspace(queue).events, 60)
 
         own_real_server.pause()
@@ -280,7 +280,7 @@ async def test_heartbeat_replies_are_not_delivered_as_events(
 ) -> None:
     async with await emq.connect(own_real_server.url) as conn:
         server = await conn._topology.server(0)
-        subscription = Subscription(server, await server.take(), beat_s=2)
+        subscription = Subscription(server, await server.take(), ping_interval_s=2)
         await subscription.subscribe(Keyspace(queue).events, 60)
         await asyncio.sleep(4.8)  # two heartbeats
         await conn.queue(queue).events.publish("completed", emq.mint("JOB"))

@@ -159,7 +159,7 @@ def kill_servers(*servers: ServerProcess) -> None:
             server.kill()
 
 
-class Watched:
+class SentinelGroup:
     """A master, a replica and one sentinel that watches them under the name ``main``."""
 
     def __init__(self, folder: Path, *more: str) -> None:

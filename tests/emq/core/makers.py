@@ -22,7 +22,7 @@ def pairs(count: int) -> list[tuple[str, bytes]]:
     return [(id, b"x") for id in ids(count)]
 
 
-def said(outcomes: Sequence[object]) -> list[str]:
+def as_strings(outcomes: Sequence[object]) -> list[str]:
     """Return verdicts or settlements as strings."""
     return [str(outcome) for outcome in outcomes]
 
@@ -55,10 +55,10 @@ class Maker:
 
     async def lapsed(self) -> emq.Claim:
         claim = await self.active()
-        await self.lapse(claim.id)
+        await self.expire_lease(claim.id)
         return claim
 
-    async def lapse(self, id: str) -> None:
+    async def expire_lease(self, id: str) -> None:
         """Expire a lease immediately."""
         await self.conn.command("ZADD", self.keys.active, 1, id)
 
@@ -181,7 +181,7 @@ async def exercise_admin_methods(url: str, queue: str) -> None:
         ready = asyncio.Event()
         first_event = asyncio.create_task(_first_event(conn, queue, ready))
         burst = [(a, one, b""), (a, two, b""), (b, three, b""), ("nobody", four, b"")]
-        assert said(await lanes.enqueue_many(burst)) == ["enqueued"] * 3 + ["refused:kind"]
+        assert as_strings(await lanes.enqueue_many(burst)) == ["enqueued"] * 3 + ["refused:kind"]
         assert await emq.Jobs(conn, queue).enqueue(four, b"") is emq.ENQUEUED
         assert await lanes.enqueue_in(b, later, b"", 0) is emq.ENQUEUED
         await lanes.weight(a, 2)

@@ -87,7 +87,7 @@ async def test_later_parts_are_packed_after_earlier_ones_are_written(valkey_url:
 
         def parts():
             for _ in range(3):
-                left.append(wire._taken())
+                left.append(wire._bytes_accepted())
                 yield b"PING\r\n" * 1_000
 
         replies = await wire.exchange(parts(), 3_000, 5.0)

@@ -15,7 +15,7 @@ from emq.ids import encode
 from emq.keys import Keyspace
 from emq.queue.batches import CHUNK, CHUNK_BYTES
 from emq.results import Counts
-from tests.emq.core.makers import ids, pairs, said
+from tests.emq.core.makers import as_strings, ids, pairs
 from tests.proxy import FaultProxy
 from tests.servers import ServerProcess
 
@@ -146,9 +146,9 @@ async def test_out_of_memory_server_refuses_only_the_new_items_of_a_chunk(
             for part, chunk in (("alone", 1), ("together", 5))
         ]
 
-        assert said(verdicts) == ["duplicate", "refused:OOM"] * 8
+        assert as_strings(verdicts) == ["duplicate", "refused:OOM"] * 8
         assert describe(verdicts) == describe(reference)
-        assert said(settled[1]) == ["completed", "gone"] * 4 + ["stale", "gone"] * 4
+        assert as_strings(settled[1]) == ["completed", "gone"] * 4 + ["stale", "gone"] * 4
         assert settled[0] == settled[1]
 
 
@@ -196,7 +196,7 @@ async def test_acl_error_on_one_job_log_does_not_affect_the_rest_of_the_chunk(
                 settled.append(await emq.Jobs(restricted, jobs.name, chunk=chunk).complete_many(burst))
             assert await jobs.counts() == Counts(pending=0, active=1, scheduled=0, dead=0, completed=4)
 
-        assert said(settled[1]) == ["completed"] * 2 + ["refused:NOPERM"] + ["completed"] * 2 + ["gone"]
+        assert as_strings(settled[1]) == ["completed"] * 2 + ["refused:NOPERM"] + ["completed"] * 2 + ["gone"]
         assert describe(settled[1]) == describe(settled[0])
 
 
@@ -206,7 +206,7 @@ async def test_read_only_replica_refuses_each_item_of_a_chunk_as_transient(
     async with await emq.connect(replica_url) as conn:
         verdicts = await enqueue(conn, queue, 2, pairs(5))
 
-    assert said(verdicts) == ["refused:READONLY"] * 5
+    assert as_strings(verdicts) == ["refused:READONLY"] * 5
     assert all(isinstance(verdict, emq.Refused) and verdict.transient for verdict in verdicts)
 
 
@@ -223,14 +223,14 @@ async def test_disconnect_between_chunks_keeps_the_verdicts_already_read(server_
             await enqueue(conn, queue, 5, burst)
 
         # Verdicts are known only for whole chunks whose reply was read.
-        known = said([verdict for verdict in uncertain.value.verdicts if verdict is not None])
+        known = as_strings([verdict for verdict in uncertain.value.verdicts if verdict is not None])
         assert len(uncertain.value.verdicts) == 21
         assert known.count("enqueued") in (0, 5, 10)
         assert known.count("refused:kind") == 1
         assert await emq.Jobs(conn, queue).pending_size() == landed_before + 10
 
         # Resending the burst enqueues the rest.
-        again = said(await enqueue(conn, queue, 5, burst))
+        again = as_strings(await enqueue(conn, queue, 5, burst))
         assert (again.count("duplicate"), again.count("enqueued")) == (10, 10)
 
 

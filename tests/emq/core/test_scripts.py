@@ -17,7 +17,7 @@ import pytest
 import emq
 from emq.keys import NODE_KEYS, Keyspace
 from emq.keys import slot as slot_of
-from emq.nodes import FEW, NodeKeeper
+from emq.nodes import FIRST_CANDIDATES, NodeKeeper
 from emq.previews import Previews
 from emq.queue.admin import Admin
 from emq.queue.dead_letters import DeadLetters
@@ -135,7 +135,7 @@ def test_a_header_names_every_reply_of_the_body(verb: str) -> None:
 def test_refusals_come_before_the_first_write(verb: str) -> None:
     code = body(own_text(verb))
     helpers = (
-        r"\b(?:admit|finish|finish_all|claim_pending|claim_lanes|claim_round|put_in_flight|write_leases|take_out|keep_books|note_end|free_key|replace|count|count_dropped|wake"
+        r"\b(?:admit|finish|finish_all|claim_pending|claim_lanes|claim_round|put_in_flight|write_leases|take_out|note_end|free_key|replace|count|count_dropped|wake"
         r"|ring_\w+)\("
     )
     first_write = min(
@@ -365,7 +365,7 @@ async def test_method_sends_the_keys_and_arguments_in_the_script_header(
     }
     if owner == "NodeKeeper":
         named["nodes"], named["base"] = NODE_KEYS
-    items = {"enqueue": 1, "complete": 1, "deliver": 1, "keep": 1 + FEW}.get(method, 2)
+    items = {"enqueue": 1, "complete": 1, "deliver": 1, "keep": 1 + FIRST_CANDIDATES}.get(method, 2)
     assert ran == verb
     assert list(sent_keys) == [named[slot] for slot in head.keys.values()]
     assert len(sent_args) == len(head.args) + items * head.width

@@ -12,7 +12,7 @@ import pytest
 import emq
 from emq.errors import Unreachable
 from emq.keys import Keyspace
-from tests.emq.core.constellations import Watched, wait_for
+from tests.emq.core.constellations import SentinelGroup, wait_for
 from tests.emq.core.makers import exercise_job_methods, ids
 from tests.servers import Kind, binary_of
 
@@ -20,11 +20,11 @@ pytestmark = pytest.mark.usefixtures("starts_processes")
 
 
 @pytest.fixture
-def watched() -> Iterator[Watched]:
+def watched() -> Iterator[SentinelGroup]:
     if binary_of(Kind.REDIS7) is None:
         pytest.skip("this machine has no redis-server, which is also the sentinel")
     folder = Path(tempfile.mkdtemp(prefix="emq-"))
-    watched = Watched(folder)
+    watched = SentinelGroup(folder)
     try:
         watched.start()
         yield watched
@@ -33,7 +33,9 @@ def watched() -> Iterator[Watched]:
         shutil.rmtree(folder, ignore_errors=True)
 
 
-async def test_the_master_is_found_and_found_again_after_a_failover(watched: Watched, queue: str) -> None:
+async def test_the_master_is_found_and_found_again_after_a_failover(
+    watched: SentinelGroup, queue: str
+) -> None:
     await exercise_job_methods(watched.url, queue)
     async with await emq.connect(watched.url) as conn:
         jobs = emq.Jobs(conn, queue + ".2")
@@ -54,7 +56,7 @@ async def test_the_master_is_found_and_found_again_after_a_failover(watched: Wat
 
 
 async def test_unknown_service_and_missing_sentinel_raise_unreachable(
-    watched: Watched,
+    watched: SentinelGroup,
 ) -> None:
     with pytest.raises(Unreachable, match="other"):
         await emq.connect(watched.url.replace("/main", "/other"))

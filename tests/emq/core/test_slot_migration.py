@@ -163,11 +163,11 @@ async def test_a_job_whose_lease_expires_during_a_migration_runs_again(
 async def test_a_burst_outlasts_the_redirection_limit_without_blocking_other_queues(
     cluster: TestCluster, keys: Keyspace, migration: Migration, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(delivery, "_LONGEST_PAUSE_S", 0.001)
+    monkeypatch.setattr(delivery, "_MAX_PAUSE_S", 0.001)
     async with emq.connect(f"{cluster.url}?max_connections=1") as conn:
         migration.begin()
         burst = asyncio.create_task(conn.queue(keys.queue).enqueue_many([(id, b"") for id in ids(500)]))
-        await migration.refuses(2 * delivery._TURNS)
+        await migration.refuses(2 * delivery._MAX_RESENDS)
 
         assert await conn.queue("bystander").enqueue(emq.mint("JOB"), b"") is emq.ENQUEUED
         migration.finish()
@@ -222,7 +222,7 @@ async def test_plain_reads_and_custom_scripts_follow_their_keys(
 async def test_obliterate_restarts_its_scan_on_the_new_node(
     conn: emq.Connector, keys: Keyspace, migration: Migration, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(admin, "_STEP", 20)
+    monkeypatch.setattr(admin, "_SCAN_COUNT", 20)
     queue = conn.queue(keys.queue)
     await queue.enqueue_many([(id, b"") for id in ids(400)])
     await queue.admin.pause()

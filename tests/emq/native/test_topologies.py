@@ -17,7 +17,7 @@ from emq.connection import native
 from emq.errors import NoNative
 from emq.keys import Keyspace
 from emq.keys import slot as slot_of
-from tests.emq.core.constellations import ClusterNode, TestCluster, Watched, wait_for
+from tests.emq.core.constellations import ClusterNode, SentinelGroup, TestCluster, wait_for
 from tests.emq.core.makers import Maker, exercise_job_methods
 from tests.emq.core.test_cluster import queues_by_node
 from tests.servers import Kind, binary_of
@@ -123,8 +123,8 @@ async def test_one_primary_without_the_module_means_scripts_everywhere(
 async def test_unresponsive_primary_delays_one_call_and_causes_a_fallback_to_scripts(
     cluster: TestCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(native, "_ASK_WITHIN_S", 4.0)
-    monkeypatch.setattr(native, "_ASK_AGAIN_S", 600.0)
+    monkeypatch.setattr(native, "_PROBE_TIMEOUT_S", 4.0)
+    monkeypatch.setattr(native, "_PROBE_RETRY_S", 600.0)
     # The primary that hangs does not own this queue.
     queue = queues_by_node(cluster, "hang")[0]
     async with await emq.connect(cluster.url) as conn:
@@ -266,7 +266,7 @@ async def test_native_support_is_probed_again_after_a_sentinel_failover(module: 
     if binary_of(Kind.REDIS7) is None:
         pytest.skip("this machine has no redis-server, which is also the sentinel")
     folder = Path(tempfile.mkdtemp(prefix="emq-"))
-    watched = Watched(folder, *MAY_LOAD)
+    watched = SentinelGroup(folder, *MAY_LOAD)
     try:
         watched.start()
         assert watched.replica.command("MODULE", "LOAD", str(module)) == b"+OK\r\n"

@@ -502,7 +502,7 @@ def test_fakeredis_waits_for_a_slow_reader(fakeredis_url: str) -> None:
 async def test_start_refuses_a_server_that_is_too_old_and_stops_it(
     monkeypatch: pytest.MonkeyPatch, short_folder: Path
 ) -> None:
-    monkeypatch.setattr("emq.embedded.server.OLDEST", (99, 0))
+    monkeypatch.setattr("emq.embedded.server.MIN_SERVER_VERSION", (99, 0))
 
     with pytest.raises(NoServer, match=r"needs Redis 7\.0 or Valkey 7\.2 or newer"):
         await EmbeddedServer.start(short_folder)

@@ -57,7 +57,7 @@ async def test_forked_child_of_a_killed_owner_does_not_block_the_next_start(
 
         # The new process must not have joined the server that is shutting down.
         await asyncio.sleep(1)
-        assert await ping(server.url) is ServerStatus.THERE
+        assert await ping(server.url) is ServerStatus.READY
         await server.stop()
     finally:
         os.kill(child, signal.SIGKILL)
@@ -70,6 +70,6 @@ async def test_ensure_recreates_a_deleted_socket(short_folder: Path) -> None:
 
         await server.ensure()
 
-        assert await ping(server.url) is ServerStatus.THERE
+        assert await ping(server.url) is ServerStatus.READY
     finally:
         await server.stop()

@@ -80,9 +80,9 @@ async def test_connectors_share_a_node_id_and_the_last_to_close_releases_it(
 
     # After the last connector closes, the id stays reserved only for a short cooldown.
     await first.close()
-    assert (await leased_nodes(own))[number] > nodes.REST_MS
+    assert (await leased_nodes(own))[number] > nodes.REUSE_AFTER_MS
     await second.close()
-    assert (await leased_nodes(own)).get(number, 0) <= nodes.REST_MS
+    assert (await leased_nodes(own)).get(number, 0) <= nodes.REUSE_AFTER_MS
 
 
 async def test_ids_minted_without_a_lease_use_a_separate_sequence_range(own_url: str) -> None:
@@ -245,7 +245,7 @@ async def test_connecting_while_the_last_connector_closes_keeps_the_node_lease(
     _, conn = await asyncio.gather(closing.close(), emq.connect(own_url))
 
     async with conn:
-        assert (await leased_nodes(own))[current_node()] > nodes.REST_MS
+        assert (await leased_nodes(own))[current_node()] > nodes.REUSE_AFTER_MS
 
 
 async def test_minting_continues_in_the_shared_range_after_the_node_lease_expires(
@@ -290,4 +290,4 @@ async def test_forked_child_neither_uses_nor_releases_the_node_id_of_its_parent(
 
         assert emq.parse(theirs).node != current_node()
         assert not has_exclusive_node(theirs)
-        assert (await leased_nodes(own))[current_node()] > nodes.REST_MS
+        assert (await leased_nodes(own))[current_node()] > nodes.REUSE_AFTER_MS

@@ -134,7 +134,7 @@ async def test_late_cut_does_not_disarm_a_newer_fault(proxy: FaultProxy) -> None
     late = proxy.faults
 
     proxy.half_open()
-    proxy.struck(late)
+    proxy.record_cut(late)
 
     assert proxy.faults.half_open
 

@@ -10,7 +10,7 @@ import pytest
 import emq
 from emq.errors import Closed, MalformedArgument
 from emq.results import Refused, Verdict
-from tests.emq.core.makers import pairs, said
+from tests.emq.core.makers import as_strings, pairs
 from tests.proxy import FaultProxy
 
 FULL, FOREIGN = Refused("OOM", "no memory"), Refused("WRONGTYPE", "another key")
@@ -42,7 +42,7 @@ async def test_only_unresolved_items_are_resent_and_verdicts_keep_their_order() 
     verdicts = await emq.send_until_landed(queue, iter("abcde"))
 
     assert queue.sent == ["abcde", "bde", "bde", "d"]
-    assert said(verdicts) == ["enqueued", "duplicate", "refused:WRONGTYPE", "enqueued", "enqueued"]
+    assert as_strings(verdicts) == ["enqueued", "duplicate", "refused:WRONGTYPE", "enqueued", "enqueued"]
 
 
 async def test_burst_with_lost_replies_is_enqueued_once(
@@ -54,7 +54,7 @@ async def test_burst_with_lost_replies_is_enqueued_once(
 
         verdicts = await emq.send_until_landed(emq.Jobs(conn, queue), burst)
 
-    assert said(verdicts) == ["duplicate"] * 100 + ["enqueued"] * 200
+    assert as_strings(verdicts) == ["duplicate"] * 100 + ["enqueued"] * 200
     assert await direct_jobs.pending_size() == 300
 
 

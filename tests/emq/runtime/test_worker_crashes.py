@@ -36,7 +36,7 @@ asyncio.run(main())
 
 async def expire_all(make: Maker) -> None:
     for id in await make.members(make.keys.active):
-        await make.lapse(id)
+        await make.expire_lease(id)
     await make.jobs.reap()
 
 

@@ -92,7 +92,7 @@ async def test_a_requeued_dead_letter_runs_once_more(make: Maker, older_worker: 
 async def test_requeued_dead_letters_do_not_run_alone(make: Maker) -> None:
     ids, together = await enqueued(make.jobs, 2), asyncio.Barrier(2)
     for claim in await make.jobs.claim_batch(2):
-        await make.lapse(claim.id)
+        await make.expire_lease(claim.id)
     await make.jobs.reap()
     await calls_of(make.jobs)
     await make.jobs.dead_letters.requeue_many(ids)

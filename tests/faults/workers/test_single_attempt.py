@@ -55,7 +55,7 @@ async def test_a_task_with_one_attempt_is_never_called_twice(
         else:
             await proxy.stop()  # its handlers keep running
         for id in await make.members(make.keys.active):
-            await make.lapse(id)
+            await make.expire_lease(id)
         await jobs.reap()
         await emq.Worker(jobs, charges.handler).run(until_empty=True)
 

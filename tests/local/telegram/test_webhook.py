@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import socket
 from collections.abc import AsyncIterator
 from itertools import pairwise
 from typing import Any
@@ -91,17 +92,22 @@ async def test_a_slow_webhook_response_times_out_and_is_retried(
 
 
 async def test_updates_stay_pending_until_the_webhook_is_reachable(
-    tg: LocalTelegram, ada: Person, bot: telegram.Bot, endpoint: Endpoint
+    tg: LocalTelegram, ada: Person, bot: telegram.Bot, endpoint: Endpoint, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    def resolve_without_dns(host, *args, resolve=socket.getaddrinfo, **options):
+        if host == "nobody.invalid":
+            raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
+        return resolve(host, *args, **options)
+
+    monkeypatch.setattr(socket, "getaddrinfo", resolve_without_dns)
     await ada.send("one")
     for unreachable_url, expected_error in (
         ("http://127.0.0.1:9/nobody", "Connection refused"),
         ("http://nobody.invalid/", "Failed to resolve host: Name or service not known"),
     ):
         await bot.set_webhook(unreachable_url)
-        attempts = len(
-            tg.deliveries
-        )  # count after set_webhook: until then, an attempt at the old URL may finish
+        # Count after set_webhook: until then, an attempt at the old URL may finish.
+        attempts = len(tg.deliveries)
         await until(lambda before=attempts: len(tg.deliveries) > before)
         assert (await bot.get_webhook_info()).last_error_message == expected_error
     assert (await bot.get_webhook_info()).pending_update_count == 1

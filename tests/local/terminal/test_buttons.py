@@ -86,7 +86,7 @@ async def test_an_empty_draft_line_is_hidden(
     await you.send(text)
     await echo.settled()
 
-    assert [shown.lines for shown in reader.news()] == expected
+    assert [shown.lines for shown in reader.read_new()] == expected
 
 
 async def test_an_edited_or_reposted_card_shows_only_its_new_lines(echo: EchoBot, you: Person) -> None:
@@ -95,7 +95,7 @@ async def test_an_edited_or_reposted_card_shows_only_its_new_lines(echo: EchoBot
     keys = buttons("🍎", "✅")
 
     def new_lines() -> list[tuple[list[str], bool]]:
-        news = [(shown.event.text.split("\n"), shown) for shown in reader.news()]
+        news = [(shown.event.text.split("\n"), shown) for shown in reader.read_new()]
         return [([lines[at] for at in sorted(shown.lines or ())], shown.follows) for lines, shown in news]
 
     await you.send("hello")
@@ -123,12 +123,12 @@ async def test_only_the_last_of_several_unread_edits_is_shown(echo: EchoBot, you
     reader = InboxReader(you, Letters(KEYS))
     await you.send("offer go no")
     await echo.settled()
-    assert len(list(reader.news())) == 1
+    assert len(list(reader.read_new())) == 1
 
     for label in ("go", "no"):
         assert await press(you, reader.buttons, f"/press {label}") is not None
         await echo.settled()
-    [first, second, edit] = list(reader.news())
+    [first, second, edit] = list(reader.read_new())
 
     assert [first.event.detail, second.event.detail] == ["pressed go", "pressed no"]
     assert edit.event.text.endswith("now go\nnow no")

@@ -13,7 +13,7 @@ import pytest
 
 from codemojex.local.telegram import Person
 from codemojex.local.terminal import chat
-from codemojex.local.terminal.pipe import lines
+from codemojex.local.terminal.pipe import read_lines
 from codemojex.texts.console import console
 from tests.local.terminal.conftest import KEYS, EchoBot
 
@@ -117,7 +117,7 @@ def test_the_stdin_thread_exits_cleanly_when_the_loop_stops_early(monkeypatch: p
     os.write(writing, b"line\n" * 200)
 
     async def take_one(stdin: TextIO) -> str:
-        return await anext(lines(stdin))
+        return await anext(read_lines(stdin))
 
     with os.fdopen(reading, encoding="utf-8") as stdin:
         first_line = asyncio.run(take_one(stdin))

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 from codemojex.local.telegram import Event, EventKind, Message
 from codemojex.local.telegram.entities import parse_html, utf16_length
 from codemojex.local.terminal.incoming import ShownMessage
-from codemojex.local.terminal.output import plain, render_lines, styled_text
+from codemojex.local.terminal.output import render_lines, render_plain, styled_text
 
 
 def make_message(html: str, **extra: Any) -> Message:
@@ -27,7 +27,7 @@ def shown_event(
 
 
 def printed(kind: EventKind, message: Message | None = None, detail: str = "", **extra: Any) -> str:
-    return plain(shown_event(kind, message, detail, **extra), "edited")
+    return render_plain(shown_event(kind, message, detail, **extra), "edited")
 
 
 def test_styled_applies_each_entity_to_its_own_span() -> None:

@@ -12,8 +12,8 @@ DESKTOP = (1180, 820)
 PHONE = (390, 844)
 # Console messages that the browser logs when a test cuts the connection or provokes a refusal.
 _EXPECTED_MESSAGES = ("WebSocket", "ERR_CONNECTION", "status of 409")
-PATIENCE_MS = 60_000
-expect.set_options(timeout=PATIENCE_MS)
+TIMEOUT_MS = 60_000
+expect.set_options(timeout=TIMEOUT_MS)
 
 Scheme = Literal["light", "dark"]
 
@@ -47,7 +47,7 @@ class Windows:
         )
         self._contexts.append(context)
         page = await context.new_page()
-        page.set_default_timeout(PATIENCE_MS)
+        page.set_default_timeout(TIMEOUT_MS)
         page.on("console", lambda message: self._record(message.type in ("error", "warning"), message.text))
         page.on("pageerror", lambda error: self._record(True, str(error)))
         page.on("dialog", lambda dialog: self._record(True, f"a dialog: {dialog.message}"))

@@ -13,7 +13,7 @@ import urllib.request
 
 import pytest
 
-from tests.commands import codemojex_here
+from tests.commands import run_codemojex
 from tests.ports import held
 
 pytestmark = pytest.mark.usefixtures("starts_processes")
@@ -108,7 +108,7 @@ def test_play_web_accepts_game_options_and_saves_nothing_if_ephemeral(short_fold
 
 
 def test_play_web_reports_an_invalid_option_in_one_line(short_folder):
-    run = codemojex_here("play", "--web", "--mode", "chess", home=short_folder, stdin="")
+    run = run_codemojex("play", "--web", "--mode", "chess", home=short_folder, stdin="")
 
     assert run.returncode == 1
     assert run.stderr.count("\n") == 1

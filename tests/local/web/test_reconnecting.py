@@ -6,7 +6,7 @@ import asyncio
 
 from playwright.async_api import expect
 
-from codemojex.local.access import recall
+from codemojex.local.access import load_address
 from codemojex.local.telegram import LocalTelegram
 from codemojex.local.web import Listener, People, Site, Symbols
 from tests.local.web.tab import PHONE, Windows
@@ -81,7 +81,7 @@ async def test_the_page_reconnects_after_the_game_is_restarted(browser, tmp_path
         await expect(ada.page.locator("#banner")).to_contain_text("Offline: the game was stopped")
 
     # In the next run, the feed's numbers restart and pass the last one that the page saw.
-    with held(recall(key_file).port):
+    with held(load_address(key_file).port):
         async with LocalTelegram() as telegram:
             again = await _start_site(telegram, key_file)
             group = next(iter(telegram.groups.values()))

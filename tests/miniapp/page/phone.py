@@ -10,7 +10,7 @@ from typing import Any
 
 from playwright.async_api import Browser, ConsoleMessage, Locator, Page, Request
 
-from tests.local.web.tab import PATIENCE_MS, Tab
+from tests.local.web.tab import TIMEOUT_MS, Tab
 from tests.miniapp.page.app import App
 from tests.miniapp.page.devices import SCREENSHOTS, Device
 
@@ -35,7 +35,7 @@ class Phone(Tab):
         self.expected: list[str] = []
         self._allowed = allowed
         self._screenshots = SCREENSHOTS and str(SCREENSHOTS / str(device) / "{}.png")
-        page.set_default_timeout(PATIENCE_MS)
+        page.set_default_timeout(TIMEOUT_MS)
         page.on("console", self._on_console)
         page.on("request", self._on_request)
         page.on("pageerror", lambda error: self.faults.append(str(error)))

@@ -7,7 +7,7 @@ import asyncio
 import pytest
 from playwright.async_api import Route, expect
 
-from tests.local.web.tab import PATIENCE_MS
+from tests.local.web.tab import TIMEOUT_MS
 from tests.miniapp.page.app import SECRET
 
 pytestmark = pytest.mark.game(secret=SECRET)
@@ -69,7 +69,7 @@ async def test_each_guess_counts_once_after_drops_double_taps_and_reloads(game, 
     async def reload_in_flight(guess: str, *, committed: bool) -> None:
         held: asyncio.Queue[Route] = asyncio.Queue()
         await submit_into(lambda route: held.put_nowait(route), guess)
-        route = await asyncio.wait_for(held.get(), PATIENCE_MS / 1000)
+        route = await asyncio.wait_for(held.get(), TIMEOUT_MS / 1000)
         if committed:
             await route.fetch()
         async with phone.page.expect_response(GUESS_ROUTE) as resent:

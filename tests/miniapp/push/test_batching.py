@@ -117,7 +117,7 @@ async def test_a_player_whose_row_is_locked_stops_holding_up_the_others():
             raise StoreLocked("a row is locked")
         return players
 
-    shared = SharedTransactions(commit, most=10)
+    shared = SharedTransactions(commit, batch_size=10)
 
     async def both():
         batches.clear()
@@ -138,7 +138,7 @@ async def test_requests_beyond_the_backlog_are_refused_at_once(monkeypatch):
     async def commit(requests):
         return requests
 
-    shared = SharedTransactions(commit, most=10)
+    shared = SharedTransactions(commit, batch_size=10)
 
     results = await asyncio.gather(*(shared.run(n, n) for n in range(3)), return_exceptions=True)
 

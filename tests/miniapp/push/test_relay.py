@@ -13,7 +13,7 @@ import emq
 from codemojex.process import change_relay
 from codemojex.process.change_relay import ChangeRelay
 from codemojex.store.changes import game, player
-from tests.emq.core.constellations import Watched, clustered
+from tests.emq.core.constellations import SentinelGroup, clustered
 from tests.proxy import FaultProxy
 from tests.servers import Kind, ServerProcess
 from tests.system.deployment import until
@@ -66,7 +66,7 @@ async def test_changes_cross_a_cluster(starts_processes, queue):
 
 
 async def test_changes_cross_a_server_found_through_sentinel(starts_processes, short_folder, queue):
-    watched = Watched(short_folder)
+    watched = SentinelGroup(short_folder)
     try:
         watched.start()
         await check_delivery(watched.url, queue)
@@ -112,7 +112,7 @@ async def test_relay_without_subscribers_pauses_and_keeps_its_topics(valkey_url,
         paused.set()
         await resume.wait()
 
-    monkeypatch.setattr(change_relay, "rest", pause)
+    monkeypatch.setattr(change_relay, "sleep_unless_stopped", pause)
     async with process(valkey_url, queue) as worker:  # its own subscription does not count
         assert await worker.next() == SUBSCRIBED
         worker.relay.add([game(1)])

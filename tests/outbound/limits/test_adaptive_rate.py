@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 import pytest
 
 from codemojex.outbound.limits.adaptive_rate import RECOVERY_S, SAFE_RATE, AdaptiveRate, Backoff
-from codemojex.outbound.limits.rate_limits import Budgets, Rate
+from codemojex.outbound.limits.rate_limits import Budgets, SendRate
 from codemojex.outbound.schedule import ChatSchedule
 from codemojex.play.outbox.priority import Priority
 
@@ -124,7 +124,7 @@ def test_replies_take_all_of_a_limited_rate_before_bulk_messages() -> None:
 
 
 def test_the_ceiling_applies_to_all_messages_together() -> None:
-    sim = Simulation(schedule=ChatSchedule(Budgets(overall=Rate.smooth(10))))
+    sim = Simulation(schedule=ChatSchedule(Budgets(overall=SendRate.smooth(10))))
     sim.run(10, replies=6, bulk=20)
     assert sim.rate(1, 10) == pytest.approx(6, abs=0.2)
     assert sim.rate(1, 10) + sim.rate(1, 10, Priority.BULK) == pytest.approx(10, abs=0.2)

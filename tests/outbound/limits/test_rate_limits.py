@@ -5,7 +5,7 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from codemojex.outbound.limits.rate_limits import Budgets, Rate, TokenBucket
+from codemojex.outbound.limits.rate_limits import Budgets, SendRate, TokenBucket
 
 
 def earliest_send_times(bucket: TokenBucket, start: float, count: int) -> list[float]:
@@ -42,7 +42,7 @@ def test_bulk_messages_stay_under_25_a_second() -> None:
 
 
 def test_idle_time_refills_the_bucket_only_up_to_the_burst() -> None:
-    bucket = TokenBucket(Rate(per_second=1.0, burst=3))
+    bucket = TokenBucket(SendRate(per_second=1.0, burst=3))
     earliest_send_times(bucket, 0.0, 3)
 
     times = earliest_send_times(bucket, 1_000.0, 4)
@@ -51,10 +51,10 @@ def test_idle_time_refills_the_bucket_only_up_to_the_burst() -> None:
 
 
 @given(
-    rate=st.builds(Rate, st.floats(0.1, 50), st.integers(1, 10)),
+    rate=st.builds(SendRate, st.floats(0.1, 50), st.integers(1, 10)),
     pauses=st.lists(st.floats(0, 20), min_size=1, max_size=60),
 )
-def test_no_window_ever_exceeds_burst_plus_rate_times_its_length(rate: Rate, pauses: list[float]) -> None:
+def test_no_window_ever_exceeds_burst_plus_rate_times_its_length(rate: SendRate, pauses: list[float]) -> None:
     bucket, now, times = TokenBucket(rate), 0.0, []
 
     for pause in pauses:

@@ -13,14 +13,14 @@ import emq
 from codemojex.local.telegram.rate_limits import Budgets as TelegramBudgets
 from codemojex.outbound.limits.adaptive_rate import SAFE_RATE
 from codemojex.outbound.limits.bot_budget import BotBudget
-from codemojex.outbound.limits.rate_limits import Budgets, Rate
+from codemojex.outbound.limits.rate_limits import Budgets, SendRate
 from codemojex.outbound.limits.shared_rate_limits import Permit, SharedBudgets
 from codemojex.outbound.limits.throttle import Throttle
 from codemojex.outbound.messages import Delayed
 from codemojex.outbound.options import NotifierOptions
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.clock import Clock
-from tests.outbound.desk import Harness, SteeredClock, run_notifiers
+from tests.outbound.desk import Harness, ManualClock, run_notifiers
 from tests.proxy import FaultProxy
 
 BUDGETS = Budgets()
@@ -49,10 +49,10 @@ async def request_permit(shared: SharedBudgets, chat_id: int) -> Permit:
 
 @pytest.mark.parametrize(
     ("priority", "limit"),
-    [(Priority.REPLY, Rate.smooth(27)), (Priority.REPLY, Rate.smooth(450)), (Priority.BULK, None)],
+    [(Priority.REPLY, SendRate.smooth(27)), (Priority.REPLY, SendRate.smooth(450)), (Priority.BULK, None)],
 )
 async def test_processes_share_the_bot_wide_limits(
-    real_server_url: str, priority: Priority, limit: Rate | None
+    real_server_url: str, priority: Priority, limit: SendRate | None
 ) -> None:
     chats, permits = itertools.count(1), []
     async with shared_limits(real_server_url, 3) as processes:
@@ -97,7 +97,7 @@ async def test_a_backoff_in_one_process_limits_replies_and_pauses_bulk_in_anothe
     real_server_url: str,
 ) -> None:
     async with shared_limits(real_server_url, 2) as processes:
-        first, second = (Throttle(BotBudget(BUDGETS), SteeredClock(), shared) for shared in processes)
+        first, second = (Throttle(BotBudget(BUDGETS), ManualClock(), shared) for shared in processes)
         for chat_id in range(100):
             first.accepted(chat_id)
         assert await first.permit(1, Priority.REPLY) is None
@@ -121,7 +121,7 @@ async def test_four_notifiers_stay_below_one_ceiling(harness: Harness, real_serv
     harness.tg._api.budgets = TelegramBudgets(time.time, global_limit=30)
 
     async with shared_limits(real_server_url, 4, harness.bot.id) as processes:
-        options = NotifierOptions(Budgets(overall=Rate.smooth(25)))
+        options = NotifierOptions(Budgets(overall=SendRate.smooth(25)))
         notifiers = [harness.notifier(options, clock=Clock(), shared=each) for each in processes]
         async with run_notifiers(*notifiers):
             await harness.wait_settled(*refs)
@@ -148,7 +148,7 @@ async def test_messages_are_delivered_while_the_queue_server_is_unavailable(
 
 
 async def test_budgets_recover_when_the_queue_servers_clock_steps_back(real_server_url: str) -> None:
-    bot_id, limit = time.time_ns(), Rate.smooth(27)
+    bot_id, limit = time.time_ns(), SendRate.smooth(27)
     messages = [(7, Priority.REPLY), (8, Priority.BULK), (9, Priority.REPLY)]
     async with (
         shared_limits(real_server_url, 1, bot_id) as [shared],
@@ -158,7 +158,7 @@ async def test_budgets_recover_when_the_queue_servers_clock_steps_back(real_serv
         shared.back_off(27, 90)
         await shared.close()
         # A step back lengthens each key's time to live.
-        await shared.request(messages, Rate(1.0, 5), accepted=5)
+        await shared.request(messages, SendRate(1.0, 5), accepted=5)
         for name in ("all", "bulk", "throughput", "backoff", 7, 8, 9):
             await conn.command("PEXPIRE", f"codemojex:{{telegram.{bot_id}}}:{name}", 3_600_000)
 

@@ -11,14 +11,14 @@ from codemojex.play.actions.guesses import Typed
 from codemojex.play.actions.runner import Runner
 from codemojex.play.context import Actor, AfterCommit, Rules
 from codemojex.play.people.players import Person
-from codemojex.play.rooms.game_options import Wishes
+from codemojex.play.rooms.game_options import RequestedOptions
 from codemojex.play.rooms.games import Limits
 from codemojex.play.rooms.rooms import ChatRef
 from tests.play.makers import NEAR, T0
 
 ADA, BO = (Actor.in_private(Person(id, name)) for id, name in ((101, "Ada"), (102, "Bo")))
 GROUP = ChatRef(-1_001, "supergroup", "Fruit")
-HARD = Wishes(Level.HARD)
+HARD = RequestedOptions(Level.HARD)
 GUESS = Typed(NEAR, message_id=1)
 
 

@@ -16,13 +16,13 @@ from codemojex.game.refusals import (
     NotAPlayer,
     NotCoached,
     NothingToReview,
-    NotSix,
     NotYourGame,
-    OpenedByAdmins,
+    OnlyAdminsStartGames,
     PrivateOnly,
     RoomNotYours,
-    TooMuch,
+    TooManyRequests,
     UnderMaintenance,
+    WrongLength,
 )
 from codemojex.play import actions
 from codemojex.play.actions import coach, daily, friend_rooms, games, guesses, keyboard, privacy, settings
@@ -160,7 +160,7 @@ async def test_only_admins_change_a_group_and_start_its_games_when_restricted(ru
         await runner.run(member, settings.change, "start", "admins")
     await runner.run(admin, settings.change, "start", "admins")
 
-    with pytest.raises(OpenedByAdmins):
+    with pytest.raises(OnlyAdminsStartGames):
         await runner.run(member, games.start, HARD)
     assert (await runner.run(admin, games.start, HARD)).game.opened_by == ADA.id
 
@@ -188,9 +188,9 @@ async def test_concurrent_requests_share_one_rate_limit(store, dispatched):
 
     assert results[:10] == [None] * 10
     assert [(type(each), each.tell) for each in results[10:]] == [
-        (TooMuch, True),
-        (TooMuch, False),
-        (TooMuch, False),
+        (TooManyRequests, True),
+        (TooManyRequests, False),
+        (TooManyRequests, False),
     ]
 
 
@@ -198,7 +198,7 @@ async def test_invalid_guesses_count_as_mistakes(store, dispatched):
     runner = new_runner(store, dispatched, acts_per_second=1.0)
     await runner.run(ADA, games.start, HARD)
 
-    for refusal in [NotSix] * 10 + [TooMuch]:
+    for refusal in [WrongLength] * 10 + [TooManyRequests]:
         with pytest.raises(refusal):
             await runner.run(ADA, guesses.submit, Typed("🍎", message_id=1))
 

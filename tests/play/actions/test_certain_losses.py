@@ -13,14 +13,14 @@ from sqlalchemy import select
 
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
-from codemojex.game.rating import START, Attempt, Puzzle, change
+from codemojex.game.rating import INITIAL_RATING, Attempt, Puzzle, change
 from codemojex.game.refusals import GameRefused, GuessRefused
 from codemojex.play.actions import coach, daily, endings, friend_rooms, games, guesses, hints, records
 from codemojex.play.actions.games import IfRunning
 from codemojex.play.context import Actor
 from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.people.players import Person
-from codemojex.play.rooms.game_options import Wishes
+from codemojex.play.rooms.game_options import RequestedOptions
 from codemojex.store import schema
 from codemojex.upkeep.queries import sweep
 from tests.play.makers import mint, rows
@@ -42,7 +42,9 @@ class Table:
         if kind == "daily":
             opened = await self.runner.run(self.player, daily.start)
         else:
-            options = Wishes(self.rng.choice([Level.FIRST, Level.EASY]), minutes=self.rng.choice([None, 5]))
+            options = RequestedOptions(
+                self.rng.choice([Level.FIRST, Level.EASY]), minutes=self.rng.choice([None, 5])
+            )
             opened = (await self.runner.run(self.player, games.start, options)).game
         [self.game] = await rows(self.runner.store, schema.games, id=opened.id)
         codes = ("".join(code) for code in itertools.permutations(self.game.keyboard, opened.places))
@@ -62,7 +64,7 @@ class Table:
             waiting = select(schema.guesses.c.id).where(schema.guesses.c.scored_at.is_(None))
             if ids := list(tx.scalars(waiting)):
                 scores.score(tx, ids, now, mint, "UTC")
-            if due := sweep.unsettled(tx, now):
+            if due := sweep.games_to_settle(tx, now):
                 settlement.settle_all(tx, due, now, mint)
 
         await self.runner.store.transact(work)
@@ -79,8 +81,8 @@ class Table:
             "miss": lambda: self.guess(player, next(self.misses)),
             "crack": lambda: self.guess(player, self.game.secret),
             "give up": lambda: act(player, endings.give_up, confirmed=True),
-            "replace": lambda: act(player, games.start, Wishes(), IfRunning.GIVE_UP),
-            "discard": lambda: act(player, games.start, Wishes(), IfRunning.REPLACE_UNPLAYED),
+            "replace": lambda: act(player, games.start, RequestedOptions(), IfRunning.GIVE_UP),
+            "discard": lambda: act(player, games.start, RequestedOptions(), IfRunning.REPLACE_UNPLAYED),
             "leave": lambda: act(player, friend_rooms.leave),
             "wait": lambda: self.wait(timedelta(minutes=20)),
         }
@@ -116,7 +118,7 @@ async def test_nothing_improves_on_a_certain_loss_and_it_stays_in_the_stats(runn
         for _ in range(missed):
             await table.guess(table.player, next(table.misses))
         puzzle = Puzzle(len(game.secret), len(game.keyboard), game.guess_limit, Mode(game.mode))
-        at_best = change(START, 0, puzzle, Attempt(missed + 1, cracked=True))
+        at_best = change(INITIAL_RATING, 0, puzzle, Attempt(missed + 1, cracked=True))
         assert at_best < 0
 
         sequence = [first, *rng.choices(names, k=rng.randrange(5))]
@@ -127,7 +129,7 @@ async def test_nothing_improves_on_a_certain_loss_and_it_stays_in_the_stats(runn
         stats = await runner.run(table.player, records.statistics)
         assert result.moved is not None, sequence
         assert result.moved <= at_best, sequence
-        assert stats.rating == START + result.moved, sequence
+        assert stats.rating == INITIAL_RATING + result.moved, sequence
         assert (stats.games, stats.cracked) == (1, result.cracked), sequence
 
 
@@ -139,4 +141,4 @@ async def test_a_coached_win_counts_but_gains_no_rating(runner):
         await table.moves("solo")[name]()
 
     stats = await runner.run(table.player, records.statistics)
-    assert (stats.rating, stats.games, stats.cracked) == (START, 1, 1)
+    assert (stats.rating, stats.games, stats.cracked) == (INITIAL_RATING, 1, 1)

@@ -31,16 +31,16 @@ from codemojex.play.actions import (
     sharing,
 )
 from codemojex.play.actions.games import IfRunning
-from codemojex.play.actions.types import Wishes
+from codemojex.play.actions.types import RequestedOptions
 from codemojex.store import schema
 from tests.play.actions.front_end import ADA, BO, GROUP, GUESS, HARD, in_group
 from tests.play.makers import rows
 
 INVALID_OPTIONS = [
-    (Wishes(theme="cars"), BadOption),
-    (Wishes(theme=""), BadOption),
-    (Wishes(minutes=0), BadMinutes),
-    (Wishes(minutes=1_441), BadMinutes),
+    (RequestedOptions(theme="cars"), BadOption),
+    (RequestedOptions(theme=""), BadOption),
+    (RequestedOptions(minutes=0), BadMinutes),
+    (RequestedOptions(minutes=1_441), BadMinutes),
 ]
 
 

@@ -9,7 +9,15 @@ from datetime import timedelta
 import pytest
 
 from codemojex.game.modes import Mode
-from codemojex.game.refusals import AlreadyTried, GameOver, NotSix, OutOfGuesses, Repeated, TooFast, Unknown
+from codemojex.game.refusals import (
+    AlreadyTried,
+    GameOver,
+    OutOfGuesses,
+    Repeated,
+    TooFast,
+    Unknown,
+    WrongLength,
+)
 from codemojex.play.admission.guesses import Guesses, Limits, Receipt, Source, Submission
 from codemojex.play.rooms.games import EndReason
 from codemojex.store import schema
@@ -24,12 +32,12 @@ from tests.play.makers import (
     SECRET,
     T0,
     WRONG,
-    circle,
+    friends_room,
     group,
     mint,
+    open_table,
     puzzle,
     rows,
-    seat,
 )
 
 
@@ -87,9 +95,9 @@ async def test_concurrent_submissions_of_one_message_store_one_guess(table):
 @pytest.mark.parametrize(
     ("symbols", "refusal"),
     [
-        (SECRET + "🥝", NotSix),
-        (SECRET[:5], NotSix),
-        ("", NotSix),
+        (SECRET + "🥝", WrongLength),
+        (SECRET[:5], WrongLength),
+        ("", WrongLength),
         ("🍎🍎🍇🍓🍒🍍", Repeated),
         ("🍎🚀🍇🍓🍒🍍", Unknown),
         ("🍎🥥🍇🍓🍒🍍", Unknown),
@@ -109,7 +117,7 @@ async def test_closed_game_refuses_guesses(table):
 
 
 async def test_expired_game_refuses_guesses_before_it_is_settled(store):
-    table = await seat(store, minutes=1)
+    table = await open_table(store, minutes=1)
     await table.guess(NEAR, seconds=59.9)
 
     with pytest.raises(GameOver):
@@ -119,7 +127,7 @@ async def test_expired_game_refuses_guesses_before_it_is_settled(store):
 
 
 async def test_guess_beyond_the_limit_raises_out_of_guesses(store):
-    table = await seat(store, limits=Limits(alone=2, per_second=0))
+    table = await open_table(store, limits=Limits(alone=2, per_second=0))
     assert [(await table.guess(wrong)).number for wrong in WRONG[:2]] == [1, 2]
 
     with pytest.raises(OutOfGuesses) as refusal:
@@ -178,7 +186,7 @@ async def test_only_one_of_concurrent_identical_guesses_is_admitted(table):
 
 
 async def test_repeated_guesses_count_against_the_rate_limit(store):
-    table = await seat(store, limits=Limits())
+    table = await open_table(store, limits=Limits())
     await table.guess(NEAR)
 
     def again(tx):
@@ -214,7 +222,7 @@ async def test_rate_limit_warns_once_and_uses_no_guesses(table):
 
 async def test_rate_limit_uses_message_timestamps(store):
     """Eight guesses sent a second apart are within the limit, even if they are all handled after an outage."""
-    table = await seat(store, limits=Limits())
+    table = await open_table(store, limits=Limits())
     for seconds in range(8):
         await table.guess(WRONG[seconds], seconds=seconds)
     assert len(await table.guesses()) == 8
@@ -257,7 +265,7 @@ async def test_concurrent_guesses_are_serialized(store):
 async def test_guess_that_races_settlement_is_scored_or_refused(store):
     """Whichever comes first, no guess is left in a closed game without a score."""
     for round_ in range(12):
-        table = await seat(store, [makers.Person(6_000_000_000 + round_, "Di")])
+        table = await open_table(store, [makers.Person(6_000_000_000 + round_, "Di")])
         person = makers.Person(6_000_000_000 + round_, "Di")
 
         outcome, _ = await asyncio.gather(
@@ -273,7 +281,7 @@ async def test_guess_that_races_settlement_is_scored_or_refused(store):
 
 async def test_submit_takes_four_statements_and_five_in_the_daily(store, statements):
     """The game lock, the stored state, the rate limit and the insert. The daily also checks for an earlier crack."""
-    for n, (make, cost) in enumerate([(seat, 4), (group, 4), (circle, 4), (puzzle, 5)], 1):
+    for n, (make, cost) in enumerate([(open_table, 4), (group, 4), (friends_room, 4), (puzzle, 5)], 1):
         table = await make(store, [ADA], limits=Limits())
         with statements(store) as sent:
             await table.guess(NEAR, ADA, message_id=n, seconds=9 * n)
@@ -281,7 +289,7 @@ async def test_submit_takes_four_statements_and_five_in_the_daily(store, stateme
         await table.settle(EndReason.CLOCK)
 
 
-async def _admit(table, *entries, limits=makers.EASY_GOING):
+async def _admit(table, *entries, limits=makers.NO_RATE_LIMIT):
     """Submit guesses in one call, and return each one's number or the reason why it was refused."""
 
     def admit(tx):

@@ -6,7 +6,7 @@ import asyncio
 
 from codemojex.play.aids import coaching
 from codemojex.play.aids.coaching import Question
-from codemojex.play.outbox.outbox import Draft
+from codemojex.play.outbox.outbox import NewNotice
 from codemojex.play.rooms.games import EndReason
 from emq import mint
 from tests.play.makers import ADA, FAR, NEAR
@@ -16,14 +16,14 @@ async def _ask(table, **fields) -> str:
     """Ask a question as Ada, and return its job id."""
     question = Question(table.game.id, ADA.id, **{"helps": True} | fields)
     await table.store.transact(lambda tx: coaching.ask(tx, question, mint, table.at(5)))
-    [job] = await table.store.read(lambda tx: coaching.waiting(tx, 10))
+    [job] = await table.store.read(lambda tx: coaching.pending_jobs(tx, 10))
     return job.id
 
 
 async def test_concurrent_workers_answer_a_question_once(table):
     job = await _ask(table)
     again = await _ask(table)
-    answer = Draft(ADA.id, "coach_waits", {})
+    answer = NewNotice(ADA.id, "coach_waits", {})
 
     written = await asyncio.gather(
         *(
@@ -34,8 +34,8 @@ async def test_concurrent_workers_answer_a_question_once(table):
 
     assert again == job
     assert sorted(map(len, written)) == [0, 1]
-    assert await table.store.read(lambda tx: coaching.waiting(tx, 10)) == []
-    assert await table.store.read(lambda tx: coaching.asked(tx, job)) is None
+    assert await table.store.read(lambda tx: coaching.pending_jobs(tx, 10)) == []
+    assert await table.store.read(lambda tx: coaching.find_question(tx, job)) is None
 
 
 async def test_question_contains_only_scored_guesses(table):
@@ -44,19 +44,19 @@ async def test_question_contains_only_scored_guesses(table):
 
     asked = await table.store.read(_question_reader(await _ask(table)))
 
-    assert [(each.symbols, each.points) for each in asked.told] == [(NEAR, 560)]
+    assert [(each.symbols, each.points) for each in asked.guesses] == [(NEAR, 560)]
     assert asked.question.helps
 
 
 async def test_helped_flag_survives_a_later_review_request(table):
     # Ask during the game, and again after it has ended.
     job = await _ask(table)
-    answer = Draft(ADA.id, "coach_waits", {})
+    answer = NewNotice(ADA.id, "coach_waits", {})
     await table.store.transact(lambda tx: coaching.answer(tx, job, answer, mint, table.at(6)))
     await table.settle(EndReason.GAVE_UP)
     other = await _ask(table, helps=False)
 
-    helped = await table.store.read(lambda tx: coaching.helped(tx, [table.game.id]))
+    helped = await table.store.read(lambda tx: coaching.helped_players(tx, [table.game.id]))
 
     assert other != job
     assert helped == {(table.game.id, ADA.id)}
@@ -64,4 +64,4 @@ async def test_helped_flag_survives_a_later_review_request(table):
 
 def _question_reader(job: str):
     """Return a function that reads a job's question."""
-    return lambda tx: coaching.asked(tx, job)
+    return lambda tx: coaching.find_question(tx, job)

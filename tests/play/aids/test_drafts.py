@@ -6,11 +6,18 @@ import asyncio
 
 import pytest
 
-from codemojex.game.refusals import Empty, GameOver, NotFilling, NotOnKeyboard, NotSix, StaleDraft
+from codemojex.game.refusals import (
+    Empty,
+    GameOver,
+    NotOnKeyboard,
+    StaleDraft,
+    WrongLength,
+    WrongLengthWithPins,
+)
 from codemojex.play.admission.guesses import Guesses, Source
 from codemojex.play.aids import drafts
 from codemojex.store import schema
-from tests.play.makers import ADA, BO, SECRET, group, mint, rows, seat
+from tests.play.makers import ADA, BO, SECRET, group, mint, open_table, rows
 
 
 async def _tap(table, *keys, version=0, person=ADA, seconds=1):
@@ -28,7 +35,7 @@ async def _submit(table, version=0, person=ADA):
 
     def submit(tx):
         player = table.people[person.id]
-        symbols, draft = drafts.ready(tx, table.game, player, version, table.at(2))
+        symbols, draft = drafts.build_guess(tx, table.game, player, version, table.at(2))
         source = Source(table.chat_of(person), draft.message_id, table.at(2))
         receipt = Guesses(tx, table.at(2), mint, table.limits).submit(table.game, player, symbols, source)
         return receipt, drafts.bump(tx, draft)
@@ -154,7 +161,7 @@ async def test_incomplete_draft_is_refused_and_kept(table):
     with pytest.raises(Empty):
         await _submit(table)
     await _tap(table, 0, 1)
-    with pytest.raises(NotSix) as refusal:
+    with pytest.raises(WrongLength) as refusal:
         await _submit(table)
     assert (refusal.value.count, len(await table.guesses())) == (2, 0)
     assert (await _tap(table, 2)).symbols == tuple(SECRET[:3])
@@ -163,13 +170,13 @@ async def test_incomplete_draft_is_refused_and_kept(table):
 async def test_draft_that_leaves_unpinned_positions_empty_is_refused(table):
     await table.store.transact(lambda tx: drafts.pin(tx, table.game, table.ada, 1, "🍎", table.at(1)))
     await _tap(table, 1, 2)
-    with pytest.raises(NotFilling) as refusal:
+    with pytest.raises(WrongLengthWithPins) as refusal:
         await _submit(table)
     assert (refusal.value.count, refusal.value.free) == (2, 5)
 
 
 async def test_expired_game_refuses_taps(store):
-    table = await seat(store, minutes=1)
+    table = await open_table(store, minutes=1)
     with pytest.raises(GameOver):
         await _tap(table, 0, seconds=60)
     assert await rows(store, schema.drafts) == []

@@ -14,7 +14,21 @@ from codemojex.play.aids import hints
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.views import boards
 from codemojex.store import schema
-from tests.play.makers import ADA, BO, CY, FAR, MISS, NEAR, SECRET, Person, circle, group, puzzle, rows, seat
+from tests.play.makers import (
+    ADA,
+    BO,
+    CY,
+    FAR,
+    MISS,
+    NEAR,
+    SECRET,
+    Person,
+    friends_room,
+    group,
+    open_table,
+    puzzle,
+    rows,
+)
 
 
 async def _ask(table, person=ADA, seconds=1, seed=1):
@@ -30,7 +44,7 @@ async def _board(table, viewer=None):
 
 @pytest.mark.parametrize("mode", Mode)
 async def test_two_hints_reveal_two_different_symbols_of_the_secret(store, mode):
-    table = await circle(store, [ADA], mode=mode)
+    table = await friends_room(store, [ADA], mode=mode)
     first, second = await _ask(table), await _ask(table)
     assert {first.symbol, second.symbol} < set(SECRET)
     assert first.symbol != second.symbol
@@ -57,7 +71,7 @@ async def test_hint_reveals_no_position(store):
     symbols = set()
     for n, secret in enumerate((SECRET, SECRET[::-1], SECRET[3:] + SECRET[:3])):
         person = Person(8_100_000_000 + n, "Di")
-        symbols.add((await _ask(await seat(store, [person], secret=secret), person)).symbol)
+        symbols.add((await _ask(await open_table(store, [person], secret=secret), person)).symbol)
     assert len(symbols) == 1
 
 
@@ -76,7 +90,7 @@ async def test_concurrent_requests_get_two_distinct_hints(table):
 
 
 async def test_expired_or_closed_game_refuses_hints(store):
-    table = await seat(store, minutes=1)
+    table = await open_table(store, minutes=1)
     with pytest.raises(GameOver):
         await _ask(table, seconds=60)
     await table.give_up()

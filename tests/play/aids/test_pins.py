@@ -10,7 +10,7 @@ from codemojex.game.pins import merge, no_pins
 from codemojex.game.refusals import BadPosition, GameOver, NotOnKeyboard, PinTaken
 from codemojex.play.aids import drafts
 from codemojex.play.rooms import games
-from tests.play.makers import ADA, BO, SECRET, circle, group, seat
+from tests.play.makers import ADA, BO, SECRET, friends_room, group, open_table
 
 A, B, C, D, E, F = SECRET
 
@@ -75,7 +75,7 @@ async def test_pins_are_per_player(store):
 
 
 async def test_pins_end_with_the_game(store):
-    table = await seat(store, minutes=1)
+    table = await open_table(store, minutes=1)
     await _pin(table, 3, C)
 
     with pytest.raises(GameOver):
@@ -85,12 +85,12 @@ async def test_pins_end_with_the_game(store):
 
     with pytest.raises(GameOver):
         await _pin(table, 1, A, seconds=1)
-    again = await seat(store)
+    again = await open_table(store)
     assert await _pinned(again) == no_pins(6)
 
 
 async def test_concurrent_pins_never_pin_a_symbol_twice(store):
-    table = await circle(store)
+    table = await friends_room(store)
     outcomes = await asyncio.gather(
         *(_pin(table, position, symbol) for position, symbol in enumerate(SECRET, 1)),
         *(_pin(table, 7 - position, symbol) for position, symbol in enumerate(SECRET, 1)),

@@ -16,13 +16,13 @@ from codemojex.play.admission import routing
 from codemojex.play.admission.guesses import Guesses, Source
 from codemojex.play.daily import daily
 from codemojex.play.lifecycle import scores, settlement
-from codemojex.play.people.players import seen
+from codemojex.play.people.players import upsert_player
 from codemojex.play.rooms import games, members, rooms
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import ChatRef, RoomKind
 from codemojex.store import schema
 from codemojex.upkeep.queries import sweep
-from tests.play.makers import ADA, BO, CY, EASY_GOING, NONCE, T0, mint, rows
+from tests.play.makers import ADA, BO, CY, NO_RATE_LIMIT, NONCE, T0, mint, rows
 
 BERLIN = "Europe/Berlin"
 DAY = "2026-12-01"
@@ -31,15 +31,15 @@ MIDNIGHT = datetime(2026, 12, 2, tzinfo=UTC)
 
 async def _today(store, person=ADA, at=T0, now=None, tz="UTC", seed=1):
     def ask(tx):
-        player = seen(tx, person, T0)
-        return daily.today(tx, at, tz, now or at, random.Random(seed), NONCE, player)
+        player = upsert_player(tx, person, T0)
+        return daily.get_or_open(tx, at, tz, now or at, random.Random(seed), NONCE, player)
 
     return await store.transact(ask)
 
 
 async def _begin(store, person=ADA, day=DAY):
     def begin(tx):
-        daily.begin(tx, seen(tx, person, T0), day)
+        daily.begin(tx, upsert_player(tx, person, T0), day)
 
     await store.transact(begin)
 
@@ -51,9 +51,9 @@ async def _guess(store, game, symbols, person=ADA, *, at=T0):
     """Admit and score one guess."""
 
     def guess(tx):
-        player = seen(tx, person, T0)
+        player = upsert_player(tx, person, T0)
         source = Source(person.id, next(_message_ids), at)
-        receipt = Guesses(tx, at, mint, EASY_GOING).submit(game, player, list(symbols), source)
+        receipt = Guesses(tx, at, mint, NO_RATE_LIMIT).submit(game, player, list(symbols), source)
         return scores.score(tx, [receipt.id], at, mint)
 
     return await store.transact(guess)
@@ -79,7 +79,7 @@ async def _finish(store, game, person=ADA, *, misses=0, crack=True, at=T0):
 async def _routed_room(store, person=ADA, at=T0, tz="UTC"):
     def ask(tx):
         own = rooms.enter(tx, ChatRef(person.id, "private", person.first_name), T0)
-        return routing.find_room(tx, seen(tx, person, T0).id, own, at, tz)
+        return routing.find_room(tx, upsert_player(tx, person, T0).id, own, at, tz)
 
     return await store.transact(ask)
 
@@ -128,7 +128,7 @@ async def test_daily_is_not_opened_after_its_grace_period(store):
 
 
 async def _due(store, now, tz="UTC"):
-    return await store.read(lambda tx: sweep.unsettled(tx, now, tz))
+    return await store.read(lambda tx: sweep.games_to_settle(tx, now, tz))
 
 
 async def test_daily_is_due_for_settlement_after_its_grace_period_until_settled(store):
@@ -161,7 +161,7 @@ async def test_crack_does_not_end_the_daily_for_others(store):
     game = await _today(store)
     await _finish(store, game)
     later = T0 + timedelta(hours=1)
-    assert await store.read(lambda tx: sweep.unsettled(tx, later)) == []
+    assert await store.read(lambda tx: sweep.games_to_settle(tx, later)) == []
     assert (await rows(store, schema.games))[0].state == "open"
 
 
@@ -208,7 +208,7 @@ async def test_leaving_the_daily_routes_guesses_to_the_private_room(store):
 
 async def test_daily_takes_precedence_over_a_friends_room(store):
     def enter(tx):
-        return members.open_link(tx, seen(tx, ADA, T0), T0, random.Random(1))
+        return members.open_link(tx, upsert_player(tx, ADA, T0), T0, random.Random(1))
 
     link = await store.transact(enter)
     await _today(store)
@@ -243,7 +243,7 @@ async def test_guess_for_a_closed_daily_raises_day_over_and_is_not_rerouted(stor
 
 
 async def _shared(store, person=ADA, day=DAY):
-    return await store.read(lambda tx: daily.shared(tx, person.id, day))
+    return await store.read(lambda tx: daily.shareable_result(tx, person.id, day))
 
 
 async def test_shared_result_has_marks_but_no_symbols(store):
@@ -281,8 +281,8 @@ async def test_daily_has_no_shared_result_while_a_guess_is_unscored(store):
 
     def admit(tx):
         source = Source(ADA.id, next(_message_ids), T0)
-        admission = Guesses(tx, T0, mint, EASY_GOING)
-        return admission.submit(game, seen(tx, ADA, T0), _miss(secret)[::-1], source)
+        admission = Guesses(tx, T0, mint, NO_RATE_LIMIT)
+        return admission.submit(game, upsert_player(tx, ADA, T0), _miss(secret)[::-1], source)
 
     receipt = await store.transact(admit)
 

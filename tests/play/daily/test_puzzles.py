@@ -172,7 +172,7 @@ async def test_result_counts_the_finishers_and_those_who_did_better(store):
         (1, 1),
         (2, 9),
     ]
-    again = await store.read(lambda tx: daily.solved(tx, crowd[0].id, DAY))
+    again = await store.read(lambda tx: daily.result_of(tx, crowd[0].id, DAY))
     assert (again.players, again.ahead) == (11, 1)
 
 
@@ -244,7 +244,7 @@ async def test_open_daily_does_not_leak_its_secret_to_unfinished_players(store):
     hidden = "🥝🍑🍋🍉🍈🍐"
     table = await puzzle(store, secret=hidden)
     await table.score(*await table.admit((SECRET, ADA), (NEAR, ADA), (hidden, BO), (FAR, CY)))
-    waiting = [await store.read(lambda tx, id=p.id: outbox.waiting(tx, id, 10)) for p in (ADA, CY)]
+    waiting = [await store.read(lambda tx, id=p.id: outbox.pending_notices(tx, id, 10)) for p in (ADA, CY)]
     text = "".join(repr(notice.data) for notices in waiting for notice in notices)
     assert text
     assert not set(hidden) & set(text)

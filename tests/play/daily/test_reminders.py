@@ -8,14 +8,14 @@ from functools import partial
 
 import pytest
 
-from codemojex.game.calendar import at_minute, minute_of
+from codemojex.game.calendar import at_minute, minute_of_day
 from codemojex.game.streaks import Run
 from codemojex.play.daily import reminders, streaks
 from codemojex.play.daily.streaks import Finish
 from codemojex.play.outbox import outbox
-from codemojex.play.outbox.outbox import Draft
+from codemojex.play.outbox.outbox import NewNotice
 from codemojex.play.outbox.priority import Priority
-from codemojex.play.people.players import seen
+from codemojex.play.people.players import upsert_player
 from codemojex.store import schema
 from tests.play.makers import ADA, T0, Person, finish_days, mint, rows
 
@@ -28,7 +28,7 @@ async def _subscribe(store, *people):
 
     def subscribe(tx):
         for person in people:
-            seen(tx, person, T0)
+            upsert_player(tx, person, T0)
             reminders.choose(tx, person.id, 20 * 60, T0, "UTC")
 
     await store.transact(subscribe)
@@ -55,7 +55,7 @@ async def test_concurrent_sweeps_remind_each_player_once(store):
 @pytest.mark.parametrize(("priority", "due"), [(Priority.REPLY, True), (Priority.BULK, False)])
 async def test_only_a_backlog_of_bulk_messages_postpones_reminders(store, priority, due):
     await _subscribe(store, ADA)
-    backlog = [Draft(ADA.id, "text", {"text": "pending"}, priority=priority)] * outbox.MAX_PENDING_BULK
+    backlog = [NewNotice(ADA.id, "text", {"text": "pending"}, priority=priority)] * outbox.MAX_PENDING_BULK
 
     await store.transact(lambda tx: outbox.write_many(tx, mint, T0, backlog))
 
@@ -66,8 +66,8 @@ async def test_a_reminder_that_may_have_arrived_is_not_sent_again(store):
     await _subscribe(store, ADA)
     await _remind(store)
 
-    [notice] = await store.read(lambda tx: outbox.waiting(tx, ADA.id, 9))
-    [taken] = await store.transact(lambda tx: outbox.sending(tx, [notice], EVENING))
+    [notice] = await store.read(lambda tx: outbox.pending_notices(tx, ADA.id, 9))
+    [taken] = await store.transact(lambda tx: outbox.claim(tx, [notice], EVENING))
 
     assert (notice.spent, taken.spent) == (False, True)
 
@@ -75,7 +75,7 @@ async def test_a_reminder_that_may_have_arrived_is_not_sent_again(store):
 async def test_default_reminder_time_follows_when_the_player_usually_plays(store):
     # Ada always finishes at noon.
     def choose(tx):
-        seen(tx, ADA, T0)
+        upsert_player(tx, ADA, T0)
         finish_days(tx, ADA.id, "2026-11-29", "2026-11-30")
         reminders.choose(tx, ADA.id, None, T0, "UTC")
 
@@ -90,7 +90,7 @@ async def test_default_reminder_time_follows_when_the_player_usually_plays(store
 
 async def _subscribe_in_zone(store, zone, now):
     def subscribe(tx):
-        seen(tx, ADA, now)
+        upsert_player(tx, ADA, now)
         reminders.choose(tx, ADA.id, 20 * 60, now, "UTC")
         reminders.set_zone(tx, ADA.id, zone, now, "UTC")
 
@@ -110,7 +110,7 @@ async def test_a_reminder_keeps_its_local_time_when_the_clocks_change(store, zon
     await _subscribe_in_zone(store, zone, at_minute(eve, 12 * 60, zone))
     for _ in range(3):
         due = await _due(store)
-        assert minute_of(due, zone) == 20 * 60
+        assert minute_of_day(due, zone) == 20 * 60
         assert await _remind(store, due) == [ADA.id]
 
 
@@ -141,7 +141,7 @@ async def test_an_offset_stored_by_an_earlier_release_keeps_working(store):
     due = datetime(2026, 12, 2, 1, tzinfo=UTC)
 
     def stored(tx):
-        seen(tx, ADA, T0)
+        upsert_player(tx, ADA, T0)
         tx.execute(schema.reminders.insert().values(player_id=ADA.id, minute=60, ahead=-300, due_at=due))
 
     await store.transact(stored)

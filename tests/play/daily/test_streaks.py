@@ -13,16 +13,16 @@ from codemojex.play.admission.guesses import Guesses, Source
 from codemojex.play.daily import daily, streaks
 from codemojex.play.daily.streaks import Streak
 from codemojex.play.lifecycle.scores import score
-from codemojex.play.people.players import seen
+from codemojex.play.people.players import upsert_player
 from codemojex.store import schema
-from tests.play.makers import ADA, EASY_GOING, NONCE, T0, finish_days, mint, rows
+from tests.play.makers import ADA, NO_RATE_LIMIT, NONCE, T0, finish_days, mint, rows
 
 _message_ids = itertools.count(1)
 
 
 @pytest.fixture
 async def ada(store):
-    return await store.transact(lambda tx: seen(tx, ADA, T0))
+    return await store.transact(lambda tx: upsert_player(tx, ADA, T0))
 
 
 async def _streak(store, today):
@@ -74,14 +74,14 @@ async def _crack(store, day):
     at = T0 + timedelta(days=day)
 
     def admit(tx):
-        player = seen(tx, ADA, at)
-        return player, daily.today(tx, at, "UTC", at, random.Random(1), NONCE, player)
+        player = upsert_player(tx, ADA, at)
+        return player, daily.get_or_open(tx, at, "UTC", at, random.Random(1), NONCE, player)
 
     player, game = await store.transact(admit)
     [row] = await rows(store, schema.games, id=game.id)
     source = Source(ADA.id, next(_message_ids), at)
     receipt = await store.transact(
-        lambda tx: Guesses(tx, at, mint, EASY_GOING).submit(game, player, list(row.secret), source)
+        lambda tx: Guesses(tx, at, mint, NO_RATE_LIMIT).submit(game, player, list(row.secret), source)
     )
     return receipt.id
 

@@ -23,11 +23,11 @@ from tests.play.makers import (
     SECRET,
     WRONG,
     Person,
-    circle,
+    friends_room,
     group,
     mint,
+    open_table,
     rows,
-    seat,
 )
 
 DI = Person(5_000_000_104, "Di")
@@ -39,7 +39,7 @@ async def _ended(table):
 
 
 async def test_ending_of_a_topic_game_goes_to_that_topic(store):
-    table = await seat(store, [ADA], chat=ChatRef(GROUP, "supergroup", "Fruit", 7))
+    table = await open_table(store, [ADA], chat=ChatRef(GROUP, "supergroup", "Fruit", 7))
     await table.give_up()
     [notice] = await rows(store, schema.notices, kind="ended")
     assert (notice.chat_id, notice.thread_id) == (GROUP, 7)
@@ -56,7 +56,7 @@ async def test_ending_goes_to_the_groups_current_chat_id(store):
 
 
 async def test_each_friend_gets_their_own_result_in_their_private_chat(store):
-    table = await circle(store)
+    table = await friends_room(store)
     await table.score(*await table.admit((NEAR, ADA), (FAR, BO), (SECRET, BO)))
 
     await table.settle()
@@ -70,7 +70,7 @@ async def test_each_friend_gets_their_own_result_in_their_private_chat(store):
 
 
 async def test_former_member_gets_the_ending_only_if_they_guessed(store):
-    table = await circle(store, (ADA, BO, CY, DI))
+    table = await friends_room(store, (ADA, BO, CY, DI))
     await table.guess(NEAR, BO)
     for person in (BO, CY):
         await store.transact(
@@ -83,7 +83,7 @@ async def test_former_member_gets_the_ending_only_if_they_guessed(store):
 
 
 async def test_player_with_only_late_guesses_gets_the_ending(store):
-    table = await circle(store, (ADA, BO))
+    table = await friends_room(store, (ADA, BO))
     await table.admit((SECRET, ADA), (NEAR, BO))
     await store.transact(lambda tx: members.leave(tx, table.people[BO.id], table.at(2)))
     await table.settle(EndReason.CLOCK)
@@ -92,13 +92,13 @@ async def test_player_with_only_late_guesses_gets_the_ending(store):
 
 
 async def test_forgotten_player_gets_no_ending(store):
-    table = await circle(store, (ADA, Person(-77, "Nobody")))
+    table = await friends_room(store, (ADA, Person(-77, "Nobody")))
     await table.guess(NEAR, Person(-77, "Nobody"))
     await table.settle(EndReason.CLOCK)
     assert set(await _ended(table)) == {ADA.id}
 
 
-@pytest.mark.parametrize("make_game", [group, circle])
+@pytest.mark.parametrize("make_game", [group, friends_room])
 async def test_shared_game_continues_after_one_players_last_guess(store, make_game):
     table = await make_game(store)
     last = [await table.guess(wrong, ADA) for wrong in WRONG[: table.game.guess_limit]][-1]
@@ -108,7 +108,7 @@ async def test_shared_game_continues_after_one_players_last_guess(store, make_ga
 
 async def test_board_is_refreshed_before_the_ending_is_sent(store):
     table = await group(store)
-    card = await store.transact(lambda tx: cards.board_card(tx, table.game.id, GROUP))
+    card = await store.transact(lambda tx: cards.get_or_create_board(tx, table.game.id, GROUP))
     shown = update(schema.cards).where(schema.cards.c.id == card).values(message_id=44)
     await store.transact(lambda tx: tx.execute(shown))
     await table.score(await table.guess(SECRET, BO))
@@ -135,7 +135,7 @@ async def test_settlement_stores_each_players_result_and_updates_the_seasons(sto
 
 
 async def test_season_month_follows_the_daily_time_zone(store):
-    table = await seat(store)
+    table = await open_table(store)
     await table.score(await table.guess(NEAR))
 
     # At noon UTC on December 31, it is already January in Kiritimati.

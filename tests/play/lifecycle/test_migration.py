@@ -12,13 +12,13 @@ from sqlalchemy import update
 from codemojex.audit import audit
 from codemojex.play.lifecycle import migration
 from codemojex.play.outbox import cards, once, outbox
-from codemojex.play.outbox.outbox import Draft
+from codemojex.play.outbox.outbox import NewNotice
 from codemojex.play.rooms import games, preferences, rooms
 from codemojex.play.rooms.games import GameOptions
 from codemojex.play.rooms.preferences import SHARED
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema
-from tests.play.makers import ADA, BO, EASY_GOING, FAR, NEAR, NONCE, SECRET, T0, mint, rows, seat
+from tests.play.makers import ADA, BO, FAR, NEAR, NO_RATE_LIMIT, NONCE, SECRET, T0, mint, open_table, rows
 
 OLD, NEW = -4_000_000_001, -1_009_000_000_002
 LATER = T0 + timedelta(minutes=1)
@@ -35,7 +35,7 @@ async def _enter(store, chat_id, title="Fruit"):
 
 async def _group(store, chat_id=OLD, **options):
     kind = "group" if chat_id == OLD else "supergroup"
-    return await seat(store, (ADA, BO), chat=ChatRef(chat_id, kind, "Fruit"), **options)
+    return await open_table(store, (ADA, BO), chat=ChatRef(chat_id, kind, "Fruit"), **options)
 
 
 async def test_room_keeps_its_game_and_settings_under_the_new_id(store):
@@ -104,7 +104,7 @@ async def test_old_chats_game_continues_and_the_new_chats_is_settled_if_both_are
     ended = await other.row()
     assert ((await kept.row()).state, ended.state, ended.closed_reason) == ("open", "closed", "moved")
     assert ended.room_id == kept.room.id
-    waiting = await store.read(lambda tx: outbox.waiting(tx, NEW, 10))
+    waiting = await store.read(lambda tx: outbox.pending_notices(tx, NEW, 10))
     assert "ended" in [notice.kind for notice in waiting]
     assert {ref.id for ref in moved.notices} == {notice.id for notice in waiting}
     assert await _move(store) is None
@@ -112,9 +112,9 @@ async def test_old_chats_game_continues_and_the_new_chats_is_settled_if_both_are
 
 async def test_pending_notices_move_to_the_new_id_and_lose_their_reply_target(store):
     table = await _group(store)
-    drafts = [Draft(OLD, "text", {"text": str(n)}, reply_to=7) for n in range(2)]
+    drafts = [NewNotice(OLD, "text", {"text": str(n)}, reply_to=7) for n in range(2)]
     sent, pending = await store.transact(lambda tx: outbox.write_many(tx, mint, T0, drafts))
-    await store.transact(lambda tx: outbox.sent(tx, [sent.id], 8, T0))
+    await store.transact(lambda tx: outbox.mark_delivered(tx, [sent.id], 8, T0))
 
     moved = await _move(store)
 
@@ -127,7 +127,7 @@ async def test_pending_notices_move_to_the_new_id_and_lose_their_reply_target(st
 async def test_a_notice_written_for_the_old_id_after_the_move_moves_too(store):
     await _group(store)
     await _move(store)
-    late = [Draft(OLD, "text", {"text": "late"})]
+    late = [NewNotice(OLD, "text", {"text": "late"})]
     [ref] = await store.transact(lambda tx: outbox.write_many(tx, mint, T0, late))
     moved = await _move(store)
     assert [(found.id, found.chat_id) for found in moved.notices] == [(ref.id, NEW)]
@@ -136,7 +136,7 @@ async def test_a_notice_written_for_the_old_id_after_the_move_moves_too(store):
 async def test_board_of_the_open_game_is_sent_again(store):
     # The board was already sent to the old chat.
     table = await _group(store)
-    card = await store.transact(lambda tx: cards.board_card(tx, table.game.id, OLD))
+    card = await store.transact(lambda tx: cards.get_or_create_board(tx, table.game.id, OLD))
     shown = update(schema.cards).values(message_id=5, shown_at=T0)
     await store.transact(lambda tx: tx.execute(shown))
 
@@ -167,11 +167,11 @@ async def test_seasons_of_both_ids_are_added_up(store):
 async def test_one_time_warnings_are_not_repeated_after_migration(store):
     await _group(store)
     for chat_id in (OLD, NEW):
-        await store.transact(lambda tx, c=chat_id: once.first_time(tx, c, "edited", T0))
-    await store.transact(lambda tx: once.first_time(tx, OLD, "anonymous", T0))
+        await store.transact(lambda tx, c=chat_id: once.record_if_new(tx, c, "edited", T0))
+    await store.transact(lambda tx: once.record_if_new(tx, OLD, "anonymous", T0))
     await _move(store)
     for subject in ("edited", "anonymous"):
-        assert not await store.transact(lambda tx, s=subject: once.first_time(tx, NEW, s, T0))
+        assert not await store.transact(lambda tx, s=subject: once.record_if_new(tx, NEW, s, T0))
     assert {row.chat_id for row in await rows(store, schema.told_once)} == {NEW}
 
 
@@ -191,7 +191,7 @@ async def test_a_guess_after_the_move_may_have_the_message_id_of_one_before_it(s
 async def test_concurrent_migrations_move_the_chat_once(store, attempt):
     table = await _group(store)
     await table.admit((NEAR, ADA))
-    drafts = [Draft(OLD, "text", {"text": "hello"})]
+    drafts = [NewNotice(OLD, "text", {"text": "hello"})]
     await store.transact(lambda tx: outbox.write_many(tx, mint, T0, drafts))
 
     moves = await asyncio.gather(*(_move(store) for _ in range(4)), _enter(store, NEW), _enter(store, OLD))
@@ -239,6 +239,6 @@ async def test_a_new_game_may_be_opened_after_the_move(store):
     room = await _enter(store, NEW)
     rng = random.Random(1)
     view = await store.transact(
-        lambda tx: games.open_game(tx, room, table.ada, GameOptions(), LATER, rng, NONCE, EASY_GOING)
+        lambda tx: games.open_game(tx, room, table.ada, GameOptions(), LATER, rng, NONCE, NO_RATE_LIMIT)
     )
     assert view.room_id == table.room.id

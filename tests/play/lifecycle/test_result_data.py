@@ -79,9 +79,9 @@ async def test_results_written_by_the_sweep_compare_with_earlier_guesses(table):
     await table.score(await table.guess(NEAR))
     await table.guess(MISS)
     await table.guess(FAR)
-    await table.store.transact(lambda tx: scores.score_rest(tx, [table.game.id], table.at(5)))
+    await table.store.transact(lambda tx: scores.score_remaining(tx, [table.game.id], table.at(5)))
 
-    await table.store.transact(lambda tx: sweep.untold(tx, 10, table.at(60), mint))
+    await table.store.transact(lambda tx: sweep.write_missing_notices(tx, 10, table.at(60), mint))
 
     new_best = [data["new_best"] for _, data in await _notices(table)]
     assert new_best == [True, False, False]

@@ -21,10 +21,10 @@ from tests.play.makers import (
     NEAR,
     SECRET,
     WRONG,
-    circle,
+    friends_room,
     group,
+    open_table,
     rows,
-    seat,
 )
 from tests.statements import sent_by
 
@@ -90,7 +90,7 @@ async def test_concurrent_workers_score_each_guess_once(store):
 
 
 async def test_pegs_notice_reveals_only_pegs(store):
-    table = await seat(store, mode=Mode.PEGS)
+    table = await open_table(store, mode=Mode.PEGS)
     await table.score(await table.guess("🍎🍒🍇🥝🍌🍑"))
     [(_, data)] = await _notices(table)
     assert (data["exact"], data["misplaced"]) == (2, 2)
@@ -98,7 +98,7 @@ async def test_pegs_notice_reveals_only_pegs(store):
 
 
 async def test_blind_notice_reveals_no_score(store):
-    table = await circle(store, [ADA], mode=Mode.BLIND)
+    table = await friends_room(store, [ADA], mode=Mode.BLIND)
     await table.score(await table.guess(NEAR))
     [(_, data)] = await _notices(table)
     hidden = ("total", "percent", "exact", "misplaced", "best", "new_best", "hints", "rank", "of")
@@ -158,7 +158,7 @@ async def test_a_guess_admitted_after_a_crack_waits_for_the_settlement_too(store
 
 
 async def test_last_solo_guess_requests_settlement_in_any_scoring_order(store):
-    table = await seat(store, limits=Limits(alone=3, per_second=0))
+    table = await open_table(store, limits=Limits(alone=3, per_second=0))
     first, second, third = [await table.guess(wrong) for wrong in WRONG[:3]]
 
     batch = await table.score(third)
@@ -174,7 +174,9 @@ async def test_the_last_guess_of_one_player_does_not_end_a_groups_game(store):
 
 @pytest.mark.parametrize("size", [1, 60])
 async def test_batch_takes_a_constant_number_of_statements(store, size):
-    tables = [await seat(store, [person], limits=Limits(alone=99, per_second=0)) for person in (ADA, BO, CY)]
+    tables = [
+        await open_table(store, [person], limits=Limits(alone=99, per_second=0)) for person in (ADA, BO, CY)
+    ]
     receipts = [await tables[n % 3].guess(WRONG[n], (ADA, BO, CY)[n % 3]) for n in range(size)]
 
     with sent_by(store) as sent:

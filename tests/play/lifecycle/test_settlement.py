@@ -24,11 +24,11 @@ from tests.play.makers import (
     NONCE,
     SECRET,
     T0,
-    circle,
+    friends_room,
     group,
     mint,
+    open_table,
     rows,
-    seat,
 )
 
 
@@ -154,9 +154,9 @@ async def test_pending_result_of_a_late_guess_becomes_a_late_notice(store):
 
 
 def _send(tx, table, receipt):
-    waiting = outbox.waiting(tx, table.room.chat_id, 10)
+    waiting = outbox.pending_notices(tx, table.room.chat_id, 10)
     mine = [notice for notice in waiting if notice.guess_id == receipt.id]
-    outbox.sending(tx, mine, table.at(5))
+    outbox.claim(tx, mine, table.at(5))
 
 
 async def test_giving_up_ends_the_game_without_a_winner(table):
@@ -195,7 +195,7 @@ async def test_giving_up_without_an_open_game_is_refused(table):
 
 
 async def test_the_clock_ends_a_game_when_its_time_is_up_and_not_before(store):
-    table = await seat(store, minutes=1)
+    table = await open_table(store, minutes=1)
     await table.score(await table.guess(NEAR))
 
     early, due = await table.settle(seconds=59), await table.settle(seconds=60)
@@ -205,21 +205,21 @@ async def test_the_clock_ends_a_game_when_its_time_is_up_and_not_before(store):
 
 
 async def test_unscored_crack_wins_when_the_time_runs_out(store):
-    table = await seat(store, minutes=1)
+    table = await open_table(store, minutes=1)
     await table.guess(SECRET)
     settled = await table.settle(seconds=61)
     assert (settled.cause, settled.winner_id) == (EndReason.CRACKED, ADA.id)
 
 
 async def test_last_solo_guess_ends_the_game(store):
-    table = await seat(store, limits=Limits(alone=2, per_second=0))
+    table = await open_table(store, limits=Limits(alone=2, per_second=0))
     await table.score(await table.guess(NEAR), await table.guess(FAR))
     settled = await table.settle()
     assert (settled.cause, (await table.row()).closed_reason) == (EndReason.OUT_OF_GUESSES, "out_of_guesses")
 
 
 async def test_a_last_guess_that_cracks_wins(store):
-    table = await seat(store, limits=Limits(alone=2, per_second=0))
+    table = await open_table(store, limits=Limits(alone=2, per_second=0))
     await table.score(await table.guess(NEAR), await table.guess(SECRET))
     assert (await table.settle()).cause is EndReason.CRACKED
 
@@ -234,7 +234,7 @@ async def test_group_gets_one_ending_with_the_winners_name(store):
 
 
 async def test_blind_game_reveals_points_only_in_its_ending(store):
-    table = await circle(store, [ADA], mode=Mode.BLIND)
+    table = await friends_room(store, [ADA], mode=Mode.BLIND)
     await table.score(await table.guess(NEAR))
     await table.give_up()
     notices = await _notices(table)

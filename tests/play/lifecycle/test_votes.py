@@ -6,14 +6,14 @@ import asyncio
 
 import pytest
 
-from codemojex.game.refusals import DailyNotGivenUp, NothingToGiveUp, NotYoursToGiveUp, VoteCounted
+from codemojex.game.refusals import CannotGiveUpDaily, NothingToGiveUp, NotYoursToGiveUp, VoteCounted
 from codemojex.play.lifecycle.settlement import SettledGame
 from codemojex.play.lifecycle.votes import Vote
 from codemojex.play.privacy import forget
 from codemojex.play.rooms import members
 from codemojex.play.rooms.games import EndReason
 from codemojex.store import schema
-from tests.play.makers import ADA, BO, CY, NEAR, SECRET, Person, circle, group, mint, puzzle, rows
+from tests.play.makers import ADA, BO, CY, NEAR, SECRET, Person, friends_room, group, mint, puzzle, rows
 
 DI = Person(5_000_000_104, "Di")
 
@@ -72,7 +72,7 @@ async def test_sole_player_can_end_a_group_game(store):
     assert isinstance(await table.give_up(BO), SettledGame)
 
 
-@pytest.mark.parametrize("make_game", [group, circle])
+@pytest.mark.parametrize("make_game", [group, friends_room])
 async def test_only_the_opener_can_end_a_game_before_the_first_guess(store, make_game):
     table = await make_game(store)
     with pytest.raises(NotYoursToGiveUp):
@@ -104,7 +104,7 @@ async def test_admin_can_end_a_game_that_has_no_players(store):
 
 
 async def test_admin_flag_is_ignored_in_a_friends_room(store):
-    table = await circle(store)
+    table = await friends_room(store)
     await table.guess(NEAR, ADA)
     await table.guess(NEAR, BO)
     assert await table.give_up(ADA, admin=True) == Vote(1, 2)
@@ -114,7 +114,7 @@ async def test_daily_cannot_be_given_up(store):
     table = await puzzle(store)
     await table.guess(NEAR, ADA)
     for admin in (False, True):
-        with pytest.raises(DailyNotGivenUp):
+        with pytest.raises(CannotGiveUpDaily):
             await table.give_up(ADA, admin=admin)
     assert (await table.row()).state == "open"
 
@@ -128,7 +128,7 @@ async def test_forgotten_players_do_not_count_towards_the_majority(store):
 
 
 async def test_friends_who_have_left_the_room_neither_vote_nor_count(store):
-    table = await circle(store)
+    table = await friends_room(store)
     for person in (ADA, BO, CY):
         await table.guess(NEAR, person)
     assert await table.give_up(ADA) == Vote(1, 2)
@@ -141,7 +141,7 @@ async def test_friends_who_have_left_the_room_neither_vote_nor_count(store):
 
 @pytest.mark.parametrize("guessed", [(), (ADA,)])
 async def test_remaining_member_can_end_a_game_whose_opener_and_players_have_left(store, guessed):
-    table = await circle(store)
+    table = await friends_room(store)
     for person in guessed:
         await table.guess(NEAR, person)
     with pytest.raises(NotYoursToGiveUp):

@@ -7,12 +7,12 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from codemojex.game.keyboards import Level, keyboard
-from codemojex.play.outbox.buttons import MOST_BYTES, Action, Tap, key_rows, read_tap, tap_data
+from codemojex.play.outbox.buttons import MAX_CALLBACK_BYTES, ButtonAction, Tap, key_rows, read_tap, tap_data
 
 TAPS = st.builds(
     Tap,
     st.integers(1, 2**63 - 1),
-    st.one_of(st.integers(0, 17), st.sampled_from(Action)),
+    st.one_of(st.integers(0, 17), st.sampled_from(ButtonAction)),
     st.one_of(st.none(), st.integers(0, 10_000)),
     st.booleans(),
 ).filter(lambda tap: isinstance(tap.key, int) or not tap.removes)
@@ -21,7 +21,7 @@ TAPS = st.builds(
 @given(TAPS)
 def test_tap_data_round_trips_and_fits_the_size_limit(tap: Tap) -> None:
     data = tap_data(tap)
-    assert len(data.encode()) <= MOST_BYTES
+    assert len(data.encode()) <= MAX_CALLBACK_BYTES
     assert read_tap(data) == tap
 
 
@@ -67,7 +67,11 @@ def test_a_keyboard_has_equal_rows_of_at_most_six_symbols_and_the_actions_below(
     symbols = [button["text"] for row in shown[:-1] for button in row]
     assert symbols == list(keys.chars)
     taps = [read_tap(button["callback_data"]) for button in shown[-1]]
-    assert taps == [Tap(7, Action.DELETE, None), Tap(7, Action.CLEAR, None), Tap(7, Action.SUBMIT, None)]
+    assert taps == [
+        Tap(7, ButtonAction.DELETE, None),
+        Tap(7, ButtonAction.CLEAR, None),
+        Tap(7, ButtonAction.SUBMIT, None),
+    ]
 
 
 def test_tap_data_rejects_oversized_data() -> None:

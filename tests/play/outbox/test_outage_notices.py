@@ -10,13 +10,13 @@ from codemojex.play.admission import enqueued
 from codemojex.play.outbox import outage_notices
 from codemojex.store import schema
 from codemojex.texts import texts_in
-from tests.play.makers import ADA, BO, GROUP, NEAR, mint, rows, seat
+from tests.play.makers import ADA, BO, GROUP, NEAR, mint, open_table, rows
 
 
 @pytest.fixture
 async def table(store):
     """Ada's game, in which Bo may guess, too."""
-    return await seat(store, (ADA, BO))
+    return await open_table(store, (ADA, BO))
 
 
 async def notify_outage(table, seconds: float, limit: int = 10) -> list[int]:

@@ -9,7 +9,7 @@ import pytest
 
 from codemojex.monitoring.queries import backlog
 from codemojex.play.outbox import outbox
-from codemojex.play.outbox.outbox import Draft
+from codemojex.play.outbox.outbox import NewNotice
 from codemojex.store import schema
 from tests.play.makers import ADA, BO, FAR, NEAR, T0, mint, rows
 
@@ -17,12 +17,12 @@ ONE, TWO = 111, -222
 
 
 async def _write(store, *chats):
-    drafts = [Draft(chat_id, "text", {"text": f"n{n}"}) for n, chat_id in enumerate(chats)]
+    drafts = [NewNotice(chat_id, "text", {"text": f"n{n}"}) for n, chat_id in enumerate(chats)]
     return await store.transact(lambda tx: outbox.write_many(tx, mint, T0, drafts))
 
 
 async def _pending(store, chat_id=ONE):
-    return await store.read(lambda tx: outbox.waiting(tx, chat_id, 100))
+    return await store.read(lambda tx: outbox.pending_notices(tx, chat_id, 100))
 
 
 async def _transact(store, fn, *args, **kwargs):
@@ -51,10 +51,10 @@ async def test_write_stores_a_pending_notice_with_all_its_fields(store):
 async def test_pending_notices_are_listed_per_chat_in_the_order_written(store):
     refs = await _write(store, ONE, TWO, ONE, ONE)
     assert [notice.id for notice in await _pending(store)] == [refs[0].id, refs[2].id, refs[3].id]
-    assert len(await store.read(lambda tx: outbox.waiting(tx, ONE, 2))) == 2
-    assert list(await store.read(lambda tx: outbox.chats_waiting(tx, 10))) == [TWO, ONE]
-    assert list(await store.read(lambda tx: outbox.chats_waiting(tx, 10, after=TWO))) == [ONE]
-    assert (await store.read(backlog.backlog)).untold == 4
+    assert len(await store.read(lambda tx: outbox.pending_notices(tx, ONE, 2))) == 2
+    assert list(await store.read(lambda tx: outbox.pending_chats(tx, 10))) == [TWO, ONE]
+    assert list(await store.read(lambda tx: outbox.pending_chats(tx, 10, after=TWO))) == [ONE]
+    assert (await store.read(backlog.backlog)).pending_notices == 4
 
 
 async def test_write_many_accepts_an_empty_list(store):
@@ -63,9 +63,9 @@ async def test_write_many_accepts_an_empty_list(store):
 
 async def test_a_guess_gets_one_notice_however_often_it_is_written(table):
     receipt = await table.guess(NEAR)
-    draft = Draft(ADA.id, "result", {}, guess_id=receipt.id)
+    draft = NewNotice(ADA.id, "result", {}, guess_id=receipt.id)
 
-    first = await _transact(table.store, outbox.write_many, mint, T0, [draft, Draft(ADA.id, "text", {})])
+    first = await _transact(table.store, outbox.write_many, mint, T0, [draft, NewNotice(ADA.id, "text", {})])
     again = await _transact(table.store, outbox.write_many, mint, T0, [draft])
 
     assert (len(first), again) == (2, [])
@@ -76,7 +76,7 @@ async def test_claim_counts_the_send_before_it_is_made(store):
     await _write(store, ONE)
     seen = await _pending(store)
 
-    [claimed] = await _transact(store, outbox.sending, seen, T0)
+    [claimed] = await _transact(store, outbox.claim, seen, T0)
 
     assert (claimed.id, claimed.sends, claimed.sending_at) == (seen[0].id, 1, T0)
     assert await _pending(store) == [claimed]
@@ -85,7 +85,7 @@ async def test_claim_counts_the_send_before_it_is_made(store):
 async def test_only_one_concurrent_claim_gets_a_notice(store):
     await _write(store, ONE)
     seen = await _pending(store)
-    claimed = await asyncio.gather(*(_transact(store, outbox.sending, seen, T0) for _ in range(5)))
+    claimed = await asyncio.gather(*(_transact(store, outbox.claim, seen, T0) for _ in range(5)))
     assert sorted(map(len, claimed)) == [0, 0, 0, 0, 1]
 
 
@@ -93,9 +93,9 @@ async def test_marking_a_notice_delivered_also_marks_its_guess(table):
     receipts = await table.admit((NEAR, ADA), (FAR, ADA))
     await table.score(*receipts)
     seen = await _pending(table.store, ADA.id)
-    await _transact(table.store, outbox.sending, seen, table.at(6))
+    await _transact(table.store, outbox.claim, seen, table.at(6))
 
-    await _transact(table.store, outbox.sent, [seen[0].id], 4711, table.at(7))
+    await _transact(table.store, outbox.mark_delivered, [seen[0].id], 4711, table.at(7))
 
     first, second = await table.guesses()
     assert (first.told_at, second.told_at) == (table.at(7), None)
@@ -107,8 +107,8 @@ async def test_marking_a_notice_delivered_also_marks_its_guess(table):
 async def test_settling_a_notice_again_changes_nothing(table):
     await table.score(await table.guess(NEAR))
     [notice] = await _pending(table.store, ADA.id)
-    await _transact(table.store, outbox.sent, [notice.id], 4711, table.at(7))
-    await _transact(table.store, outbox.sent, [notice.id], 9, table.at(8))
+    await _transact(table.store, outbox.mark_delivered, [notice.id], 4711, table.at(7))
+    await _transact(table.store, outbox.mark_delivered, [notice.id], 9, table.at(8))
     await _transact(table.store, outbox.drop, [notice.id], "blocked", table.at(9))
     row = (await rows(table.store, schema.notices))[0]
     assert (row.sent_at, row.message_id, row.failure) == (table.at(7), 4711, None)
@@ -118,7 +118,7 @@ async def test_settling_a_notice_again_changes_nothing(table):
 async def test_lost_response_counts_as_delivered_and_is_recorded_as_the_failure(table):
     await table.score(await table.guess(NEAR))
     [notice] = await _pending(table.store, ADA.id)
-    await _transact(table.store, outbox.sent, [notice.id], None, table.at(7), "answer lost")
+    await _transact(table.store, outbox.mark_delivered, [notice.id], None, table.at(7), "answer lost")
     row = (await rows(table.store, schema.notices))[0]
     assert (row.sent_at, row.message_id, row.failure) == (table.at(7), None, "answer lost")
     assert await _pending(table.store, ADA.id) == []
@@ -127,7 +127,7 @@ async def test_lost_response_counts_as_delivered_and_is_recorded_as_the_failure(
 async def test_release_makes_a_claimed_notice_pending_again(store):
     await _write(store, ONE)
     seen = await _pending(store)
-    await _transact(store, outbox.sending, seen, T0)
+    await _transact(store, outbox.claim, seen, T0)
 
     await _transact(store, outbox.release, [seen[0].id], 1, T0, 0)
 
@@ -148,7 +148,7 @@ async def test_dropping_a_notice_marks_its_guess_as_dropped(table):
 async def test_drop_chat_marks_only_undelivered_guesses_as_dropped(table):
     await table.score(*await table.admit((NEAR, ADA), (FAR, ADA)))
     delivered, _ = await _pending(table.store, ADA.id)
-    await _transact(table.store, outbox.sent, [delivered.id], 5, table.at(7))
+    await _transact(table.store, outbox.mark_delivered, [delivered.id], 5, table.at(7))
 
     await _transact(table.store, outbox.drop_chat, ADA.id, "blocked", table.at(8))
 
@@ -156,7 +156,7 @@ async def test_drop_chat_marks_only_undelivered_guesses_as_dropped(table):
 
 
 ENDINGS = {
-    "delivered": lambda store, id: _transact(store, outbox.sent, [id], 5, T0),
+    "delivered": lambda store, id: _transact(store, outbox.mark_delivered, [id], 5, T0),
     "delivered in a batch": lambda store, id: _transact(store, outbox.mark_all_delivered, {id: 5}, T0),
     "failed": lambda store, id: _transact(store, outbox.drop, [id], "no rights", T0),
     "dropped": lambda store, id: _transact(store, outbox.drop_chat, ONE, "blocked", T0),

@@ -22,7 +22,7 @@ LATER = T0 + timedelta(hours=1)
 
 
 async def _seen(store, person, now=T0):
-    return await store.transact(lambda tx: players.seen(tx, person, now))
+    return await store.transact(lambda tx: players.upsert_player(tx, person, now))
 
 
 async def _enter(store, chat):
@@ -46,7 +46,7 @@ async def test_ids_beyond_32_bits_are_not_truncated(store):
 
 async def test_a_player_who_blocked_the_bot_is_reachable_again_once_they_write(store):
     await _seen(store, ADA)
-    await store.transact(lambda tx: players.unreachable(tx, ADA.id, LATER))
+    await store.transact(lambda tx: players.mark_unreachable(tx, ADA.id, LATER))
     assert (await rows_of(store, schema.players))[0].unreachable_at == LATER
 
     await _seen(store, ADA, LATER)
@@ -55,7 +55,7 @@ async def test_a_player_who_blocked_the_bot_is_reachable_again_once_they_write(s
 
 
 async def test_marking_an_unknown_player_unreachable_does_nothing(store):
-    await store.transact(lambda tx: players.unreachable(tx, 1, T0))
+    await store.transact(lambda tx: players.mark_unreachable(tx, 1, T0))
     assert await rows_of(store, schema.players) == []
 
 
@@ -84,7 +84,7 @@ async def test_concurrent_entries_create_one_room(store):
 
 
 async def _processed(store, *keys):
-    return await store.read(lambda tx: updates.seen(tx, keys))
+    return await store.read(lambda tx: updates.find_processed(tx, keys))
 
 
 async def test_processed_update_is_recognized_by_update_id_or_message_id(store):
@@ -123,7 +123,7 @@ async def test_recording_an_update_that_another_transaction_processed_retries_th
     tries = []
 
     def record(tx):
-        tries.append(updates.seen(tx, [UpdateKey(2, "message", ADA.id, 11)]))
+        tries.append(updates.find_processed(tx, [UpdateKey(2, "message", ADA.id, 11)]))
         updates.record(tx, UpdateKey(2, "message", ADA.id, 11), "handled", T0)
 
     with pytest.raises(StoreDown) as down:
@@ -136,7 +136,7 @@ async def test_recording_an_update_that_another_transaction_processed_retries_th
 
 async def test_quarantined_update_is_truncated_and_sanitized(store):
     raw = '{"text": "' + "\x00\ud83d" + "x" * 200_000
-    await store.transact(lambda tx: updates.poisoned(tx, 7, "ValueError('\x00')", raw, T0))
+    await store.transact(lambda tx: updates.quarantine_update(tx, 7, "ValueError('\x00')", raw, T0))
 
     [row] = await rows_of(store, schema.poison)
     assert (row.update_id, row.at) == (7, T0)
@@ -147,7 +147,7 @@ async def test_quarantined_update_is_truncated_and_sanitized(store):
 async def test_record_of_an_update_is_rolled_back_with_its_effects(store):
     def fail(tx):
         updates.record(tx, UpdateKey(1, "message", ADA.id, 11), "handled", T0)
-        players.seen(tx, ADA, T0)
+        players.upsert_player(tx, ADA, T0)
         raise RuntimeError("after both")
 
     with pytest.raises(RuntimeError, match="after both"):

@@ -16,7 +16,7 @@ from codemojex.play.admission.updates import UpdateKey
 from codemojex.play.aids import drafts
 from codemojex.play.daily import daily, reminders
 from codemojex.play.outbox import once, outbox
-from codemojex.play.outbox.outbox import Draft
+from codemojex.play.outbox.outbox import NewNotice
 from codemojex.play.people import players
 from codemojex.play.people.players import Person
 from codemojex.play.people.pseudonyms import is_pseudonym, mark_of, pseudonym
@@ -32,19 +32,19 @@ from codemojex.upkeep.privacy_requests import PrivacyWorker
 from tests.play.makers import (
     BO,
     CY,
-    EASY_GOING,
     FAR,
     GROUP,
     MISS,
     NEAR,
+    NO_RATE_LIMIT,
     NONCE,
     SECRET,
     T0,
     finish_days,
     group,
     mint,
+    open_table,
     rows,
-    seat,
 )  # fmt: skip
 
 ZED = Person(5_000_000_777, "Zed & Zo", "Quux<3", "zedquux", "en")
@@ -54,7 +54,7 @@ IDENTIFIERS = ("5000000777", "Zed", "Quux", "zedquux")
 
 async def _forget(store, person=ZED):
     def forget(tx):
-        player = players.seen(tx, person, LATER)
+        player = players.upsert_player(tx, person, LATER)
         return forget_.forget(tx, player, mark_of(person.id, b"key"), LATER, mint)
 
     return await store.transact(forget)
@@ -79,7 +79,7 @@ async def populate(store):
     shared_game = await group(store, (ZED, BO, CY))
     await shared_game.score(*await shared_game.admit((NEAR, ZED), (FAR, BO)))
     await shared_game.settle(EndReason.GAVE_UP)
-    solo = await seat(store, [ZED])
+    solo = await open_table(store, [ZED])
     await solo.score(*await solo.admit((NEAR, ZED), (FAR, ZED)))
     await solo.admit((MISS, ZED))
     zed = solo.people[ZED.id]
@@ -92,24 +92,24 @@ async def populate(store):
         tx.execute(insert(schema.votes).values(**mine, voted_at=T0))
         card = insert(schema.cards).values(**mine, kind="composer", chat_id=ZED.id, message_id=9)
         [card_id] = tx.execute(card).inserted_primary_key
-        greeting = Draft(ZED.id, "text", {"text": "Hello Zed"}, reply_to=3)
+        greeting = NewNotice(ZED.id, "text", {"text": "Hello Zed"}, reply_to=3)
         [ref] = outbox.write_many(tx, mint, T0, [greeting])
         tx.execute(update(schema.notices).where(schema.notices.c.id == ref.id).values(card_id=card_id))
-        outbox.sent(tx, [ref.id], 10, T0)
-        reply = Draft(GROUP, "text", {"text": "1. Zed"}, reply_to=4)
-        voted = Draft(BO.id, "vote", {"name": zed.name, "votes": 1}, player_id=ZED.id)
+        outbox.mark_delivered(tx, [ref.id], 10, T0)
+        reply = NewNotice(GROUP, "text", {"text": "1. Zed"}, reply_to=4)
+        voted = NewNotice(BO.id, "vote", {"name": zed.name, "votes": 1}, player_id=ZED.id)
         refs = outbox.write_many(tx, mint, T0, [reply, voted])
-        outbox.sent(tx, [ref.id for ref in refs], 11, T0)
-        outbox.write_many(tx, mint, T0, [Draft(BO.id, "joined", {"name": zed.name, "id": ZED.id})])
+        outbox.mark_delivered(tx, [ref.id for ref in refs], 11, T0)
+        outbox.write_many(tx, mint, T0, [NewNotice(BO.id, "joined", {"name": zed.name, "id": ZED.id})])
         members.open_link(tx, zed, T0, random.Random(1))
         preferences.choose(tx, ZED.id, PERSONAL["language"], "ru")
         daily.begin(tx, zed, "2026-12-01")
         finish_days(tx, ZED.id, "2026-12-01")
         reminders.choose(tx, ZED.id, 1200, T0, "UTC")
-        once.first_time(tx, ZED.id, "edited", T0)
-        once.first_time(tx, GROUP, once.subject_for("edited", ZED.id), T0)
+        once.record_if_new(tx, ZED.id, "edited", T0)
+        once.record_if_new(tx, GROUP, once.subject_for("edited", ZED.id), T0)
         updates.record(tx, UpdateKey(1, "message", ZED.id, 1), "handled", T0)
-        updates.poisoned(tx, 2, "ValueError", f'{{"from": {{"id": {ZED.id}}}}}', T0, ZED.id)
+        updates.quarantine_update(tx, 2, "ValueError", f'{{"from": {{"id": {ZED.id}}}}}', T0, ZED.id)
 
     await store.transact(leave_traces)
     return shared_game, solo
@@ -180,11 +180,11 @@ async def test_unscored_crack_of_a_forgotten_player_wins_under_the_pseudonym(sto
 
 async def test_forget_keeps_daily_guesses_and_drops_the_membership_and_pending_notices(store):
     def open_both(tx):
-        zed, bo = [players.seen(tx, person, T0) for person in (ZED, BO)]
+        zed, bo = [players.upsert_player(tx, person, T0) for person in (ZED, BO)]
         room = members.open_link(tx, zed, T0, random.Random(1))
         members.join(tx, bo, room.code, T0)
-        puzzle = daily.today(tx, T0, "UTC", T0, random.Random(1), NONCE, zed)
-        admission = Guesses(tx, T0, mint, EASY_GOING)
+        puzzle = daily.get_or_open(tx, T0, "UTC", T0, random.Random(1), NONCE, zed)
+        admission = Guesses(tx, T0, mint, NO_RATE_LIMIT)
         for n, player in enumerate((zed, bo), 1):
             source = Source(player.id, n, T0)
             admission.submit(puzzle, player, list(puzzle.keyboard.chars[: puzzle.places]), source)
@@ -210,7 +210,7 @@ async def test_audit_passes_after_a_player_is_forgotten(store):
 async def test_forgotten_player_returns_as_a_new_player(store):
     await populate(store)
     await _forget(store)
-    again = await store.transact(lambda tx: players.seen(tx, ZED, LATER))
+    again = await store.transact(lambda tx: players.upsert_player(tx, ZED, LATER))
     assert again.created_at == LATER
     room = await store.transact(lambda tx: rooms.enter(tx, ChatRef(ZED.id, "private", "Zed"), LATER))
     assert len(await rows(store, schema.rooms, id=room.id)) == 1
@@ -256,7 +256,7 @@ async def test_forgetting_an_unusual_name_does_not_corrupt_other_pending_notices
     strange = Person(ZED.id, name)
     shared_game = await group(store, (strange, BO))
     await shared_game.score(*await shared_game.admit((NEAR, strange), (FAR, BO)))
-    hello = Draft(BO.id, "text", {"text": "a null & a % of _"})
+    hello = NewNotice(BO.id, "text", {"text": "a null & a % of _"})
     await store.transact(lambda tx: outbox.write_many(tx, mint, T0, [hello]))
 
     await _forget(store, strange)
@@ -271,7 +271,7 @@ async def _request(store, kind, person=ZED):
     """Store a privacy request, and return a worker that can process it."""
 
     def ask(tx):
-        player = players.seen(tx, person, LATER)
+        player = players.upsert_player(tx, person, LATER)
         requests.ask(tx, Request(player.id, kind, "You are forgotten."), LATER)
 
     await store.transact(ask)
@@ -279,7 +279,7 @@ async def _request(store, kind, person=ZED):
 
 
 async def test_long_history_is_completely_forgotten_in_batches(store, monkeypatch):
-    monkeypatch.setattr(forget_, "SOME", 2)
+    monkeypatch.setattr(forget_, "FORGET_BATCH_SIZE", 2)
     shared_game, _ = await populate(store)
     privacy_worker = await _request(store, RequestKind.FORGET)
 

@@ -10,13 +10,13 @@ from codemojex.play.lifecycle import migration
 from codemojex.play.people import players
 from codemojex.play.people.players import Person
 from codemojex.play.results import points
-from codemojex.play.results.periods import EVERYBODY
+from codemojex.play.results.periods import GLOBAL_SCOPE
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.views.leaderboards import Period
 from codemojex.play.views.points import points_board
 from codemojex.store import schema
 from tests.play.histories import TZ, play_history
-from tests.play.makers import ADA, BO, GROUP, NEAR, SECRET, T0, group, mint, rows, seat
+from tests.play.makers import ADA, BO, GROUP, NEAR, SECRET, T0, group, mint, open_table, rows
 
 SUPERGROUP = GROUP - 1
 
@@ -26,7 +26,7 @@ async def _award(store, scores, group_id=GROUP):
 
     def record(tx):
         for id, score in scores.items():
-            players.seen(tx, Person(id, f"P{id}"), T0)
+            players.upsert_player(tx, Person(id, f"P{id}"), T0)
             points.record(
                 tx, [points.Result(id, group_id, T0, EndReason.CLOCK, score, 1, False, False)], "UTC"
             )
@@ -46,21 +46,21 @@ async def test_a_group_game_counts_in_every_period_for_the_group_and_globally(st
 
     assert set(await rows(store, schema.points)) == {
         (scope, period, *result)
-        for scope in (GROUP, EVERYBODY)
+        for scope in (GROUP, GLOBAL_SCOPE)
         for period in ("2026-12-01", "2026-W49", "2026-12", "all")
         for result in ((ADA.id, 560, 0, 1), (BO.id, 600, 1, 1))
     }
 
 
 async def test_giving_up_counts_as_a_game_without_points(store):
-    table = await seat(store)
+    table = await open_table(store)
     await table.score(await table.guess(NEAR))
 
     await table.give_up()
 
     [totals] = await rows(store, schema.totals)
     assert (totals.games, totals.guesses, totals.points, totals.best) == (1, 1, 0, 0)
-    assert (await _board(store, EVERYBODY)).rows == ()
+    assert (await _board(store, GLOBAL_SCOPE)).rows == ()
 
 
 async def test_ranks_break_ties_by_id_and_skip_banned_players(store):
@@ -79,7 +79,7 @@ async def test_the_global_leaderboard_names_only_the_viewer_and_players_who_agre
     await _award(store, {1: 300, 2: 200, 3: 100})
     await store.transact(lambda tx: tx.execute(update(schema.players).filter_by(id=2).values(named=True)))
 
-    assert [row.name for row in (await _board(store, EVERYBODY)).rows] == ["P1", "P2", None]
+    assert [row.name for row in (await _board(store, GLOBAL_SCOPE)).rows] == ["P1", "P2", None]
     assert [row.name for row in (await _board(store, GROUP)).rows] == ["P1", "P2", "P3"]
 
 

@@ -9,10 +9,10 @@ from datetime import timedelta
 from sqlalchemy import insert, update
 
 from codemojex.audit import audit
-from codemojex.game.rating import PROVISIONAL, START
+from codemojex.game.rating import INITIAL_RATING, PROVISIONAL_GAMES
 from codemojex.play.admission.guesses import Limits
-from codemojex.play.people.players import seen
-from codemojex.play.results.periods import EVER, EVERYBODY
+from codemojex.play.people.players import upsert_player
+from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema
@@ -27,12 +27,12 @@ from tests.play.makers import (
     SECRET,
     T0,
     WRONG,
-    circle,
+    friends_room,
     group,
     mint,
+    open_table,
     puzzle,
     rows,
-    seat,
 )
 
 OTHER = -1_009_000_000_009
@@ -48,7 +48,7 @@ async def play(table, *guesses, cause=EndReason.CLOCK, seconds=6):
     return table
 
 
-async def season(store, person, scope=EVERYBODY, period=EVER):
+async def season(store, person, scope=GLOBAL_SCOPE, period=ALL_TIME):
     """Return a person's (games, wins, rating) on a leaderboard, or None if they are not on it."""
     found = await rows(store, schema.seasons, scope=scope, period=period, player_id=person.id)
     return (found[0].games, found[0].wins, found[0].rating) if found else None
@@ -78,18 +78,18 @@ async def test_settlement_stores_a_result_for_every_player_who_guessed(store):
 
 
 async def test_solo_win_raises_the_rating_and_giving_up_lowers_it(store):
-    won = await play(await seat(store), (FAR, ADA), (SECRET, ADA), cause=None)
-    lost = await play(await seat(store), (FAR, ADA), cause=EndReason.GAVE_UP)
+    won = await play(await open_table(store), (FAR, ADA), (SECRET, ADA), cause=None)
+    lost = await play(await open_table(store), (FAR, ADA), cause=EndReason.GAVE_UP)
 
     up, down = (await rating_changes(store, won))[ADA.id], (await rating_changes(store, lost))[ADA.id]
     assert up > 0 > down
-    for period in (MONTH, EVER):
-        assert await season(store, ADA, period=period) == (2, 1, START + up + down)
+    for period in (MONTH, ALL_TIME):
+        assert await season(store, ADA, period=period) == (2, 1, INITIAL_RATING + up + down)
 
 
 async def test_a_hint_counts_as_a_guess(store):
-    plain = await play(await seat(store), (FAR, ADA), (SECRET, ADA), cause=None)
-    helped = await seat(store, [BO])
+    plain = await play(await open_table(store), (FAR, ADA), (SECRET, ADA), cause=None)
+    helped = await open_table(store, [BO])
     hint = {"game_id": helped.game.id, "player_id": BO.id, "number": 1, "symbol": "🍎", "asked_at": T0}
     await store.transact(lambda tx: tx.execute(insert(schema.hints).values(hint)))
 
@@ -99,7 +99,7 @@ async def test_a_hint_counts_as_a_guess(store):
 
 
 async def test_the_coach_forfeits_the_gain_of_that_game_only(store):
-    table = await seat(store)
+    table = await open_table(store)
     asked = {"game_id": table.game.id, "player_id": ADA.id, "job_id": mint("JOB"), "helped": True}
     asked |= {"thread_id": 0, "asked_at": T0, "answered_at": T0}
     await store.transact(lambda tx: tx.execute(insert(schema.coachings).values(asked)))
@@ -107,9 +107,9 @@ async def test_the_coach_forfeits_the_gain_of_that_game_only(store):
     await play(table, (SECRET, ADA), cause=None)
 
     assert await rating_changes(store, table) == {ADA.id: 0}
-    assert await season(store, ADA) == (1, 1, START)
-    await play(await seat(store), (SECRET, ADA), cause=None)
-    assert (await season(store, ADA))[2] > START
+    assert await season(store, ADA) == (1, 1, INITIAL_RATING)
+    await play(await open_table(store), (SECRET, ADA), cause=None)
+    assert (await season(store, ADA))[2] > INITIAL_RATING
 
 
 async def test_group_game_counts_wins_and_changes_no_rating(store):
@@ -117,10 +117,10 @@ async def test_group_game_counts_wins_and_changes_no_rating(store):
     first = await play(await group(store), (NEAR, ADA), (SECRET, BO), cause=None)
     for cause in (EndReason.CLOCK, EndReason.GAVE_UP):
         await play(await group(store), (NEAR, ADA), (FAR, BO), cause=cause)
-    await play(await seat(store, (ADA,), chat=ChatRef(OTHER, "supergroup", "Nuts")), (FAR, ADA))
+    await play(await open_table(store, (ADA,), chat=ChatRef(OTHER, "supergroup", "Nuts")), (FAR, ADA))
 
     assert await rating_changes(store, first) == {ADA.id: None, BO.id: None}
-    for period in (MONTH, EVER):
+    for period in (MONTH, ALL_TIME):
         assert await season(store, BO, GROUP, period) == (3, 1, None)
         assert await season(store, ADA, GROUP, period) == (3, 0, None)
         assert await season(store, ADA, OTHER, period) == (1, 0, None)
@@ -129,7 +129,7 @@ async def test_group_game_counts_wins_and_changes_no_rating(store):
 
 async def test_friend_who_was_cut_short_loses_no_rating(store):
     # Bo wins, Cy has guessed once, and Ada has used all her guesses.
-    table = await circle(store, limits=Limits(alone=10, per_second=0))
+    table = await friends_room(store, limits=Limits(alone=10, per_second=0))
     await play(table, *((wrong, ADA) for wrong in WRONG[:10]), (FAR, CY), (SECRET, BO), cause=None)
 
     found = await rating_changes(store, table)
@@ -143,15 +143,15 @@ async def test_player_with_only_late_guesses_gets_no_result(store):
 
 
 async def test_a_game_that_is_settled_twice_counts_once(store):
-    table = await play(await seat(store), (NEAR, ADA))
+    table = await play(await open_table(store), (NEAR, ADA))
     assert await table.settle(EndReason.CLOCK) is None
     assert (await season(store, ADA))[0] == 1
 
 
 async def test_game_counts_for_the_month_in_which_it_ended_however_late_it_is_settled(store):
     # A game that runs out of time, a cracked game, and a daily.
-    by_clock = await seat(store, [BO], minutes=15)
-    cracked = await seat(store, [CY])
+    by_clock = await open_table(store, [BO], minutes=15)
+    cracked = await open_table(store, [CY])
     day = await puzzle(store, [ADA], secret=MISS)
     await by_clock.guess(NEAR, BO)
     await cracked.guess(SECRET, CY)
@@ -163,32 +163,32 @@ async def test_game_counts_for_the_month_in_which_it_ended_however_late_it_is_se
         await table.score(*[row.id for row in await table.guesses()], seconds=late)
         assert await table.settle(seconds=late) is not None
 
-    assert {row.period for row in await rows(store, schema.seasons)} == {MONTH, EVER}
+    assert {row.period for row in await rows(store, schema.seasons)} == {MONTH, ALL_TIME}
 
 
 async def test_tenth_game_ranks_the_player_and_asks_once_about_showing_their_name(store):
     async def play_after(games):
         await store_rated_player(store, ADA, games)
-        await play(await seat(store), (SECRET, ADA), cause=None)
-        [row] = await rows(store, schema.seasons, period=EVER, player_id=ADA.id)
+        await play(await open_table(store), (SECRET, ADA), cause=None)
+        [row] = await rows(store, schema.seasons, period=ALL_TIME, player_id=ADA.id)
         asked = [row for row in await rows(store, schema.notices) if row.kind == "ranked"]
         return row.ranked, len(asked)
 
-    assert await play_after(PROVISIONAL - 2) == (False, 0)
-    assert await play_after(PROVISIONAL - 1) == (True, 1)
-    assert await play_after(PROVISIONAL) == (True, 1)
+    assert await play_after(PROVISIONAL_GAMES - 2) == (False, 0)
+    assert await play_after(PROVISIONAL_GAMES - 1) == (True, 1)
+    assert await play_after(PROVISIONAL_GAMES) == (True, 1)
 
 
 async def test_player_who_agreed_to_be_named_is_not_asked(store):
-    await store_rated_player(store, ADA, PROVISIONAL - 1)
+    await store_rated_player(store, ADA, PROVISIONAL_GAMES - 1)
     await store.transact(lambda tx: tx.execute(update(schema.players).values(named=True)))
-    await play(await seat(store), (SECRET, ADA), cause=None)
+    await play(await open_table(store), (SECRET, ADA), cause=None)
     assert "ranked" not in {row.kind for row in await rows(store, schema.notices)}
 
 
 async def test_audit_detects_a_rating_that_is_not_the_sum_of_its_changes(store):
-    await play(await seat(store), (FAR, ADA), (SECRET, ADA), cause=None)
-    await play(await seat(store), (FAR, ADA), cause=EndReason.GAVE_UP)
+    await play(await open_table(store), (FAR, ADA), (SECRET, ADA), cause=None)
+    await play(await open_table(store), (FAR, ADA), cause=EndReason.GAVE_UP)
     assert await _violations(store) == []
 
     await store.transact(lambda tx: tx.execute(update(schema.seasons).values(rating=1_999)))
@@ -205,9 +205,9 @@ async def store_rated_player(store, person, games):
     """Store a player with this many rated games."""
 
     def write(tx):
-        seen(tx, person, T0)
+        upsert_player(tx, person, T0)
         tx.execute(schema.seasons.delete())
-        values = {"scope": EVERYBODY, "period": EVER, "player_id": person.id, "rating": START}
+        values = {"scope": GLOBAL_SCOPE, "period": ALL_TIME, "player_id": person.id, "rating": INITIAL_RATING}
         tx.execute(insert(schema.seasons).values(values | {"games": games, "wins": 0}))
 
     await store.transact(write)
@@ -215,9 +215,9 @@ async def store_rated_player(store, person, games):
 
 async def test_concurrent_settlements_with_the_same_players_are_all_counted(store):
     # Ada's solo game, a friends' room, and six groups with the same three players.
-    tables = [await seat(store, [ADA]), await circle(store)]
+    tables = [await open_table(store, [ADA]), await friends_room(store)]
     for n in range(6):
-        tables.append(await seat(store, (ADA, BO, CY), chat=ChatRef(OTHER - n, "supergroup", "Fruit")))
+        tables.append(await open_table(store, (ADA, BO, CY), chat=ChatRef(OTHER - n, "supergroup", "Fruit")))
     for table in tables:
         table.messages = _message_ids
         await table.score(*await table.admit((FAR, ADA), (SECRET, ADA)))
@@ -226,5 +226,5 @@ async def test_concurrent_settlements_with_the_same_players_are_all_counted(stor
 
     games, wins, rating = await season(store, ADA)
     both = [(await rating_changes(store, table))[ADA.id] for table in tables[:2]]
-    assert (games, wins, rating) == (2, 2, START + sum(both))
+    assert (games, wins, rating) == (2, 2, INITIAL_RATING + sum(both))
     assert {(await season(store, ADA, OTHER - n))[:2] for n in range(6)} == {(1, 1)}

@@ -15,7 +15,7 @@ from codemojex.game.secret import verify
 from codemojex.play.admission.guesses import Limits
 from codemojex.play.rooms import games
 from codemojex.play.rooms.games import EndReason, GameOptions, GameState
-from tests.play.makers import ADA, BO, NONCE, SECRET, T0, group, rows, schema, seat
+from tests.play.makers import ADA, BO, NONCE, SECRET, T0, group, open_table, rows, schema
 
 
 async def _open(table, options=None, room=None):
@@ -35,7 +35,7 @@ async def _open(table, options=None, room=None):
 
 
 async def test_solo_game_has_its_levels_guess_limit_and_no_time_limit(store):
-    table = await seat(store, level=Level.FIRST, secret=SECRET[:4], limits=Limits())
+    table = await open_table(store, level=Level.FIRST, secret=SECRET[:4], limits=Limits())
 
     view = table.game
     assert (view.level, view.theme, view.places, view.closes_at) == (Level.FIRST, "fruit", 4, None)
@@ -87,7 +87,7 @@ async def test_second_game_in_a_room_is_refused_and_the_first_continues(table):
 
 
 async def test_game_running_refusal_carries_the_requested_options(store):
-    alone, together = await seat(store), await group(store)
+    alone, together = await open_table(store), await group(store)
     other = GameOptions(Level.EASY, Mode.CLASSIC, "animals", 15)
 
     for table in (alone, together):
@@ -98,7 +98,7 @@ async def test_game_running_refusal_carries_the_requested_options(store):
 
 
 async def test_a_blind_game_opens_alone_and_in_a_group(store):
-    assert (await seat(store, mode=Mode.BLIND)).game.mode is Mode.BLIND
+    assert (await open_table(store, mode=Mode.BLIND)).game.mode is Mode.BLIND
     assert (await group(store, mode=Mode.BLIND)).game.mode is Mode.BLIND
 
 
@@ -115,7 +115,7 @@ async def test_concurrent_requests_open_one_game(store):
 
 
 async def test_different_rooms_can_have_open_games_at_the_same_time(store):
-    first, second = await seat(store), await seat(store, [BO])
+    first, second = await open_table(store), await open_table(store, [BO])
     assert first.game.id != second.game.id
 
 

@@ -9,7 +9,7 @@ from datetime import timedelta
 import pytest
 
 from codemojex.game.refusals import NoSuchRoom
-from codemojex.play.people.players import seen
+from codemojex.play.people.players import upsert_player
 from codemojex.play.rooms import members, rooms
 from codemojex.play.rooms.members import ALPHABET
 from codemojex.play.rooms.rooms import RoomKind
@@ -23,21 +23,21 @@ LATER = T0 + timedelta(hours=1)
 
 async def _open(store, person=ADA, seed=1):
     def open_(tx):
-        return members.open_link(tx, seen(tx, person, T0), T0, random.Random(seed))
+        return members.open_link(tx, upsert_player(tx, person, T0), T0, random.Random(seed))
 
     return await store.transact(open_)
 
 
 async def _join(store, person, code, now=T0):
     def join(tx):
-        return members.join(tx, seen(tx, person, T0), code, now)
+        return members.join(tx, upsert_player(tx, person, T0), code, now)
 
     return await store.transact(join)
 
 
 async def _leave(store, person=ADA, now=LATER):
     def leave(tx):
-        return members.leave(tx, seen(tx, person, T0), now)
+        return members.leave(tx, upsert_player(tx, person, T0), now)
 
     return await store.transact(leave)
 
@@ -88,7 +88,7 @@ async def test_unknown_code_is_refused_and_the_player_stays_in_their_room(store,
     with pytest.raises(NoSuchRoom) as refused:
         await _join(store, ADA, code)
     assert refused.value.code == code[:32]
-    assert await store.read(lambda tx: members.joined(tx, ADA.id)) == room
+    assert await store.read(lambda tx: members.joined_room(tx, ADA.id)) == room
 
 
 async def test_joining_another_room_leaves_the_previous_one(store):
@@ -99,7 +99,7 @@ async def test_joining_another_room_leaves_the_previous_one(store):
 
     assert len(await _names(store, first)) == 1
     assert await _names(store, second) == ["Bo", "Ada Lovelace"]
-    assert await store.read(lambda tx: members.joined(tx, ADA.id)) == second
+    assert await store.read(lambda tx: members.joined_room(tx, ADA.id)) == second
     left = await rows_of(store, schema.members, room_id=first.id, player_id=ADA.id)
     assert [row.left_at for row in left] == [LATER]
 
@@ -108,7 +108,7 @@ async def test_a_room_may_be_left_and_joined_again(store):
     room = await _open(store)
     await _join(store, BO, room.code)
     assert await _leave(store) == room
-    assert await store.read(lambda tx: members.joined(tx, ADA.id)) is None
+    assert await store.read(lambda tx: members.joined_room(tx, ADA.id)) is None
     assert await _leave(store) is None
     await _join(store, ADA, room.code, LATER)
     [row] = await rows_of(store, schema.members, player_id=ADA.id)
@@ -146,11 +146,11 @@ class _FixedRandom:
 
 async def test_code_collision_is_retried_and_never_shares_a_room(store):
     def open_(tx, person):
-        return members.open_link(tx, seen(tx, person, T0), T0, _FixedRandom())
+        return members.open_link(tx, upsert_player(tx, person, T0), T0, _FixedRandom())
 
     room = await store.transact(lambda tx: open_(tx, ADA))
     assert room.code == ALPHABET[:5] + ALPHABET[-1]
 
     with pytest.raises(StoreDown):
         await store.transact(lambda tx: open_(tx, BO), attempts=1)
-    assert await store.read(lambda tx: members.joined(tx, BO.id)) is None
+    assert await store.read(lambda tx: members.joined_room(tx, BO.id)) is None

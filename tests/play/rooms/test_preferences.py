@@ -8,7 +8,7 @@ import pytest
 
 from codemojex.play.outbox import addressees, once
 from codemojex.play.people import languages
-from codemojex.play.people.players import Person, seen
+from codemojex.play.people.players import Person, upsert_player
 from codemojex.play.rooms import preferences, rooms
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema
@@ -20,8 +20,8 @@ IVAN = Person(5_000_000_201, "Иван", language="ru-RU")
 
 async def _register(store):
     def register(tx):
-        seen(tx, ADA, T0)
-        seen(tx, IVAN, T0)
+        upsert_player(tx, ADA, T0)
+        upsert_player(tx, IVAN, T0)
         rooms.enter(tx, ChatRef(GROUP, "supergroup", "Fruit"), T0)
 
     await store.transact(register)
@@ -137,8 +137,8 @@ async def test_languages_of_handles_thousands_of_chats(store):
 
 async def test_entering_a_group_updates_its_title_and_marks_it_reachable(store):
     await _register(store)
-    await store.transact(lambda tx: rooms.unreachable(tx, GROUP, T0))
-    await store.transact(lambda tx: rooms.unreachable(tx, -5, T0))
+    await store.transact(lambda tx: rooms.mark_unreachable(tx, GROUP, T0))
+    await store.transact(lambda tx: rooms.mark_unreachable(tx, -5, T0))
     [row] = await rows_of(store, schema.chats)
     assert (row.id, row.kind, row.title, row.unreachable_at) == (GROUP, "supergroup", "Fruit", T0)
 
@@ -154,7 +154,7 @@ async def test_private_chat_is_not_stored_as_a_group(store):
 
 
 async def _first_time(store, chat_id, subject):
-    return await store.transact(lambda tx: once.first_time(tx, chat_id, subject, T0))
+    return await store.transact(lambda tx: once.record_if_new(tx, chat_id, subject, T0))
 
 
 async def test_first_time_is_true_once_per_chat_and_subject(store):
@@ -176,7 +176,7 @@ async def test_first_time_tracks_each_member_of_a_group_separately(store):
 
 async def test_first_time_is_true_again_after_a_rollback(store):
     def warn_and_fail(tx):
-        assert once.first_time(tx, GROUP, "edited", T0)
+        assert once.record_if_new(tx, GROUP, "edited", T0)
         raise RuntimeError("before the commit")
 
     with pytest.raises(RuntimeError, match="before the commit"):

@@ -15,7 +15,7 @@ from codemojex.play.rooms import games
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.views import boards
 from codemojex.store import schema
-from tests.play.makers import ADA, BO, CY, FAR, GROUP, MISS, NEAR, NONCE, SECRET, T0, group, rows, seat
+from tests.play.makers import ADA, BO, CY, FAR, GROUP, MISS, NEAR, NONCE, SECRET, T0, group, open_table, rows
 from tests.statements import sent_by
 
 OTHER = "🥝🍑🍋🍉🍈🍐"
@@ -121,8 +121,8 @@ async def test_views_of_an_open_game_contain_neither_its_secret_nor_its_nonce(st
             games.latest(tx, table.room),
             games.game(tx, table.game.id),
             boards.board(tx, table.game.id, ADA.id),
-            outbox.waiting(tx, GROUP, 100),
-            enqueued.unqueued(tx, 100),
+            outbox.pending_notices(tx, GROUP, 100),
+            enqueued.find_unqueued(tx, 100),
         ]
 
     seen = [table.game, *await table.store.read(read_views)]
@@ -156,7 +156,7 @@ async def test_view_queries_select_the_secret_only_for_closed_games(store):
 
 
 async def test_unsettled_crack_has_no_notice(store):
-    table = await seat(store)
+    table = await open_table(store)
     await table.score(*await table.admit((NEAR, ADA), (SECRET, ADA)))
     notices = [json.loads(row.data) for row in await rows(store, schema.notices)]
     assert [data["symbols"] for data in notices] == [list(NEAR)]

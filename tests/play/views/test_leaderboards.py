@@ -8,8 +8,8 @@ import pytest
 from sqlalchemy import insert
 
 from codemojex.play.people import access
-from codemojex.play.people.players import Person, seen
-from codemojex.play.results.periods import EVER, EVERYBODY
+from codemojex.play.people.players import Person, upsert_player
+from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE
 from codemojex.play.views import leaderboards
 from codemojex.play.views.leaderboards import Leader, Period, period_key
 from codemojex.store import schema
@@ -31,12 +31,12 @@ def test_period_key_names_the_calendar_month_or_all_time(period, day, key):
     assert period_key(period, day) == key
 
 
-async def store_ratings(store, rated, *, scope=EVERYBODY, period=EVER, ranked=True, wins=0):
+async def store_ratings(store, rated, *, scope=GLOBAL_SCOPE, period=ALL_TIME, ranked=True, wins=0):
     """Store these ratings, given by player id, on a leaderboard."""
 
     def put(tx):
         for id, rating in rated.items():
-            seen(tx, Person(id, f"P{id}"), T0)
+            upsert_player(tx, Person(id, f"P{id}"), T0)
             values = {"scope": scope, "period": period, "player_id": id, "rating": rating, "ranked": ranked}
             tx.execute(insert(schema.seasons).values(values | {"games": 12, "wins": wins}))
 
@@ -49,11 +49,11 @@ def numbered(*ratings):
 
 
 async def global_board(store, period=Period.ALL, at=T0, tz="UTC", viewer=None):
-    return await store.read(lambda tx: leaderboards.board_of_everybody(tx, period, at, tz, viewer))
+    return await store.read(lambda tx: leaderboards.global_leaderboard(tx, period, at, tz, viewer))
 
 
 async def group_board(store, period=Period.ALL, viewer=None):
-    return await store.read(lambda tx: leaderboards.board_of_group(tx, GROUP, period, T0, "UTC", viewer))
+    return await store.read(lambda tx: leaderboards.group_leaderboard(tx, GROUP, period, T0, "UTC", viewer))
 
 
 async def test_leaderboard_shows_the_top_ten_and_the_viewers_row(store):
@@ -79,7 +79,7 @@ async def test_equal_ratings_share_a_rank_even_below_the_top_ten(store):
 
 
 async def test_ranks_are_capped_at_the_maximum(store, monkeypatch):
-    monkeypatch.setattr(leaderboards, "RANKED", 12)
+    monkeypatch.setattr(leaderboards, "MAX_RANK", 12)
     await store_ratings(store, numbered(*range(1_700, 1_500, -10), *[1_500] * 5))
     ranks = [(await global_board(store, viewer=id)).mine.rank for id in (11, 12, 13, 14, 20, 21, 25)]
     assert ranks == [11, 12, 13, 13, 13, 13, 13]
@@ -107,7 +107,7 @@ async def test_group_leaderboard_is_ordered_by_rating_then_wins(store):
     await store_ratings(store, {1: 1_600, 2: 1_500})
     await store_ratings(store, {2: 1_650}, period=MONTH)
     await store_ratings(store, {3: 1_900}, ranked=False)
-    for period in (MONTH, EVER):
+    for period in (MONTH, ALL_TIME):
         await store_ratings(store, {1: None, 2: None, 3: None, 4: None}, scope=GROUP, period=period)
         await store_ratings(store, {5: None}, scope=GROUP, period=period, wins=2)
 

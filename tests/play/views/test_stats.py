@@ -5,13 +5,13 @@ from __future__ import annotations
 import itertools
 
 from codemojex.game.keyboards import Level
-from codemojex.game.rating import START
-from codemojex.play.people.players import seen
+from codemojex.game.rating import INITIAL_RATING
+from codemojex.play.people.players import upsert_player
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.views import stats
 from codemojex.play.views.stats import PAGE, StatsView
 from codemojex.store import schema
-from tests.play.makers import ADA, BO, FAR, MISS, NEAR, SECRET, T0, finish_days, group, seat
+from tests.play.makers import ADA, BO, FAR, MISS, NEAR, SECRET, T0, finish_days, group, open_table
 
 _message_ids = itertools.count(1)
 
@@ -36,9 +36,9 @@ async def test_player_without_finished_games_has_empty_stats(store):
 
 async def test_stats_sum_finished_games(store):
     # Solo: two games cracked and one given up. In groups: one won and one lost.
-    await _play(await seat(store), (FAR, ADA), (SECRET, ADA))
-    await _play(await seat(store), (FAR, ADA), (NEAR, ADA), (MISS, ADA), (SECRET, ADA))
-    await _play(await seat(store), (FAR, ADA), cause=EndReason.GAVE_UP)
+    await _play(await open_table(store), (FAR, ADA), (SECRET, ADA))
+    await _play(await open_table(store), (FAR, ADA), (NEAR, ADA), (MISS, ADA), (SECRET, ADA))
+    await _play(await open_table(store), (FAR, ADA), cause=EndReason.GAVE_UP)
     await _play(await group(store), (SECRET, ADA), (FAR, BO))
     await _play(await group(store), (FAR, ADA), (SECRET, BO))
 
@@ -47,7 +47,7 @@ async def test_stats_sum_finished_games(store):
     [level] = ada.levels
     assert (dict(level.cracked), level.missed) == ({2: 1, 4: 1}, 1)
     assert (ada.games, ada.cracked, ada.fastest, ada.missing) == (3, 2, (2, level.level), 7)
-    assert ada.trend == ada.rating - START
+    assert ada.trend == ada.rating - INITIAL_RATING
     assert (ada.together, ada.first) == (2, 1)
     assert (bo.games, bo.rating, bo.fastest, bo.together, bo.first) == (0, None, None, 1, 1)
 
@@ -58,7 +58,7 @@ async def test_fastest_crack_prefers_the_hardest_level_in_a_tie():
 
 
 async def test_history_is_paginated_newest_first(store):
-    tables = [await _play(await seat(store), (SECRET, ADA), seconds=n) for n in range(6, 6 + PAGE + 1)]
+    tables = [await _play(await open_table(store), (SECRET, ADA), seconds=n) for n in range(6, 6 + PAGE + 1)]
 
     first, more = await store.read(lambda tx: stats.history(tx, ADA.id, 1))
     rest, end = await store.read(lambda tx: stats.history(tx, ADA.id, 2))
@@ -69,7 +69,7 @@ async def test_history_is_paginated_newest_first(store):
 
 async def test_replay_is_available_only_to_players_who_finished_the_game(store):
     table = await _play(await group(store), (FAR, BO), (SECRET, BO))
-    running = await seat(store, [BO])
+    running = await open_table(store, [BO])
     await running.score(*await running.admit((FAR, BO)))
 
     mark_delivered = schema.guesses.update().values(told_at=T0)
@@ -85,7 +85,7 @@ async def test_replay_is_available_only_to_players_who_finished_the_game(store):
 
 async def test_stats_show_the_streak_until_it_is_broken(store):
     def finish(tx):
-        seen(tx, ADA, T0)
+        upsert_player(tx, ADA, T0)
         finish_days(tx, ADA.id, "2026-12-01")
 
     await store.transact(finish)

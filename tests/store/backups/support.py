@@ -62,4 +62,4 @@ def crash_during(*words: str, url: str, folder: Path) -> None:
     program = Program.start(
         "crash", ["tests.store.backups.crash", *words], environment, folder, folder / "log"
     )
-    assert program.wait() < 0, program.said
+    assert program.wait() < 0, program.output

@@ -7,7 +7,7 @@ import json
 import pytest
 
 from codemojex.store import revision
-from tests.commands import codemojex_here
+from tests.commands import run_codemojex
 from tests.store.backups.support import (
     add_player,
 )
@@ -16,7 +16,7 @@ from tests.store.backups.support import (
 @pytest.fixture
 def run(sqlite_url, tmp_path):
     (tmp_path / ".env").write_text(f"DATABASE_URL={sqlite_url}\n")
-    return lambda line: codemojex_here(*line.split(), home=tmp_path)
+    return lambda line: run_codemojex(*line.split(), home=tmp_path)
 
 
 def test_json_names_the_database_and_settings_file(run, sqlite_url, tmp_path):
@@ -42,7 +42,7 @@ def test_json_names_the_database_and_settings_file(run, sqlite_url, tmp_path):
 
 def test_commands_warn_when_they_fall_back_to_the_default_database(tmp_path):
     for words in (("db", "upgrade"), ("backup", "a")):
-        done = codemojex_here(*words, home=tmp_path, CODEMOJEX_HOME="", HOME=str(tmp_path))
+        done = run_codemojex(*words, home=tmp_path, CODEMOJEX_HOME="", HOME=str(tmp_path))
 
         (default,) = tmp_path.rglob("codemojex.sqlite3")
         assert done.returncode == 0

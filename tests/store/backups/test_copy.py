@@ -12,7 +12,7 @@ from codemojex.audit import rules
 from codemojex.store import backups, revision, schema
 from codemojex.store.backups import transfer
 from codemojex.store.backups.errors import BadBackup, InUse, NotEmpty
-from tests.commands import codemojex_here
+from tests.commands import run_codemojex
 from tests.store.backups.support import (
     add_history,
     add_player,
@@ -57,14 +57,14 @@ async def test_open_and_new_games_work_after_a_copy(own_postgres_url, deployment
     bot = deployment.start("up")
     ada = await deployment.person("Ada")
     await ada.send("/new hard classic")
-    await ada.hears("Crack the code")
+    await ada.wait_for_message("Crack the code")
     assert bot.stop() == 0
     with connected(deployment.database_url) as tx:
         secret = tx.scalar(select(schema.games.c.secret))
 
     command = deployment.start("db", "copy", own_postgres_url)
 
-    assert command.wait() == 0, command.said
+    assert command.wait() == 0, command.output
     assert contents(deployment.database_url)["heartbeats"]
     assert not contents(own_postgres_url)["heartbeats"]
     deployment.database_url = own_postgres_url
@@ -120,7 +120,7 @@ def test_command_audits_every_page_of_games(sqlite_url, new_url, tmp_path, monke
     add_history(sqlite_url)
     execute(sqlite_url, "UPDATE games SET nonce = 'changed'")
 
-    done = codemojex_here("db", "copy", "--json", new_url, home=tmp_path, DATABASE_URL=sqlite_url)
+    done = run_codemojex("db", "copy", "--json", new_url, home=tmp_path, DATABASE_URL=sqlite_url)
 
     assert json.loads(done.stdout)["violations"]["secret_does_not_match"] == 3
 

@@ -32,13 +32,13 @@ async def test_bot_keeps_answering_and_the_backup_restores(pooled, deployment, e
     bot = deployment.start("up")
     ada = await deployment.person("Ada")
     await ada.send("/new hard classic")
-    await ada.hears("Crack the code")
+    await ada.wait_for_message("Crack the code")
 
     await asyncio.gather(asyncio.to_thread(backups.back_up, url, file), ada.send("🍎🍌🍇🍓🍒🍍"))
 
     bert = await deployment.person("Bert")
     await bert.send("/new hard classic")
-    await bert.hears("Crack the code")
+    await bert.wait_for_message("Crack the code")
     bot.kill()
     assert session_state(url) == []
     assert backups.restore(pooled(empty_postgres_url), file).players == 1

@@ -7,7 +7,7 @@ from contextlib import closing
 import pytest
 
 from codemojex.store import backups
-from tests.commands import codemojex_here
+from tests.commands import run_codemojex
 from tests.store.backups.support import add_player
 
 
@@ -40,7 +40,7 @@ def test_backup_replaces_empty_files_and_damaged_backups(sqlite_url, file):
 @pytest.mark.usefixtures("starts_processes")
 def test_restore_reports_replaced_data_and_maintenance_mode(own_database_url, tmp_path):
     def run(command):
-        done = codemojex_here(*command.split(), "--json", home=tmp_path, DATABASE_URL=own_database_url)
+        done = run_codemojex(*command.split(), "--json", home=tmp_path, DATABASE_URL=own_database_url)
         assert done.returncode == 0, done.stderr
         return json.loads(done.stdout)
 

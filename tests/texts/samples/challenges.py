@@ -19,7 +19,7 @@ def samples(texts: Texts, name: str) -> list[Html]:
     who, rivalry = {"name": name, "id": 5}, Rivalry(5, name, DuelScore(21, 3, 2), 7)
     return [
         *(texts.challenged(Challenge(makers.game(), 5, name, result)) for result in RESULTS),
-        texts.challenge_waits(),
+        texts.challenge_postponed(),
         *(
             texts.notice("duel", who | {"mine": asdict(mine), "theirs": asdict(theirs), "score": {"won": 1}})
             for mine, theirs in product(RESULTS, RESULTS)

@@ -31,7 +31,7 @@ def samples(texts: Texts, name: str) -> list[Html]:
             texts.coach_ask(Level.EASY),
             *texts.coach_buttons(),
             texts.coach_declined(),
-            texts.coach_counting(),
+            texts.coach_thinking(),
         ),
         *(texts.coach_in_private(reachable=reachable) for reachable in (True, False)),
         *(texts.notice(kind, {}) for kind in ("coach_waits", "coach_fails")),

@@ -23,7 +23,12 @@ def samples(texts: Texts, name: str) -> list[Html]:
         texts.notice("daily_done", makers.finished(now=makers.finished()["next_at"] - 61)),
         *(texts.notice("daily_done", {"number": n, "streak": 1, "best_streak": 1}) for n in (None, 1)),
         texts.stats(StatsView(totals=Totals(games=1), pending_rating=-12)),
-        *(texts.daily_already(), texts.daily_left(), texts.daily_in_group(LINK), texts.share_not_yet()),
+        *(
+            texts.daily_already_finished(),
+            texts.daily_paused(),
+            texts.daily_in_group(LINK),
+            texts.share_not_yet(),
+        ),
     ]
 
 

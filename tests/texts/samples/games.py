@@ -30,14 +30,14 @@ def samples(texts: Texts, name: str) -> list[Html]:
     timed = [makers.game(mode, minutes=90) for mode in Mode] + [makers.game(closed=True, winner_id=5)]
     return [
         *(texts.card(each, makers.NOON).text for game in games for each in _cards(game, name)),
-        *(texts.instead(), texts.is_next(Level.HARD)),
+        *(texts.game_replaced(), texts.next_level_queued(Level.HARD)),
         *(texts.levels(GameOptions(mode=mode)) for mode in Mode),
         *(texts.pinned(pins) for pins in (PINS, makers.SECRET)),
         *(texts.unpinned(pins) for pins in (PINS, (None,) * 6)),
         *(texts.hint("🍎", left) for left in (0, 1)),
         *(texts.hint("🍎", 1, Mode.PEGS, in_group=each) for each in (False, True)),
-        *(texts.give_up_ask(), *texts.give_up_buttons(), texts.given_up(), texts.plays_on()),
-        texts.perhaps(makers.SECRET)[0],
+        *(texts.give_up_ask(), *texts.give_up_buttons(), texts.given_up(), texts.give_up_cancelled()),
+        texts.confirm_guess(makers.SECRET)[0],
         texts.hint_in_private(),
         *(texts.hint_needs_start(bot) for bot in ("codemojex_bot", None)),
         *(texts.vote(votes, 30) for votes in (1, 21)),

@@ -12,7 +12,7 @@ from tests.texts import makers
 
 def samples(texts: Texts, name: str) -> list[Html]:
     return [
-        *(texts.about(), texts.about_in_short(), texts.menu_button()),
+        *(texts.about(), texts.about_short(), texts.menu_button()),
         *(texts.start(who) for who in (name, None)),
         *(texts.greet_group("codemojex_bot", sees_all) for sees_all in (True, False)),
         *(texts.help(tab, command_table().listed()) for tab in HelpTab),

@@ -54,7 +54,7 @@ def samples(texts: Texts, name: str) -> list[Html]:
         ),
         *(texts.stats(StatsView(duels=DuelScore(3, 1, drawn))) for drawn in (0, 2)),
         texts.stats(StatsView()),
-        *(texts.played(games[:limit], who) for limit in (0, 6) for who in whose),
+        *(texts.history(games[:limit], who) for limit in (0, 6) for who in whose),
         texts.replay(over, [makers.line(name, n) for n in range(30)]),
         texts.no_replay(),
         texts.ranked(1_612),

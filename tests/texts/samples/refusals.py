@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from codemojex.texts import Texts
 from codemojex.texts.markup import Html
-from tests.texts.refused import REFUSED
+from tests.texts.refused import SAMPLE_REFUSALS
 
 
 def samples(texts: Texts, name: str) -> list[Html]:
-    return [message for message in map(texts.refused, REFUSED) if message is not None]
+    return [message for message in map(texts.refused, SAMPLE_REFUSALS) if message is not None]

@@ -17,7 +17,7 @@ def samples(texts: Texts, name: str) -> list[Html]:
         *(texts.notice(kind, who) for kind in ("joined", "left")),
         texts.invite("K7QP3M", LINK),
         *(
-            texts.in_room([Member(n, name) for n in range(n)], [1], awaits, decides=decides)
+            texts.in_room([Member(n, name) for n in range(n)], [1], awaits, is_owner=decides)
             for n, awaits, decides in ((1, None, True), (200, 5, True), (2, None, False))
         ),
         texts.member_joined(name, 5, 2, 3),
@@ -28,5 +28,5 @@ def samples(texts: Texts, name: str) -> list[Html]:
             for n in (0, 1, 200)
             for playing in (True, False)
         ),
-        *(texts.left(room) for room in (ROOM, None)),
+        *(texts.leave_confirmation(room) for room in (ROOM, None)),
     ]

@@ -13,10 +13,15 @@ def samples(texts: Texts, name: str) -> list[Html]:
     return [
         texts.notice("document", {"name": "export.json"}),
         *(texts.settings(group=group) for group in (True, False)),
-        texts.settings_read({setting.name: setting.default for setting in SHARED.values()}),
+        texts.settings_read_only({setting.name: setting.default for setting in SHARED.values()}),
         *(texts.setting(setting.name, "14:05") for setting in all_settings),
         *(texts.setting_changed(each.name, word) for each in all_settings for word in each.words),
         *(texts.privacy(), texts.privacy_ask(), texts.privacy_kept(), texts.forgotten(), texts.exported()),
-        *(texts.exported(1, more=True), texts.exported(2), texts.working_on_it(0), texts.working_on_it(3)),
-        *map(texts.requested, RequestKind),
+        *(
+            texts.exported(1, more=True),
+            texts.exported(2),
+            texts.request_in_progress(0),
+            texts.request_in_progress(3),
+        ),
+        *map(texts.request_started, RequestKind),
     ]

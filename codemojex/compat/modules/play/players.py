@@ -7,4 +7,4 @@ from codemojex.play.people.players import Person, Player
 __all__ = ["Person", "Player", "is_known", "seen"]
 
 is_known = awaitable_in_async(players.is_known)
-seen = awaitable_in_async(players.seen)
+seen = awaitable_in_async(players.upsert_player)

@@ -12,7 +12,7 @@ from enum import StrEnum
 
 from codemojex.game.notes import Notes, check_notes
 from codemojex.game.refusals import (
-    DailyNotGivenUp,
+    CannotGiveUpDaily,
     HintOutOfOrder,
     NoHintsLeft,
     NothingToGiveUp,
@@ -32,10 +32,10 @@ from codemojex.play.actions.sharing import Shared
 from codemojex.play.aids import hints as given_hints
 from codemojex.play.aids import notes as stored_notes
 from codemojex.play.context import Context
-from codemojex.play.context.rate_limits import Act
+from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.people import players
 from codemojex.play.rooms import rivalries
-from codemojex.play.rooms.game_options import Wishes
+from codemojex.play.rooms.game_options import RequestedOptions
 from codemojex.play.views.miniapp.snapshots import GameKind, GameSnapshot
 
 
@@ -63,7 +63,7 @@ class Entered:
 
 
 @action()
-def start(ctx: Context, requested: Wishes, in_group: bool = False) -> GameSnapshot:
+def start(ctx: Context, requested: RequestedOptions, in_group: bool = False) -> GameSnapshot:
     """Start a game where `games.start` would, or resume the open one.
 
     A solo game without guesses is replaced if it has other options than those requested.
@@ -117,11 +117,11 @@ def hint(ctx: Context, game_id: int, number: int) -> GameSnapshot:
         NoHintsLeft, GameOver, DayOver, OutOfGuesses, AlreadySolved: see `hints.ask`.
     """
     seat = seat_in(ctx, game_id)
-    if number > given_hints.EACH:
-        raise NoHintsLeft(given_hints.EACH)
+    if number > given_hints.MAX_HINTS:
+        raise NoHintsLeft(given_hints.MAX_HINTS)
     with at_seat(ctx, seat) as chat_ctx:
         # Storing the player locks their row, so a repeated request sees the hint of the first.
-        taken = len(given_hints.given(ctx.tx, game_id, chat_ctx.player_in(seat.game).id))
+        taken = len(given_hints.revealed_symbols(ctx.tx, game_id, chat_ctx.player_in(seat.game).id))
         if not 1 <= number <= taken + 1:
             raise HintOutOfOrder
         if number > taken:
@@ -129,7 +129,7 @@ def hint(ctx: Context, game_id: int, number: int) -> GameSnapshot:
     return snapshot(ctx, game_id)
 
 
-@action(cost=(Act.TAP,))
+@action(cost=(RateLimitKind.TAP,))
 def save_notes(ctx: Context, game_id: int, notes: Notes) -> None:
     """Replace the player's notes on an open game.
 
@@ -146,11 +146,11 @@ def give_up(ctx: Context, game_id: int) -> GameSnapshot:
     """End a solo game, or vote to end a shared one. Does nothing if it is over or the player has voted.
 
     Raises:
-        DailyNotGivenUp, NotYoursToGiveUp: see `votes.give_up`.
+        CannotGiveUpDaily, NotYoursToGiveUp: see `votes.give_up`.
     """
     seat = seat_in(ctx, game_id)
     if seat.kind is GameKind.DAILY:
-        raise DailyNotGivenUp
+        raise CannotGiveUpDaily
     if seat.game.open:
         with at_seat(ctx, seat) as chat_ctx, suppress(VoteCounted, NothingToGiveUp):
             endings.give_up(chat_ctx, confirmed=True, game_id=game_id)
@@ -194,7 +194,7 @@ def set_reminder(ctx: Context, enabled: bool, time_zone: str | None = None) -> b
             return daily_actions.stop_reminders(chat_ctx).at is not None
         chosen = daily_actions.remind_at(chat_ctx, None if chosen.usual else chosen.minute)
     # The app asks for permission to write first, but its initData is from before that.
-    players.reachable(ctx.tx, ctx.actor.id)
+    players.mark_reachable(ctx.tx, ctx.actor.id)
     return chosen.at is not None
 
 

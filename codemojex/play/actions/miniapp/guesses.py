@@ -13,9 +13,9 @@ from codemojex.play.actions.miniapp.access import at_seat, refusal_of, seats_of
 from codemojex.play.admission import app_keys
 from codemojex.play.admission.app_keys import Admitted
 from codemojex.play.admission.guesses import Receipt, Submission
-from codemojex.play.admission.senders import Sender, senders
+from codemojex.play.admission.senders import SenderState, senders
 from codemojex.play.context import Actor, Context, Session
-from codemojex.play.context.rate_limits import Act, Refusal
+from codemojex.play.context.rate_limits import RateLimitKind, Refusal
 from codemojex.play.daily import daily
 from codemojex.play.outbox import cards
 from codemojex.play.people import players
@@ -39,7 +39,7 @@ class AppGuess:
     at: datetime | None = None
 
 
-@action(cost=(Act.GUESS,))
+@action(cost=(RateLimitKind.GUESS,))
 def submit(ctx: Context, game_id: int, key: str, symbols: Sequence[str]) -> Receipt:
     """Submit one guess. Raises the refusal that `submit_many` would return."""
     [result] = submit_many(ctx.session, [AppGuess(ctx.actor, game_id, key, symbols, ctx.at)])
@@ -49,7 +49,7 @@ def submit(ctx: Context, game_id: int, key: str, symbols: Sequence[str]) -> Rece
 
 
 def submit_many(session: Session, guesses: Sequence[AppGuess]) -> list[Receipt | Refusal]:
-    """Admit guesses in order, and add their jobs to the session's effects. The caller charges `Act.GUESS`.
+    """Admit guesses in order, and add their jobs to the session's effects. The caller charges `RateLimitKind.GUESS`.
 
     The number of statements is constant, unless a player is new, has a new name, or switches to or from the daily.
     A repeated key returns its first receipt, whatever has happened to the game since. Its job is enqueued again, in
@@ -66,7 +66,7 @@ def submit_many(session: Session, guesses: Sequence[AppGuess]) -> list[Receipt |
     seats = seats_of(session, [(each.actor, each.game_id) for each in guesses])
     sources = [app_keys.source(each.actor.id, each.key, each.at or session.now) for each in guesses]
     keys = [(source.chat_id, source.message_id) for source in sources]
-    admitted = app_keys.admitted(session.tx, set(keys))
+    admitted = app_keys.find_admitted(session.tx, set(keys))
     results: dict[int, Receipt | Refusal] = {}
     while len(results) < len(guesses):  # a key that occurs twice in the batch waits for another round
         batch: dict[tuple[int, int], tuple[int, Seat, Submission]] = {}
@@ -116,17 +116,17 @@ def _check(
     return seat
 
 
-def _register(session: Session, actors: Sequence[Actor], known: Mapping[int, Sender]) -> None:
+def _register(session: Session, actors: Sequence[Actor], known: Mapping[int, SenderState]) -> None:
     """Store the players who are new or have changed, in id order."""
     for actor in sorted(actors, key=lambda actor: actor.id):
         sender = known.get(actor.id)
-        if sender is None or actor.person is None or sender.told != players.told_of(actor.person):
+        if sender is None or actor.person is None or sender.profile != players.profile_of(actor.person):
             Context(session, actor).register()
 
 
-def _update_routing(session: Session, seat: Seat, known: dict[int, Sender]) -> None:
+def _update_routing(session: Session, seat: Seat, known: dict[int, SenderState]) -> None:
     """Route the player's guesses in their private chat to or from the daily, to match their guess in the app."""
-    sender = known.get(seat.player_id, Sender())
+    sender = known.get(seat.player_id, SenderState())
     if seat.kind is GameKind.GROUP or sender.daily == seat.day:
         return
     daily.route(session.tx, seat.player_id, seat.day)

@@ -4,30 +4,30 @@ from __future__ import annotations
 
 from typing import Any
 
-from codemojex.game.refusals import BlindToCoach, NothingToReview, ReviewFailed
+from codemojex.game.refusals import ModeNotCoached, NothingToReview, ReviewFailed
 from codemojex.play.actions.action import action
 from codemojex.play.actions.miniapp.access import snapshot
 from codemojex.play.aids import coaching
 from codemojex.play.aids.coaching import Question
 from codemojex.play.context import Context
-from codemojex.play.context.rate_limits import Act
+from codemojex.play.context.rate_limits import RateLimitKind
 
 
-@action(cost=(Act.TAP,))
+@action(cost=(RateLimitKind.TAP,))
 def request(ctx: Context, game_id: int) -> dict[str, Any] | None:
     """Return the review as the data of a ``coach_reviews`` notice, or None while the coach is working on it.
 
-    Only a call that gives the coach work counts against `Act.COUNT`.
+    Only a call that gives the coach work counts against `RateLimitKind.COACH`.
 
     Raises:
         NoSuchGame, NotYourGame: the actor may not use the game.
-        BlindToCoach: its mode has no coach.
+        ModeNotCoached: its mode has no coach.
         NothingToReview: the player did not guess in it, or has not finished it.
         ReviewFailed: the coach could not compute it. The next call tries again.
     """
     current, player_id = snapshot(ctx, game_id), ctx.actor.id
     if current.game.mode.spec.coach is None:
-        raise BlindToCoach
+        raise ModeNotCoached
     if current.ending is None or not current.ending.can_review:
         raise NothingToReview
     state = coaching.review_of(ctx.tx, game_id, player_id)
@@ -35,7 +35,7 @@ def request(ctx: Context, game_id: int) -> dict[str, Any] | None:
         coaching.clear_failure(ctx.tx, game_id, player_id)
         raise ReviewFailed
     if state.data is None and not state.pending:
-        ctx.session.rates.charge(player_id, [Act.COUNT], ctx.at)
+        ctx.session.rates.charge(player_id, [RateLimitKind.COACH], ctx.at)
         coaching.ask(ctx.tx, Question(game_id, player_id, helps=False, in_app=True), ctx.rules.mint, ctx.now)
         ctx.effects.requests = True
     return state.data

@@ -7,7 +7,7 @@ from codemojex.play.actions import chats, friend_rooms
 from codemojex.play.actions.action import action
 from codemojex.play.actions.miniapp.access import in_private, snapshot
 from codemojex.play.context import Context
-from codemojex.play.rooms.game_options import Wishes
+from codemojex.play.rooms.game_options import RequestedOptions
 from codemojex.play.views.miniapp import rooms
 from codemojex.play.views.miniapp.snapshots import GameSnapshot, RoomSnapshot
 
@@ -43,7 +43,7 @@ def leave(ctx: Context) -> None:
 
 
 @action()
-def start(ctx: Context, requested: Wishes) -> GameSnapshot:
+def start(ctx: Context, requested: RequestedOptions) -> GameSnapshot:
     """Start a game for everyone in the player's room, or resume its open one.
 
     Raises:

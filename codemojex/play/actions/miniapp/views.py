@@ -16,7 +16,7 @@ from codemojex.play.actions.action import action
 from codemojex.play.actions.miniapp.access import seats_of, snapshot
 from codemojex.play.admission import routing
 from codemojex.play.context import Actor, Context, Session
-from codemojex.play.context.rate_limits import Act
+from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.daily import daily
 from codemojex.play.people import players
 from codemojex.play.people.languages import language_for
@@ -36,7 +36,7 @@ from codemojex.play.views.miniapp.versions import Version
 
 _MAX_RIVALS = 5
 
-_read_action = action(cost=(Act.TAP,), keeps_cache=True, read_only=True)
+_read_action = action(cost=(RateLimitKind.TAP,), keeps_cache=True, read_only=True)
 
 
 class DailyState(StrEnum):
@@ -92,7 +92,7 @@ def session(ctx: Context) -> AppSession:
     kind = RoomKind.PRIVATE if actor.private else RoomKind.GROUP
     room = rooms.find(tx, actor.chat) or Room(0, kind, actor.chat.id, actor.thread_id, "")  # none is created
     current = _current_game(ctx, room)
-    options = options_for(tx, room, actor.id, chosen.get("mode"), ctx.rules.usual)
+    options = options_for(tx, room, actor.id, chosen.get("mode"), ctx.rules.defaults)
     player = players.known_player(tx, actor.id)
     return AppSession(
         registered_at=None if player is None else player.created_at,
@@ -164,4 +164,6 @@ def _daily_state(ctx: Context) -> DailyState:
     used, done = daily.progress(ctx.tx, ctx.actor.id, ctx.today)
     if done:
         return DailyState.FINISHED
-    return DailyState.PLAYING if used or daily.begun(ctx.tx, ctx.actor.id) == ctx.today else DailyState.NEW
+    return (
+        DailyState.PLAYING if used or daily.started_day(ctx.tx, ctx.actor.id) == ctx.today else DailyState.NEW
+    )

@@ -11,8 +11,8 @@ from sqlalchemy import Connection, select
 from codemojex.game.calendar import day_end, local_day
 from codemojex.game.duels import DuelResult
 from codemojex.play.daily import puzzles
-from codemojex.play.daily.puzzles import Solved
-from codemojex.play.results.periods import EVER, EVERYBODY
+from codemojex.play.daily.puzzles import FinishedDaily
+from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE
 from codemojex.play.rooms import rivalries
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.views.miniapp.rivals import Opponent
@@ -20,7 +20,7 @@ from codemojex.play.views.miniapp.seats import Seat
 from codemojex.play.views.miniapp.snapshots import DailyResult, Duel, Ending, OwnGuess, RatingChange
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, finishes, seasons
-from codemojex.store.statements import pair_listed
+from codemojex.store.statements import pair_in_list
 
 _Key = tuple[int, int]
 
@@ -55,7 +55,7 @@ def read(
         (seat.player_id, seat.game.id): seat for seat in seats if _finished_daily(seat, guesses[seat.key])
     }
     for player_game, solved in (
-        puzzles.solved_by(tx, finished_dailies.keys()).items() if finished_dailies else ()
+        puzzles.finished_dailies_of(tx, finished_dailies.keys()).items() if finished_dailies else ()
     ):
         seat = finished_dailies[player_game]
         found[seat.key] = _daily_ending(seat, solved, _rating(finished.get(seat.key)), now, tz)
@@ -79,7 +79,9 @@ def _ending(seat: Seat, finish: AnyRow | None) -> Ending:
     )
 
 
-def _daily_ending(seat: Seat, solved: Solved, rating: RatingChange | None, now: datetime, tz: str) -> Ending:
+def _daily_ending(
+    seat: Seat, solved: FinishedDaily, rating: RatingChange | None, now: datetime, tz: str
+) -> Ending:
     result = solved.shared
     standing = DailyResult(
         streak=result.streak,
@@ -125,10 +127,10 @@ def _result(finish: AnyRow | None) -> DuelResult:
 
 
 _CURRENT_RATING = select(seasons.c.rating).where(
-    seasons.c.scope == EVERYBODY, seasons.c.period == EVER, seasons.c.player_id == finishes.c.player_id
+    seasons.c.scope == GLOBAL_SCOPE, seasons.c.period == ALL_TIME, seasons.c.player_id == finishes.c.player_id
 )
 _FINISHES = (
     select(finishes.c.game_id, finishes.c.player_id, finishes.c.cracked, finishes.c.guesses, finishes.c.hints)
     .add_columns(finishes.c.moved, _CURRENT_RATING.label("rating"))
-    .where(pair_listed(finishes.c.game_id, finishes.c.player_id, "seats"))
+    .where(pair_in_list(finishes.c.game_id, finishes.c.player_id, "seats"))
 )

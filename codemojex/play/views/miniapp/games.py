@@ -11,7 +11,7 @@ from sqlalchemy import BigInteger, Connection, case, select
 
 from codemojex.game.calendar import local_day
 from codemojex.game.modes import feedback
-from codemojex.play.aids.hints import EACH
+from codemojex.play.aids.hints import MAX_HINTS
 from codemojex.play.aids.notes import as_notes
 from codemojex.play.views.miniapp import endings, rivals, shared
 from codemojex.play.views.miniapp.seats import Seat
@@ -19,7 +19,7 @@ from codemojex.play.views.miniapp.snapshots import GameSnapshot, OwnGuess
 from codemojex.store.predicates import is_published
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, guesses, hints, notes
-from codemojex.store.statements import given, pair_looked_up
+from codemojex.store.statements import pair_in_list_by_index, rows_from_json
 
 
 def snapshots(tx: Connection, seats: Sequence[Seat], now: datetime, tz: str) -> list[GameSnapshot]:
@@ -43,7 +43,7 @@ def snapshots(tx: Connection, seats: Sequence[Seat], now: datetime, tz: str) -> 
     def snapshot(seat: Seat) -> GameSnapshot:
         game, own_guesses, aid, ending = seat.game, own[seat.key], aids[seat.key], ended.get(seat.key)
         opponent = opponents.get(game.id)
-        hinted = tuple(symbol for symbol in aid[-EACH:] if symbol is not None)
+        hinted = tuple(symbol for symbol in aid[-MAX_HINTS:] if symbol is not None)
         in_time = game.takes_guesses(now) and seat.day in (None, today)
         return GameSnapshot(
             game=game,
@@ -54,7 +54,7 @@ def snapshots(tx: Connection, seats: Sequence[Seat], now: datetime, tz: str) -> 
             feed=shared_games.feed(seat),
             players=shared_games.players(seat),
             hints=hinted,
-            hints_left=EACH - len(hinted),
+            hints_left=MAX_HINTS - len(hinted),
             notes=as_notes(aid.crossed_out, aid.locked, game.places),
             vote=shared_games.vote(seat),
             rival=None if opponent is None else opponent.rival,
@@ -85,7 +85,7 @@ _GUESSES = (
         *(case((is_published(), guesses.c[name])).label(name) for name in ("points", "exact", "misplaced"))
     )
     .add_columns(guesses.c.late)
-    .where(pair_looked_up(guesses.c.game_id, guesses.c.player_id, "seats"))
+    .where(pair_in_list_by_index(guesses.c.game_id, guesses.c.player_id, "seats"))
     .order_by(guesses.c.number)
 )
 
@@ -93,7 +93,7 @@ _GUESSES = (
 @cache
 def _aids_query(dialect: str) -> Any:
     """Build the query for each seat's notes and, in its last columns, hints."""
-    row = given(dialect, "seats", game_id=BigInteger(), player_id=BigInteger())
+    row = rows_from_json(dialect, "seats", game_id=BigInteger(), player_id=BigInteger())
     seat = select(*row.values()).offset(0).subquery("seat").c
     # Subqueries, not joins: PostgreSQL estimates 100 input rows, and would scan whole tables to join them.
     own_notes = notes.c.game_id == seat.game_id, notes.c.player_id == seat.player_id
@@ -103,5 +103,5 @@ def _aids_query(dialect: str) -> Any:
         .add_columns(
             *(select(notes.c[name]).where(*own_notes).label(name) for name in ("crossed_out", "locked"))
         )
-        .add_columns(*(hint.where(hints.c.number == n).label(f"hint_{n}") for n in range(1, EACH + 1)))
+        .add_columns(*(hint.where(hints.c.number == n).label(f"hint_{n}") for n in range(1, MAX_HINTS + 1)))
     )

@@ -13,7 +13,7 @@ from codemojex.play.views.miniapp.seats import Seat
 from codemojex.play.views.miniapp.snapshots import GameKind, Rival
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, challenges, finishes, games, players
-from codemojex.store.statements import listed
+from codemojex.store.statements import in_list
 
 
 class Opponent(NamedTuple):
@@ -44,5 +44,5 @@ _RIVALS = (
     .join(challenges, challenges.c.id == _duel.c.challenge_id)
     .join(players, players.c.id == _rival)
     .outerjoin(finishes, (finishes.c.game_id == challenges.c.game_id) & games.c.rematch_of.is_(None))
-    .where(listed(games.c.id, "games"), players.c.id > 0)
+    .where(in_list(games.c.id, "games"), players.c.id > 0)
 )

@@ -11,7 +11,7 @@ from codemojex.play.views.miniapp.snapshots import RoomMember, RoomSnapshot
 from codemojex.store.predicates import IS_OPEN
 from codemojex.store.records import fetch
 from codemojex.store.schema import games, members, rooms
-from codemojex.store.statements import listed
+from codemojex.store.statements import in_list
 
 
 def snapshots(tx: Connection, player_ids: Collection[int]) -> dict[int, RoomSnapshot]:
@@ -38,5 +38,5 @@ _OPEN_GAME = select(games.c.id).where(games.c.room_id == rooms.c.id, games.c.sta
 _JOINED = (
     select(members.c.player_id, rooms.c.id, rooms.c.code, _OPEN_GAME.label("game_id"))
     .join(rooms, rooms.c.id == members.c.room_id)
-    .where(listed(members.c.player_id, "players"), members.c.left_at.is_(None))
+    .where(in_list(members.c.player_id, "players"), members.c.left_at.is_(None))
 )

@@ -16,7 +16,7 @@ from codemojex.play.rooms.rooms import RoomKind, supergroups_of
 from codemojex.play.views.miniapp.snapshots import GameKind
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, games, guesses, players, rooms
-from codemojex.store.statements import listed, pair_looked_up
+from codemojex.store.statements import in_list, pair_in_list_by_index
 
 
 class Claim(NamedTuple):
@@ -127,8 +127,8 @@ _GAMES = (
     .add_columns(players.c.first_name, players.c.last_name)
     .join(rooms, rooms.c.id == games.c.room_id)
     .outerjoin(players, players.c.id == games.c.winner_id)
-    .where(listed(games.c.id, "games"))
+    .where(in_list(games.c.id, "games"))
 )
 _PLAYED = select(guesses.c.game_id, guesses.c.player_id).where(
-    pair_looked_up(guesses.c.game_id, guesses.c.player_id, "seats")
+    pair_in_list_by_index(guesses.c.game_id, guesses.c.player_id, "seats")
 )

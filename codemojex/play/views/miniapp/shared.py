@@ -12,14 +12,14 @@ from sqlalchemy import Connection, func, select
 from codemojex.game.modes import Feedback, feedback
 from codemojex.play.lifecycle import votes
 from codemojex.play.people.players import full_name
-from codemojex.play.results.standings import Standings, published
+from codemojex.play.results.standings import Standings, published_standings
 from codemojex.play.views.boards import BoardRow, board_rows
 from codemojex.play.views.miniapp.seats import Seat
 from codemojex.play.views.miniapp.snapshots import FeedGuess, GameKind, PlayerRow, VoteCount
 from codemojex.store.predicates import is_published
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, guesses, players
-from codemojex.store.statements import listed
+from codemojex.store.statements import in_list
 
 MAX_PLAYERS: Final = 20
 """The leading players shown. A player further down is added below them."""
@@ -44,7 +44,7 @@ class SharedGames:
     def read(cls, tx: Connection, seats: Sequence[Seat]) -> SharedGames:
         """Read the games of these seats."""
         by_game = {seat.game.id: seat for seat in seats}
-        standings_by_game = published(tx, by_game.keys()) if seats else {}
+        standings_by_game = published_standings(tx, by_game.keys()) if seats else {}
         boards = {id: _board(seat, standings_by_game.get(id, Standings())) for id, seat in by_game.items()}
         groups = [id for id, seat in by_game.items() if seat.kind is GameKind.GROUP]
         latest: dict[int, list[AnyRow]] = {}
@@ -114,7 +114,7 @@ _LATEST = (
     .add_columns(guesses.c.points, guesses.c.exact, guesses.c.misplaced)
     .join(players, players.c.id == guesses.c.player_id)
     .where(
-        listed(guesses.c.game_id, "games"),
+        in_list(guesses.c.game_id, "games"),
         guesses.c.ordinal > _last - MAX_FEED,
         is_published(),
         ~guesses.c.late,

@@ -12,7 +12,7 @@ from codemojex.play.rooms.games import is_valid_id
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store.predicates import any_row
 from codemojex.store.schema import games, guesses, hints, members, notes, players, rooms, votes
-from codemojex.store.statements import given, listed
+from codemojex.store.statements import in_list, rows_from_json
 
 
 class Version(NamedTuple):
@@ -56,7 +56,7 @@ def _progress(*conditions: ColumnElement[bool]) -> Any:
 
 @cache
 def _own_state_query(dialect: str) -> Any:
-    row = given(dialect, "seats", place=Integer(), game_id=BigInteger(), player_id=BigInteger())
+    row = rows_from_json(dialect, "seats", place=Integer(), game_id=BigInteger(), player_id=BigInteger())
     seat = select(*row.values()).offset(0).subquery("seat").c
 
     def own(table: Table) -> ColumnElement[bool]:
@@ -87,5 +87,5 @@ _SHARED = (
     )
     .add_columns(select(func.sum(members.c.player_id % 2**31)).where(*_PRESENT).scalar_subquery())
     .join(rooms, rooms.c.id == games.c.room_id)
-    .where(listed(games.c.id, "games"), rooms.c.kind.not_in([RoomKind.PRIVATE, RoomKind.DAILY]))
+    .where(in_list(games.c.id, "games"), rooms.c.kind.not_in([RoomKind.PRIVATE, RoomKind.DAILY]))
 )

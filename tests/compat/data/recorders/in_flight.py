@@ -172,7 +172,7 @@ class InFlight(Stage):
     async def ask_for_privacy(self, exporter: Participant, forgotten: Participant) -> None:
         """Both requests wait until a file is delivered."""
         # A real export has several files only beyond 10,000 rows, which are too many to load in every test.
-        small_pages = partial(privacy_requests.export, most=3)
+        small_pages = partial(privacy_requests.export, limit=3)
         with mock.patch.multiple(privacy_requests, _ROWS_A_FILE=1, export=small_pages):
             await exporter.says("/privacy export")
             await self.until(lambda: self.count("requests WHERE files > 0"))

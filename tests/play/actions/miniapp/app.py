@@ -83,8 +83,8 @@ class App:
 
     async def coach(self, kind="coach_reviews"):
         """Answer the one pending question, as the coach's worker does."""
-        [job] = await self.store.read(lambda tx: coaching.waiting(tx, 10))
-        draft = outbox.Draft(job.player_id, kind, REVIEW, player_id=job.player_id, game_id=job.game_id)
+        [job] = await self.store.read(lambda tx: coaching.pending_jobs(tx, 10))
+        draft = outbox.NewNotice(job.player_id, kind, REVIEW, player_id=job.player_id, game_id=job.game_id)
         await self.store.transact(lambda tx: coaching.answer(tx, job.id, draft, emq.mint, T0))
 
     async def see(self, actor, game_id):
@@ -99,7 +99,7 @@ class App:
     async def deliver(self):
         """Mark the pending notices as sent, and return their kinds by chat."""
         pending = [row for row in await rows(self.store, schema.notices) if row.sent_at is None]
-        await self.store.transact(lambda tx: outbox.sent(tx, [row.id for row in pending], 1, T0))
+        await self.store.transact(lambda tx: outbox.mark_delivered(tx, [row.id for row in pending], 1, T0))
         kinds = {}
         for row in sorted(pending, key=lambda row: row.id):
             kinds.setdefault(row.chat_id, []).append(row.kind)

@@ -51,9 +51,12 @@ async def violations(app):
 async def test_app_games_leave_no_work_for_the_audit_or_the_sweeper_and_are_folded(app):
     solo, daily = await populate(app)
     assert await violations(app) == []
-    assert await app.store.read(lambda tx: (enqueued.unqueued(tx, 9), sweep.left_untold(tx))) == ([], False)
+    assert await app.store.read(lambda tx: (enqueued.find_unqueued(tx, 9), sweep.any_missing_notice(tx))) == (
+        [],
+        False,
+    )
 
-    await app.store.transact(lambda tx: retention.forget_notices(tx, LATER, 100))
+    await app.store.transact(lambda tx: retention.delete_old_notices(tx, LATER, 100))
     kept = [await app.see(ADA, game_id) for game_id in (solo, daily)]
     folded = await app.store.transact(lambda tx: retention.fold_games(tx, LATER, 100))
 
@@ -100,7 +103,9 @@ async def test_app_data_survives_a_copy_and_its_games_survive_a_downgrade(
     await asyncio.to_thread(revision.downgrade, own_database_url)
     await asyncio.to_thread(revision.upgrade, own_database_url)
     assert await app.see(ADA, daily) == before
-    assert await app.store.read(lambda tx: coaching.waiting(tx, 9)) == []  # it would have gone to Bo's chat
+    assert (
+        await app.store.read(lambda tx: coaching.pending_jobs(tx, 9)) == []
+    )  # it would have gone to Bo's chat
     await app.store.aclose()
 
 

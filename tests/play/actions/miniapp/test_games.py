@@ -11,9 +11,9 @@ from codemojex.game.modes import Mode
 from codemojex.game.notes import Notes
 from codemojex.game.refusals import (
     BadPosition,
-    BlindToCoach,
-    DailyNotGivenUp,
+    CannotGiveUpDaily,
     HintOutOfOrder,
+    ModeNotCoached,
     NoHintsLeft,
     NothingToReview,
     NotInRoom,
@@ -21,25 +21,29 @@ from codemojex.game.refusals import (
     NotYourGame,
     PinTaken,
     ReviewFailed,
-    TooMuch,
+    TooManyRequests,
 )
 from codemojex.play.actions import chats, coach
 from codemojex.play.actions.miniapp import games, reviews, rooms, views
 from codemojex.play.rooms import group_links
-from codemojex.play.rooms.game_options import Wishes
+from codemojex.play.rooms.game_options import RequestedOptions
 from tests.play.actions.front_end import GROUP, HARD, new_runner
 from tests.play.actions.miniapp.app import ADA, BO, REVIEW, App, in_chat, in_group
 from tests.play.makers import NEAR, SECRET
 
 
 async def test_start_resumes_a_game_and_replaces_only_an_unplayed_one_of_another_level(app):
-    easy = await app.solo(options=Wishes(Level.EASY))
-    assert await app.solo(options=Wishes(Level.EASY)) == await app.solo(options=Wishes()) == easy
+    easy = await app.solo(options=RequestedOptions(Level.EASY))
+    assert (
+        await app.solo(options=RequestedOptions(Level.EASY))
+        == await app.solo(options=RequestedOptions())
+        == easy
+    )
 
     hard = await app.solo()
     await app.guess(ADA, hard, NEAR)
 
-    assert await app.solo(options=Wishes(Level.EASY)) == hard != easy
+    assert await app.solo(options=RequestedOptions(Level.EASY)) == hard != easy
     assert (await app.see(ADA, easy)).ending.reason == "replaced"
 
 
@@ -48,7 +52,7 @@ async def test_start_outside_a_group_or_room_and_giving_up_the_daily_are_refused
         await app.run(ADA, games.start, HARD, in_group=True)
     with pytest.raises(NotInRoom):
         await app.run(ADA, rooms.start, HARD)
-    with pytest.raises(DailyNotGivenUp):
+    with pytest.raises(CannotGiveUpDaily):
         await app.run(ADA, games.give_up, await app.daily())
 
 
@@ -89,7 +93,7 @@ async def test_a_review_is_computed_once_and_sent_to_no_chat(app):
     await app.guess(ADA, game_id, SECRET)
     limited = App(new_runner(app.store, app.dispatched, acts_per_second=1), app.dispatched)
 
-    waiting = [await limited.run(ADA, reviews.request, game_id) for _ in range(7)]  # `Act.COUNT` allows five
+    waiting = [await limited.run(ADA, reviews.request, game_id) for _ in range(7)]  # `Act.COACH` allows five
     await app.coach()
 
     assert waiting == [None] * 7
@@ -113,7 +117,7 @@ async def test_a_failed_review_is_reported_and_retried_within_the_rate_limit(app
         with pytest.raises(ReviewFailed):
             await limited.run(ADA, reviews.request, game_id)
 
-    with pytest.raises(TooMuch):
+    with pytest.raises(TooManyRequests):
         await limited.run(ADA, reviews.request, game_id)
     assert await app.deliver() == {}
 
@@ -139,7 +143,7 @@ async def test_an_open_or_blind_game_has_no_review(app):
 
     with pytest.raises(NothingToReview):
         await app.run(ADA, reviews.request, pegs)
-    with pytest.raises(BlindToCoach):
+    with pytest.raises(ModeNotCoached):
         await app.run(BO, reviews.request, blind)
 
 

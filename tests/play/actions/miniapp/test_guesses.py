@@ -12,9 +12,9 @@ from codemojex.game.refusals import (
     GameOver,
     KeyReused,
     NoSuchGame,
-    NotSix,
     NotYourGame,
     UnderMaintenance,
+    WrongLength,
 )
 from codemojex.game.words import Vocabulary
 from codemojex.play.actions import chats, pins
@@ -114,7 +114,13 @@ async def test_a_batch_judges_each_guess_on_its_own(app):
     await app.store.transact(lambda tx: set_maintenance(tx, T0))
     closed = await app.batch(guesses.submit_many, batch)
 
-    assert [type(each) for each in (short, *refused)] == [NotSix, KeyReused, NotYourGame, NoSuchGame, Banned]
+    assert [type(each) for each in (short, *refused)] == [
+        WrongLength,
+        KeyReused,
+        NotYourGame,
+        NoSuchGame,
+        Banned,
+    ]
     assert (first.number, again) == (1, replace(first, duplicate=True))
     assert {type(each) for each in closed} == {UnderMaintenance}
     assert app.dispatched.guesses == [first.item]
@@ -140,7 +146,7 @@ async def test_pins_do_not_change_an_app_guess(app):
     game_id = await app.solo()
     await app.run(in_chat(ADA), pins.pin, "1", SECRET[0], Vocabulary({}))
 
-    with pytest.raises(NotSix):
+    with pytest.raises(WrongLength):
         await app.submit(ADA, game_id, SECRET[1:])
     seen = await app.guess(ADA, game_id, FAR)
 

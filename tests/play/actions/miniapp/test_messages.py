@@ -9,7 +9,7 @@ from datetime import timedelta
 import pytest
 
 import emq
-from codemojex.game.rating import PROVISIONAL
+from codemojex.game.rating import PROVISIONAL_GAMES
 from codemojex.play.actions import daily as chat_daily
 from codemojex.play.actions import games as chat_games
 from codemojex.play.actions import guesses as chat_guesses
@@ -65,7 +65,7 @@ async def test_finishing_the_daily_in_the_app_updates_its_card_in_the_chat(app):
 
 
 async def test_a_player_who_becomes_ranked_in_the_app_is_asked_about_their_name_in_the_chat(app):
-    for _ in range(PROVISIONAL):
+    for _ in range(PROVISIONAL_GAMES):
         await app.guess(ADA, await app.solo(), SECRET)
 
     assert await app.deliver() == {ADA.id: ["ranked"]}
@@ -129,7 +129,7 @@ async def test_the_first_chat_guess_shows_a_card_with_the_app_guesses(app):
     await app.run(in_chat(ADA), chat_guesses.submit, Typed(NEAR, 1))
     await app.work()
 
-    [waiting] = (await app.store.read(lambda tx: cards.waiting_each(tx, [ADA.id], 10)))[ADA.id]
+    [waiting] = (await app.store.read(lambda tx: cards.pending_by_chat(tx, [ADA.id], 10)))[ADA.id]
     views = await app.store.read(lambda tx: card_views(tx, [waiting.card]))
     assert waiting.notice.kind == "result"
     assert [line.symbols for line in views[waiting.card.id].guesses] == [FAR, NEAR]
@@ -145,7 +145,7 @@ async def test_a_chat_card_is_edited_only_at_the_end_of_a_game_continued_in_the_
 
     await app.guess(ADA, game_id, SECRET)
     [last] = [row for row in await rows(app.store, schema.notices) if row.sent_at is None]
-    assert (last.kind, json.loads(last.data)) == ("card", cards.LAST)
+    assert (last.kind, json.loads(last.data)) == ("card", cards.FINAL)
 
 
 async def test_a_chat_guess_gets_its_result_when_the_game_is_given_up_in_the_app(app):
