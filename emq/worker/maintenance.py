@@ -72,6 +72,12 @@ class Maintenance:
                 tick_at = time.monotonic() + self.jittered_s()
             await self._sleep_until(tick_at)
 
+    async def reap_now(self) -> None:
+        """Requeue jobs with expired leases without waiting for the next tick."""
+        _, retry_s = await self._reap()
+        if retry_s:
+            await self._pause(retry_s)
+
     async def promote_now(self) -> bool:
         """Promote without waiting for the next tick. Return whether any job became ready."""
         promoted, retry_s = await self._promote()

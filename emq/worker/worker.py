@@ -256,6 +256,7 @@ class Worker:
             # Check before the claim, because a job that is retried during it may be due at once.
             idle = until_empty and not self._dispatcher.held and not len(self._completer)
             if idle:
+                await self._maintenance.reap_now()
                 idle = await self._relay.deliver()
                 await self._maintenance.promote_now()
             capacity = self._dispatcher.capacity

@@ -10,7 +10,8 @@ import pytest
 import emq
 from emq.queue.flow_outbox import Outbox
 from emq.testing import run_until_empty
-from tests.emq.runtime.conftest import enqueued
+from emq.worker.maintenance import Maintenance
+from tests.emq.runtime.conftest import enqueued, expire_lease
 from tests.proxy import FaultProxy
 
 
@@ -32,6 +33,19 @@ async def test_until_empty_retries_failures_and_leaves_future_jobs_scheduled(
     assert (stats.completed, stats.retried, stats.delayed, stats.dead) == (40, 80 + 19, 1, 1)
     counts = await jobs.counts()
     assert (counts.pending, counts.active, counts.scheduled, counts.dead) == (0, 0, 2, 1)
+
+
+async def test_until_empty_runs_a_job_whose_lease_has_expired(conn, jobs, queue, monkeypatch):
+    # The periodic reaping may come too late, so it is left out.
+    monkeypatch.setattr(Maintenance, "run", lambda _: asyncio.Event().wait())
+    (id,) = await enqueued(jobs, 1)
+    await jobs.claim(lease_ms=60_000)
+    await expire_lease(conn, queue, id)
+
+    async def handle(job):
+        pass
+
+    assert (await run_until_empty(conn.queue(queue), handle)).completed == 1
 
 
 async def test_until_empty_processes_new_jobs_and_waits_for_a_full_lane(
