@@ -59,9 +59,11 @@ def db_downgrade(
     backups.require_unused(settings.store_url)
     lines = [revision.downgrade(settings.store_url, to=wanted, force=force)]
     if to == "0.1.0":
-        lines.append(
-            "Version 0.1.0 deletes old data by default. To keep it, set NOTICES_KEPT_DAYS=0 and GAMES_KEPT_DAYS=0."
-        )
+        lines += [
+            "This is the schema of version 0.1.0, without points or the Mini App's notes. For a later version, "
+            "run its `codemojex db upgrade`, which rebuilds the points.",
+            "Version 0.1.0 deletes old data by default. To keep it, set NOTICES_KEPT_DAYS=0 and GAMES_KEPT_DAYS=0.",
+        ]
     _report(settings, as_json, lines, {"revision": wanted})
 
 

@@ -41,8 +41,11 @@ def _mixed_versions(statuses: Sequence[RoleStatus]) -> Iterator[Finding]:
         for version in sorted(roles_by_version, key=release_number)
     ]
     detail = f"running {' and '.join(parts)}; this command is {emq.__version__}"
-    fix = "to finish the upgrade or rollback, restart the remaining processes in any order"
-    yield Finding("versions", Level.NOTE, f"mixed; {detail}", fix)
+    if len(parts) == 1:
+        yield Finding("versions", Level.NOTE, detail)
+    else:
+        fix = "to finish the upgrade or rollback, restart the remaining processes in any order"
+        yield Finding("versions", Level.NOTE, f"mixed; {detail}", fix)
 
 
 def _skipped_notices(count: int) -> Iterator[Finding]:
@@ -50,7 +53,10 @@ def _skipped_notices(count: int) -> Iterator[Finding]:
         detail = (
             f"{number_of(count, 'pending message')} that a notifier could not render; other messages are sent"
         )
-        fix = "start a process of the newest version that you have run, or see `codemojex notices list`"
+        fix = (
+            "after a rollback, run the newer version to send them; otherwise report the `notice.render_failed` log "
+            "lines as a bug, and discard them with `codemojex notices list` and `notices drop CHAT`"
+        )
         yield Finding("messages", Level.NOTE, detail, fix)
 
 
