@@ -17,7 +17,7 @@ _STEPS = (
     ("codemojex/scoring/worker", "Score guesses and end games"),
     ("codemojex/scoring/", "Use the job queue"),
     ("codemojex/outbound/wakeups", "Use the job queue"),
-    ("codemojex/outbound/shared", "Apply rate limits"),
+    ("codemojex/outbound/limits/", "Apply rate limits"),
     ("codemojex/outbound/claims", "Claim, render and mark messages"),
     ("codemojex/outbound/", "Schedule and send messages"),
     ("emq/", "Use the job queue"),

@@ -173,7 +173,7 @@ class InFlight(Stage):
         """Both requests wait until a file is delivered."""
         # A real export has several files only beyond 10,000 rows, which are too many to load in every test.
         small_pages = partial(privacy_requests.export, limit=3)
-        with mock.patch.multiple(privacy_requests, _ROWS_A_FILE=1, export=small_pages):
+        with mock.patch.multiple(privacy_requests, _MAX_ROWS_PER_FILE=1, export=small_pages):
             await exporter.says("/privacy export")
             await self.until(lambda: self.count("requests WHERE files > 0"))
         await forgotten.says("/privacy export")
