@@ -1,6 +1,6 @@
 """Measure game balance: simulate three players of different skill on the puzzles of every level.
 
-python -m bench.balance     # takes minutes; writes docs/design/balance.md and codemojex/game/difficulty.py
+python -m bench.balance     # takes minutes; writes docs/contributing/balance.md and codemojex/game/difficulty.py
 """
 
 from __future__ import annotations
@@ -178,7 +178,7 @@ A test checks that:
 """
 _MODULE = '''"""Puzzle difficulty: the guesses that simulated players needed. Written by `python -m bench.balance`.
 
-docs/design/balance.md shows them.
+docs/contributing/balance.md shows them.
 """
 
 from __future__ import annotations
@@ -238,7 +238,7 @@ def main() -> None:
             measured[puzzle] = measure(puzzle, _GAMES[level.size])
             print(_row(measured[puzzle]), flush=True)
     tables = "\n".join(line for mode in ANSWER_TYPES for line in _table(mode, measured)).rstrip()
-    (_ROOT / "docs/design/balance.md").write_text(_PAGE.format(tables=tables), encoding="utf-8")
+    (_ROOT / "docs/contributing/balance.md").write_text(_PAGE.format(tables=tables), encoding="utf-8")
     rows = "\n".join(map(_row, measured.values()))
     module = _ROOT / "codemojex/game/difficulty.py"
     module.write_text(_MODULE.format(of=OF, rows=rows), encoding="utf-8")

@@ -1,9 +1,9 @@
-"""The key names of a queue, and their cluster slot. docs/emq/internals/keys.md describes each key.
+"""The key names of a queue, and their cluster slot. docs/contributing/emq/keys.md describes each key.
 
 A queue's keys share the hash tag ``{<queue>}``, so all of them are in one slot.
 
 Every script call declares the queue's base, ``emq:{<queue>}:``, and at least one other key. The base never exists, so
-neither node runs the call while the slot is migrating. See "Slot migration" in docs/emq/internals/keys.md.
+neither node runs the call while the slot is migrating. See "Slot migration" in docs/contributing/emq/keys.md.
 """
 
 from __future__ import annotations

@@ -10,7 +10,7 @@
  *       Leases count from now, or from <clock>, an earlier reading of the server's clock that several calls share.
  *
  * Both can also reply ERR (wrong number of arguments), EMQARG (invalid keys or lease), NOPERM or WRONGTYPE, and then
- * write nothing. docs/emq/internals/native.md compares the commands with the scripts.
+ * write nothing. docs/contributing/emq/native.md compares the commands with the scripts.
  *
  * The module loads in Redis 7.0 and Valkey 8, or later. It uses no server header and no library: it looks up the
  * module API by name at load time, so one build works with any of these servers and any libc.

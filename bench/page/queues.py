@@ -107,7 +107,7 @@ def _leases(count: int, extend: Mapping[str, float]) -> str:
     if NATIVE_FIRST not in extend or NATIVE_LATER not in extend:
         return text
     return (
-        f"{text}\nemq's row uses a Lua script. The optional [native module](../docs/emq/internals/native.md) takes "
+        f"{text}\nemq's row uses a Lua script. The optional [native module](../docs/contributing/emq/native.md) takes "
         f"{extend[NATIVE_FIRST]:.1f} ms for the first extension, which writes to each job, and "
         f"{extend[NATIVE_LATER]:.1f} ms after that."
     )

@@ -73,7 +73,7 @@ def leases(contenders: Sequence[Contender], rounds: int) -> str:
     measured = sorted((one for one in contenders if one.error is None), key=lambda one: one.seconds)
     text = (
         f"The time to extend {LEASES:,} leases through the library's own call, as the median of {rounds} runs.\n"
-        "[Native commands](../../docs/emq/internals/native.md) need a server module. "
+        "[Native commands](../../docs/contributing/emq/native.md) need a server module. "
         "Their first extension writes to each job.\n"
         "pydocket does not check that the worker still owns the jobs."
     )

@@ -1,6 +1,6 @@
 """Puzzle difficulty: the guesses that simulated players needed. Written by `python -m bench.balance`.
 
-docs/design/balance.md shows them.
+docs/contributing/balance.md shows them.
 """
 
 from __future__ import annotations

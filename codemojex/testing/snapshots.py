@@ -1,4 +1,4 @@
-"""What the Mini App shows, as the API's JSON objects. ``docs/miniapp-api.md`` describes the fields.
+"""What the Mini App shows, as the API's JSON objects. ``docs/contributing/miniapp-api.md`` describes the fields.
 
 A list of symbols becomes one string of emojis. Fields that are not declared here are attributes too.
 """

@@ -1,4 +1,4 @@
-"""The levels meet the targets in docs/design/balance.md, played by seeded simulated players."""
+"""The levels meet the targets in docs/contributing/balance.md, played by seeded simulated players."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The paths and names cited in docs/architecture.md exist."""
+"""The paths and names cited in docs/contributing/architecture.md exist."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import re
 from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
-PAGE = (ROOT / "docs/architecture.md").read_text("utf-8")
+PAGE = (ROOT / "docs/contributing/architecture.md").read_text("utf-8")
 PATH = re.compile(r"`((?:[\w.]+/)*[\w.]+(?:/|\.(?:py|lua|md|toml|txt|ftl)))(?:::([\w.]+))?`")
 NAMED = sorted({(path, name) for path, name in PATH.findall(PAGE) if "/" in path and "VERB" not in path})
 

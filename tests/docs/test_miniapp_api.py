@@ -1,4 +1,4 @@
-"""docs/miniapp-api.md lists the API's routes, errors and fields."""
+"""docs/contributing/miniapp-api.md lists the API's routes, errors and fields."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from codemojex.miniapp import serializers
 from codemojex.miniapp.errors import STATUSES
 from codemojex.miniapp.routes import ROUTES, session
 
-PAGE = (Path(__file__).parents[2] / "docs/miniapp-api.md").read_text("utf-8")
+PAGE = (Path(__file__).parents[2] / "docs/contributing/miniapp-api.md").read_text("utf-8")
 
 
 def test_routes_match_the_route_table():

@@ -2,7 +2,7 @@
 
 A test is given as its folder, file and name: "conformance/claim: claim returns nothing from an empty queue" means
 ``conformance/test_claim.py::test_claim_returns_nothing_from_an_empty_queue``. `test_scenarios.py` checks that they
-exist. emq has no streams (docs/emq/internals/echomq.md). Repeats, rate limits and cancellation are tested separately
+exist. emq has no streams (docs/contributing/emq/echomq.md). Repeats, rate limits and cancellation are tested separately
 in ``conformance/``.
 """
 

@@ -3,7 +3,7 @@
 There are four parts, and each runs only if its option is given: the crash matrix on every pair of database and queue
 server, a soak with random faults, a comparison of the queue with its model, and fuzzing of the intake. Seeds are
 printed, and the same seed repeats the same choices. With ``--write``, each part that passes updates its summary in
-docs/design/guarantees.md.
+docs/contributing/guarantees.md.
 """
 
 from __future__ import annotations
@@ -192,7 +192,7 @@ def main() -> int:
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--pair", type=int, default=0, help="0-3: which pair of servers the soak begins with")
     parser.add_argument(
-        "--write", action="store_true", help="update the results in docs/design/guarantees.md"
+        "--write", action="store_true", help="update the results in docs/contributing/guarantees.md"
     )
     args = parser.parse_args()
     if not (args.rounds or args.minutes or args.steps or args.updates):

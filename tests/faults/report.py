@@ -1,4 +1,4 @@
-"""Reports of long fault runs. A report's first paragraph is its summary for docs/design/guarantees.md."""
+"""Reports of long fault runs. A report's first paragraph is its summary for docs/contributing/guarantees.md."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from tests.faults.soak import Impact, SoakResult, impacts
 from tests.faults.steps import SEAMS
 from tests.faults.storm import RANDOM_FAULTS
 
-PAGE = Path(__file__).parents[2] / "docs" / "design" / "guarantees.md"
+PAGE = Path(__file__).parents[2] / "docs" / "contributing" / "guarantees.md"
 NONE = "-"
 
 

@@ -1,4 +1,4 @@
-/** The API's response types, as documented in docs/miniapp-api.md. Only the type checker loads this file. */
+/** The API's response types, as documented in docs/contributing/miniapp-api.md. Only the type checker loads this file. */
 
 /**
  * A field is null if the mode hides it or the guess is not scored yet.

@@ -199,7 +199,7 @@ def _record_jobs(release: _Release, target: Path) -> None:
     with queue_server() as redis_url:
         release.run("recorders.jobs", redis_url, target.absolute() / "report.json")
         queue_dump.dump(redis_url, target / "queue.json")
-    documentation = (release.source / "docs/emq/internals/keys.md").read_text("utf-8")
+    documentation = (release.source / "docs/contributing/emq/keys.md").read_text("utf-8")
     missing = completeness.unused_keys(documentation, read_json(target / "queue.json")["keys"])
     _refuse(missing, "recorders/jobs.py leaves none of these keys and fields")
 

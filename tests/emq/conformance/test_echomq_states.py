@@ -1,7 +1,7 @@
 """Compatibility of stored state with EchoMQ.
 
 After each operation, every key and field that an EchoMQ node reads is as EchoMQ's own scripts would have left it.
-Comments mark where emq is stricter; docs/emq/internals/echomq.md gives the reasons.
+Comments mark where emq is stricter; docs/contributing/emq/echomq.md gives the reasons.
 """
 
 from __future__ import annotations

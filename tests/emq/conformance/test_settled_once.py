@@ -20,13 +20,13 @@ async def test_settling_again_after_a_retry_and_promotion_raises_stale(
     await jobs.retry(claim.id, claim.token, delay_ms=0)
     assert await jobs.promote() == 1
 
-    # A retry is resent if its reply was lost. docs/emq/internals/state-machine.md requires that to be stale.
+    # A retry is resent if its reply was lost. docs/contributing/emq/state-machine.md requires that to be stale.
     with pytest.raises(emq.Stale):
         await getattr(jobs, verb)(claim.id, claim.token)
 
 
 async def test_retry_without_delay_runs_again_at_once(conn: emq.Connector, queue: str) -> None:
-    # A retry without delay leaves a wake token (docs/emq/internals/keys.md).
+    # A retry without delay leaves a wake token (docs/contributing/emq/keys.md).
     jobs, again = emq.Jobs(conn, queue), asyncio.Event()
 
     async def each(job: emq.HeldJob) -> None:

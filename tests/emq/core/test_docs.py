@@ -11,7 +11,7 @@ from emq.queue import batches, lanes, verbs
 from emq.scripts import folder
 from tests.emq.core.test_scripts import COROUTINES, VERBS, header
 
-DOCS = folder().parent / "docs/emq/internals"
+DOCS = folder().parent / "docs/contributing/emq"
 KEYS = (DOCS / "keys.md").read_text()
 MACHINE = (DOCS / "state-machine.md").read_text()
 

@@ -82,7 +82,7 @@ async def test_consistency_checkers_detect_injected_faults(real: emq.Connector, 
 
 
 def test_echomq_doc_lists_every_key_and_field_that_echomq_ignores() -> None:
-    page = (folder().parent / "docs/emq/internals/echomq.md").read_text()
+    page = (folder().parent / "docs/contributing/emq/echomq.md").read_text()
     table = page.split("| Keys and row fields | Purpose |")[1].split("\n\n")[0]
 
     for ours in EMQ_ONLY:

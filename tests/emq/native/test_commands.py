@@ -247,7 +247,7 @@ def test_the_deadline_is_counted_from_the_time_that_the_server_reports(raw: Raw,
 def test_source_header_and_docs_list_every_error_code() -> None:
     text = native.module_source().read_text()
     head, _, code = text.partition("*/")
-    page = (native.module_source().parents[1] / "docs/emq/internals/native.md").read_text()
+    page = (native.module_source().parents[1] / "docs/contributing/emq/native.md").read_text()
 
     given = set(re.findall(r'"(ERR|EMQ[A-Z]+|NOPERM|WRONGTYPE) ', code))
 
