@@ -1,7 +1,7 @@
 # Development and CI tasks. Unless a target says otherwise, it needs only Python 3.11 or later and make.
 
 .DEFAULT_GOAL := help
-.PHONY: help install play test test-all test-lowest test-python faults soak soak-workers lint lint-js types docs reference bench bench-peers bench-growth audit-deps clean picture screenshots freeze-release test-release previous-release
+.PHONY: help install play test test-all test-lowest test-python coverage faults soak soak-workers lint lint-js types docs reference bench bench-peers bench-growth audit-deps clean picture screenshots freeze-release test-release previous-release
 
 # The first Python on PATH that is new enough.
 PYTHON ?= $(shell for p in python3.11 python3 python3.12 python3.13 python3.14; do \
@@ -80,7 +80,7 @@ test: $(VENV)/tests lint ## Install dependencies, lint, and run the quick tests.
 test-all: $(VENV)/tests previous-release $(if $(NPM),$(JS_TOOLS)) $(if $(NAMED),,test) ## Run all tests, including each server and database, real processes and a browser.
 	@$(BIN)/python $(PYTEST) -n $(or $(TEST_JOBS),$(shell expr 2 \* $(CORES))) $(if $(NAMED),,-m "not smoke and $(EXPENSIVE)") --durations 40 --durations-min 5 $(ARGS)
 
-# These two create their environment under build/ on every run, and leave $(VENV) as it is.
+# These three create their environment under build/ on every run, and leave $(VENV) as it is.
 UV := $(BIN)/uv --quiet
 PINS_TEST := tests/security/test_dependencies.py::test_installed_packages_match_the_pins
 
@@ -93,6 +93,11 @@ test-python: $(VENV)/tests ## Run the quick tests on another Python: WITH=3.14, 
 	@$(UV) venv --clear --python $(or $(WITH),3.14) build/$@
 	@$(UV) pip install --python build/$@ -r requirements-dev.txt -e .
 	@build/$@/bin/python $(QUICK_TESTS) $(ARGS)
+
+coverage: $(VENV)/tests ## Measure the coverage of the quick tests, and write build/coverage/html/index.html.
+	@$(UV) venv --clear --python $(BIN)/python build/$@
+	@$(UV) pip install --python build/$@ -r requirements-dev.txt "pytest-cov>=7,<8" -e .
+	@build/$@/bin/python $(QUICK_TESTS) --cov --cov-report term:skip-covered --cov-report html $(ARGS)
 
 faults: $(VENV)/tests previous-release $(if $(NPM),$(JS_TOOLS)) ## Run fault injection: kill processes and drop connections at every step.
 	@FAULTS=1 $(BIN)/python -m pytest -n 2 tests/faults $(ARGS)

@@ -1,0 +1,39 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  ci:
+    runs-on: ubuntu-24.04
+    # Debian packages Chromium without snap, and .ci/run installs it when it runs as root.
+    container:
+      image: node:20-bookworm
+      options: --init --shm-size 2g
+    timeout-minutes: 40
+    steps:
+      - name: Install Python and the servers
+        run: |
+          apt-get update -qq
+          DEBIAN_FRONTEND=noninteractive apt-get install -qq -y python3-venv postgresql redis-server
+          # The tests connect as postgres, without a password, from this container only.
+          sed -i 's/scram-sha-256$/trust/' /etc/postgresql/*/main/pg_hba.conf
+
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the upgrade tests take the previous release from the history
+          persist-credentials: false
+
+      - name: Run the checks
+        run: |
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+          bash .ci/run
