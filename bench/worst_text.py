@@ -48,8 +48,8 @@ def _parsers() -> dict[str, Callable[[str], object]]:
         "deep_links.pasted_code": deep_links.pasted_code,
         "buttons.read_tap": read_tap,
         # These render names and titles. Their caches would hide the cost.
-        "markup.typed": markup.sanitize.__wrapped__,
-        "markup.short": markup.short_name.__wrapped__,
+        "markup.sanitize": markup.sanitize.__wrapped__,
+        "markup.short_name": markup.short_name.__wrapped__,
         "markup.looks_blank": markup.looks_blank.__wrapped__,
         "screen reader": lambda text: texts_in("en-x-words").adapt_text(markup.sanitize(text)),
     }

@@ -19,7 +19,7 @@ from bench.peers.roster import HEADLINE, Peer
 from bench.records import Raw
 from bench.rig import server_name
 from emq.cli.native import NoNative, compile_module
-from tests.emq.core.constellations import free_ports
+from tests.emq.core.topologies import free_ports
 from tests.servers import Kind, ServerProcess
 
 _LEASE_ROUNDS = 3  # times the rounds, because an extension takes only milliseconds

@@ -132,7 +132,7 @@ async def _metrics(stack: contextlib.AsyncExitStack, game: Game) -> list[Request
 async def _consoles(stack: contextlib.AsyncExitStack, game: Game) -> list[Request]:
     queue = game.app.settings.guess_queue
     site = console.Site(game.app.queue, [queue])
-    pages = GamePages(site.history, game.app.store, game.app.settings).sections()
+    pages = GamePages(site.known, game.app.store, game.app.settings).sections()
     site.add(*pages)
     open_url = await stack.enter_async_context(console.serving(site))
     locked_url = await stack.enter_async_context(console.serving(console.Site(None), token="t" * 16))

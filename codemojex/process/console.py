@@ -25,7 +25,7 @@ async def serve_console(settings: Settings, listen: str, as_json: bool) -> None:
         guard_task = asyncio.create_task(ServerGuard(server).run()) if server else None
         queues = shard_names(settings.guess_queue, settings.guess_shards)
         site = Site(None, [*queues, settings.coach_queue, settings.notify_queue], name="codemojex")
-        site.add(*GamePages(site.history, store, settings).sections())
+        site.add(*GamePages(site.known, store, settings).sections())
         token = settings.console_token.get_secret_value() if settings.console_token else ""
         try:
             async with systemd_watchdog():

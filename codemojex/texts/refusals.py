@@ -101,7 +101,7 @@ def _join_words(language: Language, words: Sequence[str]) -> Html:
 
 def _bad_minutes(language: Language, refusal: Any) -> Html:
     return language.say(
-        "refused-bad-minutes", option=sanitize(refusal.option), least=refusal.least, most=refusal.most
+        "refused-bad-minutes", option=sanitize(refusal.option), least=refusal.minimum, most=refusal.maximum
     )
 
 

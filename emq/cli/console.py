@@ -69,12 +69,12 @@ async def serve(site: Site, url: str, listen: str, token: str, as_json: bool) ->
         # Connect first if that is quick, so that the first page does not report a false outage.
         await asyncio.wait((reaching, waiting), timeout=_CONNECT_FIRST_S, return_when=asyncio.FIRST_COMPLETED)
         if reaching.done():
-            site.history.conn = reaching.result()
+            site.known.conn = reaching.result()
         print_result(
             as_json, f"the console is at {address} (press Ctrl-C to stop)", {"url": address}, "serving"
         )
         await asyncio.wait((reaching, waiting), return_when=asyncio.FIRST_COMPLETED)
         if reaching.done():
-            async with reaching.result() as site.history.conn:  # raises if the password is wrong
+            async with reaching.result() as site.known.conn:  # raises if the password is wrong
                 await waiting
         reaching.cancel()

@@ -82,7 +82,7 @@ async def serving(
         token = generated = secrets.token_urlsafe(24)
     budget = Budget(MAX_CONNECTIONS, BODY_BYTES)
     async with server.serving(_Console(site, token).handle, host, port, budget, _HEADERS) as bound_port:
-        sampling = asyncio.create_task(site.history.run())
+        sampling = asyncio.create_task(site.known.run())
         try:
             shown = f"[{host}]" if ":" in host else host
             yield f"http://{shown}:{bound_port}/" + (

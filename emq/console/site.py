@@ -92,7 +92,7 @@ class Site:
     """
 
     def __init__(self, conn: Connector | None, queues: Sequence[str] = (), *, name: str = "emq") -> None:
-        self.history: History = History(conn, queues)
+        self.known: History = History(conn, queues)
         self.name = name
         self._sections = {"queue": Section("queue", "Queues", self._of_queue)}
         self._messages: dict[str, str] = {}
@@ -128,7 +128,7 @@ class Site:
                 "header",
                 tag("a", self.name, tag("small", "console"), href="/", class_="name"),
                 tag("nav", menu, aria_label="Pages"),
-                tag("span", self.history.conn.address if self.history.conn else "", class_="address"),
+                tag("span", self.known.conn.address if self.known.conn else "", class_="address"),
                 tag("span", "", id="pulse", title="This page is not live"),
                 class_="top",
             ),
@@ -151,23 +151,23 @@ class Site:
     # -- queues ------------------------------------------------------------------------------------
 
     async def _of_queue(self, request: Request) -> Answer:
-        if request.path and not self.history.includes(request.path[0]):
+        if request.path and not self.known.includes(request.path[0]):
             return _not_found("This console does not serve that queue. Name it when you start the console.")
-        if not request.path and not any(self.history.samples.values()):
-            await self.history.sample_all()
-        if self.history.conn is None or (self.history.error and not request.path):
-            return unavailable_page(_UNAVAILABLE, self.history.error)
+        if not request.path and not any(self.known.samples.values()):
+            await self.known.sample_all()
+        if self.known.conn is None or (self.known.error and not request.path):
+            return unavailable_page(_UNAVAILABLE, self.known.error)
         if not request.path:
-            return Page("Queues", pages.queues(self.history))
+            return Page("Queues", pages.queues(self.known))
         name, tab = request.path[0], "/".join(request.path[1:])
-        queue = self.history.conn.queue(name)
+        queue = self.known.conn.queue(name)
         if request.form is not None:
             return await self._do(queue, tab, request)
-        sample = await self.history.sample(name)
+        sample = await self.known.sample(name)
         if sample is None:
             return Page(
                 name,
-                tag("p", f"Cannot count the jobs in {name}: {self.history.broken[name]}", class_="note"),
+                tag("p", f"Cannot count the jobs in {name}: {self.known.broken[name]}", class_="note"),
                 502,
             )
         body = Html() if request.refresh and tab else await self._tab(queue, tab, request, sample)
@@ -182,7 +182,7 @@ class Site:
         match tab:
             case "":
                 lanes = await queue.admin.browse_lanes(10) if sample.counts.in_lanes else []
-                return pages.overview(name, [*self.history.samples.get(name, ()), sample], lanes)
+                return pages.overview(name, [*self.known.samples.get(name, ()), sample], lanes)
             case "pending" | "active" | "scheduled" | "parents":
                 found = await queue.admin.browse_ids(tab, pages.PAGE, before=request.query.get("before", ""))
                 return pages.jobs(name, tab, [job async for job in previews.jobs(found)])

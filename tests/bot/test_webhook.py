@@ -22,7 +22,7 @@ from codemojex.concurrency.batcher import Batcher
 from codemojex.config.settings import WEBHOOK_SECRET, BadSettings
 from codemojex.local.telegram import LocalTelegram
 from codemojex.store.errors import StoreDown
-from tests.emq.core.constellations import free_ports
+from tests.emq.core.topologies import free_ports
 from tests.log_events import events
 from tests.system.deployment import until
 

@@ -5,6 +5,7 @@ import asyncio
 import pytest
 
 from tests.commands import run_codemojex
+from tests.play.conftest import table
 
 
 @pytest.fixture

@@ -19,7 +19,7 @@ from codemojex.cli.doctor.miniapp import check_miniapp, main_app_findings
 from codemojex.config.settings import Settings, read_settings
 from codemojex.store import heartbeats
 from codemojex.testing.game import Game
-from tests.emq.core.constellations import make_certificate
+from tests.emq.core.topologies import make_certificate
 from tests.monitoring.makers import heartbeat
 
 URL = "https://play.example.org/"

@@ -28,7 +28,7 @@ def test_documented_emq_programs_print_the_same(page, tmp_path, valkey_url, queu
     for number, (language, text) in enumerate(BLOCK.findall(PAGES[page])):
         # Each program of 80f80da expects an empty queue; on later pages they build on each other.
         reader = Reader(tmp_path, valkey_url, f"{queue}.{number}" if page.startswith("80f80da") else queue)
-        reader.try_out(language, text)
+        reader.run_block(language, text)
     reader.run_tests()
 
 
@@ -46,7 +46,7 @@ def test_documented_game_flows_pass(page, tmp_path, valkey_url, queue):
 async def test_documented_web_app_enqueues_a_burst(tmp_path, valkey_url, queue):
     blocks = BLOCK.findall(PAGES["2272a5b/docs-emq-producing.md"])
     [source] = [text for _, text in blocks if text.startswith("# app.py")]
-    Reader(tmp_path, valkey_url, queue).try_out("python", source)
+    Reader(tmp_path, valkey_url, queue).run_block("python", source)
 
     async with TestClient(TestServer(runpy.run_path(str(tmp_path / "app.py"))["app"])) as client:
         response = await client.post("/invitations", json=["Ada", "Bert"])

@@ -11,8 +11,8 @@ import pytest
 
 import emq
 from emq.keys import Keyspace
-from tests.emq.core.constellations import clustered
 from tests.emq.core.makers import Maker
+from tests.emq.core.topologies import clustered
 from tests.servers import Kind, ServerProcess
 
 

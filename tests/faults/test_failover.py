@@ -13,7 +13,7 @@ from codemojex.swarm.report import Snapshot
 from codemojex.swarm.running import swarm
 from codemojex.swarm.system import System
 from emq.keys import Keyspace, slot
-from tests.emq.core.constellations import clustered
+from tests.emq.core.topologies import clustered
 from tests.servers import Kind, ServerProcess
 from tests.swarm.test_swarm import RecordingDisplay
 

@@ -14,7 +14,7 @@ import pytest
 import emq
 from tests.emq.core.makers import as_strings, load_scripts
 from tests.emq.flows import job, process_all
-from tests.emq.lanes.books import A
+from tests.emq.lanes.consistency import A
 from tests.emq.runtime.working import WorkerProcess
 from tests.faults.lengths import SEED, WHOLE
 from tests.proxy import FaultProxy

@@ -11,8 +11,8 @@ import pytest
 
 import emq
 from emq.keys import slot
-from tests.emq.core.constellations import ClusterNode, TestCluster, clustered, wait_for
 from tests.emq.core.migrations import Workload
+from tests.emq.core.topologies import ClusterNode, TestCluster, clustered, wait_for
 from tests.servers import Kind
 
 RESHARDS = 20

@@ -17,7 +17,7 @@ from codemojex.store.schema import notices
 from codemojex.testing.game import Game
 from codemojex.testing.groups import Group
 from codemojex.testing.setup import SECRET
-from tests.outbound.desk import ManualClock, until
+from tests.outbound.harness import ManualClock, until
 
 CODES = ["".join(order) for order in itertools.permutations("🍋🍉🥝🍑🍈🍐")]
 

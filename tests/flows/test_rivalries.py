@@ -223,7 +223,7 @@ async def test_a_rematch_is_exported_and_retention_keeps_the_score(game):
     folded = await game.app.store.transact(lambda tx: retention.fold_games(tx, cutoff, 10))
 
     assert [each["rematch_of"] for each in exported["games"]] == [None, bo.chat.played.id, None]
-    assert folded.gone == 1
+    assert folded.deleted == 1
     assert await stats_of(game, ada) == before
 
 

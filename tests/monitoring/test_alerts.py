@@ -245,7 +245,7 @@ METRIC_TRIGGERS: dict[tuple[str, ...], Trigger] = {
     ("codemojex_updates_total", "unknown"): _update(UpdateOutcome.UNKNOWN),
     ("codemojex_updates_total", "waiting"): _update(UpdateOutcome.WAITING),
     ("codemojex_webhook_failure_age_seconds",): _set(
-        "bot.record.unposted_at", datetime(2026, 1, 1, tzinfo=UTC)
+        "bot.record.delivery_failed_at", datetime(2026, 1, 1, tzinfo=UTC)
     ),
     ("emq_jobs", "pending"): _queue(replace(_NO_JOBS, pending=1)),
     ("emq_jobs", "in_lanes"): _queue(replace(_NO_JOBS, in_lanes=1)),

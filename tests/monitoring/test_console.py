@@ -39,7 +39,7 @@ async def test_console_shows_pending_work_traces_a_guess_and_runs_operator_actio
     settings = Settings(_env_file=None, guess_queue=queue, notify_queue=f"{queue}.notify")  # type: ignore[call-arg]
     async with emq.connect(valkey_url) as conn:
         site = console.Site(conn, [queue])
-        site.add(*GamePages(site.history, store, settings).sections())
+        site.add(*GamePages(site.known, store, settings).sections())
 
         number = str(table.game.id)
         health, games, guesses = [await get(site, path) for path in ("health", "games", "guesses")]

@@ -9,7 +9,7 @@ import pytest
 from codemojex.local.telegram import LocalTelegram
 from codemojex.store.engine import open_store
 from codemojex.store.urls import database_url as parsed
-from tests.outbound.desk import FailingStore, Harness, make_bot
+from tests.outbound.harness import FailingStore, Harness, make_bot
 
 
 @pytest.fixture

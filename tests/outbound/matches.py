@@ -17,7 +17,7 @@ from codemojex.play.people import players
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema
-from tests.outbound.desk import Harness
+from tests.outbound.harness import Harness
 from tests.play import makers
 from tests.play.makers import Table, rows
 

@@ -18,7 +18,7 @@ from codemojex.store import schema
 from codemojex.store.engine import open_store
 from codemojex.texts import Texts
 from tests.log_events import events
-from tests.outbound.desk import OPTIONS, Harness, run_notifiers, until
+from tests.outbound.harness import OPTIONS, Harness, run_notifiers, until
 from tests.outbound.matches import EDIT, SEND, shown_match
 from tests.play.makers import NEAR, WRONG
 

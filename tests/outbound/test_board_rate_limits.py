@@ -10,7 +10,7 @@ from codemojex.outbound.limits.rate_limits import Budgets
 from codemojex.outbound.next_message import MAX_GROUP_SIZE
 from codemojex.outbound.options import NotifierOptions
 from codemojex.texts.markup import MAX_CODE_POINTS
-from tests.outbound.desk import Harness, until
+from tests.outbound.harness import Harness, until
 from tests.outbound.matches import EDIT, MANY, deliver_now, shown_match
 from tests.play.makers import FAR, NEAR, WRONG
 

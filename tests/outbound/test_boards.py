@@ -9,7 +9,7 @@ from codemojex.outbound.next_message import MAX_GROUP_SIZE
 from codemojex.play.outbox import cards
 from codemojex.store import schema
 from codemojex.texts.cards import MAX_FEED
-from tests.outbound.desk import Harness, until
+from tests.outbound.harness import Harness, until
 from tests.outbound.matches import EDIT, MANY, SEND, deliver_now, group_match, shown_match
 from tests.play.makers import FAR, MISS, NEAR, SECRET, rows
 

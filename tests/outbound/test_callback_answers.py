@@ -14,7 +14,7 @@ from codemojex.local.telegram.model import EventKind
 from codemojex.outbound.callback_answers import CallbackAnswers
 from codemojex.play.outbox.buttons import CallbackAnswer
 from tests.log_events import events
-from tests.outbound.desk import make_bot, until
+from tests.outbound.harness import make_bot, until
 
 GO_BUTTON = {"inline_keyboard": [[{"text": "Go", "callback_data": "go"}]]}
 

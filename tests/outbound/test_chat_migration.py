@@ -16,7 +16,7 @@ from codemojex.play.lifecycle import migration
 from codemojex.play.rooms import rooms
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema
-from tests.outbound.desk import OPTIONS, Harness, until
+from tests.outbound.harness import OPTIONS, Harness, until
 from tests.outbound.matches import EDIT, group_match, shown_match
 from tests.play.makers import NEAR, mint, rows
 

@@ -17,7 +17,7 @@ from codemojex.play.outbox import cards
 from codemojex.play.rooms import preferences
 from codemojex.store import schema
 from tests.commits import SUCCEEDS, FaultyCommits
-from tests.outbound.desk import OPTIONS, Harness
+from tests.outbound.harness import OPTIONS, Harness
 from tests.outbound.matches import EDIT, SEND, Match, group_match, solo_match
 from tests.outbound.test_pictures import CARD
 from tests.play.makers import NEAR, rows

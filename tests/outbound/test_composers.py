@@ -19,7 +19,7 @@ from codemojex.play.rooms import preferences
 from codemojex.play.rooms.preferences import PERSONAL
 from codemojex.store.engine import open_store
 from codemojex.store.schema import games
-from tests.outbound.desk import Harness, until
+from tests.outbound.harness import Harness, until
 from tests.outbound.matches import SEND, Match, solo_match
 from tests.play.makers import FAR as FAR_OFF
 from tests.play.makers import NEAR, SECRET, WRONG

@@ -18,7 +18,7 @@ from codemojex.outbound.send import MessageSender, deliver
 from codemojex.play.outbox.outbox import ANSWER_LOST
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.engine import open_store
-from tests.outbound.desk import OPTIONS, Harness, run_notifiers, until
+from tests.outbound.harness import OPTIONS, Harness, run_notifiers, until
 
 
 async def send_and_die(harness: Harness, chat_id: int) -> None:

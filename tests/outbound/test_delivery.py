@@ -32,7 +32,7 @@ from codemojex.outbound.messages import (
 )
 from codemojex.outbound.send import deliver
 from codemojex.texts.markup import Html
-from tests.outbound.desk import NOON
+from tests.outbound.harness import NOON
 
 
 class FakeBot:

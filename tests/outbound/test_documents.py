@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 
-from tests.outbound.desk import Harness
+from tests.outbound.harness import Harness
 
 
 async def test_document_is_sent_in_order_with_its_name_and_content(harness: Harness) -> None:

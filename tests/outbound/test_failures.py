@@ -24,7 +24,7 @@ from codemojex.process.run import _FORCED_EXIT_S
 from codemojex.store import postgres, schema
 from codemojex.upkeep.queries import sweep
 from tests.log_events import events
-from tests.outbound.desk import OPTIONS, Harness, make_bot, until
+from tests.outbound.harness import OPTIONS, Harness, make_bot, until
 from tests.ports import held
 
 
@@ -533,7 +533,7 @@ async def test_logs_contain_neither_message_text_nor_the_token(harness: Harness)
         async with harness.running() as notifier:
             await until(lambda: notifier.counts.unknown == 1)
             harness.clock.advance(REPEAT_AFTER_S)
-            await harness.settled(*refs)
+            await harness.wait_settled(*refs)
 
     assert await harness.is_skipped(odd)
     assert len(logs) >= 4

@@ -12,7 +12,7 @@ from codemojex.outbound.messages import Document, NextMessage, Reaction
 from codemojex.outbound.messages import compose as compose_at
 from codemojex.play.outbox.outbox import Notice
 from codemojex.texts import texts_in
-from tests.outbound.desk import NOON
+from tests.outbound.harness import NOON
 from tests.texts import makers
 
 TEXTS = texts_in("en")

@@ -8,7 +8,7 @@ import pytest
 
 from codemojex.outbound import messages
 from codemojex.outbound.pictures import ResultCard, draw
-from tests.outbound.desk import Harness
+from tests.outbound.harness import Harness
 
 CARD = {"rows": [[1, 2], [5, 0]], "places": 5, "limit": 10, "cracked": True, "note": "12/21"}
 

@@ -9,7 +9,7 @@ from codemojex.play.aids import drafts
 from codemojex.play.outbox import cards
 from codemojex.play.outbox.outbox import NewNotice, write_many
 from codemojex.play.outbox.priority import Priority
-from tests.outbound.desk import Harness, until
+from tests.outbound.harness import Harness, until
 from tests.outbound.matches import Match, deliver_now, solo_match
 from tests.play.makers import NEAR
 

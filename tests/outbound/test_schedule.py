@@ -10,7 +10,7 @@ from codemojex.outbound.limits.rate_limits import Budgets
 from codemojex.outbound.outage import Outage, send_backoff
 from codemojex.outbound.schedule import ChatSchedule
 from codemojex.play.outbox.priority import Priority
-from tests.outbound.desk import UNLIMITED, max_jitter
+from tests.outbound.harness import UNLIMITED, max_jitter
 
 
 def test_chats_are_served_in_the_order_they_were_woken() -> None:

@@ -22,7 +22,7 @@ from codemojex.texts import Texts
 from codemojex.texts.markup import Html
 from tests.commits import FAILS, LOSES_REPLY, SUCCEEDS, FaultyCommits, out_of_files
 from tests.log_events import events
-from tests.outbound.desk import NOON, OPTIONS, Harness, run_notifiers, until
+from tests.outbound.harness import NOON, OPTIONS, Harness, run_notifiers, until
 from tests.outbound.matches import shown_match, solo_match
 from tests.outbound.test_pictures import CARD
 from tests.proxy import FaultProxy

@@ -13,7 +13,7 @@ from codemojex.outbound.wakeups import NoticeIntake, Waker, announce, notice_pay
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.outbox.priority import Priority
 from tests.emq.core.makers import load_scripts
-from tests.outbound.desk import Harness, until
+from tests.outbound.harness import Harness, until
 from tests.proxy import FaultProxy
 from tests.servers import ServerProcess
 

@@ -150,7 +150,7 @@ SECRET_CHECKS = {
     "codemojex/local/access.py": "check",
     "codemojex/local/telegram/bot_api.py": "answer",
     "codemojex/miniapp/init_data.py": "verified_fields",
-    "emq/console/server.py": "_let_in",
+    "emq/console/server.py": "_log_in",
 }
 
 

@@ -12,7 +12,7 @@ from codemojex.scoring.guess_lanes import GuessLanes, shard_names
 from codemojex.scoring.worker import ScoreWorker
 from codemojex.store.engine import Store
 from emq.keys import Keyspace, slot
-from tests.emq.core.constellations import clustered
+from tests.emq.core.topologies import clustered
 from tests.play.makers import ADA, BO, CY, MISS, NEAR, WRONG, open_table
 from tests.scoring.test_bursts import _high_limits, running
 from tests.servers import Kind

@@ -11,7 +11,7 @@ from typing import Any
 
 from codemojex.local.miniapp_client import MiniAppClient
 from codemojex.local.telegram import EventKind, Group, Message
-from codemojex.swarm.setup import GameButtons, heard
+from codemojex.swarm.setup import GameButtons, read_bot_message
 from tests.compat.rolling.observer import Observer
 
 
@@ -169,4 +169,4 @@ def callback_data(message: Message) -> list[str]:
 
 
 def _keys(message: Message) -> GameButtons | None:
-    return heard(message.chat_id, message.raw).buttons
+    return read_bot_message(message.chat_id, message.raw).buttons

@@ -10,7 +10,7 @@ import emq
 from emq.errors import Cancelled, LeaseLost, WrongState
 from emq.queue.views import State
 from tests.emq.core.makers import Maker
-from tests.emq.lanes.books import A, fill, find_inconsistencies, keys_of
+from tests.emq.lanes.consistency import A, fill, find_inconsistencies, keys_of
 from tests.emq.runtime.working import running
 
 WITHIN_S = 20

@@ -10,8 +10,8 @@ import emq
 from emq.keys import Keyspace
 from emq.queue.views import State
 from tests.emq.core.makers import as_strings, pairs
-from tests.emq.lanes.books import A
-from tests.emq.lanes.books import pairs as fields_of
+from tests.emq.lanes.consistency import A
+from tests.emq.lanes.consistency import pairs as fields_of
 
 HOUR_MS = 3_600_000
 

@@ -7,7 +7,7 @@ import pytest
 import emq
 from emq.keys import Keyspace
 from tests.emq.core.makers import Maker
-from tests.emq.lanes.books import A, find_inconsistencies
+from tests.emq.lanes.consistency import A, find_inconsistencies
 
 KEY = "index:42"
 

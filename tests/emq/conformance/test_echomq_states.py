@@ -11,7 +11,7 @@ from typing import Any
 import emq
 from emq.keys import Keyspace
 from tests.emq.flows import EchoMQ
-from tests.emq.lanes.books import A
+from tests.emq.lanes.consistency import A
 from tests.emq.lanes.echomq import visible_state
 
 PARENT, ONE, TWO = (f"JOB0000000000{letter}" for letter in "P12")

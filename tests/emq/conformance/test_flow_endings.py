@@ -17,7 +17,7 @@ from emq.queue.views import State
 from emq.scripts import script
 from tests.emq.conformance.test_flows import claimed, die
 from tests.emq.flows import job, process_all
-from tests.emq.lanes.books import METRICS, A, find_inconsistencies, keys_of
+from tests.emq.lanes.consistency import METRICS, A, find_inconsistencies, keys_of
 from tests.emq.runtime.working import running
 
 WITHIN_S = 30

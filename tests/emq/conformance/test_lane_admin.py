@@ -7,7 +7,7 @@ import pytest
 import emq
 from emq.errors import MalformedArgument, WrongState
 from tests.emq.core.makers import Maker
-from tests.emq.lanes.books import A, B, C, fill, find_inconsistencies
+from tests.emq.lanes.consistency import A, B, C, fill, find_inconsistencies
 
 
 async def test_paused_lane_is_skipped_and_keeps_its_backlog(lanes: emq.Lanes, make: Maker) -> None:

@@ -12,7 +12,7 @@ from emq.errors import MalformedArgument
 from emq.scripts import script
 from tests.emq.conformance import sends_nothing
 from tests.emq.core.makers import Maker, ids
-from tests.emq.lanes.books import A, B, C, fill, find_inconsistencies
+from tests.emq.lanes.consistency import A, B, C, fill, find_inconsistencies
 
 
 async def one_by_one(lanes: emq.Lanes, count: int) -> list[emq.Claim]:

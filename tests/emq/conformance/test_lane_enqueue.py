@@ -10,7 +10,7 @@ from emq.ids import group_number, is_valid
 from emq.scripts import script
 from tests.emq.conformance import sends_nothing
 from tests.emq.core.makers import Maker, as_strings
-from tests.emq.lanes.books import A, B, fill, find_inconsistencies, ids
+from tests.emq.lanes.consistency import A, B, fill, find_inconsistencies, ids
 
 
 async def test_a_lane_job_is_written_with_exactly_its_four_fields(

@@ -8,7 +8,7 @@ import pytest
 
 import emq
 from emq.keys import Keyspace
-from tests.emq.lanes.books import METRICS, QueueSnapshot, groups, keys_of
+from tests.emq.lanes.consistency import METRICS, QueueSnapshot, groups, keys_of
 from tests.emq.lanes.random_walk import RandomWalk
 from tests.servers import ServerProcess
 

@@ -8,7 +8,7 @@ import emq
 from emq.errors import MalformedArgument
 from tests.emq.conformance import sends_nothing
 from tests.emq.core.makers import Maker
-from tests.emq.lanes.books import A, fill, find_inconsistencies
+from tests.emq.lanes.consistency import A, fill, find_inconsistencies
 
 
 async def claim_from_limited_lane(lanes: emq.Lanes, more: int = 1) -> emq.Claim:

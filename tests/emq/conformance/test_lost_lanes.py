@@ -6,7 +6,7 @@ import pytest
 
 import emq
 from tests.emq.core.makers import Maker, ids
-from tests.emq.lanes.books import A, B, C, fill, find_inconsistencies
+from tests.emq.lanes.consistency import A, B, C, fill, find_inconsistencies
 
 
 async def remove_from_ring(make: Maker, how: str) -> None:

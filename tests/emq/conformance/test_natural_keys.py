@@ -10,7 +10,7 @@ import emq
 from emq.errors import MalformedArgument
 from emq.results import KeyVerdict
 from tests.emq.core.makers import Maker, ids
-from tests.emq.lanes.books import A, B, find_inconsistencies
+from tests.emq.lanes.consistency import A, B, find_inconsistencies
 
 KEY = "invoice:42"
 HOUR_MS = 3_600_000

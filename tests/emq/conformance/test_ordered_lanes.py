@@ -9,7 +9,7 @@ import pytest
 import emq
 from emq.keys import Keyspace
 from tests.emq.core.makers import Maker
-from tests.emq.lanes.books import A, B, fill, find_inconsistencies
+from tests.emq.lanes.consistency import A, B, fill, find_inconsistencies
 
 
 async def claim_ids(lanes: emq.Lanes) -> list[str]:

@@ -8,7 +8,7 @@ import emq
 from emq.errors import MalformedArgument, ServerRefused
 from emq.queue.admin import Admin
 from tests.emq.core.makers import Maker, ids, pairs
-from tests.emq.lanes.books import A, B, fill, keys_of
+from tests.emq.lanes.consistency import A, B, fill, keys_of
 
 HOUR_MS = 3_600_000
 

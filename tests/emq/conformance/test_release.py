@@ -8,7 +8,7 @@ import emq
 from emq.results import Suspect
 from emq.scripts import script
 from tests.emq.core.makers import Maker, as_strings, pairs
-from tests.emq.lanes.books import A, B, fill
+from tests.emq.lanes.consistency import A, B, fill
 
 HOUR_MS = 3_600_000
 

@@ -13,7 +13,7 @@ from emq.errors import MalformedArgument
 from emq.keys import Keyspace
 from emq.queue.repeats import Repeat, Repeats
 from tests.emq.core.makers import Maker
-from tests.emq.lanes.books import A, find_inconsistencies
+from tests.emq.lanes.consistency import A, find_inconsistencies
 from tests.emq.lanes.echomq import find_incompatibilities, ignored_keys
 
 NOT_LATER = "EMQARG the next time must be later than the due time, in whole ms"

@@ -11,7 +11,7 @@ from emq.errors import Died
 from emq.keys import Keyspace
 from emq.queue import result_waiter
 from tests.emq.core.makers import Maker, ids
-from tests.emq.lanes.books import A
+from tests.emq.lanes.consistency import A
 from tests.emq.runtime.working import running
 
 WITHIN_S = 20

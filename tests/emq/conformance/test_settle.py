@@ -10,7 +10,7 @@ from emq.results import Counts
 from emq.scripts import script
 from tests.emq.conformance import sends_nothing
 from tests.emq.core.makers import Maker, ids
-from tests.emq.lanes.books import keys_of
+from tests.emq.lanes.consistency import keys_of
 
 COMPLETED, GONE, STALE = emq.Settlement.COMPLETED, emq.Settlement.GONE, emq.Settlement.STALE
 

@@ -16,7 +16,7 @@ import emq
 from emq.backoff import fixed
 from emq.keys import Keyspace
 from tests.emq.core.makers import Maker, ids
-from tests.emq.lanes.books import METRICS, A, B, C, fill, find_inconsistencies, groups, keys_of
+from tests.emq.lanes.consistency import METRICS, A, B, C, fill, find_inconsistencies, groups, keys_of
 from tests.emq.lanes.working import start
 from tests.emq.runtime.conftest import until
 from tests.emq.runtime.working import running

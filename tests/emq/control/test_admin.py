@@ -14,7 +14,7 @@ from emq.queue.views import State
 from emq.results import Counts
 from emq.scripts import script
 from tests.emq.core.makers import Maker, ids
-from tests.emq.lanes.books import A, B, C, fill, find_inconsistencies, keys_of
+from tests.emq.lanes.consistency import A, B, C, fill, find_inconsistencies, keys_of
 
 
 async def in_every_state(make: Maker, lanes: emq.Lanes) -> dict[str, str]:

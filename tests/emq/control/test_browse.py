@@ -8,7 +8,7 @@ import emq
 from emq.errors import Gone, MalformedArgument, MalformedId
 from emq.queue.admin import Admin
 from tests.emq.core.makers import Maker, ids
-from tests.emq.lanes.books import A, B
+from tests.emq.lanes.consistency import A, B
 
 
 async def test_queues_lists_each_queue_with_jobs_or_counters_once(make: Maker, queue: str) -> None:

@@ -24,7 +24,7 @@ from emq.cli.shell import counting
 from emq.ids import encode
 from emq.keys import Keyspace
 from tests.emq.core.makers import Maker, ids
-from tests.emq.lanes.books import A, B, fill, keys_of
+from tests.emq.lanes.consistency import A, B, fill, keys_of
 
 Run = Callable[..., Awaitable["CliResult"]]
 

@@ -17,7 +17,7 @@ from emq.console.site import Page, Request, Section
 from emq.display import NO_WORKER
 from emq.errors import MalformedArgument
 from tests.emq.core.makers import Maker
-from tests.emq.lanes.books import A, fill
+from tests.emq.lanes.consistency import A, fill
 
 HOSTILE = "<script>alert(1)</script>\x1b[2J\u202e\"'"
 PAYLOADS = {

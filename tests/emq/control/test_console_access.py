@@ -13,7 +13,7 @@ from emq.console.pages import TABS
 from emq.console.site import Request
 from tests.emq.control.test_console import ask, get
 from tests.emq.core.makers import Maker
-from tests.emq.lanes.books import A
+from tests.emq.lanes.consistency import A
 
 TOKEN = "sixteen-characters-or-more"
 FOREIGN_COOKIES = {

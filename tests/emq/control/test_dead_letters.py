@@ -12,7 +12,7 @@ from emq.ids import encode
 from emq.queue.admin import Admin
 from emq.queue.dead_letters import DeadLetters
 from tests.emq.core.makers import Maker, as_strings, ids
-from tests.emq.lanes.books import A, fill, find_inconsistencies
+from tests.emq.lanes.consistency import A, fill, find_inconsistencies
 
 
 async def make_dead_letter(lanes: emq.Lanes, group: str, reason: str = "no hope", failures: int = 1) -> str:

@@ -16,7 +16,7 @@ from emq.keys import Keyspace
 from emq.queue.admin import Admin
 from emq.queue.events import Event, Events, packed, unpacked
 from tests.emq.core.makers import ids
-from tests.emq.lanes.books import A, fill
+from tests.emq.lanes.consistency import A, fill
 from tests.emq.runtime.conftest import enqueued, until
 from tests.emq.runtime.working import running
 from tests.proxy import FaultProxy

@@ -9,7 +9,7 @@ from emq.errors import Locked, MalformedArgument
 from emq.queue.admin import Admin
 from emq.queue.views import State
 from tests.emq.core.makers import Maker
-from tests.emq.lanes.books import A, fill, find_inconsistencies, keys_of
+from tests.emq.lanes.consistency import A, fill, find_inconsistencies, keys_of
 
 
 async def test_update_data_and_update_progress_change_the_row(admin: Admin, make: Maker) -> None:

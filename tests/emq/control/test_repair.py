@@ -11,7 +11,7 @@ from emq import Orphan, State
 from emq.keys import Keyspace
 from tests.emq.core.makers import Maker, ids
 from tests.emq.core.migrations import Workload
-from tests.emq.lanes.books import A
+from tests.emq.lanes.consistency import A
 
 
 async def test_repair_restores_each_state_only_with_apply(jobs: emq.Queue, make: Maker) -> None:

@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 
 import emq
-from tests.emq.core.constellations import free_ports
+from tests.emq.core.topologies import free_ports
 from tests.emq.runtime.processes import alive
 
 pytestmark = pytest.mark.usefixtures("starts_processes")

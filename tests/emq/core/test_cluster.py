@@ -12,8 +12,8 @@ import emq
 from emq.errors import Unreachable, VersionMismatch
 from emq.keys import Keyspace
 from emq.keys import slot as slot_of
-from tests.emq.core.constellations import ClusterNode, TestCluster, clustered, wait_for
 from tests.emq.core.makers import Maker, exercise_admin_methods, exercise_job_methods, ids
+from tests.emq.core.topologies import ClusterNode, TestCluster, clustered, wait_for
 from tests.servers import Kind
 
 

@@ -12,8 +12,8 @@ import pytest
 import emq
 from emq.errors import Unreachable
 from emq.keys import Keyspace
-from tests.emq.core.constellations import SentinelGroup, wait_for
 from tests.emq.core.makers import exercise_job_methods, ids
+from tests.emq.core.topologies import SentinelGroup, wait_for
 from tests.servers import Kind, binary_of
 
 pytestmark = pytest.mark.usefixtures("starts_processes")

@@ -22,10 +22,10 @@ from emq.errors import VersionMismatch
 from emq.keys import VERSION, VERSION_KEY, Keyspace
 from emq.queue import admin
 from emq.scripts import Script
-from tests.emq.core.constellations import TestCluster, clustered
 from tests.emq.core.makers import ids
 from tests.emq.core.migrations import Migration, Workload, migration_of, until, working
 from tests.emq.core.test_scripts import COROUTINES, VERBS, Recorder, header
+from tests.emq.core.topologies import TestCluster, clustered
 from tests.servers import Kind
 
 

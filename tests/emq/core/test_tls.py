@@ -13,8 +13,8 @@ import uvloop
 
 import emq
 from emq.errors import Unreachable
-from tests.emq.core.constellations import free_ports, make_certificate
 from tests.emq.core.makers import exercise_job_methods
+from tests.emq.core.topologies import free_ports, make_certificate
 from tests.servers import Kind, ServerProcess
 
 

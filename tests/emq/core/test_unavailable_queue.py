@@ -14,8 +14,8 @@ from emq import console
 from emq.keys import Keyspace, slot
 from tests.emq.control.test_cli import run_here
 from tests.emq.control.test_console import get
-from tests.emq.core.constellations import TestCluster, clustered
 from tests.emq.core.migrations import Migration, migration_of, working
+from tests.emq.core.topologies import TestCluster, clustered
 from tests.emq.flows import job
 from tests.servers import Kind
 
@@ -90,14 +90,14 @@ async def test_an_unavailable_parent_stalls_neither_jobs_nor_other_parents_nor_s
 
 async def test_the_console_lists_a_migrating_queue_once(stuck: emq.Queue, migration: Migration) -> None:
     site = console.Site(stuck.conn, [stuck.name, "healthy"])
-    await site.history.sample_all()
+    await site.known.sample_all()
     migration.begin()
 
     async with asyncio.timeout(TIMEOUT_S):
-        await site.history.sample_all()
+        await site.known.sample_all()
         index, page = await get(site, "queue"), await get(site, f"queue/{stuck.name}")
 
-    assert len(site.history.samples["healthy"]) == 2
+    assert len(site.known.samples["healthy"]) == 2
     assert index.body.count(f"<h2>{stuck.name}") == 1
     assert "is migrating" in index.body
     assert "is migrating" in page.body

@@ -12,7 +12,7 @@ from typing import Any
 import emq
 from emq.ids import is_valid
 from emq.keys import Keyspace
-from tests.emq.lanes.books import keys_of, pairs
+from tests.emq.lanes.consistency import keys_of, pairs
 
 TYPES = {
     "pending": "zset", "active": "zset", "schedule": "zset", "dead": "zset", "meta": "hash",

@@ -10,7 +10,7 @@ import emq
 from emq.errors import WrongState
 from emq.keys import Keyspace
 from emq.queue.flows import OnDeath
-from tests.emq.lanes.books import QueueSnapshot, groups
+from tests.emq.lanes.consistency import QueueSnapshot, groups
 
 
 class RandomWalk:

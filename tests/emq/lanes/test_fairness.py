@@ -7,7 +7,7 @@ from collections import Counter
 import pytest
 
 import emq
-from tests.emq.lanes.books import A, B, C, fill, groups
+from tests.emq.lanes.consistency import A, B, C, fill, groups
 from tests.servers import Kind
 
 # Scheduling uses the same scripts on every server, and the conformance suite runs them on each.

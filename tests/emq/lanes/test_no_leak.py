@@ -12,7 +12,7 @@ import pytest
 import emq
 from emq.keys import Keyspace
 from emq.scripts import folder
-from tests.emq.lanes.books import METRICS, find_inconsistencies, keys_of
+from tests.emq.lanes.consistency import METRICS, find_inconsistencies, keys_of
 from tests.emq.lanes.echomq import find_incompatibilities, ignored_keys
 from tests.emq.lanes.random_walk import RandomWalk
 

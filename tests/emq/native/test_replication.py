@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from emq.keys import Keyspace
-from tests.emq.core.constellations import free_ports, kill_servers, wait_for
+from tests.emq.core.topologies import free_ports, kill_servers, wait_for
 from tests.emq.native import fuzz
 from tests.emq.native.conftest import server_with
 from tests.emq.native.raw import Raw

@@ -17,9 +17,9 @@ from emq.connection import native
 from emq.errors import NoNative
 from emq.keys import Keyspace
 from emq.keys import slot as slot_of
-from tests.emq.core.constellations import ClusterNode, SentinelGroup, TestCluster, wait_for
 from tests.emq.core.makers import Maker, exercise_job_methods
 from tests.emq.core.test_cluster import queues_by_node
+from tests.emq.core.topologies import ClusterNode, SentinelGroup, TestCluster, wait_for
 from tests.servers import Kind, binary_of
 
 pytestmark = pytest.mark.usefixtures("starts_processes")

@@ -13,7 +13,7 @@ import emq
 from emq.scripts import script
 from emq.worker.policy import JobPolicy
 from tests.emq.core.makers import Maker
-from tests.emq.lanes.books import A, find_inconsistencies
+from tests.emq.lanes.consistency import A, find_inconsistencies
 from tests.emq.runtime.conftest import enqueued, expire_lease, until
 from tests.emq.runtime.working import running
 from tests.proxy import FaultProxy

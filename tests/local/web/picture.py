@@ -26,7 +26,7 @@ import emq
 from codemojex.store import revision
 from emq import console
 from emq.embedded.server import EmbeddedServer
-from tests.emq.core.constellations import free_ports
+from tests.emq.core.topologies import free_ports
 from tests.local.web import phone_screens
 from tests.local.web.chromium import CHROMIUM_FLAGS, find_chromium
 from tests.local.web.tab import Scheme, Windows

@@ -13,7 +13,7 @@ import emq
 from codemojex.process import change_relay
 from codemojex.process.change_relay import ChangeRelay
 from codemojex.store.changes import game, player
-from tests.emq.core.constellations import SentinelGroup, clustered
+from tests.emq.core.topologies import SentinelGroup, clustered
 from tests.proxy import FaultProxy
 from tests.servers import Kind, ServerProcess
 from tests.system.deployment import until

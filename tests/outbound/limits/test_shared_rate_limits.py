@@ -20,7 +20,7 @@ from codemojex.outbound.messages import Delayed
 from codemojex.outbound.options import NotifierOptions
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.clock import Clock
-from tests.outbound.desk import Harness, ManualClock, run_notifiers
+from tests.outbound.harness import Harness, ManualClock, run_notifiers
 from tests.proxy import FaultProxy
 
 BUDGETS = Budgets()

@@ -69,7 +69,7 @@ async def test_a_reminder_that_may_have_arrived_is_not_sent_again(store):
     [notice] = await store.read(lambda tx: outbox.pending_notices(tx, ADA.id, 9))
     [taken] = await store.transact(lambda tx: outbox.claim(tx, [notice], EVENING))
 
-    assert (notice.spent, taken.spent) == (False, True)
+    assert (notice.exhausted, taken.exhausted) == (False, True)
 
 
 async def test_default_reminder_time_follows_when_the_player_usually_plays(store):

@@ -46,7 +46,7 @@ async def test_stats_sum_finished_games(store):
 
     [level] = ada.levels
     assert (dict(level.cracked), level.missed) == ({2: 1, 4: 1}, 1)
-    assert (ada.games, ada.cracked, ada.fastest, ada.missing) == (3, 2, (2, level.level), 7)
+    assert (ada.games, ada.cracked, ada.fastest, ada.games_until_ranked) == (3, 2, (2, level.level), 7)
     assert ada.trend == ada.rating - INITIAL_RATING
     assert (ada.together, ada.first) == (2, 1)
     assert (bo.games, bo.rating, bo.fastest, bo.together, bo.first) == (0, None, None, 1, 1)

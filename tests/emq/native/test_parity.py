@@ -15,7 +15,7 @@ from typing import Any
 
 import pytest
 
-from tests.emq.core.constellations import wait_for
+from tests.emq.core.topologies import wait_for
 from tests.emq.native.conftest import server_with
 from tests.emq.native.raw import Raw
 from tests.emq.native.states import (
