@@ -32,6 +32,7 @@ class Strings(TypedDict):
     symbols: dict[str, str]
     levels: dict[str, str]
     modes: dict[str, str]
+    mode_descriptions: dict[str, Message]
 
 
 def strings(language: str) -> Strings:
@@ -42,16 +43,16 @@ def strings(language: str) -> Strings:
     """
     lang = load_language(language)
     entries = load_language(DEFAULT).catalog.entries | lang.catalog.entries
+    messages = {
+        key.removeprefix(PREFIX): export(entry) for key, entry in entries.items() if key.startswith(PREFIX)
+    }
     return {
         "language": language,
-        "messages": {
-            key.removeprefix(PREFIX): export(entry)
-            for key, entry in entries.items()
-            if key.startswith(PREFIX)
-        },
+        "messages": messages,
         "symbols": {char: plain(symbols.name(lang, char)) for char in symbols.KEYS},
         "levels": {level.value: options.name(lang, level).capitalize() for level in Level},
         "modes": {mode.value: options.name(lang, mode).capitalize() for mode in Mode},
+        "mode_descriptions": {mode.value: messages[f"mode-{mode}"] for mode in Mode},
     }
 
 

@@ -4,12 +4,18 @@ from __future__ import annotations
 
 import random
 from collections.abc import AsyncIterator, Awaitable, Callable
+from enum import StrEnum
 from typing import Any
 
 import pytest
 from playwright.async_api import Browser, Page, Route
 
+from codemojex.game import modes
+from codemojex.game.modes import EXACT, MARKS, NOTHING, POINTS, Field, ModeSpec, feedback
 from codemojex.miniapp.site import STATIC
+from codemojex.texts import miniapp
+from codemojex.texts.catalog import Catalog
+from codemojex.texts.language import language
 from codemojex.texts.miniapp import strings
 from tests.local.web.conftest import browser, chromium_address
 
@@ -177,3 +183,59 @@ async def test_messages_use_the_plural_forms_of_their_language(run: Run) -> None
         "Осталось 11 попыток",
         "Осталась 21 попытка",
     ]
+
+
+@pytest.fixture
+def new_mode(monkeypatch: pytest.MonkeyPatch) -> Any:
+    """Add a mode and its English messages to those that the page receives."""
+    extended: Any = StrEnum("extended", [*modes.Mode, "novel"])  # type: ignore[misc]
+    source = "app-mode-novel = A new way to play."
+    entries = language("en").catalog.entries | Catalog("en", {"novel.ftl": source}).entries
+    monkeypatch.setattr(language("en").catalog, "entries", entries)
+    monkeypatch.setattr(miniapp, "Mode", extended)
+    monkeypatch.setattr(miniapp.options, "name", lambda _, option: option.value)
+    return extended.novel
+
+
+async def test_the_menu_offers_a_new_mode_without_a_javascript_change(run: Run, new_mode: Any) -> None:
+    await run("i18n.js", "(m, all) => m.setStrings(all)", strings("en"))
+    await run("state.js", "(m, mode) => m.update({ options: { mode } })", new_mode)
+    script = """async (m, session) => {
+        (await import("/ui/dom.js")).patch(document.body, m.levelsMenu(session));
+        return ["[aria-pressed=true]", "p"].map((selector) => document.querySelector(selector).textContent);
+    }"""
+    session = {"levels": [], "modes": list(type(new_mode))}
+    assert await run("views/menus.js", script, session) == ["Novel", "A new way to play."]
+
+
+@pytest.mark.parametrize(
+    ("reveals", "shown", "spoken", "legend"),
+    [
+        (MARKS, "21", "2 in the right spot, 1 in the wrong spot", "right spotwrong spot"),
+        (EXACT, "2", "2 in the right spot", "right spot"),
+        (POINTS, "280", "280 of 400 points", "Score 400 to crack the code"),
+        (NOTHING, "🙈", "Result hidden", "Results stay hidden until the end"),
+    ],
+    ids=["marks", "exact", "points", "nothing"],
+)
+async def test_the_page_shows_what_a_new_mode_reveals(
+    run: Run,
+    monkeypatch: pytest.MonkeyPatch,
+    new_mode: Any,
+    reveals: frozenset[Field],
+    shown: str,
+    spoken: str,
+    legend: str,
+) -> None:
+    monkeypatch.setattr(
+        modes, "MODES", {new_mode: ModeSpec(reveals=reveals, final=POINTS, rank={"points": 1})}
+    )
+    result = feedback(new_mode, points=280, exact=2, misplaced=1)._asdict()
+    game = {"mode": new_mode, "reveals": sorted(reveals), "places": 4}
+    await run("i18n.js", "(m, all) => m.setStrings(all)", strings("en"))
+    script = """async (m, [result, game]) => {
+        const spoken = (await import("/wording.js")).describeScore(result, game);
+        (await import("/ui/dom.js")).patch(document.body, [m.score(result, game), spoken, m.legend(game)]);
+        return [...document.body.childNodes].map((node) => node.textContent);
+    }"""
+    assert await run("views/score.js", script, [result, game]) == [shown, spoken, legend]

@@ -23,7 +23,13 @@ def exported(source: str) -> Message:
 
 
 def test_the_page_uses_exactly_the_messages_that_exist() -> None:
-    assert set(re.findall(r'\bt\(\s*"([^"]+)"', SOURCE)) == set(strings("en")["messages"])
+    used = set(re.findall(r'\bt\(\s*"([^"]+)"', SOURCE))
+    assert used == strings("en")["messages"].keys() - {f"mode-{mode}" for mode in Mode}
+
+
+@pytest.mark.parametrize("mode", Mode)
+def test_the_page_does_not_hard_code_a_mode(mode: Mode) -> None:
+    assert re.findall(rf'"{mode}"|\b{mode}:|\.{mode}\b', SOURCE) == []
 
 
 def test_the_page_computes_no_message_keys() -> None:
@@ -48,6 +54,8 @@ def test_every_emoji_level_and_mode_has_a_name(code: str) -> None:
     found = strings(code)
     assert found["symbols"].keys() == {symbol.char for theme in THEMES.values() for symbol in theme.symbols}
     assert (list(found["levels"]), list(found["modes"])) == (list(Level), list(Mode))
+    assert list(found["mode_descriptions"]) == list(Mode)
+    assert all(isinstance(text, str) for text in found["mode_descriptions"].values())
 
 
 def test_the_default_variant_is_exported_as_other() -> None:

@@ -3,7 +3,7 @@
 /** @import { Strings } from "./types.js" */
 
 /** @type {Strings} */
-let strings = { language: "en", messages: {}, symbols: {}, levels: {}, modes: {} };
+let strings = { language: "en", messages: {}, symbols: {}, levels: {}, modes: {}, mode_descriptions: {} };
 
 /** @param {Strings} loaded */
 export function setStrings(loaded) {
@@ -36,6 +36,9 @@ export const levelName = (level) => strings.levels[level] ?? level;
 
 /** @param {string} mode */
 export const modeName = (mode) => strings.modes[mode] ?? mode;
+
+/** @param {string} mode */
+export const modeDescription = (mode) => strings.mode_descriptions[mode];
 
 /** @param {number} value */
 export const formatNumber = (value) => value.toLocaleString(strings.language);

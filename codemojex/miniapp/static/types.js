@@ -123,6 +123,7 @@
  * @property {Record<string, string>} symbols
  * @property {Record<string, string>} levels
  * @property {Record<string, string>} modes
+ * @property {Record<string, string>} mode_descriptions
  */
 
 export {};

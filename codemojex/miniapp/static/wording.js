@@ -29,6 +29,7 @@ export function describeScore({ exact, misplaced, points, pending, late }, game)
   if (pending) return t("result-pending");
   if (late) return t("result-late");
   if (exact !== null && misplaced !== null) return t("result-marks", { exact, misplaced });
+  if (exact !== null) return t("result-exact", { exact });
   if (points !== null) return t("result-points", { points, most: maxPoints(game) });
   return t("result-hidden");
 }
@@ -43,6 +44,15 @@ export function describeGuess(guess, game) {
     names: symbolNames(guess.symbols),
     result: describeScore(guess, game),
   });
+}
+
+/**
+ * Explain the results of a mode that does not show both marks.
+ * @param {Game["reveals"]} reveals
+ */
+export function explainResults(reveals) {
+  if (reveals.includes("exact")) return t("help-exact-only");
+  return reveals.includes("points") ? t("help-points") : t("help-blind");
 }
 
 /** @param {Game} game */

@@ -3,6 +3,7 @@
 import { symbolNames, t } from "../i18n.js";
 import { state } from "../state.js";
 import { h } from "../ui/dom.js";
+import { explainResults } from "../wording.js";
 import { emoji, spoken } from "./controls.js";
 import { mark } from "./score.js";
 
@@ -13,9 +14,7 @@ export function help() {
   const reveals = state.game?.reveals ?? ["misplaced"];
   return [
     h("p", {}, t("help-goal")),
-    reveals.includes("misplaced")
-      ? example()
-      : h("p", {}, reveals.includes("points") ? t("help-points") : t("help-blind")),
+    reveals.includes("misplaced") ? example() : h("p", {}, explainResults(reveals)),
     h("h3", {}, t("help-moves")),
     h(
       "ul.bullets",

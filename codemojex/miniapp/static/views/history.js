@@ -43,8 +43,8 @@ export function history(game) {
  */
 function outline(game, number, current) {
   const tiles = state.draft.slots.map((symbol) => h("span.tile", {}, current && symbol && emoji(symbol)));
-  const marks = game.reveals.includes("misplaced")
-    ? [mark("exact", null), mark("misplaced", null)]
+  const marks = game.reveals.includes("exact")
+    ? [mark("exact", null), game.reveals.includes("misplaced") && mark("misplaced", null)]
     : [h("span.blank")];
   return h(
     "div.row.outline",

@@ -4,7 +4,7 @@ import { chooseLevel, play, playDaily, playInGroup, playWith, resume } from "../
 import { showSheet } from "../actions/navigation.js";
 import { rivalNews, showRivals } from "../actions/rivals.js";
 import { showRoom } from "../actions/room.js";
-import { isolate, levelName, modeName, t } from "../i18n.js";
+import { isolate, levelName, modeDescription, modeName, t } from "../i18n.js";
 import { state, update } from "../state.js";
 import { h } from "../ui/dom.js";
 import { menuItem, segmented } from "./controls.js";
@@ -67,12 +67,10 @@ export function gamesMenu({ daily, group, game: latest, rivals }) {
 /** @param {Session} session */
 export function levelsMenu({ levels, modes }) {
   const { level, mode } = state.options;
-  /** @type {Record<string, string>} */
-  const about = { pegs: t("mode-pegs"), classic: t("mode-classic"), blind: t("mode-blind") };
   const choices = modes.map((value) => ({ value, label: modeName(value) }));
   return [
     segmented(t("mode"), choices, mode, (chosen) => update({ options: { level, mode: chosen } })),
-    h("p.muted.small.centered", {}, about[mode ?? ""]),
+    h("p.muted.small.centered", {}, mode && modeDescription(mode)),
     h(
       "div.menu",
       {},

@@ -24,8 +24,8 @@ export function score({ exact, misplaced, points, pending, late }, game) {
   const view = (kind, ...children) => h(`span.score.${kind}`, { key: kind, "aria-hidden": true }, children);
   if (pending) return view("dots", h("i"), h("i"), h("i"));
   if (late) return view("note", t("result-late"));
-  if (exact !== null && misplaced !== null)
-    return view("marks", mark("exact", exact), mark("misplaced", misplaced));
+  if (exact !== null)
+    return view("marks", mark("exact", exact), misplaced !== null && mark("misplaced", misplaced));
   if (points !== null)
     return view("points", h("b", {}, points), h("span.meter", { vars: { share: points / maxPoints(game) } }));
   return view("concealed", h("span.emoji", {}, "🙈"));
@@ -33,7 +33,7 @@ export function score({ exact, misplaced, points, pending, late }, game) {
 
 /** @param {Game} game */
 export function legend(game) {
-  if (!game.reveals.includes("misplaced")) {
+  if (!game.reveals.includes("exact")) {
     return h(
       "p.legend",
       {},
@@ -44,6 +44,6 @@ export function legend(game) {
     "p.legend",
     {},
     h("span", {}, mark("exact", null), t("right-spot")),
-    h("span", {}, mark("misplaced", null), t("wrong-spot")),
+    game.reveals.includes("misplaced") && h("span", {}, mark("misplaced", null), t("wrong-spot")),
   );
 }

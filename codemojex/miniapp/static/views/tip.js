@@ -6,6 +6,7 @@ import { completed } from "../logic/draft.js";
 import { scored } from "../logic/snapshots.js";
 import { state } from "../state.js";
 import { h } from "../ui/dom.js";
+import { explainResults } from "../wording.js";
 import { iconButton } from "./controls.js";
 
 /** @import { Game } from "../types.js" */
@@ -30,7 +31,7 @@ function lesson(game) {
       if (first.exact === 0 && first.misplaced === 0) return t("tip-none");
       if (first.exact !== null && first.misplaced !== null)
         return t("tip-marks", { exact: first.exact, misplaced: first.misplaced });
-      return first.points === null ? t("help-blind") : t("help-points");
+      return explainResults(game.reveals);
     case 1:
       return t("tip-reuse");
     case 2:
