@@ -15,7 +15,8 @@ import structlog
 from sqlalchemy import Connection
 
 import emq
-from codemojex.concurrency.retry import should_log, sleep_unless_stopped
+from codemojex.concurrency.outages import OutageLog
+from codemojex.concurrency.retry import sleep_unless_stopped
 from codemojex.monitoring.readiness import PartState
 from codemojex.store import heartbeats
 from codemojex.store.clock import database_time
@@ -51,7 +52,13 @@ class HeartbeatWriter:
         self._readiness = readiness
         self._secrets = tuple(secrets)
         self._id = uuid.uuid4().hex
-        self._failures = 0
+        self._outages = OutageLog(
+            "cannot write heartbeat; retrying",
+            event_key="heartbeat.write_failed",
+            log=log,
+            errors=StoreError,
+            count_field="tries",
+        )
         self._stop = asyncio.Event()
 
     async def run(self) -> None:
@@ -83,20 +90,10 @@ class HeartbeatWriter:
         return _NOT_READY.get(part.state, ProcessState.STALLED), redacted(part.reason, self._secrets)
 
     async def _write(self, reports: _Reports) -> bool:
-        try:
+        with self._outages:
             await self._store.transact(partial(self._record, reports), durable=False)
-        except StoreError as error:
-            self._failures += 1
-            if should_log(self._failures):
-                log.warning(
-                    "cannot write heartbeat; retrying",
-                    event_key="heartbeat.write_failed",
-                    error=str(error),
-                    tries=self._failures,
-                )
-            return False
-        self._failures = 0
-        return True
+            return True
+        return False
 
     def _record(self, reports: _Reports, tx: Connection) -> None:
         now, host, pid = database_time(tx), socket.gethostname(), os.getpid()

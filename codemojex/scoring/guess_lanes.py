@@ -15,7 +15,8 @@ from collections.abc import Sequence
 import structlog
 
 import emq
-from codemojex.concurrency.retry import should_log, sleep_unless_stopped
+from codemojex.concurrency.outages import OutageLog
+from codemojex.concurrency.retry import sleep_unless_stopped
 from codemojex.config.settings import Settings
 from codemojex.play.admission.guesses import GuessJob
 from emq.errors import MalformedArgument
@@ -154,21 +155,16 @@ class GuessLanes:
 
     async def run(self) -> None:
         """Register this process's shards and discover others until `stop` is called, also through outages."""
-        failures = 0
+        outages = OutageLog(
+            "cannot read the list of shards; using the last known one",
+            event_key="queue.shards_unknown",
+            log=log,
+            errors=emq.EmqError,
+        )
         while not self._stop.is_set():
-            try:
+            with outages:
                 await self.register_shards()
                 await self.discover_shards()
-                failures = 0
-            except emq.EmqError as error:
-                failures += 1
-                if should_log(failures):
-                    log.warning(
-                        "cannot read the list of shards; using the last known one",
-                        event_key="queue.shards_unknown",
-                        error=str(error),
-                        times=failures,
-                    )
             await sleep_unless_stopped(self._stop, _POLL_INTERVAL_S)
 
     def stop(self) -> None:

@@ -18,7 +18,8 @@ from typing import TypeVar
 import structlog
 
 import emq
-from codemojex.concurrency.retry import should_log, sleep_unless_stopped
+from codemojex.concurrency.outages import OutageLog
+from codemojex.concurrency.retry import sleep_unless_stopped
 from codemojex.play.admission import enqueued
 from codemojex.play.admission.guesses import GuessJob
 from codemojex.play.daily import reminders
@@ -128,20 +129,15 @@ class Sweeper:
 
     async def run(self) -> None:
         """Sweep immediately and then at each interval until `stop` is called. Outages only delay the sweep."""
-        failures = 0
+        outages = OutageLog(
+            "sweep delayed: a server is unavailable",
+            event_key="sweep.server_unavailable",
+            log=log,
+            errors=_TRANSIENT_ERRORS,
+        )
         while not self._stop.is_set():
-            try:
+            with outages:
                 await self.once()
-                failures = 0
-            except _TRANSIENT_ERRORS as error:
-                failures += 1
-                if should_log(failures):
-                    log.warning(
-                        "sweep delayed: a server is unavailable",
-                        event_key="sweep.server_unavailable",
-                        error=str(error),
-                        times=failures,
-                    )
             await sleep_unless_stopped(self._stop, self._intervals.every_s)
         # During a rollback, this may be the last process that can render its own notices.
         with contextlib.suppress(StoreDown, TimeoutError):

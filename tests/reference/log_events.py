@@ -35,11 +35,11 @@ class LogCall:
 
 @cache
 def log_calls(package: str) -> list[LogCall]:
-    """Return the calls on a logger, and the calls to ``_warn*`` helpers that take an ``event_key``."""
+    """Return the calls on a logger, and those to ``OutageLog`` and ``_warn*`` helpers that take an ``event_key``."""
     found = []
     for path in sorted((ROOT / package).rglob("*.py")):
         source = path.read_text("utf-8")
-        if "log." not in source:
+        if "log." not in source and "OutageLog" not in source:
             continue
         for call in (node for node in ast.walk(ast.parse(source)) if isinstance(node, ast.Call)):
             if level := _level(call):
@@ -52,7 +52,7 @@ def _level(call: ast.Call) -> str | None:
     if isinstance(call.func, ast.Attribute) and call.func.attr in LEVELS:
         return LEVELS[call.func.attr] if re.search(r"(\b|_)log$", ast.unparse(call.func.value)) else None
     has_key = any(each.arg == "event_key" for each in call.keywords)
-    return "warning" if has_key and "_warn" in ast.unparse(call.func) else None
+    return "warning" if has_key and re.search("_warn|OutageLog", ast.unparse(call.func)) else None
 
 
 def _key(call: ast.Call) -> str | None:
@@ -72,6 +72,10 @@ def _message(call: ast.Call) -> str:
 
 
 def _fields(call: ast.Call) -> Iterator[str]:
+    if ast.unparse(call.func) == "OutageLog":
+        counts = (ast.literal_eval(each.value) for each in call.keywords if each.arg == "count_field")
+        yield from ("error", next(counts, "times"))
+        return
     for keyword in call.keywords:
         if keyword.arg is None and isinstance(keyword.value, ast.Call):  # such as **named(guess=...)
             yield from _fields(keyword.value)
