@@ -17,6 +17,8 @@ from codemojex.audit.check import (
     is_overdue,
     notices_where,
 )
+from codemojex.play.outbox import kinds
+from codemojex.play.outbox.kinds import Trait
 from codemojex.play.outbox.outbox import MAX_SENDS, PENDING
 from codemojex.play.people.pseudonyms import LOWEST_CHAT
 from codemojex.store.predicates import IS_OPEN, is_crack, is_waiting
@@ -105,12 +107,13 @@ def _premature_notices() -> AnySelect:
 
     A correct guess in a daily is exempt: it is reported at once, and only to its player.
     """
+    reveals = notices.c.kind.in_(kinds.having(Trait.REVEALS_SECRET))
     crack = exists().where(guesses.c.id == notices.c.guess_id, is_crack())
     return (
         select(notices.c.id)
         .join(games, games.c.id == notices.c.game_id)
         .where(
             games.c.state == IS_OPEN,
-            or_(notices.c.kind == "ended", notices.c.data.contains(games.c.nonce), crack & ~is_daily()),
+            or_(reveals, notices.c.data.contains(games.c.nonce), crack & ~is_daily()),
         )
     )

@@ -9,10 +9,9 @@ from codemojex.bot.costs import cost_of_text
 from codemojex.bot.raw_updates import RawUpdate, chat_of, is_id, kind_of, own_topic, part, text_of
 from codemojex.play.context import Session
 from codemojex.play.context.rate_limits import RateLimitKind
-from codemojex.play.outbox import outbox
+from codemojex.play.outbox import kinds, outbox
 from codemojex.play.outbox.addressees import known_languages
 from codemojex.play.outbox.once import record_if_new
-from codemojex.play.outbox.outbox import NewNotice
 from codemojex.play.people.languages import language_for
 from codemojex.texts import texts_in
 
@@ -28,7 +27,7 @@ def announce_maintenance(session: Session, batch: Sequence[RawUpdate], since: da
         if record_if_new(tx, chat_id, f"maintenance {since.isoformat()}", now):
             reported = language_for(part(part(raw, kind_of(raw)), "from").get("language_code"))
             text = texts_in(languages.get(chat_id, reported)).maintenance()
-            drafts.append(NewNotice(chat_id, "text", {"text": text}, thread_id=own_topic(raw)[1]))
+            drafts.append(kinds.TEXT.to(chat_id, {"text": text}, thread_id=own_topic(raw)[1]))
     session.effects.notices += outbox.write_many(tx, session.rules.mint, now, drafts)
 
 

@@ -11,9 +11,9 @@ from telegram import Bot, Message, Update
 from codemojex.game.refusals import GameRefused, GuessRefused
 from codemojex.play.actions import chats
 from codemojex.play.context import Context
+from codemojex.play.outbox import kinds, payloads
 from codemojex.play.outbox.buttons import Answer, CallbackAnswer
 from codemojex.play.outbox.menus import is_menu
-from codemojex.play.outbox.outbox import NewNotice
 from codemojex.texts import Texts
 from codemojex.texts.markup import plain
 
@@ -102,7 +102,8 @@ class Turn:
 
     def reply(self, text: str, markup: Mapping[str, Any] | None = None) -> None:
         """Send a message to the chat and topic of the update."""
-        self.send("text", {"text": text} if markup is None else {"text": text, "markup": markup})
+        data: payloads.Text = {"text": text} if markup is None else {"text": text, "markup": markup}
+        self._send(kinds.TEXT, data)
 
     def show(self, text: str, markup: Mapping[str, Any] | None = None) -> None:
         """Replace the menu whose button was pressed. After a typed command or a button on a result, `reply`."""
@@ -110,12 +111,19 @@ class Turn:
         if menu is None:
             self.reply(text, markup)
         else:
-            self.send("text", {"text": text, "markup": markup, "edits": menu})
+            self._send(kinds.TEXT, payloads.Text(text=text, markup=markup, edits=menu))
 
-    def send(self, kind: str, data: Mapping[str, Any]) -> None:
-        """Reply with a notice of any kind; see `Texts.notice`."""
+    def send_picture(self, data: payloads.Picture) -> None:
+        """Reply with a picture of a result."""
+        self._send(kinds.PICTURE, data)
+
+    def send_daily_result(self, data: payloads.DailyDone) -> None:
+        """Reply with the player's finished daily."""
+        self._send(kinds.DAILY_DONE, data)
+
+    def _send(self, kind: kinds.Kind[kinds.Payload], data: kinds.Payload) -> None:
         actor = self.ctx.actor
-        self.ctx.write(NewNotice(actor.chat.id, kind, data, actor.reply_thread, reply_to=self.reply_to))
+        self.ctx.write(kind.to(actor.chat.id, data, thread_id=actor.reply_thread, reply_to=self.reply_to))
 
     def toast(self, text: str | None = None, *, alert: bool = False, link: str | None = None) -> None:
         """Answer the button, if the update came from one. See `CallbackAnswer` for the arguments."""

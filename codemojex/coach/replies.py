@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import random
 from collections.abc import Iterable, Sequence
-from typing import Any
 
 from codemojex.game.candidates import Answer, Pegs, Total, all_codes
 from codemojex.game.coaching import Fact, GuessResult, GuessReview, PositionFact, deduce, review
 from codemojex.game.scoring import EXACT_POINTS
-from codemojex.play.aids.coaching import OpenQuestion, ScoredGuess
-from codemojex.play.outbox.outbox import NewNotice
+from codemojex.play.aids.coaching import OpenQuestion, Question, ScoredGuess
+from codemojex.play.outbox import kinds, payloads
+from codemojex.play.outbox.new_notice import NewNotice
 
 
 def compute_reply(request: OpenQuestion, seed: str) -> NewNotice:
@@ -21,22 +21,22 @@ def compute_reply(request: OpenQuestion, seed: str) -> NewNotice:
     """
     question = request.question
     turns = [_to_turn(request, guess) for guess in request.guesses]
+    edits: payloads.Replacing = {} if question.edits is None else {"edits": question.edits}
     if not turns:
-        kind, data = "coach_waits", {}
-    elif question.helps:
-        kind, data = "coach_helps", _help_data(request.symbols, turns, random.Random(seed))
-    else:
-        rng = random.Random("".join(guess.symbols for guess in request.guesses))
-        kind, data = "coach_reviews", _review(request.symbols, turns, rng)
-    if question.edits is not None:
-        data["edits"] = question.edits
-    return NewNotice(
-        question.player_id,
-        kind,
-        data,
-        thread_id=question.thread_id,
-        player_id=question.player_id,
-        game_id=question.game_id,
+        return reply_to(question, kinds.COACH_WAITS, edits)
+    if question.helps:
+        tip = _help_data(request.symbols, turns, random.Random(seed))
+        return reply_to(question, kinds.COACH_HELPS, payloads.CoachTip({**tip, **edits}))
+    rng = random.Random("".join(guess.symbols for guess in request.guesses))
+    reviewed = _review(request.symbols, turns, rng)
+    return reply_to(question, kinds.COACH_REVIEWS, payloads.CoachReview({**reviewed, **edits}))
+
+
+def reply_to(question: Question, kind: kinds.Kind[kinds.Payload], data: kinds.Payload) -> NewNotice:
+    """Return a notice for the player who asked a question."""
+    player_id = question.player_id
+    return kind.to(
+        player_id, data, thread_id=question.thread_id, player_id=player_id, game_id=question.game_id
     )
 
 
@@ -48,7 +48,7 @@ def _to_turn(request: OpenQuestion, guess: ScoredGuess) -> GuessResult:
     return GuessResult(tuple(request.symbols.index(symbol) for symbol in guess.symbols), answer)
 
 
-def _help_data(symbols: str, turns: Sequence[GuessResult], rng: random.Random) -> dict[str, Any]:
+def _help_data(symbols: str, turns: Sequence[GuessResult], rng: random.Random) -> payloads.CoachTip:
     before = remaining = all_codes(len(symbols), len(turns[0].guess))
     for turn in turns:
         before, remaining = remaining, remaining.after(turn.guess, turn.answer)
@@ -56,18 +56,18 @@ def _help_data(symbols: str, turns: Sequence[GuessResult], rng: random.Random) -
     return {"left": len(remaining), "fact": None if fact is None else _fact_data(symbols, fact)}
 
 
-def _fact_data(symbols: str, fact: Fact) -> dict[str, Any]:
+def _fact_data(symbols: str, fact: Fact) -> payloads.PlaceFact | payloads.CountFact:
     if isinstance(fact, PositionFact):
         return {"symbol": symbols[fact.symbol], "place": fact.place + 1, "there": fact.is_there}
     return {"symbols": _to_symbols(symbols, fact.symbols), "number": fact.number}
 
 
-def _review(symbols: str, turns: Sequence[GuessResult], rng: random.Random) -> dict[str, Any]:
+def _review(symbols: str, turns: Sequence[GuessResult], rng: random.Random) -> payloads.CoachReview:
     verdicts = review(len(symbols), turns, rng)
     return {"guesses": [_verdict_data(symbols, *each) for each in zip(turns, verdicts, strict=True)]}
 
 
-def _verdict_data(symbols: str, turn: GuessResult, verdict: GuessReview) -> dict[str, Any]:
+def _verdict_data(symbols: str, turn: GuessResult, verdict: GuessReview) -> payloads.ReviewedGuess:
     return {
         "symbols": _to_symbols(symbols, turn.guess),
         "before": verdict.before,

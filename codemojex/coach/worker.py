@@ -15,10 +15,12 @@ import structlog
 from structlog.contextvars import bound_contextvars
 
 import emq
-from codemojex.coach.replies import compute_reply
+from codemojex.coach.replies import compute_reply, reply_to
 from codemojex.play.aids import coaching
 from codemojex.play.aids.coaching import OpenQuestion
-from codemojex.play.outbox.outbox import NewNotice, NoticeRef
+from codemojex.play.outbox import kinds, payloads
+from codemojex.play.outbox.new_notice import NewNotice
+from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.scoring.worker import RestartableWorker
 from codemojex.store.clock import machine_time
 from codemojex.store.engine import Store, StoreDown
@@ -94,7 +96,4 @@ class CoachWorker:
                 return await asyncio.to_thread(compute_reply, request, job.id)
             except Exception as error:
                 log.exception("coach request failed", event_key="coach.failed", error=type(error).__name__)
-        question = request.question
-        return NewNotice(
-            question.player_id, "coach_fails", {}, question.thread_id, question.player_id, question.game_id
-        )
+        return reply_to(request.question, kinds.COACH_FAILS, payloads.Empty())

@@ -17,7 +17,7 @@ from codemojex.game.scoring import max_points
 from codemojex.outbound import render_cards
 from codemojex.outbound.limits.rate_limits import Budgets
 from codemojex.outbound.messages import CatchUp, Housekeeping, Outgoing, Reaction, guesses_of
-from codemojex.play.outbox import board_messages, cards
+from codemojex.play.outbox import board_messages, cards, kinds
 from codemojex.play.outbox.addressees import Addressee
 from codemojex.play.outbox.cards import Card
 from codemojex.play.outbox.outbox import Notice
@@ -199,7 +199,7 @@ def _is_typed(notice: Notice) -> bool:
 
 def reaction(result: Notice) -> Reaction | None:
     """Return the reaction to a typed guess. It reveals no more than the game's mode does."""
-    if result.kind != "result" or result.reply_to is None or not _is_typed(result):
+    if result.kind != kinds.RESULT.name or result.reply_to is None or not _is_typed(result):
         return None
     places = len(result.data["symbols"])
     if result.data["total"] == max_points(places) or result.data.get("exact") == places:

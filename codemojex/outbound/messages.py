@@ -15,6 +15,8 @@ from typing import Any, NamedTuple
 import structlog
 
 from codemojex.outbound.pictures import ResultCard, can_draw
+from codemojex.play.outbox import kinds
+from codemojex.play.outbox.kinds import Trait
 from codemojex.play.outbox.outbox import Notice
 from codemojex.store.engine import is_outage
 from codemojex.telemetry.logs import id_fields
@@ -222,8 +224,7 @@ NOT_STARTED = Unsent(None, unreachable=False, reason="the request was not starte
 
 
 _SEPARATOR = "\n\n"
-_TEXT, _DOCUMENT, _PICTURE = "text", "document", "picture"
-_FILE_KINDS = frozenset({_DOCUMENT, _PICTURE})
+_FILE_KINDS = kinds.having(Trait.FILE)
 
 Markup = dict[str, Any] | None
 
@@ -265,7 +266,7 @@ def compose(pending: Sequence[Notice], texts: Texts, now: datetime) -> NextMessa
             if merged is None:
                 break
             message = merged
-        if notice.kind == _TEXT:
+        if notice.kind == kinds.TEXT.name:
             seen_texts.add(text)
         if message.markup is not None or first.kind in _FILE_KINDS or message.edits is not None:
             break
@@ -305,17 +306,19 @@ def _render(notice: Notice, texts: Texts, now: datetime) -> Outgoing:
         guess_ids=guesses_of([notice]),
         edits=notice.data.get("edits"),
         document=_document(notice),
-        picture=ResultCard.read(notice.data["card"]) if notice.kind == _PICTURE and can_draw() else None,
+        picture=ResultCard.read(notice.data["card"])
+        if notice.kind == kinds.PICTURE.name and can_draw()
+        else None,
         celebrates=_is_win(notice),
     )
 
 
 def _is_win(notice: Notice) -> bool:
     """Return whether a notice announces a win in a private chat. Telegram allows message effects only there."""
-    if notice.kind == "ended":  # a daily's arrives at midnight, long after the win was celebrated
+    if notice.kind == kinds.ENDED.name:  # a daily's arrives at midnight, long after the win was celebrated
         won = notice.data.get("you_won") and not notice.data.get("day")
     else:
-        won = notice.kind == "daily_done" and notice.data.get("cracked")
+        won = notice.kind == kinds.DAILY_DONE.name and notice.data.get("cracked")
     return notice.chat_id > 0 and bool(won)
 
 
@@ -325,7 +328,7 @@ def guesses_of(notices: Sequence[Notice]) -> tuple[str, ...]:
 
 
 def _document(notice: Notice) -> Document | None:
-    if notice.kind != _DOCUMENT:
+    if notice.kind != kinds.DOCUMENT.name:
         return None
     packed = notice.data.get("packed")
     content = notice.data["content"].encode() if packed is None else gzip.decompress(base64.b64decode(packed))

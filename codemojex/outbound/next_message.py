@@ -20,7 +20,7 @@ from codemojex.outbound.app_links import AppLinks
 from codemojex.outbound.group_boards import GroupBoard
 from codemojex.outbound.limits.rate_limits import Budgets
 from codemojex.outbound.messages import Outgoing, compose
-from codemojex.play.outbox import board_messages, cards, outbox, unreadable
+from codemojex.play.outbox import board_messages, cards, kinds, outbox, unreadable
 from codemojex.play.outbox.addressees import Addressee
 from codemojex.play.outbox.cards import Card, CardKind, PendingNotice
 from codemojex.play.outbox.outbox import ANSWER_LOST, Notice
@@ -169,7 +169,7 @@ class ChatSelection:
         """Select the first group that can be sent now. A card is only requested here, and rendered by `show`."""
         self._remaining = list(groups)
         self._ending = frozenset(
-            notice.game_id for group in groups for notice in group.notices if notice.kind == "ended"
+            notice.game_id for group in groups for notice in group.notices if notice.kind == kinds.ENDED.name
         )
         self._select_next()
 
@@ -223,7 +223,12 @@ class ChatSelection:
 
     def _address_to_board_thread(self, notice: Notice) -> Notice:
         """Address the end of a group's game to the comment thread that its board is in, if any."""
-        if notice.kind != "ended" or notice.chat_id > 0 or notice.thread_id or notice.game_id is None:
+        if (
+            notice.kind != kinds.ENDED.name
+            or notice.chat_id > 0
+            or notice.thread_id
+            or notice.game_id is None
+        ):
             return notice
         return notice._replace(thread_id=board_messages.thread_of(self.tx, notice.chat_id, notice.game_id))
 

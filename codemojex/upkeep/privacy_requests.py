@@ -19,8 +19,8 @@ import structlog
 from sqlalchemy import Connection
 
 from codemojex.concurrency.retry import sleep_unless_stopped
-from codemojex.play.outbox import outbox
-from codemojex.play.outbox.outbox import NewNotice, NoticeRef
+from codemojex.play.outbox import kinds, outbox
+from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.people import players
 from codemojex.play.privacy import requests
 from codemojex.play.privacy.export import export
@@ -162,7 +162,7 @@ class PrivacyWorker:
                 requests.advance(tx, request, deleted)
                 return []
             forgotten = forget(tx, player, self._mark(player.id), now, mint, self._tz)
-            confirmation = NewNotice(player.id, "text", {"text": request.answer})
+            confirmation = kinds.TEXT.to(player.id, {"text": request.answer})
             return [*forgotten.notices, *outbox.write_many(tx, mint, now, [confirmation])]
 
         self._announce(await self._throttle(self._store.transact(delete_page)))

@@ -11,7 +11,7 @@ from datetime import datetime
 from sqlalchemy import Connection
 
 import emq
-from codemojex.play.outbox import addressees, unreadable
+from codemojex.play.outbox import addressees, payloads, unreadable
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.outbox.priority import Priority
 from codemojex.store import heartbeats
@@ -45,7 +45,7 @@ def restore(tx: Connection, now: datetime) -> tuple[list[NoticeRef], bool]:
             unreadable.skip(tx, [notice.id], _RELEASE)
             continue
         else:
-            text = {"text": message.text, "markup": message.markup, "edits": message.edits}
+            text: payloads.Text = {"text": message.text, "markup": message.markup, "edits": message.edits}
             unreadable.restore(tx, notice, text if as_text else None)
         restored.append(NoticeRef(notice.id, notice.chat_id, Priority(notice.priority)))
     return restored, len(batch) == _BATCH_SIZE

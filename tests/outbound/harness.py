@@ -22,7 +22,8 @@ from codemojex.outbound.limits.shared_rate_limits import SharedBudgets
 from codemojex.outbound.notifier import Notifier
 from codemojex.outbound.options import NotifierOptions
 from codemojex.play.outbox import outbox
-from codemojex.play.outbox.outbox import NewNotice, Notice, NoticeRef
+from codemojex.play.outbox.new_notice import NewNotice
+from codemojex.play.outbox.outbox import Notice, NoticeRef
 from codemojex.play.people import players
 from codemojex.store import schema
 from codemojex.store.clock import Clock

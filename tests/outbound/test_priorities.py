@@ -7,7 +7,8 @@ from codemojex.outbound.notifier import Notifier
 from codemojex.outbound.options import NotifierOptions
 from codemojex.play.aids import drafts
 from codemojex.play.outbox import cards
-from codemojex.play.outbox.outbox import NewNotice, write_many
+from codemojex.play.outbox.new_notice import NewNotice
+from codemojex.play.outbox.outbox import write_many
 from codemojex.play.outbox.priority import Priority
 from tests.outbound.harness import Harness, until
 from tests.outbound.matches import Match, deliver_now, solo_match

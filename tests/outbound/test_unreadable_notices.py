@@ -11,7 +11,8 @@ from codemojex.cli.doctor.roles import check_roles
 from codemojex.config.settings import Settings
 from codemojex.outbound import next_message
 from codemojex.play.outbox import cards, outbox, unreadable, version_0_2
-from codemojex.play.outbox.outbox import MAX_PENDING_BULK, NewNotice
+from codemojex.play.outbox.new_notice import NewNotice
+from codemojex.play.outbox.outbox import MAX_PENDING_BULK
 from codemojex.play.outbox.priority import Priority
 from codemojex.store import heartbeats, schema
 from codemojex.store.heartbeats import release_number

@@ -22,7 +22,7 @@ from codemojex.play.aids import drafts, hints
 from codemojex.play.daily import daily, reminders, streaks, unsettled
 from codemojex.play.lifecycle import settlement
 from codemojex.play.outbox import addressees, once, outbox
-from codemojex.play.outbox.outbox import NewNotice
+from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.people import players
 from codemojex.play.privacy import forget
 from codemojex.play.privacy.export import export

@@ -18,7 +18,7 @@ from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 from codemojex.play.admission import updates
 from codemojex.play.outbox import outbox
-from codemojex.play.outbox.outbox import NewNotice
+from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.privacy import forget
 from codemojex.play.results import trend
 from codemojex.play.results.periods import GLOBAL_SCOPE

@@ -11,7 +11,7 @@ from codemojex.play.admission import enqueued, updates
 from codemojex.play.admission.guesses import Limits
 from codemojex.play.admission.updates import UpdateKey
 from codemojex.play.outbox import cards, once, outbox
-from codemojex.play.outbox.outbox import NewNotice
+from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.people import players
 from codemojex.store import schema
 from codemojex.upkeep.queries import retention, sweep

@@ -11,7 +11,7 @@ import emq
 from codemojex.coach.worker import CoachWorker
 from codemojex.game.modes import Mode
 from codemojex.play.aids import coaching
-from codemojex.play.outbox.outbox import NewNotice
+from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.privacy import requests
 from codemojex.play.privacy.requests import Request, RequestKind
 from codemojex.scoring.guess_lanes import GuessLanes

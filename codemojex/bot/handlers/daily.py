@@ -83,4 +83,4 @@ def play(turn: Turn) -> None:
     if result.summary is None:
         turn.reply(turn.texts.daily_already_finished())
     else:
-        turn.send("daily_done", result.summary)
+        turn.send_daily_result(result.summary)

@@ -59,7 +59,7 @@ def _show(turn: Turn, shared: Shared, requested: ShareFormat | None) -> None:
     # A link can send only text, so the button under a picture sends the marks.
     markup = texts.share_menu(card, summary(words=share_format is ShareFormat.WORDS), link, share_format)
     if share_format is ShareFormat.PICTURE:
-        turn.send("picture", {"text": text, "card": texts.picture(card), "markup": markup})
+        turn.send_picture({"text": text, "card": texts.picture(card), "markup": markup})
     elif requested is None:  # a button without a format is under a message that must stay
         turn.reply(text, markup)
     else:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import secrets
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Any
 
 from codemojex.game import zones
 from codemojex.game.refusals import UnknownArgument
@@ -13,6 +12,7 @@ from codemojex.play.actions.action import action
 from codemojex.play.context import Context
 from codemojex.play.daily import daily, posts, reminders
 from codemojex.play.daily.reminders import Reminder
+from codemojex.play.outbox import payloads
 from codemojex.play.rooms.games import GameView
 
 _MINUTES_OF_DAY = range(24 * 60)
@@ -26,7 +26,7 @@ class Finished:
         summary: the data of a ``daily_done`` notice; None while the last guess is being scored.
     """
 
-    summary: dict[str, Any] | None
+    summary: payloads.DailyDone | None
     game: GameView
 
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from enum import Enum, auto
-from typing import Any
 
 from codemojex.game.refusals import NothingToGiveUp
 from codemojex.play.actions.action import action
@@ -12,9 +11,8 @@ from codemojex.play.context import Context
 from codemojex.play.lifecycle import votes
 from codemojex.play.lifecycle.settlement import SettledGame
 from codemojex.play.lifecycle.votes import Vote
-from codemojex.play.outbox import cards
+from codemojex.play.outbox import cards, kinds, payloads
 from codemojex.play.outbox.buttons import MessageDeletion
-from codemojex.play.outbox.outbox import NewNotice
 from codemojex.play.rooms import games, members
 from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.rooms import Room, RoomKind
@@ -108,8 +106,9 @@ def _announce_vote(
 ) -> None:
     """Send the vote count to everyone in the game, and delete the earlier counts."""
     player, own_chat = ctx.player(), ctx.actor.chat.id
-    data: dict[str, Any] = {"votes": vote.votes, "needed": vote.needed, "game": game.id}
-    data |= {"name": player.name, "player_id": player.id}
+    data = payloads.Vote(
+        votes=vote.votes, needed=vote.needed, game=game.id, name=player.name, player_id=player.id
+    )
     own_data = data if replaces is None else data | {"edits": replaces}
     outdated = [
         message for message in votes.vote_messages(ctx.tx, game.id) if message != (own_chat, replaces)
@@ -119,11 +118,16 @@ def _announce_vote(
         voted = votes.voters(ctx.tx, game.id)
         for chat in members.chats_of(ctx.tx, room.id):
             chat_data = (own_data if chat == own_chat else data) | {"voted": chat in voted}
-            ctx.write(NewNotice(chat, "vote", chat_data, player_id=player.id, game_id=game.id))
+            ctx.write(kinds.VOTE.to(chat, chat_data, player_id=player.id, game_id=game.id))
     else:
         ctx.write(
-            NewNotice(
-                own_chat, "vote", own_data, ctx.actor.reply_thread, player.id, game.id, reply_to=reply_to
+            kinds.VOTE.to(
+                own_chat,
+                own_data,
+                thread_id=ctx.actor.reply_thread,
+                player_id=player.id,
+                game_id=game.id,
+                reply_to=reply_to,
             )
         )
         ctx.announce(*cards.refresh_games(ctx.tx, ctx.rules.mint, ctx.now, [game.id]))

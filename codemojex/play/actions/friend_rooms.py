@@ -14,7 +14,7 @@ from codemojex.play.actions.games import Resumed, Started, open_game
 from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.daily import daily
-from codemojex.play.outbox.outbox import NewNotice
+from codemojex.play.outbox import kinds, payloads
 from codemojex.play.people import players
 from codemojex.play.rooms import members
 from codemojex.play.rooms.game_options import RequestedOptions, resolve_options
@@ -120,7 +120,7 @@ def change_code(ctx: Context, *, remove: int | None = None) -> Lobby | Started |
     room, others = _owned(ctx)
     if remove is not None and remove in {other.player_id for other in others}:
         members.remove_member(ctx.tx, remove, ctx.now)
-        ctx.write(NewNotice(remove, "put_out", {}, player_id=remove))
+        ctx.write(kinds.PUT_OUT.to(remove, {}, player_id=remove))
     return _lobby(ctx, replace(room, code=members.change_code(ctx.tx, room, ctx.rules.rng)))
 
 
@@ -141,9 +141,10 @@ def join(ctx: Context, code: str) -> Joined:
     others = [member for member in present if member.player_id != player.id]
     game = ctx.running(room)
     if before is None or before.id != room.id:
-        _notify(ctx, others, "joined", here=len(present), awaits=room.awaits)
+        data = payloads.Joined(name=player.name, id=player.id, here=len(present), awaits=room.awaits)
+        ctx.write(*(kinds.JOINED.to(other.player_id, data, player_id=player.id) for other in others))
         if before is not None:
-            _notify(ctx, members.present(ctx.tx, before.id), "left")
+            _announce_departure(ctx, before)
     if game is not None:
         ctx.send_card(game, player.id)
     playing = game is not None or _start_if_complete(ctx, room, present) is not None
@@ -166,7 +167,7 @@ def leave_room(ctx: Context) -> Room | None:
     """Take the player out of their room, notify its members, and return it."""
     room = members.leave(ctx.tx, ctx.player(), ctx.now)
     if room is not None:
-        _notify(ctx, members.present(ctx.tx, room.id), "left")
+        _announce_departure(ctx, room)
     return room
 
 
@@ -205,7 +206,7 @@ def _start_if_complete(ctx: Context, room: Room, present: Sequence[Member]) -> S
     )
 
 
-def _notify(ctx: Context, others: Sequence[Member], kind: str, **details: int | None) -> None:
-    player = ctx.player()
-    data = {"name": player.name, "id": player.id, **details}
-    ctx.write(*(NewNotice(other.player_id, kind, data, player_id=player.id) for other in others))
+def _announce_departure(ctx: Context, room: Room) -> None:
+    others, player = members.present(ctx.tx, room.id), ctx.player()
+    data = payloads.Person(name=player.name, id=player.id)
+    ctx.write(*(kinds.LEFT.to(other.player_id, data, player_id=player.id) for other in others))

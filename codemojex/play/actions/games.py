@@ -15,8 +15,7 @@ from codemojex.play.context import Context
 from codemojex.play.daily import daily
 from codemojex.play.lifecycle import settlement, votes
 from codemojex.play.lifecycle.settlement import SettledGame
-from codemojex.play.outbox import cards
-from codemojex.play.outbox.outbox import NewNotice
+from codemojex.play.outbox import cards, kinds
 from codemojex.play.people import languages
 from codemojex.play.people.players import Player
 from codemojex.play.rooms import games, members, preferences
@@ -186,7 +185,7 @@ def _send_cards_to_members(ctx: Context, room: Room, game: GameView, opener: Pla
     for player_id in player_ids:
         ctx.send_card(game, player_id, fresh=True)
         if player_id in in_daily and player_id != actor_id:
-            reminder = NewNotice(player_id, "in_daily", {}, player_id=player_id, game_id=game.id)
+            reminder = kinds.IN_DAILY.to(player_id, {}, player_id=player_id, game_id=game.id)
             ctx.after_reply(partial(ctx.write, reminder))
     return actor_id in in_daily
 

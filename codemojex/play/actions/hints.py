@@ -6,8 +6,7 @@ from codemojex.play.actions.action import action
 from codemojex.play.aids import hints
 from codemojex.play.aids.hints import Hint
 from codemojex.play.context import Context
-from codemojex.play.outbox import once
-from codemojex.play.outbox.outbox import NewNotice
+from codemojex.play.outbox import kinds, once, payloads
 from codemojex.play.rooms import rooms
 
 
@@ -27,9 +26,10 @@ def ask(ctx: Context, game_id: int | None = None) -> Hint | None:
         return None
     player = ctx.player_in(game)
     hint = hints.ask(ctx.tx, game, player, ctx.now, ctx.rules.rng)
-    data = {"symbol": hint.symbol, "number": hint.number, "left": hint.left}
-    data |= {"mode": str(game.mode), "in_group": not private}
-    ctx.write(NewNotice(player.id, "hint", data, player_id=player.id, game_id=game.id))
+    data = payloads.Hint(
+        symbol=hint.symbol, number=hint.number, left=hint.left, mode=str(game.mode), in_group=not private
+    )
+    ctx.write(kinds.HINT.to(player.id, data, player_id=player.id, game_id=game.id))
     if not hint.left:
         ctx.redraw(game)  # without the Hint button
     return hint

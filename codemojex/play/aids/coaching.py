@@ -19,8 +19,9 @@ from codemojex.game.calendar import day_before
 from codemojex.game.modes import Mode
 from codemojex.play.admission.guesses import GuessJob, guess_job
 from codemojex.play.daily import daily
-from codemojex.play.outbox import outbox
-from codemojex.play.outbox.outbox import Mint, NewNotice, NoticeRef
+from codemojex.play.outbox import kinds, outbox
+from codemojex.play.outbox.new_notice import NewNotice
+from codemojex.play.outbox.outbox import Mint, NoticeRef
 from codemojex.play.rooms import games as games_
 from codemojex.play.rooms.games import GameState, GameView
 from codemojex.store.schema import coachings, finishes, games, guesses, rooms
@@ -124,7 +125,7 @@ def find_question(tx: Connection, job_id: str) -> OpenQuestion | None:
 
 def answer(tx: Connection, job_id: str, draft: NewNotice, mint: Mint, now: datetime) -> list[NoticeRef]:
     """Write an answer to the outbox, unless another worker already has. A review is also stored for the app."""
-    review = outbox.dump_data(draft.data) if draft.kind == "coach_reviews" else None
+    review = outbox.dump_data(draft.data) if draft.kind == kinds.COACH_REVIEWS.name else None
     answered = tx.execute(_MARK_ANSWERED, {"job": job_id, "now": now, "new_review": review}).one_or_none()
     return [] if answered is None or answered.in_app else outbox.write_many(tx, mint, now, [draft])
 

@@ -26,7 +26,8 @@ from codemojex.play.context.effects import Effects
 from codemojex.play.context.session import Session
 from codemojex.play.daily import daily
 from codemojex.play.outbox import cards, outbox
-from codemojex.play.outbox.outbox import NewNotice, NoticeRef
+from codemojex.play.outbox.new_notice import NewNotice
+from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.outbox.priority import Priority
 from codemojex.play.people import players, pseudonyms
 from codemojex.play.people.players import Person, Player

@@ -20,6 +20,7 @@ from codemojex.game.refusals import DayOver
 from codemojex.game.secret import RandomSource
 from codemojex.play.daily import puzzles, streaks
 from codemojex.play.daily.puzzles import FinishedDaily, SharedDaily
+from codemojex.play.outbox import payloads
 from codemojex.play.people.players import Player
 from codemojex.play.rooms import games as games_
 from codemojex.play.rooms.games import GameOptions, GameState, GameView, Limits
@@ -173,7 +174,7 @@ def shareable_result(tx: Connection, player_id: int, day: str) -> SharedDaily | 
 
 def done_notice_data(
     tx: Connection, player_id: int, now: datetime, tz: str, day: str
-) -> dict[str, Any] | None:
+) -> payloads.DailyDone | None:
     """Return the data of a ``daily_done`` notice for ``day``; None until there is a result."""
     found = result_of(tx, player_id, day)
     if found is None:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from dataclasses import asdict, dataclass
+from dataclasses import dataclass
 from datetime import date, datetime, timedelta
 from functools import cache
 from itertools import groupby
@@ -19,7 +19,8 @@ from codemojex.game.calendar import day_end, local_date, local_day
 from codemojex.game.streaks import Run
 from codemojex.play.daily import streaks
 from codemojex.play.daily.streaks import Finish
-from codemojex.play.outbox.outbox import NewNotice
+from codemojex.play.outbox import kinds, payloads
+from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.results.result import Result
 from codemojex.play.results.standings import PlayerStanding, Standings, standings_among
 from codemojex.store.locks import lock_finishers
@@ -71,7 +72,7 @@ class FinishedDaily:
     reminded: bool
     game_id: int | None = None
 
-    def notice_data(self, calendar: str, now: datetime, tz: str) -> dict[str, Any]:
+    def notice_data(self, calendar: str, now: datetime, tz: str) -> payloads.DailyDone:
         """Return the data of a ``daily_done`` notice.
 
         Args:
@@ -80,7 +81,14 @@ class FinishedDaily:
         """
         today = local_day(now, tz)
         return {
-            **asdict(self.shared),
+            "day": self.shared.day,
+            "limit": self.shared.limit,
+            "places": self.shared.places,
+            "guesses": self.shared.guesses,
+            "cracked": self.shared.cracked,
+            "streak": self.shared.streak,
+            "best_streak": self.shared.best_streak,
+            "hints": self.shared.hints,
             # During a rolling upgrade, 0.1.0 renders "number". It would fail on a lost day in "calendar".
             "number": len(self.shared.guesses) if self.shared.cracked else None,
             "game": self.game_id,
@@ -143,15 +151,14 @@ def finish_puzzles(
     notices = []
     for key, result in last_results.items():
         calendar = streaks.marks(recent[result.player_id], local_date(now, tz))
-        notices.append(_draft(result, "daily_done", solved[key].notice_data(calendar, now, tz)))
+        notices.append(_done_notice(result, solved[key].notice_data(calendar, now, tz)))
     return notices
 
 
-def _draft(last: Result, kind: str, data: Mapping[str, Any]) -> NewNotice:
+def _done_notice(last: Result, data: payloads.DailyDone) -> NewNotice:
     """Return a notice to send after the result of a player's last guess."""
-    return NewNotice(
+    return kinds.DAILY_DONE.to(
         last.chat_id,
-        kind,
         data,
         thread_id=last.thread_id,
         player_id=last.player_id,

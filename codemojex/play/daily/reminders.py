@@ -28,13 +28,13 @@ from codemojex.game.calendar import (
 )
 from codemojex.play.daily import streaks
 from codemojex.play.daily.streaks import Finish
-from codemojex.play.outbox import outbox
-from codemojex.play.outbox.outbox import Mint, NewNotice, NoticeRef
+from codemojex.play.outbox import kinds, outbox, payloads
+from codemojex.play.outbox.new_notice import NewNotice
+from codemojex.play.outbox.outbox import Mint, NoticeRef
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.schema import AnyRow, TelegramId, UtcDateTime, players, reminders
 from codemojex.store.statements import rows_from_json, upsert
 
-KIND = "reminder"
 MAX_UNANSWERED = 3
 """Reminders stop after this many in a row were not followed by a finished puzzle."""
 
@@ -199,13 +199,13 @@ def _check_due(
         return values, None
     if finishes and finishes[-1].at >= _last_dawn(now, settings.zone_at(now, tz)):
         return values, None
-    data = {
+    data: payloads.Reminder = {
         "streak": finishes[-1].run.as_of(local_date(now, tz)) if finishes else 0,
         "now": int(now.timestamp()),
         "ends_at": int(day_end(today, tz).timestamp()),
         "last": unanswered + 1 == MAX_UNANSWERED,
     }
-    reminder = NewNotice(row.player_id, KIND, data, player_id=row.player_id, priority=Priority.BULK)
+    reminder = kinds.REMINDER.to(row.player_id, data, player_id=row.player_id, priority=Priority.BULK)
     return values | {"reminded": today, "unanswered": unanswered + 1}, reminder
 
 

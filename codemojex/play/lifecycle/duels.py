@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from dataclasses import asdict
-from typing import Any
 
 from sqlalchemy import Connection
 
-from codemojex.play.outbox.outbox import NewNotice
+from codemojex.game.duels import DuelResult
+from codemojex.play.outbox import kinds, payloads
+from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.people import players
 from codemojex.play.results.standings import Standings
 from codemojex.play.rooms import rivalries
@@ -29,23 +30,23 @@ def endings(tx: Connection, game: AnyRow, standings: Standings) -> list[NewNotic
     player = players.known_player(tx, game.opened_by)
     if rivalry is None or player is None:
         return []
-    to_player: dict[str, Any] = {"name": rivalry.name, "id": rivalry.rival_id}
-    to_rival: dict[str, Any] = {"name": player.name, "id": player.id}
+    about_rival = payloads.Person(name=rivalry.name, id=rivalry.rival_id)
+    about_player = payloads.Person(name=player.name, id=player.id)
+    rival_id = rivalry.rival_id
     if game.challenge_id is not None:
-        mine, theirs = map(asdict, rivalries.results(tx, game.id, player.id, rivalry.rival_id))
-        to_player |= {"mine": mine, "theirs": theirs, "score": asdict(rivalry.score)}
-        to_rival |= {"mine": theirs, "theirs": mine, "score": asdict(rivalry.score.reversed())}
-        kinds = "duel", "duel"
-    elif (standing := standings.of(player.id)) is not None:
-        to_rival["theirs"] = {
-            "cracked": standing.cracked,
-            "guesses": standing.guesses,
-            "hints": standing.hints,
-        }
-        kinds = "rematch_sent", "rematch"
-    else:  # a rematch that ended without a guess has no result to beat
+        mine, theirs = map(asdict, rivalries.results(tx, game.id, player.id, rival_id))
+        score, reversed_score = asdict(rivalry.score), asdict(rivalry.score.reversed())
+        to_player: payloads.Duel = {**about_rival, "mine": mine, "theirs": theirs, "score": score}
+        to_rival: payloads.Duel = {**about_player, "mine": theirs, "theirs": mine, "score": reversed_score}
+        return [
+            kinds.DUEL.to(player.id, to_player, player_id=rival_id, game_id=game.id),
+            kinds.DUEL.to(rival_id, to_rival, player_id=player.id, game_id=game.id),
+        ]
+    standing = standings.of(player.id)
+    if standing is None:  # a rematch that ended without a guess has no result to beat
         return []
+    to_beat = asdict(DuelResult(standing.cracked, standing.guesses, standing.hints))
     return [
-        NewNotice(player.id, kinds[0], to_player, player_id=rivalry.rival_id, game_id=game.id),
-        NewNotice(rivalry.rival_id, kinds[1], to_rival, player_id=player.id, game_id=game.id),
+        kinds.REMATCH_SENT.to(player.id, about_rival, player_id=rival_id, game_id=game.id),
+        kinds.REMATCH.to(rival_id, {**about_player, "theirs": to_beat}, player_id=player.id, game_id=game.id),
     ]

@@ -18,8 +18,9 @@ from codemojex.game.modes import Mode, feedback
 from codemojex.game.scoring import Score, percent
 from codemojex.game.scoring import score as score_guess
 from codemojex.play.daily import posts, puzzles
-from codemojex.play.outbox import cards, outbox
-from codemojex.play.outbox.outbox import Mint, NewNotice, NoticeRef
+from codemojex.play.outbox import cards, kinds, outbox, payloads
+from codemojex.play.outbox.new_notice import NewNotice
+from codemojex.play.outbox.outbox import Mint, NoticeRef
 from codemojex.play.people.players import full_name
 from codemojex.play.people.pseudonyms import LOWEST_CHAT
 from codemojex.play.results.result import Result
@@ -64,10 +65,10 @@ def stored_result(row: AnyRow) -> Result:
 
 def result_draft(result: Result, standings: Standings) -> NewNotice:
     """Return the notice for a guess, with only the fields that its mode reveals."""
-    return NewNotice(
-        chat_id=result.chat_id,
-        kind="late" if result.late else "result",
-        data=result_data(result, standings),
+    kind = kinds.LATE if result.late else kinds.RESULT
+    return kind.to(
+        result.chat_id,
+        result_data(result, standings),
         thread_id=result.thread_id,
         player_id=result.player_id,
         game_id=result.game_id,
@@ -82,7 +83,7 @@ def result_drafts(results: Sequence[Result], standings: Mapping[int, Standings])
     return [result_draft(result, standings.get(result.game_id, Standings())) for result in results]
 
 
-def result_data(result: Result, standings: Standings) -> dict[str, Any]:
+def result_data(result: Result, standings: Standings) -> payloads.GuessResult:
     """Build the ``data`` of a result notice. Every key is present; values that the mode hides are None.
 
     ``new_best`` is true if the total beats all of the player's earlier ones. ``best`` is before the cost of
@@ -90,7 +91,7 @@ def result_data(result: Result, standings: Standings) -> dict[str, Any]:
     """
     shown = feedback(result.mode, result.score.total, result.score.exact, result.score.misplaced)
     before = standings.previous_best.get(result.id)
-    data: dict[str, Any] = {
+    data: payloads.GuessResult = {
         "name": result.name,
         "player_id": result.player_id,
         "symbols": list(result.symbols),

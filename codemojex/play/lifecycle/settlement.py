@@ -12,7 +12,6 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
-from typing import Any
 
 from sqlalchemy import Connection, bindparam, delete, func, select, union, update
 
@@ -27,8 +26,9 @@ from codemojex.play.lifecycle.scores import (
     score_remaining,
     stored_result,
 )
-from codemojex.play.outbox import cards, outbox
-from codemojex.play.outbox.outbox import Mint, NewNotice, NoticeRef
+from codemojex.play.outbox import cards, kinds, outbox, payloads
+from codemojex.play.outbox.new_notice import NewNotice
+from codemojex.play.outbox.outbox import Mint, NoticeRef
 from codemojex.play.results import seasons
 from codemojex.play.results.result import Result
 from codemojex.play.results.seasons import Ended
@@ -176,7 +176,7 @@ _LATE_NOTICES = (
 _MARK_NOTICE_LATE = (
     update(notices)
     .where(notices.c.id == bindparam("notice"), notices.c.sends == 0)
-    .values(kind="late", data=bindparam("payload"))
+    .values(kind=kinds.LATE.name, data=bindparam("payload"))
 )
 
 
@@ -198,7 +198,7 @@ def endings(
     """
     if reason is EndReason.REPLACED:
         return []
-    data = {
+    outcome: payloads.GameOutcome = {
         "game": game.id,
         "reason": str(reason),
         "winner": None if winner is None else winner.name,
@@ -216,10 +216,9 @@ def endings(
     # Telegram gives a private chat the id of the person in it.
     by_player = {standing.player_id: standing for standing in final_standings.players}
     return [
-        NewNotice(
+        kinds.ENDED.to(
             chat_id,
-            "ended",
-            data | _own_result(by_player.get(chat_id), winner, final_standings),
+            {**outcome, **_own_result(by_player.get(chat_id), winner, final_standings)},
             thread_id=topics.get(chat_id, game.thread_id),
             game_id=game.id,
         )
@@ -229,7 +228,7 @@ def endings(
 
 def _own_result(
     standing: PlayerStanding | None, winner: PlayerStanding | None, final_standings: Standings
-) -> dict[str, Any]:
+) -> payloads.OwnResult:
     """Return the recipient's own result for an ending. In a group, ``standing`` is None and the values are empty."""
     return {
         "you_won": winner is not None and winner is standing,
@@ -409,7 +408,7 @@ def _is_shown_in_app(draft: NewNotice, ended: Collection[tuple[int | None, int |
 
 def _with_rating(draft: NewNotice, recorded: seasons.Recorded) -> NewNotice:
     """Add the reader's rating change to the ending of a rated game."""
-    change = recorded.ratings.get((draft.game_id, draft.chat_id)) if draft.kind == "ended" else None
+    change = recorded.ratings.get((draft.game_id, draft.chat_id)) if draft.kind == kinds.ENDED.name else None
     return draft if change is None else replace(draft, data={**draft.data, **change})
 
 

@@ -22,6 +22,7 @@ from codemojex.game.refusals import (
     VoteCounted,
 )
 from codemojex.play.lifecycle.settlement import SettledGame, settle
+from codemojex.play.outbox import kinds
 from codemojex.play.outbox.outbox import Mint
 from codemojex.play.people.players import Player
 from codemojex.play.people.pseudonyms import is_pseudonym
@@ -139,7 +140,7 @@ def vote_messages(tx: Connection, game_id: int) -> list[tuple[int, int]]:
 
 _VOTE_MESSAGES = (
     select(notices.c.chat_id, notices.c.message_id)
-    .where(notices.c.game_id == bindparam("game"), notices.c.kind == "vote")
+    .where(notices.c.game_id == bindparam("game"), notices.c.kind == kinds.VOTE.name)
     .where(notices.c.message_id.is_not(None))
     .distinct()
 )

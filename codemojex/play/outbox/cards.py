@@ -28,6 +28,8 @@ from sqlalchemy import (
     update,
 )
 
+from codemojex.play.outbox import kinds
+from codemojex.play.outbox.kinds import Trait
 from codemojex.play.outbox.outbox import (
     CLAIMED,
     DROPPED,
@@ -38,16 +40,16 @@ from codemojex.play.outbox.outbox import (
     as_notice,
     dump_data,
 )
+from codemojex.play.outbox.payloads import CardUpdate
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.predicates import any_row
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, AnySelect, TelegramId, cards, guesses, notices
 from codemojex.store.statements import in_list, pair_in_list_by_index, upsert
 
-KIND = "card"  # the kind of a notice that sends or edits a card
 # Notice data: send the card as a new message that replaces its current one.
-REPOST = {"anew": True}
-FINAL = {"last": True}  # notice data: the game is over, so this is the card's final update
+REPOST: CardUpdate = {"anew": True}
+FINAL: CardUpdate = {"last": True}  # notice data: the game is over, so this is the card's final update
 
 # This must match the condition of uq_notices_card_waiting exactly, or the database will not use that index.
 _NEVER_SENT = "card_id IS NOT NULL AND sent_at IS NULL AND failure IS NULL AND sends = 0"
@@ -84,12 +86,12 @@ class Card(NamedTuple):
 
 def asks_to_repost(notice: Notice) -> bool:
     """Return whether a notice requests that its card be sent as a new message."""
-    return notice.kind == KIND and notice.data.items() >= REPOST.items()
+    return notice.kind == kinds.CARD.name and notice.data.items() >= REPOST.items()
 
 
 def is_final(notice: Notice) -> bool:
     """Return whether a notice shows its card for the last time, because the game is over."""
-    return notice.kind == KIND and notice.data.items() >= FINAL.items()
+    return notice.kind == kinds.CARD.name and notice.data.items() >= FINAL.items()
 
 
 def get_or_create_board(tx: Connection, game_id: int, chat_id: int, thread_id: int = 0) -> int:
@@ -272,7 +274,7 @@ def _write_notices(
     mint: Mint,
     now: datetime,
     targets: Sequence[Card],
-    data: dict[str, Any] | None = None,
+    data: CardUpdate | None = None,
     priority: Priority = Priority.REPLY,
 ) -> list[NoticeRef]:
     """Write a notice for each card that has no pending one, and return the new notices.
@@ -291,7 +293,7 @@ def _write_notices(
 
 
 def _repost(
-    tx: Connection, mint: Mint, now: datetime, targets: Sequence[Card], data: dict[str, Any] = REPOST
+    tx: Connection, mint: Mint, now: datetime, targets: Sequence[Card], data: CardUpdate = REPOST
 ) -> list[NoticeRef]:
     _withdraw(tx, targets)
     return _write_notices(tx, mint, now, targets, data)
@@ -304,12 +306,12 @@ def _withdraw(tx: Connection, targets: Sequence[Card]) -> None:
         tx.execute(_WITHDRAW, {"cards": ids})
 
 
-def _notice_row(card: Card, id: str, now: datetime, data: dict[str, Any]) -> dict[str, Any]:
+def _notice_row(card: Card, id: str, now: datetime, data: CardUpdate) -> dict[str, Any]:
     return {
         "id": id,
         "chat_id": card.chat_id,
         "thread_id": card.thread_id,
-        "kind": KIND,
+        "kind": kinds.CARD.name,
         "player_id": card.player_id,
         "game_id": card.game_id,
         "card_id": card.id,
@@ -367,7 +369,7 @@ def upsert_notice(dialect: str, *, replace_data: bool = False) -> Any:
     return statement.returning(notices.c.id)
 
 
-SHOWN_ON_CARD = ("result", "late")  # kinds of notices that are delivered as part of their game's card
+SHOWN_ON_CARD = kinds.having(Trait.ON_CARD)
 
 
 class PendingNotice(NamedTuple):

@@ -4,19 +4,18 @@ from __future__ import annotations
 
 from sqlalchemy import Connection, bindparam, select
 
+from codemojex.play.outbox import kinds
+from codemojex.play.outbox.kinds import Trait
 from codemojex.store.schema import STANDALONE_MESSAGES, notices
-
-MENU_KINDS = frozenset({"text", "vote", "remind_ask", "reminder", "ranked", "rematch"})
-"""The kinds of notices that only reply to a command or ask a question."""
 
 
 def is_menu(tx: Connection, chat_id: int, message_id: int) -> bool:
-    """Return whether every notice in a sent message is of one of the `MENU_KINDS`.
+    """Return whether every notice in a sent message is of a kind with `Trait.MENU`.
 
     A card is not a menu, and neither is a message whose notices have passed their retention period.
     """
-    kinds = set(tx.execute(_KINDS, {"chat": chat_id, "message": message_id}).scalars())
-    return bool(kinds) and kinds <= MENU_KINDS
+    found = set(tx.execute(_KINDS, {"chat": chat_id, "message": message_id}).scalars())
+    return bool(found) and found.issubset(kinds.having(Trait.MENU))
 
 
 _KINDS = select(notices.c.kind).where(

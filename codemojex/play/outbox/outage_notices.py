@@ -6,9 +6,9 @@ from datetime import datetime
 
 from sqlalchemy import Connection, exists, func, select
 
-from codemojex.play.outbox import outbox
+from codemojex.play.outbox import kinds, outbox
 from codemojex.play.outbox.once import record_if_new
-from codemojex.play.outbox.outbox import Mint, NewNotice, NoticeRef
+from codemojex.play.outbox.outbox import Mint, NoticeRef
 from codemojex.store.predicates import is_waiting
 from codemojex.store.schema import guesses
 from codemojex.store.schema import told_once as recorded
@@ -42,5 +42,5 @@ def notify_outage(
     drafts = []
     for row in tx.execute(select(delayed).where(~notified).order_by(delayed.c.oldest).limit(limit)):
         if record_if_new(tx, row.chat_id, f"{_SUBJECT}{row.oldest}", now):
-            drafts.append(NewNotice(row.chat_id, "safe", {"guesses": row.guesses}, thread_id=row.thread_id))
+            drafts.append(kinds.SAFE.to(row.chat_id, {"guesses": row.guesses}, thread_id=row.thread_id))
     return outbox.write_many(tx, mint, now, drafts)

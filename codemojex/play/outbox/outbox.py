@@ -18,7 +18,9 @@ from typing import Any, NamedTuple
 
 from sqlalchemy import ColumnElement, Connection, bindparam, case, func, literal_column, select, true, update
 
-from codemojex.play.outbox import version_0_2
+from codemojex.play.outbox import kinds, version_0_2
+from codemojex.play.outbox.kinds import Trait
+from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.locks import lock_guess_ids
 from codemojex.store.schema import AnyRow, JobId, TelegramId, UtcDateTime, broadcasts, guesses, notices
@@ -29,8 +31,7 @@ Mint = Callable[[str], str]
 
 MAX_SENDS = 2
 """The maximum number of times a notice is sent. It is resent only if the first send may have been lost."""
-NEVER_RESENT = ("reminder",)
-"""Kinds that are never resent, because losing one is better than repeating it."""
+NEVER_RESENT = kinds.having(Trait.SENT_ONCE)
 ANSWER_LOST = "answer lost"
 UNREADABLE = "unreadable"
 MAX_PENDING_BULK = 100
@@ -52,31 +53,6 @@ class NoticeRef:
     id: str
     chat_id: int
     priority: Priority = Priority.REPLY
-
-
-@dataclass(frozen=True, slots=True)
-class NewNotice:
-    """A notice that has not been stored yet.
-
-    Attributes:
-        kind: such as ``text``, ``result`` or ``ended``. It selects the wording and the fields of ``data``.
-        thread_id: a forum topic; the negated id of a post, for its comment thread; or 0 for neither.
-        guess_id: the guess whose result this is. A guess has at most one notice.
-        reply_to: the id of the message to reply to, in the same chat.
-        in_app: the Mini App shows this instead, so it is stored as already delivered.
-    """
-
-    chat_id: int
-    kind: str
-    data: Mapping[str, Any]
-    thread_id: int = 0
-    player_id: int | None = None
-    game_id: int | None = None
-    guess_id: str | None = None
-    reply_to: int | None = None
-    priority: Priority = Priority.REPLY
-    broadcast_id: int | None = None
-    in_app: bool = False
 
 
 class Notice(NamedTuple):
@@ -126,7 +102,7 @@ def write(
     game_id: int | None = None,
     reply_to: int | None = None,
 ) -> NoticeRef:
-    """Store one notice for ``chat_id``."""
+    """Store one notice without checking its kind or data, as another release might write it."""
     draft = NewNotice(chat_id, kind, data, thread_id, player_id, game_id, None, reply_to)
     return write_many(tx, mint, now, [draft])[0]
 

@@ -9,13 +9,12 @@ running does so in advance. These notices are restored in the same way.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from datetime import datetime, timedelta
-from typing import Any
 
 from sqlalchemy import ColumnElement, Connection, and_, func, or_, select, update
 
-from codemojex.play.outbox import cards, outbox
+from codemojex.play.outbox import cards, kinds, outbox, payloads
 from codemojex.play.outbox.outbox import Notice, as_notice, dump_data
 from codemojex.play.people.pseudonyms import LOWEST_CHAT
 from codemojex.store.schema import UNREADABLE_NOTICES, notices
@@ -45,7 +44,7 @@ def lock_skipped_before(
     """
     query = select(notices).where(_skipped_before(release, now))
     if with_text_form:
-        query = query.where(notices.c.kind.not_in([cards.KIND, "document"]))
+        query = query.where(notices.c.kind.not_in([kinds.CARD.name, kinds.DOCUMENT.name]))
     return [as_notice(row) for row in tx.execute(query.limit(limit).with_for_update(skip_locked=True))]
 
 
@@ -58,13 +57,13 @@ def _skipped_before(release: int, now: datetime) -> ColumnElement[bool]:
     )
 
 
-def restore(tx: Connection, notice: Notice, as_text: Mapping[str, Any] | None = None) -> None:
+def restore(tx: Connection, notice: Notice, as_text: payloads.Text | None = None) -> None:
     """Make a locked notice available to the senders again.
 
     Args:
         as_text: the data of a ``text`` notice that replaces its content.
     """
-    values = {} if as_text is None else {"kind": "text", "data": dump_data(as_text)}
+    values = {} if as_text is None else {"kind": kinds.TEXT.name, "data": dump_data(as_text)}
     tx.execute(update(notices).where(notices.c.id == notice.id).values(unreadable_by=0, **values))
     if notice.failure is not None:
         (outbox.retry if notice.card_id is None else cards.retry)(tx, [notice.id])

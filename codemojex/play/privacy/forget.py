@@ -32,7 +32,7 @@ from sqlalchemy import (
 )
 
 from codemojex.play.lifecycle import scores, settlement
-from codemojex.play.outbox import once, outbox
+from codemojex.play.outbox import kinds, once, outbox
 from codemojex.play.outbox.outbox import PENDING, Mint, NoticeRef, dump_data
 from codemojex.play.people import pseudonyms
 from codemojex.play.people.players import Player
@@ -72,7 +72,6 @@ from codemojex.store.schema import (
 from codemojex.store.statements import in_list, pair_in_list
 
 REASON = "forgotten"
-_NAMES = ("name", "winner")  # the keys of notice data that hold a player's name
 
 
 def erase_notices(tx: Connection, player: Player, pseudonym_id: int, now: datetime) -> None:
@@ -163,7 +162,7 @@ def _anonymize(data: Any, player: Player, pseudonym_id: int) -> Any:
         has_id = player.id in data.values()
         return {
             key: ""
-            if has_id and key in _NAMES and value == player.name
+            if has_id and key in kinds.all_name_fields() and value == player.name
             else _anonymize(value, player, pseudonym_id)
             for key, value in data.items()
         }

@@ -12,8 +12,8 @@ from enum import StrEnum
 
 from sqlalchemy import ColumnElement, Connection, delete, exists, select, update
 
-from codemojex.play.outbox import outbox
-from codemojex.play.outbox.outbox import PENDING, Mint, NewNotice, NoticeRef
+from codemojex.play.outbox import kinds, outbox, payloads
+from codemojex.play.outbox.outbox import PENDING, Mint, NoticeRef
 from codemojex.store.schema import AnyRow, notices, requests
 from codemojex.store.statements import upsert
 
@@ -61,7 +61,7 @@ def ask(tx: Connection, request: Request, now: datetime) -> Request | None:
 def pending(tx: Connection, limit: int) -> list[Request]:
     """Return the requests that can proceed, oldest first. A request waits while its player has an unsent file."""
     unsent_file = select(notices.c.id).where(
-        notices.c.chat_id == requests.c.player_id, PENDING, notices.c.kind == "document"
+        notices.c.chat_id == requests.c.player_id, PENDING, notices.c.kind == kinds.DOCUMENT.name
     )
     query = select(*_COLUMNS).where(~unsent_file.exists()).order_by(requests.c.asked_at, requests.c.player_id)
     return [_as_request(row) for row in tx.execute(query.limit(limit))]
@@ -99,8 +99,13 @@ def send_export_file(
         tx.execute(delete(requests).where(*_matches(request)))
     single_file, part = after is None and not request.files, request.files + 1
     name = "codemojex.json" if single_file else f"codemojex-{part}.json"
-    data = {"name": name, "packed": packed, "part": None if single_file else part, "more": after is not None}
-    return outbox.write_many(tx, mint, now, [NewNotice(request.player_id, "document", data)])
+    data: payloads.Document = {
+        "name": name,
+        "packed": packed,
+        "part": None if single_file else part,
+        "more": after is not None,
+    }
+    return outbox.write_many(tx, mint, now, [kinds.DOCUMENT.to(request.player_id, data)])
 
 
 _COLUMNS = tuple(requests.c[name] for name in Request.__dataclass_fields__)

@@ -19,7 +19,8 @@ from sqlalchemy import Connection, bindparam, case, func, select
 from codemojex.game.calendar import local_day
 from codemojex.game.modes import Mode
 from codemojex.game.rating import INITIAL_RATING, PROVISIONAL_GAMES, Attempt, Puzzle, change
-from codemojex.play.outbox.outbox import NewNotice
+from codemojex.play.outbox import kinds, payloads
+from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.results import points
 from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE, SHARED, month_of
 from codemojex.play.results.standings import PlayerStanding, Standings
@@ -72,7 +73,7 @@ class Recorded(NamedTuple):
     """
 
     questions: list[NewNotice]
-    ratings: dict[tuple[int | None, int], dict[str, int]]
+    ratings: dict[tuple[int | None, int], payloads.RatingChange]
 
 
 def record(tx: Connection, ended: Sequence[Ended], tz: str) -> Recorded:
@@ -112,9 +113,7 @@ def record(tx: Connection, ended: Sequence[Ended], tz: str) -> Recorded:
                 }
                 if rated.games == PROVISIONAL_GAMES and not rated.named:
                     # It names no game, so it is sent even after a game in the Mini App, which cannot ask it.
-                    recorded.questions.append(
-                        NewNotice(standing.player_id, "ranked", {"rating": rated.rating})
-                    )
+                    recorded.questions.append(kinds.RANKED.to(standing.player_id, {"rating": rated.rating}))
     if finish_rows:
         tx.execute(_INSERT_FINISH, finish_rows)
     if sums:

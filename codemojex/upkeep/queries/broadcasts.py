@@ -13,8 +13,8 @@ from datetime import datetime
 
 from sqlalchemy import Connection, bindparam, exists, func, select, update
 
-from codemojex.play.outbox import outbox
-from codemojex.play.outbox.outbox import PENDING, Mint, NewNotice, NoticeRef
+from codemojex.play.outbox import kinds, outbox
+from codemojex.play.outbox.outbox import PENDING, Mint, NoticeRef
 from codemojex.play.outbox.priority import Priority
 from codemojex.play.people.languages import language_for
 from codemojex.play.rooms.rooms import RoomKind
@@ -111,8 +111,8 @@ def queue_batch(tx: Connection, mint: Mint, now: datetime) -> list[NoticeRef]:
     texts: dict[str, str] = json.loads(row.words)
     recipients = tx.execute(_REACHABLE, {"after": row.after, "limit": limit}).all()
     drafts = [
-        NewNotice(
-            player.id, "text", {"text": texts[_language(player)]}, priority=Priority.BULK, broadcast_id=row.id
+        kinds.TEXT.to(
+            player.id, {"text": texts[_language(player)]}, priority=Priority.BULK, broadcast_id=row.id
         )
         for player in recipients
         if _wants_news(player)

@@ -6,7 +6,7 @@ import asyncio
 
 from codemojex.play.aids import coaching
 from codemojex.play.aids.coaching import Question
-from codemojex.play.outbox.outbox import NewNotice
+from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.rooms.games import EndReason
 from emq import mint
 from tests.play.makers import ADA, FAR, NEAR

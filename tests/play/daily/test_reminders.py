@@ -13,7 +13,7 @@ from codemojex.game.streaks import Run
 from codemojex.play.daily import reminders, streaks
 from codemojex.play.daily.streaks import Finish
 from codemojex.play.outbox import outbox
-from codemojex.play.outbox.outbox import NewNotice
+from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.outbox.priority import Priority
 from codemojex.play.people.players import upsert_player
 from codemojex.store import schema

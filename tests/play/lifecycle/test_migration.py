@@ -12,7 +12,7 @@ from sqlalchemy import update
 from codemojex.audit import audit
 from codemojex.play.lifecycle import migration
 from codemojex.play.outbox import cards, once, outbox
-from codemojex.play.outbox.outbox import NewNotice
+from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.rooms import games, preferences, rooms
 from codemojex.play.rooms.games import GameOptions
 from codemojex.play.rooms.preferences import SHARED

@@ -9,7 +9,7 @@ import pytest
 
 from codemojex.monitoring.queries import backlog
 from codemojex.play.outbox import outbox
-from codemojex.play.outbox.outbox import NewNotice
+from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.store import schema
 from tests.play.makers import ADA, BO, FAR, NEAR, T0, mint, rows
 

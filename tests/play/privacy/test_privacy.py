@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import random
 from datetime import timedelta
+from typing import TypedDict
 
 import pytest
 from sqlalchemy import insert, select, update
@@ -15,8 +16,8 @@ from codemojex.play.admission.guesses import Guesses, Source
 from codemojex.play.admission.updates import UpdateKey
 from codemojex.play.aids import drafts
 from codemojex.play.daily import daily, reminders
-from codemojex.play.outbox import once, outbox
-from codemojex.play.outbox.outbox import NewNotice
+from codemojex.play.outbox import kinds, once, outbox
+from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.people import players
 from codemojex.play.people.players import Person
 from codemojex.play.people.pseudonyms import is_pseudonym, mark_of, pseudonym
@@ -265,6 +266,24 @@ async def test_forgetting_an_unusual_name_does_not_corrupt_other_pending_notices
     assert [data.get("symbols") for data in waiting] == [list(NEAR), list(FAR), None]
     assert waiting[2]["text"] == "a null & a % of _"
     assert (waiting[0]["name"], waiting[1]["name"]) == ("", "Bo")
+
+
+async def test_forget_clears_the_name_field_of_a_newly_defined_kind(store, monkeypatch):
+    class Cheer(TypedDict):
+        fan: str
+        fan_id: int
+
+    monkeypatch.setattr(kinds, "KINDS", dict(kinds.KINDS))
+    cheer = kinds.define("cheer", Cheer, name_fields=("fan",))
+    shared_game = await group(store, (ZED, BO))
+    notice = cheer.to(BO.id, {"fan": shared_game.people[ZED.id].name, "fan_id": ZED.id})
+    await store.transact(lambda tx: outbox.write_many(tx, mint, T0, [notice]))
+
+    await _forget(store)
+
+    [data] = [json.loads(row.data) for row in await rows(store, schema.notices) if row.kind == "cheer"]
+    assert data["fan"] == ""
+    assert is_pseudonym(data["fan_id"])
 
 
 async def _request(store, kind, person=ZED):

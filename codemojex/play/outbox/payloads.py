@@ -1,0 +1,258 @@
+"""The data of each kind of notice, as this release writes it. It is stored as JSON.
+
+Readers must not rely on these types, because another release may have written the row. Add fields, but never rename
+one or change its meaning.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any, NotRequired, TypedDict
+
+Markup = Mapping[str, Any] | None
+
+
+class Empty(TypedDict):
+    """A notice whose kind says everything."""
+
+
+class Replacing(TypedDict):
+    """A notice that may replace an earlier message, whose id is in ``edits``."""
+
+    edits: NotRequired[int | None]
+
+
+class Text(Replacing):
+    """A reply that is already rendered as Telegram HTML."""
+
+    text: str
+    markup: NotRequired[Markup]
+
+
+class Picture(TypedDict):
+    """A shared result, with ``text`` as its caption. `outbound.pictures` draws ``card``."""
+
+    text: str
+    card: Mapping[str, Any]
+    markup: Markup
+
+
+class Document(TypedDict):
+    """One file of a data export. ``name`` is the file's name, and ``packed`` its gzipped content in base64."""
+
+    name: str
+    packed: str
+    part: int | None
+    more: bool
+
+
+class CardUpdate(TypedDict, total=False):
+    """How to show a card: ``anew`` as a new message, for the ``last`` time, or at a ``page`` of guesses."""
+
+    anew: bool
+    last: bool
+    page: int
+
+
+class GuessResult(TypedDict):
+    """The feedback for a guess; see `scores.result_data`."""
+
+    name: str
+    player_id: int
+    symbols: list[str]
+    total: int | None
+    percent: int | None
+    exact: int | None
+    misplaced: int | None
+    best: int | None
+    new_best: bool | None
+    hints: int | None
+    rank: int | None
+    of: int | None
+    number: int
+    limit: int
+    mode: str
+    late: bool
+
+
+class DelayedGuesses(TypedDict):
+    """The number of guesses that are stored but cannot be scored yet."""
+
+    guesses: int
+
+
+class GameOutcome(TypedDict):
+    """The part of an ending that is the same for all recipients. ``next``: another round follows."""
+
+    game: int
+    reason: str
+    winner: str | None
+    winner_id: int | None
+    secret: list[str]
+    nonce: str
+    commitment: str
+    mode: str
+    level: str
+    room: str
+    day: str | None
+    next: bool
+
+
+class RatingChange(TypedDict, total=False):
+    """The recipient's new rating and how far it moved, if the game was rated."""
+
+    rating: int
+    moved: int
+
+
+class OwnResult(RatingChange):
+    """The recipient's own result in an ending."""
+
+    you_won: bool
+    guesses: int
+    best: int | None
+    exact: int | None
+    misplaced: int | None
+    hints: int
+    rank: int | None
+    of: int
+
+
+class Ending(GameOutcome, OwnResult):
+    """The end of a game."""
+
+
+class Hint(TypedDict):
+    """A hint, and how many the player has left."""
+
+    symbol: str
+    number: int
+    left: int
+    mode: str
+    in_group: bool
+
+
+class Vote(Replacing):
+    """The votes to give up, and the latest voter. ``voted``: the recipient has voted, in a friends' room."""
+
+    votes: int
+    needed: int
+    game: int
+    name: str
+    player_id: int
+    voted: NotRequired[bool]
+
+
+class Person(TypedDict):
+    """The player whom a notice is about."""
+
+    name: str
+    id: int
+
+
+class Joined(Person):
+    """A new member of a friends' room, the number of members ``here``, and the number that the room ``awaits``."""
+
+    here: int
+    awaits: int | None
+
+
+class Rematch(Person):
+    """A rival and the result to beat, which has the fields of `DuelResult`."""
+
+    theirs: Mapping[str, int]
+
+
+class Duel(Rematch):
+    """Both results of a duel. ``score`` has the fields of `DuelScore`."""
+
+    mine: Mapping[str, int]
+    score: Mapping[str, int]
+
+
+class DailyDone(TypedDict):
+    """A player's finished daily; see `puzzles.FinishedDaily`. ``now`` and ``next_at`` are Unix times."""
+
+    day: str
+    limit: int
+    places: int
+    guesses: Sequence[tuple[int, int]]
+    cracked: bool
+    streak: int
+    best_streak: int
+    hints: int
+    number: int | None
+    game: int | None
+    days: str
+    code: str
+    players: int
+    ahead: int
+    kept: bool
+    reminded: bool
+    today: str
+    now: int
+    next_at: int | None
+
+
+class PlaceFact(TypedDict):
+    """Whether a symbol is at a place, which starts at 1."""
+
+    symbol: str
+    place: int
+    there: bool
+
+
+class CountFact(TypedDict):
+    """How many of these symbols are in the code."""
+
+    symbols: str
+    number: int
+
+
+class CoachTip(Replacing):
+    """The number of codes that are still possible, and one thing that they have in common."""
+
+    left: int
+    fact: PlaceFact | CountFact | None
+
+
+class ReviewedGuess(TypedDict):
+    """The coach's review of one guess; see `coaching.GuessReview`."""
+
+    symbols: str
+    before: int
+    after: int
+    skill: int | None
+    luck: int | None
+    cracked: bool
+    best: str | None
+    out: str
+    misplaced: list[list[str | int]]
+    against: int | None
+
+
+class CoachReview(Replacing):
+    """The coach's review of a game."""
+
+    guesses: list[ReviewedGuess]
+
+
+class ReminderOffer(TypedDict):
+    """The Unix time of the suggested reminder."""
+
+    at: int
+
+
+class Reminder(TypedDict):
+    """A reminder of the daily. ``now`` and ``ends_at`` are Unix times. ``last``: no more follow unless they play."""
+
+    streak: int
+    now: int
+    ends_at: int
+    last: bool
+
+
+class Ranked(TypedDict):
+    """The rating with which a player enters the leaderboard."""
+
+    rating: int
