@@ -32,6 +32,7 @@ from codemojex.play.outbox.priority import Priority
 from codemojex.play.people import players, pseudonyms
 from codemojex.play.people.players import Person, Player
 from codemojex.play.rooms import games, members, rooms
+from codemojex.play.rooms.game_access import may_use_game
 from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.rooms import Room, RoomKind
 
@@ -287,14 +288,14 @@ class Context:
             players.mark_unreachable(self.tx, self.actor.id, self.now)
 
     def _may_play_in(self, room: Room) -> bool:
-        if room.chat_id is not None:
-            return room.chat_id == self.actor.chat.id
-        if not self.actor.private:
-            return False
-        if room.kind is RoomKind.DAILY:
-            return True
-        joined = members.joined_room(self.tx, self.actor.id)
-        return joined is not None and joined.id == room.id
+        actor = self.actor
+        joined = (
+            members.joined_room(self.tx, actor.id) if actor.private and room.kind is RoomKind.LINK else None
+        )
+        is_member = joined is not None and joined.id == room.id
+        return may_use_game(
+            room.kind, room.chat_id, chat_ids=[actor.chat.id], private=actor.private, is_member=is_member
+        )
 
     def _sender(self) -> SenderState:
         cache, player_id = self._cache, self.actor.id

@@ -6,13 +6,13 @@ neither vote nor count towards the majority.
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 from datetime import datetime
 from functools import cache
 from typing import Any
 
-from sqlalchemy import ColumnElement, Connection, bindparam, exists, func, select, union
+from sqlalchemy import ColumnElement, Connection, bindparam, exists, select, union
 
 from codemojex.game.refusals import (
     CannotGiveUpDaily,
@@ -105,13 +105,29 @@ def end(tx: Connection, game_id: int, now: datetime, mint: Mint, tz: str = "UTC"
     return settle(tx, game_id, now, mint, EndReason.GAVE_UP, tz)
 
 
+def eligible_voters(participants: Iterable[int], present: Iterable[int] | None = None) -> set[int]:
+    """Return the players who count in a vote. Forgotten players, who have negative ids, do not.
+
+    Args:
+        participants: the players who have guessed or voted.
+        present: the current members, if the game is in a friends' room.
+    """
+    eligible = {id for id in participants if id > 0}
+    return eligible if present is None else eligible.intersection(present)
+
+
+def tally(voter_ids: set[int], eligible: set[int]) -> Vote:
+    """Count the votes of the eligible players, and how many make a majority."""
+    return Vote(len(voter_ids & eligible), len(eligible) // 2 + 1)
+
+
 def count_votes(tx: Connection, game_ids: Collection[int]) -> dict[int, Vote]:
     """Return the vote count of each of these group games that has any votes."""
     found = {}
     for game_id, voter_ids in voters_of(tx, game_ids).items():
-        playing = _eligible_voters(tx, game_id)
-        if votes := len(voter_ids & playing):
-            found[game_id] = Vote(votes, majority(playing))
+        vote = tally(voter_ids, eligible_voters(_participants(tx, game_id)))
+        if vote.votes:
+            found[game_id] = vote
     return found
 
 
@@ -153,45 +169,29 @@ def _cast_vote(
     locked = lock_game(tx, game.id, now)
     if not locked.open:
         raise NothingToGiveUp
-    playing = _present_voters(tx, game.id, room)
+    present = members.chats_of(tx, room.id) if room.kind is RoomKind.LINK else None
+    eligible = eligible_voters(_participants(tx, game.id), present)
     if player is None:
-        if playing:
+        if eligible:
             raise NotAPlayer
         return Vote(1, 1)
-    if not playing and (admin or player.id == game.opened_by or _is_gone(tx, game.opened_by, room)):
+    if not eligible and (admin or player.id == game.opened_by or _is_gone(tx, game.opened_by, room)):
         return Vote(1, 1)
     if admin:
-        playing.add(player.id)
-    if player.id not in playing:
+        eligible.add(player.id)
+    if player.id not in eligible:
         raise NotYoursToGiveUp
     values = {"game_id": game.id, "player_id": player.id, "voted_at": now}
     new = tx.execute(_insert_vote(tx.dialect.name), values).one_or_none()
     changes.note(tx, changes.game(game.id))
-    vote = _count_votes(tx, game.id, playing)
+    vote = tally(voters(tx, game.id), eligible)
     if new is None and vote.votes < vote.needed:
         raise VoteCounted(vote.votes, vote.needed)
     return vote
 
 
-def _count_votes(tx: Connection, game_id: int, playing: Collection[int]) -> Vote:
-    query = select(func.count()).where(votes.c.game_id == game_id, votes.c.player_id.in_(playing))
-    return Vote(tx.execute(query).scalar_one(), majority(playing))
-
-
-def majority(playing: Collection[int]) -> int:
-    """Return how many of these players must vote to end their game."""
-    return len(playing) // 2 + 1
-
-
-def _present_voters(tx: Connection, game_id: int, room: Room) -> set[int]:
-    """Return the players who may vote and are still present."""
-    played = _eligible_voters(tx, game_id)
-    return played.intersection(members.chats_of(tx, room.id)) if room.kind is RoomKind.LINK else played
-
-
-def _eligible_voters(tx: Connection, game_id: int) -> set[int]:
-    """Return the players who have guessed or voted, except forgotten ones."""
-    return set(tx.execute(_ELIGIBLE_VOTERS, {"game": game_id}).scalars())
+def _participants(tx: Connection, game_id: int) -> Iterable[int]:
+    return tx.scalars(_PARTICIPANTS, {"game": game_id}).all()
 
 
 def _is_gone(tx: Connection, opener_id: int, room: Room) -> bool:
@@ -200,11 +200,8 @@ def _is_gone(tx: Connection, opener_id: int, room: Room) -> bool:
     return is_pseudonym(opener_id) or left
 
 
-_ELIGIBLE_VOTERS = union(
-    *(
-        select(table.c.player_id).where(table.c.game_id == bindparam("game"), table.c.player_id > 0)
-        for table in (guesses, votes)
-    )
+_PARTICIPANTS = union(
+    *(select(table.c.player_id).where(table.c.game_id == bindparam("game")) for table in (guesses, votes))
 )
 _VOTERS = select(votes.c.game_id, votes.c.player_id).where(in_list(votes.c.game_id, "games"))
 

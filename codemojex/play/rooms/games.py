@@ -135,6 +135,14 @@ class GameView:
         """Return whether the game is open and within its time limit."""
         return self.open and (self.closes_at is None or now < self.closes_at)
 
+    def is_playing(self, guesses_used: int, *, finished: bool) -> bool:
+        """Return whether a player is still in the game, regardless of the clock.
+
+        Args:
+            finished: the player's game has ended, although it may be open for others.
+        """
+        return self.open and not finished and guesses_used < self.guess_limit
+
 
 def open_game(
     tx: Connection,

@@ -121,7 +121,7 @@ def card_views(tx: Connection, requested: Collection[Card]) -> dict[int, CardVie
             draft=tuple(row.symbols or ()),
             version=row.version or 0,
             pins=pinned(tx, game, row.player_id) if row.pins else no_pins(game.places),
-            playing=game.open and not row.solved and row.used < game.guess_limit,
+            playing=game.is_playing(row.used, finished=row.solved),
             code=row.code,
             day=row.day,
             vote=vote_counts.get(game.id),

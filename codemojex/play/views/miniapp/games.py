@@ -49,7 +49,7 @@ def snapshots(tx: Connection, seats: Sequence[Seat], now: datetime, tz: str) -> 
             game=game,
             kind=seat.kind,
             day=seat.day,
-            playing=in_time and ending is None and len(own_guesses) < game.guess_limit,
+            playing=in_time and game.is_playing(len(own_guesses), finished=ending is not None),
             guesses=tuple(own_guesses),
             feed=shared_games.feed(seat),
             players=shared_games.players(seat),

@@ -10,6 +10,7 @@ from sqlalchemy import Connection, select
 from codemojex.game.refusals import GameRefused, NoSuchGame, NotYourGame
 from codemojex.play.people.players import full_name
 from codemojex.play.rooms import members
+from codemojex.play.rooms.game_access import may_use_game
 from codemojex.play.rooms.games import COLUMNS, GameView, as_view, is_valid_id
 from codemojex.play.rooms.members import Member
 from codemojex.play.rooms.rooms import RoomKind, supergroups_of
@@ -60,7 +61,8 @@ class Seat(NamedTuple):
 def find(tx: Connection, claims: Sequence[Claim]) -> list[Seat | GameRefused]:
     """Return a seat, `NoSuchGame` or `NotYourGame` for each claim.
 
-    Anyone may use a daily. A game in a friends' room is for its members and, once it is over, for those who played it.
+    The rule is `may_use_game`. Only the player sees the app, so their own games are available from any chat.
+    A former member of a friends' room may still see a finished game that they played.
     A claim for a group also holds for the supergroup that it has become, because the app may have stayed open.
     """
     ids = {claim.game_id for claim in claims if is_valid_id(claim.game_id)}
@@ -87,12 +89,11 @@ def find(tx: Connection, claims: Sequence[Claim]) -> list[Seat | GameRefused]:
         row = rows.get(claim.game_id)
         if row is None:
             return NoSuchGame()
-        if row.kind == RoomKind.LINK:
-            allowed = (row.room_id, claim.player_id) in inside or (row.id, claim.player_id) in played
-        else:
-            chat_ids = claim.player_id, moved.get(claim.chat_id, claim.chat_id)
-            allowed = row.kind == RoomKind.DAILY or row.chat_id in chat_ids
-        if not allowed:
+        chat_ids = claim.player_id, moved.get(claim.chat_id, claim.chat_id)
+        is_member = (row.room_id, claim.player_id) in inside or (row.id, claim.player_id) in played
+        if not may_use_game(
+            RoomKind(row.kind), row.chat_id, chat_ids=chat_ids, private=True, is_member=is_member
+        ):
             return NotYourGame()
         winner = None if row.first_name is None else full_name(row.first_name, row.last_name)
         room_members = present.get(row.room_id, ())

@@ -85,16 +85,14 @@ class SharedGames:
         )
 
     def vote(self, seat: Seat) -> VoteCount | None:
-        """Return the votes to give up, counted as `votes.give_up` counts them."""
+        """Return the votes to give up, or None if there are none that count."""
         voters = self.voters.get(seat.game.id)
         if voters is None:
             return None
         guessers = {id for id, row in self.boards[seat.game.id].items() if row.guesses}
-        playing = {id for id in guessers | voters if id > 0}
-        if seat.kind is GameKind.ROOM:
-            playing &= {member.player_id for member in seat.members}
-        count = len(voters & playing)
-        return VoteCount(count, votes.majority(playing), seat.player_id in voters) if count else None
+        present = [member.player_id for member in seat.members] if seat.kind is GameKind.ROOM else None
+        vote = votes.tally(voters, votes.eligible_voters(guessers | voters, present))
+        return VoteCount(vote.votes, vote.needed, seat.player_id in voters) if vote.votes else None
 
 
 def _board(seat: Seat, standings: Standings) -> dict[int, BoardRow]:

@@ -1,0 +1,26 @@
+"""Who may use a game. The chat and the Mini App share this rule."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from codemojex.play.rooms.rooms import RoomKind
+
+
+def may_use_game(
+    kind: RoomKind, room_chat_id: int | None, *, chat_ids: Collection[int], private: bool, is_member: bool
+) -> bool:
+    """Return whether a player may use a game in a room of this kind.
+
+    A chat's game is used from that chat. The daily is open to everyone, and a game in a friends' room to its members,
+    but neither can be used in front of a group.
+
+    Args:
+        room_chat_id: the room's chat; None for the daily and for a friends' room.
+        chat_ids: the chats that the request speaks for.
+        private: only the player sees the response.
+        is_member: the player counts as a member of this friends' room.
+    """
+    if room_chat_id is not None:
+        return room_chat_id in chat_ids
+    return private and (kind is RoomKind.DAILY or is_member)
