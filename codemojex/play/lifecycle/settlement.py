@@ -343,46 +343,112 @@ def settle_all(
     games = [game for game in games if game.id in causes]
     if not games:
         return SettledGames({}, {}, ())
+    batch = _close_games(tx, games, causes, now)
+    followed = _schedule_next_rounds(tx, batch, now)
+    daily_results = _finish_dailies(tx, batch, now, tz)
+    drafts = [draft for game in games for draft in _final_notices(tx, batch, game, daily_results, followed)]
+    recorded = _record_results(tx, batch, now, tz)
+    drafts = [_with_rating(draft, recorded) for draft in drafts] + recorded.questions
+    drafts += [draft for game in games for draft in duels.endings(tx, game, batch.standings[game.id])]
+    refs = _announce(tx, batch, drafts, now, mint, app_user)
+    return SettledGames(batch.causes, batch.winners, refs)
+
+
+@dataclass(frozen=True, slots=True)
+class _ClosedBatch:
+    """The games that a settlement has closed. The mappings are by game id.
+
+    Attributes:
+        cracks: the winning guesses.
+        scored: the results that this settlement scored.
+        unreported: the results that have no notice yet.
+    """
+
+    games: Sequence[AnyRow]
+    causes: Mapping[int, EndReason]
+    cracks: Mapping[int, AnyRow]
+    last_guess_at: Mapping[int, datetime]
+    standings: Mapping[int, Standings]
+    scored: Sequence[Result]
+    unreported: Sequence[Result]
+    winners: Mapping[int, int]
+
+
+def _close_games(
+    tx: Connection, games: Sequence[AnyRow], causes: Mapping[int, EndReason], now: datetime
+) -> _ClosedBatch:
+    """Score the remaining guesses, close the games, and read their final standings. A crack overrides any cause."""
     scored, cracks = _finish_scoring(tx, games, now)
-    causes |= dict.fromkeys(cracks, EndReason.CRACKED)
+    causes = {**causes, **dict.fromkeys(cracks, EndReason.CRACKED)}
     last_guess_at = close(tx, causes, cracks, now)
     changes.note(tx, *map(changes.game, causes), *(changes.room(game.room_id) for game in games))
     unreported = results_without_notice(tx, causes)
     standings_by_game = standings(tx, causes, [result.id for result in unreported])
     mark_notices_late(tx, [game.id for game in games if _ended_by_crack(game, cracks)], standings_by_game)
-    followed = schedules.schedule_next_rounds(
-        tx, [each for each in games if _is_followed(each, causes[each.id], standings_by_game[each.id])], now
-    )
-    dailies = [result for result in scored if result.day is not None]
-    if dailies:
-        lock_finishers(tx, {result.player_id for result in dailies})
-    finished = puzzles.finish_puzzles(tx, dailies, standings_by_game, now, tz)
-    drafts: list[NewNotice] = []
-    ended: list[Ended] = []
-    for game in games:
-        drafts += result_drafts(
-            [result for result in unreported if result.game_id == game.id], standings_by_game
-        )
-        drafts += [draft for draft in finished if draft.game_id == game.id]
-        crack = cracks.get(game.id)
-        winner = None if crack is None else standings_by_game[game.id].of(crack.player_id)
-        drafts += endings(
-            tx, game, causes[game.id], winner, standings_by_game[game.id], followed=game.id in followed
-        )
-        last = last_guess_at.get(game.id, now)
-        over_at = _ended_at(game, causes[game.id], last, now)
-        winner_id = None if crack is None else crack.player_id
+    winners = {id: crack.player_id for id, crack in cracks.items()}
+    return _ClosedBatch(games, causes, cracks, last_guess_at, standings_by_game, scored, unreported, winners)
+
+
+def _schedule_next_rounds(tx: Connection, batch: _ClosedBatch, now: datetime) -> Collection[int]:
+    """Schedule the rounds that start automatically, and return the ids of the games that they follow."""
+    games = [
+        game for game in batch.games if _is_followed(game, batch.causes[game.id], batch.standings[game.id])
+    ]
+    return schedules.schedule_next_rounds(tx, games, now)
+
+
+def _finish_dailies(tx: Connection, batch: _ClosedBatch, now: datetime, tz: str) -> list[NewNotice]:
+    """Finish the daily of each player whose last guess was only scored now, and return their notices."""
+    results = [result for result in batch.scored if result.day is not None]
+    if results:
+        lock_finishers(tx, {result.player_id for result in results})
+    return puzzles.finish_puzzles(tx, results, batch.standings, now, tz)
+
+
+def _final_notices(
+    tx: Connection,
+    batch: _ClosedBatch,
+    game: AnyRow,
+    daily_results: Sequence[NewNotice],
+    followed: Collection[int],
+) -> list[NewNotice]:
+    """Return a game's last notices in order: unreported results, finished dailies, then the endings."""
+    final_standings, winner_id = batch.standings[game.id], batch.winners.get(game.id)
+    winner = None if winner_id is None else final_standings.of(winner_id)
+    return [
+        *result_drafts([result for result in batch.unreported if result.game_id == game.id], batch.standings),
+        *(draft for draft in daily_results if draft.game_id == game.id),
+        *endings(tx, game, batch.causes[game.id], winner, final_standings, followed=game.id in followed),
+    ]
+
+
+def _record_results(tx: Connection, batch: _ClosedBatch, now: datetime, tz: str) -> seasons.Recorded:
+    """Store each player's result, and update their ratings, seasons and points."""
+    ended = []
+    for game in batch.games:
+        cause, last = batch.causes[game.id], batch.last_guess_at.get(game.id, now)
+        over_at = _ended_at(game, cause, last, now)
         ended.append(
-            Ended(game, winner_id, over_at, max(now, last), standings_by_game[game.id], causes[game.id])
+            Ended(game, batch.winners.get(game.id), over_at, max(now, last), batch.standings[game.id], cause)
         )
-    recorded = seasons.record(tx, ended, tz)
-    drafts = [_with_rating(draft, recorded) for draft in drafts] + recorded.questions
-    drafts += [draft for game in games for draft in duels.endings(tx, game, standings_by_game[game.id])]
-    in_app = _ended_in_app(tx, games, causes, cracks) | {(id, app_user) for id in causes}
+    return seasons.record(tx, ended, tz)
+
+
+def _announce(
+    tx: Connection,
+    batch: _ClosedBatch,
+    drafts: Sequence[NewNotice],
+    now: datetime,
+    mint: Mint,
+    app_user: int | None,
+) -> list[NoticeRef]:
+    """Retire the games' cards and write the notices. A player who ended a game in the Mini App reads them there."""
+    in_app = _ended_in_app(tx, batch.games, batch.causes, batch.cracks) | {
+        (id, app_user) for id in batch.causes
+    }
     drafts = [replace(each, in_app=True) if _is_shown_in_app(each, in_app) else each for each in drafts]
-    refs = cards.retire(tx, mint, now, causes)  # first, so that the endings appear below the cards
-    refs += outbox.write_many(tx, mint, now, drafts)
-    return SettledGames(causes, {id: crack.player_id for id, crack in cracks.items()}, refs)
+    refs = cards.retire(tx, mint, now, batch.causes)  # first, so that the endings appear below the cards
+    return refs + outbox.write_many(tx, mint, now, drafts)
 
 
 def _ended_in_app(
