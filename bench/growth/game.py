@@ -70,7 +70,9 @@ class Workload:
         took["marking as queued"] = await self._write(
             lambda tx: enqueued.mark_enqueued(tx, ids, datetime.now(UTC))
         )
-        took["scoring"] = await self._write(lambda tx: scores.score(tx, ids, datetime.now(UTC), emq.mint))
+        took["scoring"] = await self._write(
+            lambda tx: scores.score(tx, ids, datetime.now(UTC), emq.mint, tz="UTC")
+        )
         began = time.perf_counter()
         while await self._deliver():
             pass
@@ -84,7 +86,9 @@ class Workload:
         took = 0.0
         for id in await self.store.read(lambda tx: _column(tx, query)):
             took += await self._write(
-                lambda tx, id=id: settlement.settle(tx, id, datetime.now(UTC), emq.mint, EndReason.GAVE_UP)  # type: ignore[misc]
+                lambda tx, id=id: settlement.settle(  # type: ignore[misc]
+                    tx, id, datetime.now(UTC), emq.mint, EndReason.GAVE_UP, tz="UTC"
+                )
             )
         await self.open_games()
         return {f"ending {ENDED} games": took}
@@ -105,7 +109,7 @@ class Workload:
         player = Player(player_id_at(index), f"Player {index}", None, None, "en", now, now)
         return {
             "/privacy, forgetting": await self._write(
-                lambda tx: forget.forget(tx, player, "mark", now, emq.mint)
+                lambda tx: forget.forget(tx, player, "mark", now, emq.mint, tz="UTC")
             )
         }
 
@@ -214,7 +218,7 @@ def _read_steps(now: datetime) -> dict[str, Read]:
         "the sweep: not in the queue": lambda tx: enqueued.find_unqueued(tx, 1_000),
         "the sweep: not scored": lambda tx: sweep.stuck_guesses(tx, old, 1_000),
         "the sweep: not sent": sweep.any_missing_notice,
-        "the sweep: not settled": lambda tx: sweep.games_to_settle(tx, now),
+        "the sweep: not settled": lambda tx: sweep.games_to_settle(tx, now, tz="UTC"),
         "the notifier: pending chats": lambda tx: outbox.pending_chats(tx, 1_000),
         "the audit of pending work": audit_pending,
     }

@@ -250,9 +250,7 @@ def _finalize(message: Outgoing, texts: Texts, claimed_at: datetime) -> Outgoing
     return message._replace(text=Html(text), markup=markup, claimed_at=claimed_at)
 
 
-def settle(
-    tx: Connection, outcomes: Sequence[tuple[Outgoing, SendOutcome]], now: datetime, tz: str = "UTC"
-) -> None:
+def settle(tx: Connection, outcomes: Sequence[tuple[Outgoing, SendOutcome]], now: datetime, tz: str) -> None:
     """Record the outcomes of sending messages. Idempotent.
 
     Args:

@@ -299,7 +299,9 @@ async def _add_notice(table, receipts):
 
 
 async def _forget(table, receipts):
-    await table.store.transact(lambda tx: forget.forget(tx, table.people[CY.id], "", table.at(100), mint))
+    await table.store.transact(
+        lambda tx: forget.forget(tx, table.people[CY.id], "", table.at(100), mint, tz="UTC")
+    )
     return []
 
 

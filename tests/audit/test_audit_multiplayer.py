@@ -88,7 +88,7 @@ async def _guess(store, game, symbols, message_id):
         source = Source(ADA.id, message_id, T0)
         admission = Guesses(tx, T0, mint, NO_RATE_LIMIT)
         receipt = admission.submit(game, upsert_player(tx, ADA, T0), list(symbols), source)
-        scores.score(tx, [receipt.id], T0, mint)
+        scores.score(tx, [receipt.id], T0, mint, tz="UTC")
 
     await store.transact(guess)
 
@@ -102,7 +102,7 @@ async def test_settled_daily_has_no_violations(store):
     _, puzzle = await _play_games(store)
     due = T0 + timedelta(days=1)
 
-    await store.transact(lambda tx: settlement.settle(tx, puzzle.id, due, mint))
+    await store.transact(lambda tx: settlement.settle(tx, puzzle.id, due, mint, tz="UTC"))
 
     assert await _violations(store, due) == []
     assert (await rows(store, finishes, game_id=puzzle.id))[0].won

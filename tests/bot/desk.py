@@ -191,7 +191,7 @@ class Desk:
     async def score(self) -> None:
         """Score every queued guess and settle the games that end, as the worker does."""
         ids = [job.id for job in self.queued]
-        scored = await self.store.transact(lambda tx: scores.score(tx, ids, self.now, emq.mint))
+        scored = await self.store.transact(lambda tx: scores.score(tx, ids, self.now, emq.mint, tz="UTC"))
         for game_id in scored.to_settle:
             await self.store.transact(
                 lambda tx, game_id=game_id: settlement.settle(tx, game_id, self.now, emq.mint, tz=self.tz)

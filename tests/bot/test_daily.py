@@ -165,7 +165,7 @@ async def test_verify_proves_the_daily_after_its_day_ends(desk):
     await desk.private(ADA, wrong_guess(game.secret, 1))
     await desk.score()
     desk.now += timedelta(days=1)
-    await desk.store.transact(lambda tx: settlement.settle(tx, game.id, desk.now, emq.mint))
+    await desk.store.transact(lambda tx: settlement.settle(tx, game.id, desk.now, emq.mint, tz="UTC"))
 
     await desk.private(ADA, "/verify")
 

@@ -75,7 +75,7 @@ async def test_claimed_result_is_delivered_if_the_group_migrates_meanwhile(harne
     assert claimed is not None
 
     await harness.store.transact(
-        lambda tx: migration.move_chat(tx, group.id, supergroup.id, harness.clock.now(), mint)
+        lambda tx: migration.move_chat(tx, group.id, supergroup.id, harness.clock.now(), mint, tz="UTC")
     )
     harness.clock.advance(OPTIONS.claim_timeout_s)
     async with harness.running():

@@ -72,7 +72,7 @@ def _play_game(tx, rng, room, playing, ending, now):
         for code in wrong[: rng.randint(0, 2)] + [secret] * (rng.random() < 0.7)
     ]
     scores.score(tx, ids, now, mint, TZ)
-    settlement.settle(tx, game.id, now, mint, ending, TZ)
+    settlement.settle(tx, game.id, now, mint, ending, tz=TZ)
     outbox.mark_delivered(
         tx, list(tx.execute(select(schema.notices.c.id).where(outbox.PENDING)).scalars()), 5, now
     )

@@ -125,14 +125,14 @@ class Table:
     async def score(self, *receipts: Receipt | str, seconds: float = 5) -> scores.ScoredBatch:
         """Score guesses in one batch."""
         ids = [receipt if isinstance(receipt, str) else receipt.id for receipt in receipts]
-        return await self.store.transact(lambda tx: scores.score(tx, ids, self.at(seconds), mint))
+        return await self.store.transact(lambda tx: scores.score(tx, ids, self.at(seconds), mint, tz="UTC"))
 
     async def settle(
         self, cause: games.EndReason | None = None, seconds: float = 6
     ) -> settlement.SettledGame | None:
         """Settle the game."""
         return await self.store.transact(
-            lambda tx: settlement.settle(tx, self.game.id, self.at(seconds), mint, cause)
+            lambda tx: settlement.settle(tx, self.game.id, self.at(seconds), mint, cause, tz="UTC")
         )
 
     async def give_up(
@@ -141,7 +141,7 @@ class Table:
         """Give up the game, or vote to."""
         player = self.people[person.id]
         return await self.store.transact(
-            lambda tx: votes.give_up(tx, self.room, player, self.at(seconds), mint, admin=admin)
+            lambda tx: votes.give_up(tx, self.room, player, self.at(seconds), mint, admin=admin, tz="UTC")
         )
 
     async def row(self) -> Any:

@@ -97,7 +97,7 @@ async def _sweeper(table):
     await table.store.read(backlog.backlog)
     await table.store.read(lambda tx: enqueued.find_unqueued(tx, 10))
     await table.store.read(lambda tx: sweep.stuck_guesses(tx, T0, 10))
-    await table.store.read(lambda tx: sweep.games_to_settle(tx, T0))
+    await table.store.read(lambda tx: sweep.games_to_settle(tx, T0, tz="UTC"))
     await table.store.transact(lambda tx: future_times.reschedule(tx, T0, "UTC", 10))
     await table.store.transact(lambda tx: sweep.write_missing_notices(tx, 10, T0, mint))
     await table.store.transact(lambda tx: retention.delete_old_updates(tx, T0, 10))
@@ -208,7 +208,7 @@ async def _rivals(table):
         room = rooms.enter(tx, ChatRef(BO.id, "private", "Bo"), T0)
         game = challenges.accept(tx, players.upsert_player(tx, BO, T0), room, code, T0, random.Random(1)).game
         challenges.challenge_code_of(tx, game.id)
-        settlement.settle(tx, game.id, T0, mint, EndReason.GAVE_UP)
+        settlement.settle(tx, game.id, T0, mint, EndReason.GAVE_UP, tz="UTC")
         assert rivalries.latest(tx, ADA.id, 5)
         rivalries.pending_rematches(tx, ADA.id, BO.id)
 
@@ -235,7 +235,7 @@ async def _app(table):
 async def _forgotten(table):
     await table.score(*await table.admit((NEAR, ADA)))
     await table.store.read(lambda tx: export(tx, ADA.id))
-    await table.store.transact(lambda tx: forget.forget(tx, table.ada, "mark", T0, mint))
+    await table.store.transact(lambda tx: forget.forget(tx, table.ada, "mark", T0, mint, tz="UTC"))
 
 
 RUNS = [

@@ -142,8 +142,8 @@ async def test_open_games_keep_their_rules_when_levels_are_renamed(old_database,
         view, player = games.game(tx, id), players.known_player(tx, 1)
         admission = Guesses(tx, MONDAY, mint, Limits(per_second=0))
         receipt = admission.submit(view, player, list(SECRET), Source(1, id, MONDAY))
-        scores.score(tx, [receipt.id], MONDAY, mint)
-        settled = settlement.settle(tx, id, MONDAY, mint)
+        scores.score(tx, [receipt.id], MONDAY, mint, tz="UTC")
+        settled = settlement.settle(tx, id, MONDAY, mint, tz="UTC")
         return view.level, view.places, len(view.keyboard.chars), settled.winner_id
 
     played = [await store.transact(lambda tx, id=id: crack(tx, id)) for id in (1, 2, 3)]

@@ -117,15 +117,15 @@ async def test_timed_out_cracked_and_exhausted_games_are_due_for_settlement(stor
     await crowd.score(*await crowd.admit((NEAR, ADA)))
 
     due_now = [cracked.game.id, exhausted.game.id]
-    assert await _read(timed, sweep.games_to_settle, T0 + timedelta(seconds=59)) == sorted(due_now)
-    assert await _read(timed, sweep.games_to_settle, T0 + timedelta(seconds=60)) == sorted(
+    assert await _read(timed, sweep.games_to_settle, T0 + timedelta(seconds=59), "UTC") == sorted(due_now)
+    assert await _read(timed, sweep.games_to_settle, T0 + timedelta(seconds=60), "UTC") == sorted(
         [timed.game.id, *due_now]
     )
 
     for table in (timed, cracked, exhausted):
         assert await table.settle(seconds=60) is not None
 
-    assert await _read(timed, sweep.games_to_settle, T0 + timedelta(seconds=60)) == []
+    assert await _read(timed, sweep.games_to_settle, T0 + timedelta(seconds=60), "UTC") == []
 
 
 async def test_a_scored_guess_without_a_notice_gets_one(table):

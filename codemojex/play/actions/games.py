@@ -227,7 +227,9 @@ def discard_unplayed(ctx: Context, room: Room) -> bool:
     """Close the room's open game if it has no guesses and is not a challenge. Return whether there was one."""
     game_id = games.unplayed(ctx.tx, room)
     if game_id is not None:
-        ended = settlement.settle(ctx.tx, game_id, ctx.now, ctx.rules.mint, EndReason.REPLACED, ctx.rules.tz)
+        ended = settlement.settle(
+            ctx.tx, game_id, ctx.now, ctx.rules.mint, EndReason.REPLACED, tz=ctx.rules.tz
+        )
         if ended is not None:
             ctx.announce(*ended.notices)
         ctx.session.cache.games.clear()

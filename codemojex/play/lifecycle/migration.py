@@ -48,9 +48,7 @@ class MovedChat:
     notices: list[NoticeRef] = field(default_factory=list)
 
 
-def move_chat(
-    tx: Connection, old: int, new: int, now: datetime, mint: Mint, tz: str = "UTC"
-) -> MovedChat | None:
+def move_chat(tx: Connection, old: int, new: int, now: datetime, mint: Mint, tz: str) -> MovedChat | None:
     """Move all data from the chat id ``old`` to ``new``.
 
     If both chats have an open game, the old chat's game continues and the other is settled.
@@ -69,7 +67,7 @@ def move_chat(
     for old_room in old_rooms:
         new_room = rooms_.enter(tx, ChatRef(new, _SUPERGROUP, old_room.title, old_room.thread_id), now)
         conflict = _conflicting_game(tx, old_room, new_room)
-        settled = conflict and settlement.settle(tx, conflict, now, mint, EndReason.MOVED, tz)
+        settled = conflict and settlement.settle(tx, conflict, now, mint, EndReason.MOVED, tz=tz)
         refs += settled.notices if settled else []
         _merge(tx, new_room, old_room)
     moved += [_move_scope(tx, table, old, new) for table in (seasons, points, sums)]

@@ -107,7 +107,7 @@ def plan_daily(tx: Connection, room: Room, now: datetime, tz: str) -> None:
 
 
 def run_scheduled(
-    tx: Connection, scheduled: Scheduled, now: datetime, mint: Mint, opening: AutoStartConfig, tz: str = "UTC"
+    tx: Connection, scheduled: Scheduled, now: datetime, mint: Mint, opening: AutoStartConfig, tz: str
 ) -> list[NoticeRef]:
     """Carry out a scheduled start, unless another process already has, and return the resulting notices.
 

@@ -165,7 +165,7 @@ class ScoredBatch:
     to_settle: set[int]
 
 
-def score(tx: Connection, ids: Sequence[str], now: datetime, mint: Mint, tz: str = "UTC") -> ScoredBatch:
+def score(tx: Connection, ids: Sequence[str], now: datetime, mint: Mint, tz: str) -> ScoredBatch:
     """Score the guesses ``ids`` and write their notices.
 
     The notices of a crack and of later guesses are left to the settlement, which knows who won. A crack of the daily

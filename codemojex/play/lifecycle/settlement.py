@@ -308,8 +308,8 @@ def settle(
     now: datetime,
     mint: Mint,
     cause: EndReason | None = None,
-    tz: str = "UTC",
     *,
+    tz: str,
     app_user: int | None = None,
 ) -> SettledGame | None:
     """End a game because of ``cause``, a crack, its time limit, the end of its day, or its last guess.
@@ -321,7 +321,7 @@ def settle(
     Returns:
         None, with nothing changed, if the game has no reason to end or has already ended.
     """
-    settled = settle_all(tx, [game_id], now, mint, cause, tz, app_user=app_user)
+    settled = settle_all(tx, [game_id], now, mint, cause, tz=tz, app_user=app_user)
     if game_id not in settled.causes:
         return None
     return SettledGame(game_id, settled.causes[game_id], settled.winners.get(game_id), list(settled.notices))
@@ -333,8 +333,8 @@ def settle_all(
     now: datetime,
     mint: Mint,
     cause: EndReason | None = None,
-    tz: str = "UTC",
     *,
+    tz: str,
     app_user: int | None = None,
 ) -> SettledGames:
     """Settle each of these games that has a reason to end; see `settle`."""

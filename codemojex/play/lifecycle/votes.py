@@ -57,7 +57,7 @@ def give_up(
     *,
     admin: bool = False,
     in_app: bool = False,
-    tz: str = "UTC",
+    tz: str,
 ) -> SettledGame | Vote:
     """End a room's open game, or vote to. A correct guess admitted earlier still wins.
 
@@ -87,13 +87,13 @@ def give_up(
         if vote.votes < vote.needed:
             return vote
     app_user = player.id if in_app and player is not None else None
-    settled = settle(tx, game.id, now, mint, EndReason.GAVE_UP if in_time else None, tz, app_user=app_user)
+    settled = settle(tx, game.id, now, mint, EndReason.GAVE_UP if in_time else None, tz=tz, app_user=app_user)
     if settled is None:
         raise NothingToGiveUp
     return settled
 
 
-def end(tx: Connection, game_id: int, now: datetime, mint: Mint, tz: str = "UTC") -> SettledGame | None:
+def end(tx: Connection, game_id: int, now: datetime, mint: Mint, tz: str) -> SettledGame | None:
     """End an open game as given up, without a vote. Return None if it is not open or is a daily.
 
     Args:
@@ -102,7 +102,7 @@ def end(tx: Connection, game_id: int, now: datetime, mint: Mint, tz: str = "UTC"
     kind = select(schema.rooms.c.kind).join(schema.games).where(schema.games.c.id == game_id)
     if tx.scalar(kind) in (None, RoomKind.DAILY):
         return None
-    return settle(tx, game_id, now, mint, EndReason.GAVE_UP, tz)
+    return settle(tx, game_id, now, mint, EndReason.GAVE_UP, tz=tz)
 
 
 def eligible_voters(participants: Iterable[int], present: Iterable[int] | None = None) -> set[int]:

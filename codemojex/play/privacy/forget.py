@@ -204,9 +204,7 @@ _PSEUDONYMIZED_COLUMNS: tuple[Column[int | None] | Column[int], ...] = (
 _DELETED_TABLES: tuple[Table, ...] = (pins, notes, members, entrants, seasons, requests, days, reminders)
 
 
-def forget(
-    tx: Connection, player: Player, mark: str, now: datetime, mint: Mint, tz: str = "UTC"
-) -> ForgottenPlayer:
+def forget(tx: Connection, player: Player, mark: str, now: datetime, mint: Mint, tz: str) -> ForgottenPlayer:
     """Forget a person, so that no row of any table holds their id, name or settings.
 
     Their solo game is given up. Shared games, open or finished, keep their guesses under a pseudonym. Rows that the
@@ -406,6 +404,6 @@ def _finish_games(tx: Connection, player: Player, now: datetime, mint: Mint, tz:
     )
     causes |= dict.fromkeys(tx.execute(solo_games).scalars(), EndReason.GAVE_UP)
     for game_id, cause in causes.items():
-        settled = settlement.settle(tx, game_id, now, mint, cause, tz)
+        settled = settlement.settle(tx, game_id, now, mint, cause, tz=tz)
         refs += [] if settled is None else settled.notices
     return refs

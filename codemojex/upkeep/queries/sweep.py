@@ -141,7 +141,7 @@ def _select_unsettled() -> AnySelect:
 _UNSETTLED = _select_unsettled()
 
 
-def games_to_settle(tx: Connection, now: datetime, tz: str = "UTC") -> list[int]:
+def games_to_settle(tx: Connection, now: datetime, tz: str) -> list[int]:
     """Return the ids of the open games that are due to end. Pass each to `settlement.settle`.
 
     Args:

@@ -64,8 +64,8 @@ class Table:
             waiting = select(schema.guesses.c.id).where(schema.guesses.c.scored_at.is_(None))
             if ids := list(tx.scalars(waiting)):
                 scores.score(tx, ids, now, mint, "UTC")
-            if due := sweep.games_to_settle(tx, now):
-                settlement.settle_all(tx, due, now, mint)
+            if due := sweep.games_to_settle(tx, now, tz="UTC"):
+                settlement.settle_all(tx, due, now, mint, tz="UTC")
 
         await self.runner.store.transact(work)
 

@@ -54,7 +54,7 @@ async def _guess(store, game, symbols, person=ADA, *, at=T0):
         player = upsert_player(tx, person, T0)
         source = Source(person.id, next(_message_ids), at)
         receipt = Guesses(tx, at, mint, NO_RATE_LIMIT).submit(game, player, list(symbols), source)
-        return scores.score(tx, [receipt.id], at, mint)
+        return scores.score(tx, [receipt.id], at, mint, tz="UTC")
 
     return await store.transact(guess)
 
@@ -139,7 +139,7 @@ async def test_daily_is_due_for_settlement_after_its_grace_period_until_settled(
     assert await _due(store, due - timedelta(seconds=1)) == []
     assert await _due(store, due) == [game.id]
 
-    settled = await store.transact(lambda tx: settlement.settle(tx, game.id, due, mint))
+    settled = await store.transact(lambda tx: settlement.settle(tx, game.id, due, mint, tz="UTC"))
     assert settled.cause is EndReason.DAY_OVER
     assert await _due(store, due) == []
 
@@ -161,7 +161,7 @@ async def test_crack_does_not_end_the_daily_for_others(store):
     game = await _today(store)
     await _finish(store, game)
     later = T0 + timedelta(hours=1)
-    assert await store.read(lambda tx: sweep.games_to_settle(tx, later)) == []
+    assert await store.read(lambda tx: sweep.games_to_settle(tx, later, tz="UTC")) == []
     assert (await rows(store, schema.games))[0].state == "open"
 
 
@@ -172,7 +172,7 @@ async def test_the_earliest_crack_wins_when_the_day_is_over(store):
     await _finish(store, game, BO)
 
     due = MIDNIGHT + daily.GRACE
-    await store.transact(lambda tx: settlement.settle(tx, game.id, due, mint))
+    await store.transact(lambda tx: settlement.settle(tx, game.id, due, mint, tz="UTC"))
 
     [row] = await rows(store, schema.games)
     assert (row.winner_id, row.closed_reason) == (ADA.id, "cracked")
@@ -230,7 +230,7 @@ async def test_finishing_the_daily_routes_guesses_to_the_private_room(store, how
 async def test_guess_for_a_closed_daily_raises_day_over_and_is_not_rerouted(store):
     game = await _today(store)
     await _begin(store)
-    await store.transact(lambda tx: settlement.settle(tx, game.id, MIDNIGHT + daily.GRACE, mint))
+    await store.transact(lambda tx: settlement.settle(tx, game.id, MIDNIGHT + daily.GRACE, mint, tz="UTC"))
 
     # A message from that day arrives hours later.
     with pytest.raises(DayOver):
@@ -287,7 +287,7 @@ async def test_daily_has_no_shared_result_while_a_guess_is_unscored(store):
     receipt = await store.transact(admit)
 
     assert await _shared(store) is None
-    await store.transact(lambda tx: scores.score(tx, [receipt.id], T0, mint))
+    await store.transact(lambda tx: scores.score(tx, [receipt.id], T0, mint, tz="UTC"))
     assert (await _shared(store)).streak == 1
 
 
@@ -304,5 +304,5 @@ async def test_secret_is_revealed_only_when_the_day_is_over(store):
     game = await _today(store)
     await _finish(store, game)
     assert (await store.read(lambda tx: games.game(tx, game.id))).secret is None
-    await store.transact(lambda tx: settlement.settle(tx, game.id, MIDNIGHT + daily.GRACE, mint))
+    await store.transact(lambda tx: settlement.settle(tx, game.id, MIDNIGHT + daily.GRACE, mint, tz="UTC"))
     assert (await store.read(lambda tx: games.game(tx, game.id))).secret is not None

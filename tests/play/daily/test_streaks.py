@@ -87,7 +87,7 @@ async def _crack(store, day):
 
 
 async def _score(store, id):
-    await store.transact(lambda tx: score(tx, [id], T0 + timedelta(days=9), mint))
+    await store.transact(lambda tx: score(tx, [id], T0 + timedelta(days=9), mint, tz="UTC"))
 
 
 @pytest.mark.parametrize("order", list(itertools.permutations(range(3))))

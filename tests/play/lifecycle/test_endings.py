@@ -141,7 +141,7 @@ async def test_season_month_follows_the_daily_time_zone(store):
     # At noon UTC on December 31, it is already January in Kiritimati.
     await store.transact(
         lambda tx: settlement.settle(
-            tx, table.game.id, table.at(30 * 86_400), mint, EndReason.GAVE_UP, "Pacific/Kiritimati"
+            tx, table.game.id, table.at(30 * 86_400), mint, EndReason.GAVE_UP, tz="Pacific/Kiritimati"
         )
     )
 

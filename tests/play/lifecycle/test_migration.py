@@ -25,7 +25,7 @@ LATER = T0 + timedelta(minutes=1)
 
 
 async def _move(store, old=OLD, new=NEW):
-    return await store.transact(lambda tx: migration.move_chat(tx, old, new, LATER, mint))
+    return await store.transact(lambda tx: migration.move_chat(tx, old, new, LATER, mint, tz="UTC"))
 
 
 async def _enter(store, chat_id, title="Fruit"):

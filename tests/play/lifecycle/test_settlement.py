@@ -101,7 +101,7 @@ async def test_game_without_a_reason_to_end_stays_open(table):
 
 
 async def test_settling_an_unknown_game_returns_none(store):
-    assert await store.transact(lambda tx: settlement.settle(tx, 99, T0, mint)) is None
+    assert await store.transact(lambda tx: settlement.settle(tx, 99, T0, mint, tz="UTC")) is None
 
 
 async def test_an_earlier_crack_that_is_scored_later_wins(store):

@@ -152,7 +152,9 @@ async def test_remaining_member_can_end_a_game_whose_opener_and_players_have_lef
 
 async def test_any_member_can_end_a_game_whose_opener_was_forgotten(store):
     table = await group(store)
-    await table.store.transact(lambda tx: forget.forget(tx, table.people[ADA.id], "mark", table.at(3), mint))
+    await table.store.transact(
+        lambda tx: forget.forget(tx, table.people[ADA.id], "mark", table.at(3), mint, tz="UTC")
+    )
     assert isinstance(await table.give_up(BO), SettledGame)
 
 

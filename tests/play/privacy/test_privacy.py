@@ -56,7 +56,7 @@ IDENTIFIERS = ("5000000777", "Zed", "Quux", "zedquux")
 async def _forget(store, person=ZED):
     def forget(tx):
         player = players.upsert_player(tx, person, LATER)
-        return forget_.forget(tx, player, mark_of(person.id, b"key"), LATER, mint)
+        return forget_.forget(tx, player, mark_of(person.id, b"key"), LATER, mint, tz="UTC")
 
     return await store.transact(forget)
 

@@ -87,7 +87,7 @@ async def test_chat_migration_merges_points(store):
     await _award(store, {1: 300, 2: 200})
     await _award(store, {1: 50}, SUPERGROUP)
 
-    await store.transact(lambda tx: migration.move_chat(tx, GROUP, SUPERGROUP, T0, mint))
+    await store.transact(lambda tx: migration.move_chat(tx, GROUP, SUPERGROUP, T0, mint, tz="UTC"))
 
     assert [row.points for row in (await _board(store, SUPERGROUP)).rows] == [350, 200]
     assert await rows(store, schema.points, scope=GROUP) == []

@@ -76,10 +76,12 @@ class App:
     async def work(self, *, settle=True):
         """Score the dispatched guesses and settle their games, as the worker does."""
         ids = [job.id for job in self.dispatched.guesses]
-        batch = await self.store.transact(lambda tx: scores.score(tx, ids, T0, emq.mint))
+        batch = await self.store.transact(lambda tx: scores.score(tx, ids, T0, emq.mint, tz="UTC"))
         if settle:
             self.dispatched.guesses.clear()
-            await self.store.transact(lambda tx: settlement.settle_all(tx, batch.to_settle, T0, emq.mint))
+            await self.store.transact(
+                lambda tx: settlement.settle_all(tx, batch.to_settle, T0, emq.mint, tz="UTC")
+            )
 
     async def coach(self, kind="coach_reviews"):
         """Answer the one pending question, as the coach's worker does."""

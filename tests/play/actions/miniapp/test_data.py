@@ -71,7 +71,7 @@ async def test_app_data_is_exported_and_forgotten(app):
     exported = (await app.store.read(lambda tx: export(tx, ADA.id))).rows
     mark = app.runner.rules.mark(ADA.id)
     await app.store.transact(
-        lambda tx: forget.forget(tx, players.known_player(tx, ADA.id), mark, T0, emq.mint)
+        lambda tx: forget.forget(tx, players.known_player(tx, ADA.id), mark, T0, emq.mint, tz="UTC")
     )
     session, seen = await app.run(ADA, views.session), await app.see(ADA, daily)
 
@@ -120,7 +120,7 @@ async def test_forgetting_a_player_refreshes_the_views_that_show_their_name(app)
 
     def forget_ada(tx):
         changes.collect(tx, topics)
-        forget.forget(tx, players.known_player(tx, ADA.id), "mark", T0, emq.mint)
+        forget.forget(tx, players.known_player(tx, ADA.id), "mark", T0, emq.mint, tz="UTC")
 
     await app.store.transact(forget_ada)
 

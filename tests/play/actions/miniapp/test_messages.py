@@ -118,7 +118,9 @@ async def test_a_timeout_reaches_the_chat(app):
     game_id = await app.solo(options=replace(HARD, minutes=1))
     await app.guess(ADA, game_id, NEAR)
 
-    await app.store.transact(lambda tx: settlement.settle(tx, game_id, T0 + timedelta(minutes=1), emq.mint))
+    await app.store.transact(
+        lambda tx: settlement.settle(tx, game_id, T0 + timedelta(minutes=1), emq.mint, tz="UTC")
+    )
 
     assert await app.deliver() == {ADA.id: ["ended"]}
 

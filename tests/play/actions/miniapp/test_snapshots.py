@@ -148,7 +148,9 @@ async def test_the_daily_ends_for_each_player_when_they_finish_it(app):
     stats = await app.run(ADA, views.stats)
     assert (stats.games, stats.streak, stats.distribution) == (1, 1, [(1, 1)])
 
-    await app.store.transact(lambda tx: settlement.settle(tx, game_id, T0 + timedelta(days=2), emq.mint))
+    await app.store.transact(
+        lambda tx: settlement.settle(tx, game_id, T0 + timedelta(days=2), emq.mint, tz="UTC")
+    )
     rated, unfinished = (await app.see(ADA, game_id)).ending, (await app.see(CY, game_id)).ending
     assert (rated.won, rated.rating.change > 0) == (True, True)
     assert (unfinished.reason, unfinished.winner, unfinished.can_share) == (EndReason.DAY_OVER, None, False)
