@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 import atexit
 import ctypes
+import gc
 import os
 import runpy
 import signal
@@ -20,12 +21,19 @@ from multiprocessing.process import BaseProcess
 from pathlib import Path
 
 import psycopg  # noqa: F401
+import sqlalchemy.dialects.postgresql  # noqa: F401
 import uvloop  # noqa: F401
 
+import codemojex.cli.main
 import codemojex.cli.players
 import codemojex.local.telegram.server
 import codemojex.process.bot
 import codemojex.process.run  # noqa: F401
+from codemojex.config.locales import LANGUAGES
+from codemojex.texts import texts_in
+
+for _language in LANGUAGES:
+    texts_in(_language)  # parses its catalog
 
 _PR_SET_PDEATHSIG = 1
 
@@ -121,6 +129,7 @@ def _state(stat: Path) -> str:
 def _run(words: Sequence[str], environment: Mapping[str, str], folder: Path, log: Path) -> None:
     """In the child, detach from the parent, except for dying with it, and run the program."""
     ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
+    gc.freeze()  # collecting the inherited objects would copy all their memory pages
     os.setsid()
     out = os.open(log, os.O_WRONLY | os.O_APPEND)
     for number, other in ((0, os.open(os.devnull, os.O_RDONLY)), (1, out), (2, out)):
