@@ -1,7 +1,7 @@
 # Development and CI tasks. Unless a target says otherwise, it needs only Python 3.11 or later and make.
 
 .DEFAULT_GOAL := help
-.PHONY: help install play test test-all test-lowest test-python coverage faults soak soak-workers lint lint-js types docs reference bench bench-peers bench-growth audit-deps clean picture screenshots freeze-release test-release previous-release
+.PHONY: help install play test test-all test-lowest test-python coverage faults soak soak-workers style lint lint-js types docs reference bench bench-peers bench-growth audit-deps clean picture screenshots freeze-release test-release previous-release
 
 # The first Python on PATH that is new enough.
 PYTHON ?= $(shell for p in python3.11 python3 python3.12 python3.13 python3.14; do \
@@ -69,35 +69,37 @@ play: $(VENV)/runs ## Play in this terminal, without a token or servers. ARGS=--
 unexport PYTHONDONTWRITEBYTECODE
 
 # Expensive tests are marked by the fixtures they use; see tests/tiers.py. Tests named in ARGS always run.
-EXPENSIVE := (matrix or process or browser or slow or again)
+SLOW := matrix or process or browser or slow or again
+EXPENSIVE := ($(SLOW) or flow)
 NAMED := $(findstring tests/,$(ARGS))
 PYTEST := -m pytest --dist worksteal
-QUICK_TESTS = $(PYTEST) -n $(or $(TEST_JOBS),$(shell expr $(CORES) + 1)) $(if $(NAMED),,-m "smoke or not $(EXPENSIVE)")
+TESTS_WITHOUT = $(PYTEST) -n $(or $(TEST_JOBS),$(CORES)) $(if $(NAMED),,-m "smoke or not ($(1))")
+QUICK_TESTS_AND_FLOWS = $(call TESTS_WITHOUT,$(SLOW))
 
-test: $(VENV)/tests lint ## Install dependencies, lint, and run the quick tests.
-	@$(BIN)/python $(QUICK_TESTS) --durations 5 --durations-min 1 $(ARGS)
+test: $(VENV)/tests style ## Install dependencies, check the style, and run the quick tests.
+	@$(BIN)/python $(call TESTS_WITHOUT,$(EXPENSIVE)) --durations 5 --durations-min 1 $(ARGS)
 
-test-all: $(VENV)/tests previous-release $(if $(NPM),$(JS_TOOLS)) $(if $(NAMED),,test) ## Run all tests, including each server and database, real processes and a browser.
+test-all: $(VENV)/tests previous-release $(if $(NPM),$(JS_TOOLS)) $(if $(NAMED),,lint test) ## Lint, and run all tests, including each server and database, real processes and a browser.
 	@$(BIN)/python $(PYTEST) -n $(or $(TEST_JOBS),$(shell expr 2 \* $(CORES))) $(if $(NAMED),,-m "not smoke and $(EXPENSIVE)") --durations 40 --durations-min 5 $(ARGS)
 
 # These three create their environment under build/ on every run, and leave $(VENV) as it is.
 UV := $(BIN)/uv --quiet
 PINS_TEST := tests/security/test_dependencies.py::test_installed_packages_match_the_pins
 
-test-lowest: $(VENV)/tests ## Run the quick tests on the lowest dependency versions that pyproject.toml allows.
+test-lowest: $(VENV)/tests ## Run the quick tests and flows on the lowest dependency versions that pyproject.toml allows.
 	@$(UV) venv --clear --python $(BIN)/python build/$@
 	@$(UV) pip install --python build/$@ --resolution lowest-direct -r pyproject.toml --all-extras -e .
-	@build/$@/bin/python $(QUICK_TESTS) --deselect $(PINS_TEST) $(ARGS)
+	@build/$@/bin/python $(QUICK_TESTS_AND_FLOWS) --deselect $(PINS_TEST) $(ARGS)
 
-test-python: $(VENV)/tests ## Run the quick tests on another Python: WITH=3.14, or the path of an interpreter.
+test-python: $(VENV)/tests ## Run the quick tests and flows on another Python: WITH=3.14, or the path of an interpreter.
 	@$(UV) venv --clear --python $(or $(WITH),3.14) build/$@
 	@$(UV) pip install --python build/$@ -r requirements-dev.txt -e .
-	@build/$@/bin/python $(QUICK_TESTS) $(ARGS)
+	@build/$@/bin/python $(QUICK_TESTS_AND_FLOWS) $(ARGS)
 
-coverage: $(VENV)/tests ## Measure the coverage of the quick tests, and write build/coverage/html/index.html.
+coverage: $(VENV)/tests ## Measure the coverage of the quick tests and flows, and write build/coverage/html/index.html.
 	@$(UV) venv --clear --python $(BIN)/python build/$@
 	@$(UV) pip install --python build/$@ -r requirements-dev.txt "pytest-cov>=7,<8" -e .
-	@build/$@/bin/python $(QUICK_TESTS) --cov --cov-report term:skip-covered --cov-report html $(ARGS)
+	@build/$@/bin/python $(QUICK_TESTS_AND_FLOWS) --cov --cov-report term:skip-covered --cov-report html $(ARGS)
 
 faults: $(VENV)/tests previous-release $(if $(NPM),$(JS_TOOLS)) ## Run fault injection: kill processes and drop connections at every step.
 	@FAULTS=1 $(BIN)/python -m pytest -n 2 tests/faults $(ARGS)
@@ -108,9 +110,11 @@ soak: $(VENV)/tests ## Run simulated players under random faults for MINUTES=10.
 soak-workers: $(VENV)/tests ## Run emq workers on random jobs, with crashes and restarts, for MINUTES=10 from SEED=1.
 	@$(BIN)/python -m tests.faults.workers --minutes $(or $(MINUTES),10) --seed $(or $(SEED),1)
 
-lint: $(VENV)/tests ## Check style, types and import rules.
+style: $(VENV)/tests
 	@$(BIN)/ruff check .
 	@$(BIN)/ruff format --check .
+
+lint: style ## Check style, types and import rules.
 	@$(BIN)/mypy --num-workers auto || { test $$? = 2 && $(BIN)/mypy; } # its workers time out on a busy machine
 	@$(BIN)/lint-imports
 

@@ -1,4 +1,4 @@
-"""Fixtures every test may use: the queue servers, and a queue name of the test's own."""
+"""Fixtures for all tests: queue servers and a unique queue name."""
 
 from __future__ import annotations
 
@@ -35,12 +35,12 @@ def pytest_configure() -> None:
 
 @pytest.fixture(scope="session")
 def starts_processes() -> None:
-    """Asked for by what starts processes that others do not share; marks its tests, see `tiers`."""
+    """Declare that a test starts processes of its own; see `tiers`."""
 
 
 @pytest.fixture
 def short_folder() -> Iterator[Path]:
-    """An empty folder with a name short enough for a unix socket; gone after the test."""
+    """An empty folder with a name short enough for a unix socket; deleted after the test."""
     folder = Path(tempfile.mkdtemp(prefix="emq-"))
     yield folder
     shutil.rmtree(folder, ignore_errors=True)
@@ -58,19 +58,19 @@ def _shared_server(kind: Kind) -> Iterator[str]:
 
 @pytest.fixture(scope="session")
 def redis7_url() -> Iterator[str]:
-    """A Redis 7 of this test process: share it, use queues of your own, never flush."""
+    """A Redis 7 shared by this process's tests. Use the `queue` fixture, and never flush it."""
     yield from _shared_server(Kind.REDIS7)
 
 
 @pytest.fixture(scope="session")
 def valkey_url() -> Iterator[str]:
-    """An embedded Valkey of this test process: share it, use queues of your own, never flush."""
+    """An embedded Valkey shared by this process's tests. Use the `queue` fixture, and never flush it."""
     yield from _shared_server(Kind.VALKEY)
 
 
 @pytest.fixture(scope="session")
 def fakeredis_url() -> Iterator[str]:
-    """A fakeredis server of this test process: share it, use queues of your own, never flush."""
+    """A fakeredis server shared by this process's tests. Use the `queue` fixture, and never flush it."""
     yield from _shared_server(Kind.FAKEREDIS)
 
 
@@ -88,13 +88,13 @@ def server_url(server_kind: Kind, request: pytest.FixtureRequest) -> str:
 
 @pytest.fixture(params=[Kind.REDIS7, Kind.VALKEY], ids=str)
 def real_server_url(request: pytest.FixtureRequest) -> str:
-    """The shared Redis 7, then the shared Valkey: for what fakeredis cannot do."""
+    """The shared Redis 7, then the shared Valkey: for features that fakeredis lacks."""
     return str(request.getfixturevalue(f"{request.param}_url"))
 
 
 @pytest.fixture
 def queue() -> str:
-    """A queue name nobody else uses."""
+    """A unique queue name."""
     return f"t.{uuid.uuid4().hex[:16]}"
 
 

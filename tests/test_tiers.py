@@ -1,4 +1,4 @@
-"""The tests that `make test` leaves out or takes in by name are tests there are."""
+"""The tests that the tier lists name exist."""
 
 from __future__ import annotations
 

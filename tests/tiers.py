@@ -1,7 +1,6 @@
-"""Which tests `make test` runs: what a test asks for says what it costs, and nobody marks one by hand.
+"""Mark expensive tests by the fixtures that they use, so that nobody has to mark them by hand.
 
-`make test` runs the tests without a mark, and `SMOKE`, so every function that needs nothing dear
-runs; `make test-all` runs everything.
+`make test` runs the unmarked tests and `SMOKE`. `make test-all` runs everything.
 """
 
 from __future__ import annotations
@@ -18,15 +17,16 @@ import pytest
 from codemojex.concurrency.runtime import reduced_gc
 
 MARKS = {
-    "matrix": "runs on another queue server than Valkey, or on another database than SQLite",
-    "process": "starts processes of its own",
-    "browser": "looks at the page in Chromium",
-    "slow": "takes more than a second without any of that; tests/slow.txt names these",
-    "again": "is a flow or a use case once more, with another value",
-    "smoke": "is in `make test` whatever it costs; tests/tiers.py names these",
+    "matrix": "uses a queue server other than Valkey, or a database other than SQLite",
+    "process": "starts its own processes",
+    "browser": "needs Chromium",
+    "slow": "takes more than a second for another reason; listed in tests/slow.txt",
+    "again": "repeats a flow or use case with another parameter",
+    "flow": "plays the whole game in one process, and is not the first such test of its file",
+    "smoke": "runs in `make test` regardless of its cost; listed in tests/tiers.py",
 }
 
-# A test that asks for one of these, itself or through its other fixtures, has the mark.
+# A test that uses one of these fixtures, directly or through another, gets the mark.
 FIXTURES = {
     "starts_processes": "process",
     "chromium_address": "browser",
@@ -40,10 +40,10 @@ FIXTURES = {
     "empty_postgres_url": "matrix",
 }
 
-# What fixtures that stand for each server or database in turn have as their parameter.
-OTHERS = {"redis7", "fakeredis", "cluster", "postgres", "own_postgres"}
+# The values of parametrized fixtures that select a server or database of the matrix.
+MATRIX_PARAMETERS = {"redis7", "fakeredis", "cluster", "postgres", "own_postgres"}
 
-# The whole system as it really runs, once for each thing that only shows there.
+# One test for each thing that only real processes or a browser can show.
 SMOKE = {
     "tests/system/test_guess_path.py::test_a_guess_sent_to_the_bot_is_scored_by_the_worker_and_answered[postgres]",
     "tests/system/test_guess_path.py::test_token_never_appears_in_the_log[sqlite]",  # `codemojex up`
@@ -51,23 +51,23 @@ SMOKE = {
     "tests/local/web/test_solo_game.py::test_a_player_wins_by_typing_guesses",
 }
 
-# Where these are asked for, one value of a parameter says whether the function works; others are for `make test-all`.
-WHOLE = {"game", "store"}
+# With these fixtures, `make test` runs a parametrized test with its first value only.
+COSTLY_FIXTURES = {"game", "store"}
 
 _started: list[str] = []
 
 
 @cache
 def slow() -> frozenset[str]:
-    """The tests, as ``file::function``, that take more than a second without a process or another server."""
+    """Return the tests listed in tests/slow.txt, as ``file::function``."""
     lines = Path(__file__).with_name("slow.txt").read_text("utf-8").splitlines()
     return frozenset(line for line in lines if line and not line.startswith("#"))
 
 
 def marks_of(item: pytest.Item) -> set[str]:
-    """What makes this test dear."""
+    """Return the marks that do not depend on other tests."""
     marks = {FIXTURES[name] for name in getattr(item, "fixturenames", ()) if name in FIXTURES}
-    if OTHERS & set(_chosen(item)):
+    if MATRIX_PARAMETERS & set(_fixture_parameters(item)):
         marks.add("matrix")
     if item.nodeid.partition("[")[0] in slow():
         marks.add("slow")
@@ -76,8 +76,8 @@ def marks_of(item: pytest.Item) -> set[str]:
     return marks
 
 
-def _chosen(item: pytest.Item) -> list[str]:
-    """The parameters of this test's fixtures; what the test itself is parametrized with says nothing of servers."""
+def _fixture_parameters(item: pytest.Item) -> list[str]:
+    """Return the parameters of a test's fixtures. Its own parameters do not select servers."""
     callspec: Any = getattr(item, "callspec", None)
     if callspec is None:
         return []
@@ -90,20 +90,20 @@ def _chosen(item: pytest.Item) -> list[str]:
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Make the marks known, and listen for processes."""
+    """Register the marks, and start recording new processes."""
     for name, meaning in MARKS.items():
         config.addinivalue_line("markers", f"{name}: {meaning}")
-    sys.addaudithook(_listen)
+    sys.addaudithook(_record_process)
 
 
-def _listen(event: str, about: tuple[Any, ...]) -> None:
+def _record_process(event: str, arguments: tuple[Any, ...]) -> None:
     if event == "subprocess.Popen":
-        _started.append(str(about[0]))
+        _started.append(str(arguments[0]))
 
 
 @pytest.hookimpl(wrapper=True)
 def pytest_collection() -> Generator[None, object, object]:
-    """Collect without looking for garbage: nothing is thrown away, and every look would cover thousands of tests."""
+    """Disable the garbage collector during collection, which creates many objects and frees few."""
     gc.disable()
     try:
         return (yield)
@@ -113,34 +113,39 @@ def pytest_collection() -> Generator[None, object, object]:
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtestloop() -> Generator[None, object, object]:
-    """What was collected is left alone while tests run."""
+    """Keep the garbage collector from scanning the collected tests while they run."""
     with reduced_gc():
         return (yield)
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Mark each test by what it asks for, and as a repetition when it is one."""
-    seen: set[str] = set()
+    """Add the marks."""
+    seen_functions: set[str] = set()
+    files_with_a_flow: set[Path] = set()
     for item in items:
-        marks = marks_of(item)
-        if not marks and WHOLE & set(getattr(item, "fixturenames", ())):
+        marks, fixtures = marks_of(item), set(getattr(item, "fixturenames", ()))
+        if not marks and COSTLY_FIXTURES & fixtures:
             function = item.nodeid.partition("[")[0]
-            if function in seen:
+            if function in seen_functions:
                 marks.add("again")
-            seen.add(function)
+            seen_functions.add(function)
+        if not marks and "game" in fixtures:
+            if item.path in files_with_a_flow:
+                marks.add("flow")
+            files_with_a_flow.add(item.path)
         for mark in sorted(marks):
             item.add_marker(mark)
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_setup() -> None:
-    """Count processes from here on."""
+    """Forget the processes of the previous test."""
     _started.clear()
 
 
 @pytest.hookimpl(wrapper=True)
 def pytest_fixture_setup(fixturedef: pytest.FixtureDef[object]) -> Generator[None, object, object]:
-    """What many tests share is no cost of the one that came first."""
+    """Do not attribute a shared fixture's processes to the first test that uses it."""
     before = len(_started)
     try:
         return (yield)
@@ -151,7 +156,7 @@ def pytest_fixture_setup(fixturedef: pytest.FixtureDef[object]) -> Generator[Non
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_call(item: pytest.Item) -> Generator[None, object, object]:
-    """Refuse processes to tests that do not say that they start some: `make test` would become slow unseen."""
+    """Fail a test that starts a process without declaring it, so that `make test` does not slow down unnoticed."""
     result = yield
     if _started and not {"process", "browser"} & {mark.name for mark in item.iter_markers()}:
         pytest.fail(f"ask for the fixture `starts_processes`: this test started {_started}", pytrace=False)

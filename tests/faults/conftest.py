@@ -1,4 +1,4 @@
-"""Stages for tests: what takes long to start is shared by the tests of one process, and mended after a failure."""
+"""Running systems for the fault tests. The tests of one process share them, and repair them after a failure."""
 
 from __future__ import annotations
 
@@ -26,14 +26,14 @@ Opens = Callable[[str, Kind], Awaitable[Stage]]
 
 @pytest.fixture(scope="session")
 def at_length(starts_processes: None) -> None:
-    """What breaks much is a run of its own; a short part of it is in every run of the tests, see `test_short`."""
+    """Skip the long tests outside `make faults`. A short selection in `test_short` always runs."""
     if not WHOLE:
-        pytest.skip("breaking everything is a run of its own: make faults")
+        pytest.skip("a long fault test; run `make faults`")
 
 
 @pytest_asyncio.fixture(scope="session", loop_scope="session")
 async def shared_stages(at_length: None) -> AsyncIterator[Opens]:
-    """Opens the stage of a database and a server, or finds it open."""
+    """Provide a function that starts the stage for a database and a server, or reuses the running one."""
     opened: dict[str, Stage] = {}
     async with contextlib.AsyncExitStack() as stack:
 
@@ -47,7 +47,7 @@ async def shared_stages(at_length: None) -> AsyncIterator[Opens]:
 
 @pytest_asyncio.fixture(loop_scope="session", params=list(places.PAIRS))
 async def shared_stage(request: pytest.FixtureRequest, shared_stages: Opens) -> AsyncIterator[Stage]:
-    """A stage that other tests have used and will use, on each database."""
+    """A stage shared with other tests, on each database."""
     stage = await shared_stages(places.available(request.param), places.PAIRS[request.param])
     before = request.session.testsfailed
     yield stage
@@ -58,7 +58,7 @@ async def shared_stage(request: pytest.FixtureRequest, shared_stages: Opens) -> 
 
 @pytest_asyncio.fixture(loop_scope="session", params=list(places.PAIRS))
 async def stage(request: pytest.FixtureRequest, at_length: None) -> AsyncIterator[Stage]:
-    """A stage of the test's own with two workers, on each database."""
+    """An unshared stage with two workers, on each database."""
     database = places.available(request.param)
     async with places.stage(database, places.PAIRS[database], workers=2) as made:
         yield made
