@@ -27,7 +27,7 @@ VERSION = "echomq:3.0.0"
 LANE_END = ":pending"
 
 _QUEUE_NAME = f"[A-Za-z0-9._-]{{1,{QUEUE_CHARS}}}"
-_queue_name = re.compile(_QUEUE_NAME).fullmatch
+_is_queue_name = re.compile(_QUEUE_NAME).fullmatch
 _queue_key = re.compile(rb"emq:\{(%b)\}:" % _QUEUE_NAME.encode()).match
 
 QUEUE_KEYS_PATTERN = "emq:{*}:[^j]*"
@@ -50,7 +50,7 @@ class Keyspace:
     )  # fmt: skip
 
     def __init__(self, queue: str) -> None:
-        if not isinstance(queue, str) or not _queue_name(queue) or queue == "emq":
+        if not isinstance(queue, str) or not _is_queue_name(queue) or queue == "emq":
             raise MalformedQueue(
                 f"{queue!r:.60} is not a valid queue name: "
                 f"use 1 to {QUEUE_CHARS} characters from A-Za-z0-9._-, other than 'emq'"

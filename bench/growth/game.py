@@ -36,7 +36,7 @@ from codemojex.texts import texts_in
 from codemojex.upkeep.queries import retention, sweep
 
 STORED = (10_000, 100_000, 1_000_000)
-BATCHES = (1, 10, 100, 400)  # at most one guess per player, because longer games cost more
+BATCHES = (1, 10, 100, 400)  # guesses; each is from a different player, because longer games cost more
 BATCH = 100
 ENDED = 10  # games ended per round
 

@@ -46,22 +46,22 @@ def of_process(parts: Parts, states: Sequence[PartState]) -> Iterator[Metric]:
     yield _metric("codemojex_ready", _ready(states))
     restarts = dict(parts.restarts)
     yield _metric("codemojex_part_restarts", restarts)
-    yield from _of_store(parts)
-    yield from _of_sweep(parts)
+    yield from _store_metrics(parts)
+    yield from _sweep_metrics(parts)
     free = dict(_free_disk_bytes(parts.folders))
     yield _metric("codemojex_disk_free_bytes", free)
     if parts.bot is not None:
-        yield from _of_entry(parts.bot, parts.clock())
-        yield from _of_intake(parts.bot, parts.miniapp)
-        yield from _of_bursts(parts)
-        yield from _of_answers(parts.bot)
+        yield from _entry_metrics(parts.bot, parts.clock())
+        yield from _intake_metrics(parts.bot, parts.miniapp)
+        yield from _bursts_metrics(parts)
+        yield from _answers_metrics(parts.bot)
     if parts.miniapp is not None:
-        yield from _of_miniapp(parts.miniapp)
+        yield from _miniapp_metrics(parts.miniapp)
     if parts.outbound is not None:
-        yield from _of_notifier(parts.outbound.notifier)
+        yield from _notifier_metrics(parts.outbound.notifier)
         yield from metrics.of_worker(parts.notify_queue, parts.outbound.wakeups.worker.stats)
     if parts.worker is not None:
-        yield from _of_scoring(parts)
+        yield from _scoring_metrics(parts)
         for queue, stats in parts.worker.stats.items():
             yield from metrics.of_worker(queue, stats)
     if parts.coach is not None:
@@ -71,7 +71,7 @@ def of_process(parts: Parts, states: Sequence[PartState]) -> Iterator[Metric]:
 def of_database(health: Health, now: datetime) -> Iterator[Metric]:
     """Yield the deployment-wide metrics, which are the same from every process."""
     found, missing = health.backlog, health.missing_indexes
-    yield from _of_roles(health.roles)
+    yield from _roles_metrics(health.roles)
     yield _metric("codemojex_maintenance", float(bool(health.maintenance_at)))
     yield _metric("codemojex_indexes_missing", len(missing))
     yield _metric("codemojex_games_open", found.games_open)
@@ -82,7 +82,7 @@ def of_database(health: Health, now: datetime) -> Iterator[Metric]:
     yield _metric("codemojex_oldest_untold_notice_seconds", _age_s(found.pending_since, now))
 
 
-def _of_roles(roles: Sequence[RoleStatus]) -> Iterator[Metric]:
+def _roles_metrics(roles: Sequence[RoleStatus]) -> Iterator[Metric]:
     down = {each.role.value: float(each.failed) for each in roles}
     yield _metric("codemojex_role_down", down)
     live = {each.role.value: len(each.live) for each in roles}
@@ -91,7 +91,7 @@ def _of_roles(roles: Sequence[RoleStatus]) -> Iterator[Metric]:
     yield _metric("codemojex_heartbeat_age_seconds", ages)
 
 
-def _of_store(parts: Parts) -> Iterator[Metric]:
+def _store_metrics(parts: Parts) -> Iterator[Metric]:
     counts = parts.store.counts
     yield _metric("codemojex_database_transactions", counts.begun)
     yield _metric("codemojex_database_wait_seconds", counts.waited_s)
@@ -99,7 +99,7 @@ def _of_store(parts: Parts) -> Iterator[Metric]:
     yield _metric("codemojex_database_outages", counts.down)
 
 
-def _of_sweep(parts: Parts) -> Iterator[Metric]:
+def _sweep_metrics(parts: Parts) -> Iterator[Metric]:
     if parts.sweeper is None:
         return
     counts, at = parts.sweeper.counts, parts.sweeper.last_good_at
@@ -115,7 +115,7 @@ def _free_disk_bytes(folders: Mapping[str, Path]) -> Iterator[tuple[str, float]]
             yield part, shutil.disk_usage(folder).free
 
 
-def _of_entry(bot: BotParts, now: datetime) -> Iterator[Metric]:
+def _entry_metrics(bot: BotParts, now: datetime) -> Iterator[Metric]:
     """Yield the intake metrics that apply to polling or to the webhook, whichever is in use."""
     from codemojex.bot.polling import Poller  # deferred, so that workers need not load the bot
 
@@ -132,14 +132,14 @@ def _of_entry(bot: BotParts, now: datetime) -> Iterator[Metric]:
     yield _metric("codemojex_webhook_failure_age_seconds", failure_age)
 
 
-def _of_intake(bot: BotParts, miniapp: MiniAppServer | None) -> Iterator[Metric]:
+def _intake_metrics(bot: BotParts, miniapp: MiniAppServer | None) -> Iterator[Metric]:
     outcomes = {str(outcome): count for outcome, count in bot.intake.counts.items()}
     yield _metric("codemojex_updates", outcomes)
     in_app = 0 if miniapp is None else miniapp.stats.admitted
     yield _metric("codemojex_guesses_admitted", bot.intake.admitted + in_app)
 
 
-def _of_bursts(parts: Parts) -> Iterator[Metric]:
+def _bursts_metrics(parts: Parts) -> Iterator[Metric]:
     bursts = parts.bursts
     counts = bursts.counts
     verdicts = {"enqueued": counts.enqueued, "duplicate": counts.duplicate, "refused": counts.refused}
@@ -150,14 +150,14 @@ def _of_bursts(parts: Parts) -> Iterator[Metric]:
     yield _metric("codemojex_burst_failing_seconds", bursts.failing_s())
 
 
-def _of_answers(bot: BotParts) -> Iterator[Metric]:
+def _answers_metrics(bot: BotParts) -> Iterator[Metric]:
     answers = bot.answers
     taps = {"sent": answers.sent, "dropped": answers.dropped, "failed": answers.failed}
     yield _metric("codemojex_taps", taps)
     yield _metric("codemojex_reassured", bot.outage_notifier.notified)
 
 
-def _of_miniapp(server: MiniAppServer) -> Iterator[Metric]:
+def _miniapp_metrics(server: MiniAppServer) -> Iterator[Metric]:
     """Yield the Mini App's metrics. Routes and reasons are constants of the code, so clients cannot add series."""
     stats = server.stats
     responses = {(route, str(status)): count for (route, status), count in stats.responses.items()}
@@ -168,7 +168,7 @@ def _of_miniapp(server: MiniAppServer) -> Iterator[Metric]:
     yield _metric("codemojex_miniapp_events", stats.events)
 
 
-def _of_notifier(notifier: Notifier) -> Iterator[Metric]:
+def _notifier_metrics(notifier: Notifier) -> Iterator[Metric]:
     counts = notifier.counts
     yield _metric("codemojex_messages", _sends(counts))
     yield _metric("codemojex_messages_repeated", counts.repeated)
@@ -181,7 +181,7 @@ def _of_notifier(notifier: Notifier) -> Iterator[Metric]:
     yield _metric("codemojex_chats_waiting", notifier.waiting())
 
 
-def _of_scoring(parts: Parts) -> Iterator[Metric]:
+def _scoring_metrics(parts: Parts) -> Iterator[Metric]:
     assert parts.worker is not None  # noqa: S101  checked by the caller
     counts = parts.worker.counts
     scored = {"scored": counts.scored, "already": counts.already, "missing": counts.missing}

@@ -163,7 +163,7 @@ class MiniApp:
         with self._recorded("loads"):
             self.session = await self.client.call("GET", "api/session")
         game = self.session["game"]
-        joins = first_load and game and game["playing"] and not self.session["registered_at"]
+        should_join = first_load and game and game["playing"] and not self.session["registered_at"]
         await self._show(game and game["id"])
         match self.session["launch"]:
             case {"kind": "challenge", "code": code}:
@@ -172,7 +172,7 @@ class MiniApp:
                 await self._act("POST", f"api/rooms/{code}/members")
             case {"kind": "daily"}:
                 await self.daily()
-            case {"kind": "group"} if joins:
+            case {"kind": "group"} if should_join:
                 await self.new_game()
             case _:
                 await self._game.rest()

@@ -281,7 +281,8 @@ async def extend_all(conn: Connector, keys: Keyspace, held: Pairs, lease_ms: int
 
     If several calls are needed, all count from one reading of the server's clock.
 
-    A row of the wrong type refuses its whole call. It is then reported as not extended, and the others are resent.
+    If a job's key has the wrong type, the server rejects the whole call. That job is reported as not extended, and the
+    others are resent.
 
     Raises:
         ServerRefused, NotSent, Uncertain: the server returned an error, or the connection failed.

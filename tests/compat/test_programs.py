@@ -24,7 +24,7 @@ PROGRAMS = [name for name, text in PAGES.items() if name not in FLOWS and BLOCK.
 
 
 @pytest.mark.parametrize("page", PROGRAMS)
-def test_documented_emq_programs_print_the_same(page, tmp_path, valkey_url, queue):
+def test_documented_emq_programs_print_their_documented_output(page, tmp_path, valkey_url, queue):
     for number, (language, text) in enumerate(BLOCK.findall(PAGES[page])):
         # Each program of 80f80da expects an empty queue; on later pages they build on each other.
         reader = Reader(tmp_path, valkey_url, f"{queue}.{number}" if page.startswith("80f80da") else queue)

@@ -74,7 +74,7 @@ def test_letters_select_the_symbols_of_the_current_game(short_folder):
 @pytest.mark.parametrize(
     "secret", ["abcdef", "ABC def", "apple banana grapes strawberry cherries pineapple", ":apple: b c d e f"]
 )
-def test_a_secret_may_be_letters_or_names(short_folder, secret):
+def test_a_secret_may_be_letters_or_emoji_names(short_folder, secret):
     run = run_codemojex("play", "--ephemeral", "--secret", secret, home=short_folder, stdin="/new\nabcdef\n")
     assert run.returncode == 0, run.stderr
     assert "The code:" in run.stdout

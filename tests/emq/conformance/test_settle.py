@@ -79,7 +79,7 @@ async def test_a_job_that_was_never_claimed_cannot_be_settled(jobs: emq.Jobs, ma
     assert await jobs.pending_size() == 1
 
 
-async def test_a_retry_schedules_with_its_delay_its_error_and_the_next_token(
+async def test_retry_schedules_the_job_with_its_delay_its_error_and_the_next_token(
     jobs: emq.Jobs, make: Maker
 ) -> None:
     claim = await make.active()

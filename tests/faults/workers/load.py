@@ -38,7 +38,7 @@ class Job:
     """A job that was enqueued.
 
     Attributes:
-        serial: that of its latest payload.
+        serial: the sequence number in the last payload that was enqueued for it.
         required: whether its parent dies without it.
         cancelling_at, cancelled_at: the start and end of the first successful cancellation of it or of an ancestor.
     """

@@ -119,7 +119,7 @@ async def test_hint_is_refused_once_a_crack_is_admitted(store):
     assert await rows(store, schema.hints) == []
 
 
-async def test_daily_refuses_hints_after_the_players_crack_or_the_end_of_the_day(store):
+async def test_daily_refuses_hints_after_a_correct_guess_or_the_end_of_the_day(store):
     table = await puzzle(store)
     await table.guess(SECRET, ADA)
     with pytest.raises(AlreadySolved):

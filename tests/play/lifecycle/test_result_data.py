@@ -59,7 +59,7 @@ async def test_out_of_order_scoring_never_claims_a_false_new_best(table):
     await table.score(third)
     await table.score(first, second)
 
-    # The third was scored while the earlier ones were unknown. They were scored after it had been reported.
+    # The third guess was scored and reported before the first two had scores, so none of them is a new best.
     assert [(data["total"], data["new_best"]) for _, data in await _notices(table)] == [
         (560, False), (0, False), (240, False),
     ]  # fmt: skip

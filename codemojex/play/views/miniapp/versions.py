@@ -18,10 +18,10 @@ from codemojex.store.statements import in_list, rows_from_json
 class Version(NamedTuple):
     """A fingerprint of a game's state. It changes before a settlement, so it must never leave the server.
 
-    It ignores changes of names and, in a finished game, of the rating and the number of players of a daily.
+    It ignores names. In a finished game, it also ignores the rating and the daily's player count.
 
     Attributes:
-        registered: the player is stored, which ends when they are forgotten.
+        registered: false once the player has been forgotten.
     """
 
     registered: bool
