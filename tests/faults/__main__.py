@@ -159,7 +159,7 @@ async def run(args: argparse.Namespace) -> int:
             flush=True,
         )
         if args.write and not result.violations_found:
-            report.write(part, text, report.current_commit())
+            report.write(part, text, emq.__version__)
 
     if args.rounds:
         result = PartResult()

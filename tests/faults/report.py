@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import statistics
-import subprocess
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
@@ -123,14 +122,7 @@ def of_updates(updates: int, valid: int, seed: int) -> str:
     return f"{updates:,} malformed updates did not stop intake or lose any of {valid:,} valid guesses (seed {seed})."
 
 
-def current_commit() -> str:
-    """Return the short hash of the checked-out commit."""
-    return subprocess.check_output(
-        ["git", "rev-parse", "--short", "HEAD"], cwd=PAGE.parent, text=True
-    ).strip()
-
-
-def write(part: Part, text: str, commit: str, page: Path = PAGE) -> None:
+def write(part: Part, text: str, version: str, page: Path = PAGE) -> None:
     """Replace a part's results on the page with the first paragraph of ``text``.
 
     Raises:
@@ -142,7 +134,7 @@ def write(part: Part, text: str, commit: str, page: Path = PAGE) -> None:
     if not (found and ended):
         raise ValueError(f"{page} must contain the markers {begin} and {end}")
     summary = text.partition("\n\n")[0]
-    page.write_text(f"{before}{begin}\n\nAt {commit}: {summary}\n\n{end}{after}", encoding="utf-8")
+    page.write_text(f"{before}{begin}\n\nVersion {version}: {summary}\n\n{end}{after}", encoding="utf-8")
 
 
 def _of_cases(outcomes: Iterable[Outcome]) -> Tally:
