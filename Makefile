@@ -73,7 +73,7 @@ SLOW := matrix or process or browser or slow or again
 EXPENSIVE := ($(SLOW) or flow)
 NAMED := $(findstring tests/,$(ARGS))
 PYTEST := -m pytest --dist worksteal
-TESTS_WITHOUT = $(PYTEST) -n $(or $(TEST_JOBS),$(CORES)) $(if $(NAMED),,-m "smoke or not ($(1))")
+TESTS_WITHOUT = $(PYTEST) -n $(or $(TEST_JOBS),$(shell expr $(CORES) + 1)) $(if $(NAMED),,-m "smoke or not ($(1))")
 QUICK_TESTS_AND_FLOWS = $(call TESTS_WITHOUT,$(SLOW))
 
 test: $(VENV)/tests style ## Install dependencies, check the style, and run the quick tests.

@@ -12,7 +12,7 @@ RULES = re.findall(r"^([a-z-]+):([^=\n#]*).*\n((?:\t.*\n?)+)", (ROOT / "Makefile
 NEEDS_TESTS = [
     (name, needs)
     for name, needs, recipe in RULES
-    if re.search(r"-m (bench|tests|pytest)\b|\$\((PYTEST|QUICK_TESTS)\)", recipe)
+    if re.search(r"-m (bench|tests|pytest)\b|\$\((PYTEST|QUICK_TESTS|call TESTS)", recipe)
 ]
 
 

@@ -35,7 +35,7 @@ SCENARIOS: dict[str, tuple[str, ...]] = {
         "conformance/settle: a completed job is gone from everywhere and counted",
     ),
     "A retried job is scheduled with its error, comes back and has the next token.": (
-        "conformance/settle: a retry schedules with its delay its error and the next token",
+        "conformance/settle: retry schedules the job with its delay its error and the next token",
     ),
     "A job is dead-lettered after its last attempt, and dead letters are browsed in id order.": (
         "conformance/settle: a job is dead at its last attempt and not before",

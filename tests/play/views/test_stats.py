@@ -48,8 +48,8 @@ async def test_stats_sum_finished_games(store):
     assert (dict(level.cracked), level.missed) == ({2: 1, 4: 1}, 1)
     assert (ada.games, ada.cracked, ada.fastest, ada.games_until_ranked) == (3, 2, (2, level.level), 7)
     assert ada.trend == ada.rating - INITIAL_RATING
-    assert (ada.together, ada.first) == (2, 1)
-    assert (bo.games, bo.rating, bo.fastest, bo.together, bo.first) == (0, None, None, 1, 1)
+    assert (ada.group_games, ada.group_wins) == (2, 1)
+    assert (bo.games, bo.rating, bo.fastest, bo.group_games, bo.group_wins) == (0, None, None, 1, 1)
 
 
 async def test_fastest_crack_prefers_the_hardest_level_in_a_tie():
