@@ -24,7 +24,6 @@ import psycopg  # noqa: F401
 import sqlalchemy.dialects.postgresql  # noqa: F401
 import uvloop  # noqa: F401
 
-import codemojex.cli.main
 import codemojex.cli.players
 import codemojex.local.telegram.server
 import codemojex.process.bot

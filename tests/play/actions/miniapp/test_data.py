@@ -61,7 +61,7 @@ async def test_app_games_leave_no_work_for_the_audit_or_the_sweeper_and_are_fold
     folded = await app.store.transact(lambda tx: retention.fold_games(tx, LATER, 100))
 
     assert [guess.pending for seen in kept for guess in seen.guesses] == [False] * 3
-    assert folded.gone == 1
+    assert folded.deleted == 1
     assert await rows(app.store, schema.notes, game_id=solo) == await rows(app.store, schema.coachings) == []
 
 
