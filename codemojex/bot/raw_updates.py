@@ -175,7 +175,7 @@ def read_update(body: bytes) -> RawUpdate:
     """Parse a request body as an update.
 
     Raises:
-        Unreadable: it is not a JSON object, is too complex, or has no valid ``update_id``.
+        InvalidUpdate: it is not a JSON object, is too complex, or has no valid ``update_id``.
     """
     if len(body) > MAX_SYNTAX_BYTES and _has_too_much_syntax(body):
         raise InvalidUpdate("nested too deeply, or has too many values")

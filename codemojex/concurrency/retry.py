@@ -29,7 +29,7 @@ class Retry:
 
     Args:
         first_s, longest_s: the maximum of the first delay, and of any delay.
-        dice: returns a random number from 0 to 1.
+        rng: returns a random number from 0 to 1.
 
     Attributes:
         failures: the number of consecutive failures.

@@ -30,7 +30,7 @@ def read_guess(text: str, pins: Sequence[str | None], keyboard: Keyboard) -> tup
 
     Raises:
         TooLong: the text exceeds `MAX_CODE_POINTS`, and was not parsed.
-        Empty, NotSix, WrongLengthWithPins, Unknown, Repeated: see `merge`.
+        Empty, WrongLength, WrongLengthWithPins, Unknown, Repeated: see `merge`.
     """
     if len(text) > MAX_CODE_POINTS:
         raise TooLong(len(text), MAX_CODE_POINTS, keyboard.places)
@@ -48,7 +48,7 @@ def merge(symbols: Sequence[str], pins: Sequence[str | None], keyboard: Keyboard
 
     Raises:
         WrongLengthWithPins: there are pins, and the number of symbols fits neither form.
-        Empty, NotSix, Unknown, Repeated: the merged guess is invalid. Positions refer to the merged guess.
+        Empty, WrongLength, Unknown, Repeated: the merged guess is invalid. Positions refer to the merged guess.
     """
     if not any(pins):
         return check_guess(symbols, keyboard)

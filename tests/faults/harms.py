@@ -142,7 +142,7 @@ HARMS = (
     Harm("places_lost", "the queue loses its sets and lists, and keeps the rows of its jobs", _indexes_lost),
     Harm("lines_cut", "every connection of every process is cut", _connections_cut),
     Harm("database_drops", "PostgreSQL ends every connection; another writer holds SQLite", _database_drops),
-    Harm("row_locked", "somebody keeps a player's row locked on PostgreSQL, or the SQLite file", _row_locked),
+    Harm("row_locked", "another client holds a lock on a player's row or on the SQLite file", _row_locked),
     Harm("sleeps", "the process stands still for longer than a lease and goes on", _sleeps),
     Harm("answer_lost", "Telegram does what it is asked, and its answer is lost", _answer_lost),
     Harm("telegram_silent", "Telegram takes connections and answers nothing", _telegram_silent),

@@ -3,5 +3,5 @@
 An action takes a `Context`, checks permission, applies the rule and returns a result or raises a refusal.
 It writes the messages that other chats must receive. The reply to the actor is left to the front end.
 
-    await runner.run(Actor.in_private(person), games.start, Wishes(level=Level.EASY))
+    await runner.run(Actor.in_private(person), games.start, RequestedOptions(level=Level.EASY))
 """

@@ -99,7 +99,7 @@ class Runner:
         The action repeats the check for a ban, which is skipped here unless the bans were read recently.
 
         Raises:
-            TooMuch, Banned: the request is refused.
+            TooManyRequests, Banned: the request is refused.
         """
         self._charge(player_id, [RateLimitKind.REQUEST])
         recent = time.monotonic() - self._gate_loaded_at <= GATE_MAX_AGE_S
@@ -112,7 +112,7 @@ class Runner:
         It counts at once, so that concurrent requests count against each other and a flood costs no query.
 
         Raises:
-            TooMuch: a limit is exceeded.
+            TooManyRequests: a limit is exceeded.
         """
         return self._charge(actor.id, cost)
 

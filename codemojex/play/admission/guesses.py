@@ -134,7 +134,7 @@ class Guesses:
         happened since.
 
         Raises:
-            NotSix, Unknown, Repeated: the symbols are not a valid guess on this keyboard.
+            WrongLength, Unknown, Repeated: the symbols are not a valid guess on this keyboard.
             GameOver: the game is closed, or its time is up.
             DayOver: the daily puzzle is closed, or the message is from another day.
             AlreadySolved: the player has solved the daily puzzle, even if that guess has not been scored yet.

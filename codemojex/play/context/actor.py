@@ -60,7 +60,7 @@ class Actor:
 
     @property
     def reply_thread(self) -> int:
-        """The thread for replies, as in `Draft.thread_id`. Unlike a topic, a comment thread has no game of its own."""
+        """The `NewNotice.thread_id` for replies. Unlike a topic, a comment thread has no game of its own."""
         return -self.post_id or self.thread_id
 
     def topic_in(self, chat_id: int) -> int:

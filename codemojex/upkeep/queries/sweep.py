@@ -272,7 +272,7 @@ def forget_unregistered(tx: Connection, limit: int, after: int = 0) -> ForgetRes
 
     Args:
         limit: the maximum number of people to examine, in id order.
-        after: examine only higher ids. Pass `Forgotten.last_id` to get the next page.
+        after: examine only higher ids. Pass `ForgetResult.last_id` to get the next page.
     """
     rows = list(tx.execute(_RECENT_CHATS, {"after": after, "limit": limit}))
     unregistered = [row.id for row in rows if row.unregistered]

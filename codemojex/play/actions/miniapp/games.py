@@ -70,7 +70,7 @@ def start(ctx: Context, requested: RequestedOptions, in_group: bool = False) -> 
 
     Raises:
         NotYourGame: ``in_group`` is set, but the actor is not in a group.
-        OpenedByAdmins, BadOption, BadMinutes: see `games.start`.
+        OnlyAdminsStartGames, BadOption, BadMinutes: see `games.start`.
     """
     if in_group and ctx.actor.private:
         raise NotYourGame
