@@ -21,7 +21,7 @@ from codemojex.play.admission.updates import UpdateKey
 from codemojex.play.aids import drafts, hints
 from codemojex.play.daily import daily, reminders, streaks, unsettled
 from codemojex.play.lifecycle import settlement
-from codemojex.play.outbox import addressees, once, outbox
+from codemojex.play.outbox import addressees, once, outbox, unreadable
 from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.people import players
 from codemojex.play.privacy import forget
@@ -96,6 +96,11 @@ async def _sweeper(table):
     await table.admit((NEAR, ADA))
     await table.store.read(backlog.backlog)
     await table.store.read(lambda tx: enqueued.find_unqueued(tx, 10))
+    await table.store.read(lambda tx: unreadable.any_skipped_before(tx, 3_000, T0))
+    await table.store.transact(
+        lambda tx: unreadable.lock_skipped_before(tx, 3_000, T0, 10, with_text_form=True)
+    )
+    await table.store.read(unreadable.count_pending)
     await table.store.read(lambda tx: sweep.stuck_guesses(tx, T0, 10))
     await table.store.read(lambda tx: sweep.games_to_settle(tx, T0, tz="UTC"))
     await table.store.transact(lambda tx: future_times.reschedule(tx, T0, "UTC", 10))
