@@ -8,6 +8,7 @@ import time
 from collections import deque
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
+from operator import attrgetter
 
 from ..connection.connector import Connector
 from ..connection.migration import INSPECTION_WAIT_S, migration_wait
@@ -109,6 +110,10 @@ class History:
             return None
         self.broken.pop(name, None)
         return Snapshot(time.time(), counts, ages, *steering, held)
+
+    # `Site.known` is public, so the earlier names of its members keep working.
+    look, look_at_all = sample, sample_all
+    looks, trouble = property(attrgetter("samples")), property(attrgetter("error"))
 
     async def _discover(self, conn: Connector) -> None:
         began = time.monotonic()

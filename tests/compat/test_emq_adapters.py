@@ -6,6 +6,7 @@ import pytest
 
 import emq
 from emq.clock import now
+from emq.console import Site
 from emq.metrics import of_queue
 from emq.testing import held_job
 
@@ -102,3 +103,12 @@ async def test_a_leased_minter_moves_when_another_process_takes_its_node(conn):
                 await asyncio.sleep(0.02)
 
         assert await conn.command("GET", f"{{emq}}:node:{taken}") == b"another process"
+
+
+async def test_a_sites_history_keeps_its_earlier_names(conn, queue):
+    history = Site(conn, [queue]).known
+
+    await history.look_at_all()
+
+    assert (len(history.looks[queue]), history.trouble) == (1, "")
+    assert await history.look(queue) is not None
