@@ -45,6 +45,12 @@ def test_only_tests_of_the_public_api_are_kept(test, is_kept):
     assert (kept, removed) == ((["test_it"], []) if is_kept else ([], ["test_it"]))
 
 
+def test_a_fixture_that_is_requested_by_a_mark_counts():
+    source = f"{IMPORTS}@pytest.mark.usefixtures('helper')\ndef test_it(): pass"
+
+    assert adapt(source, API)[1:] == ([], ["test_it"])
+
+
 @pytest.mark.parametrize(
     ("before", "after"),
     [

@@ -82,11 +82,19 @@ def _internal_definitions(tree, api):
         for name in _defined_by(statement):
             uses[name] = {node.id for node in nodes if isinstance(node, ast.Name)}
             uses[name] |= {node.arg for node in nodes if isinstance(node, ast.arg)}  # fixtures
+            uses[name] |= {fixture for node in nodes for fixture in _fixtures_of_mark(node)}
             if any(_reaches_inside(node, own, api) for node in nodes) or _depends_on_log_text(statement):
                 internal.add(name)
     while more := {name for name, used in uses.items() if used & internal} - internal:
         internal |= more
     return internal
+
+
+def _fixtures_of_mark(node):
+    match node:
+        case ast.Call(ast.Attribute(attr="usefixtures"), names):
+            return [name.value for name in names if isinstance(name, ast.Constant)]
+    return []
 
 
 def _evaluated(node):
