@@ -101,7 +101,7 @@ def test_queue_is_not_ready_while_enqueues_fail_but_is_ready_when_paused():
     assert (paused.ready, paused.state) == (True, "paused")
     assert "codemojex queue resume cm" in paused.reason
 
-    unavailable = of_server("queue", "it is away", None)
+    unavailable = of_server("queue", "connection refused", None)
     assert of_queue(unavailable, ["cm"], 9.0) == unavailable
     assert of_queue(HEALTHY, [], 0.0) == HEALTHY
 

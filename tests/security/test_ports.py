@@ -51,7 +51,7 @@ PROBES = {
     "reads chats": _http_request("GET", "/control/people"),
     "reads everything": _http_request("GET", "/control/events?since=0"),
     "guesses a token": _http_request("GET", "/control/x/people"),
-    "writes as somebody": _http_request("POST", "/control/people", '{"name": "Eve"}'),
+    "creates a user": _http_request("POST", "/control/people", '{"name": "Eve"}'),
     "is another page": _http_request("POST", "/control/people/1/say", "{}", Origin="http://evil.example"),
     "is another bot": _http_request("GET", "/bot1:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa/getUpdates"),
     "has no token": _http_request("GET", "/bot/getUpdates"),

@@ -115,7 +115,10 @@ def quarantine_update(
 
 
 HELD = "waits for a lock that somebody keeps"
-"""The stored ``error`` that marks a row of `poison` as held for later processing."""
+"""The stored ``error`` that marks a row of `poison` as held for later processing.
+
+Earlier releases write and match this exact text, so it must not be reworded.
+"""
 
 
 def hold_update(tx: Connection, key: UpdateKey, raw: str, now: datetime) -> None:

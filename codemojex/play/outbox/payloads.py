@@ -47,7 +47,13 @@ class Document(TypedDict):
 
 
 class CardUpdate(TypedDict, total=False):
-    """How to show a card: ``anew`` as a new message, for the ``last`` time, or at a ``page`` of guesses."""
+    """A request to update a card. Earlier releases read these keys, so they must not be renamed.
+
+    Attributes:
+        anew: send the card as a new message instead of editing it.
+        last: the game is over, so this is the final update.
+        page: the page of guesses to show.
+    """
 
     anew: bool
     last: bool

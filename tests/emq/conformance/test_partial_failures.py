@@ -18,7 +18,7 @@ OTHER = "PRT0KHTxoFhxxp"
 
 
 async def login(own_real_server: ServerProcess, without: str) -> emq.Connector:
-    """Connect as a user who may run every command but one, a common mistake in hand-written ACLs."""
+    """Connect as a user whose ACL denies a single command. Operators often omit one by mistake."""
     own_real_server.command("ACL", "SETUSER", "w", "reset", "on", ">p", "~*", "&*", "+@all", without)
     return await emq.connect(own_real_server.url + "&username=w&password=p")
 
