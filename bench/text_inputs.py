@@ -14,7 +14,7 @@ from typing import Any
 from codemojex.bot.handlers import command_table
 from codemojex.compat.buttons import COMMANDS as OLD_BUTTONS
 from codemojex.play.outbox.buttons import MAX_CALLBACK_BYTES, ButtonAction
-from tests.bot.desk import ADA, BOT_ID, BOT_NAME, FRUIT, Desk, Raw, chat_of, person
+from tests.bot.harness import ADA, BOT_ID, BOT_NAME, FRUIT, IntakeHarness, Raw, chat_of, person
 
 # Telegram's limits, in code points.
 MESSAGE, CAPTION, INLINE_QUERY, TITLE, NAME = 4_096, 1_024, 256, 128, 64
@@ -80,13 +80,13 @@ class Entry:
     """A place for text in an update."""
 
     name: str
-    update: Callable[[Desk, Fill], Raw]
+    update: Callable[[IntakeHarness, Fill], Raw]
 
 
-def opening(desk: Desk) -> list[Raw]:
+def opening(harness: IntakeHarness) -> list[Raw]:
     """Return the updates that give Ada an open game in private and in her group, so that every parser is reached."""
-    desk.admins[FRUIT] = [ADA]
-    return [desk.message(ADA, "/new"), desk.message(ADA, "/new", FRUIT)]
+    harness.admins[FRUIT] = [ADA]
+    return [harness.message(ADA, "/new"), harness.message(ADA, "/new", FRUIT)]
 
 
 def entries() -> Iterator[Entry]:
@@ -117,58 +117,58 @@ def _command_starts() -> list[str]:
 
 
 def _message(
-    start: str, desk: Desk, fill: Fill, *, chat: int = ADA, length: int = MESSAGE, **more: Any
+    start: str, harness: IntakeHarness, fill: Fill, *, chat: int = ADA, length: int = MESSAGE, **more: Any
 ) -> Raw:
-    return desk.message(ADA, start + fill(length - len(start)), chat, **more)
+    return harness.message(ADA, start + fill(length - len(start)), chat, **more)
 
 
-def _button(start: str, desk: Desk, fill: Fill) -> Raw:
+def _button(start: str, harness: IntakeHarness, fill: Fill) -> Raw:
     data = (start + fill(MAX_CALLBACK_BYTES)).encode()[:MAX_CALLBACK_BYTES]
-    return desk.callback(ADA, data.decode(errors="ignore"))
+    return harness.callback(ADA, data.decode(errors="ignore"))
 
 
-def _fixed_button(data: str, desk: Desk, _: Fill) -> Raw:
-    return desk.callback(ADA, data)
+def _fixed_button(data: str, harness: IntakeHarness, _: Fill) -> Raw:
+    return harness.callback(ADA, data)
 
 
-def _edit(desk: Desk, fill: Fill) -> Raw:
-    raw = _message("", desk, fill, edit_date=int(desk.now.timestamp()))
+def _edit(harness: IntakeHarness, fill: Fill) -> Raw:
+    raw = _message("", harness, fill, edit_date=int(harness.now.timestamp()))
     return {"update_id": raw["update_id"], "edited_message": raw["message"]}
 
 
-def _reply(desk: Desk, fill: Fill, *, length: int = MESSAGE) -> Raw:
+def _reply(harness: IntakeHarness, fill: Fill, *, length: int = MESSAGE) -> Raw:
     bot = {"id": BOT_ID, "is_bot": True, "first_name": "codemojex"}
-    board = desk.message(ADA, "board", FRUIT)["message"] | {"from": bot}
-    return _message("", desk, fill, chat=FRUIT, length=length, reply_to_message=board)
+    board = harness.message(ADA, "board", FRUIT)["message"] | {"from": bot}
+    return _message("", harness, fill, chat=FRUIT, length=length, reply_to_message=board)
 
 
-def _caption(desk: Desk, fill: Fill) -> Raw:
+def _caption(harness: IntakeHarness, fill: Fill) -> Raw:
     photo = {"file_id": "1", "file_unique_id": "1", "width": 1, "height": 1}
-    raw = desk.message(ADA, "", photo=[photo], caption=fill(CAPTION))
+    raw = harness.message(ADA, "", photo=[photo], caption=fill(CAPTION))
     del raw["message"]["text"]
     return raw
 
 
-def _entities(desk: Desk, fill: Fill) -> Raw:
-    raw = _message("/guess ", desk, fill)
+def _entities(harness: IntakeHarness, fill: Fill) -> Raw:
+    raw = _message("/guess ", harness, fill)
     link = {"type": "text_link", "length": 1, "url": "https://example.org/"}
     raw["message"]["entities"] += [link | {"offset": 7 + n} for n in range(ENTITIES - 1)]
     return raw
 
 
-def _inline_query(desk: Desk, fill: Fill) -> Raw:
-    number = next(desk.numbers)
+def _inline_query(harness: IntakeHarness, fill: Fill) -> Raw:
+    number = next(harness.numbers)
     query = {"id": str(number), "from": person(ADA), "query": fill(INLINE_QUERY), "offset": ""}
     return {"update_id": number, "inline_query": query}
 
 
-def _name(text: str, chat: int, desk: Desk, fill: Fill) -> Raw:
+def _name(text: str, chat: int, harness: IntakeHarness, fill: Fill) -> Raw:
     sender = person(ADA) | {"first_name": fill(NAME), "last_name": fill(NAME), "language_code": fill(NAME)}
-    return desk.message(ADA, text, chat, **{"from": sender})
+    return harness.message(ADA, text, chat, **{"from": sender})
 
 
-def _title(desk: Desk, fill: Fill) -> Raw:
-    raw = desk.message(ADA, "/top", FRUIT)
+def _title(harness: IntakeHarness, fill: Fill) -> Raw:
+    raw = harness.message(ADA, "/top", FRUIT)
     raw["message"]["chat"] = chat_of(FRUIT) | {"title": fill(TITLE)}
     return raw
 

@@ -23,7 +23,7 @@ from codemojex.store import revision
 from codemojex.store.engine import open_store
 from codemojex.texts import deep_links, markup, options, texts_in, times, zones
 from codemojex.texts.symbols import vocabulary
-from tests.bot.desk import Desk
+from tests.bot.harness import IntakeHarness
 
 BUDGET_MS = 20.0
 _RUNS = 3
@@ -62,10 +62,10 @@ async def _parse(parser: Callable[[str], object], fill: Fill) -> float:
     return time.process_time() - began
 
 
-async def _handle(desk: Desk, entry: Entry, fill: Fill) -> float:
-    update = entry.update(desk, fill)
+async def _handle(harness: IntakeHarness, entry: Entry, fill: Fill) -> float:
+    update = entry.update(harness, fill)
     began = time.process_time()
-    await desk.take(update)
+    await harness.take(update)
     return time.process_time() - began
 
 
@@ -84,13 +84,13 @@ async def _report(name: str, run: Run) -> float:
 async def _measure(database_url: str) -> float:
     print(f"{'':<36}{'worst':>11} {'ordinary':>9}  filler")
     found = [await _report(name, partial(_parse, parser)) for name, parser in _parsers().items()]
-    desk = Desk(open_store(database_url))
+    harness = IntakeHarness(open_store(database_url))
     try:
         for entry in entries():
-            await desk.take(*opening(desk))
-            found.append(await _report(entry.name, partial(_handle, desk, entry)))
+            await harness.take(*opening(harness))
+            found.append(await _report(entry.name, partial(_handle, harness, entry)))
     finally:
-        await desk.store.aclose()
+        await harness.store.aclose()
     return max(found)
 
 

@@ -1,20 +1,20 @@
-"""Fixtures that provide a `Desk`."""
+"""Fixtures that provide an `IntakeHarness`."""
 
 from __future__ import annotations
 
 import pytest
 
 from codemojex.store.engine import open_store
-from tests.bot.desk import Desk
+from tests.bot.harness import IntakeHarness
 
 
 @pytest.fixture
-async def desk(store) -> Desk:
-    """A desk on an empty database, once for each database backend."""
-    return Desk(store)
+async def harness(store) -> IntakeHarness:
+    """A harness on an empty database, once for each database backend."""
+    return IntakeHarness(store)
 
 
 @pytest.fixture
-def offline_desk() -> Desk:
-    """A desk whose database is never opened, for tests that only inspect updates."""
-    return Desk(open_store("sqlite:////nonexistent/game.sqlite3"))
+def offline_harness() -> IntakeHarness:
+    """A harness whose database is never opened, for tests that only inspect updates."""
+    return IntakeHarness(open_store("sqlite:////nonexistent/game.sqlite3"))

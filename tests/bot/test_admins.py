@@ -9,19 +9,19 @@ from telegram.error import NetworkError, TimedOut
 
 from codemojex.bot import admins as admins_
 from codemojex.bot.admins import Admins, groups_needing_admins
-from tests.bot.desk import ADA, BO, FRUIT, NEAR
+from tests.bot.harness import ADA, BO, FRUIT, NEAR
 
 
-def test_only_admin_commands_in_groups_need_an_admin_lookup(offline_desk):
+def test_only_admin_commands_in_groups_need_an_admin_lookup(offline_harness):
     updates = [
-        offline_desk.message(ADA, "/giveup", FRUIT),
-        offline_desk.message(ADA, "/Settings@codemojex_bot mode pegs", FRUIT - 1),
-        offline_desk.callback(ADA, "/settings mode pegs", FRUIT - 2),
-        offline_desk.message(ADA, "/giveup"),
-        offline_desk.message(ADA, "/new", FRUIT - 3),
-        offline_desk.message(ADA, NEAR, FRUIT - 4),
-        offline_desk.callback(ADA, "g:1:1:-", FRUIT - 5),
-        offline_desk.message(BO, "/giveup", FRUIT),
+        offline_harness.message(ADA, "/giveup", FRUIT),
+        offline_harness.message(ADA, "/Settings@codemojex_bot mode pegs", FRUIT - 1),
+        offline_harness.callback(ADA, "/settings mode pegs", FRUIT - 2),
+        offline_harness.message(ADA, "/giveup"),
+        offline_harness.message(ADA, "/new", FRUIT - 3),
+        offline_harness.message(ADA, NEAR, FRUIT - 4),
+        offline_harness.callback(ADA, "g:1:1:-", FRUIT - 5),
+        offline_harness.message(BO, "/giveup", FRUIT),
     ]
     assert groups_needing_admins(updates) == [FRUIT, FRUIT - 1, FRUIT - 2]
 
@@ -46,24 +46,24 @@ async def _no_restricted_groups(_):
     return ()
 
 
-async def test_new_looks_up_admins_only_in_restricted_groups(offline_desk):
+async def test_new_looks_up_admins_only_in_restricted_groups(offline_harness):
     async def restricted_groups(groups):
         return {FRUIT} & set(groups)
 
     bot = CountingBot(_no_admins)
     admins = Admins(bot, restricted_groups)  # type: ignore[arg-type]
 
-    known = await admins.of([offline_desk.message(ADA, "/new", FRUIT - n) for n in range(3)])
+    known = await admins.of([offline_harness.message(ADA, "/new", FRUIT - n) for n in range(3)])
 
     assert known == {FRUIT: frozenset()}
     assert bot.calls == 1
 
 
-async def test_admins_are_cached_for_a_minute(offline_desk):
+async def test_admins_are_cached_for_a_minute(offline_harness):
     now = [0.0]
     bot = CountingBot(_no_admins)
     admins = Admins(bot, _no_restricted_groups, clock=lambda: now[0])  # type: ignore[arg-type]
-    batch = [offline_desk.message(ADA, "/giveup", FRUIT)]
+    batch = [offline_harness.message(ADA, "/giveup", FRUIT)]
 
     for now[0] in (0.0, 30.0, 59.0, 61.0):
         assert await admins.of(batch) == {FRUIT: frozenset()}
@@ -71,7 +71,7 @@ async def test_admins_are_cached_for_a_minute(offline_desk):
     assert bot.calls == 2
 
 
-async def test_admin_lookups_are_concurrent_and_a_slow_one_times_out_alone(offline_desk, monkeypatch):
+async def test_admin_lookups_are_concurrent_and_a_slow_one_times_out_alone(offline_harness, monkeypatch):
     monkeypatch.setattr(admins_, "_TIMEOUT_S", 3)
     asked, all_asked = set(), asyncio.Event()
 
@@ -83,7 +83,7 @@ async def test_admin_lookups_are_concurrent_and_a_slow_one_times_out_alone(offli
         return ()
 
     admins = Admins(CountingBot(slow), _no_restricted_groups)  # type: ignore[arg-type]
-    batch = [offline_desk.message(ADA, "/giveup", FRUIT - n) for n in range(20)]
+    batch = [offline_harness.message(ADA, "/giveup", FRUIT - n) for n in range(20)]
 
     known = await admins.of(batch)
 
@@ -91,13 +91,13 @@ async def test_admin_lookups_are_concurrent_and_a_slow_one_times_out_alone(offli
 
 
 @pytest.mark.parametrize("error", [TimedOut(), NetworkError("away")], ids=str)
-async def test_failed_admin_lookup_returns_no_admins_and_is_not_cached(offline_desk, error):
+async def test_failed_admin_lookup_returns_no_admins_and_is_not_cached(offline_harness, error):
     async def fails(_):
         raise error
 
     bot = CountingBot(fails)
     admins = Admins(bot, _no_restricted_groups)  # type: ignore[arg-type]
-    batch = [offline_desk.message(ADA, "/giveup", FRUIT)]
+    batch = [offline_harness.message(ADA, "/giveup", FRUIT)]
 
     assert [await admins.of(batch) for _ in range(2)] == [{}, {}]
     assert bot.calls == 2

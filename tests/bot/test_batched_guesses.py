@@ -13,7 +13,7 @@ from codemojex.bot.raw_updates import ordering_keys, read_plain
 from codemojex.play.admission.batches import submit_plain
 from codemojex.play.rooms.games import Limits
 from codemojex.store import schema
-from tests.bot.desk import ADA, BO, CY, FRUIT, MISS, NEAR, SECRET, Desk, Raw, person
+from tests.bot.harness import ADA, BO, CY, FRUIT, MISS, NEAR, SECRET, IntakeHarness, Raw, person
 from tests.play.makers import FAR, NEAR_TOO, WRONG, rows
 
 PEOPLE = (ADA, BO, CY)
@@ -45,37 +45,37 @@ COMMANDS = (
 )
 
 
-def _script(seed: int, desk: Desk) -> list[list[Raw]]:
+def _script(seed: int, harness: IntakeHarness) -> list[list[Raw]]:
     """Generate random batches of guesses mixed with commands, duplicates, renames and new users."""
     rng = random.Random(seed)
     batches: list[list[Raw]] = [
-        [desk.message(user_id, "/new") for user_id in PEOPLE] + [desk.message(ADA, "/new", FRUIT)]
+        [harness.message(user_id, "/new") for user_id in PEOPLE] + [harness.message(ADA, "/new", FRUIT)]
     ]
     for _ in range(6):
         batch: list[Raw] = []
         for _ in range(rng.randint(1, 25)):
             user_id = rng.choice(PEOPLE)
             text = rng.choice(COMMANDS) if rng.random() < 0.15 else rng.choice(WORDS)
-            update = desk.message(user_id, text, FRUIT if rng.random() < 0.3 else None)
+            update = harness.message(user_id, text, FRUIT if rng.random() < 0.3 else None)
             if rng.random() < 0.05:
                 update["message"]["from"] = person(user_id) | {"first_name": "Renamed"}
             if rng.random() < 0.1:
-                update = desk.message(rng.choice(STRANGERS), text, rng.choice((FRUIT, FRUIT, None)))
+                update = harness.message(rng.choice(STRANGERS), text, rng.choice((FRUIT, FRUIT, None)))
             if rng.random() < 0.05:
                 update["message"]["is_topic_message"] = False
             batch.append(rng.choice(batch) if batch and rng.random() < 0.08 else update)
         batches.append(batch)
-        desk.now += timedelta(seconds=rng.choice((0, 1, 30)))
+        harness.now += timedelta(seconds=rng.choice((0, 1, 30)))
     return batches
 
 
 async def _play_script(store: Any, seed: int) -> dict[str, list[Any]]:
     """Play a script on an empty database and return the resulting rows, without random values and minted ids."""
-    desk = Desk(store, limits=Limits(alone=6, group=5, per_second=0.5, burst=4))
-    for batch in _script(seed, desk):
-        await desk.take(*batch)
-        await desk.score()
-    games = {row.id: index for index, row in enumerate(sorted(await desk.games(), key=lambda row: row.id))}
+    harness = IntakeHarness(store, limits=Limits(alone=6, group=5, per_second=0.5, burst=4))
+    for batch in _script(seed, harness):
+        await harness.take(*batch)
+        await harness.score()
+    games = {row.id: index for index, row in enumerate(sorted(await harness.games(), key=lambda row: row.id))}
     columns = (
         "ordinal",
         "number",
@@ -93,11 +93,11 @@ async def _play_script(store: Any, seed: int) -> dict[str, list[Any]]:
     ]
     people = [tuple(row)[:11] for row in await rows(store, schema.players)]
     update_rows = [tuple(row) for row in await rows(store, schema.updates)]
-    notices = [(row.chat_id, row.kind, row.reply_to) for row in await desk.notices()]
-    queued = [job.player_id for job in desk.queued]
+    notices = [(row.chat_id, row.kind, row.reply_to) for row in await harness.notices()]
+    queued = [job.player_id for job in harness.queued]
     found = {"guesses": guesses, "people": people, "marks": update_rows, "told": notices, "queued": queued}
     return {name: sorted(each, key=repr) for name, each in found.items()} | {
-        "order": [j.player_id for j in desk.queued]
+        "order": [j.player_id for j in harness.queued]
     }
 
 
@@ -122,12 +122,12 @@ async def test_batched_guesses_give_the_same_rows_as_individual_ones(store, monk
     assert found == wanted
 
 
-async def test_bisection_quarantines_only_the_failing_guess(desk, monkeypatch):
+async def test_bisection_quarantines_only_the_failing_guess(harness, monkeypatch):
     # Cy's guess fails on both the batched path and the handler path.
     people = tuple(range(ADA, ADA + 16))
     for user_id in people:
-        await desk.private(user_id, "/new")
-    batch = [desk.message(user_id, NEAR) for user_id in people]
+        await harness.private(user_id, "/new")
+    batch = [harness.message(user_id, NEAR) for user_id in people]
     tries = []
 
     def fails(admission, snapshot, entries):
@@ -139,15 +139,15 @@ async def test_bisection_quarantines_only_the_failing_guess(desk, monkeypatch):
     monkeypatch.setattr("codemojex.bot.batch.submit_plain", fails)
     monkeypatch.setattr("codemojex.play.actions.guesses.read_guess", lambda *_: 1 / 0)
 
-    await desk.take(*batch)
+    await harness.take(*batch)
 
     assert tries == [16, 16, 8, 4, 2, 2, 1, 1, 4, 8]
-    assert await desk.outcomes(batch) == ["poison" if user_id == CY else "handled" for user_id in people]
-    assert await desk.guesses() == [NEAR] * 15
+    assert await harness.outcomes(batch) == ["poison" if user_id == CY else "handled" for user_id in people]
+    assert await harness.guesses() == [NEAR] * 15
 
 
 async def test_two_bots_that_get_the_same_updates_admit_each_once(store):
-    one, two = Desk(store), Desk(store)
+    one, two = IntakeHarness(store), IntakeHarness(store)
     for user_id in PEOPLE:
         await one.private(user_id, "/new")
     batch = [one.message(user_id, symbols) for symbols in WRONG[:3] for user_id in PEOPLE]
@@ -158,15 +158,15 @@ async def test_two_bots_that_get_the_same_updates_admit_each_once(store):
     assert len(one.queued) + len(two.queued) == 9
 
 
-async def test_guesses_are_numbered_in_batch_order(desk):
-    await desk.group(ADA, "/new")
-    await desk.group(BO, MISS)
+async def test_guesses_are_numbered_in_batch_order(harness):
+    await harness.group(ADA, "/new")
+    await harness.group(BO, MISS)
 
-    await desk.take(
-        *(desk.message(user_id, symbols, FRUIT) for symbols in (NEAR, WRONG[1]) for user_id in (BO, ADA))
+    await harness.take(
+        *(harness.message(user_id, symbols, FRUIT) for symbols in (NEAR, WRONG[1]) for user_id in (BO, ADA))
     )
 
-    found = sorted(await rows(desk.store, schema.guesses), key=lambda row: row.ordinal)
+    found = sorted(await rows(harness.store, schema.guesses), key=lambda row: row.ordinal)
     assert [(row.ordinal, row.player_id, row.number) for row in found] == [
         (1, BO, 1),
         (2, BO, 2),
@@ -177,26 +177,26 @@ async def test_guesses_are_numbered_in_batch_order(desk):
     assert [row.id for row in found] == sorted(row.id for row in found)
 
 
-async def test_first_guess_of_a_new_group_member_takes_the_batched_path(desk, monkeypatch):
-    await desk.group(ADA, "/new")
+async def test_first_guess_of_a_new_group_member_takes_the_batched_path(harness, monkeypatch):
+    await harness.group(ADA, "/new")
     alone = []
     monkeypatch.setattr("codemojex.bot.batch.Batch._handle_alone", lambda _, case: alone.append(case))
     entries = ((BO, NEAR), (ADA, NEAR), (STRANGERS[0], NEAR), (BO, FAR))
-    batch = [desk.message(user_id, symbols, FRUIT) for user_id, symbols in entries]
+    batch = [harness.message(user_id, symbols, FRUIT) for user_id, symbols in entries]
 
-    await desk.take(*batch)
+    await harness.take(*batch)
 
     assert not alone
-    assert [job.player_id for job in desk.queued] == [BO, ADA, STRANGERS[0], BO]
-    assert {row.id for row in await rows(desk.store, schema.players)} == {ADA, BO, STRANGERS[0]}
+    assert [job.player_id for job in harness.queued] == [BO, ADA, STRANGERS[0], BO]
+    assert {row.id for row in await rows(harness.store, schema.players)} == {ADA, BO, STRANGERS[0]}
 
 
-async def test_group_chatter_does_not_create_a_player(desk):
-    await desk.group(ADA, "/new")
+async def test_group_chatter_does_not_create_a_player(harness):
+    await harness.group(ADA, "/new")
 
-    await desk.take(desk.message(BO, NEAR, FRUIT), desk.message(STRANGERS[0], "hello", FRUIT))
+    await harness.take(harness.message(BO, NEAR, FRUIT), harness.message(STRANGERS[0], "hello", FRUIT))
 
-    assert {row.id for row in await rows(desk.store, schema.players)} == {ADA, BO}
+    assert {row.id for row in await rows(harness.store, schema.players)} == {ADA, BO}
 
 
 @pytest.mark.parametrize(
@@ -226,21 +226,21 @@ async def test_group_chatter_does_not_create_a_player(desk):
     ],
     ids=repr,
 )
-def test_read_plain_returns_none_for_any_unusual_field(offline_desk, change):
-    plain = offline_desk.message(ADA, NEAR)
+def test_read_plain_returns_none_for_any_unusual_field(offline_harness, change):
+    plain = offline_harness.message(ADA, NEAR)
 
     assert read_plain(plain) is not None
     assert read_plain({**plain, "message": plain["message"] | change}) is None
     assert read_plain({**plain, "edited_message": {}}) is None
 
 
-def test_ordering_keys_are_the_updates_senders_and_chats(offline_desk):
-    moved = offline_desk.message(ADA, "", FRUIT, migrate_to_chat_id=-5, sender_chat={"id": -7})
+def test_ordering_keys_are_the_updates_senders_and_chats(offline_harness):
+    moved = offline_harness.message(ADA, "", FRUIT, migrate_to_chat_id=-5, sender_chat={"id": -7})
     for raw, people_and_chats in (
-        (offline_desk.message(ADA, "/new"), {ADA}),
-        (offline_desk.message(BO, NEAR, FRUIT, reply_to_message={}), {BO, FRUIT}),
-        (offline_desk.callback(BO, "g:1:submit:0", FRUIT), {BO, FRUIT}),
-        (offline_desk.member(FRUIT, BO, "member", "left"), {BO, FRUIT}),
+        (offline_harness.message(ADA, "/new"), {ADA}),
+        (offline_harness.message(BO, NEAR, FRUIT, reply_to_message={}), {BO, FRUIT}),
+        (offline_harness.callback(BO, "g:1:submit:0", FRUIT), {BO, FRUIT}),
+        (offline_harness.member(FRUIT, BO, "member", "left"), {BO, FRUIT}),
         (moved, {ADA, FRUIT, -5, -7}),
         ({"update_id": 1}, set()),
         ({"update_id": 1, "message": {"from": {"id": [1]}, "chat": 7}}, set()),

@@ -18,7 +18,7 @@ from codemojex.play.rooms.games import Limits
 from codemojex.store import schema
 from codemojex.store.engine import StoreDown, TryAgain
 from codemojex.store.locks import lock_player
-from tests.bot.desk import ADA, BO, CY, FRUIT, MISS, NEAR, SECRET, chat_of, person
+from tests.bot.harness import ADA, BO, CY, FRUIT, MISS, NEAR, SECRET, chat_of, person
 from tests.play.makers import WRONG, rows
 from tests.statements import sent_by
 
@@ -32,71 +32,72 @@ def count_statements(store):
     counts.update(" ".join(statement.split()[:3]) for statement, _ in sent)
 
 
-async def _guess_batch_statements(desk, people) -> int:
+async def _guess_batch_statements(harness, people) -> int:
     """Start a game for each player, and return the statement count of a batch with one plain guess from each."""
     for user_id in people:
-        await desk.private(user_id, "/new")
-    batch = [desk.message(user_id, NEAR) for user_id in people]
-    with count_statements(desk.store) as counts:
-        await desk.take(*batch)
-    assert await desk.outcomes(batch) == ["handled"] * len(batch)
+        await harness.private(user_id, "/new")
+    batch = [harness.message(user_id, NEAR) for user_id in people]
+    with count_statements(harness.store) as counts:
+        await harness.take(*batch)
+    assert await harness.outcomes(batch) == ["handled"] * len(batch)
     return counts.total()
 
 
-async def test_statement_count_does_not_grow_with_the_number_of_plain_guesses(desk):
-    few = await _guess_batch_statements(desk, range(ADA, ADA + 2))
-    many = await _guess_batch_statements(desk, range(ADA + 10, ADA + 32))
+async def test_statement_count_does_not_grow_with_the_number_of_plain_guesses(harness):
+    few = await _guess_batch_statements(harness, range(ADA, ADA + 2))
+    many = await _guess_batch_statements(harness, range(ADA + 10, ADA + 32))
 
     # Two duplicate checks, savepoint, players, rooms, games, facts, guesses, rate limits, update records, release.
     assert many == few <= 12
 
 
-async def _batch_statements(desk, *batch) -> int:
+async def _batch_statements(harness, *batch) -> int:
     """Process a batch and return its statement count."""
-    with count_statements(desk.store) as counts:
-        await desk.take(*batch)
+    with count_statements(harness.store) as counts:
+        await harness.take(*batch)
     return counts.total()
 
 
-async def test_rate_limited_chatter_between_guesses_adds_no_statements(desk):
+async def test_rate_limited_chatter_between_guesses_adds_no_statements(harness):
     # Bo is already over the rate limit and has been warned.
     people = range(ADA + 10, ADA + 30)
-    desk.acts_per_second = 1.0
-    desk.restart()
+    harness.acts_per_second = 1.0
+    harness.restart()
     for user_id in people:
-        await desk.private(user_id, "/new")
-    await desk.private(BO, *["hello"] * 14)
+        await harness.private(user_id, "/new")
+    await harness.private(BO, *["hello"] * 14)
 
-    guesses = await _batch_statements(desk, *(desk.message(user_id, NEAR) for user_id in people))
-    mixed = [desk.message(user_id, message_text) for user_id in people for message_text in (MISS, "hello")]
+    guesses = await _batch_statements(harness, *(harness.message(user_id, NEAR) for user_id in people))
+    mixed = [harness.message(user_id, message_text) for user_id in people for message_text in (MISS, "hello")]
     for raw in mixed[1::2]:
         raw["message"] |= {"from": person(BO), "chat": chat_of(BO)}
-    with_chatter = await _batch_statements(desk, *mixed)
+    with_chatter = await _batch_statements(harness, *mixed)
 
-    assert await desk.guesses() == [NEAR, MISS] * len(people)
+    assert await harness.guesses() == [NEAR, MISS] * len(people)
     assert with_chatter == guesses
 
 
 @pytest.mark.parametrize("message_text", ["hello", "/top", NEAR, "🍎"])
-async def test_statement_count_does_not_grow_with_a_flood_after_the_warning(desk, message_text):
+async def test_statement_count_does_not_grow_with_a_flood_after_the_warning(harness, message_text):
     # The pin keeps Ada's guesses off the batched path.
-    desk.limits, desk.acts_per_second = Limits(), 1.0
-    desk.restart()
-    await desk.private(ADA, "/new", "/pin 1 🍌")
-    await desk.private(ADA, *[message_text] * 40)
-    notice_count = len(await desk.notices(ADA))
+    harness.limits, harness.acts_per_second = Limits(), 1.0
+    harness.restart()
+    await harness.private(ADA, "/new", "/pin 1 🍌")
+    await harness.private(ADA, *[message_text] * 40)
+    notice_count = len(await harness.notices(ADA))
 
     one, many = [
-        await _batch_statements(desk, *(desk.message(ADA, message_text) for _ in range(n))) for n in (1, 60)
+        await _batch_statements(harness, *(harness.message(ADA, message_text) for _ in range(n)))
+        for n in (1, 60)
     ]
 
     # Two duplicate checks and the update records, plus BEGIN on SQLite.
     assert one == many <= 4
-    assert len(await desk.notices(ADA)) == notice_count
-    assert "Wait a moment" in "".join(await desk.replies(ADA))
+    assert len(await harness.notices(ADA)) == notice_count
+    assert "Wait a moment" in "".join(await harness.replies(ADA))
 
 
-async def test_command_defers_only_the_later_guesses_of_its_own_player_and_chat(desk, monkeypatch):
+async def test_command_defers_only_the_later_guesses_of_its_own_player_and_chat(harness, monkeypatch):
     together = []
 
     def spy(admission, snapshot, readings):
@@ -104,54 +105,54 @@ async def test_command_defers_only_the_later_guesses_of_its_own_player_and_chat(
         return batches.submit_plain(admission, snapshot, readings)
 
     monkeypatch.setattr("codemojex.bot.batch.submit_plain", spy)
-    await desk.take(
-        *(desk.message(user_id, "/new") for user_id in (ADA, BO, CY)), desk.message(ADA, "/new", FRUIT)
+    await harness.take(
+        *(harness.message(user_id, "/new") for user_id in (ADA, BO, CY)), harness.message(ADA, "/new", FRUIT)
     )
 
     # Between the guesses, Ada's first game ends, a stranger says hello, and another sends /board in the group.
     batch = [
-        desk.message(ADA, NEAR),
-        desk.message(BO, NEAR),
-        desk.message(BO, MISS, FRUIT),
-        desk.message(ADA, "/giveup yes"),
-        desk.message(BO + 7, "hello"),
-        desk.message(ADA, "/new"),
-        desk.message(CY, NEAR),
-        desk.message(CY + 7, "/board", FRUIT),
-        desk.message(ADA, MISS),
-        desk.message(CY, MISS, FRUIT),
-        desk.message(BO, MISS),
+        harness.message(ADA, NEAR),
+        harness.message(BO, NEAR),
+        harness.message(BO, MISS, FRUIT),
+        harness.message(ADA, "/giveup yes"),
+        harness.message(BO + 7, "hello"),
+        harness.message(ADA, "/new"),
+        harness.message(CY, NEAR),
+        harness.message(CY + 7, "/board", FRUIT),
+        harness.message(ADA, MISS),
+        harness.message(CY, MISS, FRUIT),
+        harness.message(BO, MISS),
     ]
-    await desk.take(*batch)
+    await harness.take(*batch)
 
     assert together == [[ADA, BO, BO, CY, BO], [ADA, CY]]
-    assert await desk.outcomes(batch) == ["handled"] * len(batch)
-    first, *_, second = await desk.games()
-    made = {(row.game_id, row.symbols) for row in await rows(desk.store, schema.guesses, player_id=ADA)}
+    assert await harness.outcomes(batch) == ["handled"] * len(batch)
+    first, *_, second = await harness.games()
+    made = {(row.game_id, row.symbols) for row in await rows(harness.store, schema.guesses, player_id=ADA)}
     assert made == {(first.id, NEAR), (second.id, MISS)}
 
 
-async def test_admitting_a_guess_does_not_disable_synchronous_commit(desk):
-    await desk.private(ADA, "/new")
+async def test_admitting_a_guess_does_not_disable_synchronous_commit(harness):
+    await harness.private(ADA, "/new")
 
-    with count_statements(desk.store) as counts:
-        await desk.private(ADA, NEAR)
+    with count_statements(harness.store) as counts:
+        await harness.private(ADA, NEAR)
 
-    assert len(await desk.guesses()) == 1
+    assert len(await harness.guesses()) == 1
     assert not [statement for statement in counts if "synchronous_commit" in statement]
 
 
-async def test_batch_of_group_guesses_inserts_the_player_once_and_no_room(desk):
-    await desk.group(ADA, "/new")
+async def test_batch_of_group_guesses_inserts_the_player_once_and_no_room(harness):
+    await harness.group(ADA, "/new")
 
-    with count_statements(desk.store) as counts:
-        await desk.group(BO, *WRONG[:10])
+    with count_statements(harness.store) as counts:
+        await harness.group(BO, *WRONG[:10])
 
-    assert len(await desk.guesses()) == 10
+    assert len(await harness.guesses()) == 10
     assert [counts[f"INSERT INTO {table}"] for table in ("rooms", "players")] == [0, 1]
 
 
-async def test_senders_are_loaded_once_per_batch(desk, monkeypatch):
+async def test_senders_are_loaded_once_per_batch(harness, monkeypatch):
     # Disable the batched path, so that every guess goes to a handler.
     monkeypatch.setattr("codemojex.bot.batch.read_plain", lambda _: None)
     asked = []
@@ -161,47 +162,47 @@ async def test_senders_are_loaded_once_per_batch(desk, monkeypatch):
         return senders(tx, ids)
 
     monkeypatch.setattr("codemojex.play.context.context.senders", spy)
-    await desk.private(ADA, "/new")
-    await desk.private(BO, "/new")
+    await harness.private(ADA, "/new")
+    await harness.private(BO, "/new")
     asked.clear()
 
-    await desk.take(*(desk.message(user_id, NEAR) for user_id in (ADA, BO) * 5))
+    await harness.take(*(harness.message(user_id, NEAR) for user_id in (ADA, BO) * 5))
 
     assert asked == [[ADA, BO]]
 
 
-async def test_guesses_see_the_effects_of_earlier_commands_in_the_same_batch(desk):
-    await desk.private(
+async def test_guesses_see_the_effects_of_earlier_commands_in_the_same_batch(harness):
+    await harness.private(
         ADA, "/new", NEAR, "/giveup yes", SECRET, "/new", "/pin 1 🍌", "🍎🍇🍓🍒🍍", "/unpin", SECRET
     )
 
-    first, second = await desk.games()
-    assert [(row.game_id, row.symbols) for row in await rows(desk.store, schema.guesses)] == [
+    first, second = await harness.games()
+    assert [(row.game_id, row.symbols) for row in await rows(harness.store, schema.guesses)] == [
         (first.id, NEAR),
         (second.id, NEAR),
         (second.id, SECRET),
     ]
 
 
-async def test_quarantined_guess_can_be_sent_again(desk, monkeypatch):
+async def test_quarantined_guess_can_be_sent_again(harness, monkeypatch):
     # Ada's guess fails on both the batched path and the handler path.
     monkeypatch.setattr("codemojex.play.admission.batches.check_guess", lambda *_: 1 / 0)
     monkeypatch.setattr("codemojex.play.actions.guesses.read_guess", lambda *_: 1 / 0)
-    poison = desk.message(ADA, SECRET)
-    await desk.private(ADA, "/new")
-    await desk.take(poison)
+    poison = harness.message(ADA, SECRET)
+    await harness.private(ADA, "/new")
+    await harness.take(poison)
     monkeypatch.undo()
 
-    await desk.private(ADA, SECRET)
+    await harness.private(ADA, SECRET)
 
-    assert await desk.outcomes([poison]) == ["poison"]
-    assert await desk.guesses() == [SECRET]
+    assert await harness.outcomes([poison]) == ["poison"]
+    assert await harness.guesses() == [SECRET]
 
 
-async def test_player_insert_rolled_back_by_a_quarantine_is_repeated_by_the_next_update(desk, monkeypatch):
+async def test_player_insert_rolled_back_by_a_quarantine_is_repeated_by_the_next_update(harness, monkeypatch):
     # Disable the batched path, so that every guess goes to a handler.
     monkeypatch.setattr("codemojex.bot.batch.read_plain", lambda _: None)
-    await desk.group(BO, "/new")
+    await harness.group(BO, "/new")
     calls = iter([True, False])
 
     def fails_once(*_):
@@ -212,12 +213,12 @@ async def test_player_insert_rolled_back_by_a_quarantine_is_repeated_by_the_next
     monkeypatch.setattr("codemojex.play.context.Context.pinned", fails_once)
 
     # Ada's first message fails after her player row is inserted.
-    await desk.group(ADA, SECRET, SECRET)
+    await harness.group(ADA, SECRET, SECRET)
 
-    assert await desk.guesses() == [SECRET]
+    assert await harness.guesses() == [SECRET]
 
 
-async def test_batch_retried_after_a_conflict_has_each_effect_once(desk, monkeypatch):
+async def test_batch_retried_after_a_conflict_has_each_effect_once(harness, monkeypatch):
     # The first attempt to record the updates conflicts with another transaction.
     record, conflicts = updates.record_all, []
 
@@ -227,40 +228,40 @@ async def test_batch_retried_after_a_conflict_has_each_effect_once(desk, monkeyp
             raise TryAgain("met")
         record(tx, marks, now)
 
-    await desk.private(ADA, "/new")
-    game = await desk.game(ADA)
+    await harness.private(ADA, "/new")
+    game = await harness.game(ADA)
     monkeypatch.setattr(updates, "record_all", conflict_once)
 
-    await desk.take(desk.message(ADA, NEAR), desk.callback(ADA, f"g:{game.id}:1:0"))
+    await harness.take(harness.message(ADA, NEAR), harness.callback(ADA, f"g:{game.id}:1:0"))
 
     assert conflicts
-    assert await desk.guesses() == [NEAR]
-    assert len(desk.queued) == len(desk.answers) == 1
+    assert await harness.guesses() == [NEAR]
+    assert len(harness.queued) == len(harness.answers) == 1
 
 
-async def test_nothing_is_answered_or_queued_before_the_commit(desk, monkeypatch):
-    await desk.private(ADA, "/new")
-    notice_count = len(desk.announced)
+async def test_nothing_is_answered_or_queued_before_the_commit(harness, monkeypatch):
+    await harness.private(ADA, "/new")
+    notice_count = len(harness.announced)
 
     async def down(*_, **__):
         raise StoreDown("away")
 
-    monkeypatch.setattr(desk.store, "transact", down)
+    monkeypatch.setattr(harness.store, "transact", down)
 
     with pytest.raises(StoreDown):
-        await desk.take(desk.message(ADA, NEAR), desk.callback(ADA, "g:1:1:0"))
+        await harness.take(harness.message(ADA, NEAR), harness.callback(ADA, "g:1:1:0"))
 
-    assert (desk.queued, desk.answers, len(desk.announced)) == ([], [], notice_count)
+    assert (harness.queued, harness.answers, len(harness.announced)) == ([], [], notice_count)
 
 
-async def test_update_that_terminates_the_connection_is_quarantined_alone(desk, monkeypatch):
+async def test_update_that_terminates_the_connection_is_quarantined_alone(harness, monkeypatch):
     # PostgreSQL terminates any transaction that contains Ada's command, as it would one that takes too long.
-    if desk.store.kind == "SQLite":
+    if harness.store.kind == "SQLite":
         pytest.skip("SQLite has no server that could terminate a transaction")
     people = range(ADA + 10, ADA + 16)
     for user_id in people:
-        await desk.private(user_id, "/new")
-    heavy = desk.message(ADA, "/privacy export")
+        await harness.private(user_id, "/new")
+    heavy = harness.message(ADA, "/privacy export")
 
     def terminate_connection(batch, case):
         if case.raw is heavy:
@@ -269,22 +270,22 @@ async def test_update_that_terminates_the_connection_is_quarantined_alone(desk, 
 
     alone = Batch._handle_alone
     monkeypatch.setattr(Batch, "_handle_alone", terminate_connection)
-    batch = [*(desk.message(user_id, NEAR) for user_id in people), heavy, desk.message(BO, "/ping")]
+    batch = [*(harness.message(user_id, NEAR) for user_id in people), heavy, harness.message(BO, "/ping")]
 
     with capture_logs() as logs:
-        assert await desk.intake.handle(batch) == batch[-1]["update_id"] + 1
+        assert await harness.intake.handle(batch) == batch[-1]["update_id"] + 1
 
-    assert await desk.outcomes(batch) == ["handled"] * 6 + ["poison", "handled"]
-    assert await desk.guesses() == [NEAR] * 6
-    assert len(desk.queued) == 6
-    [quarantined] = await rows(desk.store, schema.poison)
+    assert await harness.outcomes(batch) == ["handled"] * 6 + ["poison", "handled"]
+    assert await harness.guesses() == [NEAR] * 6
+    assert len(harness.queued) == 6
+    [quarantined] = await rows(harness.store, schema.poison)
     assert quarantined.update_id == heavy["update_id"]
     assert "export" not in str(logs)
 
 
-async def test_database_outage_quarantines_no_update(desk, monkeypatch):
-    await desk.private(ADA, "/new")
-    guess = desk.message(ADA, NEAR)
+async def test_database_outage_quarantines_no_update(harness, monkeypatch):
+    await harness.private(ADA, "/new")
+    guess = harness.message(ADA, NEAR)
 
     def down(*_):
         cut = DBAPIError("SELECT", {}, Exception("closed"), connection_invalidated=True)
@@ -294,73 +295,73 @@ async def test_database_outage_quarantines_no_update(desk, monkeypatch):
         patch.setattr("codemojex.bot.batch.Batch.run", down)
         patch.setattr("codemojex.bot.intake.prove_writable", down)
         with pytest.raises(StoreDown):
-            await desk.take(guess)
+            await harness.take(guess)
 
     # The update was not recorded, so it counts when Telegram resends it.
-    assert await desk.outcomes([guess]) == ["nothing"]
-    await desk.take(guess)
-    assert await desk.guesses() == [NEAR]
+    assert await harness.outcomes([guess]) == ["nothing"]
+    await harness.take(guess)
+    assert await harness.guesses() == [NEAR]
 
 
-async def test_updates_of_a_locked_player_are_held_without_blocking_others(desk, monkeypatch):
+async def test_updates_of_a_locked_player_are_held_without_blocking_others(harness, monkeypatch):
     # `meanwhile` processes updates while another transaction locks Ada's row.
-    if desk.store.kind == "SQLite":
+    if harness.store.kind == "SQLite":
         pytest.skip("SQLite has no row locks")
     for user_id in (ADA, BO, CY):
-        await desk.private(user_id, "/new")
-    batch = [desk.message(user_id, NEAR) for user_id in (ADA, BO, CY)]
-    later = desk.message(ADA, MISS)
+        await harness.private(user_id, "/new")
+    batch = [harness.message(user_id, NEAR) for user_id in (ADA, BO, CY)]
+    later = harness.message(ADA, MISS)
 
     def meanwhile(tx):
         lock_player(tx, ADA)
-        assert await_(desk.intake.handle(batch)) == batch[-1]["update_id"] + 1
-        await_(desk.take(later, batch[0], desk.message(BO, MISS)))
+        assert await_(harness.intake.handle(batch)) == batch[-1]["update_id"] + 1
+        await_(harness.take(later, batch[0], harness.message(BO, MISS)))
 
-    await desk.store.transact(meanwhile)
+    await harness.store.transact(meanwhile)
 
-    assert await desk.outcomes([*batch, later]) == ["waiting", "handled", "handled", "waiting"]
-    assert [job.player_id for job in desk.queued] == [BO, CY, BO]
+    assert await harness.outcomes([*batch, later]) == ["waiting", "handled", "handled", "waiting"]
+    assert [job.player_id for job in harness.queued] == [BO, CY, BO]
 
     # Another process takes over, and Ada sends a new guess.
-    desk.restart()
-    await desk.private(ADA, SECRET)
+    harness.restart()
+    await harness.private(ADA, SECRET)
 
-    found = await rows(desk.store, schema.guesses, player_id=ADA)
+    found = await rows(harness.store, schema.guesses, player_id=ADA)
     assert [row.symbols for row in sorted(found, key=lambda row: row.number)] == [NEAR, MISS, SECRET]
-    assert await desk.outcomes([batch[0], later]) == ["handled"] * 2
-    assert await rows(desk.store, schema.poison) == []
+    assert await harness.outcomes([batch[0], later]) == ["handled"] * 2
+    assert await rows(harness.store, schema.poison) == []
 
 
-async def test_handle_returns_the_next_offset_or_none_without_a_valid_id(desk):
-    first, second = desk.message(ADA, "/ping"), desk.message(ADA, "/ping")
+async def test_handle_returns_the_next_offset_or_none_without_a_valid_id(harness):
+    first, second = harness.message(ADA, "/ping"), harness.message(ADA, "/ping")
 
-    assert await desk.intake.handle([second, first, {"update_id": "7"}]) == second["update_id"] + 1
-    assert await desk.intake.handle([{"update_id": 2**70}, {}]) is None
-    assert await desk.intake.handle([]) is None
-    assert await desk.intake.handle([{"update_id": -1}]) == 0
+    assert await harness.intake.handle([second, first, {"update_id": "7"}]) == second["update_id"] + 1
+    assert await harness.intake.handle([{"update_id": 2**70}, {}]) is None
+    assert await harness.intake.handle([]) is None
+    assert await harness.intake.handle([{"update_id": -1}]) == 0
 
 
-async def test_deeply_nested_update_is_quarantined_alone(desk):
+async def test_deeply_nested_update_is_quarantined_alone(harness):
     deep: object = 7
     for _ in range(3_000):
         deep = [deep]
     odd = {"update_id": 900, "message": {"text": deep}}
 
-    await desk.take(odd, desk.message(BO, "/ping"))
+    await harness.take(odd, harness.message(BO, "/ping"))
 
-    assert await desk.outcomes([odd]) == ["poison"]
-    assert "I'm here" in await desk.last_reply(BO)
+    assert await harness.outcomes([odd]) == ["poison"]
+    assert "I'm here" in await harness.last_reply(BO)
 
 
-async def test_unknown_update_kind_with_an_invalid_name_does_not_affect_the_batch(desk):
+async def test_unknown_update_kind_with_an_invalid_name_does_not_affect_the_batch(harness):
     odd = [
         {"update_id": 900 + n, kind: {}} for n, kind in enumerate(["po\0ll", "\ud800", "x" * 90, "\0" * 90])
     ]
 
-    await desk.take(*odd, desk.message(BO, "/ping"))
+    await harness.take(*odd, harness.message(BO, "/ping"))
 
-    assert await desk.outcomes(odd) == ["unknown"] * 4
-    assert "I'm here" in await desk.last_reply(BO)
+    assert await harness.outcomes(odd) == ["unknown"] * 4
+    assert "I'm here" in await harness.last_reply(BO)
 
 
 @pytest.mark.parametrize(
@@ -376,29 +377,29 @@ async def test_unknown_update_kind_with_an_invalid_name_does_not_affect_the_batc
     ],
     ids=str,
 )
-async def test_malformed_message_does_not_affect_the_batch(desk, part, value):
-    broken = desk.message(ADA, "/ping")
+async def test_malformed_message_does_not_affect_the_batch(harness, part, value):
+    broken = harness.message(ADA, "/ping")
     broken["message"][part] = value
 
-    await desk.take(broken, desk.message(BO, "/ping"))
+    await harness.take(broken, harness.message(BO, "/ping"))
 
-    assert (await desk.outcomes([broken]))[0] in ("poison", "ignored")
-    assert "I'm here" in await desk.last_reply(BO)
+    assert (await harness.outcomes([broken]))[0] in ("poison", "ignored")
+    assert "I'm here" in await harness.last_reply(BO)
 
 
-async def test_refused_guess_is_recorded_with_its_reason(desk):
-    await desk.private(ADA, "/new")
+async def test_refused_guess_is_recorded_with_its_reason(harness):
+    await harness.private(ADA, "/new")
     batch = [
-        desk.message(ADA, SECRET),
-        desk.message(ADA, NEAR),
-        desk.message(ADA, NEAR),
-        desk.message(BO, NEAR),
+        harness.message(ADA, SECRET),
+        harness.message(ADA, NEAR),
+        harness.message(ADA, NEAR),
+        harness.message(BO, NEAR),
     ]
 
     # The third update repeats the second guess, and Bo has no game.
-    await desk.take(*batch)
+    await harness.take(*batch)
 
-    recorded = {row.update_id: (row.outcome, row.reason) for row in await rows(desk.store, schema.updates)}
+    recorded = {row.update_id: (row.outcome, row.reason) for row in await rows(harness.store, schema.updates)}
     assert [recorded[raw["update_id"]] for raw in batch] == [
         ("handled", None),
         ("handled", None),

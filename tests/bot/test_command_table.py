@@ -9,15 +9,15 @@ from codemojex.bot.commands import AdminLookup, CommandTable, Menu, command, onl
 from codemojex.bot.costs import cost_of
 from codemojex.bot.handlers import command_table, handlers
 from codemojex.play.context.rate_limits import RateLimitKind
-from tests.bot.desk import ADA, FRUIT, chat_of
+from tests.bot.harness import ADA, FRUIT, chat_of
 
 
 def declare(name, **options):
     return command(name, **options)(lambda turn: None)
 
 
-def matching(candidates, desk, *message, **more):
-    update = Update.de_json(desk.message(ADA, *message, **more), desk.bot)
+def matching(candidates, harness, *message, **more):
+    update = Update.de_json(harness.message(ADA, *message, **more), harness.bot)
     return update, next((each for each in candidates if each.check_update(update)), None)
 
 
@@ -53,17 +53,17 @@ def test_a_name_cannot_be_declared_twice():
         CommandTable([declare("top"), declare("best", aliases=["top"])])
 
 
-def test_groups_and_anonymous_senders_get_their_own_handlers(offline_desk):
+def test_groups_and_anonymous_senders_get_their_own_handlers(offline_harness):
     table = CommandTable([declare("solo", in_groups=only_in_private, players_only=True), declare("open")])
     candidates, anonymous = table.handlers(), {"sender_chat": chat_of(FRUIT)}
 
-    assert matching(candidates, offline_desk, "/solo")[1].callback is not only_in_private
-    assert matching(candidates, offline_desk, "/solo", FRUIT)[1].callback is only_in_private
+    assert matching(candidates, offline_harness, "/solo")[1].callback is not only_in_private
+    assert matching(candidates, offline_harness, "/solo", FRUIT)[1].callback is only_in_private
     assert (
-        matching(candidates, offline_desk, "/solo", FRUIT, **anonymous)[1].callback.__name__
+        matching(candidates, offline_harness, "/solo", FRUIT, **anonymous)[1].callback.__name__
         == "warn_anonymous"
     )
-    assert matching(candidates, offline_desk, "/open", FRUIT, **anonymous)[1] is None
+    assert matching(candidates, offline_harness, "/open", FRUIT, **anonymous)[1] is None
 
 
 @pytest.mark.parametrize(
@@ -80,8 +80,8 @@ def test_groups_and_anonymous_senders_get_their_own_handlers(offline_desk):
         ("/privacy Forget yes", [RateLimitKind.COMMAND, RateLimitKind.EXPORT]),
     ],
 )
-def test_the_cost_of_a_command_comes_from_its_row(offline_desk, text, cost):
-    assert list(cost_of(*matching(handlers(), offline_desk, text))) == cost
+def test_the_cost_of_a_command_comes_from_its_row(offline_harness, text, cost):
+    assert list(cost_of(*matching(handlers(), offline_harness, text))) == cost
 
 
 def test_the_menus_are_short_and_lead_to_the_other_commands():

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.bot.desk import ADA, BO, BOT_ID, FRUIT, MISS, NEAR, SECRET
+from tests.bot.harness import ADA, BO, BOT_ID, FRUIT, MISS, NEAR, SECRET
 
 REPLIED = {
     "message_id": 90,
@@ -15,11 +15,11 @@ REPLIED = {
 FORWARDED = {"forward_origin": {"type": "hidden_user", "date": 1, "sender_user_name": "Zoë"}}
 
 
-async def test_six_emojis_in_private_are_a_guess(desk):
-    await desk.private(ADA, "/new", SECRET, f"/guess {NEAR}")
+async def test_six_emojis_in_private_are_a_guess(harness):
+    await harness.private(ADA, "/new", SECRET, f"/guess {NEAR}")
 
-    assert await desk.guesses() == [SECRET, NEAR]
-    assert len(desk.queued) == 2
+    assert await harness.guesses() == [SECRET, NEAR]
+    assert len(harness.queued) == 2
 
 
 @pytest.mark.parametrize(
@@ -36,129 +36,131 @@ async def test_six_emojis_in_private_are_a_guess(desk):
         ("/gues", "Did you mean /guess"),
     ],
 )
-async def test_invalid_guess_in_private_is_explained_and_not_counted(desk, text, expected):
-    await desk.private(ADA, "/new", text)
+async def test_invalid_guess_in_private_is_explained_and_not_counted(harness, text, expected):
+    await harness.private(ADA, "/new", text)
 
-    assert expected in await desk.last_reply(ADA)
-    assert await desk.guesses() == []
-
-
-async def test_guess_without_a_game_suggests_new(desk):
-    await desk.private(ADA, SECRET)
-
-    assert "/new" in await desk.last_reply(ADA)
+    assert expected in await harness.last_reply(ADA)
+    assert await harness.guesses() == []
 
 
-async def test_a_forwarded_guess_does_not_count(desk):
-    await desk.private(ADA, "/new")
-    await desk.private(ADA, SECRET, **FORWARDED)
+async def test_guess_without_a_game_suggests_new(harness):
+    await harness.private(ADA, SECRET)
 
-    assert await desk.guesses() == []
-    assert "Forwarded" in await desk.last_reply(ADA)
+    assert "/new" in await harness.last_reply(ADA)
 
 
-async def test_guess_from_a_bot_is_ignored(desk):
-    await desk.group(ADA, "/new")
-    update = desk.message(BO, SECRET, FRUIT)
+async def test_a_forwarded_guess_does_not_count(harness):
+    await harness.private(ADA, "/new")
+    await harness.private(ADA, SECRET, **FORWARDED)
+
+    assert await harness.guesses() == []
+    assert "Forwarded" in await harness.last_reply(ADA)
+
+
+async def test_guess_from_a_bot_is_ignored(harness):
+    await harness.group(ADA, "/new")
+    update = harness.message(BO, SECRET, FRUIT)
     update["message"]["from"]["is_bot"] = True
 
-    await desk.take(update)
+    await harness.take(update)
 
-    assert await desk.guesses() == []
-    assert await desk.outcomes([update]) == ["ignored"]
+    assert await harness.guesses() == []
+    assert await harness.outcomes([update]) == ["ignored"]
 
 
 @pytest.mark.parametrize(
     "text", ["hello there", "😂", "😂😂😂😂😂😂", "🍎", "🍎🍌", "/dance", "/new@other_bot"]
 )
-async def test_group_chatter_is_ignored(desk, text):
-    await desk.group(ADA, "/new")
-    before = await desk.replies(FRUIT)
+async def test_group_chatter_is_ignored(harness, text):
+    await harness.group(ADA, "/new")
+    before = await harness.replies(FRUIT)
 
-    await desk.group(BO, text)
+    await harness.group(BO, text)
 
-    assert await desk.replies(FRUIT) == before
-    assert await desk.guesses() == []
-
-
-async def test_emojis_in_a_group_without_a_game_are_no_guess(desk):
-    await desk.group(BO, SECRET)
-
-    assert await desk.replies(FRUIT) == []
+    assert await harness.replies(FRUIT) == before
+    assert await harness.guesses() == []
 
 
-async def test_six_emojis_in_a_group_are_a_guess_and_invalid_ones_are_explained(desk):
-    await desk.group(ADA, "/new")
-    await desk.group(BO, NEAR, "🐶🍌🍇🍓🍒🍍")
+async def test_emojis_in_a_group_without_a_game_are_no_guess(harness):
+    await harness.group(BO, SECRET)
 
-    assert await desk.guesses() == [NEAR]
-    assert "This game doesn't use" in await desk.last_reply(FRUIT)
+    assert await harness.replies(FRUIT) == []
+
+
+async def test_six_emojis_in_a_group_are_a_guess_and_invalid_ones_are_explained(harness):
+    await harness.group(ADA, "/new")
+    await harness.group(BO, NEAR, "🐶🍌🍇🍓🍒🍍")
+
+    assert await harness.guesses() == [NEAR]
+    assert "This game doesn't use" in await harness.last_reply(FRUIT)
 
 
 @pytest.mark.parametrize(
     ("text", "expected"),
     [("🍎🍌", "you sent 2"), ("hello", "To guess, send"), ("😂😂😂😂😂😂", "This game doesn't use")],
 )
-async def test_a_reply_to_the_bot_is_always_answered(desk, text, expected):
-    await desk.group(ADA, "/new")
+async def test_a_reply_to_the_bot_is_always_answered(harness, text, expected):
+    await harness.group(ADA, "/new")
 
-    await desk.group(BO, text, reply_to_message=REPLIED)
+    await harness.group(BO, text, reply_to_message=REPLIED)
 
-    assert expected in await desk.last_reply(FRUIT)
+    assert expected in await harness.last_reply(FRUIT)
 
 
-async def test_commands_and_the_bots_name_are_case_insensitive(desk):
-    await desk.take(desk.message(ADA, "/new@Codemojex_Bot", FRUIT), desk.message(BO, f"/GUESS {NEAR}", FRUIT))
+async def test_commands_and_the_bots_name_are_case_insensitive(harness):
+    await harness.take(
+        harness.message(ADA, "/new@Codemojex_Bot", FRUIT), harness.message(BO, f"/GUESS {NEAR}", FRUIT)
+    )
 
-    assert await desk.guesses() == [NEAR]
+    assert await harness.guesses() == [NEAR]
 
 
 @pytest.mark.parametrize("gap", ["\n", "\u00a0", "  ", ""])
-async def test_guess_may_follow_the_command_after_any_whitespace_or_none(desk, gap):
-    await desk.group(ADA, "/new")
+async def test_guess_may_follow_the_command_after_any_whitespace_or_none(harness, gap):
+    await harness.group(ADA, "/new")
     length = len("/guess@codemojex_bot")
     command = [{"type": "bot_command", "offset": 0, "length": length}]
 
-    await desk.group(BO, f"/guess@codemojex_bot{gap}{NEAR}", entities=command)
+    await harness.group(BO, f"/guess@codemojex_bot{gap}{NEAR}", entities=command)
 
-    assert await desk.guesses() == [NEAR]
+    assert await harness.guesses() == [NEAR]
 
 
-async def test_pins_fill_their_positions_in_plain_guesses(desk):
+async def test_pins_fill_their_positions_in_plain_guesses(harness):
     # A guess may fill only the unpinned positions, or give all six.
-    await desk.private(ADA, "/new", "/pin 1 🍌", "/pin 6 🍍", "🍎🍇🍓🍒", MISS)
+    await harness.private(ADA, "/new", "/pin 1 🍌", "/pin 6 🍍", "🍎🍇🍓🍒", MISS)
 
-    assert await desk.guesses() == [NEAR, "🍌🍑🍋🍉🍈🍍"]
+    assert await harness.guesses() == [NEAR, "🍌🍑🍋🍉🍈🍍"]
 
 
-async def test_pins_apply_only_to_their_own_player(desk):
-    await desk.group(ADA, "/new", "/pin 1 🍌")
-    await desk.take(
-        desk.message(BO, SECRET, FRUIT),
-        desk.message(ADA, MISS, FRUIT),
-        desk.message(ADA, "🍎🍇🍓🍒🍍", FRUIT),
+async def test_pins_apply_only_to_their_own_player(harness):
+    await harness.group(ADA, "/new", "/pin 1 🍌")
+    await harness.take(
+        harness.message(BO, SECRET, FRUIT),
+        harness.message(ADA, MISS, FRUIT),
+        harness.message(ADA, "🍎🍇🍓🍒🍍", FRUIT),
     )
 
-    assert await desk.guesses() == [SECRET, "🍌🍑🍋🍉🍈🍐", NEAR]
+    assert await harness.guesses() == [SECRET, "🍌🍑🍋🍉🍈🍐", NEAR]
 
 
-async def test_each_topic_is_a_separate_room_and_general_has_no_thread_id(desk):
+async def test_each_topic_is_a_separate_room_and_general_has_no_thread_id(harness):
     topic = {"message_thread_id": 5, "is_topic_message": True}
 
     # One game in a topic and one in General, where replies carry a thread id that is not a topic's.
-    await desk.group(ADA, "/new", **topic)
-    await desk.group(ADA, "/new")
-    await desk.group(BO, NEAR, **topic)
-    await desk.group(BO, SECRET, message_thread_id=77)
+    await harness.group(ADA, "/new", **topic)
+    await harness.group(ADA, "/new")
+    await harness.group(BO, NEAR, **topic)
+    await harness.group(BO, SECRET, message_thread_id=77)
 
-    assert [row.thread_id for row in await desk.notices(FRUIT)] == [5, 0]
-    assert await desk.guesses() == [NEAR, SECRET]
-    assert len(await desk.games()) == 2
+    assert [row.thread_id for row in await harness.notices(FRUIT)] == [5, 0]
+    assert await harness.guesses() == [NEAR, SECRET]
+    assert len(await harness.games()) == 2
 
 
-async def test_message_in_a_topic_created_by_the_bot_is_not_a_reply_to_it(desk):
+async def test_message_in_a_topic_created_by_the_bot_is_not_a_reply_to_it(harness):
     opened = REPLIED | {"forum_topic_created": {"name": "Fruit", "icon_color": 1}}
 
-    await desk.group(BO, "hello", reply_to_message=opened, message_thread_id=5, is_topic_message=True)
+    await harness.group(BO, "hello", reply_to_message=opened, message_thread_id=5, is_topic_message=True)
 
-    assert await desk.replies(FRUIT) == []
+    assert await harness.replies(FRUIT) == []

@@ -3,80 +3,82 @@
 from __future__ import annotations
 
 from codemojex.store import schema
-from tests.bot.desk import ADA, BO, FRUIT, NEAR, SECRET
+from tests.bot.harness import ADA, BO, FRUIT, NEAR, SECRET
 from tests.play.makers import rows
 
 GROUP_ITSELF = {"id": FRUIT, "type": "supergroup", "title": "Fruit"}
 
 
-def edited(desk, user_id, text, chat=None):
-    update = desk.message(user_id, text, chat)
-    update["edited_message"] = update.pop("message") | {"edit_date": int(desk.now.timestamp())}
+def edited(harness, user_id, text, chat=None):
+    update = harness.message(user_id, text, chat)
+    update["edited_message"] = update.pop("message") | {"edit_date": int(harness.now.timestamp())}
     return update
 
 
-def anonymous_message(desk, text):
+def anonymous_message(harness, text):
     """Build a message from an anonymous admin."""
-    return desk.message(1_087_968_824, text, FRUIT, sender_chat=GROUP_ITSELF)
+    return harness.message(1_087_968_824, text, FRUIT, sender_chat=GROUP_ITSELF)
 
 
-async def test_each_group_member_is_warned_once_that_edits_do_not_count(desk):
-    await desk.group(ADA, "/new")
+async def test_each_group_member_is_warned_once_that_edits_do_not_count(harness):
+    await harness.group(ADA, "/new")
 
-    await desk.take(*(edited(desk, user_id, SECRET, FRUIT) for user_id in (ADA, ADA, BO)))
+    await harness.take(*(edited(harness, user_id, SECRET, FRUIT) for user_id in (ADA, ADA, BO)))
 
-    assert ["Edited" in text for text in (await desk.replies(FRUIT))[1:]] == [True, True]
-    assert await desk.guesses() == []
-
-
-async def test_edited_chatter_in_a_group_is_ignored(desk):
-    await desk.take(edited(desk, ADA, "hello again", FRUIT))
-    assert await desk.replies(FRUIT) == []
+    assert ["Edited" in text for text in (await harness.replies(FRUIT))[1:]] == [True, True]
+    assert await harness.guesses() == []
 
 
-async def test_an_edited_command_is_not_run(desk):
-    await desk.take(edited(desk, ADA, "/new"))
-
-    assert await desk.games() == []
-    assert "Edited" in await desk.last_reply(ADA)
+async def test_edited_chatter_in_a_group_is_ignored(harness):
+    await harness.take(edited(harness, ADA, "hello again", FRUIT))
+    assert await harness.replies(FRUIT) == []
 
 
-async def test_chatter_from_an_anonymous_admin_is_ignored(desk):
-    await desk.take(
-        anonymous_message(desk, "good morning"),
-        anonymous_message(desk, "👍"),
-        anonymous_message(desk, "/new@other_bot"),
+async def test_an_edited_command_is_not_run(harness):
+    await harness.take(edited(harness, ADA, "/new"))
+
+    assert await harness.games() == []
+    assert "Edited" in await harness.last_reply(ADA)
+
+
+async def test_chatter_from_an_anonymous_admin_is_ignored(harness):
+    await harness.take(
+        anonymous_message(harness, "good morning"),
+        anonymous_message(harness, "👍"),
+        anonymous_message(harness, "/new@other_bot"),
     )
-    assert await desk.replies(FRUIT) == []
+    assert await harness.replies(FRUIT) == []
 
 
-async def test_anonymous_admin_can_use_top_and_rules_but_not_new(desk):
-    await desk.group(ADA, "/new", NEAR)
+async def test_anonymous_admin_can_use_top_and_rules_but_not_new(harness):
+    await harness.group(ADA, "/new", NEAR)
 
-    await desk.take(
-        anonymous_message(desk, "/new"), anonymous_message(desk, "/top"), anonymous_message(desk, "/rules")
+    await harness.take(
+        anonymous_message(harness, "/new"),
+        anonymous_message(harness, "/top"),
+        anonymous_message(harness, "/rules"),
     )
 
-    assert len(await desk.games()) == 1
-    replies = (await desk.replies(FRUIT))[1:]
+    assert len(await harness.games()) == 1
+    replies = (await harness.replies(FRUIT))[1:]
     assert "Anonymous admins" in replies[0]
     assert "Fruit" in replies[1]
     assert "apple" in replies[2]
-    assert {row.id for row in await rows(desk.store, schema.players)} == {ADA}
+    assert {row.id for row in await rows(harness.store, schema.players)} == {ADA}
 
 
-async def test_user_posting_as_a_channel_cannot_give_up_or_change_settings(desk):
-    await desk.group(ADA, "/new", NEAR)
+async def test_user_posting_as_a_channel_cannot_give_up_or_change_settings(harness):
+    await harness.group(ADA, "/new", NEAR)
     channel = {"id": -1_009_000_000_009, "type": "channel", "title": "Mine"}
 
-    await desk.take(
+    await harness.take(
         *(
-            desk.message(136_817_688, text, FRUIT, sender_chat=channel)
+            harness.message(136_817_688, text, FRUIT, sender_chat=channel)
             for text in ("/giveup", "/settings mode pegs")
         )
     )
 
     # The two commands get one warning between them.
-    assert (await desk.game(FRUIT)).state == "open"
-    assert (await rows(desk.store, schema.chats))[0].mode is None
-    assert len(await desk.replies(FRUIT)) == 2
+    assert (await harness.game(FRUIT)).state == "open"
+    assert (await rows(harness.store, schema.chats))[0].mode is None
+    assert len(await harness.replies(FRUIT)) == 2

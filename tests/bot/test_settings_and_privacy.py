@@ -12,7 +12,7 @@ from codemojex.bot.handlers.settings import read_setting
 from codemojex.game.refusals import NotASetting
 from codemojex.play.rooms.preferences import PERSONAL, SHARED
 from codemojex.store import schema
-from tests.bot.desk import ADA, BO, FRUIT, NEAR, SECRET
+from tests.bot.harness import ADA, BO, FRUIT, NEAR, SECRET
 from tests.play.makers import rows
 
 RUSSIAN = {"id": ADA, "is_bot": False, "first_name": "Ада", "language_code": "ru-RU"}
@@ -47,85 +47,85 @@ def test_read_setting_rejects_unknown_names_and_invalid_values(words):
         read_setting(words.split(), known)
 
 
-async def test_mode_setting_is_the_default_for_new_games(desk):
-    await desk.private(ADA, "/settings mode pegs", "/new", "/giveup yes", "/new classic")
+async def test_mode_setting_is_the_default_for_new_games(harness):
+    await harness.private(ADA, "/settings mode pegs", "/new", "/giveup yes", "/new classic")
 
-    assert [game.mode for game in await desk.games()] == ["pegs", "classic"]
+    assert [game.mode for game in await harness.games()] == ["pegs", "classic"]
 
 
-async def test_language_setting_applies_immediately_and_persists(desk):
-    await desk.private(ADA, "/settings language ru", "/ping")
-    await desk.private(ADA, "/ping")
+async def test_language_setting_applies_immediately_and_persists(harness):
+    await harness.private(ADA, "/settings language ru", "/ping")
+    await harness.private(ADA, "/ping")
 
-    replies = await desk.replies(ADA)
+    replies = await harness.replies(ADA)
     assert "Настройки" in replies[0]
     assert "I'm here" not in replies[2]
 
     # "auto" returns to the language that Telegram reports.
-    await desk.tap(ADA, "/settings language auto")
-    assert "Settings" in await desk.last_reply(ADA)
+    await harness.tap(ADA, "/settings language auto")
+    assert "Settings" in await harness.last_reply(ADA)
 
 
-async def test_first_reply_uses_the_language_of_the_telegram_client(desk):
-    update = desk.message(ADA, "/start")
+async def test_first_reply_uses_the_language_of_the_telegram_client(harness):
+    update = harness.message(ADA, "/start")
     update["message"]["from"] = RUSSIAN
 
-    await desk.take(update)
+    await harness.take(update)
 
-    assert "Привет" in json.loads((await desk.notices(ADA))[0].data)["text"]
-
-
-async def test_settings_have_buttons_only_for_users_who_can_change_them(desk):
-    desk.admins[FRUIT] = [ADA]
-    await desk.group(ADA, "/settings")
-    await desk.group(BO, "/settings")
-    await desk.private(BO, "/settings")
-
-    assert ["markup" in json.loads(row.data) for row in await desk.notices()] == [True, False, True]
+    assert "Привет" in json.loads((await harness.notices(ADA))[0].data)["text"]
 
 
-async def test_only_admins_can_change_group_settings(desk):
-    desk.admins[FRUIT] = [ADA]
-    await desk.group(BO, "/settings")
+async def test_settings_have_buttons_only_for_users_who_can_change_them(harness):
+    harness.admins[FRUIT] = [ADA]
+    await harness.group(ADA, "/settings")
+    await harness.group(BO, "/settings")
+    await harness.private(BO, "/settings")
 
-    await desk.group(BO, "/settings mode pegs")
-    refused = await desk.last_reply(FRUIT)
-    toast = await desk.tap(BO, "/settings mode blind", FRUIT)
-    nothing = (await rows(desk.store, schema.chats))[0].mode
-    await desk.group(ADA, "/settings mode pegs")
-    await desk.tap(ADA, "/settings language ru", FRUIT)
+    assert ["markup" in json.loads(row.data) for row in await harness.notices()] == [True, False, True]
+
+
+async def test_only_admins_can_change_group_settings(harness):
+    harness.admins[FRUIT] = [ADA]
+    await harness.group(BO, "/settings")
+
+    await harness.group(BO, "/settings mode pegs")
+    refused = await harness.last_reply(FRUIT)
+    toast = await harness.tap(BO, "/settings mode blind", FRUIT)
+    nothing = (await rows(harness.store, schema.chats))[0].mode
+    await harness.group(ADA, "/settings mode pegs")
+    await harness.tap(ADA, "/settings language ru", FRUIT)
 
     assert "admins" in refused
     assert "admins" in toast
     assert nothing is None
-    [chat] = await rows(desk.store, schema.chats)
+    [chat] = await rows(harness.store, schema.chats)
     assert (chat.mode, chat.locale) == ("pegs", "ru")
 
 
-async def test_player_cannot_change_another_players_settings(desk):
-    await desk.private(ADA, "/start")
+async def test_player_cannot_change_another_players_settings(harness):
+    await harness.private(ADA, "/start")
 
-    await desk.tap(BO, "/settings mode pegs", ADA)
+    await harness.tap(BO, "/settings mode pegs", ADA)
 
-    assert [row.mode for row in await rows(desk.store, schema.players) if row.id == ADA] == [None]
+    assert [row.mode for row in await rows(harness.store, schema.players) if row.id == ADA] == [None]
 
 
-async def test_group_takes_the_language_of_the_player_who_starts_its_first_game(desk):
-    update = desk.message(ADA, "/new", FRUIT)
+async def test_group_takes_the_language_of_the_player_who_starts_its_first_game(harness):
+    update = harness.message(ADA, "/new", FRUIT)
     update["message"]["from"] = RUSSIAN
 
-    await desk.take(update)
-    await desk.group(BO, "/ping")
+    await harness.take(update)
+    await harness.group(BO, "/ping")
 
-    assert (await rows(desk.store, schema.chats))[0].locale == "ru"
-    assert "I'm here" not in json.loads((await desk.notices(FRUIT))[-1].data)["text"]
+    assert (await rows(harness.store, schema.chats))[0].locale == "ru"
+    assert "I'm here" not in json.loads((await harness.notices(FRUIT))[-1].data)["text"]
 
 
-async def test_privacy_export_sends_the_players_data_as_a_json_file(desk):
-    await desk.private(ADA, "/new", NEAR, "/privacy export")
-    await desk.privacy_worker.once()
+async def test_privacy_export_sends_the_players_data_as_a_json_file(harness):
+    await harness.private(ADA, "/new", NEAR, "/privacy export")
+    await harness.privacy_worker.once()
 
-    [document] = [row for row in await desk.notices(ADA) if row.kind == "document"]
+    [document] = [row for row in await harness.notices(ADA) if row.kind == "document"]
     data = json.loads(document.data)
     assert data["name"].endswith(".json")
     content = gzip.decompress(base64.b64decode(data["packed"])).decode()
@@ -134,44 +134,44 @@ async def test_privacy_export_sends_the_players_data_as_a_json_file(desk):
 
 
 @pytest.mark.parametrize("how", ["/privacy forget yes", "button"])
-async def test_privacy_forget_anonymizes_guesses_and_closes_the_game(desk, how):
-    await desk.private(ADA, "/new", NEAR)
-    await desk.private(ADA, "/privacy forget")
-    asked = json.loads((await desk.notices(ADA))[-1].data)
+async def test_privacy_forget_anonymizes_guesses_and_closes_the_game(harness, how):
+    await harness.private(ADA, "/new", NEAR)
+    await harness.private(ADA, "/privacy forget")
+    asked = json.loads((await harness.notices(ADA))[-1].data)
     data = [button["callback_data"] for button in asked["markup"]["inline_keyboard"][0]]
 
     if how == "button":
-        await desk.tap(ADA, data[0])
+        await harness.tap(ADA, data[0])
     else:
-        await desk.private(ADA, how)
-    await desk.privacy_worker.once()
+        await harness.private(ADA, how)
+    await harness.privacy_worker.once()
 
-    assert [row.id < 0 for row in await rows(desk.store, schema.players)] == [True]
-    assert await desk.guesses() == [NEAR]
-    assert (await desk.games())[0].state == "closed"
+    assert [row.id < 0 for row in await rows(harness.store, schema.players)] == [True]
+    assert await harness.guesses() == [NEAR]
+    assert (await harness.games())[0].state == "closed"
 
 
-async def test_declining_privacy_forget_deletes_nothing(desk):
-    await desk.private(ADA, "/new", NEAR, "/privacy forget")
-    await desk.tap(ADA, "/privacy forget no")
-    replies = await desk.last_reply(ADA)
+async def test_declining_privacy_forget_deletes_nothing(harness):
+    await harness.private(ADA, "/new", NEAR, "/privacy forget")
+    await harness.tap(ADA, "/privacy forget no")
+    replies = await harness.last_reply(ADA)
 
     assert "Nothing was deleted" in replies
-    assert [row.id for row in await rows(desk.store, schema.players)] == [ADA]
+    assert [row.id for row in await rows(harness.store, schema.players)] == [ADA]
 
 
-async def test_player_cannot_confirm_privacy_forget_for_another(desk):
-    await desk.private(ADA, "/start")
+async def test_player_cannot_confirm_privacy_forget_for_another(harness):
+    await harness.private(ADA, "/start")
 
-    await desk.tap(BO, "/privacy forget yes", ADA)
+    await harness.tap(BO, "/privacy forget yes", ADA)
 
-    assert [row.id for row in await rows(desk.store, schema.players)] == [ADA]
+    assert [row.id for row in await rows(harness.store, schema.players)] == [ADA]
 
 
-async def test_privacy_forget_covers_activity_between_the_request_and_the_deletion(desk):
-    await desk.private(ADA, "/new", NEAR, "/privacy forget yes", "/giveup yes", "/new", SECRET)
-    await desk.privacy_worker.once()
+async def test_privacy_forget_covers_activity_between_the_request_and_the_deletion(harness):
+    await harness.private(ADA, "/new", NEAR, "/privacy forget yes", "/giveup yes", "/new", SECRET)
+    await harness.privacy_worker.once()
 
-    assert await desk.guesses() == [NEAR, SECRET]
-    assert [row.id < 0 for row in await rows(desk.store, schema.players)] == [True]
-    assert await rows(desk.store, schema.poison) == []
+    assert await harness.guesses() == [NEAR, SECRET]
+    assert [row.id < 0 for row in await rows(harness.store, schema.players)] == [True]
+    assert await rows(harness.store, schema.poison) == []

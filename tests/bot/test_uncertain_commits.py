@@ -12,49 +12,51 @@ from codemojex.bot.batch import Batch
 from codemojex.play.admission import updates
 from codemojex.store.deployment import set_maintenance
 from codemojex.store.engine import StoreDown, open_store
-from tests.bot.desk import ADA, NEAR, Desk, Raw
+from tests.bot.harness import ADA, NEAR, IntakeHarness, Raw
 from tests.commits import SUCCEEDS, FaultyCommits
 from tests.proxy import FaultProxy
 
 FAULTS = ("F", "L", "FFF", "LLL")
 
 
-async def deliver(desk: Desk, *batch: Raw) -> None:
+async def deliver(harness: IntakeHarness, *batch: Raw) -> None:
     """Deliver updates until they are acknowledged, as Telegram does."""
     while True:
         with suppress(StoreDown):
-            return await desk.take(*batch)
+            return await harness.take(*batch)
 
 
 @pytest.mark.parametrize("script", FAULTS)
-async def test_a_redelivered_batch_takes_effect_once(desk: Desk, script: str) -> None:
-    await desk.private(ADA, "/new")
-    before = len(await desk.notices())
+async def test_a_redelivered_batch_takes_effect_once(harness: IntakeHarness, script: str) -> None:
+    await harness.private(ADA, "/new")
+    before = len(await harness.notices())
 
-    with FaultyCommits(desk.store, script):
-        await deliver(desk, desk.message(ADA, NEAR), desk.message(ADA, "/ping"))
+    with FaultyCommits(harness.store, script):
+        await deliver(harness, harness.message(ADA, NEAR), harness.message(ADA, "/ping"))
 
-    assert await desk.guesses() == [NEAR]
-    assert len(await desk.notices()) == before + 1
-    assert desk.rereads == 1
+    assert await harness.guesses() == [NEAR]
+    assert len(await harness.notices()) == before + 1
+    assert harness.rereads == 1
 
 
 @pytest.mark.parametrize("fault", FAULTS)
 @pytest.mark.parametrize("healthy", [0, 1], ids=["the check for locks", "the updates"])
-async def test_held_updates_are_processed_after_maintenance(desk: Desk, healthy: int, fault: str) -> None:
-    await desk.private(ADA, "/new")
-    await desk.store.transact(lambda tx: set_maintenance(tx, desk.now))
-    await desk.intake._refresh_gate()
-    await desk.private(ADA, NEAR)
-    await desk.store.transact(lambda tx: set_maintenance(tx, None))
-    assert await desk.guesses() == []
+async def test_held_updates_are_processed_after_maintenance(
+    harness: IntakeHarness, healthy: int, fault: str
+) -> None:
+    await harness.private(ADA, "/new")
+    await harness.store.transact(lambda tx: set_maintenance(tx, harness.now))
+    await harness.intake._refresh_gate()
+    await harness.private(ADA, NEAR)
+    await harness.store.transact(lambda tx: set_maintenance(tx, None))
+    assert await harness.guesses() == []
 
-    with FaultyCommits(desk.store, SUCCEEDS * healthy + fault):
+    with FaultyCommits(harness.store, SUCCEEDS * healthy + fault):
         for _ in range(len(fault) + 1):
             with suppress(StoreDown):
-                await desk.intake._refresh_gate()  # as `Intake.run` does every few seconds
+                await harness.intake._refresh_gate()  # as `Intake.run` does every few seconds
 
-    assert await desk.guesses() == [NEAR]
+    assert await harness.guesses() == [NEAR]
 
 
 async def test_an_update_is_not_quarantined_when_the_connection_keeps_breaking_at_commit(
@@ -68,30 +70,30 @@ async def test_an_update_is_not_quarantined_when_the_connection_keeps_breaking_a
             cuts.pop()()
 
     async with FaultProxy(postgres_url, resp=False) as proxy:
-        desk, cuts = Desk(open_store(proxy.url)), [proxy.cut] * 3
+        harness, cuts = IntakeHarness(open_store(proxy.url)), [proxy.cut] * 3
         monkeypatch.setattr(updates, "record_all", record_and_disconnect)
-        ping = desk.message(ADA, "/ping")
+        ping = harness.message(ADA, "/ping")
 
-        await deliver(desk, ping)
+        await deliver(harness, ping)
 
-        outcomes = await desk.outcomes([ping])
-        await desk.store.aclose()
+        outcomes = await harness.outcomes([ping])
+        await harness.store.aclose()
     assert (outcomes, cuts) == (["handled"], [])
 
 
 @pytest.mark.parametrize("code", [errno.EMFILE, errno.ENFILE])
 async def test_an_update_is_not_quarantined_when_its_handler_runs_out_of_files(
-    desk: Desk, code: int, monkeypatch: pytest.MonkeyPatch
+    harness: IntakeHarness, code: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def load_catalog(*_: object) -> None:
         raise OSError(code, "Too many open files")
 
-    ping = desk.message(ADA, "/ping")
+    ping = harness.message(ADA, "/ping")
     with monkeypatch.context() as patch:
         patch.setattr(Batch, "_call", load_catalog)
         with pytest.raises(StoreDown):
-            await desk.take(ping)
+            await harness.take(ping)
 
-    await desk.take(ping)
+    await harness.take(ping)
 
-    assert await desk.outcomes([ping]) == ["handled"]
+    assert await harness.outcomes([ping]) == ["handled"]

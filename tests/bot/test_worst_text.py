@@ -19,20 +19,20 @@ from tests.play.makers import rows
     [*(("sqlite", each) for each in FILLERS), ("postgres", "a number"), ("postgres", "combining marks")],
     indirect=["database_url"],
 )
-async def test_no_text_is_quarantined_and_every_reply_fits_in_a_message(desk, filler):
-    await desk.take(*opening(desk))
-    sent = [(entry.name, entry.update(desk, partial(filled, filler))) for entry in entries()]
+async def test_no_text_is_quarantined_and_every_reply_fits_in_a_message(harness, filler):
+    await harness.take(*opening(harness))
+    sent = [(entry.name, entry.update(harness, partial(filled, filler))) for entry in entries()]
 
-    await desk.take(*(update for _, update in sent))
+    await harness.take(*(update for _, update in sent))
 
-    assert [row.error for row in await rows(desk.store, schema.poison)] == []
-    outcomes = await desk.outcomes([update for _, update in sent])
+    assert [row.error for row in await rows(harness.store, schema.poison)] == []
+    outcomes = await harness.outcomes([update for _, update in sent])
     unhandled = {
         name
         for (name, _), outcome in zip(sent, outcomes, strict=True)
         if outcome not in ("handled", "refused")
     }
     assert unhandled == set()
-    replies = [json.loads(row.data) for row in await desk.notices() if row.kind == "text"]
+    replies = [json.loads(row.data) for row in await harness.notices() if row.kind == "text"]
     assert len(replies) > len(sent) / 2
     assert [reply for reply in replies if not fits(texts_in("en").notice("text", reply))] == []

@@ -21,7 +21,7 @@ from dataclasses import dataclass, field
 from itertools import product
 
 import emq
-from tests.bot.desk import Desk
+from tests.bot.harness import IntakeHarness
 from tests.faults import places, report
 from tests.faults.fuzzing import process_admitted, send_fuzzed
 from tests.faults.matrix import Matrix, Outcome, cases
@@ -132,13 +132,13 @@ async def fuzz(args: argparse.Namespace, result: PartResult) -> str:
             places.queue(Kind.VALKEY) as url,
             await emq.connect(url) as conn,
         ):
-            desk = Desk(store)
-            await desk.private(_NEIGHBOUR, "/new")
+            harness = IntakeHarness(store)
+            await harness.private(_NEIGHBOUR, "/new")
             try:
-                sent = await send_fuzzed(desk, _NEIGHBOUR, args.updates, random.Random(args.seed))
-                outcomes = set(await desk.outcomes(sent))
+                sent = await send_fuzzed(harness, _NEIGHBOUR, args.updates, random.Random(args.seed))
+                outcomes = set(await harness.outcomes(sent))
                 assert outcomes <= {"handled", "refused"}, f"a neighbour's guess became {outcomes}"
-                await process_admitted(desk, conn, "odd")
+                await process_admitted(harness, conn, "odd")
             except Exception:
                 result.note(f"fuzzing {database} seed {args.seed}: {traceback.format_exc()}")
                 continue

@@ -14,7 +14,7 @@ from structlog.testing import capture_logs
 import emq
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.upkeep.queries import sweep
-from tests.bot.desk import Desk
+from tests.bot.harness import IntakeHarness
 
 Raw = dict[str, Any]
 
@@ -169,28 +169,28 @@ def _locations(raw: Any) -> Iterator[tuple[Any, Any]]:
             yield from _locations(value)
 
 
-async def process_admitted(desk: Desk, conn: emq.Connector, queue: str) -> None:
+async def process_admitted(harness: IntakeHarness, conn: emq.Connector, queue: str) -> None:
     """Enqueue and score everything that was admitted, and check that each result has a notice.
 
     Raises:
         AssertionError: a step failed.
     """
-    verdicts = await GuessLanes(conn, queue).enqueue_many(desk.queued)
+    verdicts = await GuessLanes(conn, queue).enqueue_many(harness.queued)
     assert set(verdicts) == {emq.ENQUEUED}
-    await desk.score()
-    assert not await desk.store.read(sweep.any_missing_notice)
+    await harness.score()
+    assert not await harness.store.read(sweep.any_missing_notice)
 
 
-async def send_fuzzed(desk: Desk, neighbour: int, updates: int, rng: random.Random) -> list[Raw]:
+async def send_fuzzed(harness: IntakeHarness, neighbour: int, updates: int, rng: random.Random) -> list[Raw]:
     """Send fuzzed updates in batches that each contain a valid guess by ``neighbour``, and return those guesses."""
     known, number, guesses = seeds(), _FIRST, []
     while number < _FIRST + updates:
         batch = [numbered(mutated(rng, known), number + n, rng) for n in range(_BATCH_SIZE)]
         number += _BATCH_SIZE
         if len(guesses) % 10 == 9:
-            batch.insert(0, desk.message(neighbour, "/new"))
-        guesses.append(desk.message(neighbour, TEXTS[0]))
+            batch.insert(0, harness.message(neighbour, "/new"))
+        guesses.append(harness.message(neighbour, TEXTS[0]))
         batch.insert(rng.randrange(len(batch)), guesses[-1])
         with capture_logs():
-            await desk.take(*batch)
+            await harness.take(*batch)
     return guesses

@@ -14,7 +14,7 @@ import emq
 from codemojex.audit import audit
 from codemojex.game.keyboards import Level
 from codemojex.store import schema
-from tests.bot.desk import Desk
+from tests.bot.harness import IntakeHarness
 from tests.faults.fuzzing import process_admitted, send_fuzzed
 from tests.faults.lengths import SEED
 from tests.play.makers import rows
@@ -27,10 +27,10 @@ NEIGHBOUR = 5_000_000_777
 async def test_fuzzed_updates_never_stop_intake_or_lose_valid_guesses(store, valkey_url, queue):
     # This player sends only valid updates.
     print(f"FAULTS_SEED={SEED} FAULTS_UPDATES={UPDATES}")
-    desk = Desk(store)
-    await desk.private(NEIGHBOUR, "/new")
+    harness = IntakeHarness(store)
+    await harness.private(NEIGHBOUR, "/new")
 
-    guesses = await send_fuzzed(desk, NEIGHBOUR, UPDATES, random.Random(SEED))
+    guesses = await send_fuzzed(harness, NEIGHBOUR, UPDATES, random.Random(SEED))
 
     seen = {(row.chat_id, row.message_id): row.outcome for row in await rows(store, schema.updates)}
     admitted = [row for row in await rows(store, schema.guesses) if row.chat_id == NEIGHBOUR]
@@ -38,11 +38,11 @@ async def test_fuzzed_updates_never_stop_intake_or_lose_valid_guesses(store, val
     assert outcomes.count("handled") == len(admitted) > 0
     assert set(outcomes) <= {"handled", "refused"}
     # A fuzzed update may announce a chat migration, which is trusted like any other. It must not affect this player.
-    report = await store.read(lambda tx: audit(tx, desk.now))
+    report = await store.read(lambda tx: audit(tx, harness.now))
     assert report.counts["poison"] > 0
     [player] = await rows(store, schema.players, id=NEIGHBOUR)
     assert all(row.chat_id == player.id and row.number <= Level.HARD.guesses for row in admitted)
 
     # Nothing that was admitted breaks a later stage.
     async with await emq.connect(valkey_url) as conn:
-        await process_admitted(desk, conn, queue)
+        await process_admitted(harness, conn, queue)

@@ -18,7 +18,7 @@ from emq.testing import LocalRecords
 from emq.worker.dispatcher import Dispatcher
 from emq.worker.lease import Lease
 from emq.worker.policy import Policies
-from tests.bot.desk import ADA, Desk
+from tests.bot.harness import ADA, IntakeHarness
 from tests.play.makers import open_table, rows
 from tests.scoring.test_bursts import admit_guesses, running
 from tests.system.deployment import until
@@ -59,14 +59,14 @@ async def test_bursts_retry_reading_unqueued_guesses_without_a_new_guess(store, 
 @pytest.mark.parametrize("odd", [{"id": {}}, [[]], None, 7], ids=str)
 @pytest.mark.parametrize("text", ["🍌🍎🍇🍓🍒🍍", "/giveup"])
 async def test_malformed_chat_type_does_not_affect_other_updates_in_the_batch(store, odd, text):
-    desk = Desk(store)
-    await desk.private(ADA, "/new")
-    malformed, guess = desk.message(ADA, text), desk.message(ADA, "🍌🍎🍇🍓🍒🍍")
+    harness = IntakeHarness(store)
+    await harness.private(ADA, "/new")
+    malformed, guess = harness.message(ADA, text), harness.message(ADA, "🍌🍎🍇🍓🍒🍍")
     malformed["message"]["chat"] = {"id": -5, "type": odd, "title": "Fruit"}
 
-    await desk.take(malformed, guess)
+    await harness.take(malformed, guess)
 
-    assert len(await desk.guesses()) == 1
+    assert len(await harness.guesses()) == 1
     assert groups_needing_admins([malformed]) == []
     assert read_plain(malformed) is None
 

@@ -19,7 +19,7 @@ from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
 from tests.play.makers import ADA, BO, FAR, MISS, NEAR, SECRET, group, open_table
 from tests.scoring.test_bursts import running
 from tests.system.deployment import until
-from tests.system.test_hardships import psycopg_url
+from tests.system.test_operational_faults import psycopg_url
 from tests.system.test_pausing import LATER, NoOpReconciler, UnreachableLanes, admit_and_enqueue
 
 TOO_LARGE = 2**62

@@ -27,7 +27,7 @@ from codemojex.local.telegram import LocalTelegram
 from codemojex.monitoring.readiness import of_updates
 from codemojex.store import schema
 from codemojex.texts import texts_in
-from tests.bot.desk import ADA, BO, NEAR, SECRET, Desk
+from tests.bot.harness import ADA, BO, NEAR, SECRET, IntakeHarness
 from tests.play.makers import rows
 from tests.system.deployment import until
 from tests.system.operator import operator
@@ -44,103 +44,103 @@ def case(name: str) -> list[dict[str, Any]]:
 
 
 @pytest.fixture
-async def desk(store) -> Desk:
+async def harness(store) -> IntakeHarness:
     """Ada's private chat with an open game."""
-    made = Desk(store, now=CASE_DATE)
+    made = IntakeHarness(store, now=CASE_DATE)
     await made.private(ADA, "/new")
     return made
 
 
 @pytest.fixture
-async def in_group(desk) -> Desk:
-    """The desk, with a second open game in the group that the cases use."""
-    await desk.group(BO, "/new")
-    return desk
+async def in_group(harness) -> IntakeHarness:
+    """The harness, with a second open game in the group that the cases use."""
+    await harness.group(BO, "/new")
+    return harness
 
 
 @pytest.mark.parametrize("restarted", [False, True], ids=["at once", "with a restart between"])
-async def test_an_update_sent_twice_is_one_guess(desk, restarted):
+async def test_an_update_sent_twice_is_one_guess(harness, restarted):
     first, second = case("duplicate-update")
-    await desk.take(first)
+    await harness.take(first)
 
     if restarted:
-        desk.restart()
-    await desk.take(second)
+        harness.restart()
+    await harness.take(second)
 
-    assert await desk.guesses() == [SECRET]
-    assert len(desk.queued) == 1
-    assert desk.intake.counts["duplicate"] == 1
-
-
-async def test_an_update_twice_in_one_batch_is_one_guess(desk):
-    await desk.take(*case("duplicate-update"))
-
-    assert await desk.guesses() == [SECRET]
-    assert len(desk.queued) == 1
+    assert await harness.guesses() == [SECRET]
+    assert len(harness.queued) == 1
+    assert harness.intake.counts["duplicate"] == 1
 
 
-async def test_a_message_under_a_second_update_id_is_one_guess(desk):
+async def test_an_update_twice_in_one_batch_is_one_guess(harness):
+    await harness.take(*case("duplicate-update"))
+
+    assert await harness.guesses() == [SECRET]
+    assert len(harness.queued) == 1
+
+
+async def test_a_message_under_a_second_update_id_is_one_guess(harness):
     first, second = case("duplicate-update")
 
-    await desk.take(first, second | {"update_id": 900_002})
+    await harness.take(first, second | {"update_id": 900_002})
 
-    assert await desk.guesses() == [SECRET]
-    assert len(desk.queued) == 1
+    assert await harness.guesses() == [SECRET]
+    assert len(harness.queued) == 1
 
 
-async def test_edited_message_is_not_a_guess_and_its_sender_is_warned_once(desk):
+async def test_edited_message_is_not_a_guess_and_its_sender_is_warned_once(harness):
     (edited,) = case("edited-guess")
-    before = len(await desk.replies(ADA))
+    before = len(await harness.replies(ADA))
 
-    await desk.take(edited)
-    await desk.take(edited | {"update_id": 900_081})
+    await harness.take(edited)
+    await harness.take(edited | {"update_id": 900_081})
 
-    assert await desk.guesses() == []
-    [reply] = (await desk.replies(ADA))[before:]
+    assert await harness.guesses() == []
+    [reply] = (await harness.replies(ADA))[before:]
     assert "Edited messages" in reply
 
 
-async def test_variation_selectors_and_invisible_characters_are_ignored_in_a_guess(desk):
-    await desk.take(*case("variation-selectors"))
+async def test_variation_selectors_and_invisible_characters_are_ignored_in_a_guess(harness):
+    await harness.take(*case("variation-selectors"))
 
-    assert await desk.guesses() == [SECRET]
+    assert await harness.guesses() == [SECRET]
 
 
-async def test_dice_message_is_ignored(desk):
+async def test_dice_message_is_ignored(harness):
     updates = case("lone-dice")
-    before = await desk.replies(ADA)
+    before = await harness.replies(ADA)
 
-    await desk.take(*updates)
+    await harness.take(*updates)
 
-    assert await desk.outcomes(updates) == ["ignored"]
-    assert (await desk.guesses(), await desk.replies(ADA)) == ([], before)
+    assert await harness.outcomes(updates) == ["ignored"]
+    assert (await harness.guesses(), await harness.replies(ADA)) == ([], before)
 
 
-async def test_unknown_update_kind_is_recorded_and_does_not_block_the_batch(desk):
+async def test_unknown_update_kind_is_recorded_and_does_not_block_the_batch(harness):
     updates = case("unknown-update")
 
-    await desk.take(*updates, desk.message(ADA, SECRET))
+    await harness.take(*updates, harness.message(ADA, SECRET))
 
-    assert await desk.outcomes(updates) == ["unknown"]
-    assert await desk.guesses() == [SECRET]
+    assert await harness.outcomes(updates) == ["unknown"]
+    assert await harness.guesses() == [SECRET]
 
 
 async def test_long_joiner_chain_is_refused_quickly_and_the_next_guess_is_admitted(in_group):
     # Expand the case's text to the length at which it was originally sent.
-    desk = in_group
+    harness = in_group
     chain, guess = case("joiner-chain")
     chain["message"]["text"] = text = "\u200d".join("🍎" * 2_001)
-    game = await desk.game(FRUIT)
-    before = len(await desk.replies(FRUIT))
+    game = await harness.game(FRUIT)
+    before = len(await harness.replies(FRUIT))
 
     with capture_logs() as logged:
-        await desk.take(chain, guess)
+        await harness.take(chain, guess)
 
     # The text is refused, and is not copied to the log.
-    assert await desk.guesses() == [SECRET]
-    assert [row.game_id for row in await rows(desk.store, schema.guesses)] == [game.id]
-    assert await desk.outcomes([chain, guess]) == ["refused", "handled"]
-    [reply] = (await desk.replies(FRUIT))[before:]
+    assert await harness.guesses() == [SECRET]
+    assert [row.game_id for row in await rows(harness.store, schema.guesses)] == [game.id]
+    assert await harness.outcomes([chain, guess]) == ["refused", "handled"]
+    [reply] = (await harness.replies(FRUIT))[before:]
     assert "too long" in reply
     assert len(str(logged)) < 1_000
 
@@ -155,149 +155,149 @@ async def test_long_joiner_chain_is_refused_quickly_and_the_next_guess_is_admitt
     assert min(costs) < 0.01
 
 
-async def test_joiner_chain_within_the_length_limit_counts_as_one_symbol(desk):
-    await desk.private(ADA, "\u200d".join("🍎" * 128))
+async def test_joiner_chain_within_the_length_limit_counts_as_one_symbol(harness):
+    await harness.private(ADA, "\u200d".join("🍎" * 128))
 
-    assert await desk.guesses() == []
-    assert "you sent 1" in await desk.last_reply(ADA)
+    assert await harness.guesses() == []
+    assert "you sent 1" in await harness.last_reply(ADA)
 
 
 async def test_a_double_tap_is_one_guess_and_both_taps_are_answered(in_group):
     # Compose a full draft.
-    desk = in_group
-    game = await desk.game(FRUIT)
+    harness = in_group
+    game = await harness.game(FRUIT)
     for key in range(6):
-        await desk.tap(ADA, f"g:{game.id}:{key}:-", FRUIT)
+        await harness.tap(ADA, f"g:{game.id}:{key}:-", FRUIT)
     first, second = (_for_game(tap, game.id) for tap in case("double-tap"))
 
-    await desk.take(first, second)
+    await harness.take(first, second)
 
-    assert await desk.guesses() == [SECRET]
-    assert len(desk.queued) == 1
-    reply = {answer.id: answer.text or "" for answer in desk.answers}
+    assert await harness.guesses() == [SECRET]
+    assert len(harness.queued) == 1
+    reply = {answer.id: answer.text or "" for answer in harness.answers}
     assert "submitted:" in reply["7000000001"]
     assert "submitted:" not in reply["7000000002"]
 
 
-async def test_a_double_tap_on_a_versioned_keyboard_is_one_guess(desk):
-    [game] = await desk.games()
+async def test_a_double_tap_on_a_versioned_keyboard_is_one_guess(harness):
+    [game] = await harness.games()
     for key in range(6):
-        await desk.tap(ADA, f"g:{game.id}:{key}:0")
+        await harness.tap(ADA, f"g:{game.id}:{key}:0")
 
     # The second tap carries the same draft version as the first.
-    reply = [await desk.tap(ADA, f"g:{game.id}:submit:0") for _ in range(2)]
+    reply = [await harness.tap(ADA, f"g:{game.id}:submit:0") for _ in range(2)]
 
-    assert await desk.guesses() == [SECRET]
+    assert await harness.guesses() == [SECRET]
     assert "submitted:" in reply[0]
     assert "already sent" in reply[1]
 
 
 async def test_taps_on_a_missing_game_are_answered_and_change_nothing(in_group):
-    desk = in_group
-    await desk.take(*case("double-tap"))
+    harness = in_group
+    await harness.take(*case("double-tap"))
 
-    assert {answer.id for answer in desk.answers} >= {"7000000001", "7000000002"}
-    assert await desk.guesses() == []
-    assert await rows(desk.store, schema.poison) == []
+    assert {answer.id for answer in harness.answers} >= {"7000000001", "7000000002"}
+    assert await harness.guesses() == []
+    assert await rows(harness.store, schema.poison) == []
 
 
 async def test_html_in_player_names_is_escaped_once(in_group):
     # Zoë wins a game, which puts her on the group's leaderboard.
-    desk = in_group
+    harness = in_group
     (asked,) = case("html-names")
     zoe = asked["message"]["from"]
-    await desk.take(_sent_by(desk, zoe, SECRET))
-    await desk.score()
+    await harness.take(_sent_by(harness, zoe, SECRET))
+    await harness.score()
 
-    await desk.take(asked)
+    await harness.take(asked)
 
     # Her name is escaped exactly once.
-    written = json.loads((await desk.notices(FRUIT))[-1].data)["text"]
+    written = json.loads((await harness.notices(FRUIT))[-1].data)["text"]
     assert "&lt;3&lt;/a&gt; &amp;&quot;Zoë" in written or '&lt;3&lt;/a&gt; &amp;"Zoë' in written
     assert "A &amp; B &lt;i&gt;" in written
-    assert "<3</a> &\"Zoë'" in await desk.last_reply(FRUIT)
+    assert "<3</a> &\"Zoë'" in await harness.last_reply(FRUIT)
 
 
 async def test_messages_sent_as_a_chat_are_not_guesses_and_get_one_warning(in_group):
-    desk = in_group
+    harness = in_group
     updates = case("placeholder-senders")
     anonymous, as_channel, forwarded, posted = updates
-    before = len(await desk.replies(FRUIT))
+    before = len(await harness.replies(FRUIT))
 
     # Send each update again under new ids.
-    await desk.take(*updates)
-    await desk.take(*(_with_new_ids(update) for update in updates))
+    await harness.take(*updates)
+    await harness.take(*(_with_new_ids(update) for update in updates))
 
     # The anonymous admin and the user posting as a channel are warned once each. The two channel posts are ignored.
-    reply = (await desk.replies(FRUIT))[before:]
+    reply = (await harness.replies(FRUIT))[before:]
     assert reply == [texts_in("en").anonymous_hint()] * 2
-    assert await desk.guesses() == []
-    assert await desk.outcomes([anonymous, as_channel]) == ["handled", "handled"]
-    assert await desk.outcomes([forwarded, posted]) == ["ignored", "ignored"]
-    assert {row.id for row in await rows(desk.store, schema.players)} == {ADA, BO}
+    assert await harness.guesses() == []
+    assert await harness.outcomes([anonymous, as_channel]) == ["handled", "handled"]
+    assert await harness.outcomes([forwarded, posted]) == ["ignored", "ignored"]
+    assert {row.id for row in await rows(harness.store, schema.players)} == {ADA, BO}
 
 
 async def test_anonymous_admin_can_change_settings_and_give_up(in_group):
-    desk = in_group
+    harness = in_group
     anonymous = case("placeholder-senders")[0]
 
-    await desk.take(
+    await harness.take(
         _with_command(anonymous, "/settings mode pegs", 1), _with_command(anonymous, "/giveup", 2)
     )
 
-    assert (await rows(desk.store, schema.chats))[0].mode == "pegs"
-    assert (await desk.game(FRUIT)).state == "closed"
+    assert (await rows(harness.store, schema.chats))[0].mode == "pegs"
+    assert (await harness.game(FRUIT)).state == "closed"
 
 
 @pytest.mark.parametrize("order", [(0, 1), (1, 0), (0, 0, 1), (1, 0, 1, 0)], ids=str)
 async def test_supergroup_migration_keeps_the_game_in_any_update_order(store, order):
     # The group has an open game and a guess whose result is pending.
-    desk = Desk(store, now=CASE_DATE)
+    harness = IntakeHarness(store, now=CASE_DATE)
     old, new = -4_000_000_001, -1_009_000_000_002
     notices = case("supergroup-migration")
-    await desk.take(desk.message(BO, "/new", old), desk.message(BO, NEAR, old))
-    [game] = await desk.games()
+    await harness.take(harness.message(BO, "/new", old), harness.message(BO, NEAR, old))
+    [game] = await harness.games()
 
     for turn, which in enumerate(order):
-        await desk.take(_with_new_ids(notices[which], 10 * turn))
+        await harness.take(_with_new_ids(notices[which], 10 * turn))
 
     # The game continues under the new chat id, where message ids start over.
-    await desk.take(_with_id(desk.message(ADA, SECRET, new), 2))
-    await desk.take(_with_id(desk.message(ADA, NEAR, new), 3))
-    assert await desk.guesses() == [NEAR, SECRET, NEAR]
-    assert [row.id for row in await desk.games()] == [game.id]
+    await harness.take(_with_id(harness.message(ADA, SECRET, new), 2))
+    await harness.take(_with_id(harness.message(ADA, NEAR, new), 3))
+    assert await harness.guesses() == [NEAR, SECRET, NEAR]
+    assert [row.id for row in await harness.games()] == [game.id]
     [room] = await rows(store, schema.rooms)
     assert room.chat_id == new
-    assert {row.chat_id for row in await desk.notices()} == {new}
+    assert {row.chat_id for row in await harness.notices()} == {new}
     assert await rows(store, schema.poison) == []
 
 
-async def test_privacy_mode_is_reported_at_startup_by_doctor_and_in_the_greeting(desk):
+async def test_privacy_mode_is_reported_at_startup_by_doctor_and_in_the_greeting(harness):
     me = json.loads((CASES / "privacy-mode.json").read_text("utf-8"))["api_replies"][0]["result"]
     assert me["can_read_all_group_messages"] is False
 
     with capture_logs() as logged:
-        await publish_profile(_FailingBot(desk.bot), desk.store, polls=True)  # type: ignore[arg-type]
-    await desk.take(desk.member(FRUIT, ADA, "left", "member"))
+        await publish_profile(_FailingBot(harness.bot), harness.store, polls=True)  # type: ignore[arg-type]
+    await harness.take(harness.member(FRUIT, ADA, "left", "member"))
     finding = privacy_finding(me["can_read_all_group_messages"])
 
     assert any(line["event_key"] == "bot.privacy_mode" and "/setprivacy" in line["event"] for line in logged)
     assert "/setprivacy" in finding.cure
-    greeting = await desk.last_reply(FRUIT)
+    greeting = await harness.last_reply(FRUIT)
     assert "Make me an admin" in greeting
     assert "/guess" in greeting
 
 
 async def test_guess_command_and_replies_to_the_board_work_in_privacy_mode(in_group):
     # In privacy mode, the bot receives only commands and replies.
-    desk = in_group
+    harness = in_group
     board = {"message_id": 90, "date": 1, "chat": {"id": FRUIT, "type": "supergroup", "title": "Fruit"}}
-    board["from"] = {"id": desk.bot.id, "is_bot": True, "first_name": "codemojex"}
+    board["from"] = {"id": harness.bot.id, "is_bot": True, "first_name": "codemojex"}
 
-    await desk.group(ADA, f"/guess {NEAR}")
-    await desk.group(BO, SECRET, reply_to_message=board)
+    await harness.group(ADA, f"/guess {NEAR}")
+    await harness.group(BO, SECRET, reply_to_message=board)
 
-    assert await desk.guesses() == [NEAR, SECRET]
+    assert await harness.guesses() == [NEAR, SECRET]
 
 
 async def test_second_bot_stands_by_logs_once_and_takes_over(watched):
@@ -331,14 +331,14 @@ async def test_second_bot_stands_by_logs_once_and_takes_over(watched):
     assert (await standby.metrics())["codemojex_ready{updates}"] == 1
 
 
-async def test_telegrams_conflict_response_puts_the_poller_on_standby(desk):
+async def test_telegrams_conflict_response_puts_the_poller_on_standby(harness):
     [conflict] = json.loads((CASES / "two-pollers.json").read_text("utf-8"))["api_replies"]
     assert conflict["error_code"] == 409
     async with LocalTelegram() as telegram:
         telegram.fail_next("getUpdates", status=409, description=conflict["description"])
         source = UpdateSource(telegram.url, telegram.token)
         await source.open()
-        poller = Poller(source, desk.intake)
+        poller = Poller(source, harness.intake)
 
         polling = asyncio.create_task(poller.run())
         await until(lambda: _is(poller.standby), "it stands by")
@@ -389,8 +389,8 @@ def _with_command(update: dict[str, Any], text: str, by: int) -> dict[str, Any]:
     return again
 
 
-def _sent_by(desk: Desk, who: dict[str, Any], text: str) -> dict[str, Any]:
-    update = desk.message(ADA, text, FRUIT)
+def _sent_by(harness: IntakeHarness, who: dict[str, Any], text: str) -> dict[str, Any]:
+    update = harness.message(ADA, text, FRUIT)
     update["message"]["from"] = who
     return update
 

@@ -17,7 +17,7 @@ import emq
 from codemojex.scoring.bursts import Bursts
 from codemojex.store import schema
 from codemojex.store.engine import StoreDown, open_store
-from tests.bot.desk import ADA, Desk
+from tests.bot.harness import ADA, IntakeHarness
 from tests.databases import own_postgres_url  # noqa: F401  a fixture by import
 from tests.play.makers import NONCE, SECRET, open_table, rows
 from tests.proxy import FaultProxy
@@ -79,16 +79,16 @@ async def sqlite_deployment(starts_processes, short_folder, sqlite_url, redis7_u
 async def test_statement_timeout_does_not_quarantine_the_update(own_postgres_url):  # noqa: F811
     # The connection has a statement_timeout, and another transaction locks the game's row.
     store = open_store(own_postgres_url + STATEMENT_TIMEOUT_OPTION)
-    desk = Desk(store)
-    await desk.take(private_message("/new", 1, 1))
+    harness = IntakeHarness(store)
+    await harness.take(private_message("/new", 1, 1))
 
     with locked(own_postgres_url, "SELECT * FROM games FOR UPDATE"), contextlib.suppress(StoreDown):
-        await desk.take(private_message("🍎🍌🍇🍓🍒🍍", 2, 2))
-    await desk.take(private_message("🍎🍌🍇🍓🍒🍍", 2, 2))  # unacknowledged, so Telegram resends it
+        await harness.take(private_message("🍎🍌🍇🍓🍒🍍", 2, 2))
+    await harness.take(private_message("🍎🍌🍇🍓🍒🍍", 2, 2))  # unacknowledged, so Telegram resends it
 
     try:
         assert await rows(store, schema.poison) == []
-        assert await desk.guesses() == ["🍎🍌🍇🍓🍒🍍"]
+        assert await harness.guesses() == ["🍎🍌🍇🍓🍒🍍"]
     finally:
         await store.aclose()
 
@@ -220,12 +220,12 @@ async def test_a_refused_token_is_not_printed(sqlite_deployment):
 
 
 async def test_update_with_an_out_of_range_id_does_not_block_the_batch(store):
-    desk = Desk(store)
-    await desk.take(private_message("/new", 1, 1))
+    harness = IntakeHarness(store)
+    await harness.take(private_message("/new", 1, 1))
 
-    await desk.take({"update_id": 2**63, "brand_new_thing": {}}, private_message("🍎🍌🍇🍓🍒🍍", 2, 2))
+    await harness.take({"update_id": 2**63, "brand_new_thing": {}}, private_message("🍎🍌🍇🍓🍒🍍", 2, 2))
 
-    assert await desk.guesses() == ["🍎🍌🍇🍓🍒🍍"]
+    assert await harness.guesses() == ["🍎🍌🍇🍓🍒🍍"]
 
 
 @pytest.mark.parametrize(
@@ -237,19 +237,19 @@ async def test_update_with_an_out_of_range_id_does_not_block_the_batch(store):
     ids=["forwarded", "a bot's"],
 )
 async def test_guesses_that_are_forwarded_or_from_bots_are_not_admitted(store, fields):
-    desk = Desk(store)
-    await desk.take(private_message("/new", 1, 1))
+    harness = IntakeHarness(store)
+    await harness.take(private_message("/new", 1, 1))
     update = private_message("🍎🍌🍇🍓🍒🍍", 2, 2)
 
-    await desk.take({"update_id": 2, "message": update["message"] | fields})
+    await harness.take({"update_id": 2, "message": update["message"] | fields})
 
-    assert await desk.guesses() == []
+    assert await harness.guesses() == []
 
 
 @pytest.mark.parametrize("error_type", [StoreDown, RuntimeError])
 async def test_lost_commit_reply_admits_the_guess_once_and_triggers_a_reread(store, error_type):
-    desk = Desk(store)
-    await desk.take(private_message("/new", 1, 1))
+    harness = IntakeHarness(store)
+    await harness.take(private_message("/new", 1, 1))
     transact = store.transact
 
     async def lost(fn, **options):
@@ -260,9 +260,9 @@ async def test_lost_commit_reply_admits_the_guess_once_and_triggers_a_reread(sto
     store.transact = lost
     guess = private_message("🍎🍌🍇🍓🍒🍍", 2, 2)
     with contextlib.suppress(error_type):  # an error other than an outage is retried at once
-        await desk.take(guess)
+        await harness.take(guess)
 
-    await desk.take(guess)
+    await harness.take(guess)
 
-    assert await desk.guesses() == ["🍎🍌🍇🍓🍒🍍"]
-    assert desk.rereads == 1
+    assert await harness.guesses() == ["🍎🍌🍇🍓🍒🍍"]
+    assert harness.rereads == 1

@@ -61,7 +61,7 @@ class AdminBot(Bot):
 
 
 @dataclass
-class Desk:
+class IntakeHarness:
     """An intake on a real database, which records the effects that follow each commit.
 
     Attributes:
