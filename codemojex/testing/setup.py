@@ -99,6 +99,7 @@ async def running_game(setup: Setup, servers: Servers) -> AsyncIterator[Game]:
         try:
             game = Game(telegram, app, clock, log)
             async with contextlib.aclosing(game.miniapps):
+                await game.sweep()  # otherwise the sweep at startup would race with the test's first actions
                 yield game
         finally:
             supervisor.stop()

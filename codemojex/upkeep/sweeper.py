@@ -108,6 +108,7 @@ class Sweeper:
         self._opening = opening or AutoStartConfig()
         self._retention = Retention(store, intervals.kept)
         self._stop = asyncio.Event()
+        self._sweeping = asyncio.Lock()
         # Steps that need the queue come late, so that games still end and players are notified during its outage.
         self._steps: list[tuple[SweepStep, timedelta | None]] = [
             (self._reschedule, _SLOW_INTERVAL),
@@ -149,17 +150,17 @@ class Sweeper:
         self._stop.set()
 
     async def once(self) -> None:
-        """Run each step that is due."""
-        now = self._clock()
+        """Run each step that is due, after any sweep in progress has ended."""
+        async with self._sweeping:
+            now = self._clock()
 
-        async def run_step(step: SweepStep) -> None:
-            await step(now)
-            self._last_run_at[step] = now
+            async def run_step(step: SweepStep) -> None:
+                await step(now)
+                self._last_run_at[step] = now
 
-        await self._for_each(
-            [step for step, every in self._steps if self._is_due(step, every, now)], run_step
-        )
-        self.last_good_at = time.monotonic()
+            due = [step for step, every in self._steps if self._is_due(step, every, now)]
+            await self._for_each(due, run_step)
+            self.last_good_at = time.monotonic()
 
     async def repair(self) -> None:
         """Run only the steps that repair something: no scheduled games, reminders, broadcasts or retention."""

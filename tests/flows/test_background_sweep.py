@@ -1,0 +1,40 @@
+"""The sweep's ten-minute steps run before a flow's next action, never in the middle of it.
+
+One of them erases the record of the menus sent to visitors, which changes what a button does.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from datetime import timedelta
+
+from codemojex.upkeep.queries import sweep
+
+
+async def test_the_first_sweep_has_ended_when_a_flow_starts(game):
+    assert game.app.sweeper.last_good_at is not None
+
+
+async def test_overlapping_sweeps_run_a_ten_minute_step_once(game, monkeypatch):
+    calls, forget = [], sweep.forget_unregistered
+    monkeypatch.setattr(
+        sweep, "forget_unregistered", lambda tx, **page: calls.append(1) or forget(tx, **page)
+    )
+    game.clock.forward(timedelta(minutes=15))
+
+    await asyncio.gather(game.sweep(), game.sweep())
+
+    assert len(calls) == 1
+
+
+async def test_a_visitors_menu_is_sent_again_after_the_sweep_has_erased_its_record(game):
+    ada = await game.person("Ada")
+    await ada.says("/rules")
+    await ada.presses("Animals")
+    assert len(ada.chat.messages) == 1
+
+    await game.pass_time(minutes=15)
+    await ada.presses("Food")
+
+    assert len(ada.chat.messages) == 2
+    assert "pizza" in ada.last
