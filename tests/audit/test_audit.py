@@ -436,7 +436,8 @@ async def test_audit_is_exempt_from_the_idle_transaction_timeout(store, monkeypa
     await group(store)
 
     def compute(*_):
-        time.sleep(2.5)  # simulates computation that outlasts the idle timeout
+        if store.kind != "SQLite":  # SQLite has no idle timeout
+            time.sleep(2.5)  # simulates computation that outlasts it
         return []
 
     def with_short_timeout(tx):

@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 import asyncio
-import re
-import time
 
 import pytest
 
 from codemojex.monitoring import prober
 from codemojex.monitoring.prober import Probe
+from tests.outbound.harness import ManualClock, until
 
 
 class Server:
@@ -30,14 +29,15 @@ class Server:
 
 
 @pytest.fixture(autouse=True)
-def _short_timeouts(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(prober, "CACHE_S", 0.2)
-    monkeypatch.setattr(prober, "TIMEOUT_S", 0.3)
+def clock(monkeypatch: pytest.MonkeyPatch) -> ManualClock:
+    """The probe's clock. The timeout is so long that a check never exceeds it by accident."""
+    manual = ManualClock()
+    monkeypatch.setattr(prober, "time", manual)
+    monkeypatch.setattr(prober, "TIMEOUT_S", 600)
+    return manual
 
 
-async def test_concurrent_refreshes_share_one_check(monkeypatch):
-    # Keep the result fresh for the whole test.
-    monkeypatch.setattr(prober, "CACHE_S", 600)
+async def test_concurrent_refreshes_share_one_check():
     server = Server()
     probe = Probe(server.check, str)
 
@@ -47,45 +47,48 @@ async def test_concurrent_refreshes_share_one_check(monkeypatch):
     assert (probe.result, probe.error, server.requests) == (1, "", 1)
 
 
-async def test_refresh_checks_again_once_the_result_is_stale():
+async def test_refresh_checks_again_once_the_result_is_stale(clock):
     server = Server()
     probe = Probe(server.check, str)
     await probe.refresh()
 
-    await asyncio.sleep(0.25)
+    clock.advance(prober.CACHE_S)
     await probe.refresh()
 
     assert (probe.result, server.requests) == (2, 2)
 
 
-async def test_hung_server_is_checked_once_and_all_callers_time_out_together():
+async def test_hung_server_is_checked_once_and_all_callers_time_out_together(clock, monkeypatch):
     server = Server()
     probe = Probe(server.check, str)
     await probe.refresh()
     server.free.clear()
-    await asyncio.sleep(0.25)
+    clock.advance(prober.CACHE_S)
 
-    began = time.monotonic()
-    await asyncio.gather(*(probe.refresh() for _ in range(50)))
-    for _ in range(50):
-        await probe.refresh()
+    with monkeypatch.context() as patch:
+        patch.setattr(prober, "TIMEOUT_S", 0.01)
+        await asyncio.gather(*(probe.refresh() for _ in range(50)))
 
-    # All callers share one timeout instead of each waiting for its own.
-    assert time.monotonic() - began < 10
+    # Once the check's timeout has passed, later callers do not wait for a timeout of their own.
+    clock.advance(prober.TIMEOUT_S)
+    async with asyncio.timeout(60):
+        for _ in range(50):
+            await probe.refresh()
+
     assert server.requests == 2
     assert probe.result is None
-    assert re.fullmatch(r"no response for \d+ s", probe.error)
+    assert probe.error == "no response for 600 s"
     assert probe.good_at is not None
 
     # A late response still updates the result.
     server.free.set()
-    await asyncio.sleep(0.01)
+    await until(lambda: probe.result is not None)
 
     assert (probe.result, probe.error) == (2, "")
     await probe.close()
 
 
-async def test_error_is_reported_until_a_check_succeeds():
+async def test_error_is_reported_until_a_check_succeeds(clock):
     server = Server()
     probe = Probe(server.check, lambda error: f"explained: {error}")
     server.broken = True
@@ -93,7 +96,7 @@ async def test_error_is_reported_until_a_check_succeeds():
     await probe.refresh()
     assert (probe.result, probe.error, probe.good_at) == (None, "explained: it is down", None)
     server.broken = False
-    await asyncio.sleep(0.25)
+    clock.advance(prober.CACHE_S)
     await probe.refresh()
     assert (probe.result, probe.error) == (2, "")
 
@@ -103,7 +106,7 @@ async def test_close_cancels_the_running_check():
     server.free.clear()
     probe = Probe(server.check, str)
     refresh = asyncio.create_task(probe.refresh())
-    await asyncio.sleep(0.01)
+    await until(lambda: server.requests == 1)
 
     await probe.close()
 

@@ -91,9 +91,11 @@ class FailingStore(Store):
 
     down = False
     transactions = 0
+    refused_transactions = 0
 
     async def transact(self, fn: Callable[[Any], T], *, attempts: int = 8) -> T:
         if self.down:
+            self.refused_transactions += 1
             raise StoreDown("the database is down for this test")
         self.transactions += 1
         return await super().transact(fn, attempts=attempts)

@@ -9,6 +9,7 @@ from codemojex.outbound.next_message import MAX_GROUP_SIZE
 from codemojex.play.outbox import cards
 from codemojex.store import schema
 from codemojex.texts.cards import MAX_FEED
+from codemojex.texts.language import language
 from tests.outbound.harness import Harness, until
 from tests.outbound.matches import EDIT, MANY, SEND, deliver_now, group_match, shown_match
 from tests.play.makers import FAR, MISS, NEAR, SECRET, rows
@@ -128,7 +129,7 @@ async def test_unsent_board_is_sent_after_the_game_ends_to_show_its_fingerprint(
         await until(lambda: notifier.waiting() == 0)
 
     ending, board = match.requests(SEND)
-    assert "gave up" in ending
+    assert language("en").say("ended-gave-up-together") in ending
     assert match.table.game.commitment[:16] in board
     fingerprint = match.table.game.commitment[:16]
     assert [message.keyboard for message in group.messages if fingerprint in message.text] == [[]]
@@ -147,7 +148,7 @@ async def test_deleted_board_is_not_sent_again_after_the_game_ends(harness: Harn
         await until(lambda: notifier.waiting() == 0)
 
     _, ending = match.requests(SEND)
-    assert "gave up" in ending
+    assert language("en").say("ended-gave-up-together") in ending
 
 
 async def _nothing_pending(harness: Harness, chat_id: int) -> bool:

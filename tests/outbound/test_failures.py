@@ -498,16 +498,23 @@ async def test_nothing_is_sent_until_the_database_is_available(harness: Harness)
 async def test_outcome_is_recorded_after_a_database_outage_without_resending(harness: Harness) -> None:
     ada = await harness.person()
     ref = await harness.write_text(ada.id, "hello")
-    harness.tg.delay(0.1, "sendMessage")
+    outage_began = asyncio.Event()
+    world = harness.tg.world
+    world.options = replace(world.options, sleep=lambda _: outage_began.wait())
+    delay = harness.tg.delay(1, "sendMessage")
+
+    def retried_three_times() -> bool:
+        harness.clock.advance(60.0)
+        return harness.store.refused_transactions > 3
 
     async with harness.running():
-        await until(lambda: harness.has_claim(ada.id))
+        await until(lambda: delay.hits > 0)
         harness.store.down = True
+        outage_began.set()
         await ada.heard("hello")
 
-        for _ in range(3):
-            harness.clock.advance(60.0)
-            await asyncio.sleep(0.02)
+        await until(lambda: harness.store.refused_transactions > 0)
+        await until(retried_three_times)
         harness.store.down = False
         await until(lambda: _advance_and_check_idle(harness))
 

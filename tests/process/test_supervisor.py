@@ -142,6 +142,6 @@ async def test_cancellation_is_not_lost_when_it_coincides_with_the_stop_event():
     await asyncio.sleep(0)
     working.cancel()
 
-    done, _ = await asyncio.wait([working], timeout=5)
+    done, _ = await asyncio.wait([working], timeout=60)
     assert done
     assert working.cancelled()

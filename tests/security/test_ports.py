@@ -47,7 +47,7 @@ def _http_request(method: str, path: str, body: str = "", **headers: str) -> byt
 
 
 PROBES = {
-    "looks": _http_request("GET", "/"),
+    "loads the page": _http_request("GET", "/"),
     "reads chats": _http_request("GET", "/control/people"),
     "reads everything": _http_request("GET", "/control/events?since=0"),
     "guesses a token": _http_request("GET", "/control/x/people"),
@@ -116,4 +116,4 @@ def test_ports_of_local_play_reject_unauthenticated_requests(
         probe for probe, response in answers.items() if not re.match(rb"HTTP/1\.[01] 4\d\d ", response)
     }
     # The Mini App's static page must load without credentials: they arrive in the URL's fragment.
-    assert answered == {(port, "looks") for port in apps}
+    assert answered == {(port, "loads the page") for port in apps}

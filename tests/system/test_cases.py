@@ -24,12 +24,13 @@ from codemojex.game.keyboards import keyboard
 from codemojex.game.parsing import parse_guess
 from codemojex.game.refusals import TooLong
 from codemojex.local.telegram import LocalTelegram
-from codemojex.monitoring.readiness import of_updates
+from codemojex.monitoring.readiness import STANDING_BY, of_updates
 from codemojex.store import schema
 from codemojex.texts import texts_in
 from tests.bot.harness import ADA, BO, NEAR, SECRET, IntakeHarness
 from tests.play.makers import rows
 from tests.system.deployment import until
+from tests.system.messages import english
 from tests.system.operator import operator
 
 CASES = Path(__file__).with_name("cases")
@@ -97,7 +98,7 @@ async def test_edited_message_is_not_a_guess_and_its_sender_is_warned_once(harne
 
     assert await harness.guesses() == []
     [reply] = (await harness.replies(ADA))[before:]
-    assert "Edited messages" in reply
+    assert english("aside-edited") in reply
 
 
 async def test_variation_selectors_and_invisible_characters_are_ignored_in_a_guess(harness):
@@ -141,7 +142,7 @@ async def test_long_joiner_chain_is_refused_quickly_and_the_next_guess_is_admitt
     assert [row.game_id for row in await rows(harness.store, schema.guesses)] == [game.id]
     assert await harness.outcomes([chain, guess]) == ["refused", "handled"]
     [reply] = (await harness.replies(FRUIT))[before:]
-    assert "too long" in reply
+    assert english("refused-too-long", places=6) in reply
     assert len(str(logged)) < 1_000
 
     # Refusing it takes less than 10 ms of CPU time.
@@ -159,7 +160,7 @@ async def test_joiner_chain_within_the_length_limit_counts_as_one_symbol(harness
     await harness.private(ADA, "\u200d".join("🍎" * 128))
 
     assert await harness.guesses() == []
-    assert "you sent 1" in await harness.last_reply(ADA)
+    assert english("refused-not-six", places=6, count=1) in await harness.last_reply(ADA)
 
 
 async def test_a_double_tap_is_one_guess_and_both_taps_are_answered(in_group):
@@ -189,7 +190,7 @@ async def test_a_double_tap_on_a_versioned_keyboard_is_one_guess(harness):
 
     assert await harness.guesses() == [SECRET]
     assert "submitted:" in reply[0]
-    assert "already sent" in reply[1]
+    assert english("refused-stale-draft") in reply[1]
 
 
 async def test_taps_on_a_missing_game_are_answered_and_change_nothing(in_group):
@@ -284,7 +285,7 @@ async def test_privacy_mode_is_reported_at_startup_by_doctor_and_in_the_greeting
     assert any(line["event_key"] == "bot.privacy_mode" and "/setprivacy" in line["event"] for line in logged)
     assert "/setprivacy" in finding.cure
     greeting = await harness.last_reply(FRUIT)
-    assert "Make me an admin" in greeting
+    assert english("greet-privacy") in greeting
     assert "/guess" in greeting
 
 
@@ -306,15 +307,25 @@ async def test_second_bot_stands_by_logs_once_and_takes_over(watched):
     await leader.waits_for(200, "updates", "polling")
     await asyncio.sleep(10)  # long enough to become the leader
 
-    # Start a second bot, and wait long enough for it to poll again.
+    # Start a second bot, and wait until it has polled again.
     second = watched.start("bot")
     standby = await operator(watched, second)
     answer = await standby.waits_for(503, "updates", "standing by")
-    await asyncio.sleep(22)
+
+    async def conflicts() -> int:
+        polls = await watched.control("GET", "requests?method=getUpdates")
+        return sum(poll["status"] == 409 for poll in polls)
+
+    async def lost_again() -> bool:
+        # The standby's poll ends the leader's, and the leader's retry ends the standby's.
+        return await conflicts() >= before + 2
+
+    before = await conflicts()
+    await until(lost_again, "the standby has polled again and lost")
 
     # It is still on standby, reports why, and has logged that once.
     assert (await standby.ready()).of("updates") == (False, "standing by")
-    assert "another process is polling" in answer.reason("updates")
+    assert answer.reason("updates") == STANDING_BY
     assert (await leader.ready()).status == 200
     assert second.output.count("polling.standby") == 1
     assert "polling.standby" not in first.output
@@ -348,7 +359,7 @@ async def test_telegrams_conflict_response_puts_the_poller_on_standby(harness):
         await source.close()
 
     assert (state.ready, state.state) == (False, "standing by")
-    assert "another process" in state.reason
+    assert state.reason == STANDING_BY
 
 
 async def _is(value: bool) -> bool:

@@ -10,6 +10,7 @@ import pytest
 import tests
 from tests.faults.host import CLOCK
 from tests.system.deployment import Deployment, until
+from tests.system.messages import HARD_GAME_STARTED
 
 
 @pytest.fixture
@@ -32,7 +33,7 @@ async def test_worker_with_a_fast_clock_does_not_end_games_early(deployment: Dep
     deployment.start("bot")
     ada = await deployment.person("Ada")
     await ada.send("/new hard classic 5")
-    await ada.wait_for_message("Crack the code")
+    await ada.wait_for_message(HARD_GAME_STARTED)
 
     # This worker, which also runs the sweep, has a clock that is two hours ahead.
     deployment.settings[CLOCK] = "7200"

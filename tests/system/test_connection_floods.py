@@ -18,6 +18,7 @@ from codemojex.local.miniapp_client import MiniAppClient, open_http
 from codemojex.local.telegram.init_data import sign
 from tests.emq.core.topologies import free_ports
 from tests.system.deployment import TOKEN
+from tests.system.messages import HARD_GAME_STARTED
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="reads the bot's memory from /proc")
 
@@ -55,7 +56,7 @@ def crowd(clients, port):
 async def play(deployment, name):
     player = await deployment.person(name)
     await player.send("/new hard classic")
-    await player.wait_for_message("Crack the code")
+    await player.wait_for_message(HARD_GAME_STARTED)
     await player.send("🍎🍌🍇🍓🍒🍍")
     await player.wait_for_message("🍎🍌🍇🍓🍒🍍")
 

@@ -11,6 +11,7 @@ import pytest
 
 import emq
 from tests.system.deployment import Deployment, on_sqlite, until
+from tests.system.messages import HARD_GAME_STARTED
 
 # A player cannot repeat a guess within a game.
 GUESSES = tuple("".join(six) for six in itertools.islice(itertools.permutations("🍎🍌🍇🍓🍒🍍"), 10))
@@ -27,7 +28,7 @@ async def test_a_guess_sent_to_the_bot_is_scored_by_the_worker_and_answered(depl
 
     await ada.send("/start")
     await ada.send("/new hard classic")
-    await ada.wait_for_message("Crack the code")
+    await ada.wait_for_message(HARD_GAME_STARTED)
     for guess in GUESSES[:3]:
         await ada.send(guess)
 

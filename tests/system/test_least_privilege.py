@@ -16,6 +16,7 @@ import emq
 from codemojex.testing.servers import conninfo
 from tests.servers import ServerProcess
 from tests.system.deployment import Deployment
+from tests.system.messages import HARD_GAME_STARTED
 
 PAGE = (Path(__file__).parents[2] / "docs/operating/deploy.md").read_text("utf-8")
 ACCOUNT, ROLE = re.findall(
@@ -65,7 +66,7 @@ async def test_game_and_commands_run_with_least_privilege_accounts(
         ada = await deployment.person("Ada")
 
         await ada.send("/new hard classic")
-        await ada.wait_for_message("Crack the code")
+        await ada.wait_for_message(HARD_GAME_STARTED)
         await ada.send("🍌🍎🍇🍓🍒🍍")
         await ada.wait_for_message("/600")
         tools = {

@@ -15,6 +15,7 @@ from tests.play.makers import rows
 from tests.proxy import FaultProxy
 from tests.servers import Kind, ServerProcess
 from tests.system.deployment import TOKEN, until
+from tests.system.messages import HARD_GAME_STARTED
 from tests.system.operator import operator
 
 GUESS = "🍎🍌🍇🍓🍒🍍"
@@ -49,7 +50,7 @@ async def test_metrics_count_a_guess_without_revealing_secrets(watched):
     await bot.waits_for(200, "updates", "webhook set")
     ada = await watched.person("Ada")
     await ada.send("/new hard classic")
-    await ada.wait_for_message("Crack the code")
+    await ada.wait_for_message(HARD_GAME_STARTED)
 
     await ada.send(GUESS)
     await ada.wait_for_message("/600")

@@ -10,6 +10,7 @@ import sys
 import pytest
 
 from tests.commands import run_codemojex
+from tests.system.messages import english
 
 pytestmark = pytest.mark.usefixtures("starts_processes")
 
@@ -105,10 +106,10 @@ def test_piped_play_shows_the_current_game_and_its_time_limit(short_folder):
     )
 
     assert run.returncode == 0, run.stderr
-    assert "Pick one level: easy or hard?" in run.stdout
+    assert english("refused-one-level", first="easy", option="hard") in run.stdout
     assert "You already tried that" in run.stdout
-    assert " · game over\n" in run.stdout
+    assert f" · {english('card-ended')}\n" in run.stdout
     assert "\n🐶🐱🐸🦊🐼🐷 " in run.stdout  # the letters of the game just opened
     assert " · ⏳ 90 min\n" in run.stdout
-    assert "your last game never changed" in run.stdout
+    assert english("verify-kept") in run.stdout
     assert "fingerprint of your current game" in run.stdout

@@ -17,6 +17,7 @@ from tests.play.makers import ADA, BO, CY, MISS, NEAR, WRONG, open_table
 from tests.scoring.test_bursts import _high_limits, running
 from tests.servers import Kind
 from tests.system.deployment import Deployment, until
+from tests.system.messages import HARD_GAME_STARTED
 from tests.system.test_pausing import running_worker
 
 GUESSES = ("🍌🍎🍇🍓🍒🍍", "🍎🍇🍌🍓🍒🍍", "🍎🍌🍓🍇🍒🍍")
@@ -101,7 +102,7 @@ async def test_games_are_spread_over_cluster_primaries_and_survive_killed_proces
             people = [await deployment.person(name) for name in ("Ada", "Bo", "Cy")]
             for person in people:
                 await person.send("/new hard classic")
-                await person.wait_for_message("Crack the code")
+                await person.wait_for_message(HARD_GAME_STARTED)
 
             # Kill and restart every process partway through the guesses.
             for guess in GUESSES:

@@ -12,6 +12,7 @@ from sqlalchemy import make_url
 
 from tests.bot.test_webhook import free_port
 from tests.system.deployment import Deployment, on_sqlite, until
+from tests.system.messages import HARD_GAME_STARTED, english
 
 GUESS = "🍎🍌🍇🍓🍒🍍"
 
@@ -54,7 +55,7 @@ async def test_a_bot_killed_before_it_has_committed_gets_the_update_again(deploy
     bot = deployment.start("bot")
     ada = await deployment.person("Ada")
     await ada.send("/new hard classic")
-    await ada.wait_for_message("Crack the code")
+    await ada.wait_for_message(HARD_GAME_STARTED)
     await until(lambda: all_delivered(deployment, 0), "all earlier updates are acknowledged")
 
     # Kill the bot while its commit is blocked.
@@ -78,7 +79,7 @@ async def test_updates_posted_during_a_database_lock_are_acknowledged_after_it(d
     ada, bo = await deployment.person("Ada"), await deployment.person("Bo")
     for person in (ada, bo):
         await person.send("/new hard classic")
-        await person.wait_for_message("Crack the code")
+        await person.wait_for_message(HARD_GAME_STARTED)
 
     with locked(deployment.database_url):
         for person in (ada, bo):
@@ -96,7 +97,7 @@ async def test_polling_bot_deletes_an_earlier_webhook_and_keeps_pending_updates(
     before = deployment.start("bot")
     ada = await deployment.person("Ada")
     await ada.send("/start")
-    await ada.wait_for_message("Hi, ")
+    await ada.wait_for_message(english("start-named", name="Ada"))
     assert before.stop() == 0
     await ada.send("/ping")
 
@@ -117,7 +118,7 @@ async def test_the_secret_is_kept_for_the_next_start(deployment):
         bot = deployment.start("bot")
         ada = await deployment.person("Ada")
         await ada.send("/start")
-        await ada.wait_for_message("Hi, ")
+        await ada.wait_for_message(english("start-named", name="Ada"))
         secrets.append(secret_file.read_text())
         assert bot.stop() == 0
         assert secrets[-1] not in bot.output

@@ -140,7 +140,7 @@ async def test_a_hanging_poll_hangs_until_it_is_released(tg: LocalTelegram, bot:
     hanging = asyncio.create_task(bot.get_updates(timeout=0))
     while fault.hits < 2:
         await asyncio.sleep(0.01)
-    await asyncio.sleep(0.05)
+    await bot.get_me()  # a later request is answered first
     assert not hanging.done()
     tg.release()
 

@@ -19,6 +19,7 @@ from codemojex.local.terminal import ChatContext, chat
 from codemojex.texts.console import console
 from codemojex.texts.symbols import vocabulary
 from tests.local.terminal.conftest import KEYS, EchoBot
+from tests.system.messages import english
 
 _ESCAPES = re.compile(r"\x1b(?:\[[0-9;?]*[A-Za-z]|\][^\x07]*\x07|[=>78])")
 
@@ -119,7 +120,7 @@ def _colour_terminal(monkeypatch: pytest.MonkeyPatch) -> None:
 
 async def test_the_screen_opens_with_a_welcome_and_the_first_step(echo: EchoBot, you: Person) -> None:
     async with running_chat(echo, you) as (terminal, _):
-        assert "Crack the secret emoji code" in terminal.text
+        assert english("terminal-welcome") in terminal.text
         assert "Type /new to start" in terminal.text
         assert "like abcdef" in terminal.text
         assert "a🍎 b🍌 c🍇 d🍓 e🍒 f🍍 g🥝 h🍋" in terminal.text

@@ -77,7 +77,8 @@ async def test_the_page_reconnects_after_the_game_is_restarted(browser, tmp_path
 
         # The banner shows on the chat list too, and keeps its text while reconnection attempts fail.
         await expect(ada.page.locator("#banner")).to_be_visible()
-        await asyncio.sleep(0.5)
+        for _ in range(2):  # the second attempt starts only after the first has failed
+            await ada.page.wait_for_event("websocket")
         await expect(ada.page.locator("#banner")).to_contain_text("Offline: the game was stopped")
 
     # In the next run, the feed's numbers restart and pass the last one that the page saw.

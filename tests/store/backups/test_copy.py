@@ -22,6 +22,7 @@ from tests.store.backups.support import (
     execute,
 )
 from tests.system.deployment import on_sqlite, until
+from tests.system.messages import HARD_GAME_STARTED
 
 
 def copy(source, target, audit=lambda tx: {}, **options):
@@ -57,7 +58,7 @@ async def test_open_and_new_games_work_after_a_copy(own_postgres_url, deployment
     bot = deployment.start("up")
     ada = await deployment.person("Ada")
     await ada.send("/new hard classic")
-    await ada.wait_for_message("Crack the code")
+    await ada.wait_for_message(HARD_GAME_STARTED)
     assert bot.stop() == 0
     with connected(deployment.database_url) as tx:
         secret = tx.scalar(select(schema.games.c.secret))

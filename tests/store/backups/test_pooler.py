@@ -13,6 +13,7 @@ from tests.store.backups.support import (
     contents,
     released_backup,
 )
+from tests.system.messages import HARD_GAME_STARTED
 
 
 def session_state(url):
@@ -32,13 +33,13 @@ async def test_bot_keeps_answering_and_the_backup_restores(pooled, deployment, e
     bot = deployment.start("up")
     ada = await deployment.person("Ada")
     await ada.send("/new hard classic")
-    await ada.wait_for_message("Crack the code")
+    await ada.wait_for_message(HARD_GAME_STARTED)
 
     await asyncio.gather(asyncio.to_thread(backups.back_up, url, file), ada.send("🍎🍌🍇🍓🍒🍍"))
 
     bert = await deployment.person("Bert")
     await bert.send("/new hard classic")
-    await bert.wait_for_message("Crack the code")
+    await bert.wait_for_message(HARD_GAME_STARTED)
     bot.kill()
     assert session_state(url) == []
     assert backups.restore(pooled(empty_postgres_url), file).players == 1
