@@ -176,8 +176,9 @@ async def test_a_key_of_the_wrong_type_leaves_no_half_written_job(jobs: emq.Jobs
     await make.conn.command("SET", make.keys.pending, "x")
     id = emq.mint("JOB")
 
-    with pytest.raises(emq.ServerRefused, match="WRONGTYPE"):
+    with pytest.raises(emq.ServerRefused) as refusal:
         await jobs.enqueue(id, b"")
+    assert refusal.value.code == "WRONGTYPE"
 
     assert await make.conn.command("EXISTS", make.keys.job(id)) == 0
 
@@ -227,8 +228,9 @@ async def test_enqueue_at_rejects_seconds_and_naive_datetimes_with_a_hint(
 
 @sends_nothing
 async def test_enqueue_in_rejects_non_job_ids_and_invalid_delays(jobs: emq.Jobs, make: Maker) -> None:
-    with pytest.raises(emq.ServerRefused, match="kind"):
+    with pytest.raises(emq.ServerRefused) as refusal:
         await jobs.enqueue_in("USR0KHTOWnGLuC", b"", 5)
+    assert refusal.value.code == "kind"
     for ms in (-1, 1.5, True, 10**15):
         with pytest.raises(MalformedArgument):
             await jobs.enqueue_in(emq.mint("JOB"), b"", ms)  # type: ignore[arg-type]
@@ -239,8 +241,9 @@ async def test_enqueue_in_rejects_non_job_ids_and_invalid_delays(jobs: emq.Jobs,
 async def test_schedule_script_rejects_a_malformed_time(conn: emq.Connector, keys: Keyspace, ms: str) -> None:
     id = emq.mint("JOB")
 
-    with pytest.raises(emq.ServerRefused, match="EMQARG"):
+    with pytest.raises(emq.ServerRefused) as refusal:
         await conn.run(script("schedule"), (keys.job(id), keys.schedule), (id, b"", "", "in", ms))
+    assert refusal.value.code == "EMQARG"
 
     assert await conn.command("EXISTS", keys.job(id)) == 0
 

@@ -88,8 +88,9 @@ async def test_a_user_without_rights_is_refused_per_item_and_nothing_is_written(
         verdicts = await emq.Jobs(conn, queue).enqueue_many(pairs(2))
 
         assert [str(verdict) for verdict in verdicts] == ["refused:NOPERM"] * 2
-        with pytest.raises(emq.ServerRefused, match="NOPERM"):
+        with pytest.raises(emq.ServerRefused) as refusal:
             await conn.command("GET", "other")
+        assert refusal.value.code == "NOPERM"
 
 
 async def test_unreachable_error_names_the_address(short_folder: object) -> None:
@@ -116,7 +117,8 @@ async def test_error_reply_is_returned_by_pipeline_and_raised_by_command(conn: e
     assert isinstance(replies[1], ServerError)
     assert replies[1].code == "WRONGTYPE"
     assert replies[2] == 1
-    with pytest.raises(emq.ServerRefused, match="WRONGTYPE"):
+    with pytest.raises(emq.ServerRefused) as refusal:
         await conn.command("LPUSH", "t:{p}", "y")
+    assert refusal.value.code == "WRONGTYPE"
     with pytest.raises(emq.EmptyPipeline):
         await conn.pipeline([])

@@ -22,11 +22,11 @@ async def schedule(jobs: emq.Jobs, claim: emq.Claim) -> None:
     await jobs.retry(claim.id, claim.token, delay_ms=60_000)
 
 
-async def bury(jobs: emq.Jobs, claim: emq.Claim) -> None:
+async def dead_letter(jobs: emq.Jobs, claim: emq.Claim) -> None:
     await jobs.retry(claim.id, claim.token, max_attempts=1)
 
 
-settles = pytest.mark.parametrize("settle", [complete, schedule, bury], ids=lambda verb: verb.__name__)
+settles = pytest.mark.parametrize("settle", [complete, schedule, dead_letter], ids=lambda verb: verb.__name__)
 
 
 @settles

@@ -67,8 +67,9 @@ async def test_invalid_group_refuses_only_its_item(
 
     assert as_strings(verdicts) == ["refused:kind", "enqueued"]
     assert await lanes.groups() == [A]
-    with pytest.raises(emq.ServerRefused, match="kind"):
+    with pytest.raises(emq.ServerRefused) as refusal:
         await lanes.enqueue_in(group, emq.mint("JOB"), b"", 0)
+    assert refusal.value.code == "kind"
     if isinstance(group, str):
         for steer in (lanes.pause(group), lanes.resume(group), lanes.limit(group, 1), lanes.depth(group)):
             with pytest.raises(MalformedId):
@@ -153,8 +154,9 @@ async def test_scheduled_job_enters_its_lane_when_due(lanes: emq.Lanes, make: Ma
 
 @sends_nothing
 async def test_lane_enqueue_in_rejects_non_job_ids_and_invalid_delays(lanes: emq.Lanes, make: Maker) -> None:
-    with pytest.raises(emq.ServerRefused, match="kind"):
+    with pytest.raises(emq.ServerRefused) as refusal:
         await lanes.enqueue_in(A, "USR0KHTOWnGLuC", b"", 5)
+    assert refusal.value.code == "kind"
     for ms in (-1, 1.5, True, 10**15):
         with pytest.raises(MalformedArgument):
             await lanes.enqueue_in(A, emq.mint("JOB"), b"", ms)  # type: ignore[arg-type]

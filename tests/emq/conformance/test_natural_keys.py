@@ -181,8 +181,10 @@ async def test_invalid_keyed_enqueues_are_refused_before_anything_is_sent(jobs: 
         await jobs.enqueue_many([(ids(1)[0], "x")], keys=KEY)
     with pytest.raises(MalformedArgument, match="ttl_ms"):
         await jobs.enqueue("x", key=KEY, ttl_ms=0)
-    with pytest.raises(emq.ServerRefused, match="kind"):
+    with pytest.raises(emq.ServerRefused) as refusal:
         await jobs.enqueue("JOB-what", "x", key=KEY)
-    with pytest.raises(emq.ServerRefused, match="payload"):
+    assert refusal.value.code == "kind"
+    with pytest.raises(emq.ServerRefused) as refusal:
         await jobs.enqueue(5, key=KEY)  # type: ignore[call-overload]
+    assert refusal.value.code == "payload"
     assert await jobs.admin.dedup_owner(KEY) is None

@@ -28,8 +28,9 @@ async def test_enqueue_interrupted_by_an_acl_error_succeeds_on_resend(
 ) -> None:
     (id,) = ids(1)
     async with await login(own_real_server, "-zadd") as restricted:
-        with pytest.raises(emq.ServerRefused, match="NOPERM"):
+        with pytest.raises(emq.ServerRefused) as refusal:
             await emq.Jobs(restricted, queue).enqueue(id, b"x")
+        assert refusal.value.code == "NOPERM"
 
     async with await emq.connect(own_real_server.url) as conn:
         jobs = emq.Jobs(conn, queue)

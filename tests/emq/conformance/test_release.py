@@ -51,10 +51,11 @@ async def test_release_many_returns_an_outcome_per_job(make: Maker) -> None:
     assert await make.members(make.keys.pending) == [held[-1].id]
     with pytest.raises(emq.EmptyPipeline):
         await make.jobs.release_many([])
-    with pytest.raises(emq.ServerRefused, match="EMQARG"):
+    with pytest.raises(emq.ServerRefused) as refusal:
         await make.conn.run(
             script("release"), (make.keys.active, make.keys.pending, make.keys.base), ("yes",)
         )
+    assert refusal.value.code == "EMQARG"
 
 
 @pytest.mark.parametrize("queued", [2, 3])
@@ -108,7 +109,7 @@ async def test_isolate_needs_the_current_lease(make: Maker) -> None:
             await make.jobs.isolate(claim.id, claim.token)
 
 
-async def reviewed(make: Maker) -> emq.Claim:
+async def reap_and_claim(make: Maker) -> emq.Claim:
     await make.jobs.reap()
     await make.jobs.promote()
     (claim,), _ = await make.jobs.lanes.claim_any_and_look(1, review=True)
@@ -117,28 +118,28 @@ async def reviewed(make: Maker) -> emq.Claim:
 
 async def test_expired_leases_count_only_after_the_job_has_crashed_alone(make: Maker) -> None:
     await make.lapsed()
-    await make.expire_lease((await reviewed(make)).id)
-    await make.jobs.release_many([await reviewed(make)])
-    claim = await reviewed(make)
+    await make.expire_lease((await reap_and_claim(make)).id)
+    await make.jobs.release_many([await reap_and_claim(make)])
+    claim = await reap_and_claim(make)
     assert isinstance(claim, Suspect)
     assert (claim.token, claim.attempt, claim.strikes) == (4, 1, 2)
 
     await make.jobs.isolate(claim.id, claim.token)
     await make.expire_lease(claim.id)
 
-    claim = await reviewed(make)
+    claim = await reap_and_claim(make)
     assert isinstance(claim, Suspect)
     assert (claim.token, claim.attempt, claim.strikes) == (5, 4, 3)
 
 
 async def test_a_job_that_fails_alone_without_crashing_is_no_longer_a_suspect(make: Maker) -> None:
     await make.lapsed()
-    claim = await reviewed(make)
+    claim = await reap_and_claim(make)
     await make.jobs.isolate(claim.id, claim.token)
 
     await make.jobs.retry(claim.id, claim.token, delay_ms=0)
 
-    claim = await reviewed(make)
+    claim = await reap_and_claim(make)
     assert (type(claim), claim.attempt) == (emq.Claim, 2)
 
 

@@ -15,6 +15,7 @@ from emq.queue.repeats import Repeat, Repeats
 from tests.emq.core.makers import Maker
 from tests.emq.lanes.consistency import A, find_inconsistencies
 from tests.emq.lanes.echomq import find_incompatibilities, ignored_keys
+from tests.log_events import records
 
 NOT_LATER = "EMQARG the next time must be later than the due time, in whole ms"
 
@@ -148,9 +149,9 @@ async def test_corrupt_repeat_is_logged_once_and_does_not_affect_the_others(
         assert [await repeats.fire(), await repeats.fire()] == [1, 0]
 
     assert await jobs.pending_size() == 1
-    assert [record.getMessage() for record in caplog.records] == [
-        f"{jobs.name}: cannot fire the repeat odd: {why}"
-    ]
+    (warning,) = caplog.records
+    assert records(caplog, "emq.repeats.fire_failed") == [warning]
+    assert [str(arg) for arg in warning.args] == [jobs.name, "odd", why]
     assert "sweep" in [repeat.name for repeat in await repeats.browse()]
 
 

@@ -276,13 +276,26 @@ async def test_subscription_heartbeat_detects_a_frozen_server(
 
 
 async def test_heartbeat_replies_are_not_delivered_as_events(
-    own_real_server: ServerProcess, queue: str
+    own_real_server: ServerProcess, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    now, interval_s = 0, 600
+    monkeypatch.setattr(Subscription, "_now", staticmethod(lambda: now))
     async with await emq.connect(own_real_server.url) as conn:
         server = await conn._topology.server(0)
-        subscription = Subscription(server, await server.take(), ping_interval_s=2)
+        subscription = Subscription(server, await server.take(), ping_interval_s=interval_s)
         await subscription.subscribe(Keyspace(queue).events, 60)
-        await asyncio.sleep(4.8)  # two heartbeats
+
+        async def heartbeat() -> None:
+            nonlocal now
+            now += interval_s
+            assert subscription._timer is not None
+            subscription._timer.cancel()
+            subscription._ping()
+            await until(lambda: subscription._received_at == now)
+
+        # The third heartbeat would close a subscription that had ignored the replies.
+        for _ in range(3):
+            await heartbeat()
         await conn.queue(queue).events.publish("completed", emq.mint("JOB"))
 
         assert b"completed" in (await asyncio.wait_for(subscription.next(), 60) or b"")

@@ -14,6 +14,7 @@ from emq.keys import Keyspace
 from emq.keys import slot as slot_of
 from tests.emq.core.makers import Maker, exercise_admin_methods, exercise_job_methods, ids
 from tests.emq.core.topologies import ClusterNode, TestCluster, clustered, wait_for
+from tests.emq.runtime.conftest import until
 from tests.servers import Kind
 
 
@@ -29,6 +30,11 @@ def disposable_cluster(starts_processes: None, request: pytest.FixtureRequest) -
     """A cluster for one test only, which may fail over or kill its nodes."""
     with clustered(Kind(request.param)) as cluster:
         yield cluster
+
+
+async def until_retried(cluster: TestCluster, call: asyncio.Task[object], code: str, before: int) -> None:
+    """Wait until the cluster has sent the error ``code`` twice since its count was ``before``, or the call ends."""
+    await until(lambda: call.done() or cluster.error_count(code) >= before + 2)
 
 
 def queues_by_node(cluster: TestCluster, prefix: str) -> list[str]:
@@ -94,11 +100,12 @@ async def test_burst_waits_for_a_slot_migration_and_reaches_the_new_node(cluster
         source.command("CLUSTER", "SETSLOT", slot, "MIGRATING", target.id)
 
         new = ids(5)
+        before = cluster.error_count("TRYAGAIN")
         burst = asyncio.create_task(jobs.enqueue_many([(id, b"y") for id in [*old, *new]]))
-        await asyncio.sleep(0.05)
+        await until_retried(cluster, burst, "TRYAGAIN", before)
         assert not burst.done()
         _move_keys(source, target, slot)
-        await asyncio.sleep(0.05)
+        await until_retried(cluster, burst, "TRYAGAIN", cluster.error_count("TRYAGAIN"))
         for node in cluster.primaries:
             node.command("CLUSTER", "SETSLOT", slot, "NODE", target.id)
 
@@ -137,7 +144,7 @@ async def test_connector_follows_a_queue_to_its_new_node(cluster: TestCluster) -
 
 
 async def test_unassigned_slot_refuses_items_as_transient_until_it_is_reassigned(
-    cluster: TestCluster,
+    cluster: TestCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     queue = queues_by_node(cluster, "none")[0]
     slot = slot_of(Keyspace(queue).pending)
@@ -158,8 +165,10 @@ async def test_unassigned_slot_refuses_items_as_transient_until_it_is_reassigned
         assert await jobs.enqueue_many([(id, b"x") for id in ids(2)]) == [emq.ENQUEUED] * 2
         # A burst that is already waiting succeeds when the slot is reassigned.
         owner.command("CLUSTER", "DELSLOTS", slot)
+        monkeypatch.setattr("emq.connection.delivery._UNAVAILABLE_WAIT_S", 60.0)
+        before = cluster.error_count("CLUSTERDOWN")
         burst = asyncio.create_task(jobs.enqueue_many([(id, b"x") for id in ids(2)]))
-        await asyncio.sleep(0.1)
+        await until_retried(cluster, burst, "CLUSTERDOWN", before)
         owner.command("CLUSTER", "ADDSLOTS", slot)
         assert await burst == [emq.ENQUEUED] * 2
 

@@ -185,8 +185,9 @@ async def test_building_queue_objects_opens_no_socket(
 async def test_connect_retries_until_within_s_but_not_on_a_wrong_password(valkey_url: str) -> None:
     with pytest.raises(Unreachable):
         await emq.connect("redis://127.0.0.1:1", within_s=0.05)
-    with pytest.raises(ServerRefused, match="WRONGPASS"):  # retrying would not help
+    with pytest.raises(ServerRefused) as refusal:  # retrying would not help
         await emq.connect(valkey_url.replace("://", "://nobody:wrong@"), within_s=None)
+    assert refusal.value.code == "WRONGPASS"
 
 
 async def test_unawaited_connect_raises_an_error_with_a_hint(valkey_url: str) -> None:

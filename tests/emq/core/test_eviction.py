@@ -7,6 +7,7 @@ import pytest
 import emq
 from emq.connection import eviction
 from tests.emq.control.test_cli import run_here
+from tests.log_events import records
 from tests.servers import ServerProcess
 
 
@@ -47,4 +48,4 @@ def test_commands_warn_too(
 
     run_here(("stats", "mail", "--url", own_real_server.url), "", 0)
 
-    assert "maxmemory-policy allkeys-lru" in caplog.text
+    assert [record.args[1] for record in records(caplog, "emq.server.eviction_enabled")] == ["allkeys-lru"]

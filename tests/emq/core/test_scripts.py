@@ -48,7 +48,7 @@ class Header:
     width: int = 0
 
 
-def own_text(verb: str) -> str:
+def script_file_text(verb: str) -> str:
     return (folder() / f"{verb}.lua").read_text()
 
 
@@ -58,7 +58,7 @@ def body(text: str) -> str:
 
 
 def header(verb: str) -> Header:
-    comment = own_text(verb).split("]]", 1)[0].removeprefix("--[[\n")
+    comment = script_file_text(verb).split("]]", 1)[0].removeprefix("--[[\n")
     found, section = Header(comment.splitlines()[0]), ""
     for line in comment.splitlines()[1:]:
         start = re.match(r"(KEYS|ARGV|BUILT|REPLY) ", line)
@@ -92,7 +92,7 @@ def expand_metrics(names: set[str], code: str) -> set[str]:
 
 @pytest.mark.parametrize("verb", VERBS)
 def test_header_lists_keys_and_argv_in_order_and_the_body_binds_them_once(verb: str) -> None:
-    head, code = header(verb), body(own_text(verb))
+    head, code = header(verb), body(script_file_text(verb))
 
     assert head.title.startswith(f"{verb}: ")
     for word, slots in (("KEYS", head.keys), ("ARGV", head.args)):
@@ -112,14 +112,14 @@ def test_header_lists_keys_and_argv_in_order_and_the_body_binds_them_once(verb: 
 def test_a_header_names_every_key_the_body_builds(verb: str) -> None:
     head, code = header(verb), body(script(verb).text)
 
-    built = expand_metrics(built_keys(code), body(own_text(verb))) - set(head.keys.values())
+    built = expand_metrics(built_keys(code), body(script_file_text(verb))) - set(head.keys.values())
 
     assert built == head.built
 
 
 @pytest.mark.parametrize("verb", VERBS)
 def test_a_header_names_every_reply_of_the_body(verb: str) -> None:
-    head, code = header(verb), body(own_text(verb))
+    head, code = header(verb), body(script_file_text(verb))
 
     errors = set(re.findall(r"error_reply\(['\"](\w+) ", code))
     values = {value.strip("'") for value in re.findall(r"return (-?\d+|'\w+')$", code, re.MULTILINE)}
@@ -133,7 +133,7 @@ def test_a_header_names_every_reply_of_the_body(verb: str) -> None:
 
 @pytest.mark.parametrize("verb", VERBS)
 def test_refusals_come_before_the_first_write(verb: str) -> None:
-    code = body(own_text(verb))
+    code = body(script_file_text(verb))
     helpers = (
         r"\b(?:admit|finish|finish_all|claim_pending|claim_lanes|claim_round|put_in_flight|write_leases|take_out|note_end|free_key|replace|count|count_dropped|wake"
         r"|ring_\w+)\("
@@ -153,7 +153,7 @@ def test_script_reads_the_clock_once_and_uses_only_portable_features(verb: str) 
     assert "BLMOVE" not in code
     assert code.count("'TIME'") <= 1
     assert "-- include:" not in text
-    assert not re.search(r"tonumber\((?:ARGV|lease|size|limit|delay|max|ms)\b", body(own_text(verb)))
+    assert not re.search(r"tonumber\((?:ARGV|lease|size|limit|delay|max|ms)\b", body(script_file_text(verb)))
 
 
 def test_every_shared_block_is_used() -> None:

@@ -189,8 +189,9 @@ async def test_a_claim_does_not_wait_out_its_own_lease(
 ) -> None:
     migration.begin()
     async with asyncio.timeout(60), emq.connect(f"{cluster.url}?migration_timeout=3600") as conn:
-        with pytest.raises(emq.ServerRefused, match="TRYAGAIN"):
+        with pytest.raises(emq.ServerRefused) as refusal:
             await conn.queue(keys.queue).claim(lease_ms=100)
+        assert refusal.value.code == "TRYAGAIN"
         assert await conn.block_pop(keys.own_wake, 0.01, keys.wake) is None
 
 

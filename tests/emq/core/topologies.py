@@ -84,6 +84,11 @@ class TestCluster:
     def url(self) -> str:
         return "redis+cluster://" + ",".join(f"127.0.0.1:{node.port}" for node in self.primaries)
 
+    def error_count(self, code: str) -> int:
+        """Return how many error replies with this code the primaries have sent in total."""
+        stats = "\n".join(node.text("INFO", "errorstats") for node in self.primaries)
+        return sum(map(int, re.findall(rf"errorstat_{code}:count=(\d+)", stats)))
+
     def start(self) -> None:
         for node in self.nodes:
             node.start()

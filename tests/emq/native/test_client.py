@@ -15,6 +15,7 @@ from emq.keys import Keyspace
 from tests.emq.conformance.test_extend import TABLE
 from tests.emq.core.makers import Maker, exercise_job_methods, ids
 from tests.emq.native.raw import Raw
+from tests.emq.runtime.conftest import until
 from tests.servers import ServerProcess
 
 WIRES: list[emq.connection.native.Wire] = [4, 6, "auto"]
@@ -245,7 +246,8 @@ async def test_worker_extends_leases_with_the_executor_of_its_connector_and_repo
         held: list[bool] = []
 
         async def slowly(job: emq.HeldJob) -> None:
-            await asyncio.sleep(1.2)
+            # Four extensions take longer than one lease.
+            await until(lambda: worker.stats.leases.native + worker.stats.leases.scripts >= 4)
             held.append(job.lease.held)
             worker.stop()
 

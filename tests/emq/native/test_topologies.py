@@ -18,7 +18,7 @@ from emq.errors import NoNative
 from emq.keys import Keyspace
 from emq.keys import slot as slot_of
 from tests.emq.core.makers import Maker, exercise_job_methods
-from tests.emq.core.test_cluster import queues_by_node
+from tests.emq.core.test_cluster import queues_by_node, until_retried
 from tests.emq.core.topologies import ClusterNode, SentinelGroup, TestCluster, wait_for
 from tests.servers import Kind, binary_of
 
@@ -155,8 +155,9 @@ async def test_an_extension_waits_for_a_slot_that_is_moving(cluster: TestCluster
         reply = source.command("EMQ.EXTENDS", "2", k.active, k.base, "5000", claim.id, "1")
         assert reply.startswith(b"-TRYAGAIN")
 
+        before = cluster.error_count("TRYAGAIN")
         extending = asyncio.create_task(jobs.extend_locks([(claim.id, 1)], 600_000))
-        await asyncio.sleep(0.05)
+        await until_retried(cluster, extending, "TRYAGAIN", before)
         assert not extending.done()
         for key in (k.active, k.metric("dropped"), k.own_wake):
             _move(source, target, key)
@@ -180,8 +181,9 @@ async def test_single_node_connection_retries_on_tryagain(cluster: TestCluster) 
         await jobs.extend_lock(claim.id, 1, 60_000)  # both keys are still there
         source.command("DEL", k.job(claim.id))
 
+        before = cluster.error_count("TRYAGAIN")
         extending = asyncio.create_task(jobs.extend_lock(claim.id, 1, 60_000))
-        await asyncio.sleep(0.05)
+        await until_retried(cluster, extending, "TRYAGAIN", before)
         assert not extending.done()
         target.command("CLUSTER", "SETSLOT", slot, "STABLE")
         source.command("CLUSTER", "SETSLOT", slot, "STABLE")

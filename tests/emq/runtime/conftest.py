@@ -37,6 +37,18 @@ async def until(condition: Callable[[], bool], within_s: float = 60.0) -> None:
         await asyncio.sleep(0.002)
 
 
+async def until_idle(worker: emq.Worker) -> None:
+    """Wait until the worker has found nothing to claim and is waiting for a wake token."""
+    await until(lambda: worker._waiting is not None)
+
+
+async def until_saturated(worker: emq.Worker) -> None:
+    """Wait until the worker has no capacity, and no claim or settlement in flight that could change that."""
+    await until(
+        lambda: not worker._dispatcher.capacity and worker._claiming is None and not len(worker._completer)
+    )
+
+
 async def enqueued(jobs: emq.Jobs, count: int) -> list[str]:
     """Enqueue ``count`` jobs and return their ids in order."""
     ids = [emq.mint("JOB") for _ in range(count)]

@@ -334,7 +334,8 @@ async def test_corrupt_data_is_moved_aside_if_may_start_empty_is_set(
     (aside,) = short_folder.glob("appendonlydir.unreadable-*")
     assert reply == b"$-1\r\n"
     assert (aside / aof.name).read_bytes() == damaged
-    assert f"kept in {aside}" in caplog.text
+    (warning,) = records(caplog, "emq.embedded.data_unreadable")
+    assert str(aside) in warning.getMessage()
 
 
 async def test_data_is_not_moved_aside_when_startup_fails_for_another_reason(

@@ -20,6 +20,7 @@ from emq.errors import LeaseLost
 from emq.worker.lease import now
 from emq.worker.lease_keeper import Lease, LeaseKeeper
 from tests.emq.runtime.conftest import enqueued, expire_lease, steal, until
+from tests.log_events import records
 from tests.proxy import FaultProxy
 
 # The keeper renews every 200 ms, which leaves enough slack on a busy machine.
@@ -53,7 +54,7 @@ async def test_keeper_holds_201_leases_for_five_lease_periods(
     with running_keeper(conn.url, queue) as keeper:
         leases = [keeper.track(claim.id, claim.token, leased_at) for claim in claims]
         end, reaped = time.monotonic() + 5 * LEASE_MS / 1000, 0
-        while time.monotonic() < end:
+        while time.monotonic() < end or keeper.beats < 10:
             reaped += await jobs.reap()
             assert all(lease.held for lease in leases)
             await asyncio.sleep(0.02)
@@ -61,9 +62,11 @@ async def test_keeper_holds_201_leases_for_five_lease_periods(
         beats, seconds = keeper.beats, time.monotonic() - leased_at
         assert reaped == 0
         assert keeper.lost == 0
-        assert 10 <= beats <= 3 * seconds / (LEASE_MS / 1000) + 1
+        assert beats <= 3 * seconds / (LEASE_MS / 1000) + 1
         for lease in leases:
             keeper.untrack(lease)
+    # Each extension is due after a third of the lease, however late a busy machine sends it.
+    assert leases[0].until - leases[0].renew_at == pytest.approx(2 / 3 * LEASE_MS / 1000, abs=0.001)
     assert set(await jobs.complete_many([(claim.id, claim.token) for claim in claims])) == {
         emq.Settlement.COMPLETED
     }
@@ -234,7 +237,8 @@ async def test_a_callback_that_fails_does_not_stop_the_others(
             keeper.track(claim.id, claim.token + 1, leased_at, failing_callback)
         await until(lambda: len(reported) == 2)
 
-    assert "the callback broke" in caplog.text
+    logged = records(caplog, "emq.leases.callback_failed")
+    assert [record.exc_info and record.exc_info[0] for record in logged] == [RuntimeError] * 2
 
 
 async def test_only_the_older_token_of_a_job_is_lost(conn: emq.Connector, jobs: emq.Jobs, queue: str) -> None:
@@ -330,7 +334,7 @@ async def test_job_settled_during_a_renewal_is_not_reported_lost(
         await until(lambda: "EVALSHA" in proxy.counts.names)
         keeper.untrack(lease)
         await until(lambda: keeper.beats == 1)
-        await asyncio.sleep(0.05)
+        await asyncio.to_thread(keeper.stop)  # its thread applies the reply before it ends
 
         assert reported == []
         assert keeper.lost == 0

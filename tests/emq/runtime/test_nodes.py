@@ -261,13 +261,13 @@ async def test_minting_continues_in_the_shared_range_after_the_node_lease_expire
 
 @pytest.mark.parametrize("fault", ["gone", "silent"])
 async def test_close_is_prompt_when_the_server_is_unavailable(proxy: FaultProxy, fault: str) -> None:
-    conn = await emq.connect(proxy.url)
+    conn = await emq.connect(proxy.url + "&socket_timeout=600")
     if fault == "gone":
         await proxy.stop()
     else:
         proxy.half_open()
 
-    await asyncio.wait_for(conn.close(), 4)  # less than the 5 s socket timeout
+    await asyncio.wait_for(conn.close(), 30)  # far less than the socket timeout
 
 
 @pytest.mark.skipif(not hasattr(os, "fork"), reason="this system has no fork")

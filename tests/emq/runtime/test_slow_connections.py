@@ -19,6 +19,7 @@ from emq.connection.wire import Wire
 from emq.errors import HandshakeRefused, VersionMismatch
 from emq.worker.lease_keeper import LeaseKeeper
 from tests.emq.core.makers import load_scripts, pairs
+from tests.emq.runtime.conftest import until
 
 
 class Relay:
@@ -181,7 +182,7 @@ async def test_call_waiting_for_a_connection_raises_not_sent_after_close(
     while b" cmd=blpop " not in await conn.command("CLIENT", "LIST"):
         await asyncio.sleep(0.01)
     late = asyncio.create_task(emq.Jobs(closing, queue).enqueue_many(pairs(1)))
-    await asyncio.sleep(0.05)
+    await until(lambda: bool(closing._connection_slots._waiters))
 
     await closing.close()
     await asyncio.wait([slow, late])

@@ -60,8 +60,9 @@ async def test_threads_share_one_producer(producer: sync.Producer, jobs: emq.Job
 
 
 def test_errors_propagate_to_the_caller(producer: sync.Producer, queue: str) -> None:
-    with pytest.raises(emq.ServerRefused, match="kind"):
+    with pytest.raises(emq.ServerRefused) as refusal:
         producer.queue(queue).enqueue("nonsense", "")
+    assert refusal.value.code == "kind"
     with pytest.raises(emq.EmptyPipeline):
         producer.queue(queue).send_until_landed([])
 

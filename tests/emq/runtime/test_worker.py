@@ -17,7 +17,7 @@ from emq.results import DONE, Again, Counts, Dead, Outcome
 from emq.worker.handlers import HeldJob
 from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
-from tests.emq.runtime.conftest import enqueued, expire_lease, until
+from tests.emq.runtime.conftest import enqueued, expire_lease, until, until_idle, until_saturated
 from tests.emq.runtime.working import running
 from tests.servers import ServerProcess
 
@@ -181,7 +181,7 @@ async def test_idle_worker_is_woken_by_an_enqueue(conn: emq.Connector, jobs: emq
 
     async with running(Worker(conn.queue(queue), handle, options=WorkerOptions(beat_ms=600_000))) as worker:
         for round in range(1, 6):
-            await until(lambda: worker._waiting is not None)
+            await until_idle(worker)
 
             await enqueued(jobs, 1)
 
@@ -218,7 +218,7 @@ async def test_idle_worker_sends_a_bounded_number_of_commands_per_tick(
     async with await emq.connect(own_real_server.url) as conn:
         options = WorkerOptions(beat_ms=400)
         async with running(Worker(conn.queue(queue), handle, options=options)) as worker:
-            await until(lambda: worker._waiting is not None)
+            await until_idle(worker)
             # Exclude startup: wait for the first reap, promotion and outbox check.
             await until(lambda: own_real_server.calls().get("zrangebyscore", 0) >= 2)
             await until(lambda: "lrange" in own_real_server.calls())
@@ -296,7 +296,7 @@ async def test_worker_claims_no_more_than_its_concurrency_allows(
         Worker(conn.queue(queue), options=WorkerOptions(batch=4, concurrency=3), **how)
     ) as worker:
         await until(lambda: running_now == 3)
-        await asyncio.sleep(0.2)
+        await until_saturated(worker)
 
         assert worker.stats.claimed == (3 if mode == "handler" else 12)
         release.set()
@@ -313,8 +313,11 @@ async def test_worker_claims_nothing_until_a_paused_queue_is_resumed(
     async def handle(job: HeldJob) -> None: ...
 
     async with running(Worker(conn.queue(queue), handle, options=WorkerOptions(beat_ms=600_000))) as worker:
+        await until_idle(worker)
+        first_wait = worker._waiting
         await enqueued(jobs, 3)
-        await asyncio.sleep(0.2)
+        # The new jobs wake the worker, which tries to claim them and then waits again.
+        await until(lambda: worker._waiting not in (None, first_wait))
         assert worker.stats.claimed == 0
 
         await admin.resume()
@@ -355,7 +358,7 @@ async def test_idle_worker_stops_promptly(conn: emq.Connector, queue: str) -> No
     options = WorkerOptions(beat_ms=600_000, grace_ms=600_000)
     worker = Worker(conn.queue(queue), handle, options=options)
     run = asyncio.create_task(worker.run())
-    await until(lambda: worker._waiting is not None)
+    await until_idle(worker)
 
     worker.stop()
 
@@ -475,7 +478,7 @@ async def test_worker_raises_closed_when_its_connector_is_closed(valkey_url: str
     conn = await emq.connect(valkey_url)
     worker = Worker(conn.queue(queue), handle, options=WorkerOptions(beat_ms=100))
     run = asyncio.create_task(worker.run())
-    await asyncio.sleep(0.05)
+    await until_idle(worker)
 
     await conn.close()
 

@@ -12,7 +12,7 @@ import redis
 
 import emq
 from emq.keys import Keyspace
-from tests.emq.runtime.conftest import enqueued, until
+from tests.emq.runtime.conftest import enqueued, until, until_saturated
 from tests.emq.runtime.processes import eventually
 from tests.emq.runtime.working import running
 
@@ -64,7 +64,7 @@ async def test_a_hung_thread_keeps_its_slot_and_the_worker_claims_nothing(jobs: 
     )
     async with running(emq.Worker(jobs, handle, options=options)) as worker:
         await until(lambda: worker.stats.dead == 1)
-        await asyncio.sleep(0.1)
+        await until_saturated(worker)
         assert (worker.stats.claimed, given[0].lease.held) == (1, False)
         go.set()
         await until(lambda: worker.stats.completed == 3)

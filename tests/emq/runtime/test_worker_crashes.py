@@ -78,7 +78,7 @@ async def test_jobs_of_a_killed_worker_run_together_and_keep_their_attempt(make:
     assert attempts == [1, 1, 1]
 
 
-class Busy:
+class BusyWorker:
     """A worker on another queue of this process, with one long job."""
 
     def __init__(self, conn: emq.Connector, queue: str) -> None:
@@ -93,7 +93,7 @@ class Busy:
 async def test_a_suspect_waits_for_the_other_workers_of_the_process(
     make: Maker, conn: emq.Connector, queue: str
 ) -> None:
-    other, company = Busy(conn, queue), list[int]()
+    other, company = BusyWorker(conn, queue), list[int]()
     await enqueued(other.jobs, 1)
     await make.reaped()
 
@@ -118,7 +118,7 @@ async def test_a_suspect_waits_for_the_other_workers_of_the_process(
 async def test_a_suspect_that_cannot_run_alone_is_returned_uncounted(
     make: Maker, conn: emq.Connector, queue: str, lease_ms: int, outcome: str
 ) -> None:
-    other = Busy(conn, queue)
+    other = BusyWorker(conn, queue)
     await enqueued(other.jobs, 1)
     await make.reaped()
     worker = emq.Worker(make.jobs, other.handle, options=replace(RERUN, lease_ms=lease_ms))

@@ -21,6 +21,7 @@ from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
 from tests.emq.runtime.conftest import enqueued, steal, until
 from tests.emq.runtime.working import running
+from tests.log_events import records
 
 SOON = WorkerOptions(beat_ms=50, backoff=exponential(0, 0))
 LEASE = WorkerOptions(beat_ms=600_000, lease_ms=600)
@@ -69,8 +70,9 @@ async def test_timeout_inside_a_handler_is_an_ordinary_failure(
     await enqueued(jobs, 1)
 
     async def handle(job: HeldJob) -> None:
-        async with asyncio.timeout(0.01 if job.attempt == 1 else 10):
-            await asyncio.sleep(0.05)
+        if job.attempt == 1:
+            async with asyncio.timeout(0.01):
+                await asyncio.Event().wait()
 
     async with running(Worker(conn.queue(queue), handle, options=SOON)) as worker:
         await until(lambda: worker.stats.completed == 1)
@@ -101,7 +103,8 @@ async def test_non_outcome_return_value_completes_the_job_and_is_logged_once(
     async with running(Worker(conn.queue(queue), options=SOON, **how)) as worker:
         await until(lambda: worker.stats.completed == 3)
 
-    assert caplog.text.count(f"not an outcome ({type(garbage).__name__})") == 1
+    (warning,) = records(caplog, "emq.worker.unknown_outcome")
+    assert warning.args == (type(garbage).__name__,)
     assert worker.stats.retried == 0
 
 
@@ -117,7 +120,8 @@ async def test_non_outcome_value_in_a_batch_result_completes_its_job(
         await until(lambda: worker.stats.completed == 3)
 
     assert worker.stats.retried == 1
-    assert "not an outcome (str)" in caplog.text
+    (warning,) = records(caplog, "emq.worker.unknown_outcome")
+    assert warning.args == ("str",)
     assert third
 
 
@@ -136,7 +140,9 @@ async def test_unknown_id_in_a_batch_result_retries_the_unmentioned_jobs(
         await until(lambda: worker.stats.completed == 3)
 
     assert (worker.stats.retried, worker.stats.dead) == (2, 0)
-    assert f"returned 2 ids that it was not given, such as '{stranger}'" in caplog.text
+    (error,) = records(caplog, "emq.worker.unknown_ids")
+    assert "2 ids" in error.getMessage()
+    assert stranger in error.getMessage()
     assert {second, third}
 
 

@@ -19,7 +19,7 @@ from emq.scripts import script
 from emq.worker.handlers import HeldJob
 from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
-from tests.emq.runtime.conftest import enqueued, until
+from tests.emq.runtime.conftest import enqueued, until, until_idle
 from tests.emq.runtime.working import WorkerProcess, running
 from tests.log_events import records
 from tests.proxy import FaultProxy
@@ -43,6 +43,11 @@ async def enqueue_with_retries(jobs: emq.Jobs, ids: Sequence[str]) -> None:
             return
 
 
+def failures(worker: Worker, operation: str) -> int:
+    """Return how many times in a row the worker's operation has failed."""
+    return worker._outage._failures.get(operation, 0)
+
+
 @pytest.mark.parametrize("forget", [False, True], ids=["keeps its data", "forgets everything"])
 @pytest.mark.parametrize("when", ["parked", "working"])
 async def test_a_server_that_restarts_does_not_end_the_worker(
@@ -61,7 +66,7 @@ async def test_a_server_that_restarts_does_not_end_the_worker(
                 await enqueued(jobs, 3)
                 await until(lambda: worker.stats.claimed == 3)
             else:
-                await asyncio.sleep(0.15)
+                await until_idle(worker)
 
             await asyncio.to_thread(own_server.restart, forget=forget)
             release.set()
@@ -84,11 +89,10 @@ async def test_outage_and_recovery_are_each_logged_once(
 
     conn = await emq.connect(proxy.url)
     async with conn, running(Worker(conn.queue(queue), handle, options=WorkerOptions(beat_ms=50))) as worker:
-        await asyncio.sleep(0.1)
+        await until_idle(worker)
 
         await proxy.stop()
-        await until(lambda: records(caplog, "emq.server.unavailable"))
-        await asyncio.sleep(0.8)
+        await until(lambda: failures(worker, "claiming") >= 3 and failures(worker, "reaping") >= 3)
         await proxy.start()
         await enqueue_with_retries(emq.Jobs(conn, queue), [emq.mint("JOB")])
         await until(lambda: worker.stats.completed == 1)
@@ -108,7 +112,7 @@ async def test_worker_started_during_an_outage_begins_when_the_server_returns(
         await proxy.stop()
         await enqueued(direct_jobs, 3)
         async with running(Worker(conn.queue(queue), handle, options=QUICK)) as worker:
-            await asyncio.sleep(0.3)
+            await until(lambda: failures(worker, "claiming") >= 2)
 
             await proxy.start()
 
@@ -186,16 +190,18 @@ async def test_claim_after_a_lost_reply_asks_for_only_one_job(
 
 
 async def test_worker_replaces_an_unresponsive_connection(
-    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    monkeypatch.setattr("emq.connection.connector._BLOCK_MARGIN_S", 1.0)
+
     async def handle(job: HeldJob) -> None: ...
 
     conn = await emq.connect(proxy.url + "&socket_timeout=1")
     async with conn, running(Worker(conn.queue(queue), handle, options=QUICK)) as worker:
-        await asyncio.sleep(0.1)
+        await until_idle(worker)
 
         proxy.half_open()
-        await asyncio.sleep(2.5)
+        await until(lambda: failures(worker, "claiming") + failures(worker, "waiting for work") > 0)
         proxy.heal()
         await enqueued(direct_jobs, 2)
 
@@ -206,10 +212,11 @@ async def test_worker_replaces_an_unresponsive_connection(
 async def test_server_frozen_for_longer_than_a_lease_loses_no_job(short_folder: Path, queue: str) -> None:
     server = ServerProcess(Kind.VALKEY, short_folder).start()
     given: list[HeldJob] = []
+    frozen = asyncio.Event()
 
     async def handle(job: HeldJob) -> None:
         given.append(job)
-        await asyncio.sleep(0.3)
+        await frozen.wait()
 
     options = WorkerOptions(beat_ms=100, lease_ms=500)
     async with await emq.connect(server.url + "&socket_timeout=1") as conn:
@@ -219,7 +226,8 @@ async def test_server_frozen_for_longer_than_a_lease_loses_no_job(short_folder: 
             await until(lambda: worker.stats.claimed >= 4)
 
             server.pause()
-            await asyncio.sleep(2.5)
+            frozen.set()
+            await asyncio.sleep(2.5)  # longer than the lease and the socket timeout
             server.resume()
 
             await until(lambda: worker.stats.completed >= 4)
@@ -259,18 +267,21 @@ async def test_worker_frozen_past_its_lease_does_not_settle_reclaimed_jobs(
     async with await emq.connect(valkey_url) as conn:
         jobs = emq.Jobs(conn, queue)
         await enqueued(jobs, 5)
-        frozen = WorkerProcess(valkey_url, queue, tmp_path / "frozen", lease_ms=600, seconds=1.6)
+        frozen = WorkerProcess(
+            valkey_url, queue, tmp_path / "frozen", lease_ms=600, concurrency=1, seconds=600
+        )
         with frozen:
             await until(lambda: len(frozen.given) == 5)
-            given_at = time.monotonic()
             await asyncio.to_thread(frozen.pause)
-            await asyncio.sleep(0.7)
+            await asyncio.sleep(0.7)  # the leases expire
 
             # Another worker claims the jobs before this one resumes.
             assert await jobs.reap() == 5
-            claims = await jobs.claim_batch(5)
+            claims = await jobs.claim_batch(5, lease_ms=600_000)
             frozen.signal(signal.SIGCONT)
-            await asyncio.sleep(given_at + 2.1 - time.monotonic())
+            # The worker has one slot, so it starts the marker only after it has ended the first batch.
+            (marker,) = await enqueued(jobs, 1)
+            await until(lambda: marker in frozen.given)
 
             settled = await jobs.complete_many([(claim.id, claim.token) for claim in claims])
             assert settled == [emq.Settlement.COMPLETED] * 5
@@ -289,4 +300,5 @@ async def test_a_server_error_on_one_job_leaves_the_others_settled(
     async with running(Worker(conn.queue(queue), batch=handle)) as worker:
         await until(lambda: worker.stats.completed == 2 and worker.stats.refused == 1)
 
-    assert f"cannot settle {ids[1]}" in caplog.text
+    (refusal,) = records(caplog, "emq.worker.settle_refused")
+    assert ids[1] in refusal.getMessage()

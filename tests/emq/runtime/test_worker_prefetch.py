@@ -8,7 +8,7 @@ from collections.abc import Sequence
 import pytest
 
 import emq
-from tests.emq.runtime.conftest import enqueued, steal, until
+from tests.emq.runtime.conftest import enqueued, steal, until, until_saturated
 from tests.emq.runtime.working import running
 
 
@@ -51,7 +51,7 @@ async def test_fast_handlers_get_a_bounded_number_of_prefetched_jobs(
     worker = emq.Worker(conn.queue(queue), handler.each, options=emq.WorkerOptions(concurrency=1))
     async with running(worker):
         await until(lambda: len(handler.given) == 1_000)
-        await asyncio.sleep(0.1)
+        await until_saturated(worker)
 
         assert 0 <= worker.stats.claimed - worker.stats.released - 1_000 <= 400
         handler.go.set()
@@ -71,7 +71,7 @@ async def test_prefetched_job_whose_lease_is_lost_does_not_start(
     async with running(worker):
         await until(lambda: len(handler.given) == 150)
         await until(lambda: worker.stats.claimed > 150)
-        await asyncio.sleep(0.05)
+        await until_saturated(worker)
         last = ids[worker.stats.claimed - 1]
 
         again = await steal(conn, queue, last)

@@ -14,7 +14,7 @@ from tests.emq.runtime.conftest import enqueued, until
 from tests.emq.runtime.working import running
 
 
-class Mixed:
+class FastThenWaitingHandler:
     """A handler for which the first ``fast`` jobs are instant, so that it prefetches, and the rest wait for ``go``."""
 
     def __init__(self, fast: int) -> None:
@@ -36,7 +36,7 @@ async def test_stop_releases_unstarted_jobs_while_running_ones_finish(
     jobs: emq.Jobs, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("emq.worker.dispatcher.MAX_WAIT_S", 600)
-    ids, handler = await enqueued(jobs, 160), Mixed(100)
+    ids, handler = await enqueued(jobs, 160), FastThenWaitingHandler(100)
     worker = emq.Worker(jobs, handler, options=emq.WorkerOptions(concurrency=2, max_attempts=1, prefetch=400))
     async with running(worker):
         await until(lambda: len(handler.started) == 102)
@@ -51,7 +51,7 @@ async def test_stop_releases_unstarted_jobs_while_running_ones_finish(
 
 async def test_jobs_prefetched_behind_slow_ones_go_to_an_idle_worker(jobs: emq.Jobs) -> None:
     await enqueued(jobs, 160)
-    slow, fast = Mixed(100), Mixed(1_000)
+    slow, fast = FastThenWaitingHandler(100), FastThenWaitingHandler(1_000)
     options = emq.WorkerOptions(concurrency=2, max_attempts=1, prefetch=400)
     async with running(emq.Worker(jobs, slow, options=options)):
         await until(lambda: len(slow.started) == 102)
@@ -62,7 +62,7 @@ async def test_jobs_prefetched_behind_slow_ones_go_to_an_idle_worker(jobs: emq.J
 
 
 async def test_an_urgent_job_overtakes_prefetched_ones_and_the_rest_keep_their_order(jobs: emq.Jobs) -> None:
-    urgent, ids, handler = emq.mint("JOB"), await enqueued(jobs, 160), Mixed(100)
+    urgent, ids, handler = emq.mint("JOB"), await enqueued(jobs, 160), FastThenWaitingHandler(100)
     worker = emq.Worker(jobs, handler, options=emq.WorkerOptions(concurrency=1))
     async with running(worker):
         await until(lambda: len(handler.started) == 101)
@@ -130,7 +130,7 @@ async def test_cancelling_stops_a_running_job_without_waiting_for_a_lease_extens
     conn: emq.Connector, queue: str, remember_ms: int
 ) -> None:
     jobs = emq.Queue(conn, queue, remember_ms=remember_ms)
-    (first, _), handler = await enqueued(jobs, 2), Mixed(0)
+    (first, _), handler = await enqueued(jobs, 2), FastThenWaitingHandler(0)
     async with running(emq.Worker(jobs, handler, options=emq.WorkerOptions(lease_ms=3_600_000))) as worker:
         await until(lambda: len(handler.started) == 2)
 
@@ -143,7 +143,7 @@ async def test_cancelling_stops_a_running_job_without_waiting_for_a_lease_extens
 
 
 async def test_a_cancelled_job_that_was_prefetched_does_not_start(jobs: emq.Jobs) -> None:
-    ids, handler = await enqueued(jobs, 110), Mixed(100)
+    ids, handler = await enqueued(jobs, 110), FastThenWaitingHandler(100)
     async with running(emq.Worker(jobs, handler, options=emq.WorkerOptions(concurrency=1))) as worker:
         await until(lambda: len(handler.started) == 101)
 
@@ -165,7 +165,7 @@ async def test_jobs_start_on_a_loop_that_always_lags(jobs: emq.Jobs, monkeypatch
             await asyncio.sleep(0)
 
     lagging = asyncio.create_task(host())
-    async with running(emq.Worker(jobs, Mixed(2))) as worker:
+    async with running(emq.Worker(jobs, FastThenWaitingHandler(2))) as worker:
         await until(lambda: worker.stats.completed == 2)
         lagging.cancel()
     assert worker.stats.released

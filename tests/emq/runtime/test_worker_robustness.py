@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 import emq
-from tests.emq.runtime.conftest import enqueued, until
+from tests.emq.runtime.conftest import enqueued, until, until_idle
 from tests.emq.runtime.working import running
 from tests.servers import ServerProcess
 
@@ -121,13 +121,14 @@ async def test_a_worker_cancelled_twice_leaves_nothing_running(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     await enqueued(jobs, 1)
-    handler_started = asyncio.Event()
+    handler_started, cleanup_started = asyncio.Event(), asyncio.Event()
 
     async def each(job: emq.HeldJob) -> None:
         handler_started.set()
         try:
             await asyncio.sleep(3600)
         finally:
+            cleanup_started.set()
             await asyncio.sleep(0.5)
 
     threads = {thread for thread in threading.enumerate() if thread.name == "emq-leases"}
@@ -136,7 +137,7 @@ async def test_a_worker_cancelled_twice_leaves_nothing_running(
     await handler_started.wait()
 
     run.cancel()
-    await asyncio.sleep(0.1)
+    await cleanup_started.wait()
     run.cancel()
     with pytest.raises(asyncio.CancelledError):
         await run
@@ -155,6 +156,7 @@ async def test_stop_is_bounded_by_the_grace_period_when_the_server_hangs(
     own_real_server: ServerProcess, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # One job is running, and a claim with a long timeout is in flight to a frozen server.
+    monkeypatch.setattr("emq.connection.connector._BLOCK_MARGIN_S", 2.0)
     async with await emq.connect(own_real_server.url + "&socket_timeout=2") as conn:
         jobs, go, claiming = emq.Jobs(conn, queue), asyncio.Event(), asyncio.Event()
         await enqueued(jobs, 1)
@@ -176,11 +178,10 @@ async def test_stop_is_bounded_by_the_grace_period_when_the_server_hangs(
         worker = emq.Worker(conn.queue(queue), each, options=options)
         run = asyncio.create_task(worker.run())
         await until(lambda: worker.stats.claimed == 1)
-        await until(lambda: worker._waiting is not None)
+        await until_idle(worker)
         own_real_server.pause()
         hanging = True
         await claiming.wait()  # the blocking wait has timed out
-        await asyncio.sleep(0.3)
 
         worker.stop()
         _, late = await asyncio.wait([run], timeout=50)

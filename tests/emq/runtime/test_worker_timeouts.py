@@ -19,6 +19,7 @@ from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
 from tests.emq.runtime.conftest import enqueued, until
 from tests.emq.runtime.working import WorkerProcess, running
+from tests.log_events import records
 
 LEASE_MS = 600
 
@@ -41,8 +42,9 @@ async def test_hung_handler_is_cancelled_and_its_job_retried(
         await until(lambda: worker.stats.completed == 1)
 
     assert (worker.stats.retried, worker.stats.lost) == (1, 0)
-    assert f"took longer than 50 ms for {id}, and is cancelled" in caplog.text
-    assert "await asyncio.Event().wait()" in caplog.text
+    (warning,) = records(caplog, "emq.worker.timeout")
+    for detail in (id, " 50 ms", "await asyncio.Event().wait()"):
+        assert detail in warning.getMessage()
 
 
 async def test_job_that_always_hangs_is_dead_lettered_with_a_traceback(
@@ -88,7 +90,7 @@ async def test_handler_that_ignores_cancellation_loses_its_job_and_its_slot(
         # Both jobs completed while it was still running, and it can see that its lease is lost.
         assert sorted(given) == [(first, 1), (first, 2), (second, 1)]
         assert not stuck_jobs[0].lease.held
-        assert f"the handler of {first} ignored its cancellation" in caplog.text
+        assert [record.args for record in records(caplog, "emq.worker.handler_abandoned")] == [(first,)]
 
         # Its late result is ignored.
         ended.set()
@@ -165,7 +167,7 @@ async def test_timeout_can_be_a_function_of_the_claim(
 
     reasons = [letter.reason for letter in await DeadLetters(conn, queue).browse()]
     assert reasons == [f"the handler took longer than {limit_ms} ms" for limit_ms in (40, 80)]
-    assert f"timeout_ms failed for {ids[3]}" in caplog.text
+    assert {record.args for record in records(caplog, "emq.worker.option_failed")} == {("timeout_ms", ids[3])}
 
 
 async def test_batch_timeout_is_the_longest_of_its_jobs(
@@ -244,13 +246,14 @@ async def test_loop_blocked_for_one_lease_is_logged_and_keeps_its_jobs(
     caplog.set_level(logging.ERROR)
 
     async def handle(job: HeldJob) -> None:
-        while "has been blocked" not in caplog.text:
+        while not records(caplog, "emq.worker.loop_blocked"):
             time.sleep(0.001)  # otherwise the keeper's thread is starved and may connect too late
 
     options = WorkerOptions(lease_ms=400, beat_ms=600_000)
     async with running(Worker(conn.queue(queue), handle, options=options)) as worker:
         await until(lambda: worker.stats.completed == 1)
 
-    assert "0 jobs were failed" in caplog.text
-    assert "in handle" in caplog.text
+    _queue, _blocked_ms, failed_jobs, stack = records(caplog, "emq.worker.loop_blocked")[0].args
+    assert failed_jobs == 0
+    assert "in handle" in stack
     assert worker.stats.lost == 0

@@ -79,7 +79,7 @@ def echo(annotation: Any, **options: Any) -> emq.Task[..., ..., Any]:
 received: list[object] = []
 
 
-async def arrival(task: emq.Task[..., ..., Any], value: object) -> Any:
+async def received_argument(task: emq.Task[..., ..., Any], value: object) -> Any:
     await emq.tasks(task)(held_job(task.job(value)[1]))
     return received.pop()
 
@@ -142,7 +142,7 @@ async def test_an_argument_is_converted_unless_the_task_is_strict(case, caplog) 
     task = echo(annotation)
 
     for _ in range(2):
-        assert repr(await arrival(task, sent)) == repr(expected)
+        assert repr(await received_argument(task, sent)) == repr(expected)
     assert len(records(caplog, WARNING)) == any(case is other for other in UNEXPLAINED)
     with pytest.raises(MalformedArgument, match="argument 'value' of task function"):
         echo(annotation, strict=True).job(sent)
@@ -193,7 +193,7 @@ async def test_a_value_that_cannot_be_compared_is_sent() -> None:
     class Subclass(Incomparable):
         __eq__ = Incomparable.__eq__
 
-    assert (await arrival(echo(Incomparable), Subclass(1))).size == 1
+    assert (await received_argument(echo(Incomparable), Subclass(1))).size == 1
 
 
 async def test_a_result_is_never_converted() -> None:
@@ -217,7 +217,7 @@ async def test_an_unsupported_dataclass_fails_only_the_calls_that_pass_one(
     async def omitted(value: Unsendable = None) -> None: ...
 
     task = echo(Unsendable | None)
-    assert await arrival(task, None) is None
+    assert await received_argument(task, None) is None
     assert len(records(caplog, "emq.tasks.unsupported_field")) == 1
     assert emq.task(omitted).job()
     with pytest.raises(MalformedArgument, match="Connector"):
@@ -232,4 +232,4 @@ async def test_a_field_type_may_be_defined_after_the_handler_is_built(monkeypatc
     emq.tasks(task)
     monkeypatch.setitem(globals(), "Late", Box)
 
-    assert await arrival(task, Early(Box(1))) == Early(Box(1))
+    assert await received_argument(task, Early(Box(1))) == Early(Box(1))

@@ -26,7 +26,7 @@ DAY = date(2026, 12, 21)
 ROOT = Path(__file__).parents[3]
 
 
-async def reported(report: Path) -> list[int]:
+async def reported_pids(report: Path) -> list[int]:
     await until(report.exists)
     return [int(pid) for pid in report.read_text().split()]
 
@@ -78,7 +78,7 @@ async def test_cancelling_kills_the_child_and_its_subprocess(jobs: emq.Queue, tm
     working = asyncio.create_task(
         run_until_empty(jobs, emq.tasks(hang), options=emq.WorkerOptions(lease_ms=3_000))
     )
-    pids = await reported(tmp_path / "pids")
+    pids = await reported_pids(tmp_path / "pids")
 
     await handle.cancel()
 
@@ -105,7 +105,7 @@ async def test_killing_the_worker_leaves_no_process(jobs: emq.Queue, valkey_url:
     command = ["-m", "emq", "work", f"{process_tasks.__name__}:hang", jobs.name, "--url", valkey_url]
     with subprocess.Popen([sys.executable, *command], cwd=ROOT) as worker:
         try:
-            pids = await reported(tmp_path / "pids")
+            pids = await reported_pids(tmp_path / "pids")
         finally:
             worker.kill()
 
@@ -153,7 +153,7 @@ def test_a_script_can_define_the_task_and_its_import_is_not_timed(
     assert (run.stdout, run.stderr) == ("growing\nSquare(side=2)\n", "")
 
 
-def test_a_script_without_a_main_guard_is_told_to_add_one(
+def test_a_script_without_a_main_guard_fails_with_a_hint_to_add_one(
     valkey_url: str, queue: str, tmp_path: Path
 ) -> None:
     run = run_script(
