@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager
+from unittest import mock
 
 import aiohttp
 import pytest
@@ -76,6 +77,13 @@ async def running_poller(
         poller.stop()
         await asyncio.gather(task, return_exceptions=True)
         await source.close()
+
+
+def _spy_on(monkeypatch: pytest.MonkeyPatch, owner: object, method: str) -> mock.AsyncMock:
+    """Count the calls of an async method, which still runs."""
+    spy = mock.AsyncMock(wraps=getattr(owner, method))
+    monkeypatch.setattr(owner, method, spy)
+    return spy
 
 
 async def _has_received(intake: FakeIntake, count: int) -> bool:
@@ -246,22 +254,32 @@ async def test_standby_poller_takes_over_when_the_leaders_heartbeat_expires(
         "_HEARTBEAT_INTERVAL_S": 0.05,
     }.items():
         monkeypatch.setattr(polling, name, value)
-    monkeypatch.setattr("codemojex.bot.failover._HEARTBEAT_TTL_MS", 500)
+    # A stall of the test process must not let the heartbeat of a live leader expire.
+    monkeypatch.setattr("codemojex.bot.failover._HEARTBEAT_TTL_MS", 120_000)
     ada, first, second = telegram.person("Ada"), FakeIntake(), FakeIntake()
     async with await emq.connect(valkey_url) as conn:
         source = UpdateSource(telegram.url, telegram.token, poll_s=1)
         await source.open()
-        leader = Poller(source, first, Handover(conn.command, 8))  # type: ignore[arg-type]
+        sender, watcher = Handover(conn.command, 8), Handover(conn.command, 8)
+        leader = Poller(source, first, sender)  # type: ignore[arg-type]
         working = asyncio.create_task(leader.run())
         await until(lambda: _true(leader._is_leader()), "the first poller is the leader")
-        async with running_poller(telegram, second, handover=Handover(conn.command, 8)) as newcomer:
+        async with running_poller(telegram, second, handover=watcher) as newcomer:
             await until(lambda: _true(newcomer.standby), "the other stands by")
-            await asyncio.sleep(1)
+            renewals = _spy_on(monkeypatch, sender, "send_heartbeat")
+            checks = _spy_on(monkeypatch, watcher, "heartbeat_expired")
+            await until(
+                lambda: _true(min(renewals.await_count, checks.await_count) >= 5),
+                "the heartbeat is renewed and checked several times",
+            )
             assert newcomer.standby
 
             # Cancelling stops the heartbeat without a handover signal, as a kill does.
             working.cancel()
             await asyncio.gather(working, return_exceptions=True)
+            # Make its last heartbeat a short one.
+            monkeypatch.setattr("codemojex.bot.failover._HEARTBEAT_TTL_MS", 50)
+            await sender.send_heartbeat()
 
             await ada.say(None, "hello")
             await until(lambda: _has_received(second, 1), "it has the message")
@@ -331,11 +349,12 @@ async def test_one_of_two_pollers_stays_on_standby_until_the_leader_stops(telegr
     async with running_poller(telegram, first) as one, running_poller(telegram, second) as other:
         await until(lambda: _true(one.standby != other.standby), "one of them stands by")
         leader, follower = (one, other) if other.standby else (other, one)
-        await asyncio.sleep(polling._LEADER_AFTER_S)
+        await until(lambda: _true(leader._is_leader()), "the other becomes the leader")
 
-        # The standby process polls occasionally during this wait.
+        # The standby process polls occasionally, and stands by again after each conflict.
+        standbys = _spy_on(monkeypatch, follower, "_stand_by")
         with capture_logs() as logs:
-            await asyncio.sleep(6)
+            await until(lambda: _true(standbys.await_count >= 2), "the standby poller loses two conflicts")
             await ada.send("hello")
             await until(
                 lambda: _true(len(first.update_ids + second.update_ids) >= 1), "one poller commits the update"
