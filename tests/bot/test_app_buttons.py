@@ -10,6 +10,7 @@ from codemojex.bot.menu_button import publish_menu_button
 from codemojex.local.telegram import LocalTelegram
 from codemojex.play.rooms import group_links
 from tests.local.telegram.conftest import client
+from tests.wording import message_text
 
 URL = "https://game.example/"
 
@@ -32,7 +33,9 @@ async def test_the_menu_button_follows_the_setting_unless_the_operator_has_set_o
             return await bot.get_chat_menu_button()
 
         for url in (URL, f"{URL}moved", f"{URL}moved"):
-            assert await button_after_start(url) == MenuButtonWebApp("Open app", WebAppInfo(url))
+            assert await button_after_start(url) == MenuButtonWebApp(
+                message_text("menu-button"), WebAppInfo(url)
+            )
         assert await button_after_start(None) == MenuButtonCommands()
         assert telegram.responses["setChatMenuButton", 200] == 3
 
@@ -52,7 +55,7 @@ async def test_the_greeting_the_more_menu_and_a_groups_board_link_to_the_app(gam
     assert app_links(ada.chat.messages[-1]) == [URL]
     await ada.says("/new")
     assert app_links(ada.chat.messages[-1]) == []
-    await ada.presses("⋯ More")
+    await ada.presses(message_text("card-more"))
     assert app_links(ada.chat.messages[-1]) == [URL]
 
     group = await game.group("Fruit", "Ada", forum=True)

@@ -21,6 +21,7 @@ from codemojex.store.locks import lock_player
 from tests.bot.harness import ADA, BO, CY, FRUIT, MISS, NEAR, SECRET, chat_of, person
 from tests.play.makers import WRONG, rows
 from tests.statements import sent_by
+from tests.wording import has_message, message_text
 
 
 @contextmanager
@@ -68,7 +69,7 @@ async def test_rate_limited_chatter_between_guesses_adds_no_statements(harness):
     await harness.private(BO, *["hello"] * 14)
 
     guesses = await _batch_statements(harness, *(harness.message(user_id, NEAR) for user_id in people))
-    mixed = [harness.message(user_id, message_text) for user_id in people for message_text in (MISS, "hello")]
+    mixed = [harness.message(user_id, text) for user_id in people for text in (MISS, "hello")]
     for raw in mixed[1::2]:
         raw["message"] |= {"from": person(BO), "chat": chat_of(BO)}
     with_chatter = await _batch_statements(harness, *mixed)
@@ -77,24 +78,23 @@ async def test_rate_limited_chatter_between_guesses_adds_no_statements(harness):
     assert with_chatter == guesses
 
 
-@pytest.mark.parametrize("message_text", ["hello", "/top", NEAR, "🍎"])
-async def test_statement_count_does_not_grow_with_a_flood_after_the_warning(harness, message_text):
+@pytest.mark.parametrize("text", ["hello", "/top", NEAR, "🍎"])
+async def test_statement_count_does_not_grow_with_a_flood_after_the_warning(harness, text):
     # The pin keeps Ada's guesses off the batched path.
     harness.limits, harness.acts_per_second = Limits(), 1.0
     harness.restart()
     await harness.private(ADA, "/new", "/pin 1 🍌")
-    await harness.private(ADA, *[message_text] * 40)
+    await harness.private(ADA, *[text] * 40)
     notice_count = len(await harness.notices(ADA))
 
     one, many = [
-        await _batch_statements(harness, *(harness.message(ADA, message_text) for _ in range(n)))
-        for n in (1, 60)
+        await _batch_statements(harness, *(harness.message(ADA, text) for _ in range(n))) for n in (1, 60)
     ]
 
     # Two duplicate checks and the update records, plus BEGIN on SQLite.
     assert one == many <= 4
     assert len(await harness.notices(ADA)) == notice_count
-    assert "Wait a moment" in "".join(await harness.replies(ADA))
+    assert message_text("refused-too-much") in "".join(await harness.replies(ADA))
 
 
 async def test_command_defers_only_the_later_guesses_of_its_own_player_and_chat(harness, monkeypatch):
@@ -350,7 +350,7 @@ async def test_deeply_nested_update_is_quarantined_alone(harness):
     await harness.take(odd, harness.message(BO, "/ping"))
 
     assert await harness.outcomes([odd]) == ["poison"]
-    assert "I'm here" in await harness.last_reply(BO)
+    assert has_message(await harness.last_reply(BO), "ping")
 
 
 async def test_unknown_update_kind_with_an_invalid_name_does_not_affect_the_batch(harness):
@@ -361,7 +361,7 @@ async def test_unknown_update_kind_with_an_invalid_name_does_not_affect_the_batc
     await harness.take(*odd, harness.message(BO, "/ping"))
 
     assert await harness.outcomes(odd) == ["unknown"] * 4
-    assert "I'm here" in await harness.last_reply(BO)
+    assert has_message(await harness.last_reply(BO), "ping")
 
 
 @pytest.mark.parametrize(
@@ -384,7 +384,7 @@ async def test_malformed_message_does_not_affect_the_batch(harness, part, value)
     await harness.take(broken, harness.message(BO, "/ping"))
 
     assert (await harness.outcomes([broken]))[0] in ("poison", "ignored")
-    assert "I'm here" in await harness.last_reply(BO)
+    assert has_message(await harness.last_reply(BO), "ping")
 
 
 async def test_refused_guess_is_recorded_with_its_reason(harness):

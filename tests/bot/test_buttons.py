@@ -9,6 +9,7 @@ from codemojex.play.outbox.buttons import ButtonAction, Tap, tap_data
 from codemojex.store import schema
 from tests.bot.harness import ADA, BO, CY, FRUIT, NEAR, SECRET, IntakeHarness
 from tests.play.makers import rows
+from tests.wording import has_message, message_text
 
 
 async def tap_symbols(harness, user_id, game_id, version="0", chat=None, keys=range(6)):
@@ -59,7 +60,7 @@ async def test_buttons_of_a_submitted_draft_version_are_refused(harness):
     old = await harness.tap(ADA, f"g:{game.id}:3:0")
     new = await tap_symbols(harness, ADA, game.id, "1", keys=(3,))
 
-    assert "already sent" in old
+    assert message_text("refused-stale-draft") in old
     assert new[0] == "🍓"
 
 
@@ -84,7 +85,7 @@ async def test_incomplete_draft_is_refused_with_a_toast(harness):
     toast = await harness.tap(ADA, f"g:{game.id}:submit:0")
 
     # The refusal is a plain-text toast, not a message.
-    assert "6 emojis" in toast
+    assert has_message(toast, "refused-not-six", places=6)
     assert "<" not in toast
     assert await harness.replies(ADA) == ["[card]"]
 
@@ -117,7 +118,7 @@ async def test_tap_on_another_players_game_is_refused(harness):
     toast = [await harness.tap(CY, f"g:{game.id}:1:0") for game in (alone, together)]
     toast += [await harness.tap(CY, f"g:{game.id}:1:-", FRUIT) for game in (alone, together)]
 
-    assert ["not in that game" in each for each in toast] == [True] * 4
+    assert [message_text("not-your-game") in each for each in toast] == [True] * 4
     assert await rows(harness.store, schema.drafts) == []
 
 
@@ -180,7 +181,7 @@ async def test_guesses_submitted_with_buttons_are_rate_limited(store):
         toast.append(await harness.tap(ADA, f"g:{game.id}:submit:{version}"))
 
     # The third guess is refused, and its draft is kept.
-    assert ["Not so fast" in each for each in toast] == [False, False, True]
+    assert [has_message(each, "refused-too-fast") for each in toast] == [False, False, True]
     drafts = await rows(store, schema.drafts)
     assert [(draft.version, draft.symbols) for draft in drafts] == [(2, SECRET)]
 

@@ -9,6 +9,7 @@ import pytest
 from codemojex.store import schema
 from tests.bot.harness import ADA, BO, FRUIT, NEAR
 from tests.play.makers import rows
+from tests.wording import message_text
 
 
 async def test_player_who_blocks_the_bot_is_unreachable_until_they_unblock_it(harness):
@@ -24,11 +25,11 @@ async def test_player_who_blocks_the_bot_is_unreachable_until_they_unblock_it(ha
 
 
 @pytest.mark.parametrize(
-    ("status", "expected"), [("member", "Make me an admin"), ("administrator", "or just send emojis")]
+    ("status", "key"), [("member", "greet-privacy"), ("administrator", "greet-sees-all")]
 )
-async def test_bot_added_to_a_group_explains_how_to_guess(harness, status, expected):
+async def test_bot_added_to_a_group_explains_how_to_guess(harness, status, key):
     await harness.take(harness.member(FRUIT, ADA, "left", status))
-    assert expected in await harness.last_reply(FRUIT)
+    assert message_text(key) in await harness.last_reply(FRUIT)
 
 
 async def test_group_greeting_uses_the_language_of_the_user_who_added_the_bot(harness):

@@ -7,6 +7,7 @@ import pytest
 from codemojex.store import schema
 from tests.bot.harness import ADA, BO, CY, FRUIT, MISS, NEAR, SECRET
 from tests.play.makers import rows
+from tests.wording import has_message, message_text
 
 
 async def test_new_sends_the_game_with_its_buttons(harness):
@@ -18,7 +19,7 @@ async def test_new_sends_the_game_with_its_buttons(harness):
 
 async def test_new_is_refused_while_a_game_is_in_progress(harness):
     await harness.private(ADA, "/new", "/new")
-    assert "in progress" in await harness.last_reply(ADA)
+    assert message_text("refused-game-running-alone") in await harness.last_reply(ADA)
 
 
 async def test_board_in_a_group_reuses_the_single_card(harness):
@@ -34,28 +35,28 @@ async def test_board_shows_the_open_game_or_else_the_last_one(harness):
     await harness.private(ADA, "/board", "/new", "/board", "/giveup yes", "/board")
 
     reply = await harness.replies(ADA)
-    assert "No game in progress" in reply[0]
+    assert message_text("refused-no-game") in reply[0]
     assert "[card]" in reply
-    assert "Last game" in reply[-1]
+    assert message_text("board-closed") in reply[-1]
     assert SECRET in reply[-1]
 
 
 @pytest.mark.parametrize(
-    ("words", "expected"),
+    ("words", "key", "values"),
     [
-        ("/pin 7 🍌", "7"),
-        ("/pin 0 🍌", "0"),
-        ("/pin three 🍌", "three"),
-        ("/pin 3", "one emoji"),
-        ("/pin 3 🍌🍎", "one emoji"),
-        ("/pin 3 🐶", "doesn't use 🐶"),
-        ("/pin 3 sofa", "doesn't use sofa"),
-        ("/unpin 9", "9"),
+        ("/pin 7 🍌", "refused-bad-position", {"position": "7"}),
+        ("/pin 0 🍌", "refused-bad-position", {"position": "0"}),
+        ("/pin three 🍌", "refused-bad-position", {"position": "three"}),
+        ("/pin 3", "refused-not-one-symbol", {"count": 0}),
+        ("/pin 3 🍌🍎", "refused-not-one-symbol", {"count": 2}),
+        ("/pin 3 🐶", "refused-not-on-keyboard", {"shown": "🐶"}),
+        ("/pin 3 sofa", "refused-not-on-keyboard", {"shown": "sofa"}),
+        ("/unpin 9", "refused-bad-position", {"position": "9"}),
     ],
 )
-async def test_invalid_pin_is_refused(harness, words, expected):
+async def test_invalid_pin_is_refused(harness, words, key, values):
     await harness.private(ADA, "/new", words)
-    assert expected in await harness.last_reply(ADA)
+    assert has_message(await harness.last_reply(ADA), key, **values)
     assert await rows(harness.store, schema.pins) == []
 
 
@@ -70,29 +71,31 @@ async def test_pins_can_be_listed_and_removed_singly_or_all_at_once(harness):
     reply = [each for each in await harness.replies(ADA) if each != "[card]"]
     assert "⬜⬜🍌🍎⬜⬜" in reply[2]
     assert "⬜⬜⬜🍎⬜⬜" in reply[3]
-    assert "Nothing is pinned" in reply[4]
-    assert "Nothing is pinned" in reply[5]
+    assert message_text("pins-none") in reply[4]
+    assert message_text("pins-none") in reply[5]
 
 
 @pytest.mark.parametrize("words", ["/pin 3 🍌", "/unpin", "/hint", "/giveup", "/board"])
 async def test_game_commands_suggest_new_when_there_is_no_game(harness, words):
     await harness.private(ADA, words)
-    assert "Start one with /new" in await harness.last_reply(ADA)
+    key = "refused-nothing-to-give-up" if words == "/giveup" else "refused-no-game"
+    assert message_text(key) in await harness.last_reply(ADA)
+    assert "/new" in message_text(key)
 
 
 async def test_hint_requested_in_a_group_is_sent_privately(harness):
     await harness.private(ADA, "/start")
     await harness.group(ADA, "/new", "/hint")
 
-    assert "is in the code" in await harness.last_reply(ADA)
-    assert "private chat" in await harness.last_reply(FRUIT)
+    assert has_message(await harness.last_reply(ADA), "hint")
+    assert message_text("hint-private") in await harness.last_reply(FRUIT)
     assert not any(symbol in reply for reply in await harness.replies(FRUIT) for symbol in SECRET)
 
 
 async def test_hint_is_not_spent_if_the_player_has_no_private_chat(harness):
     await harness.group(ADA, "/new", "/hint")
 
-    assert "tap Start" in await harness.last_reply(FRUIT)
+    assert has_message(await harness.last_reply(FRUIT), "hint-start-first")
     assert await rows(harness.store, schema.hints) == []
 
 
@@ -102,7 +105,7 @@ async def test_two_hints_name_two_symbols_and_a_third_is_refused(harness):
     asked = await rows(harness.store, schema.hints)
     assert len({hint.symbol for hint in asked}) == 2
     assert {hint.symbol for hint in asked} <= set(SECRET)
-    assert "hints" in await harness.last_reply(ADA)
+    assert message_text("refused-no-hints-left", n=2) in await harness.last_reply(ADA)
 
 
 async def test_giveup_in_a_group_needs_a_majority_of_the_guessers(harness):
@@ -133,7 +136,7 @@ async def test_only_guessers_and_admins_can_vote_to_give_up(harness):
     await harness.group(ADA, "/giveup")
 
     assert before == "open"
-    assert "1 of 2 votes" in voted
+    assert message_text("vote", n=1, needed=2) in voted
     assert (await harness.game(FRUIT)).state == "closed"
 
 
@@ -162,7 +165,7 @@ async def test_ping_says_how_long_the_message_took(harness):
 
     await harness.take(update)
 
-    assert "2000 ms" in await harness.last_reply(ADA)
+    assert message_text("ping", ms=2000) in await harness.last_reply(ADA)
 
 
 async def test_stats_and_top_include_settled_games(harness):
@@ -173,16 +176,24 @@ async def test_stats_and_top_include_settled_games(harness):
     await harness.group(BO, "/top", "/top global all", "/top today", "/leaderboard month", "/stats")
 
     chat, overall, today, month, mine = (await harness.replies(FRUIT))[-5:]
-    assert all("Fruit · this month" in reply and "1. Bo · 1 win" in reply for reply in (chat, month))
-    assert "Fruit · today" in today
-    assert all("1. Bo · 600 points · 1 win" in reply for reply in (chat, overall, today, month))
-    assert "Leaderboard · all time" in overall
-    assert "won 1 of 1" in mine
+    points, wins = message_text("top-points", n=600), message_text("top-wins", n=1)
+    assert all(
+        message_text("top-title", scope="Fruit", period=message_text("top-month")) in reply
+        and f"1. Bo · {wins}" in reply
+        for reply in (chat, month)
+    )
+    assert message_text("top-title", scope="Fruit", period=message_text("top-today")) in today
+    assert all(f"1. Bo · {points} · {wins}" in reply for reply in (chat, overall, today, month))
+    assert (
+        message_text("top-title", scope=message_text("top-leaderboard"), period=message_text("top-all"))
+        in overall
+    )
+    assert message_text("stats-together", first=1, n=1) in mine
 
 
 async def test_top_in_private_shows_the_global_leaderboard(harness):
     await harness.private(ADA, "/top chat last")
-    assert "Leaderboard" in await harness.last_reply(ADA)
+    assert message_text("top-leaderboard") in await harness.last_reply(ADA)
 
 
 @pytest.mark.parametrize("words", ["/invite", "/join ABCDEF", "/leave", "/privacy"])
@@ -194,31 +205,31 @@ async def test_private_commands_in_a_group_point_to_the_private_chat(harness, wo
 
 async def test_start_in_a_group_greets_it(harness):
     await harness.group(ADA, "/start@codemojex_bot")
-    assert "Hi, everyone" in await harness.last_reply(FRUIT)
+    assert message_text("greet") in await harness.last_reply(FRUIT)
 
 
 @pytest.mark.parametrize(
-    ("words", "known"),
+    ("words", "key", "values"),
     [
-        ("/top foo", "month, last, all, chat, global"),
-        ("/stats @ada", "first, easy, normal, hard, expert, games"),
-        ("/board all", "Just send /board"),
-        ("/hint now", "Just send /hint"),
-        ("/giveup@codemojex_bot maybe", "Just send /giveup"),
+        ("/top foo", "refused-other-argument", {"known": "today, week, month, last, all, chat, global"}),
+        ("/stats @ada", "refused-other-argument", {"known": "first, easy, normal, hard, expert, games"}),
+        ("/board all", "refused-unknown-argument", {"command": "/board"}),
+        ("/hint now", "refused-unknown-argument", {"command": "/hint"}),
+        ("/giveup@codemojex_bot maybe", "refused-unknown-argument", {"command": "/giveup"}),
     ],
 )
-async def test_unknown_argument_is_named_and_the_command_is_not_run(harness, words, known):
+async def test_unknown_argument_is_named_and_the_command_is_not_run(harness, words, key, values):
     await harness.private(ADA, "/new", words)
-    reply = await harness.last_reply(ADA)
-    assert f"“{words.split()[1]}”" in reply.replace("\u2060", "")  # the word joiner prevents a mention
-    assert known in reply
+    reply = (await harness.last_reply(ADA)).replace("\u2060", "")  # the word joiner prevents a mention
+    assert has_message(reply, key, argument=words.split()[1], **values)
     assert (await harness.game(ADA)).state == "open"
     assert await rows(harness.store, schema.hints) == []
 
 
 async def test_six_letters_that_match_no_room_are_treated_as_text(harness):
     await harness.private(ADA, "banana", "ABCDEF")
-    assert [reply.startswith("No game in progress") for reply in await harness.replies(ADA)] == [True, True]
+    replies = await harness.replies(ADA)
+    assert [reply.startswith(message_text("aside-idle")) for reply in replies] == [True, True]
 
 
 STICKER = {"file_id": "a", "file_unique_id": "b", "type": "regular", "width": 9, "height": 9}
@@ -244,5 +255,7 @@ async def test_attachments_are_answered_in_private_and_ignored_in_groups(harness
 
     await harness.take(*updates)
 
-    assert ["I can only read text" in reply for reply in await harness.replies(ADA)] == [True] * answers
+    assert [message_text("aside-no-text") in reply for reply in await harness.replies(ADA)] == [
+        True
+    ] * answers
     assert await harness.replies(FRUIT) == []

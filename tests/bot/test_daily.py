@@ -13,6 +13,7 @@ from codemojex.play.lifecycle import settlement
 from codemojex.store import schema
 from tests.bot.harness import ADA, BO, FRUIT, NEAR, SECRET, T0, IntakeHarness
 from tests.play.makers import rows
+from tests.wording import message_text
 
 
 async def secret_of(harness) -> str:
@@ -80,10 +81,10 @@ async def test_finished_daily_is_shared_without_spoilers_and_cannot_be_replayed(
     await harness.private(ADA, "/share", "/daily")
 
     shared, again = (await harness.replies(ADA))[-2:]
-    assert "Nothing to share" in early
+    assert message_text("share-not-yet") in early
     assert "2/12" in shared
     assert not set(secret) & set(shared)
-    assert "Cracked in 2 guesses" in again
+    assert message_text("daily-cracked", n=2) in again
     assert (await rows(harness.store, schema.days))[0].streak == 1
 
 
@@ -141,7 +142,7 @@ async def test_daily_follows_local_midnight_across_daylight_saving_changes(store
 async def test_the_daily_cannot_be_given_up(harness):
     await harness.private(ADA, "/daily", "/giveup")
     assert [game.state for game in await harness.games()] == ["open"]
-    assert "can't give up" in await harness.last_reply(ADA)
+    assert message_text("refused-daily-not-given-up") in await harness.last_reply(ADA)
 
 
 async def test_daily_in_a_group_links_to_the_private_chat(harness):

@@ -7,6 +7,7 @@ import pytest
 from codemojex.store import schema
 from tests.bot.harness import ADA, BO, CY, MISS, NEAR, SECRET
 from tests.play.makers import rows
+from tests.wording import has_message, message_text
 
 
 async def code_of(harness):
@@ -38,8 +39,8 @@ async def test_invite_link_joins_the_room_and_notifies_its_members(harness, room
     await harness.private(CY, f"/start r_{room}")
 
     assert "Ada, Bo" in await harness.last_reply(CY)
-    assert "Cy joined" in await harness.last_reply(ADA)
-    assert "Cy joined" in await harness.last_reply(BO)
+    assert message_text("member-joined", name="Cy") in await harness.last_reply(ADA)
+    assert message_text("member-joined", name="Cy") in await harness.last_reply(BO)
 
 
 async def test_joining_twice_changes_nothing_and_notifies_no_member(harness, room):
@@ -54,7 +55,8 @@ async def test_joining_twice_changes_nothing_and_notifies_no_member(harness, roo
 @pytest.mark.parametrize("words", ["/join", "/join XXXXXX", "/start r_XXXXXX", "/join <b>"])
 async def test_join_with_an_unknown_code_is_refused(harness, words):
     await harness.private(ADA, words)
-    assert "room" in await harness.last_reply(ADA)
+    key = "refused-no-code" if words == "/join" else "refused-no-such-room"
+    assert has_message(await harness.last_reply(ADA), key)
     assert await rows(harness.store, schema.members) == []
 
 
@@ -96,7 +98,7 @@ async def test_giveup_vote_is_announced_to_all_room_members(harness, room):
     await harness.private(BO, "/giveup")
 
     for user_id in (ADA, BO):
-        assert "Bo wants to give up" in await harness.last_reply(user_id)
+        assert message_text("vote-named", name="Bo") in await harness.last_reply(user_id)
 
     # The second vote ends the game.
     await harness.private(ADA, "/giveup")
@@ -119,8 +121,8 @@ async def test_leave_returns_to_solo_play_and_notifies_the_room(harness, room):
 
     await harness.private(BO, "/leave", "/new", SECRET, "/leave")
 
-    assert "Bo left" in await harness.last_reply(ADA)
-    assert "not in a room" in await harness.last_reply(BO)
+    assert message_text("member-left", name="Bo") in await harness.last_reply(ADA)
+    assert message_text("left-none") in await harness.last_reply(BO)
     assert (await harness.game(BO)).room_id == (await harness.games())[1].room_id
     assert await harness.guesses() == [SECRET]
 
@@ -131,5 +133,5 @@ async def test_joining_another_room_leaves_the_first(harness, room):
 
     await harness.private(BO, f"/join {other}")
 
-    assert "Bo left" in await harness.last_reply(ADA)
-    assert "Bo joined" in await harness.last_reply(CY)
+    assert message_text("member-left", name="Bo") in await harness.last_reply(ADA)
+    assert message_text("member-joined", name="Bo") in await harness.last_reply(CY)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from tests.bot.harness import ADA, BO, BOT_ID, FRUIT, MISS, NEAR, SECRET
+from tests.wording import has_message, message_text
 
 REPLIED = {
     "message_id": 90,
@@ -23,23 +24,23 @@ async def test_six_emojis_in_private_are_a_guess(harness):
 
 
 @pytest.mark.parametrize(
-    ("text", "expected"),
+    ("text", "key", "values"),
     [
-        ("🍎🍌", "you sent 2"),
-        ("🍎", "you sent 1"),
-        ("Apple", "you sent 1"),
-        ("/guess", "To guess, pick 6"),
-        ("/guess hello", "an emoji called “hello”"),
-        ("🍎🍎🍇🍓🍒🍍", "can't repeat"),
-        ("🐶🍌🍇🍓🍒🍍", "This game doesn't use"),
-        ("hello", "To guess, send"),
-        ("/gues", "Did you mean /guess"),
+        ("🍎🍌", "refused-not-six", {"count": 2}),
+        ("🍎", "refused-not-six", {"count": 1}),
+        ("Apple", "refused-not-six", {"count": 1}),
+        ("/guess", "refused-empty", {"places": 6}),
+        ("/guess hello", "refused-not-a-name", {"n": 1, "names": "hello"}),
+        ("🍎🍎🍇🍓🍒🍍", "refused-repeated", {"symbol": "🍎"}),
+        ("🐶🍌🍇🍓🍒🍍", "refused-unknown", {"shown": "🐶"}),
+        ("hello", "aside-playing", {}),
+        ("/gues", "did-you-mean", {"suggestion": "/guess"}),
     ],
 )
-async def test_invalid_guess_in_private_is_explained_and_not_counted(harness, text, expected):
+async def test_invalid_guess_in_private_is_explained_and_not_counted(harness, text, key, values):
     await harness.private(ADA, "/new", text)
 
-    assert expected in await harness.last_reply(ADA)
+    assert has_message(await harness.last_reply(ADA), key, **values)
     assert await harness.guesses() == []
 
 
@@ -54,7 +55,7 @@ async def test_a_forwarded_guess_does_not_count(harness):
     await harness.private(ADA, SECRET, **FORWARDED)
 
     assert await harness.guesses() == []
-    assert "Forwarded" in await harness.last_reply(ADA)
+    assert message_text("refused-forwarded") in await harness.last_reply(ADA)
 
 
 async def test_guess_from_a_bot_is_ignored(harness):
@@ -92,19 +93,23 @@ async def test_six_emojis_in_a_group_are_a_guess_and_invalid_ones_are_explained(
     await harness.group(BO, NEAR, "🐶🍌🍇🍓🍒🍍")
 
     assert await harness.guesses() == [NEAR]
-    assert "This game doesn't use" in await harness.last_reply(FRUIT)
+    assert has_message(await harness.last_reply(FRUIT), "aside-elsewhere")
 
 
 @pytest.mark.parametrize(
-    ("text", "expected"),
-    [("🍎🍌", "you sent 2"), ("hello", "To guess, send"), ("😂😂😂😂😂😂", "This game doesn't use")],
+    ("text", "key", "values"),
+    [
+        ("🍎🍌", "refused-not-six", {"count": 2}),
+        ("hello", "aside-playing", {}),
+        ("😂😂😂😂😂😂", "aside-elsewhere", {}),
+    ],
 )
-async def test_a_reply_to_the_bot_is_always_answered(harness, text, expected):
+async def test_a_reply_to_the_bot_is_always_answered(harness, text, key, values):
     await harness.group(ADA, "/new")
 
     await harness.group(BO, text, reply_to_message=REPLIED)
 
-    assert expected in await harness.last_reply(FRUIT)
+    assert has_message(await harness.last_reply(FRUIT), key, **values)
 
 
 async def test_commands_and_the_bots_name_are_case_insensitive(harness):

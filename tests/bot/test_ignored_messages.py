@@ -5,6 +5,7 @@ from __future__ import annotations
 from codemojex.store import schema
 from tests.bot.harness import ADA, BO, FRUIT, NEAR, SECRET
 from tests.play.makers import rows
+from tests.wording import message_text
 
 GROUP_ITSELF = {"id": FRUIT, "type": "supergroup", "title": "Fruit"}
 
@@ -25,7 +26,10 @@ async def test_each_group_member_is_warned_once_that_edits_do_not_count(harness)
 
     await harness.take(*(edited(harness, user_id, SECRET, FRUIT) for user_id in (ADA, ADA, BO)))
 
-    assert ["Edited" in text for text in (await harness.replies(FRUIT))[1:]] == [True, True]
+    assert [message_text("aside-edited") in text for text in (await harness.replies(FRUIT))[1:]] == [
+        True,
+        True,
+    ]
     assert await harness.guesses() == []
 
 
@@ -38,7 +42,7 @@ async def test_an_edited_command_is_not_run(harness):
     await harness.take(edited(harness, ADA, "/new"))
 
     assert await harness.games() == []
-    assert "Edited" in await harness.last_reply(ADA)
+    assert message_text("aside-edited") in await harness.last_reply(ADA)
 
 
 async def test_chatter_from_an_anonymous_admin_is_ignored(harness):
@@ -61,7 +65,7 @@ async def test_anonymous_admin_can_use_top_and_rules_but_not_new(harness):
 
     assert len(await harness.games()) == 1
     replies = (await harness.replies(FRUIT))[1:]
-    assert "Anonymous admins" in replies[0]
+    assert message_text("aside-anonymous") in replies[0]
     assert "Fruit" in replies[1]
     assert "apple" in replies[2]
     assert {row.id for row in await rows(harness.store, schema.players)} == {ADA}

@@ -14,6 +14,7 @@ from codemojex.play.rooms.preferences import PERSONAL, SHARED
 from codemojex.store import schema
 from tests.bot.harness import ADA, BO, FRUIT, NEAR, SECRET
 from tests.play.makers import rows
+from tests.wording import has_message, message_text
 
 RUSSIAN = {"id": ADA, "is_bot": False, "first_name": "Ада", "language_code": "ru-RU"}
 
@@ -59,11 +60,11 @@ async def test_language_setting_applies_immediately_and_persists(harness):
 
     replies = await harness.replies(ADA)
     assert "Настройки" in replies[0]
-    assert "I'm here" not in replies[2]
+    assert not has_message(replies[2], "ping")
 
     # "auto" returns to the language that Telegram reports.
     await harness.tap(ADA, "/settings language auto")
-    assert "Settings" in await harness.last_reply(ADA)
+    assert message_text("settings") in await harness.last_reply(ADA)
 
 
 async def test_first_reply_uses_the_language_of_the_telegram_client(harness):
@@ -95,8 +96,8 @@ async def test_only_admins_can_change_group_settings(harness):
     await harness.group(ADA, "/settings mode pegs")
     await harness.tap(ADA, "/settings language ru", FRUIT)
 
-    assert "admins" in refused
-    assert "admins" in toast
+    assert message_text("refused-admins-only") in refused
+    assert message_text("refused-admins-only") in toast
     assert nothing is None
     [chat] = await rows(harness.store, schema.chats)
     assert (chat.mode, chat.locale) == ("pegs", "ru")
@@ -118,7 +119,7 @@ async def test_group_takes_the_language_of_the_player_who_starts_its_first_game(
     await harness.group(BO, "/ping")
 
     assert (await rows(harness.store, schema.chats))[0].locale == "ru"
-    assert "I'm here" not in json.loads((await harness.notices(FRUIT))[-1].data)["text"]
+    assert not has_message(json.loads((await harness.notices(FRUIT))[-1].data)["text"], "ping")
 
 
 async def test_privacy_export_sends_the_players_data_as_a_json_file(harness):
@@ -156,7 +157,7 @@ async def test_declining_privacy_forget_deletes_nothing(harness):
     await harness.tap(ADA, "/privacy forget no")
     replies = await harness.last_reply(ADA)
 
-    assert "Nothing was deleted" in replies
+    assert message_text("privacy-kept") in replies
     assert [row.id for row in await rows(harness.store, schema.players)] == [ADA]
 
 

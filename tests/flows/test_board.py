@@ -12,6 +12,7 @@ from codemojex.local.telegram import EventKind, message_methods
 from codemojex.local.terminal.incoming import InboxReader
 from codemojex.local.terminal.letters import Letters
 from codemojex.local.terminal.output import render_plain
+from tests.wording import has_message, message_text
 
 SECRET, WRONG, OTHER = "🍌🍎🍇🍓", "🍎🍌🍇🍒", "🍌🍇🍍🍓"
 TIP = "👉"
@@ -33,7 +34,7 @@ def styled(person, style):
 async def test_the_last_guess_can_be_edited_into_the_next(game):
     ada = await playing(game, "/new", OTHER, WRONG)
 
-    await ada.presses("↩️ Last guess")
+    await ada.presses(message_text("card-last"))
     assert (styled(ada, "primary"), styled(ada, "success")) == (WRONG, "✅")
     stale = ada.chat.messages[-1]
     for key in "🍒🍎🍌🍎":  # the second tap on 🍎 changes nothing
@@ -50,7 +51,7 @@ async def test_the_last_guess_can_be_edited_into_the_next(game):
 async def test_pins_override_a_copied_last_guess(game):
     ada = await playing(game, "/new", WRONG, "/pin 1 🍌")
 
-    assert (await ada.presses("↩️ Last guess")).startswith("🍌⬜🍇🍒")
+    assert (await ada.presses(message_text("card-last"))).startswith("🍌⬜🍇🍒")
     assert await ada.presses("⌫") == "🍌⬜🍇⬜"
     await ada.composes("🍎🍓")
 
@@ -63,12 +64,12 @@ async def test_hint_and_give_up_act_on_their_own_board_during_the_daily(game):
     await ada.says("/daily")
 
     for _ in range(2):
-        await ada.presses("💡 Hint", on=solo)
+        await ada.presses(message_text("card-hint"), on=solo)
     [solo] = [each for each in ada.chat.messages if each.message_id == solo.message_id]
-    assert solo.callback_data("💡 Hint") is None
-    await ada.presses("⋯ More", on=solo)
-    await ada.presses("🏳️ Give up")
-    await ada.presses("Give up")
+    assert solo.callback_data(message_text("card-hint")) is None
+    await ada.presses(message_text("card-more"), on=solo)
+    await ada.presses(message_text("card-give-up"))
+    await ada.presses(message_text("giveup-yes"))
 
     assert [each.hints for each in await game.finishes(ada.chat.played)] == [2]
 
@@ -93,7 +94,7 @@ async def test_tips_appear_in_the_first_private_game_however_the_player_arrived(
     assert TIP in opening
     assert TIP in first
     assert TIP not in ada.last
-    assert "spot" not in ada.last
+    assert not any(has_message(ada.last, key) for key in ("card-legend-pegs", "card-pegs"))
 
 
 async def test_a_win_has_an_effect_and_the_rating_change(game):
@@ -121,20 +122,26 @@ async def test_a_screen_reader_gets_each_result_first_in_one_new_message(game):
 
     await ada.guesses(WRONG)
     await ada.presses("banana")
-    assert "banana, selected" in ada.chat.buttons
+    assert message_text("aloud-used", name="banana") in ada.chat.buttons
     await ada.composes(
         ["grapes", "pineapple", "strawberry"], submit=ada.chat.messages[-1].keyboard[-2][-1]["text"]
     )
 
+    def spoken(n, exact, misplaced, names):
+        marks = message_text("board-pegs", exact=exact, misplaced=misplaced)
+        return message_text("aloud-newest", n=n, result=f"{marks}: {names}")
+
     sent = [event.text.partition("\n")[0] for event in ada.chat.events if event.kind is EventKind.MESSAGE]
     assert sent == [
-        "Guess 1: 1 in the right spot, 2 in the wrong spot: apple, banana, grapes, cherries",
-        "Guess 2: 2 in the right spot, 1 in the wrong spot: banana, grapes, pineapple, strawberry",
+        spoken(1, 1, 2, "apple, banana, grapes, cherries"),
+        spoken(2, 2, 1, "banana, grapes, pineapple, strawberry"),
     ]
 
 
-@pytest.mark.parametrize(("mode", "explanation"), [("marks", "2 in the wrong spot"), ("blind", "saved")])
-async def test_the_terminal_explains_each_of_several_equal_results(game, mode, explanation):
+@pytest.mark.parametrize(
+    ("mode", "key", "values"), [("marks", "card-pegs", {"misplaced": 2}), ("blind", "card-blind", {})]
+)
+async def test_the_terminal_explains_each_of_several_equal_results(game, mode, key, values):
     ada = await playing(game, f"/new {mode}")
     terminal = InboxReader(ada.person, Letters([("a", each, each) for each in ada.chat.played.keyboard]))
     list(terminal.read_new())
@@ -143,7 +150,7 @@ async def test_the_terminal_explains_each_of_several_equal_results(game, mode, e
         await ada.guesses(guess)
         [printed] = [render_plain(each, "edited") for each in terminal.read_new()]
 
-        assert explanation in printed.partition(guess)[2]
+        assert has_message(printed.partition(guess)[2], key, **values)
 
 
 async def test_the_readme_transcript_matches_a_real_game(game):

@@ -6,8 +6,7 @@ from datetime import UTC, datetime
 
 import pytest
 
-from codemojex.texts import texts_in
-from codemojex.texts.markup import plain
+from tests.wording import message_text
 
 SECRET = "🍎🍌🍇🍓"
 pytestmark = pytest.mark.game(usual="", secret=SECRET, at=datetime(2026, 12, 1, 23, 50, tzinfo=UTC))
@@ -15,7 +14,7 @@ pytestmark = pytest.mark.game(usual="", secret=SECRET, at=datetime(2026, 12, 1, 
 
 async def tap(player, *keys, language="en"):
     for key in keys:
-        await player.presses(plain(texts_in(language).say(key)))
+        await player.presses(message_text(key, language=language))
 
 
 async def in_daily(game, language="en"):
@@ -55,7 +54,7 @@ async def test_the_review_button_of_a_daily_reviews_that_daily(game, shown_again
     await game.pass_time(minutes=minutes)
     await ada.says("/new", SECRET)
 
-    await ada.presses(plain(texts_in("en").say("step-coach")), on=result)
+    await ada.presses(message_text("step-coach"), on=result)
 
     assert daily.secret in ada.last
 
@@ -82,4 +81,4 @@ async def test_a_win_that_lowers_the_rating_says_how_to_raise_it(game, misses, e
 
     await ada.says("/new", *wrong, *["/hint"] * misses, SECRET)
 
-    assert ada.saw(plain(texts_in("en").say("ended-rating-how"))) is explained
+    assert ada.saw(message_text("ended-rating-how")) is explained

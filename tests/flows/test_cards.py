@@ -7,6 +7,7 @@ import itertools
 import pytest
 
 from tests.play.makers import FAR, MISS, NEAR, WRONG
+from tests.wording import level_name, message_text
 
 KEYS = "✅"
 
@@ -31,7 +32,7 @@ async def test_one_card_shows_all_guesses_and_is_resent_when_it_scrolls_away(gam
     assert message_ids[0] == first < message_ids[1] == message_ids[2] < message_ids[3]
     [card] = cards(ada.chat)
     assert f"{NEAR}  🟢4 🔶2\n{FAR}  🟢0 🔶6\n{MISS}  🟢0 🔶0\n{WRONG[5]} " in card
-    assert "8 guesses left" in card
+    assert message_text("result-left", n=8) in card
     assert len(ada.chat.messages) == 1
 
 
@@ -47,7 +48,7 @@ async def test_board_resends_the_card_without_leaving_a_duplicate(game):
     await ada.presses("/board")
 
     assert f"{NEAR} ▰▰▰▰▱ 560" in back
-    assert "in progress" in refused
+    assert message_text("refused-game-running-alone") in refused
     assert cards(ada.chat) == [ada.last] == [back]
 
     await ada.says("/daily", "/help", "/daily")
@@ -62,11 +63,13 @@ async def test_the_ending_removes_the_cards_keys_and_offers_a_next_game(game):
     await ada.guesses(ada.chat.secret[1] + ada.chat.secret[0] + ada.chat.secret[2:], ada.chat.secret)
 
     card, _ = ada.chat.texts
-    assert card.startswith("🔐 Easy level · cracked!")
+    title = message_text("card-title", level=level_name("easy"))
+    assert card.startswith(f"{title} · {message_text('card-cracked')}")
     assert f"{ada.chat.secret} 🎉" in card
     assert cards(ada.chat) == []
-    assert ada.last.startswith(f"🏆 You cracked it in 2 guesses!\n🔓 The code: {ada.chat.secret}\n")
-    assert "That's the code" not in card
+    won, code = message_text("ended-you-won", n=2), message_text("ended-code", symbols=ada.chat.secret)
+    assert ada.last.startswith(f"{won}\n{code}\n")
+    assert message_text("result-crack") not in card
 
     await ada.presses("/new normal")
 
@@ -83,7 +86,7 @@ async def test_a_group_card_pages_through_guesses_and_shows_all_at_the_end(game)
     await group.ada.says("/board")
     newest = await group.board()
 
-    await group.ada.presses("◀ Earlier")
+    await group.ada.presses(message_text("card-earlier"))
     earlier = await group.board()
     await group.bo.guesses(NEAR)
     again = await group.board()
@@ -95,7 +98,7 @@ async def test_a_group_card_pages_through_guesses_and_shows_all_at_the_end(game)
     board = await group.board()
     assert all(guess in board for guess in (*WRONG[:20], NEAR, group.secret))
     assert cards(group) == []
-    assert "🔁 Play again" in group.buttons
+    assert message_text("step-again") in group.buttons
 
 
 async def test_friends_in_a_room_see_each_others_progress_at_once(game):
@@ -106,7 +109,7 @@ async def test_friends_in_a_room_see_each_others_progress_at_once(game):
 
     await bo.guesses(NEAR)
 
-    assert "1. Bo · 🟢4 🔶2 · 1 guess" in ada.last
+    assert f"1. Bo · 🟢4 🔶2 · {message_text('board-guesses', n=1)}" in ada.last
     assert NEAR not in ada.last
     assert NEAR in bo.last
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from codemojex.testing.waiting import until_none
+from tests.wording import has_message, level_name, message_text, option_name
 
 NEAR = "🍌🍎🍇🍓🍒🍍"
 FAR = "🍋🍉🍎🍌🍇🍓"
@@ -12,20 +13,20 @@ async def test_coach_gives_tips_during_a_game_and_a_review_after_it(game):
     """In a game the coach gives the number of possible codes and one deduction. Later it rates each guess."""
     ada = await game.person("Ada")
     await ada.says("/coach")
-    assert "no finished game" in ada.last
+    assert message_text("refused-nothing-to-review") in ada.last
     await ada.says("/new hard pegs")
     await ada.guesses(FAR)
 
     # A tip forfeits a rating gain, so she must confirm. The tip replaces the question.
     await ada.says("/coach")
     asked = len(ada.chat.messages)
-    await ada.presses("No, thanks")
+    await ada.presses(message_text("coach-no"))
     declined = ada.last
     await ada.says("/coach")
-    await ada.presses("Get a tip")
+    await ada.presses(message_text("coach-yes"))
 
-    assert "got this" in declined
-    assert "your results." in ada.last
+    assert message_text("coach-declined") in declined
+    assert has_message(ada.last, "coach-left")
     assert len(ada.chat.messages) == asked + 1
 
     # Having agreed once, she is not asked again.
@@ -35,18 +36,18 @@ async def test_coach_gives_tips_during_a_game_and_a_review_after_it(game):
     await ada.guesses(ada.chat.secret)
     await ada.says("/coach")
 
-    assert "your results." in again
-    assert "Possible codes before" in ada.last
+    assert has_message(again, "coach-left")
+    assert message_text("coach-after-each") in ada.last
     assert all(guess in ada.last for guess in (FAR, NEAR, ada.chat.secret))
     finished_id = ada.chat.played.id
     await ada.says("/new")
     for ask in (ada.says(f"/coach {finished_id}"), ada.forges("/coach")):  # the second is the ending's button
         message_count = len(ada.chat.messages)
         await ask
-        assert "Possible codes before" in ada.last
+        assert message_text("coach-after-each") in ada.last
         assert len(ada.chat.messages) == message_count + 1
     await ada.says(f"/coach {ada.chat.played.id}", "/coach please")
-    assert "no finished game" in ada.chat.texts[-2]
+    assert message_text("refused-nothing-to-review") in ada.chat.texts[-2]
 
 
 async def test_coach_and_new_game_return_to_the_open_solo_game_after_the_daily(game):
@@ -58,18 +59,19 @@ async def test_coach_and_new_game_return_to_the_open_solo_game_after_the_daily(g
 
     await ada.says("/coach")
     asked = ada.last
-    await ada.presses("▶️ New game")
+    await ada.presses(message_text("button-play-on"))
 
-    assert "(level: hard)" in asked
-    assert ada.last.startswith("🔐 Hard level · 11 guesses left")
+    assert message_text("coach-ask", level=option_name("hard")) in asked
+    title = message_text("card-title", level=level_name("hard"))
+    assert ada.last.startswith(f"{title} · {message_text('result-left', n=11)}")
     assert FAR in ada.last
 
     # A review has a button that starts a game too.
     await ada.guesses(ada.chat.games[0].secret)
-    await ada.presses("🧠 Review my game")
-    await ada.presses("🔁 Play again")
+    await ada.presses(message_text("step-coach"))
+    await ada.presses(message_text("step-again"))
 
-    assert "Possible codes before" in ada.chat.texts[-2]
+    assert message_text("coach-after-each") in ada.chat.texts[-2]
     assert ada.chat.games[-1].open
 
 
@@ -84,14 +86,14 @@ async def test_coach_in_a_group_or_daily_waits_for_the_end_unless_an_admin_allow
     await group.ada.says("/coach")
     await ada.says("/coach")
 
-    assert "only coach after the game" in group.last
-    assert "No coaching during the daily" in ada.last
+    assert message_text("refused-not-coached-group") in group.last
+    assert message_text("refused-not-coached-daily") in ada.last
 
     # An admin allows coaching in the group, whose games are unrated.
     await group.olga.says("/settings coach on")
     await group.ada.says("/coach")
-    assert "privately" in group.last
-    assert "your results." in ada.last
+    assert message_text("coach-private") in group.last
+    assert has_message(ada.last, "coach-left")
 
     # She finishes both games. Reviews go to private chats, and Bo has never started the bot.
     daily = next(each for each in game.games if each.kind == "daily")
@@ -103,12 +105,12 @@ async def test_coach_in_a_group_or_daily_waits_for_the_end_unless_an_admin_allow
     private = group.last
     await bo.says("/coach")
 
-    assert "Possible codes before" in puzzle
+    assert message_text("coach-after-each") in puzzle
     assert daily.secret in puzzle
-    assert "privately" in private
+    assert message_text("coach-private") in private
     assert FAR in ada.last
     assert NEAR not in ada.last
-    assert "send /start" in group.last
+    assert message_text("coach-start-first") in group.last
 
 
 async def test_coach_refuses_a_blind_game(game):
@@ -119,7 +121,13 @@ async def test_coach_refuses_a_blind_game(game):
 
     await group.ada.says("/coach")
 
-    assert "marks or points" in group.last
+    assert (
+        message_text(
+            "refused-mode-not-coached",
+            modes=message_text("refused-words", others=option_name("pegs"), last=option_name("classic")),
+        )
+        in group.last
+    )
 
 
 async def test_a_coach_request_lost_by_the_queue_is_answered_once_when_repeated(game):
@@ -142,4 +150,4 @@ async def test_a_coach_request_lost_by_the_queue_is_answered_once_when_repeated(
         await until_none(request_is_missing)
         await queue.admin.resume()
 
-    assert [("Possible codes before" in text) for text in ada.chat.texts].count(True) == 1
+    assert [(message_text("coach-after-each") in text) for text in ada.chat.texts].count(True) == 1

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from tests.wording import message_text
+
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 
 
@@ -23,7 +25,12 @@ async def test_the_card_has_even_rows_of_emoji_keys_and_a_row_of_controls(game):
     await ada.says("/new easy")
 
     rows = [[button["text"] for button in row] for row in ada.chat.messages[-1].keyboard]
-    assert rows == [list("🍎🍌🍇🍓"), list("🍒🍍🍋🍉"), ["⌫", "🗑", "✅"], ["💡 Hint", "⋯ More"]]
+    assert rows == [
+        list("🍎🍌🍇🍓"),
+        list("🍒🍍🍋🍉"),
+        ["⌫", "🗑", "✅"],
+        [message_text("card-hint"), message_text("card-more")],
+    ]
     for row in ada.chat.messages[-1].keyboard:
         assert all(len(button["callback_data"].encode()) <= 64 for button in row)
 
@@ -39,9 +46,9 @@ async def test_the_card_shows_the_draft_after_each_tap_delete_and_clear(game):
     two = ada.last
     await ada.presses("🗑")
 
-    assert "Your guess: 🍎🍌🍇" in three
-    assert "Your guess: 🍎🍌⬜" in two
-    assert "Your guess: ⬜" in ada.last
+    assert message_text("composer", slots="🍎🍌🍇") in three
+    assert message_text("composer", slots="🍎🍌⬜") in two
+    assert message_text("composer", slots="⬜") in ada.last
     assert len(ada.chat.messages) == 1
 
 
@@ -54,7 +61,7 @@ async def test_a_repeated_symbol_and_submitting_an_incomplete_draft_change_nothi
     shown = ada.last
     answer = await ada.presses("✅")
 
-    assert "Your guess: 🍎⬜" in shown
+    assert message_text("composer", slots="🍎⬜") in shown
     assert answer
     assert await ada.chat.guessed() == []
 
@@ -84,9 +91,9 @@ async def test_a_button_from_an_already_submitted_draft_is_refused(game):
 
     answer = await ada.presses("🍎", on=old)
 
-    assert "already sent" in answer
+    assert message_text("refused-stale-draft") in answer
     assert "560/600" in "\n".join(ada.chat.texts)
-    assert "Your guess: ⬜" in ada.last  # the draft is empty again
+    assert message_text("composer", slots="⬜") in ada.last  # the draft is empty again
 
 
 async def test_pins_are_shown_and_filled_in(game):
@@ -95,7 +102,9 @@ async def test_pins_are_shown_and_filled_in(game):
 
     await ada.composes("🍌🍇🍓🍒")
 
-    assert ada.saw("📌 🍎 in spot 1")
+    assert ada.saw(
+        message_text("composer-pins", places=message_text("composer-pin", symbol="🍎", position=1))
+    )
     assert ada.chat.winner == "Ada"
 
 
@@ -169,7 +178,7 @@ async def test_a_forged_press_in_another_chats_game_is_refused(game):
     answers = [await cy.forges(f"g:{played.id}:0:-") for played in (group.played, ada.chat.played)]
     answers += [await cy.forges(f"g:{played.id}:submit:0") for played in (group.played, ada.chat.played)]
 
-    assert all("not in that game" in answer for answer in answers)
+    assert all(message_text("not-your-game") in answer for answer in answers)
 
 
 async def test_a_press_on_an_inaccessible_message_is_answered(game):
@@ -189,7 +198,7 @@ async def test_a_press_counts_even_if_its_callback_query_has_expired(game):
     await ada.presses("🍎", expired=True)
     await ada.presses("🍌")
 
-    assert "Your guess: 🍎🍌" in ada.last
+    assert message_text("composer", slots="🍎🍌") in ada.last
 
 
 async def test_a_player_cannot_change_another_players_draft(game):
@@ -224,7 +233,7 @@ async def test_forged_settings_and_privacy_buttons_are_refused_in_a_group(game):
     ]
     await group.bo.forges("/privacy forget yes")
 
-    assert "Only admins" in answers[0]
-    assert "Only admins" in answers[1]
-    assert group.saw("don't know that setting")
+    assert message_text("refused-admins-only") in answers[0]
+    assert message_text("refused-admins-only") in answers[1]
+    assert group.saw(message_text("refused-not-a-setting"))
     assert [each.player_id for each in await group.guessed()] == [group.bo.id]

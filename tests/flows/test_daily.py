@@ -9,6 +9,7 @@ import pytest
 
 from codemojex.game.keyboards import Level, keyboard
 from codemojex.game.modes import Mode
+from tests.wording import message_text, option_name, saw_message
 
 NOON = datetime(2026, 12, 1, 12, tzinfo=UTC)
 pytestmark = pytest.mark.game(at=NOON)
@@ -44,7 +45,7 @@ async def test_the_daily_has_one_secret_for_all_and_ten_guesses_in_pegs_mode(gam
     await ada.guesses(played.secret[1] + played.secret[0] + played.secret[2:])
     assert "🟢3 🔶2" in ada.last
     await bo.guesses(*wrong_guesses(played, 10))
-    assert bo.saw("Out of guesses")
+    assert bo.saw(message_text("daily-missed"))
     assert len(await game.guesses_of(played)) == 11
 
 
@@ -55,7 +56,7 @@ async def test_the_daily_is_one_level_harder_at_weekends(game):
     for _ in range(7):
         ada = await start_daily(game, "Ada")
         levels.append(game.games[-1].level)
-        big.append("· normal ·" in ada.last)
+        big.append(f"· {option_name('normal')} ·" in ada.last)
         await game.pass_time(days=1)
 
     assert levels == [*[Level.EASY] * 4, *[Level.NORMAL] * 2, Level.EASY]
@@ -71,8 +72,8 @@ async def test_a_win_leaves_the_daily_open_for_other_players(game):
     await bo.guesses(wrong_guess(game.games[0]), secret)
 
     assert still_open
-    assert ada.saw("Cracked on the first guess")
-    assert bo.saw("Cracked in 2 guesses")
+    assert ada.saw(message_text("daily-cracked", n=1))
+    assert bo.saw(message_text("daily-cracked", n=2))
     assert game.games[0].open
 
 
@@ -100,10 +101,10 @@ async def test_the_daily_closes_ten_minutes_after_midnight_and_shows_unfinished_
     assert still_open
     assert not game.games[0].open
     assert game.name_of(game.games[0].winner_id) == "Bo"
-    assert bo.saw("You were the first to crack it!")
-    assert cy.saw(f"The code: {secret}")
+    assert bo.saw(message_text("ended-daily-you"))
+    assert cy.saw(message_text("ended-code", symbols=secret))
     assert sum(secret in text for text in cy.chat.texts) == 1
-    assert not ada.saw("is over")
+    assert not saw_message(ada, "ended-daily")
 
 
 async def test_a_guess_sent_before_midnight_counts_during_the_grace_period(game):
@@ -115,7 +116,7 @@ async def test_a_guess_sent_before_midnight_counts_during_the_grace_period(game)
     await ada.guesses(played.secret, at=NOON + timedelta(hours=11, minutes=59))
 
     assert [each.symbols for each in await game.guesses_of(played)] == [played.secret]
-    assert ada.saw("Cracked on the first guess")
+    assert ada.saw(message_text("daily-cracked", n=1))
 
 
 async def test_a_guess_that_arrives_after_the_grace_period_is_refused(game):
@@ -125,7 +126,7 @@ async def test_a_guess_that_arrives_after_the_grace_period_is_refused(game):
 
     await ada.guesses(played.secret, at=NOON + timedelta(hours=11, minutes=59))
 
-    assert "The puzzle for December 1 has ended" in ada.last
+    assert message_text("refused-day-over", day="December 1") in ada.last
     assert await game.guesses_of(played) == []
 
 
@@ -137,7 +138,7 @@ async def test_a_guess_sent_after_midnight_is_refused_for_yesterdays_puzzle(game
     await ada.guesses(played.secret)
 
     assert await game.guesses_of(played) == []
-    assert "The puzzle for December 1 has ended" in ada.last
+    assert message_text("refused-day-over", day="December 1") in ada.last
 
 
 async def test_a_player_who_finished_yesterday_gets_the_no_game_reply(game):
@@ -147,7 +148,7 @@ async def test_a_player_who_finished_yesterday_gets_the_no_game_reply(game):
 
     await ada.guesses(game.games[0].secret)
 
-    assert "No game in progress" in ada.last
+    assert message_text("refused-no-game") in ada.last
 
 
 async def test_guesses_still_go_to_the_daily_after_new_is_refused(game):
@@ -158,7 +159,7 @@ async def test_guesses_still_go_to_the_daily_after_new_is_refused(game):
     refused = ada.last
     await ada.guesses(wrong_guess(game.games[1]))
 
-    assert "in progress" in refused
+    assert message_text("refused-game-running-alone") in refused
     own, daily = game.games
     assert (len(await game.guesses_of(own)), len(await game.guesses_of(daily))) == (0, 1)
 
@@ -169,7 +170,7 @@ async def test_new_pauses_the_daily_and_receives_the_guesses(game):
     await ada.says("/new")
     await ada.guesses(game.games[-1].secret)
 
-    assert ada.saw("Daily puzzle paused")
+    assert ada.saw(message_text("daily-left"))
     assert ada.chat.winner == "Ada"
 
 
@@ -181,13 +182,13 @@ async def test_guesses_stay_with_the_daily_when_friends_start_a_room_game(game):
     await bo.says(f"/join {code}", "/daily")
 
     await ada.says("/new")
-    notified = bo.saw("still playing the daily puzzle")
+    notified = bo.saw(message_text("in-daily"))
     await bo.guesses(wrong_guess(game.games[0]))
     await bo.says("/leave")
     await bo.guesses(game.games[-1].secret)
 
     assert notified
-    assert not ada.saw("still playing the daily puzzle")
+    assert not ada.saw(message_text("in-daily"))
     daily, room = game.games
     assert len(await game.guesses_of(daily)) == 1
     assert room.winner_id == bo.id
@@ -211,8 +212,8 @@ async def test_consecutive_days_build_a_streak_and_two_missed_days_end_it(game):
     shared = ada.last
     await ada.says("/stats")
 
-    assert [f"🔥 {n} day" in text for n, text in enumerate(days, 1)] == [True] * 3
-    assert "🔥 1 day" in shared
+    assert [message_text("share-streak", n=n) in text for n, text in enumerate(days, 1)] == [True] * 3
+    assert message_text("share-streak", n=1) in shared
     assert "3" in ada.last
 
 
@@ -223,7 +224,7 @@ async def test_a_lost_daily_still_counts_toward_the_streak(game):
     await ada.says("/share")
 
     assert "X/10" in ada.last
-    assert "🔥 1 day" in ada.last
+    assert message_text("share-streak", n=1) in ada.last
 
 
 async def test_share_needs_a_finished_daily_and_reveals_no_symbol(game):
@@ -236,7 +237,7 @@ async def test_share_needs_a_finished_daily_and_reveals_no_symbol(game):
     await ada.guesses(played.secret)
     await ada.says("/share")
 
-    assert "Nothing to share yet" in before
+    assert message_text("share-not-yet") in before
     assert "#335" in ada.last
     assert "2/10" in ada.last
     assert not set(ada.last) & set(played.keyboard)
@@ -271,7 +272,7 @@ async def test_guesses_return_to_the_solo_game_after_the_daily_is_finished(game)
     again = ada.last
     await ada.guesses(ada.chat.secret)
 
-    assert "Cracked on the first guess" in again
+    assert message_text("daily-cracked", n=1) in again
     assert ada.chat.winner == "Ada"
 
 

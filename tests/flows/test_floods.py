@@ -7,9 +7,10 @@ from datetime import timedelta
 import pytest
 
 from tests.flows.test_friend_rooms import create_room
+from tests.wording import has_message, message_text, saw_message
 
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
-FLOOD = "Wait a moment"
+FLOOD = message_text("refused-too-much")
 
 # The bucket barely refills during a test, so everything after the initial burst is refused.
 pytestmark = pytest.mark.game(acts_per_second=0.01)
@@ -69,14 +70,14 @@ async def test_guessing_room_codes_is_rate_limited(game):
     await mallory.says(f"/join {code}")
     await mallory.starts(f"r_{code}")
 
-    assert sum("can't find room" in text for text in mallory.chat.texts) == 5
+    assert sum(has_message(text, "refused-no-such-room") for text in mallory.chat.texts) == 5
     assert warning_count(mallory) == 1
-    assert not (await game.person("Ada")).saw("joined your room")
+    assert not saw_message(await game.person("Ada"), "member-joined")
 
     await game.pass_time(hours=6)
     await mallory.says(f"/join {code}")
 
-    assert f"room {code}" in mallory.last
+    assert message_text("joined", code=code) in mallory.last
 
 
 async def test_exports_have_their_own_rate_limit(game):

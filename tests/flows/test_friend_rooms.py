@@ -7,6 +7,7 @@ import re
 import pytest
 
 from tests.play.makers import WRONG
+from tests.wording import has_message, message_text, saw_message
 
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 FAR = "🍍🍒🍓🍇🍌🍎"  # 240
@@ -33,10 +34,10 @@ async def test_friends_play_one_secret_in_their_own_chats(game):
     assert game.games[-1].kind == "link"
     assert len(game.games) == 1
     assert game.name_of(game.games[-1].winner_id) == "Cy"
-    assert all(player.saw("Crack the code") for player in (ada, bo, cy))
-    assert ada.saw("Cy cracked the code")
-    assert bo.saw("Cy cracked the code")
-    assert cy.saw("on your first guess")
+    assert all(saw_message(player, "new-title") for player in (ada, bo, cy))
+    assert ada.saw(message_text("ended-other-won", winner="Cy"))
+    assert bo.saw(message_text("ended-other-won", winner="Cy"))
+    assert cy.saw(message_text("ended-you-won", n=1))
 
 
 async def test_members_see_each_others_names_and_best_scores_but_not_guesses(game):
@@ -67,8 +68,8 @@ async def test_a_room_is_joined_by_code_or_by_link(game, written):
 
     await bo.says(written.format(code=code, lower=code.lower()))
 
-    assert f"room {code}" in bo.last
-    assert (await game.person("Ada")).saw("Bo joined your room")
+    assert message_text("joined", code=code) in bo.last
+    assert (await game.person("Ada")).saw(message_text("member-joined", name="Bo"))
 
 
 async def test_a_wrong_code_is_refused(game):
@@ -78,7 +79,7 @@ async def test_a_wrong_code_is_refused(game):
     asked = bo.last
     await bo.says("/join ZZZZZZ")
 
-    assert "Which room?" in asked
+    assert message_text("refused-no-code") in asked
     assert "ZZZZZZ" in bo.last
     assert game.games == []
 
@@ -93,8 +94,8 @@ async def test_a_player_who_leaves_a_room_plays_solo_again(game):
     await bo.says("/new animals")
     await bo.guesses(bo.chat.secret)
 
-    assert "You left room" in left
-    assert ada.saw("Bo left your room")
+    assert has_message(left, "left")
+    assert ada.saw(message_text("member-left", name="Bo"))
     assert bo.chat.winner == "Bo"
     assert [each.open for each in game.games if each.kind == "link"] == [True]
 
@@ -108,7 +109,7 @@ async def test_a_room_has_twelve_guesses_each_and_fifteen_minutes(game):
     await bo.guesses(*WRONG[:13])
 
     assert len(await game.guesses_of(played)) == 12
-    assert "all 12 guesses" in bo.last
+    assert message_text("refused-out-of-guesses", n=12) in bo.last
     assert (played.closes_at - played.opened_at).total_seconds() == 15 * 60
 
 
@@ -125,7 +126,10 @@ async def test_a_room_gives_up_by_majority_and_every_member_is_notified(game):
 
     assert still_open
     assert game.games[-1].closed_reason == "gave_up"
-    assert all(player.saw("gave up") and player.saw(game.games[-1].secret) for player in (ada, bo, cy))
+    assert all(
+        player.saw(message_text("ended-gave-up-together")) and player.saw(game.games[-1].secret)
+        for player in (ada, bo, cy)
+    )
 
 
 @pytest.mark.parametrize(
@@ -150,7 +154,7 @@ async def test_a_malformed_start_payload_joins_no_room(game, payload):
     await mallory.starts(payload.format(code=code))
 
     assert mallory.chat.texts
-    assert not (await game.person("Ada")).saw("joined your room")
+    assert not saw_message(await game.person("Ada"), "member-joined")
     assert game.games == []
 
 
@@ -163,7 +167,7 @@ async def test_a_former_member_cannot_use_the_buttons_of_the_rooms_game(game):
 
     answers = [await bo.forges(f"g:{played.id}:{key}:0") for key in ("0", "submit", "clear")]
 
-    assert all("not in that game" in answer for answer in answers)
+    assert all(message_text("not-your-game") in answer for answer in answers)
     assert await game.guesses_of(played) == []
 
 
@@ -181,15 +185,15 @@ async def test_a_room_game_starts_automatically_once_enough_players_have_joined(
     before = len([each for each in game.games if each.kind == "link"])
     await cy.starts(f"r_{code}")
 
-    assert "Players: Ada, Bo (playing the daily puzzle)" in here
-    assert "once 3 players have joined" in waits
+    assert message_text("room-here", names="Ada, " + message_text("room-busy", name="Bo")) in here
+    assert message_text("room-awaits", n=3) in waits
     assert "✓ 👥 3" in chosen
-    assert "longest-standing" in refused
-    assert ada.saw("3 of 3 players") is False  # the game started instead
-    assert cy.saw("You joined room")
-    assert not cy.saw("tap Start game")
+    assert message_text("refused-room-not-yours") in refused
+    assert ada.saw(message_text("member-joined-of", here=3, awaits=3)) is False  # the game started instead
+    assert saw_message(cy, "joined")
+    assert not cy.saw(message_text("joined-idle"))
     assert (before, len([each for each in game.games if each.kind == "link"])) == (0, 1)
-    assert all(each.saw("Crack the code") for each in (ada, bo, cy))
+    assert all(saw_message(each, "new-title") for each in (ada, bo, cy))
 
     # The automatic start applies only once.
     await ada.says("/giveup")
@@ -207,10 +211,10 @@ async def test_the_owner_can_remove_a_member_which_changes_the_join_code(game):
     refused = await bo.forges(f"/invite out {ada.id}")
     await ada.presses(f"/invite out {bo.id}")
 
-    assert "longest-standing" in refused
-    assert "You were removed" in bo.last
+    assert message_text("refused-room-not-yours") in refused
+    assert message_text("room-was-put-out") in bo.last
     assert old not in ada.last
     await bo.says(f"/join {old}")
-    assert "You joined room" not in bo.last
+    assert not has_message(bo.last, "joined")
     await bo.says("/join " + ada.last.split("/join ")[1][:6])
-    assert "You joined room" in bo.last
+    assert has_message(bo.last, "joined")

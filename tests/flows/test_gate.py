@@ -5,6 +5,7 @@ from __future__ import annotations
 from codemojex.play.people import access
 from codemojex.play.people.pseudonyms import mark_of
 from codemojex.store.deployment import set_maintenance
+from tests.wording import message_text
 
 NEAR = "🍌🍎🍇🍓🍒🍍"
 FAR = "🍍🍒🍓🍇🍌🍎"
@@ -33,11 +34,11 @@ async def test_a_banned_player_is_notified_once_and_others_keep_playing(game):
     [played] = await game.played()
     assert [guess.player_id for guess in await game.guesses_of(played)] == [bo.id]
     [reply] = ada.alone.chat.texts
-    assert "banned" in reply
+    assert message_text("refused-banned") in reply
 
     # Deleting her data does not lift the ban; unbanning does.
     await ada.alone.says("/privacy forget yes")
-    assert "deleted" in ada.alone.last
+    assert message_text("privacy-forgotten") in ada.alone.last
     await ada.guesses(NEAR)
     assert len(await game.guesses_of(played)) == 1
     await _change(game, lambda tx, _: access.unban(tx, ada.id, mark))

@@ -8,6 +8,7 @@ import pytest
 
 from codemojex.local.telegram import EventKind
 from tests.play.makers import WRONG
+from tests.wording import has_message, message_text
 
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 FAR = "🍍🍒🍓🍇🍌🍎"  # 240
@@ -21,16 +22,20 @@ async def test_any_member_can_win_a_group_game(game):
     await group.bo.guesses(group.secret)
 
     assert group.winner == "Bo"
-    assert "Bo cracked the code" in group.last
+    assert message_text("ended-other-won", winner="Bo") in group.last
     assert "Bo" in await group.board()
 
 
 async def test_the_bot_greets_a_group_and_explains_how_to_guess(game):
     group = await game.group("Fruit", "Ada")
 
-    assert "or just send emojis" in group.last
+    assert message_text("greet-sees-all") in group.last
     assert group.last.count("\n") == 1
-    assert group.buttons == ["▶️ Play", "⚙️ Settings", "❓ How to play"]
+    assert group.buttons == [
+        message_text("step-new"),
+        message_text("step-settings"),
+        message_text("step-help"),
+    ]
 
 
 @pytest.mark.game(privacy=True)
@@ -38,7 +43,7 @@ async def test_with_privacy_mode_on_the_greeting_says_how_to_switch_it_off(game)
     group = await game.group("Fruit", "Ada")
 
     assert "/guess" in group.last
-    assert "Make me an admin" in group.last
+    assert message_text("greet-privacy") in group.last
 
 
 async def test_the_board_shows_every_guess_and_a_reply_is_sent_only_once_it_is_out_of_sight(game):
@@ -68,7 +73,7 @@ async def test_a_group_game_lasts_fifteen_minutes_with_thirty_guesses_each(game)
     played = group.played
     assert (played.closes_at - played.opened_at).total_seconds() == 15 * 60
     assert [each.player_id for each in await group.guessed()].count(group.ada.id) == 30
-    assert group.saw("You've used all 30 guesses")
+    assert group.saw(message_text("refused-out-of-guesses", n=30))
     assert played.open
 
 
@@ -82,7 +87,7 @@ async def test_a_timeout_ends_a_group_game_and_removes_its_keys(game):
 
     assert group.played.closed_reason == "clock"
     assert group.winner is None
-    assert "Time's up" in group.last
+    assert message_text("ended-clock") in group.last
     assert group.secret in group.last
     assert "✅" not in group.buttons
 
@@ -99,7 +104,7 @@ async def test_the_earliest_crack_wins_and_later_guesses_are_too_late(game):
     first, *others = await group.guessed()
     assert (group.winner, first.late) == ("Bo", False)
     assert all(guess.late for guess in others)
-    assert "too late" in await group.board()
+    assert message_text("card-late") in await group.board()
 
 
 async def test_players_are_ranked_by_best_score_then_by_earliest_guess(game):
@@ -134,20 +139,20 @@ async def test_giving_up_takes_a_majority_of_the_players_who_guessed(game):
     one = group.last
     await group.ada.says("/giveup")
     still_open = group.played.open
-    (vote,) = [each for each in group.messages if "wants to give up" in each.text]
-    await group.di.presses("🏳️ Give up 1/2", on=vote)
+    (vote,) = [each for each in group.messages if has_message(each.text, "vote-named")]
+    await group.di.presses(message_text("vote-button", votes=1, needed=2), on=vote)
     open_after_onlooker = group.played.open
-    await group.bo.presses("🏳️ Give up 1/2", on=vote)
+    await group.bo.presses(message_text("vote-button", votes=1, needed=2), on=vote)
 
-    assert "1 of 2 votes" in one
+    assert message_text("vote", n=1, needed=2) in one
     assert still_open
     assert open_after_onlooker
     assert group.played.closed_reason == "gave_up"
-    assert group.saw("You all gave up")
+    assert group.saw(message_text("ended-gave-up-together"))
 
     # A leftover vote button does not affect the next game.
     await group.ada.says("/new")
-    await group.ada.presses("🏳️ Give up 1/2", on=vote)
+    await group.ada.presses(message_text("vote-button", votes=1, needed=2), on=vote)
     assert group.played.open
 
 
@@ -161,12 +166,12 @@ async def test_an_admin_has_one_vote_but_can_end_an_unplayed_game(game):
     voted, still_open = group.last, group.played.open
     await group.ada.says("/giveup")
     await group.until(lambda event: event.kind is EventKind.DELETED, "delete the previous vote count")
-    votes = [text for text in group.texts if "wants to give up" in text]
+    votes = [text for text in group.texts if has_message(text, "vote-named")]
     await group.bo.says("/giveup", "/new")
     given_up = group.games[0].closed_reason
     await group.cy.says("/giveup")
 
-    assert "1 of 3 votes" in voted
+    assert message_text("vote", n=1, needed=3) in voted
     assert still_open
     assert len(votes) == 1
     assert given_up == "gave_up"
@@ -203,7 +208,7 @@ async def test_the_board_does_not_mention_the_guess_command_with_privacy_mode_of
 
     await group.ada.says("/new")
 
-    assert "tap the buttons or send 6 different emojis" in await group.board()
+    assert message_text("live-how-sees-all", places=6) in await group.board()
     assert "/guess" not in await group.board()
 
 
@@ -217,12 +222,12 @@ async def test_the_board_invites_plain_emojis_once_the_bot_is_an_admin(game):
     await group.ada.guesses(FAR)
     board = await group.board()
 
-    assert "tap the buttons or send 6 different emojis" in board
+    assert message_text("live-how-sees-all", places=6) in board
     assert FAR in board
 
     await group.ada.says("/start")
 
-    assert "just send emojis" in group.last
+    assert message_text("greet-sees-all") in group.last
 
 
 async def test_a_repeated_guess_is_refused_only_for_the_player_who_made_it(game):
@@ -234,7 +239,7 @@ async def test_a_repeated_guess_is_refused_only_for_the_player_who_made_it(game)
     reply = group.last
     await group.bo.guesses(NEAR)
 
-    assert reply == "You already tried that and got 560 points. That didn't use up a guess."
+    assert reply == message_text("refused-already-tried-points", total=560)
     assert [each.number for each in await group.guessed()] == [1, 1]
 
 
@@ -333,7 +338,7 @@ async def test_a_guess_just_after_the_game_ended_gets_a_game_over_reply(game):
 
     await group.bo.guesses(NEAR)
 
-    assert "That game is over" in group.last
+    assert message_text("refused-game-over") in group.last
 
 
 @pytest.mark.parametrize("words", ["🍌🍎🍇", "😂😂😂😂😂😂", "well played"])

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from tests.wording import has_message, message_text
+
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 FAR = "🍍🍒🍓🍇🍌🍎"  # 240
 
@@ -17,7 +19,7 @@ async def test_an_edited_message_never_counts_and_is_explained_once(game):
     await ada.edits(NEAR)
 
     assert await ada.chat.guessed() == []
-    assert sum("Edited messages don't count" in text for text in ada.chat.texts) == 1
+    assert sum(message_text("aside-edited") in text for text in ada.chat.texts) == 1
 
 
 async def test_editing_a_guess_does_not_submit_another(game):
@@ -40,7 +42,7 @@ async def test_a_forwarded_guess_does_not_count(game, hidden):
 
     await bo.forwards(ada.said, hidden=hidden)
 
-    assert "Forwarded messages don't count" in bo.last
+    assert message_text("refused-forwarded") in bo.last
     assert await bo.chat.guessed() == []
 
 
@@ -51,7 +53,7 @@ async def test_an_anonymous_admin_cannot_guess_and_is_notified_once(game):
     await group.ada.says(group.secret, NEAR, send_as=group.group)
 
     assert await group.guessed() == []
-    assert sum("Anonymous admins and channels can't play" in text for text in group.texts) == 1
+    assert sum(message_text("aside-anonymous") in text for text in group.texts) == 1
 
 
 async def test_an_anonymous_admin_may_end_a_game_that_nobody_plays(game):
@@ -67,7 +69,7 @@ async def test_an_anonymous_admin_may_end_a_game_that_nobody_plays(game):
     # Once the game has a guess, giving up takes a vote, which an anonymous admin cannot cast.
     assert ended == "gave_up"
     assert group.played.open
-    assert "as yourself" in group.last
+    assert message_text("refused-not-a-player") in group.last
 
 
 async def test_a_user_posting_as_a_channel_cannot_guess(game):
@@ -78,7 +80,7 @@ async def test_a_user_posting_as_a_channel_cannot_guess(game):
     await group.bo.says(group.secret, send_as=news)
 
     assert await group.guessed() == []
-    assert "channels can't play" in group.last
+    assert message_text("aside-anonymous") in group.last
 
 
 async def test_channel_posts_and_their_automatic_forwards_are_ignored(game):
@@ -150,5 +152,5 @@ async def test_a_long_chain_of_joined_emojis_is_refused_as_too_long(game):
 
     await ada.says("\u200d".join("🍎" * 1_000))
 
-    assert "too long" in ada.last
+    assert has_message(ada.last, "refused-too-long")
     assert await ada.chat.guessed() == []

@@ -6,6 +6,7 @@ import pytest
 
 from codemojex.local.play import CurrentGame
 from codemojex.play.rooms.game_options import RequestedOptions
+from tests.wording import has_message, level_name, message_text, option_name
 
 pytestmark = pytest.mark.game(usual="", secret=None, dice=3)
 
@@ -28,7 +29,7 @@ async def test_new_defaults_to_the_first_level_and_then_to_the_level_played_last
 
     assert describe(first) == ("first", "pegs", 4)
     assert ada.saw("🟢2 🔶2")
-    assert ada.saw("You cracked it in 2 guesses")
+    assert ada.saw(message_text("ended-you-won", n=2))
     assert describe(ada.chat.played) == ("normal", "pegs", 6)
 
     # The terminal's key letters match the level of the next game.
@@ -41,7 +42,7 @@ async def test_a_group_and_its_members_remember_their_levels_separately(game):
 
     await group.ada.says("/new")
     await group.ada.guesses(group.secret)
-    await group.ada.presses("⬆️ Easy level")
+    await group.ada.presses(message_text("step-level-up", level=level_name("easy")))
     await group.ada.guesses(group.secret)
     await group.ada.says("/again")
     await group.ada.alone.says("/new")
@@ -57,9 +58,9 @@ async def test_a_solo_player_can_replace_their_open_game(game):
 
     await ada.says("/new easy animals")
     refused = ada.last
-    await ada.presses("Give up and start over")
+    await ada.presses(message_text("button-instead"))
 
-    assert "in progress" in refused
+    assert message_text("refused-game-running-alone") in refused
     assert refused not in ada.chat.texts
     before, now = ada.chat.games
     assert (before.closed_reason, now.open) == ("gave_up", True)
@@ -67,8 +68,8 @@ async def test_a_solo_player_can_replace_their_open_game(game):
 
     # She wins, plays again, and picks a harder level before guessing.
     await ada.guesses(now.secret)
-    await ada.presses("🔁 Play again")
-    await ada.presses("⬆️ Normal level")
+    await ada.presses(message_text("step-again"))
+    await ada.presses(message_text("step-level-up", level=level_name("normal")))
 
     # A game without guesses is replaced without confirmation.
     assert [each.closed_reason for each in ada.chat.games][2:] == ["replaced", None]
@@ -82,14 +83,14 @@ async def test_a_group_member_can_queue_the_next_game_but_not_replace_the_open_o
     await group.bo.says("/new hard")
     offered = group.buttons
     await group.bo.says("/new instead hard")
-    await group.bo.presses("⏭ Play it next")
+    await group.bo.presses(message_text("button-next"))
     during = [played.level for played in group.games]
     await group.ada.guesses(group.secret)
     await game.pass_time(seconds=61)
 
-    assert offered == ["📋 Show board", "⏭ Play it next"]
+    assert offered == [message_text("step-board"), message_text("button-next")]
     assert during == ["first"]
-    assert group.saw("Next level: hard")
+    assert group.saw(message_text("new-next", level=option_name("hard")))
     assert [played.level for played in group.games] == ["first", "hard"]
 
 
@@ -98,12 +99,12 @@ async def test_levels_and_modes_are_chosen_with_buttons(game):
 
     await ada.says("/new ?")
     levels, offered = ada.last, "".join(ada.chat.buttons)
-    await ada.presses("Mode: points")
-    await ada.presses("hard")
+    await ada.presses(message_text("level-mode", mode=message_text("mode-classic")))
+    await ada.presses(option_name("hard"))
 
-    assert "first: pick 4 out of 6 emojis" in levels
-    assert "blind" in offered
-    assert ada.saw("Each guess earns points")
+    assert message_text("level", name=option_name("first"), places=4, size=6) in levels
+    assert message_text("mode-blind") in offered
+    assert ada.saw(message_text("new-classic"))
     assert describe(ada.chat.played) == ("hard", "classic", 6)
 
 
@@ -118,9 +119,10 @@ async def test_a_solo_blind_game_reveals_its_scores_at_the_end(game, commands):
     await ada.guesses("".join(secret))
     await ada.says("/stats")
 
-    assert not any(word in before for word in ("560", "4 in the right spot", "🟢4"))
+    assert not any(word in before for word in ("560", "🟢4"))
+    assert not any(has_message(before, key) for key in ("card-pegs", "board-pegs"))
     assert ada.saw("560")
-    assert "Games: 1 · Codes cracked: 1\nPoints: 600" in ada.last
+    assert has_message(ada.last, "stats-totals", games=1, cracks=1, points=600)
     assert ada.chat.played.mode == "blind"
 
 

@@ -11,6 +11,7 @@ from codemojex.local.telegram import CannotDo
 from codemojex.testing.miniapp import ApiError
 from tests.flows.test_privacy import KEPT_AFTER_FORGET
 from tests.miniapp.scenes import assert_served, every_route
+from tests.wording import message_text
 
 pytestmark = pytest.mark.game(
     miniapp=True, secret=None, dice=7, usual="", at=datetime(2026, 12, 1, 12, tzinfo=UTC)
@@ -240,7 +241,7 @@ async def test_a_group_game_shows_app_and_chat_guesses_on_both_boards(game):
     await app.guess(code)
 
     assert group.winner == "Bo"
-    assert group.saw("Bo cracked the code")
+    assert group.saw(message_text("ended-other-won", winner="Bo"))
     await app.new_game()
     assert (app.board.id, group.played.open) == (group.played.id, True)
     assert sent_to(game, group.bo) == []
@@ -333,7 +334,7 @@ async def test_a_timeout_reaches_both_the_app_and_the_chat(game):
     await game.pass_time(minutes=16)
 
     assert app.board.ending.reason == "clock"
-    assert "Time's up" in ada.last
+    assert message_text("ended-clock") in ada.last
 
 
 async def test_export_includes_what_was_done_in_the_app(game):

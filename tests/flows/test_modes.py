@@ -8,6 +8,7 @@ import pytest
 
 from codemojex.game.keyboards import THEMES, Level, keyboard
 from codemojex.game.modes import Mode
+from tests.wording import has_message, message_text
 
 NEAR = "🍌🍎🍇🍓🍒🍍"  # four in place, two elsewhere; 560
 
@@ -19,7 +20,8 @@ async def test_classic_mode_shows_points_but_no_marks(game):
     await ada.guesses(NEAR)
 
     assert "560/600" in ada.last
-    assert not any(word in ada.last for word in ("in place", "elsewhere", "✅", "❌", "🟩", "🟨"))
+    assert not any(word in ada.last for word in ("✅", "❌", "🟩", "🟨"))
+    assert not any(has_message(ada.last, key) for key in ("card-pegs", "result-pegs"))
 
 
 async def test_pegs_mode_shows_exact_and_misplaced_counts_but_no_points(game):
@@ -39,17 +41,18 @@ async def test_the_ending_of_a_pegs_game_shows_marks_but_no_points(game):
     await ada.guesses(NEAR)
     await ada.says("/giveup yes")
 
-    assert "Your best: 🟢4 🔶2." in ada.last
+    assert message_text("ended-best-pegs", exact=4, misplaced=2) in ada.last
     assert not ada.saw("560/600")
 
 
 @pytest.mark.parametrize(
     ("mode", "expected"),
     [
-        ("classic", "560 points"),
-        ("pegs", "4 in the right spot, 2 in the wrong spot"),
-        ("blind", "on guess 1"),
+        ("classic", message_text("refused-already-tried-points", total=560)),
+        ("pegs", message_text("refused-already-tried-pegs", exact=4, misplaced=2)),
+        ("blind", message_text("refused-already-tried", number=1)),
     ],
+    ids=["classic", "pegs", "blind"],
 )
 async def test_a_repeated_guess_uses_no_attempt_and_restates_its_feedback(game, mode, expected):
     ada = await game.person("Ada")
@@ -58,8 +61,7 @@ async def test_a_repeated_guess_uses_no_attempt_and_restates_its_feedback(game, 
 
     await ada.guesses(NEAR)
 
-    assert ada.last.startswith("You already tried that")
-    assert expected in ada.last
+    assert ada.last.startswith(expected)
     assert len(await game.guesses_of(game.games[-1])) == 1
 
 
@@ -70,7 +72,7 @@ async def test_a_repeated_guess_is_refused_before_the_first_is_scored(game):
     async with game.paused():
         await ada.guesses(NEAR, NEAR)
 
-    assert ada.saw("You already tried that on guess 1.")
+    assert ada.saw(message_text("refused-already-tried", number=1))
     assert len(await ada.chat.guessed()) == 1
 
 
@@ -83,7 +85,9 @@ async def test_blind_mode_shows_no_score_until_the_end(game):
     before = "\n".join(ada.chat.texts)
     await ada.says("/giveup yes")
 
-    assert not any(word in before for word in ("560", "in place", "elsewhere", "best"))
+    assert "560" not in before
+    for key in ("card-pegs", "board-pegs", "result-best", "result-best-now", "ended-best"):
+        assert not has_message(before, key)
     assert "560/600" in ada.last
 
 
@@ -106,9 +110,9 @@ async def test_the_level_sets_the_code_length_keyboard_and_guess_limit(game, lev
     assert ada.chat.played.keyboard == "".join(keyboard("fruit", level).chars)
     assert (len(ada.chat.secret), len(ada.chat.played.keyboard)) == (level.places, level.size)
     assert all(symbol in ada.last for symbol in ada.chat.played.keyboard)
-    assert f"{level.guesses} guesses left" in ada.last
+    assert message_text("result-left", n=level.guesses) in ada.last
     await ada.guesses(ada.chat.secret[1:] + ada.chat.secret[0], ada.chat.secret)
-    assert "in 2 guesses" in ada.last
+    assert message_text("ended-you-won", n=2) in ada.last
 
 
 @pytest.mark.parametrize("theme", THEMES)
@@ -131,7 +135,7 @@ async def test_new_accepts_options_in_any_order_and_refuses_unknown_ones(game):
 
     assert (played.level, played.mode, played.theme) == ("hard", "pegs", "animals")
     assert played.closes_at is not None
-    assert "I don't know the option “chess”" in ada.last
+    assert has_message(ada.last, "refused-bad-option", option="chess")
     assert len(ada.chat.games) == 1
 
 

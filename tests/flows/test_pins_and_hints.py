@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from tests.wording import has_message, saw_message
+
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 FAR = "🍍🍒🍓🍇🍌🍎"  # 240
 
@@ -27,7 +29,7 @@ async def test_a_guess_that_repeats_a_pinned_symbol_is_refused(game):
 
     await ada.guesses("🍎🍇🍓🍒🍍")
 
-    assert "can't repeat" in ada.last
+    assert has_message(ada.last, "refused-repeated")
     assert await ada.chat.guessed() == []
 
 
@@ -84,7 +86,7 @@ async def test_two_hints_name_two_symbols_of_the_secret_and_cost_sixty_each(game
     await game.pass_time(minutes=15)
 
     assert len(set(hinted)) == len(hinted) == 2
-    assert "in the code" not in refused
+    assert not has_message(refused, "hint")
     assert [(each.points, each.hints) for each in await game.finishes(ada.chat.played)] == [(440, 2)]
 
 
@@ -111,9 +113,9 @@ async def test_a_group_hint_is_sent_to_the_private_chat(game):
     await group.ada.alone.starts()
     await group.ada.says("/hint")
 
-    assert "haven't used a hint" in unknown
-    assert "in the code" in group.ada.alone.last
-    assert not group.saw("in the code")
+    assert has_message(unknown, "hint-start-first")
+    assert has_message(group.ada.alone.last, "hint")
+    assert not saw_message(group, "hint")
     await group.ada.says("/giveup")
     assert {each.name: each.hints for each in await game.finishes(group.played)}.get("Bo", 0) == 0
 
@@ -130,8 +132,8 @@ async def test_a_player_who_blocked_the_bot_is_not_charged_for_a_hint(game):
     await group.bo.alone.unblocks()
     await group.bo.says("/hint")
 
-    assert "haven't used a hint" in blocked
-    assert "in the code" in group.bo.alone.last
+    assert has_message(blocked, "hint-start-first")
+    assert has_message(group.bo.alone.last, "hint")
     await group.bo.says("/giveup")
     assert {each.name: each.hints for each in await game.finishes(group.played)} == {"Bo": 1}
 

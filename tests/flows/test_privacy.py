@@ -8,6 +8,8 @@ from datetime import UTC, datetime
 
 import pytest
 
+from tests.wording import message_text, saw_message
+
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 FAR = "🍍🍒🍓🍇🍌🍎"  # 240
 
@@ -20,7 +22,7 @@ async def test_privacy_describes_the_stored_data(game):
 
     await ada.says("/privacy")
 
-    assert "What I store about you" in ada.last
+    assert message_text("privacy") in ada.last
 
 
 async def test_export_sends_a_file_with_the_players_data_but_no_open_secret(game):
@@ -30,7 +32,7 @@ async def test_export_sends_a_file_with_the_players_data_but_no_open_secret(game
 
     await ada.says("/privacy export")
 
-    assert ada.saw("I'm preparing your data")
+    assert ada.saw(message_text("privacy-begun-export"))
     stored = json.loads(game.document(ada.chat.messages[-1]))
     text = json.dumps(stored, ensure_ascii=False)
     for known in (str(ada.id), "Ada", "lovelace", NEAR):
@@ -45,9 +47,9 @@ async def test_forget_asks_for_confirmation(game):
 
     await ada.says("/privacy forget")
     asked = ada.last
-    await ada.presses("Keep my data")
+    await ada.presses(message_text("privacy-button-keep"))
 
-    assert "Delete your data?" in asked
+    assert message_text("privacy-ask") in asked
     assert ada.chat.played.open
 
 
@@ -60,7 +62,7 @@ async def test_forget_anonymizes_a_players_group_guesses(game):
 
     await bo.says("/privacy forget yes")
 
-    assert "has been deleted" in bo.last
+    assert message_text("privacy-forgotten") in bo.last
     assert [each.symbols for each in await group.guessed()] == [NEAR, FAR]
     assert bo.id not in {each.player_id for each in await group.guessed()}
     await group.ada.says("/board")
@@ -75,7 +77,7 @@ async def test_the_forget_button_ends_the_open_solo_game_and_deletes_the_data(ga
     await ada.guesses(NEAR)
     await ada.says("/privacy forget")
 
-    await ada.presses("Delete my data")
+    await ada.presses(message_text("privacy-button-forget"))
 
     assert not game.games[0].open
     assert set(await game.mentions(ada.id)) <= KEPT_AFTER_FORGET
@@ -92,7 +94,7 @@ async def test_a_forgotten_player_starts_over_with_empty_stats(game):
     await ada.says("/new")
     await ada.guesses(NEAR)
 
-    assert "No finished games yet" in stats
+    assert message_text("stats-none") in stats
     assert "560/600" in ada.last
 
 
@@ -106,12 +108,12 @@ async def test_forget_does_not_reset_the_guesses_or_hints_of_the_daily(game):
 
     await ada.says("/privacy forget yes", "/daily")
 
-    assert "Out of guesses" in ada.last
+    assert message_text("daily-missed") in ada.last
     assert "👥" not in ada.last  # her deleted day has no rank
     await ada.guesses(played.secret)
     await ada.says("/hint")
     assert len(await game.guesses_of(played)) == 10
-    assert not ada.saw("Cracked")
+    assert not saw_message(ada, "daily-cracked")
 
 
 async def test_forget_does_not_reset_the_guess_count_of_a_group_game(game):

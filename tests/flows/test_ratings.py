@@ -6,6 +6,8 @@ from datetime import UTC, datetime
 
 import pytest
 
+from tests.wording import has_message, message_text, option_name
+
 # A Monday that is the last day of its month.
 pytestmark = pytest.mark.game(at=datetime(2026, 11, 30, 12, tzinfo=UTC))
 
@@ -33,24 +35,24 @@ async def test_a_player_is_ranked_after_ten_games_and_asked_once_to_show_their_n
     await ada.says("/stats")
     before = ada.last
     await ada.says("/top")
-    assert "Finish ten games" in ada.last
+    assert message_text("top-none") in ada.last
 
     await win_game(ada, "easy", "pegs")
     await bo.says("/top")
     unnamed = bo.last
 
-    assert "1 more game to get ranked" in before
-    assert "Anonymous" in unnamed
+    assert has_message(before, "stats-provisional", n=1)
+    assert message_text("top-unnamed") in unnamed
     assert "Ada" not in unnamed
-    assert "You're ranked" in ada.last
+    assert has_message(ada.last, "ranked")
 
-    await ada.presses("Yes, show my name")
+    await ada.presses(message_text("ranked-yes"))
     await bo.says("/top")
     await win_game(ada, "easy", "pegs")
 
     assert "1. Ada" in bo.last
     assert ada.saw("1. Ada")
-    assert "You're ranked" not in ada.last
+    assert not has_message(ada.last, "ranked")
 
 
 async def test_fewer_guesses_and_harder_levels_earn_more_rating_than_giving_up(game):
@@ -91,9 +93,9 @@ async def test_group_games_are_unrated_but_count_as_wins_on_the_leaderboard(game
     await group.ada.says("/top")
 
     assert rating(group.bo.alone.last) == before
-    assert "won 0 of 2" in group.bo.alone.last
+    assert message_text("stats-together", first=0, n=2) in group.bo.alone.last
     assert f"1. Bo · {before}?" in group.last
-    assert "2. Ada · 1 win" in group.last
+    assert f"2. Ada · {message_text('top-wins', n=1)}" in group.last
 
 
 async def test_top_switches_between_periods_in_the_same_message(game):
@@ -104,21 +106,26 @@ async def test_top_switches_between_periods_in_the_same_message(game):
 
     await group.ada.says("/top")
     december, messages = group.last, len(group.messages)
-    await group.ada.presses("Last month")
+    await group.ada.presses(message_text("top-last").capitalize())
     november = group.last
-    await group.ada.presses("All players")
+    await group.ada.presses(message_text("top-global"))
 
-    assert "Fruit · this month" in december
+    assert message_text("top-title", scope="Fruit", period=message_text("top-month")) in december
     assert "Ada" not in december
-    assert "Fruit · last month" in november
-    assert "1. Ada · 1 win" in november
-    assert "Leaderboard · last month" in group.last
+    assert message_text("top-title", scope="Fruit", period=message_text("top-last")) in november
+    assert f"1. Ada · {message_text('top-wins', n=1)}" in november
+    assert (
+        message_text("top-title", scope=message_text("top-leaderboard"), period=message_text("top-last"))
+        in group.last
+    )
     assert len(group.messages) == messages
 
     # The current week began in November, so it includes the win.
     await group.ada.says("/top week")
 
-    assert group.last == "🏆 Fruit · this week\n1. Ada · 600 points · 1 win"
+    title = message_text("top-title", scope="Fruit", period=message_text("top-week"))
+    points, wins = message_text("top-points", n=600), message_text("top-wins", n=1)
+    assert group.last == f"{title}\n1. Ada · {points} · {wins}"
 
 
 async def test_stats_show_the_guesses_of_each_level_and_the_last_games(game):
@@ -133,14 +140,14 @@ async def test_stats_show_the_guesses_of_each_level_and_the_last_games(game):
 
     await ada.says("/stats")
     easy, messages = ada.last, len(ada.chat.messages)
-    await ada.presses("first")
+    await ada.presses(option_name("first"))
     first = ada.last
-    await ada.presses("📜 History")
+    await ada.presses(message_text("stats-button-games"))
     games = ada.last
     await ada.presses("▶ 1")
 
-    assert "Cracked 4 of 5 (80%)" in easy
-    assert "Fastest win: 1 guess (easy)" in easy
+    assert message_text("stats-cracked", n=4, games=5, percent=80) in easy
+    assert message_text("stats-fastest", n=1, level=option_name("easy")) in easy
     assert easy.split("\n\n")[1].splitlines()[1:] == [
         " 1 ██████ 1",
         " 2 0",
@@ -149,11 +156,11 @@ async def test_stats_show_the_guesses_of_each_level_and_the_last_games(game):
     ]
     assert first.split("\n\n")[1].splitlines()[-1] == " 2 ████████████ 1"
     assert [line.split(" · ")[0] for line in games.splitlines()[1:]] == [
-        "1. ❌ Not cracked",
-        "2. ✅ 3 guesses",
-        "3. ✅ 3 guesses",
-        "4. ✅ 1 guess",
-        "5. ✅ 2 guesses",
+        f"1. {message_text('played-missed')}",
+        f"2. {message_text('played-cracked', n=3)}",
+        f"3. {message_text('played-cracked', n=3)}",
+        f"4. {message_text('played-cracked', n=1)}",
+        f"5. {message_text('played-cracked', n=2)}",
     ]
     assert code in ada.last
     assert code[1:] + code[0] in ada.last
@@ -168,7 +175,7 @@ async def test_stats_game_refuses_an_open_game_or_another_players_game(game):
 
     for played in (ada.chat.played, bo.chat.played):
         await bo.says(f"/stats game {played.id}")
-        assert "only show games you've finished" in bo.last
+        assert message_text("replay-none") in bo.last
         assert played.secret not in bo.last
 
 

@@ -15,14 +15,11 @@ from codemojex.texts import texts_in
 from codemojex.texts.markup import plain
 from codemojex.upkeep.queries import retention
 from tests.flows.test_privacy import KEPT_AFTER_FORGET
+from tests.wording import message_text
 
 pytestmark = pytest.mark.game(secret=None, dice=7, usual="")
 
 TEXTS = texts_in("en")
-
-
-def message_text(key, n=None, /, **values):
-    return plain(TEXTS.say(key, n, **values))
 
 
 def buttons(player):

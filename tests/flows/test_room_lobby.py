@@ -6,7 +6,8 @@ from urllib.parse import parse_qs, urlsplit
 
 import pytest
 
-from tests.flows.test_rivalries import buttons, crack, message_text
+from tests.flows.test_rivalries import buttons, crack
+from tests.wording import message_text
 
 pytestmark = pytest.mark.game(secret=None, dice=7, usual="")
 

@@ -7,6 +7,7 @@ import re
 import pytest
 
 from tests.play.makers import WRONG
+from tests.wording import message_text
 
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 FAR = "🍍🍒🍓🍇🍌🍎"  # 240
@@ -79,5 +80,5 @@ async def test_each_room_member_gets_messages_in_their_own_language(game):
 
     await ira.guesses(game.games[-1].secret)
 
-    assert ada.saw("Ира cracked the code!")
+    assert ada.saw(message_text("ended-other-won", winner="Ира"))
     assert ira.saw("Код взломан с первой же попытки!")

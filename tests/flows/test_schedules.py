@@ -6,6 +6,8 @@ from datetime import UTC, datetime
 
 import pytest
 
+from tests.wording import has_message, message_text
+
 FAR = "🍍🍒🍓🍇🍌🍎"
 MORNING = datetime(2026, 12, 1, 9, tzinfo=UTC)
 
@@ -23,7 +25,7 @@ async def test_the_next_round_starts_automatically_until_one_goes_unplayed(game)
 
     # Another sweep must not start a second round.
     await game.sweep()
-    assert "next round starts in a minute" in announced
+    assert message_text("ended-next") in announced
     assert (before, meanwhile, len(group.games)) == (1, 1, 2)
     assert (group.played.closes_at - group.played.opened_at).total_seconds() == 5 * 60
     assert group.buttons
@@ -33,7 +35,7 @@ async def test_the_next_round_starts_automatically_until_one_goes_unplayed(game)
     await game.pass_time(minutes=6)
 
     assert len(group.games) == 2
-    assert "next round" not in group.last
+    assert message_text("ended-next") not in group.last
 
 
 async def test_a_manually_started_game_replaces_the_automatic_next_round(game):
@@ -83,7 +85,7 @@ async def test_the_daily_post_appears_on_schedule_lists_finishers_and_later_reve
     await game.pass_time(hours=3)
     posted = topic.last
     for each in (topic.bo, topic.cy):
-        await each.presses("▶️ Play")
+        await each.presses(message_text("button-daily"))
         assert each.link.endswith("?start=daily")
         await each.alone.starts("daily")
     secret = game.games[0].secret
@@ -97,10 +99,10 @@ async def test_the_daily_post_appears_on_schedule_lists_finishers_and_later_reve
 
     posts = [text for text in topic.texts if "December 1" in text]
     assert len(topic.messages) == before + 2
-    assert "same code for everyone" in posted
+    assert has_message(posted, "daily-title")
     assert posts == [board]
     assert "🎉 Bo · 2/10" in board
-    assert "1 player is still guessing" in board
+    assert message_text("post-playing", n=1) in board
     assert not any(symbol in board for symbol in secret)
 
     # The day ends, and the next post is due.
@@ -108,9 +110,9 @@ async def test_the_daily_post_appears_on_schedule_lists_finishers_and_later_reve
     over = next(text for text in topic.texts if "December 1" in text)
     await game.pass_time(hours=12)
 
-    assert f"has ended. The code was {secret}" in over
+    assert message_text("post-over", day="December 1", symbols=secret) in over
     assert "🎉 Bo · 2/10" in over
-    assert f"Yesterday's code: {secret} (1 of 1 cracked it)" in topic.last
+    assert message_text("post-yesterday", symbols=secret, cracked=1, n=1) in topic.last
     assert not forum.saw("December 1")
 
 

@@ -12,6 +12,7 @@ from codemojex.outbound.pictures import ResultCard
 from codemojex.play.views.scorecards import Scorecard
 from codemojex.texts import texts_in
 from tests.flows.test_daily import start_daily, wrong_guesses
+from tests.wording import message_text
 
 pytestmark = pytest.mark.game(at=datetime(2026, 12, 1, 12, tzinfo=UTC))
 
@@ -29,7 +30,9 @@ async def test_the_share_button_of_a_daily_shares_that_day_with_its_hints(game):
     await ada.says(share)
     url = ada.chat.messages[-1].keyboard[0][0]["url"]
 
-    result = "Codemojex #335 · 2/10 (1 hint) · 🔥 1 day\n🟢3 🔶2\n🟢🟢🟢🟢🟢\n"
+    title = message_text("share-daily-title", number=335)
+    hints, streak = message_text("share-hints", n=1), message_text("share-streak", n=1)
+    result = f"{title} · 2/10 {hints} · {streak}\n🟢3 🔶2\n🟢🟢🟢🟢🟢\n"
     assert ada.last.startswith(result)
     assert result in unquote(url)
     assert "+" not in url

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from codemojex.local.telegram import Event, EventKind
 from codemojex.play.rooms.preferences import SHARED
+from tests.wording import has_message, message_text, option_name
 
 NEAR = "🍌🍎🍇🍓🍒🍍"
 FAR = "🍍🍒🍓🍇🍌🍎"
@@ -17,7 +18,7 @@ async def test_the_language_setting_overrides_the_telegram_language(game):
     await ada.says("/settings language auto", "/giveup yes")
 
     assert "Разгадай код" in russian
-    assert "You gave up" in ada.last
+    assert message_text("ended-gave-up") in ada.last
 
 
 async def test_the_mode_setting_is_the_default_for_new_games(game):
@@ -33,14 +34,21 @@ async def test_the_settings_menu_shows_current_values_and_changes_them_in_place(
     await ada.says("/settings")
     messages = len(ada.chat.messages)
 
-    await ada.presses("Language: same as Telegram")
+    await ada.presses(
+        message_text("setting-is", name=message_text("setting-language"), word=message_text("language-auto"))
+    )
     choices = ada.chat.buttons
     await ada.presses("Русский")
     await ada.presses("/settings mode")
     toast = await ada.presses("/settings mode pegs")
 
     # The menu is edited in place, and returns to its first page.
-    assert choices == ["English", "Русский", "✓ same as Telegram", "◀ Back"]
+    assert choices == [
+        "English",
+        "Русский",
+        message_text("setting-chosen", word=message_text("language-auto")),
+        message_text("menu-back"),
+    ]
     assert toast == "✅ Режим: метки"
     assert ada.chat.buttons[:2] == ["Язык: Русский", "Режим: метки"]
     assert len(ada.chat.messages) == messages
@@ -57,7 +65,7 @@ async def test_only_admins_can_change_group_settings(game):
     refused = group.last
     await group.ada.says("/settings mode blind", "/settings language ru", "/new")
 
-    assert "admins" in refused
+    assert message_text("refused-admins-only") in refused
     assert group.played.mode == "blind"
     assert "Разгадай код" in await group.board()
 
@@ -81,7 +89,10 @@ async def test_a_group_sees_four_settings_and_reaches_the_others_through_more(ga
     assert first == ["level", "clock", "daily", "language", "more"]
     assert {*first, *more} == {*SHARED, "more", ""}
     assert commands() == more
-    assert "Quiet mode: on" in group.buttons
+    assert (
+        message_text("setting-is", name=message_text("setting-quiet"), word=message_text("setting-quiet-on"))
+        in group.buttons
+    )
 
 
 async def test_group_settings_are_the_defaults_for_new_and_a_topic_can_override_them(game):
@@ -100,8 +111,11 @@ async def test_group_settings_are_the_defaults_for_new_and_a_topic_can_override_
     # A member who is not an admin gets a read-only list.
     await topic.bo.says("/settings")
 
-    assert "Level: hard\n" in topic.last
-    assert "Time limit: 45 min\n" in topic.last
+    for key, word in [
+        ("setting-level", option_name("hard")),
+        ("setting-clock", message_text("setting-clock-n", n=45)),
+    ]:
+        assert message_text("setting-is", name=message_text(key), word=word) + "\n" in topic.last
 
 
 async def test_a_group_can_allow_only_admins_to_start_games(game):
@@ -112,7 +126,7 @@ async def test_a_group_can_allow_only_admins_to_start_games(game):
     refused, games = group.last, len(group.games)
     await group.ada.says("/new")
 
-    assert "Only admins can start games" in refused
+    assert message_text("refused-opened-by-admins") in refused
     assert (games, len(group.games)) == (0, 1)
 
 
@@ -167,7 +181,7 @@ async def test_ping_rules_help_and_unknown_commands_get_replies(game):
 
     assert "🏓" in replies[0]
     assert "🐶 dog" in replies[1]  # the open game's symbols
-    assert "How to play" in replies[2]
+    assert has_message(replies[2], "help-start")
     assert "/nonsense" in replies[3]
 
 

@@ -8,6 +8,7 @@ from urllib.parse import parse_qs, urlsplit
 import pytest
 
 from codemojex.testing.leaks import LeakScan
+from tests.wording import message_text, saw_message
 
 NEAR = "🍌🍎🍇🍓🍒🍍"
 
@@ -47,7 +48,11 @@ async def test_a_challenge_uses_the_same_code_and_both_players_get_the_outcome(g
     assert "Ada" in bo.chat.texts[0]
     assert bo.saw("В игре с друзьями – без советов")
     assert "Ada позади" in bo.last
-    assert ada.last.splitlines()[:3] == ["⚔️ Bo wins this round.", "You: 2 guesses", "Bo: 1 guess"]
+    assert ada.last.splitlines()[:3] == [
+        message_text("duel-lost", name="Bo"),
+        message_text("duel-you", result=message_text("duel-cracked", n=2)),
+        message_text("duel-other", name="Bo", result=message_text("duel-cracked", n=1)),
+    ]
 
 
 async def test_a_challenge_is_refused_for_a_known_code_and_waits_for_an_open_game(game):
@@ -58,19 +63,19 @@ async def test_a_challenge_is_refused_for_a_known_code_and_waits_for_an_open_gam
     payload = link_in(ada.last)
 
     await ada.starts(payload)
-    assert "already played this code" in ada.last
+    assert message_text("refused-code-known") in ada.last
     await bo.says("/new")
     await bo.starts(payload)
-    assert bo.saw("Finish your current game first")
+    assert bo.saw(message_text("challenge-waits"))
     await bo.says("/giveup yes")
-    await bo.presses("⚔️ Start challenge")
+    await bo.presses(message_text("challenge-again"))
     assert bo.chat.played.commitment == ada.chat.played.commitment
     await bo.guesses(bo.chat.secret)
     await bo.says("/share")
     await ada.starts(link_in(bo.last))
-    assert "already played this code" in ada.last
+    assert message_text("refused-code-known") in ada.last
     await ada.starts("c_NOSUCH")
-    assert "no longer available" in ada.last
+    assert message_text("refused-no-such-challenge") in ada.last
 
 
 async def test_the_challenges_of_a_forgotten_player_are_withdrawn(game):
@@ -84,9 +89,9 @@ async def test_the_challenges_of_a_forgotten_player_are_withdrawn(game):
     await ada.says("/privacy forget", "/privacy forget yes")
 
     await cy.starts(payload)
-    assert "no longer available" in cy.last
+    assert message_text("refused-no-such-challenge") in cy.last
     await bo.guesses(bo.chat.secret)
-    assert not bo.saw("You beat")
+    assert not saw_message(bo, "duel-won")
 
 
 async def test_a_result_can_be_shared_as_marks_words_or_a_picture(game):
@@ -98,18 +103,18 @@ async def test_a_result_can_be_shared_as_marks_words_or_a_picture(game):
 
     await ada.says("/share")
     (send, *_), _ = ada.chat.messages[-1].keyboard
-    await ada.presses("📝 Words")
+    await ada.presses(message_text("share-words"))
     words = ada.last
-    await ada.presses("🖼 Picture")
+    await ada.presses(message_text("share-picture"))
     await ada.says("/share picture")
 
     asked = parse_qs(urlsplit(send["url"]).query)
     assert "🟢" in asked["text"][0]
     assert "start=c_" in asked["url"][0]
-    assert "I cracked it in 2 guesses" in words
+    assert message_text("share-cracked", n=2) in words
     first, again = ada.chat.messages[-2:]
     assert first.text == words
-    assert [button["text"] for row in first.keyboard for button in row] == ["📤 Send to a friend"]
+    assert [button["text"] for row in first.keyboard for button in row] == [message_text("share-send")]
     assert again.file_id == first.file_id
     assert game.document(first).startswith(b"\x89PNG")
     uploads = [each for each in game.telegram.requests if each.method == "sendPhoto"]

@@ -9,6 +9,7 @@ import subprocess
 import pytest
 
 from tests.play.makers import WRONG
+from tests.wording import has_message, message_text
 
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 FAR = "🍍🍒🍓🍇🍌🍎"  # 240
@@ -25,8 +26,8 @@ async def test_a_guess_is_answered_with_its_points_and_the_best_so_far(game):
 
     assert "560/600 · 93%" in first
     assert "240/600 · 40%" in ada.last
-    assert "best 560" in ada.last
-    assert "10 guesses left" in ada.last
+    assert message_text("result-best", best=560) in ada.last
+    assert message_text("result-left", n=10) in ada.last
 
 
 async def test_a_correct_guess_ends_the_game_and_reveals_the_secret(game):
@@ -37,7 +38,7 @@ async def test_a_correct_guess_ends_the_game_and_reveals_the_secret(game):
     await bo.guesses(bo.chat.secret)
 
     assert bo.chat.winner == "Bo"
-    assert "You cracked it in 2 guesses" in bo.last
+    assert message_text("ended-you-won", n=2) in bo.last
     assert bo.chat.secret in bo.last
     assert bo.chat.played.nonce not in bo.last
 
@@ -48,15 +49,15 @@ async def test_giveup_in_a_solo_game_asks_for_confirmation(game):
     await ada.guesses(NEAR)
 
     await ada.says("/giveup")
-    await ada.presses("Keep playing")
+    await ada.presses(message_text("giveup-no"))
     still_open = ada.chat.played.open
     await ada.says("/giveup")
-    await ada.presses("Give up")
+    await ada.presses(message_text("giveup-yes"))
 
     assert still_open
     assert ada.chat.winner is None
     assert ada.chat.played.closed_reason == "gave_up"
-    assert "You gave up" in ada.last
+    assert message_text("ended-gave-up") in ada.last
     assert ada.chat.secret in ada.last
 
 
@@ -71,7 +72,7 @@ async def test_a_game_ends_when_its_time_limit_expires(game):
 
     assert before
     assert ada.chat.played.closed_reason == "clock"
-    assert "Time's up!" in ada.last
+    assert message_text("ended-clock") in ada.last
 
 
 async def test_a_guess_after_the_time_limit_is_refused(game):
@@ -94,7 +95,7 @@ async def test_a_solo_game_has_twelve_guesses_and_no_time_limit(game):
 
     assert ada.chat.played.closes_at is None
     assert ada.chat.played.closed_reason == "out_of_guesses"
-    assert "Out of guesses" in ada.last
+    assert message_text("ended-out-of-guesses") in ada.last
     assert len(await ada.chat.guessed()) == 12
 
 
@@ -104,7 +105,7 @@ async def test_new_is_refused_while_a_game_is_open(game):
 
     await ada.says("/new hard")
 
-    assert "in progress" in ada.last
+    assert message_text("refused-game-running-alone") in ada.last
     assert len(ada.chat.games) == 1
 
 
@@ -131,7 +132,7 @@ async def test_verify_shows_a_shell_command_that_prints_the_commitment(game):
     await ada.says("/verify")
     command = re.search(r"printf .* sha256sum", ada.last)
 
-    assert "never changed" in ada.last
+    assert message_text("verify-kept") in ada.last
     printed = subprocess.run(["bash", "-c", command[0]], capture_output=True, text=True, check=True).stdout
     assert ada.chat.played.commitment in printed
 
@@ -147,24 +148,23 @@ async def test_verify_shows_the_commitment_but_not_the_nonce_of_an_open_game(gam
 
 
 @pytest.mark.parametrize(
-    ("text", "reason"),
+    ("text", "key", "values"),
     [
-        ("🍎🍌🍇🍓🍒", "you sent 5"),
-        ("🍎🍌🍇🍓🍒🍍🍋", "you sent 7"),
-        ("🍎🍌🍇🍓🍒🍎", "in spots 1 and 6"),
-        ("🍎🍌🍇🍓🍒🥦", "🥦 (spot 6)"),
-        ("🍎🍌🍇🍓🍒🏴‍☠️", "(spot 6)"),
-        ("👍🏽🍌🍇🍓🍒🍍", "(spot 1)"),
+        ("🍎🍌🍇🍓🍒", "refused-not-six", {"count": 5}),
+        ("🍎🍌🍇🍓🍒🍍🍋", "refused-not-six", {"count": 7}),
+        ("🍎🍌🍇🍓🍒🍎", "refused-repeated", {"first": 1, "position": 6}),
+        ("🍎🍌🍇🍓🍒🥦", "refused-unknown", {"shown": "🥦", "position": 6}),
+        ("🍎🍌🍇🍓🍒🏴‍☠️", "refused-unknown", {"position": 6}),
+        ("👍🏽🍌🍇🍓🍒🍍", "refused-unknown", {"position": 1}),
     ],
 )
-async def test_an_invalid_guess_is_refused_with_a_reason_and_uses_no_attempt(game, text, reason):
+async def test_an_invalid_guess_is_refused_with_a_reason_and_uses_no_attempt(game, text, key, values):
     ada = await game.person("Ada")
     await ada.says("/new")
 
     await ada.says(text)
 
-    assert reason in ada.last
-    assert "didn't use up a guess" in ada.last
+    assert has_message(ada.last, key, **values)
     assert await ada.chat.guessed() == []
 
 
@@ -190,4 +190,4 @@ async def test_a_flood_of_guesses_is_rate_limited_with_one_warning(game):
         await ada.says(wrong, at=now)
 
     assert len(await ada.chat.guessed()) == 3
-    assert sum("Not so fast!" in text for text in ada.chat.texts) == 1
+    assert sum(has_message(text, "refused-too-fast") for text in ada.chat.texts) == 1

@@ -9,6 +9,7 @@ import pytest
 from codemojex.local.telegram import EventKind
 from codemojex.play.daily.reminders import chosen as reminder_of
 from tests.flows.test_daily import wrong_guesses
+from tests.wording import has_message, message_text
 
 NOON = datetime(2026, 12, 1, 12, tzinfo=UTC)  # a Tuesday
 pytestmark = pytest.mark.game(at=NOON)
@@ -31,7 +32,7 @@ def spoiler_text(message) -> str:
 def reminder_count(player) -> int:
     """Return the number of reminders that the player has received."""
     new = [event for event in player.chat.events if event.kind is EventKind.MESSAGE]
-    return sum("Today's puzzle is waiting" in event.text for event in new)
+    return sum(has_message(event.text, "reminder") for event in new)
 
 
 def request_count(game, player) -> int:
@@ -60,8 +61,9 @@ async def test_the_result_has_the_rank_the_streak_and_the_time_of_the_next_puzzl
     result = ada.chat.messages[-1]
     await press_command(ada, f"/coach {game.games[0].id}")
 
-    assert ada.saw("Possible codes before")
-    assert "Cracked in 2 guesses! (1 hint)\n🏅 You're #2 of 2" in result.text
+    assert ada.saw(message_text("coach-after-each"))
+    cracked, hints = message_text("daily-cracked", n=2), message_text("share-hints", n=1)
+    assert f"{cracked} {hints}\n{message_text('daily-rank', rank=2, n=2)}" in result.text
     assert "\n⬜⬜✅⬜⬜⬜⬜" in result.text
     assert "\n⬜✅⬜⬜⬜⬜⬜" in ira.last
     midnight = int(datetime(2026, 12, 2, tzinfo=UTC).timestamp())
@@ -106,7 +108,7 @@ async def test_daily_repeats_the_result_and_calendar_once_finished(game):
     await game.pass_time(hours=2)
     await ada.says("/daily")
 
-    assert "in 10 h" in ada.last
+    assert message_text("in-hours", hours=10) in ada.last
     assert ada.last.split("⏳")[0] in first
 
 
@@ -116,15 +118,17 @@ async def test_a_missed_day_is_forgiven_once_in_seven(game):
     results = []
     for days in (2, 2, 3):
         await win_daily(ada)
-        results.append(next(text for text in reversed(ada.chat.texts) if "Cracked" in text))
+        results.append(next(text for text in reversed(ada.chat.texts) if has_message(text, "daily-cracked")))
         await game.pass_time(days=days)
 
     await win_daily(ada)
 
-    assert "2-day streak!\n🧊 " in results[1]
+    assert f"{message_text('daily-streak', n=2)}\n{message_text('daily-kept')}" in results[1]
     assert "⬜⬜✅🧊✅⬜⬜" in results[1]
-    assert "2-day streak!" in results[2]
-    assert "Day 1 of your streak! Your best is 2 days." in ada.chat.texts[-1]
+    assert message_text("daily-streak", n=2) in results[2]
+    assert (
+        f"{message_text('daily-streak', n=1)} {message_text('daily-best-streak', n=2)}" in ada.chat.texts[-1]
+    )
 
 
 async def test_a_player_is_reminded_once_a_day_after_their_usual_time(game):
@@ -142,8 +146,8 @@ async def test_a_player_is_reminded_once_a_day_after_their_usual_time(game):
     for _ in range(3):
         await game.sweep()
     first = reminder_count(ada)
-    streak = "2-day streak" in ada.last
-    await ada.presses("▶️ Play")
+    streak = message_text("reminder-streak", n=2) in ada.last
+    await ada.presses(message_text("button-daily"))
     await ada.guesses(game.games[-1].secret)
     await game.pass_time(hours=22)
     await win_daily(ada)
@@ -163,7 +167,7 @@ async def test_reminders_stop_after_three_are_ignored(game):
         await game.pass_time(hours=15)
 
     assert reminder_count(ada) == 3
-    assert "I'll stop reminding you" in ada.last
+    assert message_text("reminder-last") in ada.last
 
 
 async def test_a_reminder_comes_at_the_players_local_time_until_turned_off(game):

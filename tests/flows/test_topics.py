@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from tests.wording import has_message, message_text
+
 
 async def test_each_topic_has_a_game_of_its_own(game):
     forum = await game.group("Forum", "Ada", "Bo", forum=True)
@@ -16,8 +18,8 @@ async def test_each_topic_has_a_game_of_its_own(game):
 
     assert animals.winner == "Bo"
     assert fruit.played.open
-    assert animals.saw("Bo cracked the code")
-    assert not fruit.saw("Bo cracked the code")
+    assert animals.saw(message_text("ended-other-won", winner="Bo"))
+    assert not fruit.saw(message_text("ended-other-won", winner="Bo"))
 
 
 async def test_the_general_topic_is_a_room_whose_messages_have_no_thread_id(game):
@@ -67,7 +69,7 @@ async def test_private_chat_topics_share_one_game_and_get_replies_in_the_same_to
     in_one, in_other = (
         [message.text for message in topic.messages if message.text[0] != "/"] for topic in (one, other)
     )
-    assert ["is in the code" in text for text in in_one] == [True]
-    card, ending = (text for text in in_other if "is in the code" not in text and len(text) > 6)
+    assert [has_message(text, "hint") for text in in_one] == [True]
+    card, ending = (text for text in in_other if not has_message(text, "hint") and len(text) > 6)
     assert "🍌🍎🍇🍓🍒🍍 ▰▰▰▰▱ 560" in card
-    assert "You cracked" in ending
+    assert has_message(ending, "ended-you-won")

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from tests.wording import message_text, saw_message
+
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 FAR = "🍍🍒🍓🍇🍌🍎"  # 240
 
@@ -24,7 +26,7 @@ async def test_a_player_who_blocks_the_bot_gets_no_messages_until_they_return(ga
     assert len(tried) <= 1
     assert "560/600" in bo.last
     assert ada.chat.played.open
-    assert ada.saw("Crack the code")
+    assert saw_message(ada, "new-title")
 
 
 async def test_a_room_member_who_blocks_the_bot_does_not_delay_the_others(game):
@@ -36,7 +38,7 @@ async def test_a_room_member_who_blocks_the_bot_does_not_delay_the_others(game):
 
     await ada.guesses(game.games[-1].secret)
 
-    assert ada.saw("on your first guess")
+    assert ada.saw(message_text("ended-you-won", n=1))
 
 
 @pytest.mark.parametrize(
@@ -44,8 +46,8 @@ async def test_a_room_member_who_blocks_the_bot_does_not_delay_the_others(game):
     [
         ("<b>Bo</b> & co", "<b>Bo</b> &"),
         ("\u202eoB", "oB"),
-        ("\u200b\u2060", "Player"),
-        ("\u3164", "Player"),
+        ("\u200b\u2060", message_text("player-nameless", digits="").strip()),
+        ("\u3164", message_text("player-nameless", digits="").strip()),
         ("B" * 64, "BBBBBBBBBB"),
         ("[link](tg://user?id=1)", "[link](tg://"),
         ("{name} $name %s", "{name} $na"),
@@ -73,7 +75,7 @@ async def test_a_blank_name_is_shown_as_the_last_four_digits_of_the_id(game):
 
     await blank.guesses(NEAR)
 
-    assert f"Player {str(blank.id)[-4:]}" in await group.board()
+    assert message_text("player-nameless", digits=str(blank.id)[-4:]) in await group.board()
 
 
 async def test_a_player_with_a_52_bit_id_can_win_a_game(game):
@@ -84,7 +86,7 @@ async def test_a_player_with_a_52_bit_id_can_win_a_game(game):
     await ada.guesses(ada.chat.secret)
 
     assert ada.chat.played.winner_id == large
-    assert ada.saw("on your first guess")
+    assert ada.saw(message_text("ended-you-won", n=1))
 
 
 @pytest.mark.parametrize("new_first", [False, True], ids=["old chat first", "new chat first"])
@@ -113,8 +115,8 @@ async def test_a_group_that_becomes_a_supergroup_is_not_greeted_again(game):
 
     supergroup = await group.upgrades()
 
-    assert group.saw("Hi, everyone!")
-    assert not supergroup.saw("Hi, everyone!")
+    assert group.saw(message_text("greet"))
+    assert not supergroup.saw(message_text("greet"))
 
 
 async def test_a_supergroup_migration_discovered_while_sending_keeps_the_game(game):
@@ -126,7 +128,7 @@ async def test_a_supergroup_migration_discovered_while_sending_keeps_the_game(ga
     supergroup = await group.upgrades(told=False)
     await game.pass_time(minutes=6)
 
-    assert "Time's up" in supergroup.last
+    assert message_text("ended-clock") in supergroup.last
     assert supergroup.games[-1].closed_reason == "clock"
 
 

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from tests.wording import has_message, message_text
+
 SECRET = "🍎🍌🍇🍓🍒🍍"
 NEAR = "🍌🍎🍇🍓🍒🍍"
 
@@ -13,11 +15,16 @@ async def test_the_greeting_is_short_and_its_play_button_starts_a_game(game):
 
     await ada.starts()
     hello, buttons, last = ada.last, ada.chat.buttons, ada.chat.messages[-1]
-    await ada.presses("▶️ Play")
+    await ada.presses(message_text("step-new"))
 
-    assert "Hi, Ada" in hello
+    assert message_text("start-named", name="Ada") in hello
     assert hello.count("\n") < 3
-    assert buttons == ["▶️ Play", "📅 Daily", "❓ How to play", "👥 Add to a group"]
+    assert buttons == [
+        message_text("step-new"),
+        message_text("step-daily"),
+        message_text("step-help"),
+        message_text("start-add"),
+    ]
     assert last.keyboard[1][1]["url"] == "https://t.me/codemojex_bot?startgroup=hello"
     assert ada.chat.played.open
 
@@ -28,19 +35,19 @@ async def test_help_is_one_message_with_a_page_for_each_button(game):
     await ada.says("/help")
     first = ada.last
     pages = {}
-    for tab in ("Guessing", "Levels", "Modes", "Daily puzzle", "Friends & groups", "All commands"):
-        await ada.presses(tab)
+    for tab in ("playing", "levels", "score", "daily", "groups", "commands"):
+        await ada.presses(message_text(f"help-tab-{tab}"))
         pages[tab] = ada.last
-    await ada.presses("How to play")
+    await ada.presses(message_text("help-tab-start"))
 
     assert len(ada.chat.messages) == 1
     assert "🟢2 🔶1" in first
     assert ada.last == first
-    assert "/giveup" in pages["All commands"]
-    assert "abcd or 1234" in pages["Guessing"]
+    assert "/giveup" in pages["commands"]
+    assert message_text("help-playing") in pages["playing"]
     assert len(set(pages.values())) == 6
     await ada.says("/help daily")
-    assert ada.last == pages["Daily puzzle"]
+    assert ada.last == pages["daily"]
 
 
 async def test_a_refusal_offers_buttons_for_the_next_step(game):
@@ -48,11 +55,11 @@ async def test_a_refusal_offers_buttons_for_the_next_step(game):
 
     await ada.guesses(SECRET)
     idle = ada.chat.buttons
-    await ada.presses("▶️ Play")
+    await ada.presses(message_text("step-new"))
     await ada.says("/new")
 
-    assert idle == ["▶️ Play", "📅 Daily"]
-    assert "📋 Show board" in ada.chat.buttons
+    assert idle == [message_text("step-new"), message_text("step-daily")]
+    assert message_text("step-board") in ada.chat.buttons
 
 
 @pytest.mark.parametrize(
@@ -89,7 +96,7 @@ async def test_conversation_uses_no_attempt_and_a_guess_within_it_needs_confirma
     await game.rest()
 
     assert before == []
-    assert "Is that a guess?" in asked
+    assert message_text("perhaps") in asked
     assert [each.symbols for each in await ada.chat.guessed()] == [NEAR]
 
 
@@ -105,7 +112,7 @@ async def test_an_unknown_emoji_name_is_reported_and_uses_no_attempt(game):
     # A name from another theme.
     await ada.says("cat")
 
-    assert "This game doesn't use 🐱" in ada.last
+    assert message_text("aside-elsewhere", symbols="🐱") in ada.last
 
 
 async def test_typed_guesses_in_a_group_count_as_a_command_or_reply_but_not_as_chatter(game):
@@ -131,11 +138,8 @@ async def test_a_pasted_daily_link_starts_the_daily(game):
     assert game.games[-1].kind == "daily"
 
 
-@pytest.mark.parametrize(
-    ("language", "apple", "expected"),
-    [("en", "apple", "4 in the right spot"), ("ru", "яблоко", "4 на месте")],
-)
-async def test_screen_reader_mode_uses_words_in_messages_buttons_and_toasts(game, language, apple, expected):
+@pytest.mark.parametrize(("language", "apple"), [("en", "apple"), ("ru", "яблоко")])
+async def test_screen_reader_mode_uses_words_in_messages_buttons_and_toasts(game, language, apple):
     """Screen reader mode has no bars, reports results in words and labels buttons with names."""
     ada = await game.person("Ada", language=language)
     await ada.says("/settings reader on", "/new pegs")
@@ -144,7 +148,7 @@ async def test_screen_reader_mode_uses_words_in_messages_buttons_and_toasts(game
     await ada.guesses(NEAR)
 
     assert toast.startswith(apple)
-    assert ada.saw(expected)
+    assert ada.saw(message_text("board-pegs", language=language, exact=4, misplaced=2))
     shown = "".join(ada.chat.texts) + "".join(ada.chat.buttons)
     assert not set(shown) & set(f"▰▱🟢🔶⬜{SECRET}")
     assert apple in shown
@@ -156,7 +160,7 @@ async def test_tips_cover_only_the_first_three_guesses_of_the_first_game(game):
     ada = await game.person("Ada")
     await ada.starts()
 
-    await ada.presses("▶️ Play")
+    await ada.presses(message_text("step-new"))
     cards = [ada.last]
     for guess in ("🍎🍌🍒🍍", "🍌🍎🍒🍇", "🍌🍎🍍🍓", "🍌🍇🍎🍓"):
         await ada.guesses(guess)
@@ -164,8 +168,8 @@ async def test_tips_cover_only_the_first_three_guesses_of_the_first_game(game):
     await ada.guesses(ada.chat.secret)
     await ada.says("/new first")
 
-    assert "Tap any 4" in cards[0]
-    assert "must also include 🍇🍓" in cards[1]
+    assert message_text("guide-begin", n=4) in cards[0]
+    assert has_message(cards[1], "guide-rest", symbols="🍇🍓")
     assert all("👉" in each for each in cards[:4])
     assert "👉" not in cards[4] + ada.last
 
@@ -176,8 +180,8 @@ async def test_a_new_player_can_turn_off_the_tips(game):
     await ada.says("/new")
     before = ada.last
 
-    await ada.presses("⋯ More")
-    await ada.presses("Turn off tips")
+    await ada.presses(message_text("card-more"))
+    await ada.presses(message_text("guide-skip"))
 
     assert "👉" in before
     assert "👉" not in ada.last

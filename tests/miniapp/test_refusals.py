@@ -23,6 +23,7 @@ from codemojex.store.schema import metadata
 from codemojex.testing.miniapp import ApiError
 from tests.flows.test_gate import _change as change_gate
 from tests.miniapp.scenes import Request, assert_served, error_of, every_route, requests, scene
+from tests.wording import message_text
 
 pytestmark = pytest.mark.game(secret=None, dice=7, usual="")
 
@@ -307,7 +308,7 @@ async def test_the_app_and_the_chat_share_the_limit_on_trying_codes(game):
     await assert_refused(join, client, {(429, "too_much")})
     refused = await join.send(client)
     wait_s = int(refused.headers["Retry-After"])
-    assert f"Try again in {wait_s} seconds" in refused.data["error"]["message"]
+    assert message_text("api-too-much", n=wait_s) in refused.data["error"]["message"]
     await ada.says(f"/join {host.room.code}")
 
     assert len(host.room.members) == 1

@@ -11,6 +11,7 @@ import pytest
 from codemojex.game.refusals import GameRefused, GuessRefused
 from codemojex.miniapp import errors
 from tests.miniapp.raw import Api
+from tests.wording import has_message, message_text
 
 pytestmark = pytest.mark.game(secret="🍎🍌🍇🍓")
 SECRET, MISS = list("🍎🍌🍇🍓"), list("🍌🍎🍇🍒")
@@ -99,7 +100,7 @@ async def test_an_invalid_guess_is_explained_in_plain_text_and_costs_nothing(gam
     ]:
         reply = await guess(api, ada, id, symbols)
         assert reply.error == (422, reason)
-    assert "use <i> (spot 1)" in reply.json["error"]["message"]
+    assert has_message(reply.json["error"]["message"], "refused-unknown", shown="<i>", position=1)
     assert len((await api.ok(ada, "GET", f"api/games/{id}"))["game"]["guesses"]) == 1
 
 
@@ -200,7 +201,7 @@ async def test_a_review_has_the_same_sentences_as_in_the_chat(game, api):
     await ada.says("/coach")
     chat = await ada.sees(review["lesson"])
     assert all(each["comment"] in chat.text for each in review["guesses"])
-    assert f"Skill {review['skill']}/99 · Luck {review['luck']}/99" in chat.text
+    assert message_text("coach-marks", skill=review["skill"], luck=review["luck"]) in chat.text
 
 
 async def test_friends_join_a_room_play_and_leave(game, api):

@@ -19,6 +19,7 @@ from codemojex.miniapp.site import File
 from codemojex.process.run import ALL_ROLES, open_parts
 from codemojex.store.errors import StoreDown
 from tests.miniapp.raw import Api
+from tests.wording import message_text
 
 JSON = {"Content-Type": "application/json"}
 
@@ -159,9 +160,9 @@ async def test_errors_use_accept_language_or_else_the_telegram_language(game, ap
         reply = await api.request(who, "GET", "api/games/1", headers={"Accept-Language": accepted})
         return reply.json["error"]["message"]
 
-    assert await message(ira, "en-US,en;q=0.9") == "Не могу найти эту игру."
-    assert await message(ira, "en") == "I can't find that game."
-    assert await message(None, "ru-RU,ru;q=0.9") == "Чтобы играть, открой игру в Telegram."
+    assert await message(ira, "en-US,en;q=0.9") == message_text("api-no-such-game", language="ru")
+    assert await message(ira, "en") == message_text("api-no-such-game")
+    assert await message(None, "ru-RU,ru;q=0.9") == message_text("api-auth-missing", language="ru")
 
 
 async def test_a_database_outage_asks_the_client_to_retry(game, api, monkeypatch):

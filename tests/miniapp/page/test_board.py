@@ -7,6 +7,7 @@ from playwright.async_api import Locator, expect
 
 from tests.miniapp.page.app import FAR, NEAR, SECRET
 from tests.miniapp.page.devices import LARGE_DARK, SMALL_DARK, SMALL_LIGHT, on
+from tests.wording import message_text
 
 pytestmark = pytest.mark.game(secret=SECRET)
 
@@ -18,7 +19,7 @@ async def test_gestures_and_notes_work_offline_and_are_saved_later(phones, netwo
     await app.guesses(FAR)
     phone.expected.append("net::ERR_")
     await network.stop()
-    await expect(app.header).to_contain_text("Reconnecting")
+    await expect(app.header).to_contain_text(message_text("app-reconnecting"))
 
     await app.rows.first.tap()
     await app.has_draft("🍎🍌🍒🍍")
@@ -27,17 +28,19 @@ async def test_gestures_and_notes_work_offline_and_are_saved_later(phones, netwo
     await app.slots.nth(2).tap()  # a quick drag must not swallow the next tap
     await app.slots.nth(3).tap()
     await app.has_draft("🍌🍎🍍🍒")
-    await app.taps("Delete")
+    await app.taps(message_text("app-erase"))
     await app.key("🍍").tap()
     await app.has_draft("🍌🍎..")
 
     async with phone.touching(app.key("🍒")):
-        await expect(app.key("🍒")).to_have_accessible_name("cherries, crossed out")
-    await app.taps("Notes")
+        await expect(app.key("🍒")).to_have_accessible_name(
+            message_text("app-key-crossed-out", name="cherries")
+        )
+    await app.taps(message_text("app-notes"))
     await app.slots.first.tap()
     await app.key("🍍").tap()
     await app.check("notes-1-offline")
-    await app.taps("Notes")
+    await app.taps(message_text("app-notes"))
     await app.composes("🍓🍇")
     await app.submit.tap()
     await app.has_draft("🍌...")
@@ -54,7 +57,9 @@ async def test_gestures_and_notes_work_offline_and_are_saved_later(phones, netwo
 
     elsewhere = await (await phones.of("Ada")).launches()
     await expect(elsewhere.frame.locator(".key.crossed-out")).to_have_text(["🍒", "🍍"])
-    await expect(elsewhere.slots.first).to_have_accessible_name("Spot 1: banana, locked")
+    await expect(elsewhere.slots.first).to_have_accessible_name(
+        message_text("app-slot-locked", spot=1, name="banana")
+    )
 
 
 async def test_a_game_can_be_played_with_a_keyboard_and_a_screen_reader(phones):
@@ -72,10 +77,12 @@ async def test_a_game_can_be_played_with_a_keyboard_and_a_screen_reader(phones):
     await keyboard.type("ab5d")
     await keyboard.press("Backspace")
     await keyboard.press("f")
-    await expect(app.announcements).to_contain_text("Ready to submit: apple, banana, cherries, pineapple")
+    await expect(app.announcements).to_contain_text(
+        message_text("app-draft-ready", names="apple, banana, cherries, pineapple")
+    )
     await keyboard.press("Enter")
     await expect(app.announcements).to_contain_text(
-        "0 in the right spot, 2 in the wrong spot. 9 guesses left"
+        f"{message_text('app-result-marks', exact=0, misplaced=2)}. {message_text('app-guesses-left', n=9)}"
     )
 
     await keyboard.press("ArrowUp")
@@ -83,19 +90,19 @@ async def test_a_game_can_be_played_with_a_keyboard_and_a_screen_reader(phones):
     await keyboard.press("Delete")
     await tab_to(app.key("🍌"))
     await keyboard.press("Space")
-    await expect(app.announcements).to_contain_text("Spot 1: banana")
+    await expect(app.announcements).to_contain_text(message_text("app-slot", spot=1, name="banana"))
 
-    await tab_to(app.button("Hint"))
+    await tab_to(app.button(message_text("app-hint")))
     await keyboard.press("Enter")
-    await expect(app.sheet.get_by_role("heading", name="Hint")).to_be_focused()
+    await expect(app.sheet.get_by_role("heading", name=message_text("app-hint"))).to_be_focused()
     await keyboard.press("Escape")
-    await expect(app.button("Hint")).to_be_focused()
+    await expect(app.button(message_text("app-hint"))).to_be_focused()
 
     await keyboard.type("acd")
     await keyboard.press("Enter")
     await app.shows("ending")
     await expect(app.title).to_be_focused()
-    await tab_to(app.button("Play again"))
+    await tab_to(app.button(message_text("app-play-again")))
     await keyboard.press("Enter")
     await app.has_draft("....")
 
@@ -137,12 +144,12 @@ async def test_hostile_names_stay_text_and_do_not_break_the_layout(game, phones)
     for name in (wide, reversing, markup):
         await group[name].guesses(NEAR)
     phone = await phones.of("Ada", chat="Fruit")
-    app = await phone.launches(phone.keyboard().get_by_role("link", name="Open app"))
+    app = await phone.launches(phone.keyboard().get_by_role("link", name=message_text("open-app")))
     await app.reads("Eve $& {name}")
     await app.check("names-1-playing")
 
     await group[markup].guesses(SECRET)
-    await app.reads(f"{markup} cracked it first")
+    await app.reads(message_text("app-ended-winner", name=markup))
     await app.check("names-2-lost")
     await app.frame.locator("#switcher").tap()
     await expect(app.sheet).to_contain_text("<h1>Fruit</h1>")

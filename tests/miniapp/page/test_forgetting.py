@@ -7,6 +7,7 @@ from playwright.async_api import expect
 
 from tests.miniapp.page.app import FAR, SECRET, App
 from tests.miniapp.test_registration import is_registered
+from tests.wording import message_text
 
 pytestmark = pytest.mark.game(secret=SECRET)
 
@@ -24,15 +25,15 @@ async def test_an_open_page_clears_the_device_and_waits_for_a_tap(game, phones):
 
     await ada.says("/privacy forget yes")
 
-    await expect(app.title).to_have_text("Your data has been deleted")
+    await expect(app.title).to_have_text(message_text("app-forgotten-title"))
     await app.check("problem-forgotten")
     async with phone.page.expect_response("**/api/session"):
         await app.frame.evaluate("setTimeout(() => location.reload())")
-    await expect(app.title).to_have_text("Your data has been deleted")
+    await expect(app.title).to_have_text(message_text("app-forgotten-title"))
     assert await stored_keys(app) == []
     assert not await is_registered(game, ada.id)
 
-    await app.taps("Play")
+    await app.taps(message_text("app-play"))
     await app.guesses(FAR)
     assert await is_registered(game, ada.id)
 
@@ -42,8 +43,8 @@ async def test_a_page_that_was_offline_does_not_restore_the_player(game, phones)
     phone.expected += ["net::ERR_", "403"]
     await phone.page.route("**/api/events*", lambda route: route.abort())
     app = await phone.launches()
-    await app.switches_to("Daily puzzle")
-    await expect(app.header).to_contain_text("Daily")
+    await app.switches_to(message_text("app-daily"))
+    await expect(app.header).to_contain_text(message_text("app-daily"))
     await phone.page.route("**/api/games/*/guesses", lambda route: route.abort())
     await game.rest()
     await app.composes(game.games[-1].secret)
@@ -53,7 +54,7 @@ async def test_a_page_that_was_offline_does_not_restore_the_player(game, phones)
     await ada.says("/privacy forget yes")
     await phone.page.unroute_all()
 
-    await expect(app.title).to_have_text("Your data has been deleted")
+    await expect(app.title).to_have_text(message_text("app-forgotten-title"))
     assert await stored_keys(app) == []
     assert not await is_registered(game, ada.id)
 
@@ -80,7 +81,7 @@ async def test_opening_a_groups_game_again_joins_it(game, phones):
     await group.ada.alone.says("/privacy forget yes")
     phone = await phones.of("Ada", chat="Fruit")
 
-    app = await phone.launches(phone.log.get_by_text("Open app").last)
+    app = await phone.launches(phone.log.get_by_text(message_text("open-app")).last)
 
     await app.cracks(SECRET)
     assert [each.player_id for each in await group.guessed()] == [group.ada.id] * 2

@@ -8,6 +8,7 @@ from playwright.async_api import expect
 from codemojex.play.people import access
 from tests.miniapp.page.app import FAR, SECRET
 from tests.miniapp.page.devices import SMALL_DARK, SMALL_LIGHT, on
+from tests.wording import level_name, message_text
 
 
 @on(SMALL_LIGHT)
@@ -20,24 +21,24 @@ async def test_a_crowded_expert_game_shows_four_guesses_on_a_small_phone(game, p
         await player.guesses(guess)
     await group.ada.says("/giveup")
     phone = await phones.of("Bo", chat="Fruit")
-    app = await phone.launches(phone.log.get_by_role("link", name="Open app").last)
+    app = await phone.launches(phone.log.get_by_role("link", name=message_text("open-app")).last)
 
     async def shows_every_guess() -> None:
         await expect(app.results).to_have_count(4)
         for row in await app.results.all():
             await expect(row).to_be_in_viewport(ratio=0.9)
 
-    await app.reads("Votes to give up: 1 of 2")
+    await app.reads(message_text("app-vote", votes=1, needed=2))
     await shows_every_guess()
     await app.check("crowded-1-vote")
 
-    await app.taps("Close")
-    await expect(app.main).not_to_contain_text("Votes to give up")
-    await expect(app.button("Hide tips")).to_be_visible()
+    await app.taps(message_text("app-close"))
+    await expect(app.main).not_to_contain_text(message_text("app-vote", votes=1, needed=2))
+    await expect(app.button(message_text("app-hide-tips"))).to_be_visible()
     await shows_every_guess()
 
-    await app.taps("Hide tips")
-    await expect(app.button("Only mine")).to_be_visible()
+    await app.taps(message_text("app-hide-tips"))
+    await expect(app.button(message_text("app-only-mine"))).to_be_visible()
     await shows_every_guess()
     await app.check("crowded-2-players")
 
@@ -46,16 +47,16 @@ async def test_a_crowded_expert_game_shows_four_guesses_on_a_small_phone(game, p
 @pytest.mark.game(secret=SECRET)
 async def test_a_player_can_leave_a_race_from_the_menu(game, phones):
     app = await (await phones.of("Ada")).launches()
-    await app.switches_to("Play with friends")
-    await app.taps("Create a room", "Start game")
+    await app.switches_to(message_text("app-friends"))
+    await app.taps(message_text("app-room-create"), message_text("app-start"))
     await app.guesses(FAR)
-    await app.taps("Menu")
+    await app.taps(message_text("app-menu"))
     await app.check("leaving-1-menu")
 
-    await app.taps("Leave room")
-    await expect(app.sheet).to_contain_text("Leave the room?")
-    await app.taps("Leave room")
-    await expect(app.header).to_contain_text("First level")
+    await app.taps(message_text("app-room-leave"))
+    await expect(app.sheet).to_contain_text(message_text("app-leave-title"))
+    await app.taps(message_text("app-room-leave"))
+    await expect(app.header).to_contain_text(message_text("app-title-solo", level=level_name("first")))
     await expect(app.rows).to_have_count(0)
 
 
@@ -69,7 +70,7 @@ async def test_a_banned_player_gets_a_notice_instead_of_a_game(game, phones):
     await game.app.store.transact(lambda tx: access.ban(tx, ada.id, runner.rules.mark(ada.id), game.clock()))
 
     app = await phone.launches(screen="problem")
-    await expect(app.title).to_have_text("You've been banned")
+    await expect(app.title).to_have_text(message_text("app-banned-title"))
     await app.check("banned")
-    await app.taps("Close")
+    await app.taps(message_text("app-close"))
     await expect(phone.sheet).to_be_hidden()

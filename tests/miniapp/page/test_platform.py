@@ -7,6 +7,7 @@ from playwright.async_api import expect
 
 from tests.miniapp.page import scripts
 from tests.miniapp.page.app import FAR, SECRET
+from tests.wording import message_text
 
 pytestmark = pytest.mark.game(secret=SECRET)
 
@@ -44,7 +45,7 @@ async def test_the_page_follows_and_drives_the_client(game, phones, script):
     )
 
     back = phone.sheet.get_by_role("button", name="Back")
-    await app.taps("Stats")
+    await app.taps(message_text("app-stats"))
     await app.check(f"client-{script}")
     await back.tap()
     await expect(app.sheet).to_be_hidden()
@@ -56,7 +57,7 @@ async def test_the_page_follows_and_drives_the_client(game, phones, script):
     await phone.received("trigger_haptic_feedback", type="selection_change")
     await phone.received("trigger_haptic_feedback", notification_type="success")
 
-    await app.taps("Challenge a friend")
+    await app.taps(message_text("app-challenge"))
     await phone.received("send_prepared_message")
     await phone.shares_to("Fruit")
     await phone.closes_app()
@@ -76,7 +77,7 @@ async def test_nothing_moves_when_the_player_prefers_reduced_motion(phones):
     await app.check("motion")
     await app.frame.evaluate("motions = 0")
     await app.submit.tap(force=True)
-    await app.taps("Menu", "Close")
+    await app.taps(message_text("app-menu"), message_text("app-close"))
     await app.cracks(SECRET)
     assert await app.frame.evaluate("motions") == 0
 

@@ -9,6 +9,7 @@ from playwright.async_api import Route, expect
 
 from tests.local.web.tab import TIMEOUT_MS
 from tests.miniapp.page.app import SECRET
+from tests.wording import message_text
 
 pytestmark = pytest.mark.game(secret=SECRET)
 GUESS_ROUTE = "**/api/games/*/guesses"
@@ -84,6 +85,6 @@ async def test_each_guess_counts_once_after_drops_double_taps_and_reloads(game, 
     async with phone.page.expect_response(GUESS_ROUTE) as resent:
         await submit_into(drop_after_commit, SECRET)
     assert (await resent.value).status == 202
-    await expect(app.title).to_have_text("Cracked in 6 guesses!")
+    await expect(app.title).to_have_text(message_text("app-ended-won", n=6))
     await game.rest()
     assert [each.symbols for each in await ada.chat.guessed()] == [*submitted, SECRET]
