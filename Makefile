@@ -11,8 +11,6 @@ BIN := $(VENV)/bin
 PIP_INSTALL := -m pip install --disable-pip-version-check -q
 # Python 3.11's bundled pip takes a minute to resolve dependencies, so upgrade it. $(1) is the interpreter.
 NEW_PIP = $(1) $(PIP_INSTALL) "pip>=25" >&2 || echo "Could not upgrade pip; installation will take a minute longer." >&2
-# Modules are compiled on first import instead.
-PIP := $(BIN)/python $(PIP_INSTALL) --no-compile
 # Quick tests are mostly CPU-bound; the others mostly wait for processes.
 CORES := $(shell getconf _NPROCESSORS_ONLN)
 
@@ -25,19 +23,19 @@ HAVE_PYTHON = test -n "$(PYTHON)" || { echo "Python 3.11 or later with venv was 
 $(VENV)/made:
 	@$(HAVE_PYTHON)
 	@if test -x $(BIN)/python; then $(BIN)/python -m ensurepip >/dev/null; else $(PYTHON) -m venv $(VENV); fi
-	@$(call NEW_PIP,$(BIN)/python)
 	@touch $@
 
 # Installation writes to stderr, so that stdout of `make play` contains only the game.
 $(VENV)/runs: requirements.txt pyproject.toml $(VENV)/made
 	@echo "Installing the game's dependencies (first run only) ..." >&2
+	@$(call NEW_PIP,$(BIN)/python)
 	@$(BIN)/python packaging/install.py --editable >&2
 	@touch $@
 
-$(VENV)/tests: requirements-dev.txt $(VENV)/runs
-	@echo "Installing the test dependencies (first run only) ..." >&2
-	@$(PIP) -r requirements-dev.txt >&2
-	@touch $@
+$(VENV)/tests: requirements-dev.txt requirements.txt pyproject.toml $(VENV)/made
+	@echo "Installing the game and its test dependencies (first run only) ..." >&2
+	@$(BIN)/python packaging/install.py --editable --tests >&2
+	@touch $(VENV)/runs $@
 
 # Linters for the Mini App's page, and two scripts that the browser tests load. Nothing else needs Node.js.
 JS := .ci/js
