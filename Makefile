@@ -66,19 +66,17 @@ play: $(VENV)/runs ## Play in this terminal, without a token or servers. ARGS=--
 # pytest rewrites test modules; without its bytecode cache, that costs each worker six seconds per run.
 unexport PYTHONDONTWRITEBYTECODE
 
-# Expensive tests are marked by the fixtures they use; see tests/tiers.py. Tests named in ARGS always run.
-SLOW := matrix or process or browser or slow or again
-EXPENSIVE := ($(SLOW) or flow)
+# tests/tiers.py sets the marks. Tests named in ARGS always run.
 NAMED := $(findstring tests/,$(ARGS))
 PYTEST := -m pytest --dist worksteal
-TESTS_WITHOUT = $(PYTEST) -n $(or $(TEST_JOBS),$(shell expr $(CORES) + 1)) $(if $(NAMED),,-m "smoke or not ($(1))")
-QUICK_TESTS_AND_FLOWS = $(call TESTS_WITHOUT,$(SLOW))
+TESTS_MARKED = $(PYTEST) -n $(or $(TEST_JOBS),$(shell expr $(CORES) + 1)) $(if $(NAMED),,-m "$(1)")
+QUICK_TESTS_AND_FLOWS = $(call TESTS_MARKED,quick or not (matrix or process or browser or slow or again))
 
 test: $(VENV)/tests style ## Install dependencies, check the style, and run the quick tests.
-	@$(BIN)/python $(call TESTS_WITHOUT,$(EXPENSIVE)) --durations 5 --durations-min 1 $(ARGS)
+	@$(BIN)/python $(call TESTS_MARKED,quick) --durations 5 --durations-min 1 $(ARGS)
 
 test-all: $(VENV)/tests previous-release $(if $(NPM),$(JS_TOOLS)) $(if $(NAMED),,lint test) ## Lint, and run all tests, including each server and database, real processes and a browser.
-	@$(BIN)/python $(PYTEST) -n $(or $(TEST_JOBS),$(shell expr 2 \* $(CORES))) $(if $(NAMED),,-m "not smoke and $(EXPENSIVE)") --durations 40 --durations-min 5 $(ARGS)
+	@$(BIN)/python $(PYTEST) -n $(or $(TEST_JOBS),$(shell expr 2 \* $(CORES))) $(if $(NAMED),,-m "not quick") --durations 40 --durations-min 5 $(ARGS)
 
 # These three create their environment under build/ on every run, and leave $(VENV) as it is.
 UV := $(BIN)/uv --quiet

@@ -16,6 +16,7 @@ from tests.servers import Kind, ServerProcess, binary_of
 
 pytest_plugins = [
     "tests.tiers",
+    "tests.collection",
     "tests.sampling",
     "tests.databases",
     "codemojex.testing.plugin",

@@ -1,10 +1,8 @@
-"""The tests that the tier lists name exist."""
+"""The tests and folders that the tier lists name exist, and `make test` imports every quick test."""
 
 from __future__ import annotations
 
 from pathlib import Path
-
-import pytest
 
 from tests import tiers
 
@@ -14,20 +12,27 @@ ROOT = Path(__file__).parents[1]
 def _exists(name: str) -> bool:
     path, _, function = name.partition("::")
     file = ROOT / path
-    return file.is_file() and f"def {function}(" in file.read_text("utf-8")
+    return file.is_file() and (not function or f"def {function}(" in file.read_text("utf-8"))
 
 
 def test_every_test_that_is_named_as_slow_exists():
     assert [name for name in tiers.slow() if not _exists(name)] == []
 
 
-def test_every_smoke_test_exists(request):
-    # Where a file was collected whole, what is named of it is there under that very id.
-    option = request.config.option
-    if option.keyword or option.sample > 1 or any("::" in word for word in request.config.args):
-        pytest.skip("only some tests of a file were asked for")
-    found = {item.nodeid for item in request.session.items}
-    files = {name.partition("::")[0] for name in found}
+def test_every_end_to_end_folder_exists():
+    assert [name for name in tiers.END_TO_END if not (ROOT / name).is_dir()] == []
 
-    assert [name for name in tiers.SMOKE if name.partition("::")[0] in files and name not in found] == []
-    assert all(_exists(name.partition("[")[0]) for name in tiers.SMOKE)
+
+def test_the_smoke_tests_exist():
+    assert _exists(tiers.SMOKE)
+
+
+def test_a_file_that_make_test_does_not_import_has_no_quick_test(request):
+    quick = {
+        item.nodeid.partition("::")[0] for item in request.session.items if item.get_closest_marker("quick")
+    }
+
+    assert [name for name in quick if tiers.has_no_quick_test(name)] == []
+    assert tiers.has_no_quick_test("tests/install")
+    assert tiers.has_no_quick_test("tests/flows/test_daily.py")
+    assert not any(map(tiers.has_no_quick_test, ["tests/flows", "tests/flows/test_solo.py", "tests/game"]))

@@ -1,11 +1,10 @@
-"""Mark expensive tests by the fixtures that they use, so that nobody has to mark them by hand.
+"""Mark each test as quick or expensive by its folder and its fixtures, so that nobody has to mark it by hand.
 
-`make test` runs the unmarked tests and `SMOKE`. `make test-all` runs everything.
+`make test` runs the tests marked ``quick``. `make test-all` runs the others as well.
 """
 
 from __future__ import annotations
 
-import gc
 import sys
 from collections.abc import Generator
 from functools import cache
@@ -14,17 +13,31 @@ from typing import Any
 
 import pytest
 
-from codemojex.concurrency.runtime import reduced_gc
-
 MARKS = {
     "matrix": "uses a queue server other than Valkey, or a database other than SQLite",
     "process": "starts its own processes",
     "browser": "needs Chromium",
-    "slow": "takes more than a second for another reason; listed in tests/slow.txt",
+    "slow": "takes more than half a second for another reason; listed in tests/slow.txt",
     "again": "repeats a flow or use case with another parameter",
-    "flow": "plays the whole game in one process, and is not the first such test of its file",
-    "smoke": "runs in `make test` regardless of its cost; listed in tests/tiers.py",
+    "end_to_end": "plays the whole game, or is in a folder of such tests",
+    "quick": "has none of the other marks, or is a quick flow in `SMOKE`",
 }
+
+# `make test` does not even import these folders, except for `SMOKE`.
+END_TO_END = (
+    "tests/bench/",
+    "tests/compat/",
+    "tests/emq/native/",
+    "tests/examples/",
+    "tests/faults/",
+    "tests/flows/",
+    "tests/install/",
+    "tests/limits/",
+    "tests/local/web/",
+    "tests/miniapp/page/",
+    "tests/swarm/",
+    "tests/system/",
+)
 
 # A test that uses one of these fixtures, directly or through another, gets the mark.
 FIXTURES = {
@@ -43,13 +56,8 @@ FIXTURES = {
 # The values of parametrized fixtures that select a server or database of the matrix.
 MATRIX_PARAMETERS = {"redis7", "fakeredis", "cluster", "postgres", "own_postgres"}
 
-# One test for each thing that only real processes or a browser can show.
-SMOKE = {
-    "tests/system/test_guess_path.py::test_a_guess_sent_to_the_bot_is_scored_by_the_worker_and_answered[postgres]",
-    "tests/system/test_guess_path.py::test_token_never_appears_in_the_log[sqlite]",  # `codemojex up`
-    "tests/system/test_worker_death.py::test_another_worker_scores_the_guesses_of_a_killed_one[sqlite]",
-    "tests/local/web/test_solo_game.py::test_a_player_wins_by_typing_guesses",
-}
+# `make test` runs the flows in this file nevertheless, so that it plays the game.
+SMOKE = "tests/flows/test_solo.py"
 
 # With these fixtures, `make test` runs a parametrized test with its first value only.
 COSTLY_FIXTURES = {"game", "store"}
@@ -59,7 +67,7 @@ _started: list[str] = []
 
 @cache
 def slow() -> frozenset[str]:
-    """Return the tests listed in tests/slow.txt, as ``file::function``."""
+    """Return the entries of tests/slow.txt, each a ``file::function`` or a whole file."""
     lines = Path(__file__).with_name("slow.txt").read_text("utf-8").splitlines()
     return frozenset(line for line in lines if line and not line.startswith("#"))
 
@@ -69,11 +77,14 @@ def marks_of(item: pytest.Item) -> set[str]:
     marks = {FIXTURES[name] for name in getattr(item, "fixturenames", ()) if name in FIXTURES}
     if MATRIX_PARAMETERS & set(_fixture_parameters(item)):
         marks.add("matrix")
-    if item.nodeid.partition("[")[0] in slow():
+    if {item.nodeid.partition("[")[0], item.nodeid.partition("::")[0]} & slow():
         marks.add("slow")
-    if item.nodeid in SMOKE:
-        marks.add("smoke")
     return marks
+
+
+def has_no_quick_test(path: str) -> bool:
+    """Return whether a file or folder, given relative to the repository, holds only end-to-end tests."""
+    return f"{path}/".startswith(END_TO_END) and not SMOKE.startswith(path)
 
 
 def _fixture_parameters(item: pytest.Item) -> list[str]:
@@ -101,27 +112,16 @@ def _record_process(event: str, arguments: tuple[Any, ...]) -> None:
         _started.append(str(arguments[0]))
 
 
-@pytest.hookimpl(wrapper=True)
-def pytest_collection() -> Generator[None, object, object]:
-    """Disable the garbage collector during collection, which creates many objects and frees few."""
-    gc.disable()
-    try:
-        return (yield)
-    finally:
-        gc.enable()
-
-
-@pytest.hookimpl(wrapper=True)
-def pytest_runtestloop() -> Generator[None, object, object]:
-    """Keep the garbage collector from scanning the collected tests while they run."""
-    with reduced_gc():
-        return (yield)
+def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
+    """Leave out the end-to-end folders if only quick tests will run. Every worker would have to import them."""
+    if config.option.markexpr != "quick" or not collection_path.is_relative_to(config.rootpath):
+        return None
+    return has_no_quick_test(collection_path.relative_to(config.rootpath).as_posix()) or None
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     """Add the marks."""
     seen_functions: set[str] = set()
-    files_with_a_flow: set[Path] = set()
     for item in items:
         marks, fixtures = marks_of(item), set(getattr(item, "fixturenames", ()))
         if not marks and COSTLY_FIXTURES & fixtures:
@@ -129,11 +129,11 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
             if function in seen_functions:
                 marks.add("again")
             seen_functions.add(function)
-        if not marks and "game" in fixtures:
-            if item.path in files_with_a_flow:
-                marks.add("flow")
-            files_with_a_flow.add(item.path)
-        for mark in sorted(marks):
+        if not marks and item.nodeid.startswith(SMOKE):
+            marks.add("quick")
+        if "game" in fixtures or item.nodeid.startswith(END_TO_END):
+            marks.add("end_to_end")
+        for mark in sorted(marks or {"quick"}):
             item.add_marker(mark)
 
 
