@@ -13,7 +13,7 @@ from bench.peers import comparing
 from bench.peers.installing import NotInstalled
 from bench.records import ROOT, Raw, Record
 from codemojex.concurrency import runtime
-from codemojex.config.settings import BadSettings
+from codemojex.config.errors import CommandError
 
 DEFAULT = ("load", "scenarios", "miniapp", "profile", "release", "queues")
 LONG = ("soak", "groups")
@@ -31,7 +31,7 @@ def main() -> int:
         commit, began = records.commit(), time.monotonic()
         try:
             data = _section(name, options, results)()
-        except (game.Failed, NotInstalled, BadSettings) as error:
+        except (game.Failed, NotInstalled, CommandError) as error:
             print(f"{name} failed: {error}", file=sys.stderr, flush=True)
             failed = True
             continue

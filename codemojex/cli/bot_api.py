@@ -6,6 +6,7 @@ from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, TypeVar
 
 from codemojex.concurrency import runtime
+from codemojex.config.errors import CommandError
 from codemojex.config.settings import BadSettings, Settings
 
 if TYPE_CHECKING:
@@ -18,7 +19,8 @@ def call_telegram(settings: Settings, call: Callable[[Bot], Awaitable[T]]) -> T:
     """Call ``call`` with an initialized bot and return its result.
 
     Raises:
-        BadSettings: the token is missing or invalid, or the request failed.
+        BadSettings: the token is missing or invalid, or Telegram rejects WEBHOOK_URL.
+        CommandError: the request failed for another reason.
     """
     from telegram.error import BadRequest, InvalidToken, RetryAfter, TelegramError
 
@@ -47,8 +49,8 @@ def call_telegram(settings: Settings, call: Callable[[Bot], Awaitable[T]]) -> T:
             "Use HTTPS, a public host name, and port 443, 80, 88 or 8443."
         ) from None
     except RetryAfter as error:
-        raise BadSettings(f"{describe_error(error)}. Try again after that.") from None
+        raise CommandError(f"{describe_error(error)}. Try again after that.") from None
     except TelegramError as error:
-        raise BadSettings(
+        raise CommandError(
             f"Cannot reach Telegram: {describe_error(error)}. Check the network, TELEGRAM_PROXY and TELEGRAM_API_URL."
         ) from None

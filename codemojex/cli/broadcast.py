@@ -13,7 +13,7 @@ from codemojex.cli.arguments import Yes, valid_text
 from codemojex.cli.common import Json
 from codemojex.cli.output import format_minute, show_result
 from codemojex.cli.transaction import read, transact
-from codemojex.config.settings import BadSettings
+from codemojex.config.errors import CommandError
 
 MAX_LENGTH = 4_000
 
@@ -49,7 +49,7 @@ def broadcast(
     elif text is None and not dry_run and not ru:
         _show_progress(as_json)
     elif text is None or not text.strip():
-        raise BadSettings("The message must not be empty. Usage: codemojex broadcast TEXT")
+        raise CommandError("The message must not be empty. Usage: codemojex broadcast TEXT")
     else:
         if not yes and not dry_run:
             _reject_subcommand(text)
@@ -74,7 +74,7 @@ def _show_progress(as_json: bool) -> None:
 
     last = read(lambda tx, _: broadcasts.latest(tx))
     if last is None:
-        raise BadSettings("There has been no broadcast; start one with `codemojex broadcast TEXT`.")
+        raise CommandError("There has been no broadcast; start one with `codemojex broadcast TEXT`.")
     state = f"{last.left:,} remaining" if last.ended_at is None else f"ended {format_minute(last.ended_at)}"
     counts = f"{last.queued:,} queued ({last.sent:,} sent, {last.failed:,} failed, {last.pending:,} pending)"
     message = f"Broadcast started {format_minute(last.asked_at)}: {counts}, {state}."
@@ -95,7 +95,7 @@ def _reject_subcommand(text: str) -> None:
     word = text.strip().lstrip("/-\N{EN DASH}\N{EM DASH}").casefold()
     for command, words in _MISTAKEN_WORDS.items():
         if word in words.split():
-            raise BadSettings(
+            raise CommandError(
                 f"{text!r} looks like a subcommand, so nothing was sent: run `codemojex {command}`, "
                 "or add --yes to send this text to every player."
             )
@@ -110,7 +110,7 @@ def _render(text: str, ru: str) -> dict[str, str]:
         code: str(texts_in(code).news(ru if code == "ru" and ru.strip() else text)) for code in LANGUAGES
     }
     if (length := max(map(len, messages.values()))) > MAX_LENGTH:
-        raise BadSettings(
+        raise CommandError(
             f"The message must be at most {MAX_LENGTH:,} characters with its footer, got {length:,}."
         )
     return messages
@@ -134,9 +134,9 @@ def _send(messages: Mapping[str, str], *, dry_run: bool, yes: bool, as_json: boo
         if not yes and sys.stdin.isatty() and sys.stdout.isatty():
             echo(preview.removesuffix("\n"))
             if not typer.confirm(f"Send to {audience}?"):
-                raise BadSettings("Nothing was sent.")
+                raise CommandError("Nothing was sent.")
         if not transact(lambda tx, now: broadcasts.begin(tx, messages, now)):
-            raise BadSettings("Another broadcast is running; cancel it with `codemojex broadcast --stop`.")
+            raise CommandError("Another broadcast is running; cancel it with `codemojex broadcast --stop`.")
         message = (
             f"Started a broadcast to {audience}. `codemojex broadcast` shows its progress; --stop cancels it."
         )

@@ -10,7 +10,8 @@ from codemojex.cli.arguments import JsonLines, Limit, valid_id
 from codemojex.cli.common import Json
 from codemojex.cli.output import show_list, show_result
 from codemojex.cli.transaction import read, transact
-from codemojex.config.settings import BadSettings, read_settings
+from codemojex.config.errors import CommandError
+from codemojex.config.settings import read_settings
 
 app = typer.Typer(help="List or close open games.", no_args_is_help=True)
 
@@ -34,5 +35,5 @@ def close(
 
     tz = read_settings().daily_tz
     if transact(lambda tx, now: end(tx, game, now, mint, tz)) is None:
-        raise BadSettings(f"Game {game} is not open, or is a daily puzzle, which cannot be closed early.")
+        raise CommandError(f"Game {game} is not open, or is a daily puzzle, which cannot be closed early.")
     show_result(as_json, f"Closed game {game}. The bot will notify its players.", game=game, closed=True)

@@ -35,6 +35,7 @@ from codemojex.cli.common import Json, load_admin_settings, load_settings
 from codemojex.cli.settings import settings as show_settings
 from codemojex.concurrency import runtime
 from codemojex.config.env_file import EnvFileError
+from codemojex.config.errors import CommandError
 from codemojex.config.settings import NAMES, BadSettings, read_settings
 from codemojex.config.sources import current_file, find_sources, using_file
 from codemojex.swarm import command
@@ -87,7 +88,7 @@ def _error_message(error: Exception) -> str | None:
     if isinstance(error, InvalidToken):
         # The library's own text quotes the token.
         return "TELEGRAM_TOKEN: Telegram rejects this token. Ask @BotFather for the current one."
-    if isinstance(error, BadSettings | EnvFileError | emq.EmqError | StoreError):
+    if isinstance(error, CommandError | EnvFileError | emq.EmqError | StoreError):
         return f"{error}{_url_location(str(error))}"
     if isinstance(error, UnicodeEncodeError):
         return f"A path or setting cannot be encoded as {error.encoding}; use UTF-8 text and a UTF-8 locale."

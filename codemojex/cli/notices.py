@@ -12,7 +12,7 @@ from codemojex.cli.arguments import JsonLines, Limit, valid_id
 from codemojex.cli.common import Json
 from codemojex.cli.output import show_json, show_list, show_result
 from codemojex.cli.transaction import read, transact
-from codemojex.config.settings import BadSettings
+from codemojex.config.errors import CommandError
 
 app = typer.Typer(help="List, drop or retry pending messages.", no_args_is_help=True)
 
@@ -71,7 +71,7 @@ def retry(
 
     ids = [word for word in which if is_valid(word)]
     if invalid := [word for word in which if word not in ids and not re.fullmatch(r"-?\d{1,16}", word)]:
-        raise BadSettings(
+        raise CommandError(
             f"{invalid[0]!r} is not a chat or notice ID; see `codemojex notices list --dropped`."
         )
     chats = [int(word) for word in which if word not in ids]

@@ -16,7 +16,7 @@ from codemojex.cli.arguments import JsonLines, Limit, PlayerId, Yes, valid_text
 from codemojex.cli.common import Json, read_admin_settings
 from codemojex.cli.output import show_list, show_result
 from codemojex.cli.transaction import read, transact
-from codemojex.config.settings import BadSettings
+from codemojex.config.errors import CommandError
 
 if TYPE_CHECKING:
     from sqlalchemy import Connection
@@ -68,9 +68,9 @@ def _identify(tx: Connection, name: str) -> int:
     matches = find_players(tx, name, 2)
     found = [player for player in matches if player.is_named(name)] or matches
     if not found:
-        raise BadSettings(f"No player matches {name!r}.")
+        raise CommandError(f"No player matches {name!r}.")
     if len(found) > 1:
-        raise BadSettings(f"Several players match {name!r}; use an ID from `codemojex player find`.")
+        raise CommandError(f"Several players match {name!r}; use an ID from `codemojex player find`.")
     return found[0].id
 
 
@@ -166,7 +166,7 @@ def forget(player: PlayerId, yes: Yes = False, as_json: Json = False) -> None:
         read_admin_settings()  # any warning about the database must precede the question
         typer.confirm(f"Permanently delete all data of player {player}?", abort=True, err=as_json)
     if not transact(record_request):
-        raise BadSettings(f"There is no player {player}.")
+        raise CommandError(f"There is no player {player}.")
     message = f"The bot will delete the data of player {player} within seconds, or at its next start."
     show_result(as_json, message, player=player, requested=True)
 
@@ -193,7 +193,7 @@ def unban(player: PlayerId, as_json: Json = False) -> None:
 
     mark = mark_of(player, read_admin_settings().token().encode())
     if not transact(lambda tx, _: access.unban(tx, player, mark)):
-        raise BadSettings(f"Player {player} is not banned.")
+        raise CommandError(f"Player {player} is not banned.")
     show_result(as_json, f"Unbanned player {player}.", player=player, banned=False, changed=True)
 
 

@@ -22,6 +22,7 @@ from codemojex.cli.output import show_json
 from codemojex.cli.redaction import redact_url
 from codemojex.concurrency import runtime
 from codemojex.config.env_file import EnvFile
+from codemojex.config.errors import CommandError
 from codemojex.config.settings import NAMES, BadSettings, Settings, read_settings, settings_file
 from codemojex.config.sources import current_file, find_sources
 
@@ -137,7 +138,7 @@ def _ask_for_token(settings: Settings) -> tuple[str, str]:
     while True:
         try:
             return _verify(settings, typer.prompt("Token (stays hidden)", hide_input=True, err=True).strip())
-        except BadSettings as error:
+        except CommandError as error:
             echo(error, err=True)
 
 

@@ -10,7 +10,7 @@ import typer
 from codemojex.cli.arguments import JsonLines, valid_text
 from codemojex.cli.output import format_time, show_result
 from codemojex.cli.transaction import read
-from codemojex.config.settings import BadSettings
+from codemojex.config.errors import CommandError
 
 
 def trace(
@@ -24,7 +24,7 @@ def trace(
 
     steps = read(lambda tx, _: trace_guess(tx, guess))
     if not steps:
-        raise BadSettings(
+        raise CommandError(
             f"There is no guess {guess!r}; `codemojex player trace NAME` lists a player's guesses."
         )
     for step in steps:

@@ -31,6 +31,7 @@ from pydantic_core import ErrorDetails, PydanticUseDefault
 from pydantic_settings import BaseSettings, PydanticBaseSettingsSource, SettingsConfigDict
 
 from codemojex.config.env_file import EnvFile, EnvFileError
+from codemojex.config.errors import CommandError
 from codemojex.config.proxy import STANDARD_NAMES, Proxy, is_loopback, standard_variables, variable_for
 from codemojex.config.sources import current_file, find_sources
 from codemojex.config.sources import settings_file as settings_file
@@ -49,7 +50,7 @@ _QUOTES = "\"'`«„“”\u2018\u2019"
 _LISTEN = re.compile(r"(?P<host>\[[0-9A-Fa-f:.]+\]|[^\s:\[\]]+):(?P<port>[0-9]{1,5})")
 
 
-class BadSettings(Exception):
+class BadSettings(CommandError):
     """A setting or argument is missing or invalid. The message names it and the fix."""
 
 

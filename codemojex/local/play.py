@@ -18,7 +18,8 @@ from pydantic import SecretStr
 from sqlalchemy import Connection
 
 from codemojex.bot.handlers import command_table
-from codemojex.config.settings import BadSettings, Settings, read_settings
+from codemojex.config.errors import CommandError
+from codemojex.config.settings import Settings, read_settings
 from codemojex.game.keyboards import DEFAULT_THEME, THEMES, Keyboard, keyboard
 from codemojex.game.pins import Slots, no_pins
 from codemojex.game.refusals import DayOver
@@ -144,7 +145,7 @@ async def play_locally(options: PlayOptions) -> int:
         The exit code, which is 0 if every guess was answered.
 
     Raises:
-        BadSettings, and anything that `codemojex.process.run.run` raises.
+        CommandError, and anything that `codemojex.process.run.run` raises.
     """
     setup = read_options(options)
     isolation = await isolating_overrides(read_settings(_env_file=None, webhook_url=None))
@@ -214,7 +215,7 @@ async def _play(
     if not started.done():
         system.cancel()
         await asyncio.gather(system, return_exceptions=True)
-        raise BadSettings("the game did not start in time; see play/play.log in CODEMOJEX_HOME")
+        raise CommandError("the game did not start in time; see play/play.log in CODEMOJEX_HOME")
     app, supervisor = started.result()
     if person is None:
         client = asyncio.create_task(_run_web_client(telegram, settings, setup, listener))
@@ -225,7 +226,7 @@ async def _play(
         # Ctrl-C stops the system, which is the normal exit for the web client. The terminal handles Ctrl-C itself.
         return client.result() if client.done() else int(not web)
     except TimeoutError:
-        raise BadSettings(f"no answer within {_ANSWER_S:g} s; see play/play.log in CODEMOJEX_HOME") from None
+        raise CommandError(f"no answer within {_ANSWER_S:g} s; see play/play.log in CODEMOJEX_HOME") from None
     finally:
         client.cancel()
         supervisor.stop()

@@ -16,7 +16,7 @@ import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
-from codemojex.config.settings import BadSettings
+from codemojex.config.errors import CommandError
 from codemojex.local.web.storage import PERSON_IDS
 from codemojex.store import sqlite
 
@@ -35,13 +35,13 @@ def locked(folder: Path) -> Iterator[None]:
     """Keep a second `play` out of ``folder``: each has its own Telegram, so replies would reach the wrong one.
 
     Raises:
-        BadSettings: another process holds the lock.
+        CommandError: another process holds the lock.
     """
     with (folder / "play.lock").open("w") as lock:
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except OSError:
-            raise BadSettings(
+            raise CommandError(
                 f"a game is already open in {folder}. "
                 "Quit it, add --ephemeral, or set CODEMOJEX_HOME to another folder."
             ) from None
@@ -55,7 +55,7 @@ def adopt(old_home: Path, home: Path) -> str | None:
         A message for the user, or None if there was nothing to do.
 
     Raises:
-        BadSettings: the old games are being played right now.
+        CommandError: the old games are being played right now.
     """
     if not (old_home / _COUNTERS).exists() or (home / _MARKER).exists():
         return None

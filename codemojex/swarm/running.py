@@ -29,7 +29,7 @@ async def swarm(options: SwarmOptions, display: Display, meanwhile: Meanwhile | 
         meanwhile: runs while players guess, unless the system is external. They keep guessing until it ends.
 
     Raises:
-        BadSettings, StoreError, emq.EmqError: the test cannot run; the message says why.
+        CommandError, StoreError, emq.EmqError: the test cannot run; the message says why.
     """
     if options.telegram is not None:
         async with aiohttp.ClientSession(timeout=aiohttp.ClientTimeout(total=30)) as session:

@@ -9,6 +9,7 @@ from typing import Any, Protocol
 
 import aiohttp
 
+from codemojex.config.errors import CommandError
 from codemojex.config.settings import BadSettings
 from codemojex.local.telegram import EventKind, Group, LocalTelegram, Message, Person
 
@@ -150,7 +151,7 @@ class RemoteSetup:
             async with self._session.request(method, f"{self._root}/{path}", json=body) as answer:
                 found = await answer.json(content_type=None)
                 if answer.status != 200:
-                    raise BadSettings(
+                    raise CommandError(
                         f"the local Telegram rejected a request: {found.get('error', answer.status)}"
                     )
                 return found

@@ -19,6 +19,7 @@ from typing import Any
 from pydantic import SecretStr
 
 from codemojex.concurrency.runtime import reduced_gc
+from codemojex.config.errors import CommandError
 from codemojex.config.settings import BadSettings, Settings, read_settings
 from codemojex.local.telegram import LocalTelegram, Options
 from codemojex.process import connections
@@ -102,11 +103,11 @@ class System:
         """Check that every process is still running.
 
         Raises:
-            BadSettings: one has exited. The message includes the end of its output.
+            CommandError: one has exited. The message includes the end of its output.
         """
         for member in self.members:
             if member.process.poll() is not None:
-                raise BadSettings(f"the {member.role} exited: {member.output()}")
+                raise CommandError(f"the {member.role} exited: {member.output()}")
 
     async def renew(self, every_s: float) -> None:
         """Replace the processes one at a time, as in a rolling restart.
@@ -139,13 +140,13 @@ class System:
         """Poll until ``done`` returns True.
 
         Raises:
-            BadSettings: a process has exited, or the wait timed out.
+            CommandError: a process has exited, or the wait timed out.
         """
         deadline = time.monotonic() + _START_TIMEOUT_S
         while not done():
             self.check()
             if time.monotonic() > deadline:
-                raise BadSettings(timeout_message)
+                raise CommandError(timeout_message)
             await asyncio.sleep(0.05)
 
     async def stop(self) -> None:
@@ -194,7 +195,7 @@ async def start(options: SwarmOptions) -> AsyncIterator[System]:
     """Start the system, wait until the bot is polling, and stop everything on exit.
 
     Raises:
-        BadSettings, emq.EmqError, StoreError: a component failed to start.
+        CommandError, emq.EmqError, StoreError: a component failed to start.
     """
     async with contextlib.AsyncExitStack() as stack:
         home = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="cmx-swarm-")))
@@ -299,7 +300,7 @@ def _make_tables(python: str, settings: Settings) -> None:
         return
     try:
         _command(python, settings, "db", "upgrade")
-    except BadSettings as error:
+    except CommandError as error:
         raise BadSettings(f"--from and --python need an installation of codemojex: {error}") from None
 
 
@@ -307,17 +308,17 @@ def _command(python: str, settings: Settings, *words: str) -> None:
     """Run a `codemojex` command, away from any settings file in the current directory.
 
     Raises:
-        BadSettings: it failed.
+        CommandError: it failed.
     """
     command = [python, "-m", "codemojex.cli.main", *words]
     process_options = _process_options(python, settings) | {"cwd": settings.home}
     try:
         done = subprocess.run(command, **process_options, capture_output=True, text=True)
     except OSError as error:
-        raise BadSettings(f"cannot run {python} ({error.strerror})") from None
+        raise CommandError(f"cannot run {python} ({error.strerror})") from None
     if done.returncode:
         last = done.stderr.strip().rpartition("\n")[2]
-        raise BadSettings(f"`codemojex {words[0]}` failed with {python} ({last})")
+        raise CommandError(f"`codemojex {words[0]}` failed with {python} ({last})")
 
 
 def _start_member(python: str, roles: tuple[str, ...], settings: Settings, *more: str) -> Member:

@@ -11,7 +11,7 @@ from collections.abc import Callable
 
 import aiohttp
 
-from codemojex.config.settings import BadSettings
+from codemojex.config.errors import CommandError
 from codemojex.local.miniapp_client import MiniAppClient
 from codemojex.local.telegram.init_data import sign
 from codemojex.swarm.miniapp.arrivals import arrivals
@@ -49,7 +49,7 @@ class AppRun(Run[AppPlayers]):
             )
             if not ramp_up.done() or not crowd.connected:
                 causes = ", ".join(crowd.failures) or "no result arrived in time"
-                raise BadSettings(f"the Mini App's players could not start playing: {causes}")
+                raise CommandError(f"the Mini App's players could not start playing: {causes}")
             ramp_up.result()
         finally:
             ramp_up.cancel()

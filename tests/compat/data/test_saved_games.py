@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from codemojex.config.settings import BadSettings
+from codemojex.config.errors import CommandError
 from codemojex.local.access import load_address
 from codemojex.local.saved_games import adopt
 from codemojex.local.telegram import LocalTelegram, Message
@@ -165,7 +165,7 @@ def test_adopt_copies_web_state_when_the_games_are_in_an_external_database(home)
 def test_adopt_refuses_while_the_old_release_is_playing(home):
     with (home / "play.lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        with pytest.raises(BadSettings):
+        with pytest.raises(CommandError):
             adopt(home, home)
 
     assert not (home / "play").exists()
