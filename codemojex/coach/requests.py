@@ -12,7 +12,8 @@ from functools import partial
 import structlog
 
 import emq
-from codemojex.concurrency.retry import should_log, sleep_unless_stopped
+from codemojex.concurrency.outages import OutageLog
+from codemojex.concurrency.retry import sleep_unless_stopped
 from codemojex.play.aids import coaching
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store.engine import Store, StoreDown
@@ -47,21 +48,16 @@ class CoachRequests:
 
     async def run(self) -> None:
         """Enqueue requests until `stop` is called. The loop keeps running through outages."""
-        failures = 0
+        outages = OutageLog(
+            "coach requests delayed: a server is unavailable",
+            event_key="coach.server_unavailable",
+            log=log,
+            errors=(StoreDown, emq.EmqError),
+        )
         while not self._stop.is_set():
             self._wakeup.clear()
-            try:
+            with outages:
                 await self._enqueue_pending()
-                failures = 0
-            except (StoreDown, emq.EmqError) as error:
-                failures += 1
-                if should_log(failures):
-                    log.warning(
-                        "coach requests delayed: a server is unavailable",
-                        event_key="coach.server_unavailable",
-                        error=str(error),
-                        times=failures,
-                    )
             await sleep_unless_stopped(self._wakeup, _POLL_INTERVAL_S)
 
     async def _enqueue_pending(self) -> None:
