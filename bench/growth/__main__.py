@@ -86,7 +86,8 @@ async def _sections(rounds: int, limit: int) -> AsyncIterator[str]:
 
 
 def _up_to(limit: int, sizes: Sequence[int]) -> list[int]:
-    return [size for size in sizes if size <= limit]
+    """Return the sizes up to ``limit``, and at least the smallest."""
+    return [size for size in sizes if size <= max(limit, min(sizes))]
 
 
 def _parse_args() -> argparse.Namespace:
