@@ -50,7 +50,7 @@ class Workload:
         self.store = store
         self._players = Players(store)
         self._leaving = itertools.count(2)
-        self._outbox = Outbox(store, texts_in, Clock(), NotifierOptions())
+        self._outbox = Outbox(store, texts_in, Clock(), NotifierOptions(tz="UTC"))
 
     def steps(self) -> list[Work]:
         """Return every step to measure, except the audit."""

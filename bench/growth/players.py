@@ -45,7 +45,7 @@ class Players:
         bot._bot_user = User(7_000_000_001, "codemojex", True, username="codemojex_bot")
         limits = Limits(alone=1_000_000, per_second=1_000.0, burst=1_000)
         defaults = RequestedOptions(Level.HARD, Mode.CLASSIC)
-        rules = Rules(limits, emq.mint, random.Random(1), defaults, acts_per_second=1.0)
+        rules = Rules(limits, emq.mint, random.Random(1), defaults, acts_per_second=1.0, tz="UTC")
         after = AfterCommit(admitted, _ignore, _ignore, lambda: None, lambda: None)
         self._intake = Intake(Runner(store, rules, after), bot)
         self._numbers = itertools.count(1)

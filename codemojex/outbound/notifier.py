@@ -157,13 +157,13 @@ class Notifier:
         store: Store,
         bot: Bot,
         texts_for: TextsByLanguage,
-        options: NotifierOptions | None = None,
+        options: NotifierOptions,
         clock: Clock | None = None,
         shared: SharedBudgets | None = None,
     ) -> None:
         """Create a notifier. ``shared`` is None if no other process sends with this bot's token."""
         self.counts = NoticeCounts()
-        self._options = options = options or NotifierOptions()
+        self._options = options
         self._clock = clock = clock or Clock()
         self._schedule = ChatSchedule(options.budgets, options.max_chats, rng=options.rng)
         self._telegram = Outage("Telegram", options.rng)

@@ -37,5 +37,5 @@ class NotifierOptions:
     poll_interval_s: float = 5.0
     grace_s: float = 8.5
     rng: Callable[[], float] = random.random
-    tz: str = "UTC"
+    tz: str = field(kw_only=True)
     app_links: AppLinks | None = None

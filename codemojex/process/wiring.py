@@ -156,7 +156,7 @@ class App:
         reconciler = Reconciler(self.store, self.guess_lanes, wakeups, self.announce)
         retention = RetentionTimes.of(settings)
         intervals = SweepIntervals(
-            settings.sweep_seconds, settings.sweep_after_seconds, settings.daily_tz, retention
+            settings.sweep_seconds, settings.sweep_after_seconds, retention, tz=settings.daily_tz
         )
         opening = AutoStartConfig(self.overrides.defaults, self.limits, self.overrides.rng)
         self.sweeper = Sweeper(

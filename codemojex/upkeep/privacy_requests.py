@@ -57,7 +57,7 @@ class PrivacyWorker:
         store: Store,
         announce: Callable[[Sequence[NoticeRef]], None],
         mark: Callable[[int], str],
-        tz: str = "UTC",
+        tz: str,
         clock: Callable[[], datetime] = machine_time,
     ) -> None:
         self._store = store

@@ -62,7 +62,7 @@ class SweepIntervals:
 
     every_s: float = 5.0
     after_s: float = 20.0
-    tz: str = "UTC"
+    tz: str = field(kw_only=True)
     kept: RetentionTimes = field(default_factory=RetentionTimes)
 
 

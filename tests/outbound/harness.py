@@ -44,7 +44,7 @@ def max_jitter() -> float:
     return 1.0
 
 
-OPTIONS = NotifierOptions(budgets=UNLIMITED, grace_s=2.0, rng=max_jitter)
+OPTIONS = NotifierOptions(budgets=UNLIMITED, grace_s=2.0, rng=max_jitter, tz="UTC")
 
 
 class ManualClock(Clock):

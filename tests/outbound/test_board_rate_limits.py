@@ -68,7 +68,7 @@ async def test_sixty_guesses_are_coalesced_into_a_few_edits_without_delaying_oth
     clock_start, refs = harness.clock.at_s, []
     edited_at: list[float] = []
 
-    async with harness.running(NotifierOptions()) as notifier:
+    async with harness.running(NotifierOptions(tz="UTC")) as notifier:
         # Twelve guesses a second, for five seconds.
         for n in range(60):
             symbols = WRONG[n]
@@ -119,7 +119,7 @@ async def test_a_lone_guess_in_a_quiet_group_gets_a_reaction(harness: Harness) -
 async def test_reactions_are_skipped_when_the_rate_limit_has_no_room(harness: Harness) -> None:
     ada = await harness.person()
     group, match = await shown_match(harness, [ada])
-    options = NotifierOptions(budgets=Budgets())
+    options = NotifierOptions(budgets=Budgets(), tz="UTC")
     guesses = [await ada.say(group, "/guess") for _ in range(4)]
 
     async with harness.running(options) as notifier:

@@ -88,7 +88,7 @@ async def test_claimed_result_is_delivered_if_the_group_migrates_meanwhile(harne
 async def test_rate_limit_of_a_group_carries_over_to_its_new_id(harness: Harness) -> None:
     ada = await harness.person()
     group, _ = await group_match(harness, [ada], supergroup=False)
-    options = NotifierOptions(budgets=Budgets())
+    options = NotifierOptions(budgets=Budgets(), tz="UTC")
     markup = {"inline_keyboard": [[{"text": "Go", "callback_data": "go"}]]}  # prevents merging
     before = await harness.write_texts([(group.id, f"line {n}") for n in range(4)], markup=markup)
 
@@ -114,7 +114,7 @@ async def test_rate_limit_of_a_group_carries_over_to_its_new_id(harness: Harness
 async def test_a_group_that_removed_the_bot_is_unreachable_until_the_bot_is_back(harness: Harness) -> None:
     ada, bo = await harness.person("Ada"), await harness.person("Bo")
     group, match = await shown_match(harness, [ada, bo])
-    harness.clock.advance(86_400 * 3)  # the makers' clock runs ahead of the desk's
+    harness.clock.advance(86_400 * 3)  # past the date of the updates that `makers` stored
     group.remove_bot()
     refs = [*await match.guess(NEAR, ada), await harness.write_text(group.id, "hello")]
 

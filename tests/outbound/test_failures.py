@@ -165,7 +165,7 @@ async def test_a_server_error_delays_no_other_chat_while_a_send_is_held(harness:
 
 
 def test_timeouts_outlast_a_send_that_telegram_holds() -> None:
-    options = NotifierOptions()
+    options = NotifierOptions(tz="UTC")
     assert 2 * MAX_HOLD_S <= options.send_timeout_s <= options.claim_timeout_s - 5
     assert MAX_HOLD_S < options.grace_s < NOTIFIER_GRACE_S < _FORCED_EXIT_S < 10
 
@@ -563,7 +563,7 @@ async def test_unexpected_error_in_one_chat_does_not_stop_delivery_to_others(
     monkeypatch.setattr(players, "mark_unreachable", unreachable)
     first = await harness.write_text(ada.id, "hello Ada")
 
-    async with harness.running(NotifierOptions(budgets=OPTIONS.budgets, parallel=1)) as notifier:
+    async with harness.running(NotifierOptions(budgets=OPTIONS.budgets, parallel=1, tz="UTC")) as notifier:
         await until(lambda: harness.attempts(ada.id) == 1)
 
         prompt = await harness.write_text(bo.id, "hello Bo")

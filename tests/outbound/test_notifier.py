@@ -131,7 +131,7 @@ async def test_claim_asks_for_a_recheck_while_another_notifier_is_sending(harnes
 
 async def test_all_chats_are_served_when_there_are_more_than_fit_in_memory(harness: Harness) -> None:
     people = [await harness.person(f"P{n}") for n in range(12)]
-    options = NotifierOptions(budgets=OPTIONS.budgets, max_chats=3, parallel=2)
+    options = NotifierOptions(budgets=OPTIONS.budgets, max_chats=3, parallel=2, tz="UTC")
 
     async with harness.running(options) as notifier:
         refs = await harness.write_texts([(person.id, "hello") for person in people])
@@ -155,7 +155,7 @@ async def test_many_chats_share_their_transactions(harness: Harness) -> None:
 
 async def test_private_chat_gets_three_messages_at_once_and_then_one_a_second(harness: Harness) -> None:
     ada = await harness.person()
-    options = NotifierOptions(budgets=Budgets())
+    options = NotifierOptions(budgets=Budgets(), tz="UTC")
     markup = {"inline_keyboard": [[{"text": "Go", "callback_data": "go"}]]}  # prevents merging
     refs = await harness.write_texts([(ada.id, f"line {n}") for n in range(5)], markup=markup)
 
@@ -181,7 +181,7 @@ async def test_all_chats_together_stay_below_the_ceiling(harness: Harness) -> No
         return sum(len(harness.sent_to(person.id)) for person in people)
 
     rate = SendRate(per_second=16.0, burst=2)
-    options = NotifierOptions(Budgets(overall=rate))
+    options = NotifierOptions(Budgets(overall=rate), tz="UTC")
 
     async with harness.running(options):
         await until(lambda: sent_count() == rate.burst)
@@ -198,7 +198,7 @@ async def test_backlog_in_one_chat_delays_another_by_at_most_one_message(harness
     backlog = await harness.write_texts([(ada.id, f"line {n}") for n in range(20)], markup=markup)
     lone = await harness.write_text(bo.id, "hello")
 
-    async with harness.running(NotifierOptions(budgets=OPTIONS.budgets, parallel=1)):
+    async with harness.running(NotifierOptions(budgets=OPTIONS.budgets, parallel=1, tz="UTC")):
         await harness.wait_settled(lone, *backlog)
 
     order = [request.chat_id for request in harness.tg.requests if request.method == "sendMessage"]
@@ -225,7 +225,7 @@ async def test_stop_finishes_the_message_in_flight_and_leaves_the_rest_pending(h
 async def test_stop_returns_after_the_grace_period_while_telegram_hangs(harness: Harness) -> None:
     ada = await harness.person()
     harness.tg.hang("sendMessage")
-    notifier = harness.notifier(NotifierOptions(budgets=OPTIONS.budgets, grace_s=0.05))
+    notifier = harness.notifier(NotifierOptions(budgets=OPTIONS.budgets, grace_s=0.05, tz="UTC"))
     ref = await harness.write_text(ada.id, "in flight")
     run = asyncio.create_task(notifier.run())
     await until(lambda: harness.has_claim(ada.id))

@@ -41,7 +41,7 @@ async def test_quick_taps_are_coalesced_and_the_result_does_not_wait(harness: Ha
     ada = await harness.person()
     match = await solo_match(harness, ada)
 
-    async with harness.running(NotifierOptions()) as notifier:
+    async with harness.running(NotifierOptions(tz="UTC")) as notifier:
         card = await match.refresh()
         assert card is not None
         await deliver_now(harness, notifier, card)

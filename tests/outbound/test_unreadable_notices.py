@@ -42,7 +42,7 @@ def sweeper(harness):
         harness.observer,
         UnreachableLanes(),
         lambda refs: None,
-        SweepIntervals(),
+        SweepIntervals(tz="UTC"),
         NoOpReconciler(),
         harness.clock.now,
     )

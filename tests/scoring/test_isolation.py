@@ -111,7 +111,12 @@ async def test_game_that_cannot_be_settled_does_not_stop_the_sweep(store, monkey
 
     monkeypatch.setattr(settlement, "settle", fail)
     sweeper = Sweeper(
-        store, UnreachableLanes(), lambda refs: None, SweepIntervals(), NoOpReconciler(), lambda: LATER
+        store,
+        UnreachableLanes(),
+        lambda refs: None,
+        SweepIntervals(tz="UTC"),
+        NoOpReconciler(),
+        lambda: LATER,
     )
 
     with pytest.raises(ValueError, match="a corrupt row"):

@@ -91,7 +91,7 @@ async def test_sweep_requeues_a_paused_players_lost_guess_only_after_resume(
         await lanes.pause(ADA.id)
         await admit_and_enqueue(table, lanes, ADA, BO)
         sweeper = Sweeper(
-            store, lanes, lambda refs: None, SweepIntervals(), NoOpReconciler(), lambda: table.at(60)
+            store, lanes, lambda refs: None, SweepIntervals(tz="UTC"), NoOpReconciler(), lambda: table.at(60)
         )
         stamps = [row.enqueued_at for row in await table.guesses()]
         admin = conn.queue(queue).admin
@@ -144,7 +144,12 @@ async def test_sweep_settles_games_while_the_queue_is_unreachable(store: Store) 
     lost = await open_table(store, (BO,))
     await lost.guess(MISS, BO)
     sweeper = Sweeper(
-        store, UnreachableLanes(), lambda refs: None, SweepIntervals(), NoOpReconciler(), lambda: LATER
+        store,
+        UnreachableLanes(),
+        lambda refs: None,
+        SweepIntervals(tz="UTC"),
+        NoOpReconciler(),
+        lambda: LATER,
     )
 
     with pytest.raises(emq.NotSent):

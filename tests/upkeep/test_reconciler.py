@@ -72,7 +72,12 @@ class Harness:
     async def sweep(self) -> None:
         """Run one sweep with a new sweeper, so that every step is due."""
         await Sweeper(
-            self.store, self.lanes, self.woken.extend, SweepIntervals(), self.reconciler, lambda: LATER
+            self.store,
+            self.lanes,
+            self.woken.extend,
+            SweepIntervals(tz="UTC"),
+            self.reconciler,
+            lambda: LATER,
         ).once()
 
     async def snapshot(self) -> tuple[object, ...]:
@@ -283,7 +288,7 @@ async def test_orphaned_job_is_enqueued_again_by_the_next_sweep(harness: Harness
         harness.store,
         harness.lanes,
         harness.woken.extend,
-        SweepIntervals(),
+        SweepIntervals(tz="UTC"),
         harness.reconciler,
         lambda: LATER,
     )

@@ -77,7 +77,7 @@ async def test_the_coach_answers_once_and_does_not_give_up(store, valkey_url, qu
 async def test_an_export_is_written_once(store, script):
     await open_table(store)
     await store.transact(lambda tx: requests.ask(tx, Request(ADA.id, RequestKind.EXPORT), T0))
-    worker = PrivacyWorker(store, ignore, str)
+    worker = PrivacyWorker(store, ignore, str, "UTC")
 
     with FaultyCommits(store, script):
         for _ in range(len(script) + 1):
@@ -95,7 +95,7 @@ async def test_a_broadcast_is_queued_once(store, valkey_url, queue, fault):
     async with await emq.connect(valkey_url) as conn:
         lanes = GuessLanes(conn, queue)
         reconciler = Reconciler(store, lanes, conn.queue(f"{queue}.notify"), ignore)
-        sweeper = Sweeper(store, lanes, ignore, SweepIntervals(), reconciler, lambda: T0)
+        sweeper = Sweeper(store, lanes, ignore, SweepIntervals(tz="UTC"), reconciler, lambda: T0)
         with FaultyCommits(store, fault * 100), pytest.raises(StoreDown):
             await sweeper.once()
         await sweeper.once()

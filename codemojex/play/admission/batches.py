@@ -73,19 +73,19 @@ class BatchSnapshot:
 
     senders: Mapping[int, SenderState] = field(default_factory=dict)
     rooms: Mapping[int | str, AnyRow] = field(default_factory=dict)
-    tz: str = "UTC"
+    tz: str = field(kw_only=True)
     returning: bool = False
 
     @classmethod
     def of(cls, tx: Connection, messages: Collection[PlainMessage], tz: str) -> BatchSnapshot:
         """Read the snapshot in a constant number of statements, and lock the senders' rows."""
         if not messages:
-            return cls()
+            return cls(tz=tz)
         people = {message.person.id for message in messages}
         known = senders(tx, people, lock=True)
         days = {sender.daily for sender in known.values() if sender.daily is not None}
         rooms = _load_rooms(tx, {message.chat.id for message in messages}, days)
-        return cls(known, rooms, tz, len(known) < len(people) and pseudonyms.any_progress(tx))
+        return cls(known, rooms, len(known) < len(people) and pseudonyms.any_progress(tx), tz=tz)
 
     def read(self, message: PlainMessage) -> Reading:
         """Return the guess that a message submits, or the reason why it submits none here."""

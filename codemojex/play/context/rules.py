@@ -39,7 +39,7 @@ class Rules:
     defaults: RequestedOptions = field(default_factory=RequestedOptions)
     fixed_secret: tuple[str, ...] | None = None
     clock: Callable[[], datetime] = machine_time
-    tz: str = "UTC"
+    tz: str = field(kw_only=True)
     acts_per_second: float = 0.0
     boards: dict[tuple[int, bool], SharedBoard] = field(default_factory=dict, repr=False)
     key: bytes = field(default_factory=lambda: secrets.token_bytes(32), repr=False)

@@ -121,7 +121,7 @@ async def test_four_notifiers_stay_below_one_ceiling(harness: Harness, real_serv
     harness.tg._api.budgets = TelegramBudgets(time.time, global_limit=30)
 
     async with shared_limits(real_server_url, 4, harness.bot.id) as processes:
-        options = NotifierOptions(Budgets(overall=SendRate.smooth(25)))
+        options = NotifierOptions(Budgets(overall=SendRate.smooth(25)), tz="UTC")
         notifiers = [harness.notifier(options, clock=Clock(), shared=each) for each in processes]
         async with run_notifiers(*notifiers):
             await harness.wait_settled(*refs)

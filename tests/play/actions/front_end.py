@@ -40,7 +40,9 @@ def new_runner(store, dispatched, **rules):
         requests=lambda: dispatched.calls.append("requests"),
     )
     return Runner(
-        store, Rules(Limits(per_second=0), emq.mint, random.Random(7), clock=lambda: T0, **rules), after
+        store,
+        Rules(Limits(per_second=0), emq.mint, random.Random(7), clock=lambda: T0, **{"tz": "UTC"} | rules),
+        after,
     )
 
 

@@ -294,7 +294,7 @@ async def _request(store, kind, person=ZED):
         requests.ask(tx, Request(player.id, kind, "You are forgotten."), LATER)
 
     await store.transact(ask)
-    return PrivacyWorker(store, lambda _: None, lambda id: mark_of(id, b"key"), clock=lambda: LATER)
+    return PrivacyWorker(store, lambda _: None, lambda id: mark_of(id, b"key"), "UTC", lambda: LATER)
 
 
 async def test_long_history_is_completely_forgotten_in_batches(store, monkeypatch):
@@ -319,7 +319,7 @@ async def test_another_worker_resumes_an_interrupted_request(store):
     await first.once()
     assert len(await rows(store, schema.requests)) == 1
 
-    second = PrivacyWorker(store, lambda _: None, lambda id: mark_of(id, b"key"), clock=lambda: LATER)
+    second = PrivacyWorker(store, lambda _: None, lambda id: mark_of(id, b"key"), "UTC", lambda: LATER)
     await second.once()
 
     assert await rows(store, schema.requests) == []
