@@ -83,7 +83,7 @@ UV := $(BIN)/uv --quiet
 PINS_TEST := tests/security/test_dependencies.py::test_installed_packages_match_the_pins
 
 test-lowest: $(VENV)/tests ## Run the quick tests and flows on the lowest dependency versions that pyproject.toml allows.
-	@$(UV) venv --clear --python $(BIN)/python build/$@
+	@$(UV) venv --clear --python $(or $(WITH),$(BIN)/python) build/$@
 	@$(UV) pip install --python build/$@ --resolution lowest-direct -r pyproject.toml --all-extras -e .
 	@build/$@/bin/python $(QUICK_TESTS_AND_FLOWS) --deselect $(PINS_TEST) $(ARGS)
 

@@ -54,7 +54,8 @@ class Echo:
 
     async def connect(self, data=b""):
         client = Client(*await asyncio.open_connection(*self.server.listener.address))
-        self._stack.callback(client.writer.transport.abort)
+        # Keep the writer alive: recent Pythons close the connection when they collect it.
+        self._stack.callback(lambda: client.writer.transport.abort())
         client.writer.write(data)
         return client
 
