@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import contextlib
+import os
+import signal
 import subprocess
 import time
 from collections.abc import AsyncIterator, Iterator
@@ -74,11 +76,15 @@ def chromium_address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
         f"--user-data-dir={folder}",
         "about:blank",
     ]
-    with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
+    # The executable may be a script that starts the browser as its child, so the whole group is stopped.
+    with subprocess.Popen(
+        command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, process_group=0
+    ) as process:
         try:
             yield _wait_for_devtools(folder / "DevToolsActivePort", process)
         finally:
-            process.terminate()
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(process.pid, signal.SIGTERM)
 
 
 def _wait_for_devtools(file: Path, process: subprocess.Popen[bytes]) -> str:
