@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 from functools import lru_cache
-from typing import Any
+from typing import Any, TypeVar
 
 from codemojex.game.keyboards import Keyboard
 from codemojex.game.modes import Mode
 from codemojex.game.refusals import GameRefused, GuessRefused
+from codemojex.play.outbox import kinds
 from codemojex.play.people.languages import SCREEN_READER_SUFFIX, language_for
 from codemojex.texts import coach, daily, endings, refusals, reminders, results
 from codemojex.texts.boards import BoardTexts
@@ -31,6 +32,15 @@ from codemojex.texts.sharing import SharingTexts
 from codemojex.texts.suggestions import SuggestionTexts
 
 DEFAULT = "en"
+
+_Rendered = TypeVar("_Rendered")
+
+
+def _for_kind(
+    kind: kinds.Kind[kinds.Payload], render: Callable[[kinds.Payload], _Rendered]
+) -> tuple[str, Callable[[Any], _Rendered]]:
+    """Pair a kind's name with its renderer, so that mypy checks the fields that the renderer reads."""
+    return kind.name, render
 
 
 class Texts(
@@ -55,49 +65,61 @@ class Texts(
         super().__init__(language(DEFAULT) if loaded_language is None else loaded_language)
         lang = self._language
         self._screen_reader = screen_reader_for(lang) if in_words else None
-        self._notices: Mapping[str, Callable[[Mapping[str, Any]], Html]] = {
-            "text": lambda data: Html(data["text"]),
-            "picture": lambda data: Html(data["text"]),
-            "result": lambda data: results.result(lang, data),
-            "safe": lambda data: lang.say("guess-safe", data["guesses"]),
-            "late": lambda data: results.late(lang, data),
-            "ended": lambda data: endings.ended(lang, data),
-            "hint": lambda data: self.hint(
-                data["symbol"],
-                data["left"],
-                Mode(data.get("mode", Mode.CLASSIC)),
-                in_group=data.get("in_group", False),
-            ),
-            "vote": self._vote,
-            "joined": lambda data: self.member_joined(
-                data["name"], data["id"], data.get("here", 0), data.get("awaits")
-            ),
-            "left": lambda data: self.member_left(data["name"], data["id"]),
-            "put_out": lambda _: self.removed_from_room(),
-            "in_daily": lambda _: self.in_daily(),
-            "duel": self.duel,
-            "rematch": self.rematch_offered,
-            "rematch_sent": self.rematch_sent,
-            "daily_done": lambda data: daily.done(lang, data),
-            "coach_helps": lambda data: coach.tip(lang, data),
-            "coach_reviews": lambda data: coach.review(lang, data),
-            "coach_waits": lambda _: lang.say("coach-waits"),
-            "coach_fails": lambda _: lang.say("coach-fails"),
-            "remind_ask": lambda data: self.remind_ask(data["at"]),
-            "reminder": lambda data: reminders.reminder(lang, data),
-            "ranked": lambda data: self.ranked(data["rating"]),
-            "document": lambda data: self.exported(data.get("part"), more=data.get("more", False)),
-        }
-        self._buttons: Mapping[str, Callable[[Mapping[str, Any]], dict[str, Any] | None]] = {
-            "daily_done": self.daily_done_buttons,
-            "coach_reviews": lambda _: self.review_buttons(),
-            "remind_ask": lambda _: self.remind_ask_buttons(),
-            "reminder": lambda _: self.reminder_buttons(),
-            "ranked": lambda _: self.ranked_buttons(),
-            "vote": self.vote_button,
-            "joined": lambda data: self.member_joined_button(data.get("awaits")),
-            "put_out": lambda _: self.step_buttons("new", "daily"),
-        }
+        self._notices = dict(
+            [
+                _for_kind(kinds.TEXT, lambda data: Html(data["text"])),
+                _for_kind(kinds.PICTURE, lambda data: Html(data["text"])),
+                _for_kind(kinds.RESULT, lambda data: results.result(lang, data)),
+                _for_kind(kinds.SAFE, lambda data: lang.say("guess-safe", data["guesses"])),
+                _for_kind(kinds.LATE, lambda data: results.late(lang, data)),
+                _for_kind(kinds.ENDED, lambda data: endings.ended(lang, data)),
+                _for_kind(
+                    kinds.HINT,
+                    lambda data: self.hint(
+                        data["symbol"],
+                        data["left"],
+                        Mode(data.get("mode", Mode.CLASSIC)),
+                        in_group=data.get("in_group", False),
+                    ),
+                ),
+                _for_kind(kinds.VOTE, self._vote),
+                _for_kind(
+                    kinds.JOINED,
+                    lambda data: self.member_joined(
+                        data["name"], data["id"], data.get("here", 0), data.get("awaits")
+                    ),
+                ),
+                _for_kind(kinds.LEFT, lambda data: self.member_left(data["name"], data["id"])),
+                _for_kind(kinds.PUT_OUT, lambda _: self.removed_from_room()),
+                _for_kind(kinds.IN_DAILY, lambda _: self.in_daily()),
+                _for_kind(kinds.DUEL, self.duel),
+                _for_kind(kinds.REMATCH, self.rematch_offered),
+                _for_kind(kinds.REMATCH_SENT, self.rematch_sent),
+                _for_kind(kinds.DAILY_DONE, lambda data: daily.done(lang, data)),
+                _for_kind(kinds.COACH_HELPS, lambda data: coach.tip(lang, data)),
+                _for_kind(kinds.COACH_REVIEWS, lambda data: coach.review(lang, data)),
+                _for_kind(kinds.COACH_WAITS, lambda _: lang.say("coach-waits")),
+                _for_kind(kinds.COACH_FAILS, lambda _: lang.say("coach-fails")),
+                _for_kind(kinds.REMIND_ASK, lambda data: self.remind_ask(data["at"])),
+                _for_kind(kinds.REMINDER, lambda data: reminders.reminder(lang, data)),
+                _for_kind(kinds.RANKED, lambda data: self.ranked(data["rating"])),
+                _for_kind(
+                    kinds.DOCUMENT, lambda data: self.exported(data.get("part"), more=data.get("more", False))
+                ),
+            ]
+        )
+        self._buttons = dict(
+            [
+                _for_kind(kinds.DAILY_DONE, self.daily_done_buttons),
+                _for_kind(kinds.COACH_REVIEWS, lambda _: self.review_buttons()),
+                _for_kind(kinds.REMIND_ASK, lambda _: self.remind_ask_buttons()),
+                _for_kind(kinds.REMINDER, lambda _: self.reminder_buttons()),
+                _for_kind(kinds.RANKED, lambda _: self.ranked_buttons()),
+                _for_kind(kinds.VOTE, self.vote_button),
+                _for_kind(kinds.JOINED, lambda data: self.member_joined_button(data.get("awaits"))),
+                _for_kind(kinds.PUT_OUT, lambda _: self.step_buttons("new", "daily")),
+            ]
+        )
 
     @property
     def in_words(self) -> bool:
@@ -133,10 +155,10 @@ class Texts(
         Args:
             game_id: the game that the notice is about.
         """
-        if kind == "ended":
+        if kind == kinds.ENDED.name:
             share = self.share_buttons(data.get("day") or game_id)
             return endings.buttons(self._language, data, share)
-        if kind in ("duel", "rematch"):
+        if kind in (kinds.DUEL.name, kinds.REMATCH.name):
             return self.rematch_button(kind, data, game_id)
         render = self._buttons.get(kind)
         return None if render is None else render(data)
@@ -171,7 +193,7 @@ class Texts(
 
     def _vote(self, data: Mapping[str, Any]) -> Html:
         count = self.vote(data["votes"], data["needed"])
-        if "name" not in data:
+        if "name" not in data:  # an earlier release wrote it
             return count
         voter = self._say("vote-named", name=self.name(data["name"], data["player_id"]))
         return Html(f"{voter}\n{count}")

@@ -2,12 +2,42 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from pathlib import Path
-from typing import get_type_hints
+from typing import get_args, get_origin, get_type_hints, is_typeddict
 
 import codemojex
 from codemojex.play.outbox import kinds, version_0_2
 from codemojex.texts import texts_in
+
+# The text fields of payloads that are known not to be a player's name. `text` is a whole, rendered message.
+NOT_NAMES = {
+    "best", "code", "commitment", "day", "days", "level", "misplaced", "mode", "nonce", "out", "packed", "reason",
+    "room", "secret", "symbol", "symbols", "text", "today",
+}  # fmt: skip
+
+
+def text_fields(hint, field=None):
+    """Yield the fields of a payload type that hold text, at any depth."""
+    if hint is str:
+        yield field
+    elif is_typeddict(hint):
+        for name, inner in get_type_hints(hint).items():
+            yield from text_fields(inner, name)
+    elif get_origin(hint) is not Mapping:
+        for inner in get_args(hint):
+            yield from text_fields(inner, field)
+
+
+def test_every_text_field_is_declared_as_a_name_or_known_not_to_be_one():
+    undeclared = {
+        f"{kind.name}.{field}"
+        for kind in kinds.KINDS.values()
+        for field in set(text_fields(kind.payload)) - NOT_NAMES - set(kind.name_fields)
+    }
+
+    # If a new field holds a player's name, add it to its kind's `name_fields`; `/privacy forget` then erases it.
+    assert undeclared == {"document.name"}  # the name of a file
 
 
 def test_every_kind_has_a_renderer():
