@@ -1,4 +1,4 @@
-"""Access control for the local servers: require the token from their address, and refuse other sites' pages.
+"""Access control for the local servers: require the token in the URL path, and refuse cross-origin requests.
 
 Any user of the machine can connect to loopback, and any web page can send requests there. Neither knows the token, and
 a foreign page's requests carry a different Origin or Host.
@@ -85,7 +85,7 @@ class Address:
 
 
 def load_address(path: Path | None) -> Address:
-    """Load the address saved in ``path``. Return a new one if the file is missing, invalid or open to other users."""
+    """Load the address saved in ``path``. Return a new one if the file is missing, invalid or accessible to others."""
     if path is None:
         return Address.generate()
     try:

@@ -54,7 +54,7 @@ class ApiError(Exception):
     Attributes:
         response: the whole response.
         status: the HTTP status.
-        reason: the API's stable name for the cause, like ``already_tried``. Empty if the body is not an API error.
+        reason: the API's stable error code, like ``already_tried``. Empty if the body is not an API error.
         message: the text for the player.
         retry_after_s: the ``Retry-After`` header, or 0.
     """
@@ -75,7 +75,7 @@ class ApiError(Exception):
 
     @property
     def final(self) -> bool:
-        """Whether sending the request again cannot help."""
+        """Whether the error is permanent, so that a retry cannot succeed."""
         return self.status != HTTPStatus.TOO_MANY_REQUESTS and self.status < HTTPStatus.INTERNAL_SERVER_ERROR
 
 
@@ -87,16 +87,16 @@ def open_http() -> aiohttp.ClientSession:
 
 
 class MiniAppClient:
-    """One player's access to the API.
+    """A Mini App API client that is authenticated as one player.
 
     Args:
         http: the connection pool, from `open_http`. The caller closes it.
-        url: the address of the page.
+        url: the base URL of the Mini App.
         init_data: the signed launch data. None sends no ``Authorization`` header.
         retry_s: how long to keep retrying after a network error, a timeout, 429 or 5xx. 0 never retries.
 
     Attributes:
-        retries: the number of requests sent again and streams reopened so far.
+        retries: the number of request retries and stream reconnections so far.
     """
 
     def __init__(
@@ -148,13 +148,13 @@ class MiniAppClient:
             self.retries += 1
 
     async def guess(self, game_id: int, symbols: Iterable[str], key: str | None = None) -> Any:
-        """Submit a guess under one idempotency key, by default a new one, and return its receipt."""
+        """Submit a guess and return its receipt. Retries reuse the idempotency ``key``, which is random by default."""
         headers = {"Idempotency-Key": key or secrets.token_urlsafe(12)}
         return await self.call("POST", f"api/games/{game_id}/guesses", {"symbols": list(symbols)}, headers)
 
     @contextlib.asynccontextmanager
     async def stream(self, game_id: int | None = None) -> AsyncIterator[AsyncIterator[StreamEvent]]:
-        """Open one event stream for the duration of the block. Its events end when the server closes it.
+        """Open one event stream for the duration of the block. Iteration ends when the server closes it.
 
         Raises:
             ApiError: the API refused to open the stream.
@@ -170,7 +170,7 @@ class MiniAppClient:
         """Yield events, reopening the stream whenever it ends. Wrap the call in `contextlib.aclosing`.
 
         Raises:
-            ApiError, aiohttp.ClientError, TimeoutError: as in `call`, counting from the last event.
+            ApiError, aiohttp.ClientError, TimeoutError: as in `call`, but each event restarts the ``retry_s`` period.
         """
         backoff = _Backoff(self._retry_s)
         while True:

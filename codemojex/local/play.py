@@ -56,7 +56,7 @@ _LOCALE_VARIABLES = ("LC_ALL", "LC_MESSAGES", "LANG")
 
 
 class CurrentGame:
-    """Tracks the game that a person's guesses go to, and the person's language."""
+    """Tracks the game that a person is currently playing, and the person's language."""
 
     def __init__(self, app: App, person: Person, board: Keyboard) -> None:
         self._app = app
@@ -76,7 +76,7 @@ class CurrentGame:
         return current
 
     def keys(self) -> list[Key]:
-        """Return (letter, emoji, name) for each symbol of the running game, or of the next one."""
+        """Return (letter, emoji, name) for each symbol of the running game, or of the next game if none is running."""
         return assign_letters(self._board.chars, self.words())
 
     def pins(self) -> Slots:
@@ -157,7 +157,7 @@ async def play_locally(options: PlayOptions) -> int:
         app_url = (
             f"http://{app_listen}/" if options.web else None
         )  # only the web client can show the Mini App
-        # The web client has groups, where the bot must see plain guesses, so privacy mode is off for it.
+        # Turn privacy mode off for the web client, because the bot must see guesses typed in its group chats.
         async with _running_telegram(
             home, Options(privacy=not options.web, main_web_app=app_url)
         ) as telegram:
@@ -298,7 +298,7 @@ async def _wait_until_idle(telegram: LocalTelegram, app: wiring.App, current: Cu
         # Poll, because no single signal covers Telegram, the queue and the database.
         while await _busy(telegram, app):  # noqa: ASYNC110
             await asyncio.sleep(0.01)
-        await current.refresh()  # the next line's letters must refer to any game that this line started
+        await current.refresh()  # if this input started a game, the next input must use that game's letters
 
 
 async def _busy(telegram: LocalTelegram, app: wiring.App) -> bool:
@@ -307,7 +307,7 @@ async def _busy(telegram: LocalTelegram, app: wiring.App) -> bool:
 
 @contextlib.contextmanager
 def _home_folder(ephemeral: bool) -> Iterator[Path]:
-    """Yield a temporary folder, or a subfolder of the home folder, whose top level may hold a real bot's data."""
+    """Yield a temporary folder or a subfolder of the home folder. The home folder itself may hold a real bot's data."""
     if not ephemeral:
         settings = read_settings(_env_file=None)
         old_home = settings.codemojex_home.expanduser()  # early 0.1.0 ignored XDG_DATA_HOME

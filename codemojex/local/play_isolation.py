@@ -1,4 +1,4 @@
-"""Keep `codemojex play` away from a real bot's servers, which the shell may have exported."""
+"""Isolate `codemojex play` from a real bot whose server URLs may be set in the environment."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ async def isolating_overrides(exported: Settings) -> dict[str, str]:
             f"DATABASE_URL names a real bot's database ({display_url(database_url(exported.database_url))}); "
             "to play locally, run `DATABASE_URL= REDIS_URL= codemojex play`."
         )
-    # A bot uses this queue server, or has its SQLite file in the home folder and therefore probably does.
+    # A real bot uses this queue server, or probably does because its SQLite file is in the home folder.
     return {"guess_queue": f"play.{exported.guess_queue}", "notify_queue": f"play.{exported.notify_queue}"}
 
 

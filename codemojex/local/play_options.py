@@ -18,7 +18,7 @@ from codemojex.texts import Texts
 from codemojex.texts.console import console
 from codemojex.texts.symbols import vocabulary
 
-# What each --keyboard value meant in early 0.1.0. None stands for the default.
+# Maps each --keyboard value of early 0.1.0 to the equivalent current level. The key None is the default value.
 _FORMER_LEVELS = {
     None: Level.HARD,
     Level.EASY: Level.NORMAL,
@@ -73,7 +73,7 @@ def read_options(options: PlayOptions) -> GameSetup:
 def _secret_of_any_release(
     options: PlayOptions, given_level: Level | None
 ) -> tuple[Keyboard, tuple[str, ...]]:
-    """Parse the secret. If it is invalid, try what the options meant in early 0.1.0."""
+    """Parse the secret. If it is invalid, retry with the options interpreted as in early 0.1.0."""
     try:
         return _parse_secret(options, given_level)
     except BadSettings:
@@ -92,7 +92,7 @@ def _without_abbreviations(secret: str) -> str:
 
 
 def _parse_secret(options: PlayOptions, given_level: Level | None) -> tuple[Keyboard, tuple[str, ...]]:
-    """Parse the secret and return it with its keyboard: that of the given level, or else the smallest that fits."""
+    """Return the keyboard and the parsed secret. Without a level, use the smallest keyboard that fits the secret."""
     largest = keyboard(options.theme, given_level or Level.EXPERT)
     letters = Letters(assign_letters(largest.chars, console()), names=vocabulary().names)
     text = "".join(letters.symbols(options.secret) or [options.secret])

@@ -32,7 +32,7 @@ _MARKER = "play.adopted"
 
 @contextlib.contextmanager
 def locked(folder: Path) -> Iterator[None]:
-    """Keep a second `play` out of ``folder``: each has its own Telegram, so replies would reach the wrong one.
+    """Lock ``folder``. Each `play` has its own Telegram, so with two of them, replies would reach the wrong one.
 
     Raises:
         CommandError: another process holds the lock.
@@ -55,7 +55,7 @@ def adopt(old_home: Path, home: Path) -> str | None:
         A message for the user, or None if there was nothing to do.
 
     Raises:
-        CommandError: the old games are being played right now.
+        CommandError: another `play` process is using ``old_home``.
     """
     if not (old_home / _COUNTERS).exists() or (home / _MARKER).exists():
         return None
@@ -91,12 +91,12 @@ def _used_by_a_bot(database: Path) -> bool:
             id for (id,) in connection.execute("SELECT bot_id FROM deployment")
         ):
             return True
-        players = connection.execute("SELECT id FROM players WHERE id > 0")  # forgotten players are negative
+        players = connection.execute("SELECT id FROM players WHERE id > 0")  # deleted players have ids < 0
         return any(id != TERMINAL_PLAYER_ID and id not in PERSON_IDS for (id,) in players.fetchall())
 
 
 def _copy(source: Path, target: Path) -> None:
-    """Copy saved games atomically. The queue is left behind: it is rebuilt from the database."""
+    """Copy saved games atomically. The queue is not copied, because it is rebuilt from the database."""
     target.parent.mkdir(mode=0o700, exist_ok=True)
     with tempfile.TemporaryDirectory(dir=target.parent) as scratch:
         staged = Path(scratch, FOLDER)

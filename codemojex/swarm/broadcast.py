@@ -27,7 +27,7 @@ class Broadcast:
         setup.telegram.world.listen(None, self._on_event)
 
     async def gather(self, audience: int) -> None:
-        """Have this many people start the bot and then stay idle."""
+        """Create ``audience`` people who send /start and then stay idle."""
         for number in range(1, audience + 1):
             person = await self._setup.person(f"Reader {number}")
             self._ungreeted.add(person)
@@ -40,7 +40,7 @@ class Broadcast:
         await asyncio.to_thread(self._system.command, "broadcast", "--yes", _TEXT)
 
     async def stop(self) -> None:
-        """Cancel whatever is left of the broadcast."""
+        """Cancel the rest of the broadcast."""
         await asyncio.to_thread(self._system.command, "broadcast", "--stop")
 
     def _on_event(self, event: Event) -> None:

@@ -1,4 +1,4 @@
-"""One load test of the game in chats."""
+"""A load test in which the players guess in Telegram chats."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ _RECOVERY_INTERVAL_S = 1.0
 
 
 class ChatRun(Run[Players]):
-    """Has players type or tap their guesses. A guess that is due while no player is free is skipped."""
+    """A run in which players type or tap guesses. A guess that is due while no player is free is skipped."""
 
     def __init__(self, options: SwarmOptions, setup: Setup, system: System | None, display: Display) -> None:
         super().__init__(options, crowd := Players(setup, options), system, display)
@@ -51,7 +51,7 @@ class ChatRun(Run[Players]):
             self._start(self._groups.chatter(options.chatter, options.seed), "chatter")
         if system is not None and options.renew_s:
             renewing = self._start(system.renew(options.renew_s), "renew")
-            if options.older is not None:  # otherwise it never ends
+            if options.older is not None:  # without --from, the task never ends
                 self._awaited.append(renewing)
 
     async def _recover_stalled(self) -> None:

@@ -19,7 +19,7 @@ class GameKind(StrEnum):
 
 
 GuessKey = tuple[int, int] | tuple[int, int, str]
-"""The chat and message of a typed guess; the player, game and symbols of one composed with buttons or in the app."""
+"""(chat id, message id) for a typed guess; (player id, game id, symbols) for a button or Mini App guess."""
 
 
 @dataclass(slots=True)
@@ -27,9 +27,9 @@ class Guess:
     """A guess that was sent. Times are Unix seconds.
 
     Attributes:
-        draft: the buttons it was composed with, if they were the player's own.
-        answered_at: when the bot showed it; None before.
-        given_up: it timed out, and the player continued without its result.
+        draft: the buttons that the guess was composed with. None for a typed guess or a group's shared buttons.
+        answered_at: when the bot showed the result, or None if it has not yet.
+        given_up: whether the guess timed out, and the player continued without its result.
     """
 
     symbols: str
@@ -49,8 +49,8 @@ class Crowd(ABC):
 
     Attributes:
         guesses: every guess sent.
-        waiting: how many of them have no answer yet.
-        latencies: from sent to shown, in seconds, in the order of the answers.
+        waiting: the number of guesses that have no answer yet.
+        latencies: the seconds from sending each guess to seeing its result, in the order the results arrived.
     """
 
     def __init__(self) -> None:
@@ -64,7 +64,7 @@ class Crowd(ABC):
 
     @property
     def answered(self) -> int:
-        """How many guesses the bot has shown."""
+        """The number of guesses whose result the bot has shown."""
         return len(self.latencies)
 
     def by_kind(self) -> Counter[GameKind]:

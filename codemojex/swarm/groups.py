@@ -1,4 +1,4 @@
-"""Chatter in the groups of a load test, and how the bot's messages look to their members."""
+"""Generate chatter in a load test's groups, and measure the frequency and visibility of the bot's messages there."""
 
 from __future__ import annotations
 
@@ -33,8 +33,8 @@ class _Timeline:
     """One group's messages.
 
     Attributes:
-        positions: each message's place in the chat, by id. Deleted messages keep theirs.
-        writes: when the bot sent, edited or pinned a message.
+        positions: each message's index in the chat, by message id. Deleted messages keep their index.
+        writes: the times at which the bot sent, edited or pinned a message.
     """
 
     positions: dict[int, int] = field(default_factory=dict)
@@ -43,7 +43,7 @@ class _Timeline:
 
 
 class GroupWatch:
-    """Follows the groups' messages from the moment it is created."""
+    """Records the messages in all groups, starting when the watcher is created."""
 
     def __init__(self, setup: OwnSetup, crowd: Players) -> None:
         self._setup = setup
@@ -101,7 +101,7 @@ class GroupWatch:
 
 
 def _measure(timeline: _Timeline, message: Message, now: float) -> None:
-    """Update the distance of each recent guess that this message of the bot shows."""
+    """For each recent guess that this bot message shows, update the distance between the guess and its result."""
     while timeline.recent and timeline.recent[0].at < now - _VISIBLE_WITHIN_S:
         timeline.recent.popleft()
     replied = message.raw.get("reply_to_message", {}).get("message_id")
@@ -112,5 +112,5 @@ def _measure(timeline: _Timeline, message: Message, now: float) -> None:
 
 
 def _max_per_minute(times: list[float]) -> int:
-    """Return the most of these sorted times that fall within any one minute."""
+    """Return the largest number of these sorted timestamps that fall within any one-minute window."""
     return max((index + 1 - bisect_right(times, at - _MINUTE_S) for index, at in enumerate(times)), default=0)

@@ -21,10 +21,10 @@ from codemojex.process.wiring import App, Overrides
 from codemojex.telemetry.logs import start_logs
 
 STARTED = "it runs"
-"""The line that a process prints once all its parts have started."""
+"""The line that a process prints once all of its components have started."""
 
 MINIAPP_PORT = "Mini App port"
-"""Begins the line with the port of the Mini App's listener, which a bot prints before `STARTED`."""
+"""The prefix of the line that reports the Mini App's port. A bot process prints that line before `STARTED`."""
 
 
 def main() -> None:

@@ -83,7 +83,7 @@ class Monitor:
 
         # Counting gets slow after a few minutes, and must not block the event loop that the players share.
         (admitted, scored, delivered), since = await self._store.read(read_counts, long=True)
-        self._backends |= await backends(self._store)  # they exit when their client is replaced
+        self._backends |= await backends(self._store)  # sample now: a backend exits with its client
         age = None if since is None else (datetime.now(UTC) - since).total_seconds()
         return GuessCounts(admitted, scored, delivered, await self._depth(), age)
 
@@ -104,11 +104,11 @@ class Monitor:
         return not await self._store.read(has_pending_work)
 
     async def entries(self, sent: Sent) -> list[GuessTimes]:
-        """Return those of ``sent`` that were admitted from a chat, in the order of their admission."""
+        """Return the timestamps of the guesses in ``sent`` that were admitted from a chat, in admission order."""
         return [_entry(row, guess) async for row in self._admitted() if (guess := sent.get(_key(row)))]
 
     async def app_entries(self, sent: Sent) -> list[GuessTimes]:
-        """Return those of ``sent`` that were admitted from the app. A result is delivered once its player has it."""
+        """Like `entries`, but for Mini App guesses. A result counts as delivered when the player receives it."""
         return [
             replace(_entry(row, guess), told_at=guess.answered_at)
             async for row in self._admitted()
@@ -199,7 +199,7 @@ def resident_mib(pid: int) -> float | None:
 
 
 def peak_mib(pid: int) -> float | None:
-    """Return the most resident memory a process has had, or None if the system does not report it."""
+    """Return a process's peak resident memory, or None if the system does not report it."""
     try:
         found = re.search(rb"VmHWM:\s*(\d+) kB", Path(f"/proc/{pid}/status").read_bytes())
     except OSError:

@@ -73,27 +73,27 @@ class SwarmOptions:
         limits: enforce the players' and Telegram's rate limits.
         workers: scoring workers; with 0, the bot scores.
         notifiers: notifier processes; with 0, the bot sends its messages.
-        shards: GUESS_SHARDS.
+        shards: the number of guess queues (GUESS_SHARDS).
         renew_s: the interval at which a process is replaced; 0 means never.
-        older: the Python of another installation, whose processes run until they are replaced.
+        older: the interpreter of an older installation, whose processes run until they are replaced.
         patience_s: how long to wait for a reply before a guess counts as unanswered.
-        telegram: the control URL of a running local Telegram that has a bot. None starts everything.
+        telegram: the control URL of a running local Telegram that has a bot. If None, the test starts its own system.
         database: DATABASE_URL. None means a temporary SQLite file or, with ``telegram``, no database checks.
         redis: REDIS_URL. None means an embedded server.
         seed: the players' random seed.
-        latency_ms: the round trip of each Bot API request.
+        latency_ms: the round-trip time of each Bot API request.
         global_limit: the messages per second that Telegram accepts across all chats; 0 means no limit.
-        hold_floods: Telegram waits out flood waits of up to 8 s instead of returning 429.
-        settle_s: the warm-up that the "settled" request counts leave out.
+        hold_floods: Telegram holds a rate-limited request for up to 8 s instead of returning 429.
+        settle_s: the warm-up period, which is excluded from the "settled" request counts.
         taps: players compose guesses with buttons, one tap a second each; ``rate`` is ignored.
         broadcast: run a broadcast to the players and this many idle people; 0 means none.
         chatter: unrelated messages per second in each group.
         privacy: turn on privacy mode. Group members then use /guess or reply to the board.
         admin: make the bot an admin of each group, so that it can pin and sees every message.
         supergroups: use supergroups instead of basic groups.
-        python: the Python of another installation, whose processes run for the whole test.
+        python: the interpreter of another installation, whose processes run for the whole test.
         miniapp: players use the Mini App's API instead of chats. Rate limits are then always on.
-        reviews: the share of the Mini App's endings at which the player asks for the coach's review.
+        reviews: the fraction of finished Mini App games for which the player requests the coach's review.
     """
 
     rate: float = 50.0
@@ -201,12 +201,12 @@ class SwarmOptions:
 
 
 def _check_range(name: str, value: float, lowest: int, highest: int = MAX_NUMBER) -> None:
-    if not lowest <= value <= highest:  # also true of NaN
+    if not lowest <= value <= highest:  # also rejects NaN
         raise BadSettings(f"{name} must be between {lowest} and {highest:,}, got {value}")
 
 
 def check_loopback(name: str, url: str) -> None:
-    """Check that a URL is on this machine, so that simulated players cannot reach a real deployment.
+    """Check that a URL points to this machine, so that simulated players cannot reach a real deployment.
 
     Raises:
         BadSettings: the URL is remote or invalid.

@@ -1,4 +1,4 @@
-"""The simulated players and their chats: which can guess, need a game or are waiting for a reply."""
+"""The simulated players who guess in chats, and the state of each chat's game."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from codemojex.swarm.setup import BotMessage, GameButtons, Setup
 LEVEL = Level.HARD
 # Each player's guess limit with the default settings. Once all players reach it, the chat starts a new game.
 GUESSES = {GameKind.PRIVATE: LEVEL.guesses, GameKind.GROUP: 30, GameKind.DAILY: Level.EASY.guesses}
-_TYPING_S = 4.0  # from choosing the message to reply to until sending the reply
+_TYPING_S = 4.0  # the simulated time between selecting a message and sending the reply to it
 _RECENT_CARDS = 8
 
 
@@ -29,9 +29,9 @@ class ChatPlayer:
     """A player, who sends the next guess only after the last one is answered.
 
     Attributes:
-        sent: the guesses of this game.
+        sent: the guesses that the player has sent in the current game.
         free_index: the index in the list of free players, or -1.
-        composing, tapped: the guess being entered with buttons, and how many of its symbols are in.
+        composing, tapped: the guess being entered with buttons, and how many of its symbols have been tapped.
     """
 
     player_id: int
@@ -56,8 +56,8 @@ class GameChat:
 
     Attributes:
         owner_id: the player who starts games; in a group, an admin.
-        buttons: those of the game in progress, if any.
-        game_id: the latest game.
+        buttons: the buttons of the running game, if any.
+        game_id: the id of the latest game.
         cards: the latest messages with that game's buttons, each with the time it first appeared.
         asked_at: when a game was last requested.
     """
@@ -79,7 +79,7 @@ class GameChat:
 
     @property
     def spent(self) -> bool:
-        """Whether every player has used all guesses and has every answer."""
+        """Whether every player has run out of guesses and received every result."""
         return all(player.used >= GUESSES[self.kind] and player.waiting is None for player in self.players)
 
     @property
@@ -92,7 +92,7 @@ class GameChat:
         return next((card for at, card in reversed(self.cards) if at <= moment), self.cards[0][1])
 
     def receive(self, bot_message: BotMessage, now: float) -> list[Guess]:
-        """Process a message of the bot and return the guesses that it answers."""
+        """Process a message from the bot and return the guesses that it answers."""
         answered = [
             guess for player in self.players if (guess := _answered(player, bot_message, now)) is not None
         ]
@@ -292,7 +292,7 @@ class Players(Crowd):
         await self._setup.say(chat.owner_id, chat.chat_id, text)
 
     def _pick_free_player(self) -> ChatPlayer | None:
-        """Pick a kind of game by weight, then a random free player in it, or in any other kind if it has none."""
+        """Pick a game kind by weight, then a random free player of that kind. If it has none, use another kind."""
         shares = self._options.shares
         weights = [shares.private, shares.group, shares.daily]
         [kind] = self._rng.choices(list(GameKind), weights)

@@ -55,7 +55,7 @@ class Snapshot:
 
 
 def percentile(ordered: Sequence[T], share: float) -> T:
-    """Return the value at this share, from 0 to 1, of a sorted sequence."""
+    """Return the quantile ``share``, from 0 to 1, of a sorted sequence."""
     return ordered[min(len(ordered) - 1, round(share * (len(ordered) - 1)))]
 
 
@@ -74,7 +74,7 @@ class Calls:
     """Requests that count against Telegram's rate limits: messages, edits and pins.
 
     Attributes:
-        refused, refused_share: those answered with 429.
+        refused, refused_share: the number and fraction of requests that were refused with 429.
     """
 
     calls: int
@@ -94,8 +94,8 @@ class Traffic:
     """The bot's requests while guesses were being sent.
 
     Attributes:
-        settled: the same after the warm-up; None if the run was shorter.
-        chat_violations: requests beyond a chat's limit, including during setup. Counted only with --limits.
+        settled: the counts excluding the warm-up; None if the run ended during the warm-up.
+        chat_violations: requests that exceeded a per-chat limit, including during setup. Counted only with --limits.
     """
 
     overall: Calls
@@ -113,12 +113,12 @@ class Traffic:
 
 @dataclass(frozen=True, slots=True)
 class GroupActivity:
-    """What the members of all groups saw.
+    """Message statistics for all groups together.
 
     Attributes:
-        messages, edits, pins, deletions: the bot's.
+        messages, edits, pins, deletions: how many of each the bot made.
         most_per_minute: the most messages, edits and pins in any group within any minute.
-        results_unseen: typed guesses that no message showed within 30 seconds.
+        results_unseen: typed guesses whose result did not appear within 30 seconds.
         distance_p50, distance_p99, distance_max: the number of messages between a typed guess and the nearest
             message that showed it or replied to it.
     """
@@ -149,20 +149,20 @@ class GroupActivity:
 
 @dataclass(frozen=True, slots=True)
 class MiniAppActivity:
-    """What a run with --miniapp adds to the report.
+    """The additional report section for a run with --miniapp.
 
     Attributes:
         ramp_up_s: how long the players took to connect and play part of a game.
-        connected, fewest_connected: the players with an event stream when the window began, and the fewest during
-            it. A player briefly has none between two games.
+        connected, fewest_connected: the number of open event streams when measurement began, and the minimum during
+            the measurement. A player briefly has no stream between two games.
         delayed: guesses that were due while no player was free. The wait counts toward their latency.
-        resends: requests sent again and streams reopened, after the ramp-up.
+        resends: request retries and stream reconnections after the ramp-up.
         doubled: guesses that the database holds more than once.
-        endings: the games that ended within the window, by reason.
+        endings: the games that ended during the measurement, by reason.
         failures: requests that were refused or timed out, by cause.
         chat_messages: the bot's messages, edits and pins, including during the ramp-up.
         bot_peak_mib: the bot's highest resident memory; None except on Linux.
-        cpu_share: the share of one core that each role used within the window.
+        cpu_share: the fraction of one CPU core that each role used during the measurement.
         reviews, reviews_shown: the reviews requested, and those that were ready within one request.
     """
 
@@ -207,7 +207,7 @@ class MiniAppActivity:
 
 @dataclass(frozen=True, slots=True)
 class MemorySample:
-    """Resident memory in MiB by role, this many seconds after the first guess."""
+    """Resident memory in MiB by role, sampled ``second`` seconds after the first guess."""
 
     second: float
     mib: Mapping[str, float]
@@ -259,7 +259,7 @@ class Report:
 
     @property
     def rate_answered(self) -> float:
-        """All replies, including those that came after the window, per second of the window."""
+        """The number of replies, including those that arrived after sending ended, divided by the sending time."""
         return self.answered / self.seconds
 
     @property
@@ -269,7 +269,7 @@ class Report:
 
     @property
     def lost(self) -> int:
-        """Guesses that got neither a result nor a refusal, however late."""
+        """The number of guesses that never got a result or a refusal."""
         if self.database is None:
             return self.sent - self.answered
         return self.sent - self.database.told - self.database.refused

@@ -23,7 +23,7 @@ TICK_S = 0.01
 _SAMPLE_INTERVAL_S = 1.0
 _SAMPLE_PAUSE_FACTOR = 50  # sampling takes at most a fiftieth of the time
 _MEMORY_INTERVAL_S = 5.0
-_MIN_SLEEP_S = 0.001  # uvloop does not wait at all for a shorter time
+_MIN_SLEEP_S = 0.001  # uvloop rounds a shorter sleep down to zero
 
 C = TypeVar("C", bound=Crowd)
 
@@ -63,11 +63,11 @@ class Run(ABC, Generic[C]):
 
     @abstractmethod
     async def _offer(self, now: float) -> float:
-        """Send the guesses that are due ``now`` seconds into the window, and return the seconds until the next."""
+        """Send the guesses that are due ``now`` seconds into the run, and return the seconds until the next is due."""
 
     @abstractmethod
     async def _entries(self, monitor: Monitor) -> list[GuessTimes]:
-        """Return the database's rows for the guesses that were sent."""
+        """Return the database's timestamps for the guesses that were sent."""
 
     @abstractmethod
     async def _refused(self, monitor: Monitor) -> int:
@@ -109,16 +109,16 @@ class Run(ABC, Generic[C]):
         return await self._report(seconds, used)
 
     def _start(self, work: Coroutine[Any, Any, None], name: str) -> asyncio.Task[None]:
-        """Run ``work`` until the last answer has arrived. An error in it ends the run."""
+        """Run ``work`` as a background task until the last answer has arrived. If it raises, the run fails."""
         self._tasks.append(task := asyncio.create_task(work, name=f"swarm: {name}"))
         return task
 
     def _start_tasks(self) -> None:
-        """Start whatever runs alongside the players."""
+        """Start the background tasks that run while the players guess."""
         self._start(self._sample(), "sample")
 
     async def _send(self) -> float:
-        """Send until the time is up and the awaited tasks have ended, and return how long that took."""
+        """Send guesses until the time is up and the awaited tasks have ended, and return how long that took."""
         meter = None if self._system is None else TrafficMeter(self._system.telegram, 0.0)
         self._began = time.monotonic()
         while (now := time.monotonic() - self._began) < self._options.seconds or self._has_awaited_tasks():
@@ -139,7 +139,7 @@ class Run(ABC, Generic[C]):
             self._memory.append(MemorySample(round(second, 1), mib))
 
     def _has_awaited_tasks(self) -> bool:
-        """Whether a task, such as a rolling upgrade, extends the window."""
+        """Return whether an unfinished task, such as a rolling upgrade, requires the players to keep guessing."""
         return not all(task.done() for task in self._awaited)
 
     async def _until(
@@ -162,7 +162,7 @@ class Run(ABC, Generic[C]):
             await asyncio.sleep(0.05)
 
     async def _wait_for_delivery(self, monitor: Monitor) -> None:
-        """Wait until every result is recorded as delivered, for at most the time an answer may take."""
+        """Wait until every result is recorded as delivered, for at most ``patience_s`` seconds."""
 
         async def done() -> bool:
             if self._options.python is None:
@@ -171,7 +171,7 @@ class Run(ABC, Generic[C]):
             return counts.delivered >= counts.admitted
 
         until = time.monotonic() + self._options.patience_s
-        while not await done() and time.monotonic() < until:  # noqa: ASYNC110 (another process writes it)
+        while not await done() and time.monotonic() < until:  # noqa: ASYNC110 (set by other processes)
             await asyncio.sleep(0.1)
 
     def _check(self) -> None:
@@ -182,7 +182,7 @@ class Run(ABC, Generic[C]):
                 task.result()
 
     async def _sample(self) -> None:
-        """Take a sample each second, or less often if that takes long."""
+        """Take a sample each second, or less often if sampling is slow."""
         seen, took = 0, 0.0
         while True:
             await asyncio.sleep(max(_SAMPLE_INTERVAL_S, _SAMPLE_PAUSE_FACTOR * took))

@@ -1,4 +1,4 @@
-"""Start a load test's system, and run the test that its options ask for."""
+"""Start the system under test, and run the chat or Mini App load test against it."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from codemojex.swarm.setup import OwnSetup, RemoteSetup
 from codemojex.swarm.system import System, start
 
 Meanwhile = Callable[[System, Any], Coroutine[Any, Any, None]]
-"""Receives the system and the players: `Players`, or `AppPlayers` with ``options.miniapp``."""
+"""A callback that receives the system and the players: `Players`, or `AppPlayers` with ``options.miniapp``."""
 
 
 async def swarm(options: SwarmOptions, display: Display, meanwhile: Meanwhile | None = None) -> Report:
@@ -26,7 +26,7 @@ async def swarm(options: SwarmOptions, display: Display, meanwhile: Meanwhile | 
 
     Args:
         display: receives a sample each second.
-        meanwhile: runs while players guess, unless the system is external. They keep guessing until it ends.
+        meanwhile: runs while players guess, unless the system is external. Guessing continues until it returns.
 
     Raises:
         CommandError, StoreError, emq.EmqError: the test cannot run; the message says why.

@@ -1,4 +1,4 @@
-"""The players' access to the local Telegram: in this process, or through a running one's control API."""
+"""The players' interface to the local Telegram, either in this process or in another one through its control API."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ class GameButtons:
     """A game's buttons, as a client shows them.
 
     Attributes:
-        version: the draft that they compose; "-" where a group shares them.
+        version: the version of the draft that the buttons edit, or "-" for a group's shared buttons.
     """
 
     game_id: int
@@ -33,7 +33,7 @@ class GameButtons:
     version: str = "0"
 
     def data(self, key: int | str) -> str:
-        """Return the callback data of a symbol's index, or of an action such as "submit"."""
+        """Return the callback data for the symbol at index ``key``, or for an action such as "submit"."""
         return f"g:{self.game_id}:{key}:{self.version}"
 
 
@@ -57,14 +57,14 @@ class Setup(Protocol):
         """Create a group with the bot in it and return its id."""
 
     async def say(self, person_id: int, chat_id: int, text: str, reply_to: Message | None = None) -> int:
-        """Send a message to a group, or in private if the chat has the person's id. Return the message's id."""
+        """Send a message and return its id. If ``chat_id`` equals ``person_id``, it goes to the private chat."""
 
     def receive(self) -> AsyncIterator[BotMessage]:
         """Yield every message that the bot sends, edits or deletes from now on, in any chat."""
 
 
 class OwnSetup:
-    """A local Telegram in this process.
+    """A `Setup` for a local Telegram that runs in this process.
 
     Args:
         admin: make the bot an admin of each group.
@@ -112,7 +112,7 @@ class OwnSetup:
 
 
 class RemoteSetup:
-    """A local Telegram in another process.
+    """A `Setup` for a local Telegram that runs in another process.
 
     Args:
         url: the ``control`` URL that it prints at startup.
@@ -163,7 +163,7 @@ class RemoteSetup:
 
 
 def read_bot_message(chat_id: int, raw: Raw, *, deleted: bool = False) -> BotMessage:
-    """Return a message of the bot as a player reads it."""
+    """Parse a raw message from the bot into the text and game buttons that a player sees."""
     message = Message(raw)
     if deleted:
         return BotMessage(chat_id, message, "", None)

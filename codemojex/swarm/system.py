@@ -33,7 +33,7 @@ from codemojex.swarm.options import SwarmOptions
 
 _START_TIMEOUT_S = 60.0
 _STOP_TIMEOUT_S = 10.0
-_KEPT_IN_GROUPS, _KEPT_IN_PRIVATE = 5_000, 20  # messages per chat; enough to reach back to a game's card
+_KEPT_IN_GROUPS, _KEPT_IN_PRIVATE = 5_000, 20  # messages per chat; enough to still include a game's card
 _INHERITED_VARIABLES = ("PATH", "HOME", "LANG", "LC_ALL", "TMPDIR", "EMQ_SERVER")
 _IMPORT_VARIABLES = ("PYTHONPATH", "VIRTUAL_ENV")
 _MINIAPP_URL = "https://miniapp.invalid/"  # appears only in buttons; players connect to the listener
@@ -43,10 +43,10 @@ PROGRAM = "codemojex.swarm.member"
 
 @dataclass(slots=True, eq=False)
 class Member:
-    """A process of the system.
+    """One process of the system under test.
 
     Attributes:
-        spawn_replacement: starts a process with the same roles, on this version.
+        spawn_replacement: starts a process with the same roles that runs the current version.
     """
 
     role: str
@@ -55,7 +55,7 @@ class Member:
     spawn_replacement: Callable[[], Member]
 
     def runs(self) -> bool:
-        """Return whether all of its parts have started."""
+        """Return whether the process has reported that all of its components have started."""
         return STARTED in self.output()
 
     async def end(self) -> None:
@@ -70,7 +70,7 @@ class Member:
             self.process.stdin.close()
 
     def output(self) -> str:
-        """Return the end of its output."""
+        """Return the tail of the process's output."""
         return self.log.read_text("utf-8", errors="replace")[-1_500:].strip()
 
 
@@ -80,7 +80,7 @@ class System:
 
     Attributes:
         monitor: reads the database and the queue.
-        pids: the processes other than ``members``, by name.
+        pids: the ids of the processes that are not in ``members``, by name.
         migrate: upgrades the schema to this version.
         command: runs `codemojex` with these arguments against this system.
         renewed: the number of processes replaced so far.
@@ -103,7 +103,7 @@ class System:
         """Check that every process is still running.
 
         Raises:
-            CommandError: one has exited. The message includes the end of its output.
+            CommandError: a process has exited. The message includes the end of its output.
         """
         for member in self.members:
             if member.process.poll() is not None:
@@ -165,7 +165,7 @@ class System:
         """Return the address of the bot's Mini App listener.
 
         Raises:
-            BadSettings: the bot has none.
+            BadSettings: the bot has no such listener.
         """
         if (found := re.search(rf"{MINIAPP_PORT} (\d+)", self.bot.output())) is None:
             raise BadSettings("--miniapp requires a version with the Mini App, but --python has an older one")
@@ -232,7 +232,7 @@ async def start(options: SwarmOptions) -> AsyncIterator[System]:
             system.outdated, system.upgraded_from = len(system.members), await revision.current(store)
         # No event signals the bot's first getUpdates, so poll for it.
         await system.until(lambda: telegram.polling, "the bot did not start polling in time")
-        if options.miniapp:  # its first players must not wait for a worker that is still starting
+        if options.miniapp:  # the first players must not wait for a worker that is still starting
             await system.until(
                 lambda: all(member.runs() for member in system.members), "the bot did not start in time"
             )
@@ -242,7 +242,7 @@ async def start(options: SwarmOptions) -> AsyncIterator[System]:
 
 
 def _python(options: SwarmOptions) -> str:
-    """Return the interpreter to start with. Symlinks are not resolved, because that would leave its virtualenv."""
+    """Return the interpreter to start with. Symlinks are not resolved, because that would bypass its virtualenv."""
     other = options.older or options.python
     return str(Path(other).absolute()) if other else sys.executable
 
@@ -305,10 +305,10 @@ def _make_tables(python: str, settings: Settings) -> None:
 
 
 def _command(python: str, settings: Settings, *words: str) -> None:
-    """Run a `codemojex` command, away from any settings file in the current directory.
+    """Run a `codemojex` command in the test's home folder, so that it reads no .env file from the current directory.
 
     Raises:
-        CommandError: it failed.
+        CommandError: the command failed.
     """
     command = [python, "-m", "codemojex.cli.main", *words]
     process_options = _process_options(python, settings) | {"cwd": settings.home}

@@ -11,7 +11,7 @@ from codemojex.swarm.setup import OwnSetup
 
 
 class Tappers:
-    """Gives each player a turn in rotation. A turn is one tap, unless the player is waiting for a result.
+    """Gives the players turns in round-robin order. A turn is one tap, unless the player is waiting for a result.
 
     Attributes:
         taps: how many buttons were pressed.

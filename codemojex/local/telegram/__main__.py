@@ -1,6 +1,6 @@
 """Run the local Telegram as a process: ``python -m codemojex.local.telegram --port N [--state FILE] [--token T]``.
 
-Once it is listening, it prints one line of JSON: ``url`` and ``token`` for the bot, and ``control``, the address of the
+Once it is listening, it prints one line of JSON: ``url`` and ``token`` for the bot, and ``control``, the URL of the
 control API including its own token (see ``codemojex.local.telegram.control_api``). It stops on SIGTERM or SIGINT.
 Unconfirmed updates stay in this process, so they survive a killed bot.
 """

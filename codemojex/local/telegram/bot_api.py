@@ -1,4 +1,4 @@
-"""The Bot API over HTTP: route each request through validation, injected faults and the log to its method.
+"""The Bot API over HTTP: validate each request, apply injected faults, call the method and log the result.
 
 The request log never contains the token.
 """
@@ -202,7 +202,7 @@ class BotApi:
         return await asyncio.shield(task)
 
     async def cancel_in_flight(self) -> None:
-        """Cancel the requests that outlived their clients."""
+        """Cancel the delayed requests that are still running after their clients have disconnected."""
         for task in self._in_flight:
             task.cancel()
         await asyncio.gather(*self._in_flight, return_exceptions=True)
@@ -220,7 +220,7 @@ class BotApi:
         return response
 
     async def _simulate_latency(self) -> None:
-        """Wait for one direction of the round trip."""
+        """Sleep for the one-way latency, which is half of the round trip."""
         options = self.world.options
         if options.latency_s:
             await options.sleep(options.latency_s / 2)
@@ -239,7 +239,7 @@ class BotApi:
             return _error_reply(Refusal(500, f"Internal Server Error: {error}"))
 
     async def _apply_rate_limits(self, chat_id: int) -> None:
-        """Count a request against the rate limits, waiting out short flood waits if the options say so."""
+        """Count a request against the rate limits, and sleep through short flood waits if ``hold_floods`` is set."""
         options, held_s = self.world.options, 0
         while True:
             try:

@@ -1,4 +1,4 @@
-"""A chat from a user's point of view: its messages, the bot's actions, and waiting for new ones."""
+"""A chat from a user's point of view, with methods to read and wait for the bot's messages and actions."""
 
 from __future__ import annotations
 
@@ -131,7 +131,7 @@ class ChatView:
 
 
 class SharedChatView(ChatView):
-    """A group or channel, as a person who writes in it sees it."""
+    """A group or channel as its members see it."""
 
     def forward(self, post: Message, by: int) -> None:
-        """Forward a new post to the linked chat. Only a channel has one."""
+        """Forward a new post to the linked discussion group. This does nothing unless the chat is a channel."""

@@ -39,13 +39,13 @@ class TopicState:
 
 @dataclass(slots=True)
 class Chat:
-    """A chat on the server. A private chat exists from the person's first message."""
+    """A chat on the server. A private chat is created by the person's first message."""
 
     raw: Raw
     messages: dict[int, Message] = field(default_factory=dict)
     """The current version of each message, by id, oldest first."""
     versions: dict[int, list[Message]] = field(default_factory=dict)
-    """The versions of each message, oldest first. Deleted messages keep theirs."""
+    """The versions of each message, oldest first. They are kept after the message is deleted."""
     members: dict[int, Status] = field(default_factory=dict)
     """The status of every current and former member, by user id."""
     bot: Status = Status.MEMBER
@@ -62,7 +62,7 @@ class Chat:
     linked: int | None = None
     """For a channel, the id of its discussion group. For that group, the id of the channel."""
     media_forbidden: bool = False
-    """Only admins may send photos and files."""
+    """Whether only admins may send photos and files."""
 
     @property
     def id(self) -> int:

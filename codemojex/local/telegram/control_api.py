@@ -1,4 +1,4 @@
-"""The control API: people, groups, faults and the log over HTTP, for tests in other processes.
+"""The control API, through which tests in other processes manage people, groups and faults and read the request log.
 
 Requests and responses are JSON. Paths are relative to ``LocalTelegram.control_url``, whose last segment is the access
 token. ``chat`` is the id of a group or channel; omit it for the private chat. ``by`` is the id of the acting person and

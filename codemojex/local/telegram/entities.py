@@ -209,7 +209,7 @@ class _OpenTag:
     argument: str
     offset: int
     begin: int
-    """The index in `_Reader._pieces` at which the tag's content begins."""
+    """The index in `_HtmlParser._pieces` at which the tag's content begins."""
     code_end: int = -1
     """For ``pre``: the end offset, in UTF-16 units, of a nested ``code`` tag that starts at the same offset."""
 
@@ -227,7 +227,7 @@ def parse_html(html: str, mention: Mention) -> tuple[str, list[Raw]]:
 
 
 def unescape(text: str) -> str:
-    """Resolve the character references Telegram knows; leave every other ``&`` as it is."""
+    """Decode the HTML character references that Telegram supports, and leave every other ``&`` unchanged."""
     return _REFERENCE.sub(_resolve_reference, text) if "&" in text else text
 
 
@@ -363,7 +363,7 @@ class _HtmlParser:
             return self._time(top.argument)
         inner = self._stack[-1] if self._stack else None
         if top.tag == "code" and inner is not None and inner.tag == "pre":
-            # <pre><code class="language-x"> is one block when both hold the same text.
+            # <pre><code class="language-x"> becomes one entity if both tags enclose the same text.
             if inner.offset == top.offset:
                 inner.argument, inner.code_end = top.argument, self._length
             return None

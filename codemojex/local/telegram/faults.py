@@ -26,7 +26,7 @@ class FaultKind(StrEnum):
     HOLD = "hold"
     """Wait, then carry out the request even if the client has disconnected."""
     FAIL_AFTER = "fail_after"
-    """Carry out the request, then answer with an error."""
+    """Carry out the request, then respond with an error."""
 
 
 @dataclass(slots=True)
@@ -138,11 +138,11 @@ class FaultInjector:
         return self.faults.add(Fault(FaultKind.HOLD, method, chat_id, times, seconds=seconds))
 
     def drop_next(self, method: str | None = None, chat_id: int | None = None, times: int = 1) -> Fault:
-        """Close the connection of the next matching requests without doing anything."""
+        """Close the connection of the next matching requests without carrying them out."""
         return self.faults.add(Fault(FaultKind.DROP, method, chat_id, times))
 
     def hang(self, method: str = "getUpdates", chat_id: int | None = None, times: int = 1) -> Fault:
-        """Leave the next matching requests without an answer, until ``release()``."""
+        """Leave the next matching requests unanswered until ``release()`` is called."""
         return self.faults.add(Fault(FaultKind.HANG, method, chat_id, times))
 
     def intercept(

@@ -36,7 +36,7 @@ class Fixtures:
         """Create a person with this first name, or return the existing person with this ``id``.
 
         Args:
-            known: the person wrote to the bot in an earlier run, so the bot may message them first.
+            known: the person messaged the bot in an earlier run, so the bot may message them first.
         """
         if id is not None and id in self._people:
             return self._people[id]

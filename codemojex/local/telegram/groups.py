@@ -1,4 +1,4 @@
-"""Groups, supergroups, forums and channels as a test controls them: members, admins, topics and upgrades."""
+"""Test controls for groups, supergroups, forums and channels: members, admins, topics and upgrades."""
 
 from __future__ import annotations
 
@@ -98,7 +98,7 @@ class Group(SharedChat):
     """A group or supergroup, with topics if it is a forum."""
 
     successor: Group | None = None
-    """The supergroup this group became."""
+    """The supergroup that this group was upgraded to, if any."""
 
     @property
     def forum(self) -> bool:
@@ -208,7 +208,7 @@ class Channel(SharedChat):
     """A channel. Its admins post with ``await ada.say(channel, text)``."""
 
     discussion: Group | None = None
-    """The linked group every post is forwarded to."""
+    """The linked discussion group, to which every post is forwarded."""
 
     def link(self, group: Group) -> None:
         """Make this group the channel's discussion group, to which Telegram forwards every post."""
@@ -230,7 +230,7 @@ class Channel(SharedChat):
         raise CannotDo(f"post {post.message_id} has no comments: link() a group before posting")
 
     def comments(self, post: Message) -> list[Message]:
-        """Return the messages that readers see under a post, oldest first."""
+        """Return the comments on a post, oldest first."""
         root = self.thread(post)
         messages = self._world.chats[root.chat_id].messages.values()
         return [each for each in messages if each.raw.get("message_thread_id") == root.message_id]

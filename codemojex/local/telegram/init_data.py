@@ -11,7 +11,7 @@ from typing import Any
 from urllib.parse import quote, urlencode
 
 # Telegram adds an Ed25519 signature for third parties. Only Telegram has that key, so this value
-# verifies nowhere, but the hash covers it as it covers the real one.
+# is not a valid signature. It is still included in the hash, as the real one is.
 PLACEHOLDER_SIGNATURE = "A" * 86
 
 
@@ -50,5 +50,5 @@ def sign(
 def _as_text(value: object) -> str:
     if not isinstance(value, Mapping):
         return str(value)
-    # Telegram escapes slashes, so a validator that re-serializes the JSON fails here too.
+    # Telegram escapes slashes, so a validator that re-serializes the JSON fails in tests as it would in production.
     return json.dumps(dict(value), ensure_ascii=False, separators=(",", ":")).replace("/", r"\/")

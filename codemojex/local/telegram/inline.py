@@ -1,4 +1,4 @@
-"""Inline queries: the queries, the bot's answers and Telegram's cache of them."""
+"""Inline queries, the bot's answers to them, and Telegram's answer cache."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ class InlineAnswer:
     button: tuple[str, str] | None = None
 
     def result(self, id: str) -> InlineResult | None:
-        """The result with this id."""
+        """Return the result with this id, or None."""
         return next((each for each in self.results if each.id == id), None)
 
 

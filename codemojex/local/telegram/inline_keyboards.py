@@ -24,7 +24,7 @@ def inline_keyboard(markup: Any, *, private: bool) -> Raw | None:
     """Validate an inline keyboard and return it without empty rows, or None if it has no buttons.
 
     Args:
-        private: the bot sends the message to a private chat, the only place for `web_app` buttons.
+        private: whether the message goes to a private chat. `web_app` buttons are allowed only there.
 
     Raises:
         Refusal: 400: the markup is not an inline keyboard, or has a button that Telegram would reject.

@@ -51,7 +51,7 @@ def message_caption(world: World, values: Values) -> Raw:
     """Return the caption fields of a media message, or an empty dict if the caption is blank.
 
     Raises:
-        Refusal: 400: markup that cannot be parsed, or a caption beyond the limits.
+        Refusal: 400: the markup cannot be parsed, or the caption exceeds Telegram's limits.
     """
     caption, entities = parse_formatted(world, values, "caption", "caption_entities")
     if text_rules.is_blank(caption):

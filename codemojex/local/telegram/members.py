@@ -1,4 +1,4 @@
-"""Bot API objects for chat membership, and the placeholder users that Telegram names as senders."""
+"""Bot API objects for chat membership, and the placeholder users that Telegram reports as senders."""
 
 from __future__ import annotations
 

@@ -150,7 +150,7 @@ def message_text(world: World, values: Values) -> Raw:
     """Parse and validate a message's text, and return it with its entities and link preview options.
 
     Raises:
-        Refusal: 400: markup that cannot be parsed, or a text beyond the limits.
+        Refusal: 400: the markup cannot be parsed, or the text exceeds Telegram's limits.
     """
     text, entities = parse_formatted(world, values, "text", "entities")
     text_rules.check_limits(text, entities)
@@ -326,7 +326,7 @@ def post_as_bot(world: World, chat: Chat, content: Raw, values: Values) -> Raw:
 
 
 def editable_message(world: World, values: Values) -> tuple[Chat, Message]:
-    """Return the chat and message that an edit refers to: one of the bot's own, or one sent via its inline mode."""
+    """Return the chat and the message to edit. The message must have been sent by the bot or via its inline mode."""
     if "inline_message_id" in values:
         return _inline_message(world, values["inline_message_id"])
     chat = reachable_chat(world, values)

@@ -1,4 +1,4 @@
-"""The values shared across the local Telegram: users, messages and events."""
+"""The data types shared across the local Telegram: users, messages and events."""
 
 from __future__ import annotations
 
@@ -71,7 +71,7 @@ class Message:
 
     @property
     def thread_id(self) -> int | None:
-        """The id of the message's topic. None in General and in chats without topics."""
+        """The id of the message's topic. None in the General topic and in chats without topics."""
         return int(self.raw["message_thread_id"]) if self.raw.get("is_topic_message") else None
 
     @property
@@ -86,12 +86,12 @@ class Message:
 
     @property
     def keyboard(self) -> list[list[Raw]]:
-        """Rows of inline buttons, empty without a keyboard."""
+        """The rows of inline buttons. Empty if the message has no keyboard."""
         markup = self.raw.get("reply_markup") or {}
         return list(markup.get("inline_keyboard", ()))
 
     def callback_data(self, button: str) -> str | None:
-        """Return the callback data of the button with this data or, failing that, this label. None if there is none."""
+        """Find a button by its callback data or else by its label. Return its callback data, or None if not found."""
         buttons = [each for row in self.keyboard for each in row if "callback_data" in each]
         for name in ("callback_data", "text"):
             for each in buttons:
@@ -124,7 +124,7 @@ class Event:
 
     kind: EventKind
     at: datetime
-    """When the local Telegram accepted it, as an aware UTC datetime."""
+    """When the local Telegram recorded the event, as an aware UTC datetime."""
     chat_id: int
     message: Message | None = None
     detail: str = ""

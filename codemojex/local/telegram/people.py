@@ -99,7 +99,7 @@ _PAYLOAD = re.compile(r"[A-Za-z0-9_-]{0,64}")
 
 
 class Person(ChatView):
-    """A Telegram user who talks to the bot in private and in groups.
+    """A Telegram user who talks to the bot in a private chat and in groups.
 
     As a `ChatView`, it shows the private chat, plus the answers to buttons that the person pressed in any chat.
     """
@@ -135,7 +135,7 @@ class Person(ChatView):
             text: 1 to 4,096 code points; trimmed as Telegram trims it.
             topic: a forum topic. By default, the topic of ``reply_to``, or else General.
             reply_to: a message of the same chat. A reply to a deleted message is sent as a plain message.
-            send_as: the group itself (an anonymous admin) or one of their channels.
+            send_as: the group itself, for an anonymous admin, or one of the person's channels.
             at: the message's date. By default, now.
 
         Raises:
@@ -170,7 +170,7 @@ class Person(ChatView):
         *,
         where: SharedChatView | None = None,
     ) -> Message:
-        """Send a lone dice emoji: it arrives as ``dice``, without text."""
+        """Roll a dice emoji. The bot receives a ``dice`` message without text."""
         return self._post(where, dice_content(emoji, value), None, at)
 
     async def forward(
@@ -300,7 +300,7 @@ class Person(ChatView):
         return self._post(where, {**prepared.result.content, "via_bot": self._world.bot_raw}, None, None)
 
     async def allow_messages(self) -> None:
-        """Accept a Mini App's `requestWriteAccess`. The bot can then write first, and gets a service message."""
+        """Accept a Mini App's `requestWriteAccess`. The bot gets a service message and may then send messages."""
         if self.id in self._world.chats and self._chat().bot.present:
             return
         if not self._chat().bot.present:
@@ -379,7 +379,7 @@ class Person(ChatView):
         return stored
 
     def _reply_target(self, message: Message | int, where: SharedChatView | None) -> Message | None:
-        """Return the message that a reply attaches to. For a deleted one, that is its topic or comment thread."""
+        """Return the message to reply to. If it was deleted, return the root of its topic or comment thread, if any."""
         chat = self._chat_of(message, where)
         message_id = message if isinstance(message, int) else message.message_id
         if message_id in chat.messages or message_id not in chat.versions:

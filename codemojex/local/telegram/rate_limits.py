@@ -9,7 +9,7 @@ from collections.abc import Callable
 from codemojex.local.telegram.refusals import Refusal, too_many_requests
 
 MAX_HOLD_S = 8
-"""The Bot API server waits out this many seconds of flood waits per request before it returns 429."""
+"""The longest total flood wait, in seconds, for which the Bot API server holds a request instead of returning 429."""
 
 _PRIVATE_BURST = 3
 _GROUP_LIMIT, _GROUP_WINDOW_S = 20, 60.0
@@ -18,14 +18,14 @@ _SLACK = 0.5
 
 
 class _Bucket:
-    """A token bucket: ``burst`` at once, then ``rate`` a second."""
+    """A token bucket that holds up to ``burst`` tokens and refills at ``rate`` tokens per second."""
 
     def __init__(self, rate: float, burst: int, now: float) -> None:
         self._rate, self._burst = rate, burst
         self._tokens, self._updated_at = float(burst), now
 
     def wait_s(self, now: float) -> float:
-        """Return the time until one more request fits, or 0."""
+        """Return the seconds until the next request is allowed, or 0 if it is allowed now."""
         self._tokens = min(self._burst, self._tokens + (now - self._updated_at) * self._rate)
         self._updated_at = now
         return 0.0 if self._tokens >= 1 - _SLACK else (1 - self._tokens) / self._rate
@@ -42,7 +42,7 @@ class _Window:
         self._times: deque[float] = deque(maxlen=limit)
 
     def wait_s(self, now: float) -> float:
-        """Return the time until one more request fits, or 0."""
+        """Return the seconds until the next request is allowed, or 0 if it is allowed now."""
         full = len(self._times) == self._times.maxlen
         return max(0.0, self._times[0] + self._seconds - _SLACK - now) if full else 0.0
 
@@ -51,11 +51,11 @@ class _Window:
 
 
 class Budgets:
-    """Counts messages, edits and pins. A refused request uses no budget.
+    """Enforces the rate limits on messages, edits and pins. A refused request does not count against them.
 
     Args:
-        per_chat: allow 1 a second in a private chat, in bursts of 3, and 20 a minute in a group.
-        global_limit: requests a second across all chats; 0 means no limit.
+        per_chat: allow 1 request per second in a private chat, with bursts of 3, and 20 per minute in a group.
+        global_limit: requests per second across all chats; 0 means no limit.
 
     Attributes:
         chat_violations: how many requests exceeded their chat's limit.

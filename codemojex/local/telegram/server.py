@@ -19,7 +19,7 @@ from codemojex.net.http_server import handler_runner
 
 
 class LocalTelegram(Simulator):
-    """A Bot API server for one bot, with the people who talk to it.
+    """A Bot API server for one bot, with simulated people who talk to the bot.
 
     Args:
         token: the bot's token, ``<bot id>:<35 letters>``. By default, a random one.
@@ -50,7 +50,7 @@ class LocalTelegram(Simulator):
         return f"{self.url}/control/{self._control.access.token}"
 
     async def start(self, host: str = "127.0.0.1", port: int = 0) -> None:
-        """Start listening. Port 0 picks a free port. Both APIs require their token on every address."""
+        """Start listening. Port 0 picks a free port. Both APIs require their tokens, even on loopback."""
         if self._runner is not None:
             raise RuntimeError("the local Telegram is already running")
         self._api.closing.clear()

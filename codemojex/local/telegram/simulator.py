@@ -64,7 +64,7 @@ class Simulator(Fixtures, FaultInjector):
 
     @property
     def responses(self) -> Counter[tuple[str, int]]:
-        """How many requests there have been, by method and HTTP status."""
+        """The number of requests so far, by method and HTTP status."""
         return self._api.responses.copy()
 
     @property
@@ -75,7 +75,7 @@ class Simulator(Fixtures, FaultInjector):
     # -- chats and files ---------------------------------------------------------------------
 
     def chat(self, chat_id: int) -> Chat:
-        """Return a chat that the bot knows."""
+        """Return the chat with this id, or raise `Refusal` if it is unknown to the bot."""
         return self.world.chat(chat_id)
 
     def document(self, message: Message) -> Upload:
@@ -124,7 +124,7 @@ class Simulator(Fixtures, FaultInjector):
 
     @property
     def polling(self) -> bool:
-        """True while a getUpdates is held open, waiting for the next update."""
+        """True while a getUpdates long poll is waiting for the next update."""
         return self.world.updates.held
 
     def inject(self, *updates: Raw) -> list[Raw]:

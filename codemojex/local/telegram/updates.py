@@ -60,11 +60,11 @@ _MAX_BATCH_SIZE = 100
 class _PendingUpdate:
     update: Raw
     sticky: bool = False
-    """True for an injected update until it is delivered. Its id may be old, so no offset may confirm it before then."""
+    """True for an undelivered injected update. Its id may be below the bot's offset, which must not confirm it yet."""
 
 
 class UpdateQueue:
-    """Unconfirmed updates in order, and the one poll that may be held."""
+    """The queue of unconfirmed updates. At most one long poll can wait on it."""
 
     def __init__(self) -> None:
         self._pending: OrderedDict[int, _PendingUpdate] = OrderedDict()
@@ -132,7 +132,7 @@ class UpdateQueue:
         self._confirm(offset)
         if not self._pending and timeout_s > 0:
             await self._hold(min(timeout_s, _MAX_POLL_S))
-        # Read the queue only now, because updates may have been dropped while the poll was held.
+        # Read the queue only now, because updates may have been dropped while the poll was waiting.
         batch = list(
             islice(self._pending.values(), limit if 0 < limit <= _MAX_BATCH_SIZE else _MAX_BATCH_SIZE)
         )
@@ -141,7 +141,7 @@ class UpdateQueue:
         return [entry.update for entry in batch]
 
     def release_poll(self) -> None:
-        """End a held poll immediately with an empty result."""
+        """End a waiting long poll immediately with an empty result."""
         self._release(False)
 
     def _confirm(self, offset: int) -> None:
@@ -183,14 +183,14 @@ class UpdateQueue:
             self._held_poll.set_result(arrived)
 
     def end_poll(self, description: str) -> None:
-        """End a held poll with 409."""
+        """End a waiting long poll with a 409 error."""
         if self._held_poll is not None and not self._held_poll.done():
             self._held_poll.set_exception(Refusal(409, description))
         self._held_poll = None
 
 
 SECRET_TOKEN_HEADER = "X-Telegram-Bot-Api-Secret-Token"  # noqa: S105 - a header name, not a secret
-"""Carries the secret of setWebhook, which proves that an update comes from Telegram."""
+"""The header with the secret token from setWebhook, which proves that an update comes from Telegram."""
 _MAX_DELIVERIES = 10_000
 
 

@@ -25,7 +25,7 @@ from codemojex.local.telegram.updates import UpdateQueue, WebhookPusher, Webhook
 
 _RESERVE_BATCH_SIZE = 1_000
 # Losing the state file must not cause ids to be reused. New counters therefore start at the number of seconds since
-# this time (2025-01-01 UTC), which is more than a chat could have used.
+# this time (2025-01-01 UTC), which exceeds any id that an earlier run could have reached.
 _EPOCH_S = 1_735_689_600
 
 
@@ -36,7 +36,7 @@ class Counters:
         path: the state file. With None, nothing is saved and counters start at 1.
 
     Raises:
-        CannotDo: from `next` and `past`, if the file cannot be written, for example on a full disk. No number is used
+        CannotDo: advancing a counter failed because the file cannot be written, as on a full disk. No number is used
             up, and the next call tries again.
     """
 
@@ -129,15 +129,15 @@ Listener = Callable[[Event], None]
 
 @dataclass(frozen=True, slots=True)
 class Options:
-    """How the local Telegram behaves beyond the Bot API itself."""
+    """The local Telegram's configuration: BotFather settings, rate limits, history sizes and the clock."""
 
     username: str = "codemojex_bot"
     privacy: bool = True
     """BotFather's privacy mode: in groups that it joins, the bot sees only messages addressed to it."""
     topics: bool = False
-    """Topics in private chats, as switched on with BotFather."""
+    """Whether topics in private chats are enabled (a BotFather setting)."""
     inline: bool = True
-    """Inline mode, as switched on with BotFather."""
+    """Whether inline mode is enabled (a BotFather setting)."""
     feedback: bool = False
     """Whether the bot learns which inline results people choose (BotFather's /setinlinefeedback)."""
     budgets: bool = False
@@ -151,16 +151,16 @@ class Options:
     clock: Callable[[], float] = time.time
     """Returns the time in Unix seconds. Message dates come from this clock."""
     global_limit: int = 0
-    """Messages, edits and pins a second across all chats; 0 means no limit. Callback answers never count."""
+    """The limit on messages, edits and pins per second across all chats, or 0 for none. Callback answers are exempt."""
     hold_floods: bool = False
-    """Wait out up to 8 s of flood waits and then send, as the Bot API server does, instead of returning 429."""
+    """Hold a rate-limited request for up to 8 s, as the Bot API server does, instead of returning 429."""
     latency_s: float = 0.0
-    """The round trip of each Bot API request, half before it takes effect. Webhook calls are not delayed."""
+    """The round-trip time of a Bot API request. Half passes before it takes effect. Webhook calls are not delayed."""
     sleep: Callable[[float], Awaitable[object]] = asyncio.sleep
-    """Waits for latency, delays and held flood waits. Replace it together with ``clock``."""
+    """The sleep function for simulated latency, delays and flood waits. Replace it together with ``clock``."""
 
     history: bool = True
-    """Keep each message's earlier versions and the event log. A load test cannot afford the memory."""
+    """Keep each message's earlier versions and the event log. Load tests turn this off to save memory."""
     main_web_app: str | None = None
     """The URL of the main Mini App, as set with BotFather. ``t.me/BOT?startapp`` links open it."""
 
@@ -181,7 +181,7 @@ class Callback:
 
 
 class World:
-    """Users, chats, unconfirmed updates and commands of one bot."""
+    """The simulated state for one bot: users, chats, unconfirmed updates and commands."""
 
     def __init__(self, bot: User, counters: Counters, options: Options) -> None:
         self.bot = bot
@@ -215,7 +215,7 @@ class World:
         """Return the chat with this id.
 
         Raises:
-            Refusal: 400 chat not found: the user has never written to the bot, or the bot has never been a member.
+            Refusal: 400 chat not found: the user has never messaged the bot, or the bot has never been a member.
         """
         chat = self.chats.get(chat_id)
         if chat is None or not chat.known:

@@ -54,7 +54,7 @@ async def chat(
 
     Args:
         settled: returns once everything sent so far has been answered.
-        keyboard: (letter, emoji, name) of each symbol, or a callable giving the current ones.
+        keyboard: (letter, emoji, name) of each symbol, or a callable that returns the current list.
         choices: the Tab completions for command arguments.
         tty: if True, draw a prompt, colours and a toolbar, or prompt line by line on a dumb terminal. If False, send
             each line of ``stdin`` as a message and print the replies as plain text.

@@ -81,7 +81,7 @@ class Buttons:
         return [] if self.is_composer(message) else [label for label, _ in _pressable(message)]
 
     def read(self, line: str) -> Press | str | None:
-        """Return the button that a line names, an error text if there is no such button, or None if it is not a press.
+        """Parse a line as a button press. Return the press, an error text if no button matches, or None otherwise.
 
         A bare number is a press only while the numbered buttons belong to the bot's latest message.
         """
@@ -122,7 +122,7 @@ def _pressable(message: Message) -> list[tuple[str, str]]:
 
 
 def _latest_with_buttons(before: Message | None, message: Message, has_buttons: bool) -> Message | None:
-    """Return the latest message with buttons after ``message`` is sent or changed. None if it has lost its buttons."""
+    """Return the latest message with buttons, given a new or changed ``message``. None if its buttons were removed."""
     if has_buttons and (before is None or message.message_id >= before.message_id):
         return message
     return (

@@ -1,4 +1,4 @@
-"""Show the bot's actions in a terminal: new messages, the changed lines of edits, and files, which are saved."""
+"""Select what the terminal shows (new messages and the changed lines of edits), and save the files the bot sends."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from codemojex.texts.symbols import DRAFT_PREFIX, is_empty_draft
 
 
 def save_file(folder: Path, name: str, content: bytes) -> Path:
-    """Save a file in ``folder``, creating the folder if needed, and return its path. A taken name gets a number.
+    """Save a file in ``folder``, creating the folder if needed, and return its path. A duplicate name gets a suffix.
 
     Raises:
         OSError: the file cannot be written.
@@ -58,7 +58,7 @@ class ShownMessage:
 
 
 class InboxReader:
-    """Follows a person's inbox.
+    """Reads new events from a person's inbox and decides which parts of them to display.
 
     Args:
         downloads: the folder for files that the bot sends. With None, files are not saved.
@@ -117,7 +117,7 @@ class InboxReader:
         return self._show_edit(event, before, message)
 
     def _visible_lines(self, message: Message) -> frozenset[int] | None:
-        """Return the indexes of the lines to show, or None for all. An empty draft is hidden, as guesses are typed."""
+        """Return the indexes of the lines to show, or None for all. Hide an empty draft: the user types guesses."""
         lines = message.text.split("\n")
         if not self.buttons.is_composer(message) or not any(map(is_empty_draft, lines)):
             return None
@@ -150,7 +150,7 @@ class InboxReader:
         return remarks
 
     def _new_card_lines(self, before: str, after: str) -> frozenset[int]:
-        """Return the new lines of a card, up to the draft, which the prompt shows instead.
+        """Return the indexes of a game card's new lines above the draft. The draft is shown at the prompt instead.
 
         The lines under a new guess explain it, so they count as new even if they also applied to the previous guess.
         """

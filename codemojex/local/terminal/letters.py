@@ -11,7 +11,7 @@ from codemojex.game.words import TextKind, Vocabulary, normalize_name, read, sym
 from codemojex.texts.console import ConsoleTexts, console
 
 Key = tuple[str, str, str]
-"""(letter, emoji, name) of one symbol."""
+"""A symbol's (letter, emoji, name)."""
 Keyboard = Sequence[Key] | Callable[[], Sequence[Key]]
 Slots = Sequence[str | None]
 """The symbol pinned to each place of a guess, or None for an unpinned place."""
@@ -34,7 +34,7 @@ class Letters:
     """Translates letters and names into symbols of the current keyboard, which a new game may change.
 
     Args:
-        keyboard: (letter, emoji, name) of each symbol, or a callable giving the current ones.
+        keyboard: (letter, emoji, name) of each symbol, or a callable that returns the current list.
         pins: returns the symbol currently pinned to each place of a guess.
         names: emojis by lowercase name. The names in ``keyboard`` are also accepted.
         words: returns the terminal's texts in the current language.
@@ -152,7 +152,7 @@ class Letters:
         )
 
     def _is_near_guess_length(self, symbols: int) -> bool:
-        """Return whether the length is within one of a guess. Text of any other length is treated as a word."""
+        """Return whether the count differs from a guess's length by at most 1. Other text is treated as a word."""
         return (
             symbols > 0
             and min(abs(symbols - wanted) for wanted in (self.places(), self.unpinned_count())) <= 1

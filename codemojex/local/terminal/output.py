@@ -43,7 +43,7 @@ _BAR = re.compile("(▰*)(▱*)")
 _LOW_SCORE, _HIGH_SCORE = 0.4, 0.75
 _GAP = "  "
 
-# Terminals interpret these characters, so a message must not be able to send them.
+# Terminals interpret these characters, so they must not reach the terminal from a message.
 _CONTROL = dict.fromkeys((*range(10), *range(11, 32), *range(127, 160), *range(0x202A, 0x202F)), " ")
 
 
@@ -133,7 +133,7 @@ def _with_link_targets(message: Message) -> str:
 
 
 def _link_targets(message: Message) -> Iterator[tuple[int, str]]:
-    """Yield the position after each link, last link first, and the address to insert there."""
+    """Yield (end position, URL text to insert there) for each link, from the last link to the first."""
     offsets = _Utf16Index(message.text)
     for entity in reversed(message.entities):
         if entity["type"] == "text_link":
@@ -191,7 +191,7 @@ class Output:
         self._minute = ""
 
     def header(self, greeting: str) -> None:
-        """Print the welcome panel with the first step, followed by the running game's status, if any."""
+        """Print the welcome panel with a hint on how to start, followed by the running game's status, if any."""
         words = self._letters.words()
         body = Text(f"{words.welcome()}\n{words.first_step(self._letters.example(), playing=bool(greeting))}")
         self._highlight(body)

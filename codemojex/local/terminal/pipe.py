@@ -103,7 +103,7 @@ async def read_lines(stdin: TextIO) -> AsyncIterator[str]:
     read_ahead, stopped = threading.Semaphore(_MAX_LINES_AHEAD), threading.Event()
 
     def hand_over(line: str | None) -> None:
-        # The loop is closed if the chat was stopped from outside. The remaining input is then discarded.
+        # The loop is closed if the chat was cancelled. The remaining input is then discarded.
         with contextlib.suppress(RuntimeError):
             loop.call_soon_threadsafe(queue.put_nowait, line)
 
@@ -139,7 +139,7 @@ def _chunks(stdin: TextIO) -> Iterator[str]:
 
 
 def _split(chunks: Iterator[str]) -> Iterator[str]:
-    """Yield lines, keeping at most `_CHUNK_SIZE` characters of each: far more than `prepare` lets into a message."""
+    """Yield lines, each truncated to `_CHUNK_SIZE` characters, which is far above the message length limit."""
     line = ""
     for chunk in chunks:
         head, *rest = chunk.split("\n")

@@ -1,4 +1,4 @@
-"""The chat on a real terminal: a prompt that stays at the bottom, with the keyboard below it and completion by Tab."""
+"""The chat on a real terminal: a prompt that stays at the bottom, with the keyboard below it and Tab completion."""
 
 from __future__ import annotations
 
@@ -72,7 +72,7 @@ def preview(letters: Letters, typed: str) -> StyleAndTextTuples:
     if not symbols or len(symbols) > letters.places() + 1:
         return []
     pins, rest = letters.pins(), iter(symbols)
-    if len(symbols) > pins.count(None):  # a whole guess, or more
+    if len(symbols) > pins.count(None):  # too many for the unpinned places, so ignore the pins
         places: list[str | None] = [*symbols]
     else:
         places = [pin or next(rest, None) for pin in pins]
@@ -84,7 +84,7 @@ def preview(letters: Letters, typed: str) -> StyleAndTextTuples:
 
 
 Choices = Mapping[str, Sequence[Sequence[str]]]
-"""Argument completions, keyed by the command without its slash, plus its leading arguments where they matter.
+"""Argument completions, keyed by the command without its slash, optionally followed by its earlier arguments.
 
 Each value is a list of word groups. At most one word from each group may be used.
 """
@@ -93,7 +93,7 @@ _WORD = re.compile(r"[^\W\d_]+\Z")
 
 
 class ChatCompleter(Completer):
-    """``/n`` becomes ``/new``, ``/new h`` becomes ``/new hard``, ``ban`` becomes 🍌."""
+    """Completes commands (``/n`` to ``/new``), arguments (``/new h`` to ``/new hard``) and symbols (``ban`` to 🍌)."""
 
     def __init__(
         self, letters: Letters, commands: Callable[[], Sequence[tuple[str, str]]], choices: Choices
@@ -142,7 +142,7 @@ _QUIT_WINDOW_S = 3.0
 
 
 class Screen:
-    """One person's chat on one terminal."""
+    """The interactive terminal interface for one person's chat."""
 
     def __init__(self, person: Person, letters: Letters, reader: InboxReader, choices: Choices) -> None:
         self._person = person
@@ -274,7 +274,7 @@ class Screen:
         return keys
 
     def _cancel_quit(self) -> None:
-        """Forget an earlier Ctrl-C, because the user has typed something or too much time has passed."""
+        """Cancel the pending quit from a first Ctrl-C, because the user has typed or the time is up."""
         if self._quit_timer is not None:
             self._quit_timer.cancel()
             self._quit_timer = None

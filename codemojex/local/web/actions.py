@@ -90,7 +90,7 @@ class Removal(_Request):
 
 
 class AppLaunch(_Request):
-    """A press of the menu button, unless a `link` or a message's `button` is given."""
+    """A request to open the Mini App from a `link`, from a message's `button` or, by default, from the menu button."""
 
     person: int
     chat: int
@@ -250,7 +250,7 @@ class Actions:
         return person
 
     def _person_and_group(self, person_id: int, chat_id: int) -> tuple[Person, Group | None]:
-        """Return the person and the group, which they must be in. The group is None for their private chat."""
+        """Return the person and the group, after checking membership. The group is None for the private chat."""
         person = self._person(person_id)
         if chat_id == person.id:
             return person, None

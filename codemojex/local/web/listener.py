@@ -25,7 +25,7 @@ class Listener:
         try:
             self.socket = socket.create_server((HOST, address.port))
         except OSError:
-            # Old tabs have sent the old key to the program that now has the port.
+            # Use a new key too: open tabs may have leaked the old one to the program that now has the port.
             address = Address.generate()
             self.socket = socket.create_server((HOST, address.port))
         self.port: int = self.socket.getsockname()[1]

@@ -1,4 +1,4 @@
-"""Render chats as JSON for the web client. It gets only what a Telegram client would see."""
+"""Render chats as JSON for the web client. The JSON has only what a Telegram client would see."""
 
 from __future__ import annotations
 
@@ -114,7 +114,7 @@ def render_person(person: Person) -> Raw:
 
 
 def render_private_chat(telegram: LocalTelegram, person: Person) -> Raw:
-    """Render a person's private chat without creating it, which would let the bot message them first."""
+    """Render a person's private chat without creating it, because the bot could then message them first."""
     return {
         "id": person.id,
         "kind": "private",

@@ -27,7 +27,7 @@ _APP_SCRIPT = "/js/telegram-web-app.js"
 _HEARTBEAT_S = 20.0
 _SHUTDOWN_TIMEOUT_S = 2.0
 MAX_BODY_BYTES = 100_000
-_INLINE_TYPES = frozenset({"image/png"})  # served inline, because no browser treats this type as a page
+_INLINE_TYPES = frozenset({"image/png"})  # served inline, because no browser renders this type as HTML
 # Load resources only from this server, and never let a string be interpreted as markup or script.
 _POLICY = "; ".join(
     [
@@ -121,7 +121,7 @@ class Site:
         policy = _POLICY
         if (app_url := self.roster.telegram.world.options.main_web_app) is not None:
             parts = urlsplit(app_url)
-            # Any port, because an open tab outlives a restart and the app's port does not.
+            # Allow any port, because the Mini App's port changes on a restart while the tab stays open.
             policy += f"; frame-src {parts.scheme}://{parts.hostname}:*"
         response.headers["Content-Security-Policy"] = policy
         if request.path == _APP_SCRIPT:

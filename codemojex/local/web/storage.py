@@ -28,7 +28,7 @@ _SPARE_NAMES = ("Dee", "Eli", "Fay", "Gus", "Hana", "Ivo", "Jo", "Kim", "Lev", "
 _MAX_PEOPLE = 200
 
 PERSON_IDS = range(FIRST_PERSON_ID, FIRST_PERSON_ID + _MAX_PEOPLE)
-"""Every id that the page can give to a person."""
+"""The range of ids for people created in the web client."""
 
 
 class People:
@@ -68,7 +68,7 @@ class People:
         return self.telegram.person(clip_name(name) or unused_name, user_id, language)
 
     def add_group(self, title: str, owner: Person, members: Iterable[Person]) -> Group:
-        """Create a group whose owner adds the bot."""
+        """Create a group, and have its owner add the bot to it."""
         name = clip_name(title) or f"Group of {clip_name(owner.name)}"
         return self.telegram.group(name, [each for each in members if each is not owner], owner=owner)
 
@@ -164,7 +164,7 @@ class Storage:
         self._restore_chat(group.chat, raw["chat"])
 
     def _restore_chat(self, chat: Chat, saved: Raw) -> None:
-        """Restore messages and reactions. Those of the earlier bot are reassigned, so that this one can edit them."""
+        """Restore messages and reactions. Assign the bot's to its new id, so that it can still edit its messages."""
         bot = self._roster.telegram.world.bot
         for raw in saved["messages"]:
             message = Message(_replace_bot(bot.raw(), raw))

@@ -1,4 +1,4 @@
-"""The schedule of an open-loop load: when guesses are due, however fast the bot answers."""
+"""The arrival schedule of an open-loop load test, in which due times do not depend on how fast the bot answers."""
 
 from __future__ import annotations
 
@@ -8,9 +8,9 @@ from math import ceil
 
 
 def arrivals(rate: float, rng: random.Random) -> Iterator[float]:
-    """Yield due times in seconds, in order and without end.
+    """Yield an endless, increasing sequence of due times in seconds.
 
-    Within a second the times are independent, so they bunch as real traffic does. Each second gets exactly its share,
+    Within a second the times are independent, so they cluster as real traffic does. Each second gets a fixed count,
     so the offered rate does not vary between runs.
     """
     second = 0

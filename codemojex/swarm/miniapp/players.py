@@ -1,4 +1,4 @@
-"""The Mini App's simulated players. Each does what the page does, and guesses when the schedule says so."""
+"""The Mini App's simulated players. They make the same requests as the page, and guess on a fixed schedule."""
 
 from __future__ import annotations
 
@@ -23,7 +23,8 @@ from codemojex.swarm.options import SwarmOptions
 
 LEVEL = Level.NORMAL
 
-# Spans a typical game of eight guesses. Starting at 0, too few players would be near the end of a long one.
+# How many guesses a player makes during the ramp-up. The range spans a typical game of eight guesses.
+# If it started at 0, too few players would be near the end of a long game.
 _HEAD_STARTS = range(2, 10)
 _BURST, _GUESS_INTERVAL_S = 3, 1.0  # the default GUESSES_BURST and GUESSES_PER_SECOND
 _MIN_ARRIVING = 20
@@ -54,8 +55,8 @@ class _Player:
     """A player with the app open.
 
     Attributes:
-        head_start: the guesses to play during the ramp-up; ``played`` counts them.
-        ready: set when those are played, or the player has failed.
+        head_start: the number of guesses to make during the ramp-up. ``played`` counts those made so far.
+        ready: set when the player has made those guesses or has failed.
     """
 
     id: int
@@ -71,13 +72,13 @@ class AppPlayers(Crowd):
 
     Args:
         open_app: returns a new person's id and client.
-        end_screen_s: how long a player looks at the ending, unless the rate leaves no time for that.
+        end_screen_s: how long a player stays on the end screen. It is shortened if the guess rate requires that.
 
     Attributes:
-        connected: the players who hold an event stream now.
-        delayed: the guesses that were due while no player was free. The wait counts toward their latency.
+        connected: the number of players with an open event stream.
+        delayed: the number of guesses that were due while no player was free. The wait counts toward their latency.
         endings: the games that ended since the ramp-up, by reason.
-        reviews: the reviews requested since the ramp-up.
+        reviews: the number of reviews requested since the ramp-up.
         failures: the requests that were refused or timed out, by cause.
         timings: the durations in seconds of other steps since the ramp-up, by step.
     """
@@ -106,21 +107,21 @@ class AppPlayers(Crowd):
 
     @property
     def resends(self) -> int:
-        """The requests sent again and streams reopened since the ramp-up."""
+        """The number of request retries and stream reconnections since the ramp-up."""
         return sum(player.client.retries for player in self._players) - self._ramp_retries
 
     @property
     def unsent(self) -> int:
-        """The guesses that are due and still have no player."""
+        """The number of guesses that are due but still waiting for a free player."""
         return len(self._due)
 
     @property
     def ready(self) -> int:
-        """The players who have finished the ramp-up."""
+        """The number of players who have finished the ramp-up."""
         return sum(player.ready.is_set() for player in self._players)
 
     async def follow(self) -> None:
-        """Keep the players going until this is cancelled, and raise any unexpected error of theirs."""
+        """Run until cancelled, then stop the players' tasks. Re-raise any unexpected error from those tasks."""
         try:
             await self._crash
         finally:
@@ -129,7 +130,7 @@ class AppPlayers(Crowd):
             await asyncio.gather(*self._tasks, return_exceptions=True)
 
     async def ramp_up(self) -> None:
-        """Connect everybody, and have each play a different part of a game, so that games then end at a steady rate."""
+        """Connect all players and stagger their progress through a game, so that games later end at a steady rate."""
         head_starts = islice(cycle(_HEAD_STARTS), self._options.count)
 
         async def admit() -> None:
@@ -139,7 +140,7 @@ class AppPlayers(Crowd):
                 self._spawn(self._visit(player))
                 await player.ready.wait()
 
-        # An arriving player guesses about once a second.
+        # A player who is ramping up guesses about once a second, so admit about `rate` players at a time.
         await asyncio.gather(*(admit() for _ in range(max(_MIN_ARRIVING, round(self._options.rate)))))
         self._idle = deque(self._rng.sample(self._idle, len(self._idle)))
         self._ramp_retries = self.resends
@@ -179,7 +180,7 @@ class AppPlayers(Crowd):
             player.ready.set()
 
     async def _play(self, player: _Player) -> None:
-        """Play one game on a stream of its own, from the start to the end screen."""
+        """Play one game from the start to the end screen, on a new event stream."""
         began = time.time()
         board = await self._start(player)
         if board.kind is GameKind.DAILY:
@@ -256,7 +257,7 @@ class AppPlayers(Crowd):
         await asyncio.sleep(self._end_screen_s)
 
     async def _review(self, player: _Player, game_id: int) -> None:
-        """Ask for the review once. The player is in the next game before a second request would be due."""
+        """Request the review without polling, because the player starts the next game before a poll would be due."""
         began = time.time()
         with self._counting_failure():
             response = await player.client.call("POST", f"api/games/{game_id}/review")

@@ -25,7 +25,7 @@ from codemojex.swarm.traffic import limited_calls
 
 
 class AppRun(Run[AppPlayers]):
-    """Offers guesses on a fixed schedule. A guess's latency counts from when it was due, so no wait is hidden."""
+    """Offers guesses on a fixed schedule. A guess's latency counts from when it was due, so it includes queueing."""
 
     _system: System
 
@@ -64,12 +64,12 @@ class AppRun(Run[AppPlayers]):
     async def _send(self) -> float:
         before = await self._system.processor_s()
         self._first_at = time.time()
-        gc.disable()  # with thousands of streams, a collection pauses the players for 100 ms and frees nothing
+        gc.disable()  # with thousands of streams, a GC pass pauses the players for 100 ms and frees nothing
         try:
             seconds = await super()._send()
         finally:
             gc.enable()
-        await self._offer(seconds)  # those that became due during the last pause
+        await self._offer(seconds)  # send the guesses that became due during the last sleep
         self._endings = dict(self._crowd.endings)
         after = await self._system.processor_s()
         self._cpu_s = {role: after[role] - used for role, used in before.items() if role in after}

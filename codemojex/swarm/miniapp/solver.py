@@ -1,4 +1,4 @@
-"""How the Mini App's simulated players choose guesses, so that their games end as often as real ones do."""
+"""The guessing strategy of the Mini App's simulated players, tuned so that games last as long as real ones."""
 
 from __future__ import annotations
 
@@ -11,14 +11,14 @@ from string import ascii_lowercase
 from codemojex.game.scoring import score
 
 CARELESS_SHARE = 0.25
-"""The share of guesses that ignore the results so far. With it, a `normal` game takes about eight guesses."""
+"""The fraction of guesses that ignore earlier results. At this value, a `normal` game takes about eight guesses."""
 
 Marks = tuple[int, int]
-"""The exact and misplaced symbols of a guess."""
+"""The numbers of exact and misplaced symbols in a guess."""
 
 
 class _Position:
-    """The codes that fit some results. All players share one tree of positions, so a guess costs a lookup.
+    """The codes consistent with the results so far. All players share one tree of these, so a guess is just a lookup.
 
     A code is a string with one letter for each index into a game's keys.
     """
@@ -29,7 +29,7 @@ class _Position:
         self._next: dict[Marks, _Position] = {}
 
     def after(self, marks: Marks) -> _Position:
-        """Return the position after this one's guess has received these marks."""
+        """Return the position that follows if ``self.guess`` receives these marks."""
         if not self._next:
             groups: dict[Marks, list[str]] = {}
             for code in self._codes:
@@ -48,7 +48,7 @@ def _opening(keys: int, places: int) -> _Position:
 
 
 class Solver:
-    """Plays one game in `pegs` mode. It lists every code, so it suits the levels up to `normal`."""
+    """Plays one game in `pegs` mode. It enumerates every code, so it is practical only up to the `normal` level."""
 
     def __init__(self, keys: Sequence[str], places: int, rng: random.Random) -> None:
         self._keys, self._places, self._rng = keys, places, rng

@@ -117,7 +117,7 @@ function chatAfterSwitch(person) {
   return store.isMember(person, store.chatId) ? store.chatId : store.chatId === null ? null : person;
 }
 
-// -- routing: the person and chat are in the URL, so that back, reload and a second window work -----
+// -- routing: the person and chat are in the URL, so that Back, reload and a second window work -----
 
 let pendingRoute = null; // a new chat to open as soon as it appears in the store
 
@@ -220,7 +220,7 @@ store.addEventListener("change", ({ detail }) => {
   if (detail.what === "place") {
     drawHeader();
     sheets.draw();
-    composer.open(); // first, because its height determines the space left for messages
+    composer.open(); // before the thread, because its height determines the space left for messages
     thread.open();
   }
   if (detail.what === "message" && detail.chat === store.chatId) thread.put(detail.id, detail.fresh);

@@ -63,7 +63,7 @@ export class Composer {
     this.list.hide();
   }
 
-  /** Bring buttons, palette and hints up to date. */
+  /** Update the buttons, the palette and the placeholder text. */
   draw() {
     const chat = this.store.chats.get(this.store.chatId);
     const me = this.store.people.get(this.store.me);

@@ -49,7 +49,7 @@ export class Connection {
 
   #onMessage(message, socket) {
     if (message.kind === "entries") return this.callbacks.onEntries(message.entries);
-    // Too many entries were missed. The close handler reloads the state instead of also reconnecting.
+    // Too many entries were missed. The close handler will reload the full state before it reconnects.
     this.restart = true;
     socket.close();
   }

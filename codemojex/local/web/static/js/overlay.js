@@ -7,7 +7,7 @@ const TOAST_MS = 3_500;
 // Matches a draft guess: only emojis and empty slots, with no letters or digits.
 const DRAFT = /^[^\p{L}\p{N}]{1,40}$/u;
 
-/** Shows a short message briefly. A new message replaces the current one. */
+/** Shows a message for a few seconds. A new message replaces the current one. */
 export class Toast {
   constructor(element) {
     this.element = element;

@@ -149,7 +149,7 @@ export class Sheet {
       "safe_area_changed",
       insets((side) => Number.parseFloat(style.getPropertyValue(`--app-inset-${side}`)) || 0),
     );
-    // The header is above the frame, so no control of the client covers the app.
+    // The header is above the frame, so none of the client's controls cover the app.
     this.#send(
       "content_safe_area_changed",
       insets(() => 0),
@@ -175,7 +175,7 @@ function button(name, label, click) {
   return h("button", { ...attributes, on: { click } }, icon(name));
 }
 
-/** The app's URL with the launch parameters. Only our stand-in script reads `hostOrigin`. */
+/** Return the app's URL with the launch parameters. Only our stand-in script reads `hostOrigin`. */
 function address(launch) {
   const url = new URL(launch.url);
   if (launch.start_param) url.searchParams.set("tgWebAppStartParam", launch.start_param);
@@ -191,7 +191,7 @@ function address(launch) {
   return url.href;
 }
 
-/** The client's colours as `#rrggbb`. Only an element can resolve their `light-dark()` values. */
+/** Return the client's colours as `#rrggbb`. A probe element is needed to resolve their `light-dark()` values. */
 function themeParams() {
   const probe = document.body.appendChild(h("span", { hidden: true }));
   const colours = Object.entries(THEME).map(([name, variable]) => {

@@ -1,4 +1,4 @@
-// The Mini Apps that are open in this window, one per person, and the requests they make of the client.
+// The Mini Apps that are open in this window, one per person, and the handlers for their requests.
 
 import { webAddress } from "./entities.js";
 import { askChat, askConsent } from "./overlay.js";
@@ -44,10 +44,10 @@ export class Sheets {
     sheet.focus();
   }
 
-  /** Show the chosen person's app. The others keep running, hidden. */
+  /** Show the current person's app. The other apps are hidden but keep running. */
   draw() {
     for (const [person, sheet] of this.open) {
-      // After a restart, the Mini App has another port.
+      // After a restart, the Mini App is on a different port.
       if (this.runId !== this.store.runId) this.#remove(person);
       else sheet.setVisible(person === this.store.me);
     }
@@ -71,7 +71,7 @@ export class Sheets {
       const chat = await askChat(text, this.#chats(person));
       if (chat) await this.actions.act("say", { person, chat: chat.id, text });
     } else if (!this.follow(url)) window.open(url, "_blank", "noopener,noreferrer");
-    else if (PHONE.matches && !url.searchParams.has("startapp")) this.#remove(person); // it covers the chat
+    else if (PHONE.matches && !url.searchParams.has("startapp")) this.#remove(person); // the app hides the chat
   }
 
   /** Resolve to null if the message was sent, and otherwise to Telegram's error code. */
@@ -92,7 +92,7 @@ export class Sheets {
     return (await this.actions.act("allow", { person })) !== null;
   }
 
-  /** The chats to share to, groups first: that is where the other people are. */
+  /** Return the chats that a person can share to. Groups come first, because other people can read them. */
   #chats(person) {
     const [own, ...groups] = this.store.chatsOf(person);
     return [...groups, own];

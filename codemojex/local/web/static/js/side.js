@@ -58,7 +58,7 @@ export class Side {
     new MutationObserver(markOverflow).observe(row, { childList: true });
   }
 
-  /** Scroll the current person into view when they change, however they were selected. */
+  /** Scroll the current person's chip into view whenever a different person is selected. */
   #reveal(chip) {
     if (this.revealedPerson === this.store.me) return;
     this.revealedPerson = this.store.me;

@@ -10,11 +10,11 @@ export class Store extends EventTarget {
     this.people = new Map();
     this.chats = new Map();
     this.symbols = { names: {}, keys: [] };
-    this.me = null; // id of the chosen person
+    this.me = null; // id of the current person
     this.chatId = null; // id of the open chat
-    this.runId = ""; // identifies the server run that the feed's numbers belong to
-    this.n = 0; // the number of the last feed entry applied
-    this.pendingPresses = new Map(); // press -> {chat, message, data}
+    this.runId = ""; // identifies the server run that the feed's sequence numbers belong to
+    this.n = 0; // the sequence number of the last feed entry applied
+    this.pendingPresses = new Map(); // press id -> {chat, message, data}
     this.earlyAnswers = new Map(); // answers that arrived before the id of their press was known
     this.read = loadReadMarkers();
   }
