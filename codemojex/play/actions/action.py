@@ -68,10 +68,10 @@ def action(
 
     Args:
         cost: the rate limits that a call counts against.
-        private_only: it is refused in groups.
-        open_to_banned: banned players may call it in private.
-        keeps_cache: it changes nothing that the session's `ReadCache` holds.
-        read_only: it writes nothing for an actor in the Mini App, so it needs no write transaction.
+        private_only: the action is refused in groups.
+        open_to_banned: banned players may call the action in their private chat.
+        keeps_cache: the action changes nothing that the session's `ReadCache` holds.
+        read_only: the action writes nothing for an actor in the Mini App, so it needs no write transaction.
     """
 
     def decorate(apply: Callable[Concatenate[Context, P], R], /) -> Action[P, R]:

@@ -1,4 +1,4 @@
-"""Let concurrent requests share a transaction, and so one wait for the disk."""
+"""Let concurrent requests share a transaction, so that they need only one disk flush."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ T = TypeVar("T")
 R = TypeVar("R")
 
 MAX_WAITING = 2_000
-"""Further requests are refused at once. Their clients would time out before the database had caught up."""
+"""Requests beyond this backlog are refused at once: their clients would time out before the database caught up."""
 
 
 class SharedTransactions(Generic[T, R]):
@@ -23,7 +23,7 @@ class SharedTransactions(Generic[T, R]):
 
     Args:
         commit: applies requests in one transaction, and returns a result for each.
-        most: the maximum number of requests in a transaction.
+        batch_size: the maximum number of requests in a transaction.
         interval_s: see `Batcher`.
         concurrency: the maximum number of batches in flight. One player's requests stay in order.
     """

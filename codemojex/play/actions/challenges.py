@@ -21,10 +21,10 @@ from codemojex.play.rooms.rooms import Room
 
 @dataclass(frozen=True, slots=True)
 class Accepted:
-    """The player has started a friend's code.
+    """The player has started a game with a friend's secret code.
 
     Attributes:
-        left_room: the room of friends that they left for it.
+        left_room: the friends' room that they left to play this game.
     """
 
     challenge: Challenge
@@ -33,7 +33,7 @@ class Accepted:
 
 @dataclass(frozen=True, slots=True)
 class RematchStarted:
-    """The player has started a new code, which goes to the rival when the game ends."""
+    """The player has started a game with a new secret code, which is sent to the rival when the game ends."""
 
     rivalry: Rivalry
     left_room: Room | None
@@ -51,7 +51,7 @@ class StillPlaying:
     """The player's solo game is still open, and its card is sent again.
 
     Attributes:
-        same: it is the game that they asked for.
+        same: the open game is the one that the player asked for.
     """
 
     same: bool
@@ -81,10 +81,10 @@ def accept(ctx: Context, code: str) -> Accepted | StillPlaying:
 
 @action(private_only=True)
 def rematch(ctx: Context, game_id: int) -> Accepted | RematchStarted | RematchPending | StillPlaying:
-    """Continue a rivalry: play the rival's pending code if there is one, and otherwise a new code to send them.
+    """Accept the rival's pending rematch if there is one. Otherwise start a game that is sent to them when it ends.
 
     Args:
-        game_id: any duel or rematch between the two, so that the buttons of earlier rounds keep working.
+        game_id: any duel or rematch between the two players, so that the buttons of earlier rounds keep working.
 
     Raises:
         NoSuchChallenge: the player has no rival in that game, or the rival was forgotten.
@@ -119,7 +119,7 @@ def _resume(ctx: Context, game: GameView, *, same: bool) -> StillPlaying:
 
 
 def _go_solo(ctx: Context) -> Room | None:
-    """Route the player's guesses to their solo game, and return the room that they had to leave for that."""
+    """Route the player's guesses to their solo game, and return the friends' room that they left, if any."""
     daily.end(ctx.tx, ctx.actor.id)
     return None if members.active_room(ctx.tx, ctx.actor.id, ctx.now) is None else leave_room(ctx)
 

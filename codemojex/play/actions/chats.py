@@ -20,13 +20,13 @@ def register(ctx: Context) -> None:
 
 @action(private_only=True)
 def allow_messages(ctx: Context) -> None:
-    """Store the private chat of a registered player who lets the bot write to them."""
+    """Store the private chat of a registered player who has allowed the bot to message them."""
     ctx.room()
 
 
 @action(private_only=True)
 def set_reachable(ctx: Context, *, reachable: bool) -> None:
-    """Record that the player has blocked or unblocked the bot. This registers nobody."""
+    """Record that the player has blocked or unblocked the bot. An unknown user is not registered."""
     if reachable:
         ctx.find_player()
     else:
@@ -68,7 +68,7 @@ def bot_sees_all(ctx: Context) -> bool:
 
 @action()
 def migrate(ctx: Context, old_id: int, new_id: int) -> None:
-    """Move a group's data to the id it has as a supergroup. Idempotent; ids of people are ignored.
+    """Move a group's data to its new supergroup id. Idempotent; private chat ids are ignored.
 
     Raises:
         NotYourGame: the actor is in neither of the two chats.

@@ -1,4 +1,4 @@
-"""Ask the coach for help during a game, or for a review after it. The answer arrives later, in private."""
+"""Ask the coach for help during a game, or for a review after it. The answer is a private message."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _COST = (RateLimitKind.COMMAND, RateLimitKind.COACH)
 
 @dataclass(frozen=True, slots=True)
 class Asked:
-    """A valid question. It was stored only if the player is ``reachable`` in private."""
+    """A valid question to the coach. It was stored only if the bot can message the player (``reachable``)."""
 
     reachable: bool
 
@@ -37,7 +37,7 @@ def ask(ctx: Context, *, agreed: bool = False, replaces: int | None = None) -> A
 
     Args:
         agreed: the player accepts that a solo game can no longer raise their rating.
-        replaces: a message in the player's private chat for the help to replace.
+        replaces: a message in the player's private chat that the coach's answer replaces.
 
     Raises:
         NotCoached: the player competes with others, and no group admin has allowed the coach.

@@ -62,7 +62,7 @@ def reminder(ctx: Context) -> Reminder:
 
 @action(private_only=True)
 def remind_at(ctx: Context, minute: int | None) -> Reminder:
-    """Remind the player at this minute of their day or, for None, shortly after they usually play.
+    """Remind the player at ``minute`` past their local midnight, or shortly after their usual play time if None.
 
     Raises:
         UnknownArgument: ``minute`` is not between 0 and 1,439.
@@ -105,7 +105,7 @@ def set_clock(ctx: Context, minute: int, likely: Sequence[str] = zones.POPULAR) 
     """
     _check_minute(minute)
     player_id = _subscriber(ctx)
-    # UTC is skipped as a candidate, because hardly anyone lives in it all year.
+    # UTC is skipped as a candidate, because almost no region uses it all year.
     known = [zone for zone in (_reminder(ctx, player_id).zone, ctx.rules.tz) if zone != "UTC"]
     reminders.set_zone(
         ctx.tx, player_id, zones.zone_for_clock(minute, ctx.at, [*known, *likely]), ctx.now, ctx.rules.tz

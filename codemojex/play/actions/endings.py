@@ -52,8 +52,8 @@ def give_up(
 
     Args:
         game_id: refuse with `NothingToGiveUp` unless this is an open game of the actor.
-        replaces: a message in the actor's chat for the vote count to replace.
-        reply_to: a message in the group for the vote count to reply to.
+        replaces: a message in the actor's chat that the vote count replaces.
+        reply_to: a message in the group that the vote count replies to.
     """
     anonymous_admin = ctx.actor.person is None and ctx.actor.admin
     room = ctx.room() if anonymous_admin else _room_of(ctx, game_id)
@@ -82,7 +82,7 @@ def give_up(
 
 @action()
 def last_game(ctx: Context) -> LastGame:
-    """Return the game that ended last in the group or, in private, among the player's games."""
+    """Return the game that ended last in the group or, in a private chat, the player's last game."""
     room = ctx.room()
     if not room.alone:
         return LastGame(games.latest(ctx.tx, room), ctx.running(room))
@@ -93,7 +93,7 @@ def last_game(ctx: Context) -> LastGame:
 
 
 def _room_of(ctx: Context, game_id: int | None) -> Room:
-    """Return the player's own room or room of friends if this game is open in it, otherwise the current one."""
+    """Return the player's private or friends' room if ``game_id`` is open there, otherwise `Context.target_room`."""
     if game_id is not None and ctx.actor.private:
         for room in (ctx.room(), members.joined_room(ctx.tx, ctx.actor.id)):
             if room is not None and (game := ctx.running(room)) is not None and game.id == game_id:

@@ -92,7 +92,7 @@ def start(ctx: Context, requested: RequestedOptions | None = None) -> Started | 
 
 @action(private_only=True)
 def wait_for(ctx: Context, friends: int) -> Lobby | Started:
-    """As the owner, start a game once the room has this many members. 0 cancels that.
+    """Start a game automatically once the room has ``friends`` members; 0 cancels this. Only for the room's owner.
 
     A player who is in no room gets a new one, as with `invite`.
 
@@ -110,7 +110,7 @@ def wait_for(ctx: Context, friends: int) -> Lobby | Started:
 
 @action(private_only=True)
 def change_code(ctx: Context, *, remove: int | None = None) -> Lobby | Started | None:
-    """As the owner, replace the room's code, after removing the member with the id ``remove`` if given.
+    """Replace the room's join code, first removing the member with the id ``remove`` if given. Only for the owner.
 
     Returns:
         None if the player is in no room.
@@ -126,7 +126,7 @@ def change_code(ctx: Context, *, remove: int | None = None) -> Lobby | Started |
 
 @action(cost=(RateLimitKind.COMMAND, RateLimitKind.JOIN_CODE), private_only=True)
 def join(ctx: Context, code: str) -> Joined:
-    """Enter the room with this code, leave the previous one, and notify the members of both.
+    """Enter the room with this code, leave the previous one, and notify the members of both rooms.
 
     Raises:
         NoSuchRoom: no room has this code.
@@ -153,7 +153,7 @@ def join(ctx: Context, code: str) -> Joined:
 
 @action(private_only=True)
 def leave(ctx: Context) -> Left:
-    """Leave today's daily if the player is in it, and otherwise their room."""
+    """Leave today's daily if the player is playing it; otherwise leave their friends' room."""
     player = ctx.find_player()
     if player is None:
         return Left()

@@ -1,4 +1,4 @@
-"""Start a game, or look at the current one."""
+"""Start a game, or show the current one."""
 
 from __future__ import annotations
 
@@ -36,11 +36,11 @@ class IfRunning(Flag):
     QUEUE = auto()
     """In a group: make the new game the next one."""
     GIVE_UP = auto()
-    """In a solo game: give it up."""
+    """In a solo game: give up the open game."""
     REPLACE_UNPLAYED = auto()
-    """In a solo game that has no guess yet: discard it."""
+    """In a solo game: discard the open game if it has no guesses yet."""
     CORRECT_UNPLAYED = auto()
-    """Before any other flag: discard a solo game that has no guess yet and is not at the requested level or mode."""
+    """Checked first: discard a solo game that has no guesses and whose level or mode differs from the request."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,7 +49,7 @@ class Started:
 
     Attributes:
         left_daily: the actor had not finished the daily, and their guesses now go to this game.
-        dormant_room: their room of friends, if this is their first solo game since it went dormant.
+        dormant_room: their friends' room, if this is their first solo game since it went dormant.
     """
 
     game: GameView
@@ -77,7 +77,7 @@ class Queued:
 def start(
     ctx: Context, requested: RequestedOptions, if_running: IfRunning = IfRunning.REFUSE
 ) -> Started | Resumed | Queued:
-    """Open a game in the group, in the player's room of friends unless it is dormant, or alone.
+    """Open a game in the group or, in a private chat, in the player's active friends' room or else as a solo game.
 
     Raises:
         OnlyAdminsStartGames: the group lets only admins start games.
@@ -175,7 +175,7 @@ def open_game(ctx: Context, room: Room, opener: Player, options: GameOptions) ->
 
 
 def _send_cards_to_members(ctx: Context, room: Room, game: GameView, opener: Player) -> bool:
-    """Send each player a card, and return whether the actor left an unfinished daily. The others stay in theirs."""
+    """Send each player a card, and return whether the actor left an unfinished daily. Only the actor leaves it."""
     actor_id = ctx.actor.id
     player_ids = members.chats_of(ctx.tx, room.id) if room.kind is RoomKind.LINK else [actor_id]
     in_daily: set[int] = set()
@@ -191,7 +191,7 @@ def _send_cards_to_members(ctx: Context, room: Room, game: GameView, opener: Pla
 
 
 def _room_to_open(ctx: Context) -> tuple[Room, Membership | None]:
-    """Return the room for the actor's new game, which is never the daily's, and their membership if it is dormant.
+    """Return the room for the actor's new game (never the daily's), and their dormant room membership, if any.
 
     Raises:
         OnlyAdminsStartGames: the group lets only admins start games.
@@ -224,7 +224,7 @@ def _differs(game: GameView | None, requested: RequestedOptions) -> bool:
 
 
 def discard_unplayed(ctx: Context, room: Room) -> bool:
-    """Close the room's open game if it has no guesses and is not a challenge. Return whether there was one."""
+    """Close the room's open game if it has no guesses and is not a challenge. Return whether it was closed."""
     game_id = games.unplayed(ctx.tx, room)
     if game_id is not None:
         ended = settlement.settle(

@@ -32,7 +32,7 @@ class Typed:
     Attributes:
         message_id: the idempotency key, unique within the actor's chat.
         update_id: the update that carried the text, if any; stored for tracing.
-        forwarded: the actor did not write it.
+        forwarded: the text is a forwarded message, not the actor's own.
         vocabulary: the names of symbols that the text may use.
     """
 
@@ -53,12 +53,12 @@ class Submitted:
 
 @dataclass(frozen=True, slots=True)
 class NotAGuess:
-    """Words that were not submitted.
+    """Free text that was not submitted as a guess.
 
     Attributes:
         game: the player's open game, if any.
         suggestion: a complete guess found among other words, which the player can confirm.
-        foreign: symbols that the words name and the game's keyboard lacks.
+        foreign: symbols named in the text that are not on the game's keyboard.
     """
 
     game: GameView | None = None
@@ -85,7 +85,7 @@ def submit_words(ctx: Context, typed: Typed) -> Submitted | NotAGuess:
     if game is None:
         return NotAGuess()
     reading, keys = _read(typed, game, ctx.pinned(game)), game.keyboard.chars
-    # A single name is a guess that is too short, like the emoji it stands for.
+    # A single symbol name is treated like a single emoji: as a guess that is too short.
     if (
         reading.kind is TextKind.GUESS
         or typed.vocabulary.names.get(words.normalize_name(typed.text.strip())) in keys
@@ -102,7 +102,7 @@ def submit_overheard(ctx: Context, typed: Typed) -> Submitted | None:
     """Submit a group message if it is plainly a guess for the group's game. Return None for conversation.
 
     Raises:
-        GameOver: it fits a game that has just ended.
+        GameOver: the message is a guess for a game that has just ended.
         GuessRefused: as for `submit`.
     """
     room = ctx.room()
@@ -118,7 +118,7 @@ def submit_overheard(ctx: Context, typed: Typed) -> Submitted | None:
         return None
     code = "".join(parsed.symbols)
     if parsed.with_words and (typed.forwarded or routing.was_guessed(ctx.tx, game.id, code)):
-        return None  # a remark about that guess
+        return None  # the message quotes a guess instead of making one
     return _submit(ctx, replace(typed, text=code))
 
 
@@ -149,7 +149,7 @@ def _read(typed: Typed, game: GameView, pins: Slots) -> Reading:
 
 
 def _as_emojis(typed: Typed, game: GameView, pins: Slots) -> str:
-    """Replace names by emojis, and raise `NotAName` for a word that names none."""
+    """Replace symbol names with their emojis. Raise `NotAName` for a word that is not a symbol name."""
     if len(typed.text) > MAX_CODE_POINTS or looks_like_guess(typed.text):
         return typed.text
     reading = _read(typed, game, pins)

@@ -31,7 +31,7 @@ def ask(ctx: Context, game_id: int | None = None) -> Hint | None:
     )
     ctx.write(kinds.HINT.to(player.id, data, player_id=player.id, game_id=game.id))
     if not hint.left:
-        ctx.redraw(game)  # without the Hint button
+        ctx.redraw(game)  # removes the Hint button
     return hint
 
 

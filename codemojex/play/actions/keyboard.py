@@ -22,7 +22,7 @@ LAST_PAGE = 1_000_000
 
 @dataclass(frozen=True, slots=True)
 class Composed:
-    """A draft: the symbols chosen so far, which fill the places that the pins leave free."""
+    """A draft: the symbols chosen so far, which fill the unpinned positions."""
 
     symbols: tuple[str, ...]
     pins: Slots
@@ -60,7 +60,7 @@ def submit_draft(ctx: Context, game_id: int, version: int | None, update_id: int
 def turn_page(ctx: Context, game_id: int, page: int) -> None:
     """Show a page of the card in the actor's chat; ``page`` is clamped to `LAST_PAGE`.
 
-    In a group, page 1 has the newest guesses. In private, page 1 has the keys and page 2 the More menu.
+    In a group, page 1 has the newest guesses. In a private chat, page 1 is the keyboard and page 2 the More menu.
     """
     game, _ = ctx.game(game_id)
     page = max(1, min(page, LAST_PAGE))

@@ -38,7 +38,7 @@ def pin(ctx: Context, position: str, symbol: str, vocabulary: Vocabulary) -> Slo
 
 @action()
 def unpin(ctx: Context, position: str | None = None) -> Slots:
-    """Free one position, or all of them."""
+    """Unpin one position, or all positions if ``position`` is None."""
     game = ctx.current_game()
     slots = drafts.unpin(
         ctx.tx, game, ctx.player_in(game), None if position is None else _parse_position(position, game)

@@ -1,4 +1,4 @@
-"""Export or delete a player's data. Both run in the background, and banned players keep the right to them."""
+"""Export or delete a player's data. Both run in the background, and banned players may still request them."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ def request(ctx: Context, kind: RequestKind, confirmation: str = "") -> Request 
     Raises:
         NotRegistered: there is nothing to export.
     """
-    # A person who is not registered may still have left traces, and the request that erases them needs a player.
+    # A person who is not registered may still have left traces, and the erasure request needs a player row.
     player = ctx.register() if kind is RequestKind.FORGET else ctx.player()
     in_progress = requests.ask(ctx.tx, Request(player.id, kind, confirmation), ctx.now)
     ctx.effects.requests = True

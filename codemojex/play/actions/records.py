@@ -66,7 +66,7 @@ def rivals(ctx: Context) -> list[Rivalry]:
 
 @action()
 def leaderboard(ctx: Context, period: Period, *, of_chat: bool = False, name: str | None = None) -> Leaders:
-    """Return the global leaderboards, or those of the actor's group.
+    """Return the global leaderboards, or the group's if ``of_chat`` is set.
 
     Args:
         name: ``shown`` or ``hidden``, to first change how the player appears on the global leaderboard.

@@ -30,19 +30,19 @@ R = TypeVar("R")
 T = TypeVar("T")
 
 GATE_MAX_AGE_S = 2.0
-"""How long a ban or a change of the maintenance mode can take to reach a process."""
+"""How long a process caches the bans and the maintenance mode, and so how long a change takes to apply."""
 
-_ACTION_BATCH_SIZE = 8  # each runs its own statements, and on SQLite the event loop waits for them
+_ACTION_BATCH_SIZE = 8  # small, because each action runs its own statements, which block the loop on SQLite
 _GUESS_BATCH_SIZE = 100
 # The pause between batches of guesses or reads. Larger batches save CPU time, because much of it is per batch, and a
 # batch of guesses stays together through the queue, the worker and the event streams.
 _BATCH_INTERVAL_S = 0.04
-# On PostgreSQL a batch of actions mostly waits for round trips, so one at a time would limit the throughput.
+# On PostgreSQL a batch of actions mostly waits for round trips, so several batches run concurrently.
 _POSTGRES_BATCHES = 3
 
 
 class Runner:
-    """The entry point for front ends. Those in one process share a runner, and so its rate limits."""
+    """The entry point for front ends. Front ends in one process share a runner, and so its rate limits."""
 
     def __init__(self, store: Store, rules: Rules, after: AfterCommit) -> None:
         self.store = store
@@ -96,7 +96,7 @@ class Runner:
     def screen(self, player_id: int) -> None:
         """Refuse a flooding or banned player before their request is read. This runs no query.
 
-        The action repeats the check for a ban, which is skipped here unless the bans were read recently.
+        The ban check is skipped here if the cached bans are stale. The action always checks again.
 
         Raises:
             TooManyRequests, Banned: the request is refused.
@@ -109,7 +109,7 @@ class Runner:
     def charge(self, actor: Actor, cost: Sequence[RateLimitKind]) -> datetime:
         """Count a request against the actor's rate limits, and return its time.
 
-        It counts at once, so that concurrent requests count against each other and a flood costs no query.
+        The charge applies immediately, so concurrent requests share the limit and a flood causes no queries.
 
         Raises:
             TooManyRequests: a limit is exceeded.
@@ -168,7 +168,7 @@ class Runner:
         try:
             return await self.transact(lambda session: apply(session, requests), gate)
         except StoreDown:
-            # Unlike an update from Telegram, the request may never come again, or may go to another process.
+            # Look for committed work now: unlike a Telegram update, the request may never be retried in this process.
             self.after.reread()
             raise
 

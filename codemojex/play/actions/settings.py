@@ -29,7 +29,7 @@ class Current:
 
 @dataclass(frozen=True, slots=True)
 class Changed:
-    """The settings after a change, and the chat's language, which may be the setting that changed."""
+    """The settings after a change, and the chat's language, which the change may have affected."""
 
     current: Current
     language: str
@@ -68,7 +68,7 @@ def change(ctx: Context, name: str, value: str) -> Changed:
 
 
 def _chat_id(ctx: Context) -> int:
-    """Return the id under which the settings are stored: the supergroup's, if the group has become one."""
+    """Return the id under which the settings are stored: the supergroup's id if the group was migrated."""
     if ctx.actor.private:
         ctx.player()
     return ctx.room().chat_id or ctx.actor.chat.id

@@ -1,4 +1,4 @@
-"""Share a result, and pass the code of a solo game on as a challenge."""
+"""Share a result, and offer a solo game's secret code to friends as a challenge."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from codemojex.play.views.scorecards import Scorecard
 
 @dataclass(frozen=True, slots=True)
 class Shared:
-    """A result without any of its symbols.
+    """A shareable result, which reveals no symbols.
 
     Attributes:
         challenge_code: lets a friend play the same secret. Only solo games have one.
@@ -62,7 +62,7 @@ def shareable(ctx: Context) -> list[Shared]:
 
 
 def _latest(ctx: Context) -> Shared | None:
-    """Return the player's most recent result. A daily counts from their last guess, not from the end of its day."""
+    """Return the player's most recent result. A daily is dated by their last guess, not by the end of its day."""
     finished = challenges.find_finished(ctx.tx, ctx.actor.id)
     day = daily.last_finished(ctx.tx, ctx.actor.id, None if finished is None else finished.game.closed_at)
     if day is not None and (puzzle := _daily(ctx, day)) is not None:
@@ -88,7 +88,7 @@ def _shared(ctx: Context, player: Player, finished: FinishedGame) -> Shared:
 
 
 def _watched(ctx: Context, game_id: int) -> Shared | None:
-    """Return a closed game of the actor's group in which they made no guess."""
+    """Return the result of a closed game in the actor's group that they watched but did not play."""
     game = None if ctx.actor.private or not games.is_valid_id(game_id) else games.game(ctx.tx, game_id)
     if game is None or game.open or game.room_id != ctx.room().id:
         return None

@@ -21,12 +21,12 @@ from codemojex.store.statements import pair_in_list_by_index
 HIGHEST_ID: Final = -(1 << 52)
 """The app's message ids are the 2**52 numbers from this one down, which JSON can carry exactly.
 
-Telegram's ids are positive, and those of drafts stay above this for the first 450 billion drafts.
+Telegram's ids are positive, and draft ids stay above this value for the first 450 billion drafts.
 """
 
 
 class Admitted(NamedTuple):
-    """The guess that a key has admitted."""
+    """The guess that was already admitted under an idempotency key."""
 
     receipt: Receipt
     symbols: str
@@ -39,7 +39,7 @@ def source(player_id: int, key: str, at: datetime) -> Source:
 
 
 def find_admitted(tx: Connection, ids: Collection[tuple[int, int]]) -> dict[tuple[int, int], Admitted]:
-    """Return the guesses that these (chat id, message id) pairs have already admitted, with duplicate receipts."""
+    """Return the guesses already admitted under these (chat id, message id) pairs, with ``duplicate`` receipts."""
     return {
         (row.chat_id, row.message_id): Admitted(
             Receipt(row.id, row.number, True, row.game_id, row.player_id), row.symbols

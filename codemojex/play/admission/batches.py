@@ -33,7 +33,7 @@ from codemojex.store.statements import in_list, upsert
 
 @dataclass(frozen=True, slots=True)
 class PlainMessage:
-    """A message of text and nothing else, outside any topic.
+    """A text-only message that is not in a forum topic.
 
     Attributes:
         at: the message's date, in aware UTC.
@@ -52,9 +52,9 @@ class Skipped(Enum):
     """Why the fast path neither submits nor refuses a message."""
 
     CHATTER = auto()
-    """It is not meant for the group's game."""
+    """The message is not meant for the group's game."""
     NEEDS_HANDLER = auto()
-    """It needs the regular handler."""
+    """The message needs the regular handler."""
 
 
 Reading = Submission | GuessRefused | Skipped
@@ -88,7 +88,7 @@ class BatchSnapshot:
         return cls(known, rooms, len(known) < len(people) and pseudonyms.any_progress(tx), tz=tz)
 
     def read(self, message: PlainMessage) -> Reading:
-        """Return the guess that a message submits, or the reason why it submits none here."""
+        """Return the guess that a message submits, or the reason why the fast path refuses or skips it."""
         person, chat = message.person, message.chat
         private, sender = chat.id > 0, self.senders.get(person.id, _UNKNOWN_SENDER)
         if (private or self.returning) if sender is _UNKNOWN_SENDER else not sender.is_ordinary(person):
@@ -120,10 +120,10 @@ def submit_plain(
     snapshot: BatchSnapshot,
     readings: Sequence[tuple[PlainMessage, Submission | GuessRefused]],
 ) -> list[Receipt | GuessRefused | Skipped]:
-    """Pass the readings of ``snapshot`` to `Guesses.submit_many`, and record that their senders were seen.
+    """Submit the guesses that `BatchSnapshot.read` returned, and update their senders' ``seen_at``.
 
     Returns:
-        The result for each message, in order. `Skipped.NEEDS_HANDLER` means that it may belong to another game.
+        The result for each message, in order. `Skipped.NEEDS_HANDLER` means that the guess may belong to another game.
     """
     tx, now = admission.tx, admission.now
     people = {message.person.id: message.person for message, _ in readings}
@@ -158,7 +158,7 @@ def _is_unchanged(room: AnyRow, chat: ChatRef) -> bool:
 
 
 def _load_rooms(tx: Connection, chat_ids: Iterable[int], days: Collection[str]) -> dict[int | str, AnyRow]:
-    """Return the rooms of these chats and of these days' dailies, each with its open game."""
+    """Return the chat rooms by chat id and the daily rooms by day, each with its open game."""
     found = fetch(tx, _CHAT_ROOMS, {"chats": sorted(chat_ids)})
     if days:
         found += fetch(tx, _DAILY_ROOMS, {"days": sorted(days)})

@@ -1,4 +1,4 @@
-"""Find the guesses that the queue has not accepted yet, and record those that it has."""
+"""Find the guesses that are not enqueued yet, and mark guesses as enqueued."""
 
 from __future__ import annotations
 
@@ -26,12 +26,12 @@ def select_jobs(limit: int) -> AnySelect:
 
 
 def read_jobs(tx: Connection, query: AnySelect) -> list[GuessJob]:
-    """Return the jobs of the guesses that a query from `select_jobs` finds."""
+    """Run a query from `select_jobs`, and return a job for each guess."""
     return [guess_job(row.id, row.player_id, row.game_id) for row in tx.execute(query)]
 
 
 def mark_enqueued(tx: Connection, ids: Sequence[str], now: datetime) -> None:
-    """Set ``enqueued_at`` on those of these guesses that are unscored, overwriting any earlier time."""
+    """Set ``enqueued_at`` on the unscored guesses among ``ids``, overwriting any earlier time."""
     for chunk in chunks(ids):
         unscored = tx.execute(_LOCK_UNSCORED, {"ids": chunk}).scalars().all()
         if unscored:

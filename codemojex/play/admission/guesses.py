@@ -98,7 +98,7 @@ class Receipt:
 
     Attributes:
         id: the job id.
-        number: counts this player's guesses in this game, from 1.
+        number: the 1-based position among this player's guesses in this game.
         duplicate: the message had already been admitted, and nothing was written.
     """
 
@@ -194,7 +194,7 @@ class Guesses:
         self._insert(admitted)
         return results
 
-    admit = submit_many  # its name in 0.1.0
+    admit = submit_many  # alias for the method's name in version 0.1.0
 
     def _load_earlier(self, ids: set[str]) -> dict[str, AnyRow]:
         """Return the earlier guesses that submissions repeat. Usually there are none."""
@@ -229,8 +229,8 @@ class _BatchState:
         ordinals: the last ordinal, by game.
         numbers: the last guess number, by game and player.
         tried: earlier guesses, by game, player and symbols.
-        solved: the games and players with a cracked daily.
-        cracks: the games and symbols of the submissions that crack a daily.
+        solved: the (game id, player id) pairs of players who have cracked a daily.
+        cracks: the (game id, symbols) pairs of the submissions that crack a daily.
         buckets: the rate limit state, by player.
     """
 
@@ -305,7 +305,7 @@ def _stored_state_query(dialect: str) -> Any:
     first = select(guesses.c.id).where(
         guesses.c.chat_id == submitted.chat_id, guesses.c.message_id == submitted.message_id
     )
-    # Take the first: a database from before repeats were refused may hold several.
+    # Take the first match: older versions accepted repeated guesses, so there may be several.
     tried = select(guesses.c.id).where(this_game, this_player, guesses.c.symbols == submitted.symbols)
     tried = tried.order_by(guesses.c.number).limit(1)
     # Subqueries, not joins: PostgreSQL estimates 100 input rows, and would scan all guesses to join them.
@@ -327,7 +327,10 @@ _EARLIER_GUESSES = select(
 
 @cache
 def _cracks_query(dialect: str) -> Any:
-    """Build the query for which submissions crack their game, and whose player already has. It returns no secret."""
+    """Build the query for whether each submission is correct or its player already cracked the code.
+
+    The query does not return the secret.
+    """
     row = rows_from_json(dialect, "submitted", **{name: guesses.c[name].type for name in _LOOKUP_COLUMNS})
     submitted = select(*row.values()).offset(0).subquery("submitted").c
     solved = exists().where(

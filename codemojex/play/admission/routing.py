@@ -23,7 +23,7 @@ class Destination(Enum):
     DAILY = auto()
     """The daily that the player has started. It takes guesses until they finish it."""
     FRIENDS = auto()
-    """The room of friends that the player has joined, unless it is dormant."""
+    """The friends' room that the player has joined, unless it is dormant."""
     CHAT = auto()
     """The room of the chat that the guess was sent in."""
 
@@ -67,11 +67,11 @@ class Intent(Enum):
     """What emojis mean when they are sent to a group without addressing the bot."""
 
     CHATTER = auto()
-    """None of them is on the game's keyboard."""
+    """None of the emojis is on the game's keyboard."""
     GUESS = auto()
-    """There are as many as the code has."""
+    """The number of emojis equals the length of the code."""
     PARTIAL = auto()
-    """A guess only if they fill the places that the player's pins leave free."""
+    """The emojis are a guess only if they exactly fill the player's unpinned positions."""
 
 
 def intent(symbols: Sequence[str], keyboard: Keyboard) -> Intent:

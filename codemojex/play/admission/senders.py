@@ -23,7 +23,7 @@ class SenderState:
         profile: the stored name and language; None for an unknown player.
         reachable: they have not blocked the bot.
         daily: the day of the daily that they have started and not left.
-        joined: they are in a room of friends.
+        joined: they are in a friends' room.
         pinned: they have pins in an open game.
     """
 
@@ -34,7 +34,7 @@ class SenderState:
     pinned: bool = False
 
     def is_ordinary(self, person: Person) -> bool:
-        """Return whether the player is unchanged, and has neither pins nor a room of friends."""
+        """Return whether the player is reachable, has an unchanged profile, and has no pins and no friends' room."""
         return self.reachable and not (self.joined or self.pinned) and self.profile == profile_of(person)
 
 

@@ -45,7 +45,7 @@ class UpdateKey:
 
 @dataclass(slots=True)
 class SeenUpdates:
-    """The already processed updates among those of a batch."""
+    """The updates in a batch that were already processed."""
 
     update_ids: set[int] = field(default_factory=set)
     messages: set[tuple[int, int]] = field(default_factory=set)
@@ -141,12 +141,12 @@ def release_held(tx: Connection, ids: Collection[int]) -> None:
 
 
 def replay(tx: Connection, ids: Collection[int] = ()) -> int:
-    """Mark quarantined updates for processing at the next start of a bot, and return their number.
+    """Mark quarantined updates for processing the next time a bot process starts, and return their number.
 
     Args:
         ids: the updates to replay; all if empty.
     """
-    # The updates of a forgotten player have been emptied.
+    # Skip forgotten players' updates, whose content was erased.
     statement = update(poison).where(poison.c.error != HELD, poison.c.raw != "")
     if ids:
         statement = statement.where(poison.c.update_id.in_(ids))

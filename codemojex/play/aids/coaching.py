@@ -1,7 +1,7 @@
 """Questions to the coach, and the guesses and feedback that it reasons from.
 
-A row is a request, and remains as the record that a player was helped. It is marked as answered in the transaction
-that writes the answer, so it is answered once. Nothing here reads a secret.
+A row of `coachings` is a request, and remains as the record that a player was helped. It is marked as answered in
+the transaction that writes the answer, so it is answered once. Nothing here reads a secret.
 """
 
 from __future__ import annotations
@@ -33,9 +33,9 @@ class Question:
     """A question to the coach.
 
     Attributes:
-        helps: the player is still playing the game.
+        helps: the player is still playing, so the answer counts as help rather than a review.
         thread_id: the topic of their private chat to answer in, or 0.
-        edits: the message there for the answer to replace.
+        edits: the id of the message in that chat that the answer replaces.
         in_app: it was asked in the Mini App, which reads the answer with `review_of`. No message is sent.
     """
 
@@ -112,7 +112,7 @@ def pending_jobs(tx: Connection, limit: int) -> list[GuessJob]:
 
 
 def find_question(tx: Connection, job_id: str) -> OpenQuestion | None:
-    """Return the question of a job; None if it has been answered or asked again since."""
+    """Return the question that a job refers to; None if it was answered or replaced by a newer one."""
     row = tx.execute(_OPEN_QUESTION, {"job": job_id}).one_or_none()
     if row is None:
         return None
@@ -141,19 +141,19 @@ def review_of(tx: Connection, game_id: int, player_id: int) -> ReviewState:
 
 
 def clear_failure(tx: Connection, game_id: int, player_id: int) -> None:
-    """Forget that a review requested in the app failed, so that it can be requested again."""
+    """Clear the failure of a review requested in the app, so that the review can be requested again."""
     tx.execute(
         update(coachings).where(*_PLAYER_ROW).values(in_app=False), {"game": game_id, "player": player_id}
     )
 
 
 def helped_players(tx: Connection, game_ids: Collection[int]) -> set[tuple[int, int]]:
-    """Return the game and player ids of those who were helped while playing these games."""
+    """Return a (game id, player id) pair for each player whom the coach helped during these games."""
     return {(row.game_id, row.player_id) for row in tx.execute(_HELPED, {"games": game_ids})}
 
 
 def is_helped(tx: Connection, game_id: int, player_id: int) -> bool:
-    """Return whether a player was helped in a game."""
+    """Return whether the coach helped a player during a game."""
     return (game_id, player_id) in helped_players(tx, [game_id])
 
 

@@ -82,9 +82,9 @@ class Remove:
 Key = int | Remove | Literal["del", "clear", "last"]
 
 GAP: Final = "⬜"
-"""Stands for an empty position within a draft. The next symbol fills the first one."""
+"""Marks an empty position within a draft. The next symbol fills the first gap."""
 
-_MAX_VERSIONS: Final = 10_000  # per draft; far more than a game has guesses
+_MAX_VERSIONS: Final = 10_000  # per draft; far above any game's guess limit
 
 
 @dataclass(frozen=True, slots=True)
@@ -92,7 +92,7 @@ class DraftView:
     """A player's draft in a game.
 
     Attributes:
-        symbols: those chosen so far, which fill the unpinned positions in order. May contain `GAP`.
+        symbols: the symbols chosen so far, which fill the unpinned positions in order. May contain `GAP`.
         version: the number of guesses submitted from it.
     """
 
@@ -141,7 +141,7 @@ def build_guess(
     """Return the guess made of the draft and the player's pins. Submit it, then `bump` the draft.
 
     Raises:
-        StaleDraft: that version was already submitted, or the same guess of pins only just was.
+        StaleDraft: that version was already submitted, or the guess is all pins and repeats the last one.
         Empty, WrongLength, WrongLengthWithPins, Repeated: the draft is not a valid guess.
     """
     draft = _lock_draft(tx, game, player, version, now)

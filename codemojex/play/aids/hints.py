@@ -25,7 +25,7 @@ class Hint:
     """A symbol of the secret, for one player only.
 
     Attributes:
-        number: counts this player's hints in this game, from 1.
+        number: the 1-based position among this player's hints in this game.
         left: the number of hints remaining.
     """
 

@@ -10,7 +10,9 @@ from codemojex.play.rooms.rooms import ChatRef
 
 @dataclass(frozen=True, slots=True)
 class Actor:
-    """The user and the chat of a request. The front end verifies these facts; actions decide what they permit.
+    """The user who made a request, and the chat that it came from.
+
+    The front end verifies these facts; actions decide what the user may do.
 
     Attributes:
         id: the person's id, or the id of the chat that an anonymous sender posts as.
@@ -18,8 +20,8 @@ class Actor:
         person: None for an anonymous sender, who can watch but cannot play.
         admin: the actor is an administrator of the group.
         post_id: the channel post that the actor is commenting on, as a message in the group; 0 for none.
-        in_app: the actor is in the Mini App, so what they do sends them no chat message.
-        reachable: Telegram lets the bot write to them in private. A user of the app may never have allowed it.
+        in_app: the actor is in the Mini App, so their actions send them no chat messages.
+        reachable: the bot may send them private messages. A Mini App user may never have allowed this.
     """
 
     id: int

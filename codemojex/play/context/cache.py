@@ -1,4 +1,4 @@
-"""Rows that the actions of one transaction share, so that a batch of guesses reads each once."""
+"""A per-transaction row cache, so that a batch of guesses reads each row only once."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The first argument of every action."""
+"""`Context`, which every action receives as its first argument."""
 
 from __future__ import annotations
 
@@ -76,7 +76,7 @@ class Context:
     def register(self) -> Player:
         """Return the actor as a player, creating their row if necessary. Only an explicit start may call this.
 
-        A player who was forgotten gets their guesses in open games back, so forgetting is no way to start over.
+        A player who was forgotten gets their guesses in open games back, so deleting their data does not reset a game.
 
         Raises:
             NotAPlayer: the actor is anonymous.
@@ -112,7 +112,7 @@ class Context:
         return self.actor.id
 
     def player_in(self, game: GameView) -> Player:
-        """Return the actor as a player who makes a move in a game. Raises as `check_may_join` does."""
+        """Return the actor as a player, registering them if a move in ``game`` may do so; see `check_may_join`."""
         if (player := self.find_player()) is not None:
             return player
         self.check_may_join(game)
@@ -151,7 +151,7 @@ class Context:
         """Return the room that the player's guesses go to.
 
         Raises:
-            DayOver: they go to a daily that has closed.
+            DayOver: the guesses go to a daily that has closed.
         """
         player_id, room = self.player_id(), self.room()
         if not room.alone:
@@ -168,7 +168,7 @@ class Context:
             return self.room()
 
     def running(self, room: Room) -> GameView | None:
-        """Return the open game of a room."""
+        """Return a room's open game, or None."""
         if room.id not in self._cache.games:
             self._cache.games[room.id] = games.running(self.tx, room)
         return self._cache.games[room.id]
@@ -224,7 +224,7 @@ class Context:
         self.announce(*outbox.write_many(self.tx, self.rules.mint, self.now, routed))
 
     def announce(self, *notices: NoticeRef | None) -> None:
-        """Wake the chats of these notices after the commit. None is skipped."""
+        """Schedule delivery of these notices after the commit. None values are skipped."""
         self.effects.notices += [notice for notice in notices if notice is not None]
 
     def after_reply(self, write: Callable[[], None]) -> None:
@@ -250,7 +250,7 @@ class Context:
         )
 
     def redraw(self, game: GameView, priority: Priority = Priority.REPLY) -> None:
-        """Update the actor's card in place. In a group, where the card is shared, and in the app, do nothing."""
+        """Update the actor's card in place. Does nothing in the Mini App or in a group, where the card is shared."""
         actor = self.actor
         if actor.private and not actor.in_app:
             self.announce(
@@ -261,7 +261,7 @@ class Context:
 
     @property
     def _reachable_here(self) -> bool:
-        """Whether this request shows that the bot may write to the actor in private."""
+        """Whether this request proves that the bot may send the actor private messages."""
         return self.actor.private and self.actor.reachable
 
     def _person(self) -> Person:
@@ -283,7 +283,7 @@ class Context:
         return self.actor.in_app and chat_id == self.actor.id
 
     def _mark_unreachable_if_new(self) -> None:
-        """Keep a room that only the app has created from counting as a private chat that the bot can write to."""
+        """Mark a player without a private chat as unreachable, so a room created by the app is not mistaken for one."""
         if not rooms.has_private_chat(self.tx, self.actor.id):
             players.mark_unreachable(self.tx, self.actor.id, self.now)
 

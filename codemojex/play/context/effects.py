@@ -16,7 +16,7 @@ class Effects:
 
     Attributes:
         guesses: admitted guesses, to be enqueued.
-        notices: messages in the outbox, whose chats are to be woken.
+        notices: messages in the outbox, to be delivered.
         answers: best-effort calls that bypass the outbox, such as deleting an outdated message.
         requests: a privacy request or a question to the coach was stored.
     """
@@ -36,7 +36,7 @@ class Effects:
 
 @dataclass(frozen=True, slots=True)
 class AfterCommit:
-    """The receivers of `Effects`, one for each field. None of them may block or raise.
+    """The callbacks that run `Effects`, one for each field. They must not block or raise.
 
     Attributes:
         reread: searches the database for work that was committed without its effects being dispatched.
@@ -49,7 +49,7 @@ class AfterCommit:
     requests: Callable[[], None]
 
     def dispatch(self, effects: Effects) -> None:
-        """Pass the effects of a committed transaction to their receivers."""
+        """Pass the effects of a committed transaction to the callbacks."""
         self.guesses(effects.guesses)
         self.notices(effects.notices)
         self.answers(effects.answers)

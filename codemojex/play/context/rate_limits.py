@@ -36,7 +36,7 @@ class RateLimitKind(StrEnum):
     MISTAKE = "mistake"
     """A refused guess."""
     REQUEST = "request"
-    """Any request to the Mini App, including a malformed one. A player reaches the limit for its action first."""
+    """Any request to the Mini App, including a malformed one. Normal use hits a per-action limit first."""
 
 
 _DEFAULT_GUESS_RATE = RateLimit(1.0, 3)
@@ -46,7 +46,9 @@ _Key = tuple[int, RateLimitKind]
 
 
 def rates(per_second: float, guesses: RateLimit = _DEFAULT_GUESS_RATE) -> Mapping[RateLimitKind, RateLimit]:
-    """Return the limit for each kind of request. At one command a second, a million codes take almost a year.
+    """Return the limit for each kind of request.
+
+    At one command a second, the join code limit makes trying a million codes take almost a year.
 
     Args:
         per_second: the sustained rate of commands; 0 disables all limits.
@@ -71,7 +73,7 @@ def rates(per_second: float, guesses: RateLimit = _DEFAULT_GUESS_RATE) -> Mappin
 
 @dataclass(slots=True)
 class RateCheck:
-    """Tentative charges, which count only after `RateLimiter.commit`, so a retried transaction pays once."""
+    """Tentative charges, which count only after `RateLimiter.commit`, so a retried transaction is charged once."""
 
     rates: Mapping[RateLimitKind, RateLimit]
     before: Mapping[_Key, TokenBucket]

@@ -21,13 +21,13 @@ class Rules:
 
     Attributes:
         limits: how many guesses a player has, and how fast they may send them.
-        mint: returns the next id of a namespace.
+        mint: generates the next id in a namespace.
         rng: draws secrets, room codes and hints; `random.SystemRandom` in production.
         defaults: the options of a new game where neither the request nor a setting gives one.
-        fixed_secret: the secret of every new game that it fits; for local play only.
+        fixed_secret: a secret to use in every new game whose level and theme allow it; for local play only.
         clock: returns the time, in aware UTC.
         tz: DAILY_TZ, the time zone of the daily and the leaderboards.
-        acts_per_second: the rate limit on commands, from which the others follow; 0 disables them.
+        acts_per_second: the rate limit on commands, from which the other limits derive; 0 disables them all.
         boards: boards of very large games, cached for a few seconds.
         key: the HMAC key for `mark`; must be the same in all processes and across restarts.
         app_url: the Mini App's address, if buttons in chat should open it.

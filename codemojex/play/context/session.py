@@ -38,7 +38,7 @@ class Session:
 
     @property
     def guesses(self) -> Guesses:
-        """The admission of guesses in this transaction."""
+        """The `Guesses` instance that admits guesses in this transaction."""
         return Guesses(self.tx, self.now, self.rules.mint, self.rules.limits, self.rules.tz)
 
     def check_access(
@@ -47,8 +47,8 @@ class Session:
         """Refuse an actor who may not use the game now.
 
         Args:
-            private: the request was made in private. A ban is announced only there, and only once.
-            open_to_banned: banned players may make this request in private.
+            private: the request came from a private chat. A ban is announced only there, and only once.
+            open_to_banned: banned players may make this request in their private chat.
             in_app: the request came from the Mini App, which shows a ban every time. Nothing is written.
 
         Raises:

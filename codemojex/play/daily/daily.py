@@ -52,7 +52,7 @@ _SATURDAY = 5
 def get_or_open(
     tx: Connection, at: datetime, tz: str, now: datetime, rng: RandomSource, nonce: str, opener: Player
 ) -> GameView:
-    """Return the daily of the day that ``at`` falls on, opening it if necessary.
+    """Return the daily for the day that ``at`` falls on, opening it if necessary.
 
     Args:
         at: the aware time of the request.
@@ -77,23 +77,23 @@ def get_or_open(
 
 
 def level_of(day: str) -> Level:
-    """Return the level of a day, which is harder on weekends."""
+    """Return the daily's difficulty level on ``day``. Weekends are harder."""
     return Level.NORMAL if date.fromisoformat(day).weekday() >= _SATURDAY else Level.EASY
 
 
 def theme_of(day: str) -> str:
-    """Return the theme of a day. Themes rotate."""
+    """Return the daily's theme on ``day``. The theme changes every day, in rotation."""
     return sorted(THEMES)[date.fromisoformat(day).toordinal() % len(THEMES)]
 
 
 def room_of(tx: Connection, day: str) -> Room | None:
-    """Return the room of a day; None until its daily is first requested."""
+    """Return the room that hosts the daily for ``day``; None until a player first requests that daily."""
     row = tx.execute(_ROOM_BY_DAY, {"day": day}).one_or_none()
     return None if row is None else as_room(row)
 
 
 def begin(tx: Connection, player: Player, day: str) -> None:
-    """Route the player's private guesses to the daily of ``day``; see `admission.routing`."""
+    """Route the player's private guesses to the daily for ``day``; see `admission.routing`."""
     route(tx, player.id, day)
 
 
@@ -103,26 +103,26 @@ def end(tx: Connection, player_id: int) -> None:
 
 
 def route(tx: Connection, player_id: int, day: str | None) -> None:
-    """Route the player's private guesses to the daily of ``day``, or to no daily if it is None."""
+    """Route the player's private guesses to the daily for ``day``, or to no daily if it is None."""
     tx.execute(_SET_DAILY, {"player": player_id, "day": day})
 
 
 def started_day(tx: Connection, player_id: int) -> str | None:
-    """Return the day of the daily that a player has started and not left, if any."""
+    """Return the date of the daily that a player has started and not left, if any."""
     return tx.execute(_STARTED_DAY, {"player": player_id}).scalar_one_or_none()
 
 
 def still_playing(tx: Connection, player_ids: Iterable[int], day: str) -> set[int]:
-    """Return those of these players who have started the daily of ``day`` and not finished it."""
+    """Return the ids of the given players who have started the daily for ``day`` and not finished it."""
     started = tx.execute(_STARTED_PLAYERS, {"players": sorted(player_ids), "day": day})
     return {id for id in started.scalars() if not has_finished(tx, id, day)}
 
 
 def in_progress(tx: Connection, player_id: int, day: str) -> Room | None:
-    """Return the room of the daily of ``day``, unless there is none or the player has finished it.
+    """Return the daily's room for ``day``; None if it does not exist or the player has finished that daily.
 
     Raises:
-        DayOver: it closed before the player finished it.
+        DayOver: the daily closed before the player finished it.
     """
     progress = _progress(tx, player_id, day)
     if progress is None or _is_finished(progress):
@@ -141,12 +141,12 @@ def abandoned_day(tx: Connection, player_id: int, at: datetime, tz: str) -> str 
 
 
 def has_finished(tx: Connection, player_id: int, day: str) -> bool:
-    """Return whether a player has cracked the daily of ``day`` or used all their guesses."""
+    """Return whether a player has cracked the daily for ``day`` or used all their guesses."""
     return progress(tx, player_id, day)[1]
 
 
 def progress(tx: Connection, player_id: int, day: str) -> tuple[int, bool]:
-    """Return how many guesses a player has made in the daily of ``day``, and whether they have `has_finished` it."""
+    """Return how many guesses a player has made in the daily for ``day``, and whether they have finished it."""
     row = _progress(tx, player_id, day)
     return (0, False) if row is None else (row.used, _is_finished(row))
 
@@ -188,14 +188,14 @@ def oldest_day(now: datetime, tz: str) -> str:
 
 
 def _create_room(tx: Connection, day: str, now: datetime) -> Room:
-    """Create the room of a day, or wait for the transaction that is creating it."""
+    """Create the daily's room for ``day``, or wait for the transaction that is creating it."""
     values = {"kind": RoomKind.DAILY, "title": day, "day": day, "created_at": now}
     id = tx.execute(_upsert_room(tx.dialect.name), values).scalar_one()
     return Room(id, RoomKind.DAILY, None, 0, day, day=day)
 
 
 def _progress(tx: Connection, player_id: int, day: str) -> AnyRow | None:
-    """Return the daily of a day with the player's progress in it; None if there is none."""
+    """Return the daily for ``day`` with the player's progress in it; None if it has not been opened."""
     return tx.execute(_PROGRESS, {"player": player_id, "day": day}).one_or_none()
 
 
@@ -203,7 +203,7 @@ def _is_finished(progress: AnyRow) -> bool:
     return bool(progress.cracked or progress.used >= progress.guess_limit)
 
 
-# Built once, because building them takes longer than running them.
+# These statements are built once, because building them takes longer than running them.
 _ROOM_BY_DAY = select(*COLUMNS).where(rooms.c.day == bindparam("day"))
 _SET_DAILY = update(players).where(players.c.id == bindparam("player")).values(daily=bindparam("day"))
 _STARTED_DAY = select(players.c.daily).where(players.c.id == bindparam("player"))

@@ -53,7 +53,7 @@ def publish(
 def enter(
     tx: Connection, mint: Mint, now: datetime, chat_id: int, message_id: int, player_id: int
 ) -> list[NoticeRef]:
-    """List a player on the post in this message. Do nothing if it is not a post or already lists them."""
+    """Add a player to a group's daily post. Do nothing if the message is not a post or already lists them."""
     params = {"chat": chat_id, "message": message_id}
     card_id = tx.execute(_POST, params).scalar_one_or_none()
     if card_id is None:

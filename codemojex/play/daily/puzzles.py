@@ -59,8 +59,8 @@ class FinishedDaily:
     Attributes:
         players: how many have finished it so far, including this player; 0 if the player has no rank because they
             deleted their data after finishing.
-        ahead: how many of them cracked it in fewer guesses or, after a loss, at all.
-        freeze_used: a freeze covered the day before.
+        ahead: how many of them cracked it in fewer guesses; if this player lost, how many cracked it.
+        freeze_used: a streak freeze covered the previous day.
         reminded: the player's reminder is on.
     """
 
@@ -173,7 +173,7 @@ def _has_finished(standing: PlayerStanding, limit: int) -> bool:
 
 
 def _add_to_tallies(tx: Connection, new: Iterable[Finish]) -> None:
-    """Add players to the tallies of their days. Rows are sorted, so that concurrent transactions cannot deadlock."""
+    """Count these finishes in the per-day tallies. Rows are sorted, so that concurrent transactions cannot deadlock."""
     added = Counter((finish.day.isoformat(), finish.guesses) for finish in new)
     if added:
         rows = [{"day": day, "guesses": n, "players": players} for (day, n), players in sorted(added.items())]

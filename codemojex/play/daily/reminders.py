@@ -1,4 +1,4 @@
-"""Remind players who opted in of an unfinished daily, once a day at the hour they chose.
+"""Send opted-in players a reminder about the unfinished daily, once a day at their chosen time.
 
 A row of `reminders` holds the time of the next check. The check and the update of that time are one transaction, so
 neither concurrent processes nor a crash can cause a second reminder.
@@ -36,7 +36,7 @@ from codemojex.store.schema import AnyRow, TelegramId, UtcDateTime, players, rem
 from codemojex.store.statements import rows_from_json, upsert
 
 MAX_UNANSWERED = 3
-"""Reminders stop after this many in a row were not followed by a finished puzzle."""
+"""Reminders stop once the player has ignored this many in a row, by not finishing the puzzle."""
 
 _MINUTES_PER_DAY = 24 * 60
 _DAWN_MINUTE = 4 * 60  # a puzzle finished before this time belongs to the player's previous evening
@@ -107,7 +107,7 @@ def chosen(tx: Connection, player_id: int, now: datetime, tz: str) -> Reminder:
 
 
 def choose(tx: Connection, player_id: int, minute: int | None, now: datetime, tz: str) -> None:
-    """Turn a player's reminder on, at a minute of the day on their own clock or, for None, at their usual time."""
+    """Turn a player's reminder on, at ``minute`` past their local midnight, or at their usual time if None."""
     settings = _load_settings(tx, player_id)
     settings = replace(
         settings, minute=None if minute is None else (minute - (settings.ahead or 0)) % _MINUTES_PER_DAY
@@ -127,7 +127,7 @@ def stop(tx: Connection, player_id: int) -> None:
 
 
 def set_zone(tx: Connection, player_id: int, zone: str, now: datetime, tz: str) -> None:
-    """Store a player's time zone. A chosen time stays the same on their clock."""
+    """Store a player's time zone. Their chosen reminder time keeps its local clock time."""
     before = _load_settings(tx, player_id)
     ahead = zones.offset(zone, now) - zones.offset(tz, now)
     minute = None if before.local_minute is None else (before.local_minute - ahead) % _MINUTES_PER_DAY
@@ -136,7 +136,7 @@ def set_zone(tx: Connection, player_id: int, zone: str, now: datetime, tz: str) 
 
 
 def usual_minute(finishes: Iterable[Finish], tz: str) -> int:
-    """Return the minute of the puzzle's day that is 30 to 60 minutes after a player usually finishes."""
+    """Return a time 30 to 60 minutes after the player usually finishes, as minutes past midnight in ``tz``."""
     minutes = [minute_of_day(finish.at, tz) for finish in finishes][-7:]
     return (
         min((median_high(minutes) // _STEP_MINUTES + 2) * _STEP_MINUTES, _LATEST_MINUTE)
@@ -210,7 +210,7 @@ def _check_due(
 
 
 def _last_dawn(now: datetime, zone: str) -> datetime:
-    """Return when the player's own day began. A new puzzle may have come out since."""
+    """Return the most recent 04:00 in ``zone``, when the player's day began. A new puzzle may have opened since."""
     today = local_day(now, zone)
     return at_minute(
         today if minute_of_day(now, zone) >= _DAWN_MINUTE else day_before(today), _DAWN_MINUTE, zone
@@ -223,7 +223,7 @@ def _save(tx: Connection, player_id: int, **values: Any) -> None:
     tx.execute(statement.on_conflict_do_update(index_elements=["player_id"], set_=values))
 
 
-# Built once, because building them takes longer than running them.
+# These statements are built once, because building them takes longer than running them.
 _SETTINGS = select(reminders).where(reminders.c.player_id == bindparam("player"))
 _DUE = (
     select(reminders, players.c.unreachable_at)

@@ -94,7 +94,7 @@ def record(tx: Connection, finishes: Collection[Finish]) -> tuple[list[Finish], 
 
 
 def _with_streaks(finishes: Sequence[Finish]) -> list[Finish]:
-    """Recompute the streaks of finishes sorted by player and day. Each player's first one is taken as correct."""
+    """Recompute the streaks of finishes sorted by player and day. Each player's first finish keeps its streak."""
     result: list[Finish] = []
     for finish in finishes:
         before = result[-1] if result and result[-1].player_id == finish.player_id else None
@@ -165,7 +165,7 @@ def _as_row(finish: Finish) -> Mapping[str, Any]:
     }
 
 
-# Built once, because building them takes longer than running them.
+# These statements are built once, because building them takes longer than running them.
 _FINISHES_SINCE = (
     select(days)
     .where(in_list(days.c.player_id, "players"), days.c.day > bindparam("since"))

@@ -46,7 +46,7 @@ def of(tx: Connection, player_id: int) -> list[UnsettledDaily]:
 
 
 def rating_change(dailies: Iterable[UnsettledDaily], rating: int, rated_games: int) -> int:
-    """Return how these dailies will move a rating, unless another game moves it first."""
+    """Return how these dailies will change a rating at settlement, if no other game changes it first."""
     total = 0
     for count, daily in enumerate(dailies, rated_games):
         puzzle = Puzzle(daily.level.places, daily.level.size, daily.limit, daily.mode)

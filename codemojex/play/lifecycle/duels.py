@@ -16,7 +16,7 @@ from codemojex.store.schema import AnyRow
 
 
 def endings(tx: Connection, game: AnyRow, standings: Standings) -> list[NewNotice]:
-    """Return one notice for each rival, or none if either was forgotten. An ordinary game costs no query.
+    """Return one notice for each rival, or none if either was forgotten. Other games run no query.
 
     Call this after the game is closed and its results are written.
 

@@ -39,7 +39,7 @@ _SUPERGROUP = "supergroup"
 
 @dataclass(frozen=True, slots=True)
 class MovedChat:
-    """The result of a migration that moved something.
+    """The result of a chat migration that moved at least one row.
 
     Attributes:
         notices: the notices that are now pending under the new id.
@@ -118,7 +118,7 @@ def _move_settings(tx: Connection, old: int, new: int) -> bool:
 
 
 def move_stranded_points(tx: Connection) -> None:
-    """Move the points left under a group's old id by 0.1.0, which migrates a chat without them."""
+    """Move points that are still under a group's old id. Version 0.1.0 does not move them when it migrates a chat."""
     stranded = chats.c.moved_to.is_not(None), exists().where(points.c.scope == chats.c.id)
     query = select(chats.c.id, chats.c.moved_to).where(*stranded).with_for_update(skip_locked=True)
     for old, new in tx.execute(query).all():
@@ -143,7 +143,7 @@ def _move_notices(tx: Connection, old: int, new: int) -> list[NoticeRef]:
 
 
 def _move_cards(tx: Connection, old: int, new: int) -> list[int]:
-    """Move the cards and clear their message ids. Return the ids of those to send again, whose games are open."""
+    """Move the cards and clear their message ids. Return the ids of the open games' cards, which must be resent."""
     moved = update(cards).where(cards.c.chat_id == old).values(chat_id=new, message_id=None, shown_at=None)
     ids = list(tx.execute(moved.returning(cards.c.id)).scalars())
     query = select(cards.c.id).join(games, games.c.id == cards.c.game_id)

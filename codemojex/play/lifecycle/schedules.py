@@ -73,7 +73,7 @@ def schedule_next_rounds(tx: Connection, played: Sequence[AnyRow], now: datetime
             ``kind`` and ``thread_id`` and its group's ``settings``.
 
     Returns:
-        The ids of the games that another round follows.
+        The ids of the games after which a round was scheduled.
     """
     group_games = [game for game in played if game.kind in (RoomKind.GROUP, RoomKind.TOPIC)]
     wanted = [

@@ -127,7 +127,7 @@ def _reports_standing(mode: Mode) -> bool:
 
 
 def _result_destination(row: AnyRow) -> tuple[int, int]:
-    """Return the chat and thread for a result: the group under its current id, or else where the guess was sent."""
+    """Return the chat and thread for a result: the group's current id, or else the guess's own chat."""
     if row.room_chat_id is None or row.kind == RoomKind.PRIVATE:
         return row.chat_id, row.thread_id
     in_comments = row.thread_id < 0
@@ -209,12 +209,12 @@ def score(tx: Connection, ids: Sequence[str], now: datetime, mint: Mint, tz: str
 
 
 def app_boards(results: Iterable[Result]) -> set[int]:
-    """Return the group games among these that have a guess from the Mini App. No notice carries it to the board."""
+    """Return the ids of group games with a Mini App guess in ``results``, because no notice updates their boards."""
     return {result.game_id for result in results if result.in_app and LOWEST_CHAT <= result.chat_id < 0}
 
 
 def _sole_app_guessers(results: Sequence[Result]) -> set[tuple[int, int]]:
-    """Return the game and player wherever one player made all of a game's ``results``, and made them in the app."""
+    """Return (game id, player id) for each game whose ``results`` all came from one player in the Mini App."""
     guessers: dict[int, set[int | None]] = {}
     for result in results:
         guessers.setdefault(result.game_id, set()).add(result.player_id if result.in_app else None)
@@ -260,7 +260,7 @@ def _write_notices(
     finished = puzzles.finish_puzzles(tx, dailies, standings_by_game, now, tz)
     refs = outbox.write_many(tx, mint, now, result_drafts(results, standings_by_game) + finished)
     finishers = {(draft.player_id, draft.game_id) for draft in finished if draft.player_id and draft.game_id}
-    # A result in the chat removes the buttons of a finished daily's card. One in the Mini App is not sent.
+    # Sending the last result removes the daily card's buttons. Mini App results are not sent, so refresh those cards.
     in_app = {(result.player_id, result.game_id) for result in dailies if result.in_app}
     refs += cards.refresh_composers(tx, mint, now, finishers & in_app)
     return refs + posts.refresh(tx, mint, now, finishers)
@@ -276,7 +276,7 @@ def _unscored_query(condition: ColumnElement[bool]) -> AnySelect:
     )
 
 
-# Built once, because building them takes longer than running them.
+# These statements are built once, because building them takes longer than running them.
 _UNSCORED = _unscored_query(in_list(guesses.c.id, "ids"))
 _UNSCORED_IN_GAMES = _unscored_query(in_list(guesses.c.game_id, "games"))
 
@@ -301,7 +301,7 @@ def _update_scores(dialect: str) -> Any:
 
 
 def _load_existing(tx: Connection, ids: Collection[str]) -> list[AnyRow]:
-    """Return those of these guesses that exist, with the state of their games."""
+    """Return the guesses among ``ids`` that exist, each with its game's state."""
     query = (
         select(guesses.c.id, guesses.c.game_id)
         .add_columns(games.c.state, games.c.mode, games.c.guess_limit, rooms.c.kind)

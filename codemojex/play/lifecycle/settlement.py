@@ -60,7 +60,7 @@ def lock(tx: Connection, game_ids: Collection[int]) -> list[AnyRow]:
 
 
 def earliest_cracks(tx: Connection, game_ids: Collection[int]) -> dict[int, AnyRow]:
-    """Return the earliest admitted crack of each game that has a scored one."""
+    """Return each game's earliest admitted correct guess, by game id. Only scored guesses are considered."""
     found: dict[int, AnyRow] = {}
     for row in tx.execute(_CRACKS, {"games": game_ids}) if game_ids else ():
         found.setdefault(row.game_id, row)
@@ -68,7 +68,7 @@ def earliest_cracks(tx: Connection, game_ids: Collection[int]) -> dict[int, AnyR
 
 
 def guess_counts(tx: Connection, game_ids: Collection[int]) -> dict[int, int]:
-    """Return the number of admitted guesses of each game that has any."""
+    """Return the number of admitted guesses by game id. Games without guesses are omitted."""
     rows = tx.execute(_GUESS_COUNTS, {"games": game_ids}) if game_ids else ()
     return {row.game_id: row.guesses for row in rows}
 
@@ -89,7 +89,7 @@ def mark_late(tx: Connection, cracks: Mapping[int, AnyRow]) -> None:
 def close(
     tx: Connection, causes: Mapping[int, EndReason], cracks: Mapping[int, AnyRow], now: datetime
 ) -> dict[int, datetime]:
-    """Close the games for the given reasons, and return the time of the last guess of each game that has one."""
+    """Close the games for the given reasons, and return the time of each game's last guess, if any."""
     last_guess_at = {row.game_id: row.at for row in tx.execute(_LAST_GUESS_TIMES, {"games": causes.keys()})}
     closed = []
     for game_id, cause in causes.items():
@@ -272,7 +272,7 @@ def _has_finished(standing: PlayerStanding, game: AnyRow) -> bool:
 
 
 def _topics(tx: Connection, game: AnyRow) -> dict[int, int]:
-    """Return the topic of each chat's last guess, for the chats that have topics."""
+    """Return the topic in which each chat last guessed, by chat id. Chats without topics are omitted."""
     return {row.chat_id: row.thread_id for row in tx.execute(_TOPICS, {"game": game.id})}
 
 
@@ -337,7 +337,7 @@ def settle_all(
     tz: str,
     app_user: int | None = None,
 ) -> SettledGames:
-    """Settle each of these games that has a reason to end; see `settle`."""
+    """Settle the given games that are due to end; see `settle`."""
     games = lock(tx, game_ids)
     causes = {game.id: cause for game in games} if cause else _end_reasons(tx, games, now, tz)
     games = [game for game in games if game.id in causes]
@@ -454,7 +454,7 @@ def _announce(
 def _ended_in_app(
     tx: Connection, games: Sequence[AnyRow], causes: Mapping[int, EndReason], cracks: Mapping[int, AnyRow]
 ) -> set[tuple[int | None, int | None]]:
-    """Return the game and player of each guess from the Mini App that ended a game: a crack, or the last one."""
+    """Return (game id, player id) for each game ended by a Mini App guess that was correct or the last allowed."""
     last = [cracks[game.id] for game in games if _ended_by_crack(game, cracks)]
     if exhausted := [id for id, cause in causes.items() if cause is EndReason.OUT_OF_GUESSES]:
         last += tx.execute(_LAST_ALLOWED, {"games": exhausted})
@@ -473,7 +473,7 @@ def _is_shown_in_app(draft: NewNotice, ended: Collection[tuple[int | None, int |
 
 
 def _with_rating(draft: NewNotice, recorded: seasons.Recorded) -> NewNotice:
-    """Add the reader's rating change to the ending of a rated game."""
+    """Add the recipient's rating change to the ending of a rated game."""
     change = recorded.ratings.get((draft.game_id, draft.chat_id)) if draft.kind == kinds.ENDED.name else None
     return draft if change is None else replace(draft, data={**draft.data, **change})
 

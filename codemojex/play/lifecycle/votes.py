@@ -59,7 +59,7 @@ def give_up(
     in_app: bool = False,
     tz: str,
 ) -> SettledGame | Vote:
-    """End a room's open game, or vote to. A correct guess admitted earlier still wins.
+    """End a room's open game, or cast a vote to end it. A correct guess admitted earlier still wins.
 
     A game whose time is up ends for that reason, regardless of who asks.
 
@@ -122,7 +122,7 @@ def tally(voter_ids: set[int], eligible: set[int]) -> Vote:
 
 
 def count_votes(tx: Connection, game_ids: Collection[int]) -> dict[int, Vote]:
-    """Return the vote count of each of these group games that has any votes."""
+    """Return the vote counts of these group games, by game id. Games without votes are omitted."""
     found = {}
     for game_id, voter_ids in voters_of(tx, game_ids).items():
         vote = tally(voter_ids, eligible_voters(_participants(tx, game_id)))
@@ -137,7 +137,7 @@ def voters(tx: Connection, game_id: int) -> set[int]:
 
 
 def voters_of(tx: Connection, game_ids: Collection[int]) -> dict[int, set[int]]:
-    """Return `voters` for each of these games that has any, in at most one statement."""
+    """Return the voters' ids by game id, in at most one statement. Games without votes are omitted."""
     voted: dict[int, set[int]] = {}
     for game_id, player_id in tx.execute(_VOTERS, {"games": game_ids}) if game_ids else ():
         voted.setdefault(game_id, set()).add(player_id)
@@ -165,7 +165,7 @@ _VOTE_MESSAGES = (
 def _cast_vote(
     tx: Connection, game: GameView, room: Room, player: Player | None, now: datetime, *, admin: bool
 ) -> Vote:
-    """Count a vote under the game's lock, so that of two concurrent votes the later sees the earlier."""
+    """Record a vote while holding the game's lock, so that concurrent votes are counted one after the other."""
     locked = lock_game(tx, game.id, now)
     if not locked.open:
         raise NothingToGiveUp

@@ -39,7 +39,7 @@ def gate(tx: Connection) -> Gate:
 
 
 def ban(tx: Connection, player_id: int, mark: str, now: datetime) -> bool:
-    """Ban a player, even across being forgotten. Return False if they were already banned."""
+    """Ban a player. The ban survives the deletion of their data. Return False if they were already banned."""
     conditions = players.c.id == player_id, players.c.banned_at.is_(None)
     tx.execute(update(players).where(*conditions).values(banned_at=now))
     statement = upsert(tx.dialect.name, bans).values(mark=mark, banned_at=now).on_conflict_do_nothing()

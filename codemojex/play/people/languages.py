@@ -20,6 +20,6 @@ def language_for(code: str | None) -> str:
 
 
 def adopt_language(tx: Connection, chat_id: int, code: str | None) -> None:
-    """Set a group's language, if it has none, to that of the user who added the bot or started a game."""
+    """Set a group's language if it has none. ``code`` comes from the user who added the bot or started a game."""
     conditions = chats.c.id == chat_id, chats.c.locale.is_(None)
     tx.execute(update(chats).where(*conditions).values(locale=language_for(code)))

@@ -74,7 +74,7 @@ def upsert_player(tx: Connection, person: Person, now: datetime, *, private: boo
     """Create or update the player for ``person``, and return them.
 
     Args:
-        private: they wrote in private, so they are reachable again. A player who has blocked the bot can still
+        private: they sent a private message, so they are reachable again. A player who has blocked the bot can still
             be seen in a group.
     """
     profile = profile_of(person) | {"seen_at": now}
@@ -105,12 +105,12 @@ def is_known(tx: Connection, player_id: int) -> bool:
 
 
 def mark_unreachable(tx: Connection, player_id: int, now: datetime) -> None:
-    """Mark a player as unreachable until they next write in private. An unknown id is ignored."""
+    """Mark a player as unreachable until they next send a private message. An unknown id is ignored."""
     tx.execute(_UNREACHABLE, {"player": player_id, "now": now})
 
 
 def mark_reachable(tx: Connection, player_id: int) -> None:
-    """Record that the bot may write to a player. An unknown id is ignored."""
+    """Record that the bot may send a player private messages. An unknown id is ignored."""
     tx.execute(update(players).where(players.c.id == player_id).values(unreachable_at=None))
 
 

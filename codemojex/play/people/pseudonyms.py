@@ -19,7 +19,7 @@ from codemojex.store.locks import lock_games
 from codemojex.store.predicates import IS_OPEN
 from codemojex.store.schema import drafts, games, guesses, hints, pseudonyms, votes
 
-# Telegram's user and chat ids have at most 52 bits, so none is below this.
+# Telegram's user and chat ids have at most 52 bits, so no real id is below this value.
 LOWEST_CHAT = -(1 << 53)
 _ID_RANGE = 1 << 60
 # The opener of games that start automatically.
@@ -75,12 +75,12 @@ def restore_progress(tx: Connection, player_id: int, mark: str, now: datetime) -
 
 
 def has_progress(tx: Connection, mark: str) -> bool:
-    """Return whether the forgotten player with this mark has something to restore."""
+    """Return whether the forgotten player with this mark has restorable progress."""
     return tx.execute(_GAMES_BY_MARK, {"mark": mark}).first() is not None
 
 
 def any_progress(tx: Connection) -> bool:
-    """Return whether any forgotten player has something to restore."""
+    """Return whether any forgotten player has restorable progress."""
     return bool(tx.execute(_ANY_LINK).scalar_one())
 
 

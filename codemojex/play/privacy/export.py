@@ -1,6 +1,6 @@
 """Export everything stored about a person, as plain values with times in UTC.
 
-Data is read in bounded pages through indexes, so a long history takes many short queries. Large subjects follow an
+Data is read in bounded pages through indexes, so a long history takes many short queries. Large sections follow an
 index's order, because otherwise each page would sort all their rows. Finished games and their guesses are therefore
 ordered by when the game ended.
 """
@@ -119,7 +119,7 @@ class _Subject(NamedTuple):
 def _page_query(subject: _Subject, player_id: int, last: Sequence[Any] | None, limit: int) -> AnySelect:
     query = subject.of(player_id)
     query = query.add_columns(*(column.label(f"{_KEY_PREFIX}{n}") for n, column in enumerate(subject.key)))
-    # If an older version began this subject with a different sort key, the subject starts again.
+    # If an older version began this subject with a different sort key, restart the subject.
     if last is not None and len(last) == len(subject.key):
         query = query.where(tuple_(*subject.key) > tuple_(*map(_cursor_value, subject.key, last)))
     return query.order_by(*subject.key).limit(limit)

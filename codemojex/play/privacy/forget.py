@@ -75,7 +75,7 @@ REASON = "forgotten"
 
 
 def erase_notices(tx: Connection, player: Player, pseudonym_id: int, now: datetime) -> None:
-    """Erase a person from the outbox. The pseudonym ``pseudonym_id`` replaces them in rows that must stay.
+    """Erase a person from the outbox. In rows that must be kept, ``pseudonym_id`` replaces their id.
 
     Their pending notices are dropped, and those for other chats lose their name. Sent notices are never read again, so
     their data is cleared.
@@ -197,7 +197,7 @@ _PSEUDONYMIZED_COLUMNS: tuple[Column[int | None] | Column[int], ...] = (
     coachings.c.player_id,
     votes.c.player_id,
     finishes.c.player_id,
-    challenges.c.player_id,  # a player who had this code must still be unable to play it
+    challenges.c.player_id,  # players who already know this secret must still be refused it
     drafts.c.player_id,  # emptied but kept: a draft's id identifies its guesses, and must never be reused
 )
 # Deleted explicitly. Rows of `sums`, `points`, `totals` and `rating_changes` cascade from `players`.
@@ -250,11 +250,11 @@ def _refresh_live_views(tx: Connection, player_id: int) -> None:
     changes.note(tx, *map(changes.game, tx.scalars(played.union(accepted))))
 
 
-FORGET_BATCH_SIZE = 100  # small enough that other writers do not notice the wait
+FORGET_BATCH_SIZE = 100  # small, so that other writers are blocked only briefly
 
 
 def forget_some(tx: Connection, player: Player, now: datetime) -> int:
-    """Forget a batch of a person's history and return its number of rows, or 0 if `forget` can do the rest.
+    """Erase one batch of a person's history. Return the row count, or 0 once `forget` can erase the rest.
 
     Each step uses a new pseudonym, so that nothing links all those games to one person.
     """
@@ -286,7 +286,7 @@ _GUESSED_GAMES = _select_batch(guesses.c.game_id, guesses.c.player_id == bindpar
 _OPENED_GAMES = _select_batch(games.c.id, games.c.opened_by == bindparam("player"), _IS_OVER)
 
 # Each step is a query for ids, followed by the statements to run on them. The steps cover cards of finished games, sent
-# notices that report no guess (about the player to others, about them to them, about others to them), and processed
+# notices that report no guess (those about the player, and those sent to the player about others), and processed
 # updates.
 _SENT_WITHOUT_GUESS = (notices.c.guess_id.is_(None), ~PENDING)
 _ABOUT_PLAYER = notices.c.player_id == bindparam("player")
@@ -320,7 +320,7 @@ _OTHER_STEPS = (
 
 
 def _forget_games(tx: Connection, player: Player, game_ids: Sequence[int], now: datetime) -> None:
-    """Replace a person by a new pseudonym in these finished games."""
+    """Replace a person with a new pseudonym in these finished games."""
     pseudonym_id = pseudonyms.pseudonym()
     tx.execute(players.insert().values(id=pseudonym_id, first_name="", created_at=now, seen_at=now))
     changes.note(tx, *map(changes.game, game_ids))

@@ -59,7 +59,7 @@ def ask(tx: Connection, request: Request, now: datetime) -> Request | None:
 
 
 def pending(tx: Connection, limit: int) -> list[Request]:
-    """Return the requests that can proceed, oldest first. A request waits while its player has an unsent file."""
+    """Return the requests that can proceed, oldest first. A request waits until its last file has been sent."""
     unsent_file = select(notices.c.id).where(
         notices.c.chat_id == requests.c.player_id, PENDING, notices.c.kind == kinds.DOCUMENT.name
     )

@@ -82,7 +82,7 @@ def catch_up(tx: Connection, tz: str, limit: int) -> int:
 
 
 def expire(tx: Connection, player_ids: Collection[int], before: datetime) -> None:
-    """Delete these players' rows for days and weeks that ended before ``before``; no command shows them."""
+    """Delete these players' daily and weekly points from before ``before``, which no command shows any more."""
     day = (before - timedelta(days=1)).date().isoformat()  # a day's margin covers every time zone
     tx.execute(_EXPIRE, {"players": player_ids, "day": day, "week": week_of(day)})
 

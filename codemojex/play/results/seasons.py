@@ -3,7 +3,7 @@
 A game counts for the month in which it ended, even if it was closed later. A daily counts for its own day.
 
 In a group everyone sees all guesses, which rewards waiting, so only wins count there. Ratings come from games in which
-players see only their own guesses: solo games, rooms of friends and the daily.
+players see only their own guesses: solo games, friends' rooms and the daily.
 """
 
 from __future__ import annotations
@@ -112,7 +112,7 @@ def record(tx: Connection, ended: Sequence[Ended], tz: str) -> Recorded:
                     "moved": delta,
                 }
                 if rated.games == PROVISIONAL_GAMES and not rated.named:
-                    # It names no game, so it is sent even after a game in the Mini App, which cannot ask it.
+                    # The notice has no game id, so it is sent even after a Mini App game: the app cannot ask this.
                     recorded.questions.append(kinds.RANKED.to(standing.player_id, {"rating": rated.rating}))
     if finish_rows:
         tx.execute(_INSERT_FINISH, finish_rows)

@@ -38,9 +38,9 @@ class PlayerStanding(NamedTuple):
     """A player's standing in a game. It includes scores that the mode may hide, so it must not be shown as it is.
 
     Attributes:
-        rank: starts at 1; None without points.
+        rank: 1-based; None without points.
         best: the value of their best guess, before the cost of hints; None until a guess is scored.
-        exact, misplaced: the marks of that guess.
+        exact, misplaced: the feedback for that guess.
         cracked: that guess is correct.
         guesses: the number of admitted guesses that are not late, scored or not.
         scored: how many of them are scored.
@@ -129,7 +129,7 @@ def _read(
     }
 
 
-# More than any game has guesses, so that a guess's value and its ordinal can be packed into one number.
+# Exceeds the number of guesses in any game, so that a guess's value and its ordinal can be packed into one number.
 _ORDINAL_RANGE = 2**32
 
 

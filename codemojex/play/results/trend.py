@@ -1,4 +1,4 @@
-"""A player's rating trend: the net change over their last ten rated games, whether or not these still exist."""
+"""A player's rating trend: the net change over their last ten rated games, including games deleted since."""
 
 from __future__ import annotations
 

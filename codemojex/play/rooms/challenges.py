@@ -1,6 +1,6 @@
 """Challenges, which let a friend play the secret of a finished solo game.
 
-The secret, the nonce and so the commitment are those of the original game. No player gets a secret twice. Only solo
+A challenge reuses the original game's secret, nonce and commitment. No player gets a secret twice. Only solo
 games can be shared, because everyone in a group or a room may know its secret.
 """
 
@@ -158,9 +158,8 @@ _CHALLENGE = (
         finishes,
         (finishes.c.game_id == challenges.c.game_id) & (finishes.c.player_id == challenges.c.player_id),
     )
-    .where(
-        challenges.c.code == bindparam("code"), challenges.c.player_id > 0
-    )  # forgotten players have negative ids
+    # Forgotten players have negative ids.
+    .where(challenges.c.code == bindparam("code"), challenges.c.player_id > 0)
 )
 
 

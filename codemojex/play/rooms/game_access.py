@@ -13,11 +13,11 @@ def may_use_game(
     """Return whether a player may use a game in a room of this kind.
 
     A chat's game is used from that chat. The daily is open to everyone, and a game in a friends' room to its members,
-    but neither can be used in front of a group.
+    but neither can be used from a group chat.
 
     Args:
         room_chat_id: the room's chat; None for the daily and for a friends' room.
-        chat_ids: the chats that the request speaks for.
+        chat_ids: the chats that the player is verified to be in.
         private: only the player sees the response.
         is_member: the player counts as a member of this friends' room.
     """

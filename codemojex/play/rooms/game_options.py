@@ -53,7 +53,7 @@ def parse_options(words: str | None) -> RequestedOptions:
 def resolve_options(
     tx: Connection, requested: RequestedOptions, room: Room, player: Player, defaults: RequestedOptions
 ) -> GameOptions:
-    """Return the options of the game that ``player`` gets in ``room``.
+    """Return the effective options for a new game that ``player`` starts in ``room``.
 
     Unset options come from the settings of the group, or else of the player, and then from ``defaults``. The last
     resort is the default mode and theme, at the level of the group's or the player's last game.
@@ -94,13 +94,13 @@ def _from_settings(chosen: Chosen) -> RequestedOptions:
 
 
 def last_level_of_player(tx: Connection, player_id: int) -> Level:
-    """Return the level of the player's last finished game alone or with friends, or the first level."""
+    """Return the level of the player's last finished solo or friends' game, or `Level.FIRST`."""
     found = tx.execute(_LAST_LEVEL_OF_PLAYER, {"player": player_id}).scalar_one_or_none()
     return Level.FIRST if found is None else Level(found)
 
 
 def last_level_in_room(tx: Connection, room_id: int) -> Level:
-    """Return the level of the last game played in a group, or the first level."""
+    """Return the level of the last game played in a group, or `Level.FIRST` if there is none."""
     found = tx.execute(_LAST_LEVEL_IN_ROOM, {"room": room_id}).scalar_one_or_none()
     return Level.FIRST if found is None else Level(found)
 

@@ -30,7 +30,7 @@ class Limits:
 
     Attributes:
         alone, group, daily: guesses per player in private games (solo or with friends), in groups and in the
-            daily. None uses the level's number.
+            daily. None uses the level's default.
         per_second: one player's sustained rate, measured by message dates; 0 disables the limit.
         burst: the guesses allowed at once after a pause.
     """
@@ -128,7 +128,7 @@ class GameView:
 
     @property
     def open(self) -> bool:
-        """True until it is settled."""
+        """True until the game is settled."""
         return self.state is GameState.OPEN
 
     def takes_guesses(self, now: datetime) -> bool:
@@ -206,7 +206,7 @@ def plan_next(tx: Connection, room: Room, options: GameOptions) -> bool:
 
 
 def planned(tx: Connection, room: Room) -> str | None:
-    """Return the `format_options` of the game scheduled to follow the room's last closed game, if any."""
+    """Return the options of the game queued after the room's last closed game, in `format_options` form, or None."""
     return tx.execute(_PLANNED, {"room": room.id}).scalar_one_or_none()
 
 

@@ -41,7 +41,7 @@ def parse(key: bytes, text: str) -> tuple[int, int] | None:
 
 
 def find(tx: Connection, key: bytes, text: str) -> ChatRef | None:
-    """Return the group of a token, or the supergroup that it has become. None if either is unknown."""
+    """Return the group that a token identifies, following a migration. None for an invalid token or unknown group."""
     parsed = parse(key, text)
     if parsed is None:
         return None

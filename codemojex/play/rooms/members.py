@@ -1,4 +1,4 @@
-"""Membership of link rooms, which friends join by a code. A player is in one at most.
+"""Membership of friends' rooms (`RoomKind.LINK`), which are joined with a code. A player belongs to at most one.
 
 A room goes dormant for a member who has not used it for `DORMANT_AFTER`. They remain a member, but play solo until a
 game is started there or they open the room again.
@@ -34,7 +34,7 @@ _MAX_CODE_ATTEMPTS = 5
 
 @dataclass(frozen=True, slots=True)
 class Member:
-    """A member of a link room. The name is untrusted text and must be escaped."""
+    """A member of a friends' room. The name is untrusted text and must be escaped."""
 
     player_id: int
     name: str
@@ -42,7 +42,7 @@ class Member:
 
 @dataclass(frozen=True, slots=True)
 class Membership:
-    """A player's membership of a link room.
+    """A player's membership of a friends' room.
 
     Attributes:
         playing: the room has an open game.
@@ -54,12 +54,12 @@ class Membership:
     used_at: datetime
 
     def is_dormant(self, now: datetime) -> bool:
-        """Return whether the player's new games and guesses are solo."""
+        """Return whether the player has not used the room for `DORMANT_AFTER`, and so plays solo again."""
         return not self.playing and now - self.used_at >= DORMANT_AFTER
 
 
 def open_link(tx: Connection, player: Player, now: datetime, rng: RandomSource) -> Room:
-    """Return the player's link room, creating and joining one if they are in none."""
+    """Return the player's friends' room, creating and joining one if they are in none."""
     _lock_player(tx, player.id)
     current = joined_room(tx, player.id)
     if current is not None:
@@ -109,7 +109,7 @@ def mark_active(tx: Connection, room: Room, player_id: int, now: datetime) -> No
 
 
 def leave(tx: Connection, player: Player, now: datetime) -> Room | None:
-    """Take the player out of their link room, and return it; None if they were in none."""
+    """Take the player out of their friends' room, and return it; None if they were in none."""
     _lock_player(tx, player.id)
     current = joined_room(tx, player.id)
     if current is not None:
@@ -119,14 +119,14 @@ def leave(tx: Connection, player: Player, now: datetime) -> Room | None:
 
 
 def owned_room(tx: Connection, player_id: int) -> tuple[Room, list[Member]] | None:
-    """Return the link room that a player owns, and its other members. The longest-standing member is the owner."""
+    """Return the friends' room that a player owns, and its other members. The longest-standing member is the owner."""
     room = joined_room(tx, player_id)
     room_members = [] if room is None else present(tx, room.id)
     return (room, room_members[1:]) if room is not None and room_members[0].player_id == player_id else None
 
 
 def remove_member(tx: Connection, player_id: int, now: datetime) -> None:
-    """Remove a player from their link room. Call `change_code` too, or they can rejoin."""
+    """Remove a player from their friends' room. Call `change_code` too, or they can rejoin."""
     _lock_player(tx, player_id)
     _remove_member(tx, player_id, now)
 
@@ -137,7 +137,7 @@ def wait_for(tx: Connection, room: Room, friends: int | None) -> None:
 
 
 def change_code(tx: Connection, room: Room, rng: RandomSource) -> str:
-    """Give a link room a new code, which invalidates the old one."""
+    """Give a friends' room a new code, which invalidates the old one."""
     for _ in range(_MAX_CODE_ATTEMPTS):
         code = _draw_code(rng)
         if tx.execute(_LINK.where(rooms.c.code == code)).first() is None:
@@ -156,8 +156,8 @@ def _draw_code(rng: RandomSource) -> str:
 
 
 def _delete_if_unused(tx: Connection, room: Room) -> None:
-    """Delete a link room that has no members and no games."""
-    # A joining player holds this row, so the check below sees them.
+    """Delete a friends' room that has no members and no games."""
+    # A joining player locks this row, so wait for them: the check below must see their membership.
     tx.execute(select(rooms.c.id).where(rooms.c.id == room.id).with_for_update())
     used = or_(
         exists().where(members.c.room_id == room.id, _PRESENT), exists().where(games.c.room_id == room.id)
@@ -168,13 +168,13 @@ def _delete_if_unused(tx: Connection, room: Room) -> None:
 
 
 def joined_room(tx: Connection, player_id: int) -> Room | None:
-    """Return the link room that a player is in."""
+    """Return the friends' room that a player is in."""
     row = tx.execute(_JOINED, {"player": player_id}).one_or_none()
     return None if row is None else as_room(row)
 
 
 def membership(tx: Connection, player_id: int) -> Membership | None:
-    """Return the link room that a player is in, with the facts that decide whether it is dormant."""
+    """Return the friends' room that a player is in, with the facts that decide whether it is dormant."""
     row = tx.execute(_MEMBERSHIP, {"player": player_id}).one_or_none()
     if row is None:
         return None
@@ -183,18 +183,18 @@ def membership(tx: Connection, player_id: int) -> Membership | None:
 
 
 def active_room(tx: Connection, player_id: int, now: datetime) -> Room | None:
-    """Return the link room that a player is in, unless it is dormant for them."""
+    """Return the friends' room that a player is in, unless it is dormant for them."""
     found = membership(tx, player_id)
     return None if found is None or found.is_dormant(now) else found.room
 
 
 def present(tx: Connection, room_id: int) -> list[Member]:
-    """Return the members of a link room, in the order in which they joined."""
+    """Return the members of a friends' room, in the order in which they joined."""
     return present_in(tx, [room_id]).get(room_id, [])
 
 
 def present_in(tx: Connection, room_ids: Collection[int]) -> dict[int, list[Member]]:
-    """Return `present` for each of these rooms that has members, in at most one statement."""
+    """Return the current members by room id, in at most one statement. Empty rooms are omitted."""
     found: dict[int, list[Member]] = {}
     for row in fetch(tx, _PRESENT_IN, {"rooms": room_ids}) if room_ids else ():
         found.setdefault(row.room_id, []).append(Member(row.id, full_name(row.first_name, row.last_name)))
@@ -243,7 +243,7 @@ def _lock_player(tx: Connection, player_id: int) -> None:
 def _create_room(tx: Connection, now: datetime, rng: RandomSource) -> Room:
     for _ in range(_MAX_CODE_ATTEMPTS):
         code = _draw_code(rng)
-        # The title must not be a person's name, which would survive their being forgotten.
+        # The title must not be a person's name, which would remain after their data is deleted.
         values = {"kind": RoomKind.LINK, "title": code, "code": code, "created_at": now}
         id = tx.execute(_insert_room(tx.dialect.name), values).scalar_one_or_none()
         if id is not None:

@@ -111,7 +111,7 @@ SHARED = _by_name(
 
 
 def settings_of(chat_id: int) -> Mapping[str, Setting]:
-    """Return the settings that a chat has. Groups have negative ids."""
+    """Return the settings available in a chat. Groups have negative ids."""
     return PERSONAL if chat_id > 0 else SHARED
 
 
@@ -122,7 +122,7 @@ def chosen(tx: Connection, chat_id: int, thread_id: int = 0) -> dict[str, str]:
 
 
 class _HasSettings(Protocol):
-    """Anything with a ``settings`` JSON column."""
+    """A row with a ``settings`` JSON column."""
 
     @property
     def settings(self) -> str | None: ...
@@ -165,7 +165,7 @@ def choose(tx: Connection, chat_id: int, setting: Setting, word: str, thread_id:
 
 
 def opened_by_admins(tx: Connection, ids: Collection[int]) -> set[int]:
-    """Return those of these groups in which only admins may start games."""
+    """Return the ids of the given groups in which only admins may start games."""
     return {row.id for row in tx.execute(_GROUP_SETTINGS, {"ids": ids}) if is_chosen(row, "start", "admins")}
 
 

@@ -57,7 +57,7 @@ class Standing:
     """A rivalry with the results of its latest duel and its pending rematches.
 
     Attributes:
-        challenger: the player sent the code of that duel, so it ended in their absence.
+        challenger: the player sent the code of that duel, so the rival was the one who finished it.
         received: a rematch from the rival is waiting for the player.
         sent: a rematch from the player is waiting for the rival.
     """
@@ -109,7 +109,7 @@ def latest(tx: Connection, player_id: int, limit: int) -> list[Rivalry]:
 
 
 def standings(tx: Connection, player_id: int, limit: int) -> list[Standing]:
-    """Like `latest`, but rivals whose rematch is waiting come first. Takes at most three statements."""
+    """Like `latest`, but rivals who have sent a pending rematch come first. Runs at most three statements."""
     rivals = tx.execute(_rivals_by_priority(), {"player": player_id, "limit": limit}).all()
     if not rivals:
         return []
@@ -176,7 +176,7 @@ def _duels(*, pair: bool, many: bool = False) -> Subquery:
     """Build the query for a player's duels as seen from their side.
 
     Args:
-        pair: only those against one rival.
+        pair: select only the duels against one rival.
         many: the player and the rival are given as lists.
     """
 
@@ -204,7 +204,7 @@ def _duels(*, pair: bool, many: bool = False) -> Subquery:
 
 @cache
 def _grouped(*, pair: bool) -> AnySelect:
-    """Group duels by their results, which bounds the rows however many friends play a link."""
+    """Group duels by their results, which bounds the row count however many friends accept a challenge."""
     duels = _duels(pair=pair)
     columns = [column for column in duels.c if column.name not in ("game_id", "player_id", "rival_id")]
     return select(*columns, func.count().label("duels"), func.max(duels.c.game_id).label("last")).group_by(

@@ -45,10 +45,10 @@ class Room:
     """A place with at most one open game.
 
     Attributes:
-        chat_id: None for link and daily rooms, whose players are in their private chats.
-        code: the code that friends join a link room by.
+        chat_id: None for friends' rooms and daily rooms, whose players are in their private chats.
+        code: the join code of a friends' room.
         day: the local date of a daily room, as YYYY-MM-DD.
-        awaits: the number of members at which a link room starts a game automatically, if set.
+        awaits: the number of members at which a friends' room starts a game automatically, if set.
     """
 
     id: int
@@ -96,7 +96,7 @@ def find(tx: Connection, chat: ChatRef) -> Room | None:
 
 
 def supergroups_of(tx: Connection, chat_ids: Iterable[int]) -> dict[int, int]:
-    """Return the new id of each of these chats that has become a supergroup. Private chats cost no query."""
+    """Map the id of each migrated group to its supergroup id. No query runs if all the chats are private."""
     groups = {chat_id for chat_id in chat_ids if chat_id < 0}
     return {row.id: row.moved_to for row in tx.execute(_MOVED, {"chats": groups})} if groups else {}
 
@@ -144,7 +144,7 @@ def mark_unreachable(tx: Connection, chat_id: int, now: datetime) -> None:
 
 
 def has_private_chat(tx: Connection, person_id: int) -> bool:
-    """Return whether a person has a private chat with the bot, and the bot may write to it."""
+    """Return whether a person has a private chat with the bot, and the bot may send messages to it."""
     return tx.execute(_MET_IN_PRIVATE, {"person": person_id}).first() is not None
 
 

@@ -27,10 +27,10 @@ class BoardRow(NamedTuple):
     """One player on the board.
 
     Attributes:
-        rank: starts at 1; None without points, and while a blind game is open.
+        rank: 1-based; None without points, and while a blind game is open.
         name: the full name. It is untrusted text and must be escaped.
         best: the value of their best guess, before the cost of hints; None if unscored or hidden by the mode.
-        exact, misplaced: the marks of the best guess; None if the mode hides them.
+        exact, misplaced: the feedback for the best guess; None if the mode hides it.
         guesses: the number of guesses that count so far.
         hints: the number of hints taken. The rank includes their cost.
     """
@@ -204,7 +204,7 @@ class Feed(NamedTuple):
 
 
 def feed(tx: Connection, game: GameView, carried: Collection[str], limit: int, page: int = 1) -> Feed:
-    """Return the guesses ``carried``, and as many others from the given page as fit.
+    """Return the guesses listed in ``carried``, plus as many others from the given page as fit within ``limit``.
 
     Args:
         carried: the ids of the guesses whose results this message delivers.
@@ -221,7 +221,7 @@ def feed(tx: Connection, game: GameView, carried: Collection[str], limit: int, p
 
 
 def guesses_on(tx: Connection, games_by_card: Mapping[int, GameView]) -> dict[int, list[FeedLine]]:
-    """Return the guesses of each card's player in admission order, by card id.
+    """Return each card owner's guesses in admission order, by card id.
 
     Args:
         games_by_card: the game of each card.
@@ -249,7 +249,7 @@ _LINE_COLUMNS = (
     *(guesses.c.points, guesses.c.exact, guesses.c.misplaced),
     *(players.c.first_name, players.c.last_name),
 )
-# Only guesses with a notice: any other may be a crack, which stays secret until the game is settled.
+# Select only guesses that have a notice. Any other may be correct, which must stay hidden until the game is settled.
 _REPORTED: AnySelect = (
     select(*_LINE_COLUMNS)
     .join(players, players.c.id == guesses.c.player_id)

@@ -34,10 +34,9 @@ from codemojex.store.schema import (
 from codemojex.store.statements import in_list
 
 OUT_OF_SIGHT = 3
-"""The number of messages below a group's card that push it out of sight."""
-_OUT_OF_SIGHT_IN_PRIVATE = (
-    2  # with a phone's keyboard open, only one message fits under the newest result and the keys
-)
+"""A group's card counts as scrolled off screen once this many messages follow it."""
+# With a phone's keyboard open, only one message fits below the card's newest result and its buttons.
+_OUT_OF_SIGHT_IN_PRIVATE = 2
 
 
 class CardView(NamedTuple):
@@ -55,10 +54,10 @@ class CardView(NamedTuple):
         code: the join code, in a friends' room.
         day: the day of a daily, as YYYY-MM-DD.
         vote: the votes to give up; None if there are none.
-        page, pages: start at 1. A group's first page has the newest guesses; a player's second has the More menu.
-        out_of_sight: later messages have pushed the card out of sight.
+        page, pages: 1-based. A group's first page has the newest guesses; a player's second has the More menu.
+        out_of_sight: later messages have pushed the card off screen.
         topic: the topic that the card is in.
-        learning: the player has guessed in no other game in private, and has not turned tips off.
+        learning: this is the player's first game in their private chat, and they have not turned tips off.
         hints: the number of hints that the player has taken.
         voted: the player has voted to give up this game in a friends' room.
         challenge: the game was opened from a friend's challenge.

@@ -15,7 +15,7 @@ from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE, month_of, wee
 from codemojex.store.schema import AnyRow, players, seasons
 
 TOP_SIZE = 10
-# Ranks are counted only this far, which bounds the query.
+# Ranks are computed only up to this value, which bounds the query's cost.
 MAX_RANK = 10_000
 
 
@@ -39,7 +39,7 @@ class Leader:
     """One player on a rating leaderboard.
 
     Attributes:
-        rank: starts at 1, and ties share a rank, as in 1, 2, 2, 4. `MAX_RANK` + 1 stands for every later rank.
+        rank: 1-based, and ties share a rank, as in 1, 2, 2, 4. `MAX_RANK` + 1 stands for every later rank.
         name: untrusted text that must be escaped; None if the player has not agreed to be named.
         rating: the rating at the end of the period; None if the player has none.
         provisional: the player has too few rated games.
@@ -60,7 +60,7 @@ class LeaderBoard:
 
     Attributes:
         rows: the top ten.
-        mine: the viewer's row if it comes after them, otherwise None.
+        mine: the viewer's row if it is outside the top ten, otherwise None.
     """
 
     rows: tuple[Leader, ...]

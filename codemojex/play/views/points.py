@@ -17,7 +17,7 @@ class PointsRow:
     """One player on a points leaderboard.
 
     Attributes:
-        rank: from 1, by points and then player id. `MAX_RANK` + 1 stands for every later rank.
+        rank: 1-based, by points and then player id. `MAX_RANK` + 1 stands for every later rank.
         name: unescaped; None if the player has not agreed to be named on the global leaderboard.
     """
 
@@ -30,14 +30,14 @@ class PointsRow:
 
 @dataclass(frozen=True, slots=True)
 class PointsBoard:
-    """The top ten, and in ``mine`` the viewer's row if it comes after them."""
+    """The top ten, and in ``mine`` the viewer's row if it is outside the top ten."""
 
     rows: tuple[PointsRow, ...]
     mine: PointsRow | None = None
 
 
 def points_board(tx: Connection, scope: int, period: Period, today: str, viewer_id: int) -> PointsBoard:
-    """Return the leaderboard of a group's chat id or of `GLOBAL_SCOPE`, without banned players."""
+    """Return the leaderboard for ``scope``, which is a group's chat id or `GLOBAL_SCOPE`, without banned players."""
     params = {"scope": scope, "period": period_key(period, today)}
 
     def as_row(row: AnyRow, rank: int) -> PointsRow:
@@ -79,7 +79,7 @@ def _count(*conditions: ColumnElement[bool]) -> ColumnElement[int]:
     return select(func.count()).select_from(rows).scalar_subquery()
 
 
-# Two index ranges; a single OR would scan the whole leaderboard.
+# Use two index range scans; a single OR would scan the whole leaderboard.
 _COUNT_AHEAD = select(
     _count(points.c.points > bindparam("points"))
     + _count(points.c.points == bindparam("points"), points.c.player_id < bindparam("player"))

@@ -1,4 +1,4 @@
-"""Read a finished game as a scorecard: the marks of each guess, without any symbols."""
+"""Read a finished game as a scorecard: the feedback for each guess, without any symbols."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from codemojex.play.rooms.games import GameView
 from codemojex.store.schema import guesses, rooms
 
 MAX_ROWS = 14
-"""A longer game shows only its last guesses."""
+"""The maximum number of guesses on a scorecard. A longer game shows only its last guesses."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,7 +79,7 @@ def of_game(tx: Connection, finished: FinishedGame, player_id: int) -> Scorecard
 
 
 def of_group(tx: Connection, game: GameView, player_id: int, hints: int = 0) -> Scorecard:
-    """Return the scorecard of a group's closed game, as one member shares it."""
+    """Return the scorecard of a group's closed game, for the member ``player_id`` to share."""
     latest = tx.execute(_LATEST, {"game": game.id}).all()
     return Scorecard(
         rows=tuple((row.exact, row.misplaced) for row in reversed(latest)),

@@ -101,12 +101,12 @@ class StatsView:
 
     @property
     def cracked(self) -> int:
-        """The number of those games in which the code was cracked."""
+        """The number of games in ``levels`` in which the code was cracked."""
         return self.games - sum(each.missed for each in self.levels)
 
     @property
     def fastest(self) -> tuple[int, Level] | None:
-        """The fewest guesses that cracked a code, and that game's level. A tie goes to the hardest level."""
+        """The lowest guess count in a cracked game, and that game's level. A tie goes to the hardest level."""
         found = [(min(each.cracked), each.level) for each in reversed(self.levels) if each.cracked]
         return min(found, key=lambda crack: crack[0], default=None)
 
@@ -154,7 +154,7 @@ def stats(tx: Connection, player_id: int, today: str) -> StatsView:
 
 
 def _with_daily(view: StatsView, result: UnsettledDaily) -> StatsView:
-    """Add a daily to the statistics, as its settlement will."""
+    """Add a finished but unsettled daily to the statistics, in the same way that settlement later does."""
     standing, old = result.place, view.totals
     levels = {stats.level: stats for stats in view.levels}
     before = levels.get(result.level, LevelStats(result.level, {}, 0))
@@ -205,7 +205,7 @@ def history(
     """Return a page of a player's finished games, newest first, and whether there are more.
 
     Args:
-        page: starts at 1; each page has `PAGE` games.
+        page: 1-based; each page has `PAGE` games.
         private: only the player sees the list, so its first page also has their unsettled dailies.
     """
     params = {"player": player_id, "max_rows": PAGE + 1, "before": PAGE * (page - 1)}
@@ -265,7 +265,7 @@ _BY_LEVEL = union_all(
     .join(games, games.c.id == finishes.c.game_id)
     .where(_OF_PLAYER, finishes.c.moved.is_not(None) | games.c.challenge_id.is_not(None))
     .group_by(games.c.level, finishes.c.cracked, finishes.c.guesses),
-    # Games that retention has deleted. It keeps challenge games.
+    # Totals of the games that retention has deleted. Challenge games are never deleted.
     select(sums.c.level, sums.c.guesses > 0, sums.c.guesses, sums.c.games, literal(0)).where(
         sums.c.scope == GLOBAL_SCOPE, sums.c.player_id == bindparam("player")
     ),
@@ -289,7 +289,7 @@ _HISTORY = (
 
 
 def last_ended(tx: Connection, player_id: int, room_ids: Collection[int]) -> GameView | None:
-    """Return the game that ended last among those of these rooms and the player's dailies, if any."""
+    """Return the most recently closed game among these rooms' games and the player's dailies, if any."""
     dailies = (
         select(finishes.c.game_id)
         .join(games, games.c.id == finishes.c.game_id)

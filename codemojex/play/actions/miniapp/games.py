@@ -43,20 +43,20 @@ class EntryStatus(StrEnum):
     """The result of following a challenge link or asking for a rematch."""
 
     ACCEPTED = "accepted"
-    """The player has started the rival's code."""
+    """The player has started a game with the rival's secret code."""
     STARTED = "started"
-    """They have started a new code, which goes to the rival afterwards."""
+    """The player has started a game with a new secret code, which is sent to the rival afterwards."""
     RESUMED = "resumed"
-    """They were already playing this challenge, or against this rival."""
+    """The player was already playing this challenge, or against this rival."""
     STILL_PLAYING = "still_playing"
-    """They must finish another game first."""
+    """The player must finish another game first."""
     PENDING = "pending"
-    """The rival has not opened their last rematch yet."""
+    """The rival has not opened the player's last rematch yet."""
 
 
 @dataclass(frozen=True, slots=True)
 class Entered:
-    """The player's open solo game, if any, and how they got there."""
+    """The player's open solo game, if any, and the outcome of their challenge or rematch request."""
 
     game: GameSnapshot | None
     status: EntryStatus
@@ -66,7 +66,7 @@ class Entered:
 def start(ctx: Context, requested: RequestedOptions, in_group: bool = False) -> GameSnapshot:
     """Start a game where `games.start` would, or resume the open one.
 
-    A solo game without guesses is replaced if it has other options than those requested.
+    A solo game without guesses is replaced if its options differ from those requested.
 
     Raises:
         NotYourGame: ``in_group`` is set, but the actor is not in a group.
@@ -110,7 +110,7 @@ def rematch(ctx: Context, game_id: int) -> Entered:
 
 @action()
 def hint(ctx: Context, game_id: int, number: int) -> GameSnapshot:
-    """Take the hint with this number, counted from 1, unless the player already has it.
+    """Take the hint with this 1-based number, unless the player already has it.
 
     Raises:
         HintOutOfOrder: it is not their next hint.
@@ -120,7 +120,7 @@ def hint(ctx: Context, game_id: int, number: int) -> GameSnapshot:
     if number > given_hints.MAX_HINTS:
         raise NoHintsLeft(given_hints.MAX_HINTS)
     with at_seat(ctx, seat) as chat_ctx:
-        # Storing the player locks their row, so a repeated request sees the hint of the first.
+        # Storing the player locks their row, so a repeated request sees the hint that the first request took.
         taken = len(given_hints.revealed_symbols(ctx.tx, game_id, chat_ctx.player_in(seat.game).id))
         if not 1 <= number <= taken + 1:
             raise HintOutOfOrder
@@ -174,7 +174,7 @@ def share(ctx: Context, game_id: int) -> Shared:
 
 @action()
 def set_reminder(ctx: Context, enabled: bool, time_zone: str | None = None) -> bool:
-    """Turn the reminder of the daily on or off, keeping a time chosen in the chat, and return whether it is on.
+    """Turn the daily reminder on or off, keeping a time chosen in the chat, and return whether it is on.
 
     It stays off for a person who is not registered.
 
@@ -193,7 +193,7 @@ def set_reminder(ctx: Context, enabled: bool, time_zone: str | None = None) -> b
         if not enabled:
             return daily_actions.stop_reminders(chat_ctx).at is not None
         chosen = daily_actions.remind_at(chat_ctx, None if chosen.usual else chosen.minute)
-    # The app asks for permission to write first, but its initData is from before that.
+    # The app has just obtained permission to message the player, but its initData predates that.
     players.mark_reachable(ctx.tx, ctx.actor.id)
     return chosen.at is not None
 
@@ -210,7 +210,7 @@ def _enter(
     ctx: Context, attempt: Callable[[], Accepted | RematchStarted | RematchPending | StillPlaying]
 ) -> Entered:
     result = attempt()
-    # The app starts a game whenever it opens, so a game without guesses must not be in the way.
+    # The app starts a game whenever it opens, so a game without guesses must not block the challenge.
     if isinstance(result, StillPlaying) and not result.same and games.discard_unplayed(ctx, ctx.room()):
         result = attempt()
     resumed = isinstance(result, StillPlaying) and result.same

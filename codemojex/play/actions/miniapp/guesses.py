@@ -68,7 +68,7 @@ def submit_many(session: Session, guesses: Sequence[AppGuess]) -> list[Receipt |
     keys = [(source.chat_id, source.message_id) for source in sources]
     admitted = app_keys.find_admitted(session.tx, set(keys))
     results: dict[int, Receipt | Refusal] = {}
-    while len(results) < len(guesses):  # a key that occurs twice in the batch waits for another round
+    while len(results) < len(guesses):  # a key that occurs twice in the batch waits for the next iteration
         batch: dict[tuple[int, int], tuple[int, Seat, Submission]] = {}
         for index, (guess, seat, key) in enumerate(zip(guesses, seats, keys, strict=True)):
             if index in results or key in batch:
@@ -125,7 +125,7 @@ def _register(session: Session, actors: Sequence[Actor], known: Mapping[int, Sen
 
 
 def _update_routing(session: Session, seat: Seat, known: dict[int, SenderState]) -> None:
-    """Route the player's guesses in their private chat to or from the daily, to match their guess in the app."""
+    """Make the player's private chat follow the app: route chat guesses to the daily only if this game is one."""
     sender = known.get(seat.player_id, SenderState())
     if seat.kind is GameKind.GROUP or sender.daily == seat.day:
         return

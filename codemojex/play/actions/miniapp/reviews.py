@@ -17,7 +17,7 @@ from codemojex.play.context.rate_limits import RateLimitKind
 def request(ctx: Context, game_id: int) -> dict[str, Any] | None:
     """Return the review as the data of a ``coach_reviews`` notice, or None while the coach is working on it.
 
-    Only a call that gives the coach work counts against `RateLimitKind.COACH`.
+    Only a call that queues a new review counts against `RateLimitKind.COACH`.
 
     Raises:
         NoSuchGame, NotYourGame: the actor may not use the game.
@@ -43,5 +43,5 @@ def request(ctx: Context, game_id: int) -> dict[str, Any] | None:
 
 @action(cost=(), keeps_cache=True, read_only=True)
 def result(ctx: Context, game_id: int) -> dict[str, Any] | None:
-    """Return the actor's review if it is ready. It is free, because the front end polls it after `request`."""
+    """Return the actor's review if it is ready. Not rate limited, because the front end polls it after `request`."""
     return coaching.review_of(ctx.tx, game_id, ctx.actor.id).data

@@ -40,7 +40,7 @@ _read_action = action(cost=(RateLimitKind.TAP,), keeps_cache=True, read_only=Tru
 
 
 class DailyState(StrEnum):
-    """How far a player is in today's daily."""
+    """A player's progress in today's daily."""
 
     NEW = "new"
     PLAYING = "playing"
@@ -49,15 +49,15 @@ class DailyState(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class AppSession:
-    """What the app needs when it opens.
+    """The initial state that the Mini App loads when it opens.
 
     Attributes:
         registered_at: when the player was stored; None if they have never played or were forgotten.
         language: the one chosen in /settings, otherwise Telegram's.
-        learning: the player has guessed in no other game in private, and has not turned tips off.
+        learning: this is the player's first game in their private chat, and they have not turned tips off.
         game: in a group, its latest game; otherwise the open game that guesses in the chat would go to.
         day: today in DAILY_TZ, as YYYY-MM-DD.
-        level, mode: what a new game would get in the actor's chat.
+        level, mode: the defaults for a new game in the actor's chat.
     """
 
     registered_at: datetime | None
@@ -74,7 +74,7 @@ class AppSession:
 
 @dataclass(frozen=True, slots=True)
 class AppStats:
-    """The numbers of /stats, over all levels. ``distribution`` has (guesses, codes cracked), fewest first."""
+    """The /stats totals over all levels. ``distribution`` holds (guess count, codes cracked) pairs, ascending."""
 
     games: int
     cracked: int
@@ -111,7 +111,7 @@ def session(ctx: Context) -> AppSession:
 
 @_read_action
 def group(ctx: Context, token: str) -> ChatRef | None:
-    """Return the group that a link's token names. The front end must still verify that the actor is a member."""
+    """Return the group identified by a link token. The front end must still verify that the actor is a member."""
     return group_links.find(ctx.tx, ctx.rules.key, token)
 
 
@@ -143,12 +143,12 @@ def games_of(session: Session, watched: Sequence[tuple[Actor, int]]) -> list[Gam
 
 
 def rooms_of(session: Session, player_ids: Collection[int]) -> dict[int, RoomSnapshot]:
-    """Return the friends' room of each of these players who is in one, in at most two statements."""
+    """Return each player's friends' room by player id, in at most two statements. Players without one are omitted."""
     return room_views.snapshots(session.tx, player_ids)
 
 
 def versions(session: Session, watched: Sequence[tuple[Actor, int | None]]) -> list[Version]:
-    """Return a value for each actor and game id that changes when the game does. This checks no permission."""
+    """Return a version for each (actor, game id) pair, which changes whenever the game does. Access is not checked."""
     return version_views.read(session.tx, [(game_id, actor.id) for actor, game_id in watched])
 
 

@@ -33,7 +33,7 @@ def read(
     now: datetime,
     tz: str,
 ) -> dict[_Key, Ending]:
-    """Return the ending of each seat that has one, by `Seat.key`.
+    """Return the endings by `Seat.key`. Seats whose game has not ended for the player are omitted.
 
     Args:
         guesses: the player's own guesses, by `Seat.key`.

@@ -1,4 +1,4 @@
-"""Read games as their players see them. A daily costs the same however many people play it."""
+"""Read games as their players see them. Reading a daily costs the same for any number of players."""
 
 from __future__ import annotations
 

@@ -15,10 +15,10 @@ from codemojex.store.statements import in_list
 
 
 def snapshots(tx: Connection, player_ids: Collection[int]) -> dict[int, RoomSnapshot]:
-    """Return the room of each of these players who is in one, by player id."""
+    """Return each player's friends' room, by player id. Players without a room are omitted."""
     rows = fetch(tx, _JOINED, {"players": player_ids}) if player_ids else []
     present = present_in(tx, {row.id for row in rows})
-    # Each list is built once, so that a large room whose members all watch it stays cheap.
+    # Each list is built once, so that the cost stays low when every member of a large room watches it.
     names = {
         id: [RoomMember(each.name, you=False) for each in room_members]
         for id, room_members in present.items()

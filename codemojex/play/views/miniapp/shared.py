@@ -22,7 +22,7 @@ from codemojex.store.schema import AnyRow, guesses, players
 from codemojex.store.statements import in_list
 
 MAX_PLAYERS: Final = 20
-"""The leading players shown. A player further down is added below them."""
+"""The number of top players shown. A viewer who ranks lower is appended to the list."""
 MAX_FEED: Final = 20
 
 
@@ -55,7 +55,7 @@ class SharedGames:
         )
 
     def players(self, seat: Seat) -> tuple[PlayerRow, ...]:
-        """Return the leading players and the seat's own."""
+        """Return the rows of the top players, plus the viewer's own row."""
         board = self.boards.get(seat.game.id, {})
         rows = list(islice(board.values(), MAX_PLAYERS))
         if (own := board.get(seat.player_id)) is not None and own not in rows:

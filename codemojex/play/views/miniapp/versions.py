@@ -16,7 +16,7 @@ from codemojex.store.statements import in_list, rows_from_json
 
 
 class Version(NamedTuple):
-    """A fingerprint of a game's state. It changes before a settlement, so it must never leave the server.
+    """A fingerprint of a game's state. It can reveal an unsettled crack, so it must never leave the server.
 
     It ignores names. In a finished game, it also ignores the rating and the daily's player count.
 
@@ -50,7 +50,7 @@ def read(tx: Connection, watched: Sequence[tuple[int | None, int]]) -> list[Vers
 
 
 def _progress(*conditions: ColumnElement[bool]) -> Any:
-    """Count guesses and their scores together. The sum only grows."""
+    """Return a counter that increases whenever a guess is admitted or scored."""
     return select(func.count() + func.count(guesses.c.points)).where(*conditions).scalar_subquery()
 
 
