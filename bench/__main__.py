@@ -20,7 +20,7 @@ LONG = ("soak", "groups")
 
 
 def main() -> int:
-    """Measure the chosen sections, saving each result as it ends. Return 1 if any failed."""
+    """Measure the chosen sections, saving each result as its section finishes. Return 1 if any failed."""
     options = _options()
     folder = ROOT / ("build/bench-smoke" if options.smoke else "bench")
     results = folder / "results"
@@ -80,7 +80,7 @@ def _options() -> argparse.Namespace:
     if options.release:
         options.release = str(
             Path(options.release).absolute()
-        )  # not resolved: the link selects the environment
+        )  # keep symlinks, because the link's location selects the virtual environment
         if not Path(options.release).is_file():
             parser.error(f"--release must be a Python executable, not {options.release}")
     if not options.sections and not options.render:

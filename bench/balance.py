@@ -53,7 +53,7 @@ class Player:
     """A simulated player who guesses any untried code that is consistent with the answers they remember.
 
     Attributes:
-        memory: the number of recent answers remembered. None means all, which takes notes or a program.
+        memory: the number of recent answers remembered. None means all, as for a player who takes notes.
     """
 
     name: str

@@ -1,4 +1,4 @@
-"""Baselines: emq's own script calls, packed in advance and written to a bare socket, so that only the server works."""
+"""Baselines: emq's own script calls, packed in advance and written to a bare socket, to measure only the server."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from emq.queue.batches import CHUNK, CLAIM_SLICE
 from emq.scripts import script
 
 IN_FLIGHT = 4
-"""Unanswered calls at a time, so that the server never waits for the client."""
+"""The number of pipelined calls kept in flight, so that the server never waits for the client."""
 
 _LEASE_MS = 30_000
 _REMEMBER_MS = 300_000
@@ -66,7 +66,7 @@ class BareConnection:
 
 
 def enqueue_rate(url: str, queue: str, jobs: int, payload: bytes) -> float:
-    """Return the jobs enqueued per second, with as many in each script call as ``enqueue_many`` sends."""
+    """Return the jobs enqueued per second, using the same batch size as ``enqueue_many``."""
     with BareConnection(url) as server:
         return _rate(server, _enqueues(server, Keyspace(queue), emq.mint_many("JOB", jobs), payload), jobs)
 

@@ -20,7 +20,7 @@ from codemojex.swarm.options import SwarmOptions
 LATENCY_MS = 150
 GLOBAL_LIMIT = 30
 PLAYERS_PER_RATE = 4
-"""Players for each guess per second, so a player guesses every four seconds on average."""
+"""The ratio of players to guesses per second: on average, each player guesses every four seconds."""
 
 _PRODUCTION: Raw = {"limits": True, "latency-ms": LATENCY_MS, "daily": 0}
 _PRIVATE: Raw = _PRODUCTION | {"groups": 0}
@@ -40,8 +40,8 @@ class Plan:
         load_s: the length of a run on the chart. It must outlast a game (about 48 s) to include starting new ones.
         capped_s: the length of a run under a bot-wide limit. It must span several backoffs to show their cost.
         steady, overload: the rates at which two versions' latency and peak throughput are compared.
-        crowd: the players who offer the overload, which is also the load of the profile.
-        app_players, app_rate, app_s: the Mini App's connected players, their guesses per second, and the window.
+        crowd: the number of players in the overload runs and in the CPU profile, which uses the same rate.
+        app_players, app_rate, app_s: the Mini App's connected players, their guesses per second, and the run's length.
     """
 
     rates: tuple[int, ...] = (100, 300, 400, 500)
@@ -89,7 +89,7 @@ SMOKE = Plan(
 
 
 def swarm(options: Raw, database: str = SQLITE, python: str | None = None) -> Raw:
-    """Run a swarm with these command-line options, and return them with its report.
+    """Run a swarm with these command-line options, and return the options, the database kind and the report.
 
     Raises:
         Failed: the swarm could not run. A run that loses guesses or fails its audit still has a report.
@@ -116,14 +116,14 @@ def swarm(options: Raw, database: str = SQLITE, python: str | None = None) -> Ra
 
 
 def load(plan: Plan) -> Raw:
-    """Latency against load, with production defaults."""
+    """Measure latency at each load, with production defaults."""
     available = kinds()
     runs = [swarm(_typing(rate, plan.load_s), database) for rate in plan.rates for database in available]
     return {"target": plan.target, "runs": runs}
 
 
 def scenarios(plan: Plan) -> Raw:
-    """A bot-wide limit with one sender and with three, and players who use the buttons."""
+    """Measure a bot-wide rate limit with one sender and with three, and players who guess with the buttons."""
     timing = {"seconds": plan.scenario_s, "settle": plan.settle_s}
     capped = _PRIVATE | timing | {"global-limit": GLOBAL_LIMIT, "rate": 2 * GLOBAL_LIMIT, "players": 100}
     capped["seconds"] = plan.capped_s
@@ -133,18 +133,18 @@ def scenarios(plan: Plan) -> Raw:
 
 
 def miniapp(plan: Plan) -> Raw:
-    """Players in the Mini App, on each database, and the size of its first load."""
+    """Measure Mini App play on each database, and the size of the app's first page load."""
     options = {"miniapp": True, "players": plan.app_players, "rate": plan.app_rate, "seconds": plan.app_s}
     return {"runs": [swarm(options, database) for database in kinds()], "first_load": first_load.measure()}
 
 
 def soak(plan: Plan) -> Raw:
-    """The target rate for ten minutes."""
+    """Run a soak test at the target rate for ten minutes."""
     return {"runs": [swarm(_typing(plan.target, plan.soak_s))]}
 
 
 def groups(plan: Plan) -> Raw:
-    """A lively group for five minutes, with privacy mode on and off. These runs are light, so they overlap."""
+    """Simulate a busy group for five minutes, with privacy mode on and off. The runs are light, so run them at once."""
     lively = _PRODUCTION | {"private": 0, "players": 12, "members": 12, "rate": 0.3, "chatter": 1}
     lively |= {"seconds": plan.group_s}
     variants = (
@@ -157,7 +157,7 @@ def groups(plan: Plan) -> Raw:
 
 
 def release(plan: Plan, python: str) -> Raw:
-    """This version against the release installed for ``python``, in alternating pairs with limits off."""
+    """Compare this version with the release installed for ``python``, in alternating runs with rate limits off."""
     overload = {"rate": plan.overload, "players": plan.crowd, "seconds": plan.pair_s}
     steady = {"rate": plan.steady, "seconds": plan.pair_s}
     cases = [("peak", overload, SQLITE), *(("steady", steady, database) for database in kinds())]
@@ -171,7 +171,7 @@ def release(plan: Plan, python: str) -> Raw:
 
 
 def cpu_profile(plan: Plan) -> Raw:
-    """Where the CPU time goes at the peak rate, with limits off."""
+    """Profile CPU time at the peak rate, with rate limits off."""
     options = SwarmOptions(rate=plan.overload, seconds=plan.profile_s, players=plan.crowd)
     report, costs = runtime.run(lambda: profile.play(options))
     return {

@@ -31,7 +31,7 @@ _INTERVAL_S = 0.005
 _ROLES = ("bot", "worker", "notifier")
 _MIN_SHARE = 0.02  # smaller shares of a process are merged into one row
 _TRANSACTIONS = ("codemojex/store/engine.py", "codemojex/store/sqlite.py", "codemojex/store/postgres")
-# Infrastructure that calls everything else, so it never names a step.
+# Infrastructure code calls everything else, so samples are never attributed to it as a step.
 _INFRASTRUCTURE = (*_TRANSACTIONS, "codemojex/concurrency", "codemojex/process/", "codemojex/swarm/")
 _DRIVER = ("do_execute", "do_executemany", "do_commit", "fetchone", "fetchall", "fetchmany")
 
@@ -42,7 +42,7 @@ class Sampler:
     """Samples this process's stack at intervals of CPU time.
 
     Attributes:
-        spent: CPU seconds by monotonic second and stack, with the innermost function last.
+        spent: CPU seconds, keyed by (second on the monotonic clock, stack). A stack's innermost function is last.
     """
 
     def __init__(self) -> None:
@@ -105,7 +105,7 @@ class Costs(NamedTuple):
 
     @property
     def total(self) -> float:
-        """The total."""
+        """The total CPU time per guess, in microseconds."""
         return sum(self.parts.values())
 
     @classmethod
@@ -120,7 +120,7 @@ class Costs(NamedTuple):
 
 
 class _ProgressRecorder:
-    """A display that records when the count of answered guesses grew."""
+    """A swarm display that records each time the number of answered guesses increases."""
 
     def __init__(self) -> None:
         self.seen: list[tuple[int, int]] = []

@@ -12,7 +12,8 @@ from typing import Any
 
 ROOT = Path(__file__).parents[1]
 
-# A game run records its own options, so the code that chooses them and writes the page is not listed.
+# The paths whose changes invalidate results. Each game run records its own options, so the code that chooses the
+# options is not listed. Neither is the code that renders the page.
 _PRODUCT = ("codemojex", "emq", "lua", "native", "alembic", "requirements.txt")
 _MEASURED = (*_PRODUCT, "bench/peers", "bench/floor.py", "bench/profile.py", "bench/rig.py")
 
@@ -24,7 +25,7 @@ class Record:
     """One section's result.
 
     Attributes:
-        smoke: the run only checked that the section works; its numbers mean nothing.
+        smoke: whether this was a smoke test, whose numbers are meaningless.
         took_s: how long the section ran.
     """
 
@@ -47,7 +48,7 @@ def load(folder: Path) -> dict[str, Record]:
 
 
 def commit() -> str:
-    """Return the last commit that changed the measured code, so that committing results or docs does not count."""
+    """Return the last commit that changed the measured code. Commits of results or docs are ignored."""
     last = git(ROOT, "log", "-1", "--format=%h", "--", *_MEASURED) or "unknown"
     return (
         f"{last} with uncommitted changes" if git(ROOT, "status", "--porcelain", "--", *_MEASURED) else last

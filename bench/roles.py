@@ -1,8 +1,8 @@
 """The cost of a guess in each role, and the throughput of one such process: `python -m bench.roles`.
 
 The bot admits one guess per player while the worker and the notifier are stopped. The worker then scores them, and the
-notifier sends the results, so each has a backlog and the machine to itself. The first round is discarded, because new
-players receive extra messages.
+notifier sends the results, so each role processes a backlog with no competing load. The first round is discarded,
+because new players receive extra messages.
 """
 
 from __future__ import annotations
@@ -49,7 +49,7 @@ async def measure(options: SwarmOptions, rounds: int) -> dict[str, list[Cost]]:
             await asyncio.sleep(_POLL_INTERVAL_S)
         found: dict[str, list[Cost]] = {role: [] for role in _STAGES}
         for _ in range(rounds):
-            while crowd.waiting or not await system.monitor.at_rest():  # noqa: ASYNC110  # no event signals it
+            while crowd.waiting or not await system.monitor.at_rest():  # noqa: ASYNC110  # there is no event to await
                 await asyncio.sleep(_POLL_INTERVAL_S)
             for role, cost in (await _round(system, crowd)).items():
                 found[role].append(cost)

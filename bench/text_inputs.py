@@ -1,4 +1,4 @@
-"""Players' text at its size limits, and every way in which it can reach the bot.
+"""Worst-case player text at Telegram's size limits, and every kind of update that can carry it to the bot.
 
 `bench.worst_text` measures what these updates cost, and a test checks that each is handled. Commands and button kinds
 come from their tables, so new ones are included automatically.
@@ -25,7 +25,7 @@ FILLERS: dict[str, Callable[[int], str]] = {
     "spaces": lambda _: " \n",
     "brackets": lambda _: "(<[{&",
     "digits": lambda _: "9",
-    "a number": lambda _: "9",  # the only one without the final letter
+    "a number": lambda _: "9",  # the only filler to which `filled` adds no final letter
     "zeros": lambda _: "0",
     "Unicode digits": lambda _: "²٣",
     "numbering": lambda _: "1. ",
@@ -44,7 +44,7 @@ FILLERS: dict[str, Callable[[int], str]] = {
     "links": lambda _: "t.me/a",
     "mentions": lambda _: f"@{BOT_NAME} ",
 }
-"""Each returns the nth piece of a text."""
+"""Patterns that are repeated to fill a text, by name. Each function returns the nth repetition."""
 
 ORDINARY = "easy"
 
@@ -60,7 +60,7 @@ _ARGUMENTS = (
     "stats game",
     "stats games",
 )
-"""Arguments that lead to another parser, besides those that the commands offer for completion."""
+"""Command prefixes whose next argument has its own parser, in addition to those in the completion tables."""
 
 Fill = Callable[[int], str]
 """Returns text whose length in code points is at most the argument."""
@@ -77,20 +77,20 @@ def filled(filler: str, length: int) -> str:
 
 @dataclass(frozen=True, slots=True)
 class Entry:
-    """A place for text in an update."""
+    """An entry point for player text: a name, and a function that builds an update containing the text."""
 
     name: str
     update: Callable[[IntakeHarness, Fill], Raw]
 
 
 def opening(harness: IntakeHarness) -> list[Raw]:
-    """Return the updates that give Ada an open game in private and in her group, so that every parser is reached."""
+    """Return the updates that give Ada an open private game and group game, so that every parser is reached."""
     harness.admins[FRUIT] = [ADA]
     return [harness.message(ADA, "/new"), harness.message(ADA, "/new", FRUIT)]
 
 
 def entries() -> Iterator[Entry]:
-    """Yield every place for text. Buttons name game 1, which `opening` starts."""
+    """Yield every entry point for player text. The buttons refer to game 1, which `opening` starts."""
     for command in command_table():
         name = f"/{command.name}"
         yield Entry(f"{name} in a group", partial(_message, f"{name} ", chat=FRUIT))
@@ -173,7 +173,7 @@ def _title(harness: IntakeHarness, fill: Fill) -> Raw:
     return raw
 
 
-_GUESS = 256  # longer text is not read as a guess, so this length can cost more than the limit
+_GUESS = 256  # longer text is not parsed as a guess, so this length can cost more than the maximum
 _OTHERS = (
     Entry("text", partial(_message, "")),
     Entry("short text", partial(_message, "", length=_GUESS)),

@@ -1,7 +1,7 @@
-"""The CPU time of players' text at its size limits: ``python -m bench.worst_text``.
+"""Measure the CPU time to handle worst-case player text: ``python -m bench.worst_text``.
 
-Each row is the most expensive filler for one parser, or for one kind of update with its transaction on SQLite. The
-exit code is 1 if a row exceeds the budget.
+Each row shows the most expensive filler (a pattern repeated up to the size limit) for one parser or one kind of update.
+The time for an update includes its SQLite transaction. The exit code is 1 if a row exceeds the budget.
 """
 
 from __future__ import annotations
@@ -47,7 +47,7 @@ def _parsers() -> dict[str, Callable[[str], object]]:
         "suggest_command": lambda text: texts.suggest_command(f"/{text}", command_table().listed()),
         "deep_links.pasted_code": deep_links.pasted_code,
         "buttons.read_tap": read_tap,
-        # These render names and titles. Their caches would hide the cost.
+        # These render names and titles. Bypass their caches, which would hide the cost.
         "markup.sanitize": markup.sanitize.__wrapped__,
         "markup.short_name": markup.short_name.__wrapped__,
         "markup.looks_blank": markup.looks_blank.__wrapped__,

@@ -61,8 +61,8 @@ async def fill(store: Store, before: int, after: int, owner: int | None = None) 
     """Grow a database from ``before`` generated guesses to ``after``. Both must be multiples of 100.
 
     Args:
-        owner: the index of one new player who played all these games over years, so that their update records
-            have expired. With None, each player has 100 guesses.
+        owner: the index of a single new player to whom all the games belong. No update records are generated, as
+            if the games were played over years and the records had expired. With None, each player has 100 guesses.
     """
     people = (before // 100, after // 100) if owner is None else (owner, owner + 1)
 

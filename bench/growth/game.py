@@ -1,4 +1,4 @@
-"""Time the path of a guess, and the players' views, in databases of 10,000, 100,000 and 1,000,000 guesses."""
+"""Time guess processing and the players' read queries in databases of 10,000, 100,000 and 1,000,000 guesses."""
 
 from __future__ import annotations
 
@@ -179,7 +179,7 @@ async def stored(urls: Mapping[int, str], rounds: int) -> dict[int, Timings]:
 
 
 async def batches(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Timings]:
-    """Time the path of a guess at each batch size, on a nearly empty database."""
+    """Time guess processing at each batch size, on a nearly empty database."""
     store = open_store(url)
     try:
         workload = Workload(store)

@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 
 # Runs some steps and returns the seconds that each took, by name.
 Work = Callable[[], Awaitable[dict[str, float]]]
-# Median seconds by the name of the step.
+# The median duration in seconds, by step name.
 Timings = dict[str, float]
 
 
@@ -45,7 +45,7 @@ def by_depth(what: str, found: Mapping[int, Timings]) -> str:
 
 
 def by_batch(found: Mapping[int, Timings]) -> str:
-    """Return a table of microseconds per item by batch size, and the largest batch's ratio to the cheapest."""
+    """Return a table of microseconds per item by batch size, with the ratio of the last column to the lowest."""
     sizes = sorted(found)
     head = [f"{size:,}" for size in sizes]
     lines = [

@@ -18,7 +18,7 @@ _METHOD = Path(__file__).with_name("method.md.in").read_text("utf-8")
 
 
 def render(records: Mapping[str, Record]) -> str:
-    """Return the page. A section without a result says so."""
+    """Return the page. A section that has no results shows a placeholder."""
     data = {name: record.data for name, record in records.items()}
     sections = (
         production.section(data),
@@ -38,7 +38,7 @@ def write(folder: Path, records: Mapping[str, Record]) -> None:
 
 
 def provenance(records: Mapping[str, Record]) -> str:
-    """Say where the results come from, with a warning unless they all come from one commit and machine."""
+    """Describe where the results come from, with a warning unless they all come from one commit and machine."""
     sources: dict[str, list[str]] = {}
     for name, record in records.items():
         sources.setdefault(f"commit {record.commit} on {record.machine}", []).append(name)

@@ -61,7 +61,7 @@ def _line(points: Sequence[tuple[float, float]], label: str, index: int, *, dash
 
 
 def _ticks(lowest: float, highest: float) -> list[float]:
-    """Return the steps of 1, 2 and 5 times a power of ten that enclose both values."""
+    """Return axis ticks (1, 2 or 5 times a power of ten) that span ``lowest`` to ``highest``."""
     steps = [step * 10.0**power for power in range(-1, 8) for step in (1, 2, 5)]
     first = max(index for index, step in enumerate(steps) if step <= lowest)
     last = min(index for index, step in enumerate(steps) if step > highest)

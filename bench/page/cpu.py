@@ -27,7 +27,7 @@ _STEPS = (
 
 
 def section(data: Raw | None) -> str:
-    """Return the section, from the result of "profile"."""
+    """Render this section from the "profile" benchmark's results."""
     if data is None:
         return blocks(_TITLE, missing("This", "profile"))
     by_role = {role: _by_step(costs) for role, costs in data["us_by_function"].items()}

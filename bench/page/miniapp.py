@@ -21,7 +21,7 @@ _COLUMNS = (
 
 
 def section(data: Raw | None) -> str:
-    """Return the section, from the result of "miniapp"."""
+    """Render this section from the "miniapp" benchmark's results."""
     if data is None:
         return blocks(_TITLE, missing("The Mini App", "miniapp"))
     runs, first_load = data["runs"], data["first_load"]

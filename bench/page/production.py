@@ -15,7 +15,7 @@ _POLL_SIZE = 100  # the most updates that getUpdates returns
 
 
 def section(data: Mapping[str, Raw]) -> str:
-    """Return the section, from the results of "load", "soak", "scenarios" and "groups"."""
+    """Render this section from the results of the "load", "soak", "scenarios" and "groups" benchmarks."""
     load, soak, scenarios, groups = (
         data[name]["runs"] if name in data else [] for name in ("load", "soak", "scenarios", "groups")
     )
@@ -38,7 +38,7 @@ def section(data: Mapping[str, Raw]) -> str:
 
 
 def chart(load: Raw) -> str:
-    """Return the chart of the "load" result."""
+    """Return the SVG latency chart for the "load" benchmark's results."""
     series: dict[str, list[Point]] = {}
     for run in load["runs"]:
         latency = run["report"]["latencies"]["answer"]

@@ -19,7 +19,7 @@ _TASK_FRAMEWORKS = frozenset({TASKS, *(peer.name for peer in PEERS if peer.tasks
 
 
 def section(data: Raw | None) -> str:
-    """Return the section, from the result of "queues"."""
+    """Render this section from the "queues" benchmark's results."""
     if data is None:
         return blocks(_TITLE, missing("This", "queues"), _REPORT)
     done = {

@@ -12,7 +12,7 @@ _TITLE = "## Compared with the previous release"
 
 
 def section(data: Raw | None, commit: str = "Current") -> str:
-    """Return the section, from the result of "release" and the commit at which it was measured."""
+    """Render this section from the "release" benchmark's results and the commit at which they were measured."""
     if data is None:
         return blocks(_TITLE, missing("This", "release --release PYTHON"))
     peak = [pair for pair in data["pairs"] if pair["case"] == "peak"]

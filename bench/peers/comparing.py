@@ -1,4 +1,4 @@
-"""Compares emq with other job queues on a server that is started for the purpose."""
+"""Compares emq with other job queues on a dedicated, temporary server."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from emq.cli.native import NoNative, compile_module
 from tests.emq.core.topologies import free_ports
 from tests.servers import Kind, ServerProcess
 
-_LEASE_ROUNDS = 3  # times the rounds, because an extension takes only milliseconds
+_LEASE_ROUNDS = 3  # a multiplier for the number of rounds, because an extension takes only milliseconds
 _RATES = (
     ("enqueue", "Enqueue", page.ENQUEUE),
     ("drain", "Drain", page.DRAIN),
@@ -36,8 +36,8 @@ class Choice:
     """What to measure.
 
     Attributes:
-        jobs: the most jobs in a run.
-        rounds: the runs of each contender.
+        jobs: the maximum number of jobs in a run.
+        rounds: the number of runs for each contender.
     """
 
     peers: Sequence[Peer] = HEADLINE

@@ -33,8 +33,8 @@ class Driver:
     """A driver process that runs for the duration of an `async with` block.
 
     Args:
-        url: of the server, ``redis://127.0.0.1:port/0``.
-        log: where its stderr goes.
+        url: the server's URL, such as ``redis://127.0.0.1:port/0``.
+        log: the file that receives the driver's stderr.
     """
 
     def __init__(self, program: Program, url: str, log: Path) -> None:

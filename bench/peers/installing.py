@@ -56,7 +56,7 @@ class Interpreter:
 
 @cache
 def interpreter() -> Interpreter:
-    """Return the Python for all drivers: ``PEERS_PYTHON``, else the first that is 3.12 or later, else this one.
+    """Return the drivers' interpreter: ``PEERS_PYTHON``, else the first Python 3.12+ found, else the current one.
 
     Raises:
         NotInstalled: that interpreter cannot create virtual environments.

@@ -24,13 +24,13 @@ RUN_S = 1
 """A slow contender gets only as many jobs as it handles in about this time."""
 
 WARM_UP = 1_000
-"""The jobs of the first run. Later runs have a multiple of this, because drivers enqueue by the thousand."""
+"""The number of jobs in the warm-up run. Later runs use a multiple of it, because drivers enqueue 1,000 at a time."""
 
 BASELINE, RAW, TASKS = "Baseline", "emq, raw payloads", "emq, typed tasks"
 SCRIPT = "emq, Lua script"
 NATIVE_FIRST, NATIVE_LATER = "emq, native, first extension", "emq, native, later extensions"
 
-# For each operation, emq's variants and their operations in drivers/drive_emq.py.
+# For each operation, the label of each emq variant and the function in drivers/drive_emq.py that runs it.
 _VARIANTS = {
     "enqueue": {RAW: "enqueue", TASKS: "enqueue_tasks"},
     "drain": {RAW: "drain", TASKS: "drain_tasks", "emq, batch handler": "drain_batches"},
@@ -48,8 +48,8 @@ class Contender:
     Attributes:
         name: the row's label.
         run: takes a number of jobs and returns the seconds that they took.
-        jobs: the jobs in each run.
-        times_s: the seconds of each run.
+        jobs: the number of jobs in each run.
+        times_s: the duration of each run.
         memory: the bytes that each run left on the server.
         error: why there is no result, if there is none.
     """
@@ -77,7 +77,7 @@ class Contender:
         return max(0, statistics.median(self.memory)) / self.jobs
 
     def raw(self) -> Raw:
-        """Return the runs as JSON-compatible values: nothing if the library lacks the operation."""
+        """Return the runs as a JSON-compatible dict, which is empty if the library lacks the operation."""
         if self.error is not None:
             return {"error": str(self.error)} if isinstance(self.error, Broken) else {}
         return {
@@ -92,8 +92,8 @@ class Lineup:
     """The libraries that take part, each with its running driver.
 
     Attributes:
-        conn: empties the server and reads its memory use.
-        drivers: by library name.
+        conn: the connection used to empty the server and read its memory usage.
+        drivers: the running drivers, by library name.
         absent: why a library could not be installed, by name.
     """
 

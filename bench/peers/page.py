@@ -49,7 +49,7 @@ def head(machine: str, command: str, rounds: int) -> str:
 
 
 def rates(title: str, text: str, contenders: Sequence[Contender], *, memory: bool = False) -> str:
-    """Return a table of jobs per second, fastest first, with emq's rates divided by each."""
+    """Return a table of jobs per second, fastest first, with the ratio of emq's rates to each contender's."""
     measured = sorted((one for one in contenders if one.error is None), key=lambda one: -one.rate)
     ours = [one for name in (RAW, TASKS) for one in measured if one.name == name]
     columns = ["Jobs per run", "Jobs/s", "Range", *(f"{one.name} ÷ this" for one in ours)]
@@ -69,7 +69,7 @@ def rates(title: str, text: str, contenders: Sequence[Contender], *, memory: boo
 
 
 def leases(contenders: Sequence[Contender], rounds: int) -> str:
-    """Return a table of the milliseconds that extending many leases takes."""
+    """Return a table of the time to extend many leases, in milliseconds."""
     measured = sorted((one for one in contenders if one.error is None), key=lambda one: one.seconds)
     text = (
         f"The time to extend {LEASES:,} leases through the library's own call, as the median of {rounds} runs.\n"

@@ -30,8 +30,8 @@ class Peer:
         name: its label in the tables.
         pins: its section in pins.toml, and the directory that it is installed in.
         driver: its file in drivers/.
-        enqueue, worker: how the driver uses it.
-        tasks: it is a task framework, which calls functions with arguments instead of passing payloads.
+        enqueue, worker: descriptions of the driver's enqueue method and worker settings.
+        tasks: whether it is a task framework, which calls functions with arguments instead of passing payloads.
     """
 
     name: str

@@ -1,1 +1,1 @@
-"""What the worst request that each listener accepts can cost."""
+"""Measure the CPU time of the worst-case request for each HTTP listener."""

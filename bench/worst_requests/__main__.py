@@ -34,7 +34,7 @@ class Cost(NamedTuple):
 
 
 async def cpu_ms(request: Request) -> tuple[float, int]:
-    """Return a request's CPU time and status. A notable one is repeated, since other tasks may have run meanwhile."""
+    """Return a request's CPU time and status. Repeat a slow request, because other tasks can inflate its time."""
     data, best = request.encode(), float("inf")
     for _ in range(_RUNS):
         began = time.process_time()

@@ -1,4 +1,4 @@
-"""Requests in which one part is as long as allowed, and is filled with what is hardest to parse."""
+"""Worst-case requests: in each, one part is filled to its size limit with text that is expensive to parse."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ FILLS = (
     "\udcff",
 )  # the last is a byte that is not UTF-8
 
-# Each header that a server or its libraries read, with a start that leads its parser furthest.
+# Each header that a server or its libraries read, with a value prefix that gets furthest into its parser.
 _HEADERS = (
     "Accept: ",
     "Accept: application/openmetrics-text;version=",
@@ -55,7 +55,7 @@ _HEADERS = (
 )
 _HEADER_LIMITS = {"Authorization": auth.MAX_BYTES, "Cookie": HEAD_BYTES - 2_000}
 _JSON_ITEMS = ("[],", "{},", '"",', '"🍎",', "null,", "1e-300,", "9" * 4_000 + ",")
-_SLACK = 200  # for the rest of the line or the body
+_SLACK = 200  # bytes reserved for the rest of the line or the body
 
 
 @dataclass(frozen=True, slots=True)
@@ -65,7 +65,7 @@ class Request:
     Attributes:
         path: ``{name}`` stands for an entry of ``segments``.
         fields: the body, as a form if ``is_form``, or else as JSON. ``raw_body`` replaces it.
-        body_bytes: the listener's limit.
+        body_bytes: the listener's limit on the size of a body.
     """
 
     listener: str
@@ -81,7 +81,7 @@ class Request:
     body_bytes: int = 0
 
     def encode(self) -> bytes:
-        """Return the request as it is sent."""
+        """Return the request in wire format."""
         headers, body = {"Host": f"127.0.0.1:{self.port}"}, self._body()
         if self.fields is not None:
             kind = "x-www-form-urlencoded" if self.is_form else "json"
@@ -100,7 +100,7 @@ class Request:
 
 
 def variants(request: Request) -> Iterator[tuple[str, Request]]:
-    """Yield each variant of a request, with the name of the part that was filled and its filling."""
+    """Yield each variant of a request, with a label that names the filled part and the filler."""
     for fill in FILLS:
         for start in _HEADERS:
             name, _, prefix = start.partition(": ")
@@ -121,7 +121,7 @@ def variants(request: Request) -> Iterator[tuple[str, Request]]:
 
 
 def _bodies(request: Request, fields: Mapping[str, object]) -> Iterator[tuple[str, str]]:
-    # A smaller body can pass a check that refuses the largest at once.
+    # Also try a smaller body, which can get past an early check that rejects the largest one.
     for size in sorted({request.body_bytes, min(request.body_bytes, 48_000)}):
         for fill in FILLS:
             yield f"body {fill}", _repeated(fill, size)

@@ -58,7 +58,7 @@ async def status_of(port: int, request: bytes) -> int:
 
 @contextlib.asynccontextmanager
 async def ordinary_requests(game: Game) -> AsyncIterator[list[Request]]:
-    """Yield a request to every route of every listener. ``game`` must serve the Mini App."""
+    """Yield a typical request for every route of every listener. ``game`` must serve the Mini App."""
     async with contextlib.AsyncExitStack() as stack:
         yield [
             *await _mini_app(game),
@@ -76,7 +76,7 @@ async def _mini_app(game: Game) -> list[Request]:
     init_data = sign(game.telegram.token, {"id": player.id, "first_name": "Ada"}, auth_date=game.clock.unix())
     headers = {"Authorization": f"tma {init_data}", "Idempotency-Key": "k" * 16}
     requests = [Request("Mini App", port, "GET", path) for path in ("/", "/texts/en.json")]
-    # A player's requests end their game last, so that the others find it open.
+    # Send the give-up request last, so that the game is still open for the other requests.
     for route in sorted(ROUTES, key=lambda route: route.path.endswith("give-up")):
         requests.append(
             Request(
@@ -95,7 +95,7 @@ async def _mini_app(game: Game) -> list[Request]:
 
 
 async def _webhook(stack: contextlib.AsyncExitStack, game: Game) -> Request:
-    """The game polls, so this webhook is registered with nothing, and discards its updates."""
+    """Start a webhook and return a request for it. The game polls, so the webhook is unregistered and drops updates."""
     listening = asyncio.Event()
 
     class Unregistered(Bot):

@@ -33,7 +33,7 @@ _MAX_PEEKED_IDS = 20_000
 """The maximum number of IDs that `emq peek` reads across all lanes."""
 
 FIELD_CHARS = 10_000
-"""The maximum length shown of a stored value in `emq job`, and of a payload in JSON output."""
+"""The maximum number of characters shown for a field in `emq job`, and for a payload in JSON output."""
 
 _REASON_CHARS = 120
 _TABLE_ROWS = 1_000  # a longer list is printed as several tables
@@ -164,7 +164,7 @@ def job(
         state, row = await Admin(conn, queue).state(id), await previews.job(id)
         log = await previews.log(id, log_offset, LOG_KEEP, JSON_LOG_BYTES if as_json else PAGE_LOG_BYTES)
         fields = {name: text(value, FIELD_CHARS) for name, value in row.items()}
-        # The state comes from the sets, and overrides the row's own `state` field.
+        # The state is derived from the queue's sorted sets, and overrides the job hash's `state` field.
         found: dict[str, object] = {
             **fields,
             "id": id,

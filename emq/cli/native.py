@@ -127,8 +127,8 @@ class Primary:
 
     Attributes:
         shown: the server's address, without credentials.
-        loaded: whether it has the native commands.
-        error: why it does not, and the fix.
+        loaded: whether the server has the native commands.
+        error: why the module is not loaded, and how to fix that.
     """
 
     shown: str

@@ -1,4 +1,4 @@
-"""`emq repair`: find orphaned jobs and put them back."""
+"""`emq repair`: find and restore orphaned jobs."""
 
 from __future__ import annotations
 

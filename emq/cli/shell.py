@@ -101,7 +101,7 @@ def print_result(
     """Print the result of a command as a sentence or a JSON object.
 
     Args:
-        about: the target: an ``id``, or a ``queue`` and a ``lane``.
+        about: the JSON fields that identify the target: an ``id``, or a ``queue`` and a ``lane``.
         outcome: a one-word result, stored under this key in the JSON object.
     """
     if as_json:
@@ -115,7 +115,7 @@ def counting(what: str, *, quiet: bool = False) -> Iterator[Progress]:
     """Show the progress of a long operation, and report how far it got if it is interrupted.
 
     Args:
-        what: follows the number, as in ``jobs deleted``.
+        what: the label shown after the count, such as ``jobs deleted``.
         quiet: hide the progress line. It is also hidden if stderr is not a terminal.
     """
     done, shown_at, width = 0, time.monotonic(), 0

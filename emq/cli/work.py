@@ -21,7 +21,7 @@ from .runner.supervisor import Supervisor
 from .shell import DEFAULT_URL, Json, Url, host_and_port, print_json
 
 MAX_PROCESSES = 1_024
-"""Every process leases one of this many node ids."""
+"""The number of node ids. Every process must lease its own."""
 
 
 class LogLevel(StrEnum):
@@ -34,7 +34,7 @@ class LogLevel(StrEnum):
 
 
 def _in_range(value: float | None) -> float | None:
-    """Refuse a number that would overflow. Typer's ``max`` would clutter the help with the bound."""
+    """Reject a number that would overflow. Typer's ``max`` would clutter the help with the bound."""
     largest = MAX_DELAY_MS // 1_000
     if value is not None and (value > largest or math.isnan(value)):
         raise typer.BadParameter(f"must be at most {largest:,}, not {value}")

@@ -1,4 +1,4 @@
-"""Accept a connector and a queue name where early 0.1.0 took them in place of a queue.
+"""Support the early 0.1.0 signatures that took a connector and a queue name instead of a queue object.
 
 The decorator marks its wrapper with an attribute, from which the compatibility tests derive the earlier signature.
 """

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 _RENEW_EVERY_S = 60.0
 _RELEASE_TIMEOUT_S = 1.0
-_REUSE_AFTER_S = 2.0  # longer than the clocks of two machines differ
+_REUSE_AFTER_S = 2.0  # longer than the expected clock skew between machines
 
 log: logging.Logger = logging.getLogger("emq.nodes")
 

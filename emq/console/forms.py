@@ -1,4 +1,4 @@
-"""Decode the console's forms. ``urllib.parse`` would take hundreds of milliseconds for the worst ones."""
+"""Decode the console's forms. ``urllib.parse`` would take hundreds of milliseconds on worst-case input."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def parse_form(body: bytes) -> dict[str, list[str]]:
 
 
 def unquote(text: bytes) -> str:
-    """Decode percent escapes, by rewriting them as the escapes that a built-in codec reads.
+    """Decode percent escapes by rewriting them as backslash escapes for the fast ``unicode_escape`` codec.
 
     Raises:
         Refusal: a percent sign does not start an escape.

@@ -21,7 +21,7 @@ SAMPLE_INTERVAL_S = 2.0
 MAX_SAMPLES = 900
 MAX_QUEUES = 200
 _SCAN_PAUSE_FACTOR = 20  # pause between queue scans, as a multiple of the last scan's duration
-_MEAN_OVER = 30  # samples
+_MEAN_OVER = 30  # the number of samples in the latency's moving average
 _GAP_S = 30.0
 
 
@@ -30,8 +30,8 @@ class Snapshot:
     """One sample of a queue.
 
     Attributes:
-        at: unix seconds.
-        held: jobs in lanes that are paused.
+        at: the time of the sample, in Unix seconds.
+        held: the number of jobs in paused lanes.
     """
 
     at: float
@@ -51,9 +51,9 @@ class History:
 
     Attributes:
         samples: each queue's samples, oldest first.
-        broken: the queues that cannot be counted, with the error.
+        broken: the error message for each queue whose jobs cannot be counted.
         error: why no data is available, or empty.
-        more: the number of queues beyond those being sampled.
+        more: the number of queues that are not sampled because of `MAX_QUEUES`.
     """
 
     def __init__(self, conn: Connector | None, queues: Sequence[str] = ()) -> None:
@@ -93,7 +93,7 @@ class History:
             self.error = reason_of(error)
 
     async def sample(self, name: str) -> Snapshot | None:
-        """Sample a queue without recording the result. Return None if it cannot be counted.
+        """Sample a queue without recording the result. Return None if its jobs cannot be counted.
 
         Raises:
             NotSent, Uncertain: the connection failed.
@@ -127,7 +127,7 @@ class History:
 
 
 def series(samples: Sequence[Snapshot], value: Callable[[Snapshot], float | None]) -> Points:
-    """Return ``value`` of each sample, with a gap wherever samples are missing."""
+    """Return the result of calling ``value`` on each sample, with a gap wherever samples are missing."""
     return _with_gaps([(sample.at, value(sample)) for sample in samples])
 
 
@@ -143,7 +143,7 @@ def rates(samples: Sequence[Snapshot], count: Callable[[Counts], int]) -> Points
 
 
 def latencies(samples: Sequence[Snapshot]) -> Points:
-    """Estimate the seconds from claimable to completed, averaged over a minute.
+    """Estimate the seconds from when a job becomes claimable until it completes, averaged over a minute.
 
     Little's law gives this from queue length and throughput, so workers need not report anything.
     Scheduled jobs and paused lanes are excluded.

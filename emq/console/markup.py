@@ -12,7 +12,7 @@ from ..display import age, moment, printable
 
 
 class Html(str):
-    """Safe markup. Text enters it only through :func:`tag`, which escapes it."""
+    """Markup that is safe to output. Build it with :func:`tag`, which escapes text."""
 
     __slots__ = ()
 
@@ -20,7 +20,7 @@ class Html(str):
 Inner: TypeAlias = "str | int | Html | Iterable[Inner] | None"
 
 _VOID_ELEMENTS = frozenset(("input", "link", "meta"))
-"""Void elements."""
+"""Elements that have no content and no closing tag."""
 
 
 def tag(element: str, /, *inner: Inner, **attributes: str | int | bool | None) -> Html:
@@ -28,7 +28,7 @@ def tag(element: str, /, *inner: Inner, **attributes: str | int | bool | None) -
 
     Args:
         inner: text, numbers, markup or lists of these. None is skipped.
-        attributes: None and False are omitted; ``class_`` becomes ``class`` and ``aria_label`` ``aria-label``.
+        attributes: None and False are omitted; ``class_`` becomes ``class``; ``aria_label`` becomes ``aria-label``.
     """
     words = [element]
     for key, value in attributes.items():
@@ -40,7 +40,7 @@ def tag(element: str, /, *inner: Inner, **attributes: str | int | bool | None) -
 
 
 def join(inner: Inner) -> Html:
-    """Concatenate parts of a page."""
+    """Concatenate markup and text, escaping the text."""
     if inner is None or isinstance(inner, Html):
         return inner or Html()
     if isinstance(inner, str | int):
@@ -123,7 +123,7 @@ def chart(
     """Build a card with a metric's current value and a chart of its history.
 
     Args:
-        lines: the first is filled; an optional second shows errors.
+        lines: the data series. The first is drawn as a filled area; an optional second one shows errors.
         format_value: formats a value.
     """
     points = [point for line in lines for point in line]

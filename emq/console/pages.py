@@ -19,7 +19,7 @@ from .history import History, Snapshot, latencies, rates, series
 from .markup import Html, Inner, Points, ago, button, chart, join, spark, table, tag
 
 PAGE = 25
-"""Jobs on a page."""
+"""The number of jobs per page."""
 _BRIEF, _WHOLE = 300, 20_000
 
 TABS = {
@@ -97,7 +97,7 @@ def _card(name: str, sample: Snapshot, samples: Sequence[Snapshot]) -> Html:
 
 
 def _stuck(name: str, sample: Snapshot) -> list[str]:
-    """Return the hints about a missing worker; a card's numbers already show the rest."""
+    """Return only the hints about a missing worker. The counts on a queue's card make the other hints redundant."""
     return [note for note in _hints(name, sample) if NO_WORKER in note]
 
 
@@ -105,7 +105,7 @@ def _hints(name: str, sample: Snapshot) -> list[str]:
     return notes(name, sample.counts, sample.ages, paused=sample.paused, rated=sample.rate is not None)
 
 
-# The hints mention commands. Here, those become a link or the name of a button.
+# The hints mention CLI commands. The console replaces each with a link or a button's name.
 _COMMAND = re.compile(r"`emq (\w+) [\w.-]+`")
 
 
@@ -363,7 +363,7 @@ def repeats(found: Sequence[Repeat]) -> Html:
             tag("code", text(each.payload, _BRIEF)),
             tag(
                 "form",
-                # Percent-encoding carries control characters through the page unchanged.
+                # Percent-encode the name, so that control characters survive the round trip through the form.
                 tag("input", type="hidden", name="quoted_name", value=quote(each.name)),
                 tag(
                     "details", tag("summary", "Cancel"), button("Cancel this repeat", "cancel", class_="bad")

@@ -1,4 +1,4 @@
-"""Page through a long list by an offset in the query string."""
+"""Pagination for long lists, using an offset in the query string."""
 
 from __future__ import annotations
 
@@ -18,11 +18,11 @@ T = TypeVar("T")
 
 @dataclass(frozen=True, slots=True)
 class Pager:
-    """The position in one list of a page.
+    """The pagination state of one list on a page.
 
     Attributes:
         query: the request's query string.
-        parameter: the name under which it holds this list's offset.
+        parameter: the query parameter that holds this list's offset.
     """
 
     query: Mapping[str, str]
@@ -44,11 +44,11 @@ class Pager:
         return items[self.offset : self.end]
 
     def links(self, count: int, *, exact: bool = True, from_end: bool = False) -> Html | None:
-        """Return the position and links to the adjacent pages, unless the list fits on one.
+        """Render the row range and the links to adjacent pages. Return None if the list fits on one page.
 
         Args:
             count: the length of the list, or a lower bound if not ``exact``.
-            from_end: the list is a log, whose first page has its last lines.
+            from_end: paginate from the end, as for a log: the first page shows the newest lines.
         """
         if not self.offset and count <= ROWS:
             return None

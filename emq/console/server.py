@@ -25,7 +25,7 @@ from .markup import Html, tag
 from .site import Request, Site, frame
 
 BODY_BYTES = 250_000
-"""The maximum size of a form. The longest name of a repeat takes 200,000 bytes once it is encoded."""
+"""The maximum size of a form. The longest repeat name takes 200,000 bytes when URL-encoded."""
 
 MAX_CONNECTIONS = 100
 
@@ -103,7 +103,7 @@ class _Console:
         self._cookie_value = hmac.new(token.encode(), b"emq console", hashlib.sha256).hexdigest()
 
     async def handle(self, exchange: Exchange) -> None:
-        """Answer a request. A bug is logged, and answered with status 500."""
+        """Answer a request. An unexpected exception is logged and results in status 500."""
         try:
             await self._answer(exchange)
         except (Refusal, ConnectionError, asyncio.IncompleteReadError):
@@ -149,7 +149,7 @@ class _Console:
         await _send_page(exchange, page.status, self._site.document(request, page))
 
     async def _stream(self, exchange: Exchange, request: Request) -> None:
-        """Send the page again whenever it has changed, until the browser leaves."""
+        """Send the page again whenever it has changed, until the browser disconnects."""
         await exchange.begin({"Content-Type": "text/event-stream"})
         before = None
         while True:
@@ -192,7 +192,7 @@ class _Console:
         """Return whether the request carries the login cookie.
 
         Browsers also send the cookies of other applications on this host. ``http.cookies`` discards the whole header
-        if one of those is irregular, so the pairs are compared without being parsed.
+        if one of those is malformed, so the pairs are compared without being parsed.
         """
         expected = f"{self._cookie(headers)}={self._cookie_value}".encode()
         cookies = [each for each in headers.get("cookie", "").split(";") if "emq-console-" in each]
@@ -226,7 +226,7 @@ class _Console:
 
 
 async def _posted_token(exchange: Exchange) -> str:
-    """Return the token from the login form. No other body is read before a login."""
+    """Return the token from the login form. No other request body is read from an unauthenticated client."""
     if exchange.method != "POST" or exchange.url.path != "/" or exchange.body_length() > HEADER_BYTES:
         return ""
     return parse_form(await exchange.body()).get("token", [""])[0]

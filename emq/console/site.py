@@ -30,7 +30,7 @@ from .markup import Html, Inner, join, tag
 from .paging import ROWS, Pager
 
 _MAX_MESSAGES = 100
-_ACTION_WAIT_S = 5.0  # for a migrating slot
+_ACTION_WAIT_S = 5.0  # how long an action waits for a slot migration
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,7 +41,7 @@ class Request:
         path: the segments of the URL path.
         query: the query string.
         form: the submitted fields, with the pressed button as ``do``; None for a GET request.
-        refresh: the browser already has the page and needs only its live parts.
+        refresh: whether the browser already has the page and needs only its live-updating parts.
     """
 
     path: tuple[str, ...]
@@ -102,7 +102,7 @@ class Site:
         self._sections = {section.path: section for section in (*sections, *self._sections.values())}
 
     async def answer(self, request: Request) -> Page:
-        """Return the requested page or an error page. After an action, return a redirect with its message's key."""
+        """Return the requested page or an error page. After an action, redirect with the result message's key."""
         path = request.path or (next(iter(self._sections)),)
         section = self._sections.get(path[0])
         if section is None:
@@ -197,7 +197,7 @@ class Site:
                 lanes = await queue.admin.browse_lanes(pager.end + 1)
                 return join([pages.lanes(pager.rows(lanes)), pager.links(len(lanes), exact=False)])
             case "repeats":
-                # By name: due times change between one page and the next.
+                # Sort by name, because due times can change between page loads.
                 schedule = sorted(await queue.repeats.schedule())
                 repeats = [repeat async for repeat in previews.repeats(pager.rows(schedule))]
                 return join([pages.repeats(repeats), pager.links(len(schedule))])
@@ -267,7 +267,7 @@ class Site:
 
 
 async def _job_page(queue: Queue, query: Mapping[str, str]) -> Html:
-    """Return a job's row, one page of its finished children and one page of its log."""
+    """Render a job's fields, one page of its finished children and one page of its log."""
     id, previews = query.get("id", "").strip(), Previews(queue)
     state, row = await queue.admin.state(id), await previews.job(id)
     child_pager, log_pager = Pager(query, "children"), Pager(query, "log")

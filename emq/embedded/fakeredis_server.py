@@ -43,7 +43,7 @@ def main(path: str) -> None:
     """Serve until a signal ends this process."""
     os.umask(0o177)
     Path(path).unlink(missing_ok=True)  # left by a killed server
-    with _SocketServer(path, server_version=(7, 0)) as server:  # type: ignore[arg-type]  # typed for ports
+    with _SocketServer(path, server_version=(7, 0)) as server:  # type: ignore[arg-type]  # annotated for TCP
         server.serve_forever()
 
 

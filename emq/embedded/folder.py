@@ -1,6 +1,6 @@
 """An embedded server's folder: its files, socket address and two locks.
 
-The server process inherits ``server.lock``, so it is free exactly when no server is running here.
+The server process inherits ``server.lock``, so that lock is free exactly when no server is running in the folder.
 The process that started the server holds ``owner.lock``. If that is free, any remaining server is about to exit.
 """
 
@@ -110,7 +110,7 @@ class ServerFolder:
             ) from error
 
     def truncate_trailing_zeros(self) -> int:
-        """Truncate trailing NUL bytes of the append-only files and count them. Needs the server lock.
+        """Remove trailing NUL bytes from the append-only files and return their count. Requires the server lock.
 
         A power failure leaves them where space was allocated but not yet written. Every command ends with a line feed,
         so no complete command is lost, and the server discards a partial one.
@@ -118,7 +118,7 @@ class ServerFolder:
         return sum(_cut_zeros(file) for file in self.data.glob("*.aof"))
 
     def quarantine_data(self) -> Path | None:
-        """Rename the data folder so that the server starts empty. Return its new path, or None if there is none."""
+        """Rename the data folder so that the server starts empty. Return its new path, or None if it is missing."""
         moved = self.data.with_name(f"{self.data.name}.unreadable-{time.strftime('%Y%m%dT%H%M%S')}")
         try:
             return self.data.rename(moved)
@@ -126,7 +126,7 @@ class ServerFolder:
             return None
 
     def restore_data(self, moved: Path) -> None:
-        """Undo `quarantine_data`, because the data did not cause the failure."""
+        """Undo `quarantine_data`. Call this if the data turns out not to have caused the startup failure."""
         shutil.rmtree(self.data, ignore_errors=True)
         moved.rename(self.data)
 

@@ -2,7 +2,7 @@
 
 Run as a file: ``python -I -S launcher.py MODE PARENT PROGRAM [ARGUMENT ...]``. ``PARENT`` is the parent's pid.
 In ``kernel`` mode (Linux), this process execs the program, and the kernel sends it SIGTERM when the thread that started
-it ends. In ``watch`` mode, this process stays alive and polls for the parent.
+it ends. In ``watch`` mode, this process stays alive and polls until the parent exits.
 
 The exit code is 127 if the program cannot be run, and 75 if the parent has already exited.
 """

@@ -31,9 +31,9 @@ class Program:
     """A program that can run as a queue server.
 
     Attributes:
-        path: the program.
+        path: the path of the executable.
         origin: where it was found or configured, for messages.
-        fake: it is fakeredis, which loses all data on exit.
+        fake: whether it is fakeredis, which loses all data on exit.
     """
 
     path: str
@@ -70,7 +70,7 @@ def fake_argv(socket: Path) -> list[str]:
 def repair_command(program: Program, file: Path) -> str:
     """Return a shell command that truncates the append-only ``file`` at the damage.
 
-    The server binary acts as the checker when it is invoked under that name.
+    The server binary acts as ``redis-check-aof`` when it is invoked under that name.
     """
     script = f"exec -a redis-check-aof {shlex.quote(program.path)} --fix {shlex.quote(str(file))}"
     return shlex.join(["bash", "-c", script])
@@ -123,8 +123,8 @@ _SpawnRequest = tuple[list[str], Path, int, tuple[int, ...], "Future[Child]"]
 class _SpawnThread:
     """One thread that starts every child and lives as long as the process.
 
-    The kernel sends the death signal when the *thread* that forked ends. A caller's thread may end long
-    before the process: a worker thread, an executor, an event loop that was run off the main thread.
+    The kernel sends the parent-death signal when the forking *thread* ends. A caller's thread may end long before
+    the process does, for example if it is a worker thread, an executor thread or a thread that runs an event loop.
     """
 
     def __init__(self) -> None:
@@ -162,7 +162,7 @@ _lock = threading.Lock()
 
 
 def spawn(program: Sequence[str], *, folder: Path, log: int, inherited: tuple[int, ...] = ()) -> Child:
-    """Start ``program`` (an absolute path and its arguments) as a child bound to this process's life.
+    """Start ``program`` (an absolute path and its arguments) as a child that exits with this process.
 
     Args:
         folder: its working directory.

@@ -56,10 +56,10 @@ class ServerEnded(NoServer):
 async def start_one(
     folder: ServerFolder, programs: list[Program], *, lock: int, persist: bool, port: int = 0
 ) -> Running:
-    """Start the first of ``programs`` that runs on this machine. The server inherits the file ``lock``.
+    """Start the first of ``programs`` that runs on this machine. The server inherits the descriptor ``lock``.
 
     Raises:
-        ServerEnded, NoServer: none became ready. The message quotes the last one's log.
+        ServerEnded, NoServer: no server became ready. The message quotes the log of the last attempt.
     """
     for program in programs:
         attempt = _Attempt(folder, program)
@@ -315,7 +315,7 @@ class EmbeddedServer:
             extra={"event_key": "emq.embedded.folder_deleted"},
         )
         if self._running is not None:
-            self._running.child.kill()  # on SIGTERM it would delete its successor's socket
+            self._running.child.kill()  # on SIGTERM it would delete the next server's socket
             await end(self._running.child)
             self._running = None
         self._disown()
@@ -359,7 +359,7 @@ class EmbeddedServer:
         self._folder.publish(self.url, self.pid)
 
     async def _start(self, lock: int) -> Running:
-        """Start a server with the existing data or, if that fails and it is allowed, without it."""
+        """Start a server with the existing data. If that fails and ``may_start_empty`` is set, start it empty."""
         if cut := self._folder.truncate_trailing_zeros():
             log.warning(
                 "truncated %d unwritten bytes in %s, probably left by a power failure",
@@ -391,7 +391,7 @@ class EmbeddedServer:
             return running
 
     async def _server_lock(self, deadline: float) -> int:
-        """Wait for the previous server to exit. After its owner is killed, it may still be writing these files."""
+        """Wait for the previous server to exit. After its owner is killed, it may still be writing its data."""
         self._folder.withdraw_address()
         while (lock := self._folder.lock(SERVER_LOCK)) is None:
             if time.monotonic() > deadline:

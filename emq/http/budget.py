@@ -1,4 +1,4 @@
-"""What a listener's clients may cost, and the response to a client that exceeds it."""
+"""Resource limits for HTTP clients, and the error responses for requests that exceed them."""
 
 from __future__ import annotations
 
@@ -9,10 +9,13 @@ from http import HTTPStatus
 from ..limits import KIB
 
 HEAD_BYTES = 64 * KIB
-"""The request line and all headers. Browsers send the cookies of every application on a host, whatever its port."""
+"""The maximum size of the request line and all headers.
+
+It is large because browsers send the cookies of every application on a host, regardless of port.
+"""
 
 HEADER_BYTES = 16 * KIB
-"""One header, other than ``Cookie``."""
+"""The maximum size of one header, other than ``Cookie``."""
 
 MAX_HEADERS = 100
 
@@ -21,13 +24,13 @@ MAX_LARGE_HEADS = 64
 """How many of a listener's connections may hold more than `LARGE_HEAD_BYTES` of headers at once."""
 
 MAX_CHUNKS = 2_000
-"""The chunks of a body without a length. Parsing costs CPU time for each one, however small it is."""
+"""The maximum number of chunks in a chunked body. Each chunk costs CPU time to parse, however small it is."""
 
 HEAD_S = 10.0
-"""The time for a request's headers to arrive, from the connection's opening or from their first byte."""
+"""The timeout for receiving headers. It starts when the connection opens or, on a reused one, at the first byte."""
 
 IDLE_S = 130.0
-"""The time between requests. Common proxies close an idle connection sooner, so they never reuse a closing one."""
+"""The keep-alive timeout. Common proxies time out sooner, so they never reuse a connection that is being closed."""
 
 PLAIN_TEXT = {"Content-Type": "text/plain; charset=utf-8"}
 
@@ -37,9 +40,9 @@ class Budget:
     """The limits that differ between listeners.
 
     Attributes:
-        connections: how many may be open at once. Each takes one of the process's files.
-        body_bytes: the size of a request's body.
-        body_s: the time for a body to arrive.
+        connections: the maximum number of open connections. Each uses a file descriptor.
+        body_bytes: the maximum size of a request body.
+        body_s: the timeout for receiving a request body.
     """
 
     connections: int
@@ -56,7 +59,7 @@ class Refusal(Exception):
 
 
 def response_head(status: int, headers: Mapping[str, str]) -> bytes:
-    """Encode the status line and headers of a connection's last response."""
+    """Encode a response's status line and headers, including ``Connection: close``."""
     lines = [f"HTTP/1.1 {status} {HTTPStatus(status).phrase}"]
     lines += [f"{name}: {value}" for name, value in {**headers, "Connection": "close"}.items()]
     return "\r\n".join([*lines, "\r\n"]).encode()

@@ -1,4 +1,4 @@
-"""A protocol that stands between a socket and an HTTP parser, and passes on only what the budget allows.
+"""An asyncio protocol between a socket and an HTTP parser that enforces size and time limits on requests.
 
 The parser gets one request at a time, and only once its headers are complete and within their limits. The server must
 call `Connection.finish` when it has the response.
@@ -36,7 +36,7 @@ _CLOSE_S = 1.0
 
 
 def too_many_connections() -> Refusal:
-    """Return the refusal of a listener that is full."""
+    """Return the 503 error that a listener sends at its connection limit."""
     return Refusal(HTTPStatus.SERVICE_UNAVAILABLE, "the server has too many connections; try again")
 
 
@@ -46,8 +46,8 @@ class Connections:
 
     Attributes:
         render: encodes the response to a refused request.
-        waiting: those that wait for their client, longest first. They can be closed without interrupting any work.
-        large: those with more than `LARGE_HEAD_BYTES` of headers.
+        waiting: the connections waiting for client data, longest wait first. Closing them interrupts no work.
+        large: the connections with more than `LARGE_HEAD_BYTES` of headers.
     """
 
     budget: Budget
@@ -184,10 +184,10 @@ class Connection(asyncio.Protocol):
                 self._body_left = limit + (MAX_CHUNKS + 1) * _CHUNK_FRAMING_BYTES
                 self._chunk_lines_left = 2 * (MAX_CHUNKS + 1)
             else:
-                # The one extra byte shows the server that the body is too large.
+                # Pass on one byte over the limit, so that the server detects an oversized body.
                 self._body_left = min(int(framing[1]), limit + 1)
             if framing[1] is None or self._body_left > limit:
-                self._reusable = False  # where this request ends is not tracked
+                self._reusable = False  # the end of this request is not tracked
 
     def _take_body(self, data: bytes) -> bytes:
         """Return the part of ``data`` that belongs to the current request, and keep the rest for later."""
@@ -220,7 +220,7 @@ class Connection(asyncio.Protocol):
         self._deadline = None if seconds is None else self._loop.call_later(seconds, self._expire)
 
     def _expire(self) -> None:
-        # Browsers and proxies open connections in advance, and would take a response as that of their next request.
+        # Browsers and proxies open connections in advance, and would mistake a 408 for their next request's response.
         late = Refusal(HTTPStatus.REQUEST_TIMEOUT, f"the headers must arrive within {HEAD_S:g} seconds")
         self._close(late if self._state is _State.HEAD and self._buffer else None)
 
@@ -232,7 +232,7 @@ class Connection(asyncio.Protocol):
             return
         self._transport.write(self._connections.render(refusal))
         self._transport.close()
-        self._set_deadline(_CLOSE_S)  # closing waits for a client that does not read
+        self._set_deadline(_CLOSE_S)  # close() would wait forever if the client never reads
 
 
 def _check_headers(head: bytes) -> None:

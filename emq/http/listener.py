@@ -1,7 +1,8 @@
 """Accept connections, but never more than the budget allows.
 
-An event loop's own server accepts a connection before it can be refused, so a burst can take all of the process's
-files. uvloop's also accepts only one per iteration, which keeps a busy process's new clients waiting for seconds.
+An event loop's own server accepts a connection before it can be refused, so a burst can exhaust the process's
+file descriptors. uvloop's server also accepts only one connection per loop iteration, so new clients of a busy process
+wait for seconds.
 """
 
 from __future__ import annotations
@@ -30,7 +31,7 @@ async def bind(host: str, port: int) -> list[socket.socket]:
     """Return a listening socket for each address of ``host``. Port 0 picks a free one.
 
     Raises:
-        OSError: the address is unavailable. ``strerror`` is the cause alone.
+        OSError: the address is unavailable. ``strerror`` gives the cause, without the address.
     """
     found = await asyncio.get_running_loop().getaddrinfo(
         host or None, port, type=socket.SOCK_STREAM, flags=socket.AI_PASSIVE
@@ -55,8 +56,8 @@ async def bind(host: str, port: int) -> list[socket.socket]:
 class Listener:
     """Accepts connections on ``sockets`` from its creation until `stop`.
 
-    When it is full, the connections that have waited longest for their clients make room. If the server is working
-    for all of them, a new client gets status 503.
+    At the connection limit, it closes the connections that have waited longest for their clients. If the server is
+    handling a request on every connection, a new client gets status 503.
 
     Args:
         parser: returns the protocol that parses and answers the requests of one connection.
@@ -120,13 +121,13 @@ class Listener:
             self._log_full()
             for connection in list(islice(self.connections.waiting, min(limit // 8 + 1, _BATCH_SIZE))):
                 connection.evict(too_many_connections())
-            return  # their files are free by the next call
+            return  # their file descriptors are released before the next call
         for _ in range(min(room, _BATCH_SIZE) or _BATCH_SIZE):
             try:
                 client, _ = listening.accept()
             except (BlockingIOError, ConnectionError):
                 return
-            except OSError:  # such as having no free file; the client waits in the backlog
+            except OSError:  # such as running out of file descriptors; the client waits in the backlog
                 if not self._polling:
                     self._loop.remove_reader(listening.fileno())
                     self._loop.call_later(_POLL_S, self._watch, listening)

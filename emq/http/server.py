@@ -21,10 +21,10 @@ WRITE_S = 30.0
 
 @dataclass(frozen=True, slots=True)
 class Exchange:
-    """A request whose body has not been read yet, and the means to answer it.
+    """A request whose body has not been read yet, with methods to read the body and send the response.
 
     Attributes:
-        headers: by lowercase name. The values of a repeated header are joined.
+        headers: the request headers, by lowercase name. The values of a repeated header are joined.
     """
 
     method: str
@@ -38,7 +38,7 @@ class Exchange:
         """Return the size of the body.
 
         Raises:
-            Refusal: it is not declared, or exceeds the budget.
+            Refusal: the length is invalid or unknown, or exceeds the limit.
         """
         declared, limit = self.headers.get("content-length", "0"), self._server.budget.body_bytes
         if not (declared.isascii() and declared.isdigit()):
@@ -54,7 +54,7 @@ class Exchange:
         """Read the body.
 
         Raises:
-            Refusal: it is too large or too slow.
+            Refusal: the body is too large, or arrives too slowly.
         """
         seconds = self._server.budget.body_s
         try:
@@ -158,7 +158,7 @@ class _Server:
 async def _read_head(reader: asyncio.StreamReader) -> tuple[str, SplitResult, dict[str, str]]:
     """Return a request's method, URL and headers.
 
-    ``http.client.parse_headers`` takes quadratic time on some values of ``Content-Type``.
+    This avoids ``http.client.parse_headers``, which takes quadratic time on some values of ``Content-Type``.
     """
     lines = []
     while line := (await reader.readuntil(b"\n")).rstrip(b"\r\n"):

@@ -1,4 +1,4 @@
-"""ArdiQ: `enqueue_many` of its Rust core, and a worker that runs hundreds of tasks concurrently."""
+"""ArdiQ: `enqueue_many` (implemented in Rust), and a worker that runs hundreds of tasks concurrently."""
 
 from __future__ import annotations
 

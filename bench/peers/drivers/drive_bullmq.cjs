@@ -1,5 +1,5 @@
 "use strict";
-// BullMQ: `addBulk`, also of flows, and a worker with a hundred jobs at once.
+// BullMQ: `addBulk` for jobs and flows, and a worker with a concurrency of 100.
 
 const { FlowProducer, Queue, Worker } = require("bullmq");
 const Redis = require("ioredis");

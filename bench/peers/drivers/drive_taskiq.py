@@ -52,7 +52,7 @@ async def drain(jobs: int) -> float:
     running = asyncio.create_task(receiver.listen(stop))
     took = await handled.wait_async()
     stop.set()
-    # A stopped or cancelled receiver still waits for its outstanding read, so give it messages.
+    # A stopped or cancelled receiver still waits for its outstanding read, so send messages to unblock it.
     await _fill(broker, CONCURRENCY)
     await running
     await broker.shutdown()

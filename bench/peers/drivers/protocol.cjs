@@ -6,7 +6,7 @@ const readline = require("node:readline");
 exports.URL = process.argv[2];
 exports.PAYLOAD = "x".repeat(100);
 
-/** A handler that counts, and a promise of the seconds from the first job to the last. */
+/** Return a handler that counts jobs, and a promise of the seconds from the first job to the last. */
 exports.counting = (jobs) => {
   let done = 0;
   let began;
@@ -22,14 +22,14 @@ exports.counting = (jobs) => {
   return { one, all };
 };
 
-/** How long some work takes, in seconds. */
+/** Run `work` and return its duration in seconds. */
 exports.timed = async (work) => {
   const began = performance.now();
   await work();
   return (performance.now() - began) / 1000;
 };
 
-/** Answer until the input ends; an operation is a function from a number of jobs to a promise of seconds. */
+/** Answer requests until stdin closes. Each operation takes a number of jobs and resolves to seconds. */
 exports.serve = async (operations) => {
   for await (const line of readline.createInterface({ input: process.stdin })) {
     const asked = JSON.parse(line);

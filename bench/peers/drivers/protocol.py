@@ -55,7 +55,7 @@ class Handled:
         return self._ended - self._began
 
     def wait(self) -> float:
-        """Block until the last job, and return `seconds`."""
+        """Block until the last job has been handled, and return `seconds`."""
         while not self._all.wait(0.5):
             pass
         return self.seconds
@@ -74,7 +74,7 @@ CONCURRENCY = 100
 
 
 async def many(jobs: int, one: Callable[[], Awaitable[object]]) -> None:
-    """Await ``one`` ``jobs`` times, 100 at once. This is for libraries without a bulk call."""
+    """Make ``jobs`` calls to ``one``, 100 at a time. This is for libraries without a bulk call."""
 
     async def some(count: int) -> None:
         for _ in range(count):

@@ -1,7 +1,7 @@
 """The entry point of a supervised worker process.
 
 It reads its `Config` from a socket and answers with JSON lines: ``ready`` once startup has succeeded, then
-``totals`` after a clean end, or ``error`` with a message.
+``totals`` after a clean exit, or ``error`` with a message.
 """
 
 from __future__ import annotations

@@ -26,7 +26,7 @@ class WorkerGroup:
     """Workers that start and stop together. If one fails, the others shut down gracefully.
 
     Attributes:
-        totals: the counts of the workers that have ended.
+        totals: the job counts of the workers that have ended.
     """
 
     def __init__(self, queues: Sequence[Queue], make_worker: Callable[[Queue], Worker]) -> None:
@@ -42,7 +42,7 @@ class WorkerGroup:
         if not until_empty or len(self._queues) == 1:
             await self._for_each_queue(lambda queue: self._run_worker(queue, until_empty=until_empty))
             return
-        # A job can add work to a queue that has been drained, so finish with a pass that finds nothing.
+        # A job can add work to a queue that has been drained, so repeat until a pass claims no jobs.
         while True:
             before = self._claimed()
             await self._for_each_queue(self._drain)
@@ -75,7 +75,7 @@ class WorkerGroup:
         await asyncio.gather(*done)
 
     async def _drain(self, queue: Queue) -> None:
-        """Drain a queue, and again while others are busy: one of their jobs may be waiting for a job in this one."""
+        """Drain a queue, and keep draining it while other queues are busy: their jobs may wait for jobs in this one."""
         await self._run_worker(queue, until_empty=True)
         while self._busy:
             await asyncio.sleep(RECHECK_S)

@@ -1,4 +1,4 @@
-"""Imports the handler, middleware and lifespan that the command line names."""
+"""Imports the handler, middleware and lifespan named on the command line."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from .config import Config
 
 
 class LoadError(EmqError):
-    """An import path does not lead to a usable object. The command reports it as a usage error."""
+    """An import path does not resolve to a usable object. The command reports it as a usage error."""
 
 
 def load_handler(path: str) -> Any:

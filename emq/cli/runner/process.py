@@ -102,7 +102,7 @@ async def _serve(
 
 @contextlib.asynccontextmanager
 async def _entered(lifespan: Lifespan | None) -> AsyncIterator[object]:
-    """Enter the lifespan. Its shutdown code always runs, and its errors are reported as its own."""
+    """Enter the lifespan. Its shutdown code always runs, and its exceptions are reported as lifespan failures."""
     stack, state = contextlib.AsyncExitStack(), None
     if lifespan is not None:
         try:

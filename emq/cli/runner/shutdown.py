@@ -17,15 +17,15 @@ log: logging.Logger = logging.getLogger("emq.worker")
 
 
 class Shutdown:
-    """Ends a worker process in time, whatever its handlers or the server do.
+    """Ensures that a worker process exits by its deadline, even if its handlers or the server hang.
 
     Args:
         within_s: the time from the first signal until the process exits.
-        escalate: let a second signal kill the process. A supervised process must not, because it can receive one stop
-            request twice: from systemd, which signals the whole service, and from its supervisor.
+        escalate: let a second signal kill the process. This must be off in a supervised process, which can receive
+            the same stop request twice: from systemd, which signals the whole service, and from its supervisor.
 
     Attributes:
-        exit_code: the exit code at the deadline.
+        exit_code: the exit code to use if the deadline forces an exit.
     """
 
     def __init__(self, within_s: float, *, escalate: bool) -> None:
@@ -41,7 +41,7 @@ class Shutdown:
         loop = asyncio.get_running_loop()
 
         def handle(number: int, frame: FrameType | None) -> None:
-            forked = os.getpid() != self._pid  # by a handler; such a process holds no jobs
+            forked = os.getpid() != self._pid  # a child forked by a job handler holds no jobs
             if forked or self._escalate:
                 restore_default_signals()
             if forked:
@@ -55,7 +55,7 @@ class Shutdown:
         _set_handlers(handle)
 
     def start_deadline(self) -> None:
-        """Start the countdown, unless it is running."""
+        """Start the shutdown timer, unless it is already running."""
         if not self._deadline_started:
             self._deadline_started = True
             self._deadline.start()

@@ -26,12 +26,13 @@ from .shutdown import STOP_SIGNALS
 RESTART_DELAY_MS = doubling(250, 30_000)
 
 STABLE_S = 10.0
-"""A process that has worked for this long is restarted with the shortest delay."""
+"""A process that crashes after running for at least this long is restarted with the shortest delay."""
 
 KILL_AFTER_S = 1.0
-"""How long a process may overrun its own shutdown deadline. It misses that only if it is frozen or holds the GIL."""
+"""The delay from a process's shutdown deadline to SIGKILL. It overruns only if it is frozen or code holds the GIL."""
 
-# A new interpreter, not a fork, so that no connection or thread is shared. It gets the path to find the same emq.
+# Start a new interpreter instead of forking, so that no connection or thread is shared.
+# The child receives this process's sys.path, so that it imports the same emq.
 _BOOTSTRAP = "import sys; sys.path[:] = sys.argv[3:]; from emq.cli.runner.child import main; main()"
 
 log: logging.Logger = logging.getLogger("emq.supervisor")
@@ -39,7 +40,7 @@ log: logging.Logger = logging.getLogger("emq.supervisor")
 
 @dataclass(slots=True)
 class _Run:
-    """What is known about one worker process."""
+    """The status and results of one worker process."""
 
     pid: int = 0
     ready_at: float | None = None
@@ -85,7 +86,7 @@ class Supervisor:
             raise self._startup_error
 
     def _on_signal(self) -> None:
-        for number in STOP_SIGNALS:  # a second signal kills this process, and with it the others
+        for number in STOP_SIGNALS:  # a second signal kills the supervisor, and the workers exit with it
             signal.signal(number, signal.SIG_DFL)
         self._stop()
 
@@ -105,7 +106,7 @@ class Supervisor:
                     os.kill(process.pid, number)
 
     async def _keep_running(self, index: int) -> None:
-        if index:  # the first process starts alone, so that a mistake in the application is reported once
+        if index:  # the first process starts alone, so that an application error is reported only once
             await self._first_started.wait()
         until_empty, has_worked, crashes = self._config.until_empty, False, 0
         while not self._stopping.is_set():
@@ -154,7 +155,7 @@ class Supervisor:
                     pass_fds=fds,
                     start_new_session=True,
                 )
-            except OSError as error:  # such as a lack of memory, which may pass
+            except OSError as error:  # possibly transient, such as running out of memory
                 return _Run(code=1, error=str(error))
             their_channel.close()
             their_lifeline.close()
@@ -165,7 +166,7 @@ class Supervisor:
             listening = asyncio.create_task(self._listen(channel, self._config_of(index), run))
             run.code = await process.wait()
             self._processes.discard(process)
-            # A process that a handler forked can keep the channel open.
+            # Use a timeout, because a subprocess forked by a job handler can keep the channel open.
             with contextlib.suppress(TimeoutError):
                 await asyncio.wait_for(listening, 1)
         return run
