@@ -26,12 +26,12 @@ def sender_id(update: Update) -> int | None:
 
 
 def sent_at(update: Update, now: datetime) -> datetime:
-    """Return the date of a new message. Other updates count as sent now."""
+    """Return the timestamp of a new message, or ``now`` for any other update."""
     return now if update.message is None else update.message.date
 
 
 def actor_of(raw: RawUpdate, update: Update, admins: AdminIds, post_id: int = 0) -> Actor:
-    """Return who acts in an update, and where. An update without a chat counts as private."""
+    """Build the `Actor` from an update's sender and chat. An update without a chat counts as private."""
     user, chat, message = update.effective_user, update.effective_chat, update.message
     person = None
     if user is not None and (message is None or message.sender_chat is None):
@@ -48,6 +48,6 @@ def actor_of(raw: RawUpdate, update: Update, admins: AdminIds, post_id: int = 0)
 
 
 def _topic(update: Update) -> int | None:
-    """Return the forum topic of a message. The General topic takes no id in replies, so it counts as none."""
+    """Return a message's forum topic id. Return None for General, since replies there must have no topic id."""
     message = update.message or update.edited_message
     return message.message_thread_id if message is not None and message.is_topic_message else None

@@ -27,8 +27,8 @@ class Admins:
     """A cache of the admins of groups.
 
     Args:
-        restricted: returns those of the given groups that let only admins start games.
-        clock: monotonic seconds.
+        restricted: filters the given group ids down to the groups in which only admins may start games.
+        clock: returns the monotonic time in seconds.
     """
 
     def __init__(
@@ -43,9 +43,9 @@ class Admins:
         self._cache: dict[int, tuple[float, frozenset[int]]] = {}
 
     async def of(self, batch: Sequence[RawUpdate]) -> AdminIds:
-        """Return the admins of each group in which a command of ``batch`` needs them.
+        """Return the admin ids of each group for which ``batch`` has a command that checks admin rights.
 
-        A list is at most a minute old. Groups are queried concurrently, for two seconds in total. A group
+        Results are cached for a minute. Groups are queried concurrently, for two seconds in total. A group
         for which Telegram does not answer is left out, and so has no admins for this batch.
         """
         chats = groups_needing_admins(batch)
@@ -82,7 +82,7 @@ class Admins:
 
 
 def groups_needing_admins(batch: Iterable[RawUpdate], lookup: AdminLookup = AdminLookup.ALWAYS) -> list[int]:
-    """Return the distinct groups in which ``batch`` has a command with this kind of lookup."""
+    """Return the distinct groups in which ``batch`` has a command whose admin lookup policy is ``lookup``."""
     find = command_table().find
     chats = (chat_of(raw) for raw in batch if (found := find(command_name(raw))) and found.admins is lookup)
     groups = (chat["id"] for chat in chats if chat.get("type") in GROUP_TYPES and is_id(chat.get("id")))

@@ -1,6 +1,6 @@
 """Process a batch of updates inside its transaction.
 
-Each update is first screened without a query: chatter, known floods and banned senders end there. Plain guesses
+Each update is first screened without a query: this filters out chatter, floods and banned senders. Plain guesses
 are then submitted together in a constant number of statements, and everything else goes to a handler, one update
 at a time. This repeats in rounds, because an update must wait for earlier ones from the same person or chat.
 """
@@ -98,7 +98,7 @@ class Router:
 
 
 class _Charge(NamedTuple):
-    """What an update costs its sender."""
+    """The rate limits that an update counts against, with its sender and time."""
 
     actor: int
     kinds: Sequence[RateLimitKind]
@@ -111,10 +111,10 @@ class _PendingUpdate:
 
     Attributes:
         index: its position in the batch.
-        order_keys: the people and chats among whose updates it must keep its order.
-        plain: set while it may be submitted together with other guesses.
-        match: set once it has been routed.
-        charge: None if it has no sender.
+        order_keys: the ids of its sender and chats. Updates that share a key are processed in order.
+        plain: the message, as long as it is eligible for bulk submission with other guesses; otherwise None.
+        match: its handler, once it has been routed.
+        charge: its rate limit cost; None if it has no sender.
     """
 
     index: int
@@ -128,7 +128,7 @@ class _PendingUpdate:
 
     @property
     def reason(self) -> str | None:
-        """The stable key of its refusal."""
+        """The stable identifier of the refusal reason; None if the update was not refused."""
         return None if self.refusal is None else self.refusal.reason
 
 
@@ -160,11 +160,11 @@ class Batch:
 
     @property
     def tx(self) -> Connection:
-        """The transaction."""
+        """The session's database transaction."""
         return self.session.tx
 
     def run(self) -> None:
-        """Process and record every update, and add their effects to the session's in the order of the batch."""
+        """Process and record every update, then append their effects to the session's effects in batch order."""
         self.session.cache.expected = _text_senders(self.raws)
         cases = self._deduplicate()
         waiting = [case for case in cases if not self._screen(case)]
@@ -191,7 +191,7 @@ class Batch:
         return new
 
     def _screen(self, case: _PendingUpdate) -> bool:
-        """Apply the rate limits and access checks. Return True if the update needs nothing more."""
+        """Apply the rate limits and access checks. Return True if the update needs no further processing."""
         try:
             outcome = self._classify(case)
         except Exception:
@@ -246,7 +246,7 @@ class Batch:
         alone: list[_PendingUpdate] = []
         later: list[_PendingUpdate] = []
         after_alone: set[int] = set()  # people and chats with an update in `alone`
-        after_later: set[int] = set()  # and with one in `later`
+        after_later: set[int] = set()  # people and chats with an update in `later`
         for case in waiting:
             reading = _read_guess(case, snapshot)
             needs_handler = reading is Skipped.NEEDS_HANDLER
@@ -267,7 +267,7 @@ class Batch:
         return later
 
     def _submit(self, snapshot: BatchSnapshot, plain: Sequence[_PlainGuess]) -> None:
-        """Submit guesses together. If that fails, bisect until the guess that causes the failure is alone."""
+        """Submit guesses together. If that fails, bisect to isolate the guess that causes the failure."""
         if not plain:
             return
         try:
@@ -348,7 +348,7 @@ class Batch:
         return self.tx.begin_nested() if self.careful else nullcontext()
 
     def _check_rolled_back(self, error: Exception) -> None:
-        """Return only if an update caused ``error`` and a savepoint has undone its writes.
+        """Raise unless an update caused ``error`` and a savepoint has rolled back that update's writes.
 
         Raises:
             TryAgain: there was no savepoint.
@@ -399,7 +399,7 @@ def _read_press(raw: RawUpdate) -> Press | None:
 
 
 def missing_answers(raw: RawUpdate, answers: Sequence[Answer]) -> list[Answer]:
-    """Return an empty answer for a tap that has none in ``answers``; its button shows a spinner until then."""
+    """Return an empty answer if ``answers`` has none for this tap. A button shows a spinner until it is answered."""
     query_id = part(raw, "callback_query").get("id")
     answered_ids = {answer.id for answer in answers if not isinstance(answer, MessageDeletion)}
     if not isinstance(query_id, str) or query_id in answered_ids:

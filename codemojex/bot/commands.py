@@ -49,7 +49,7 @@ class AdminLookup(Enum):
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Command:
-    """A row of the table; see `command` for the attributes."""
+    """A declared bot command; see `command` for the attributes."""
 
     name: str
     callback: Callback
@@ -114,15 +114,15 @@ def command(
     Args:
         menu: unless it is hidden, each catalog needs a ``command-NAME`` entry.
         order: the position in the menus, lowest first.
-        senders: the messages that the function handles. The default is those from a person.
-        in_groups: handles the command in groups, which leaves only private chats to the decorated function.
+        senders: a filter for the messages that the function handles. The default accepts messages from a person.
+        in_groups: a separate handler for groups. If given, the decorated function handles only private chats.
         players_only: tell anonymous senders, whom ``senders`` excludes, that they cannot play.
         cost: the rate limits it counts against, or a function of the first argument that returns them.
-        open_to_banned: banned players may use it in private.
-        registers: it stores a preference, so typing it in private registers the sender. Its buttons do not,
+        open_to_banned: banned players may use the command in their private chat.
+        registers: typing the command in private registers the sender, as it stores a preference. Its buttons do not,
             because they outlive ``/privacy forget``.
         takes_arguments: if False, any argument is refused.
-        completions: groups of words for the terminal to offer, keyed by the arguments typed so far.
+        completions: groups of words for the terminal's tab completion, keyed by the arguments typed so far.
     """
     return partial(
         Command,
@@ -183,7 +183,7 @@ class CommandTable:
         return [each.name for each in self._commands if each.menu is not Menu.HIDDEN]
 
     def completions(self) -> Completions:
-        """Return the words for the terminal to offer, keyed by the command and the arguments typed so far."""
+        """Return the terminal's tab completions, keyed by the command and the arguments typed so far."""
         return {
             f"{name} {typed}".rstrip(): words
             for name, each in self._by_name.items()

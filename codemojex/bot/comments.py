@@ -15,9 +15,9 @@ from codemojex.play.outbox import once
 
 
 def commented_post(tx: Connection, raw: RawUpdate, now: datetime) -> int:
-    """Return the id of the message that starts the comment thread of an update, or 0 if it is in none."""
+    """Return the id of the message that starts the comment thread of an update, or 0 outside such a thread."""
     update, chat = part(raw, kind_of(raw)), chat_of(raw)
-    message = part(update, "message") or update  # a tap contains the message with the button
+    message = part(update, "message") or update  # a callback query nests the message that has the button
     post = message.get("message_thread_id")
     if chat.get("type") != "supergroup" or message.get("is_topic_message") or not is_id(post) or post <= 0:
         return 0

@@ -44,7 +44,7 @@ class CommitWatch:
             self._in_flight = False
 
     def problem(self, now: float) -> str | None:
-        """Describe the cause if commits have been failing or hanging for `BLOCKED_S`."""
+        """Describe the problem if commits have been failing or hanging for `BLOCKED_S` seconds; otherwise None."""
         last_attempt_at = now if self._in_flight else self._failed_at
         if now - last_attempt_at > EXPIRES_S or last_attempt_at - self._first_attempt_at < BLOCKED_S:
             return None

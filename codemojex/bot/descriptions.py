@@ -16,7 +16,7 @@ from codemojex.play.people.languages import DEFAULT, LANGUAGES
 from codemojex.store.engine import Store
 from codemojex.texts import texts_in
 
-# Digests of the texts of version 0.1.0, which did not record them.
+# Digests of the descriptions that version 0.1.0 published without recording them in the database.
 _V0_1_DIGESTS = frozenset({"b0c5449dfec5fa15", "f9b4e57207046b20", "4f4d506d4cb66e19", "6ae32c1a761dfd89"})
 
 
@@ -47,7 +47,7 @@ async def _publish(
     read: Callable[[str | None], Awaitable[str]],
     write: Callable[[str, str | None], Awaitable[bool]],
 ) -> None:
-    """Bring each language's text up to date if it is empty or the bot's own."""
+    """Update each language's text, but only if the current one is empty or was published by the bot."""
     now, digests = datetime.now(UTC), sorted({_digest(text) for text in texts.values()})
     await store.transact(lambda tx: [once.record_if_new(tx, bot_id, digest, now) for digest in digests])
     ours = _V0_1_DIGESTS | {_digest("")} | await store.read(lambda tx: once.subjects(tx, bot_id))

@@ -18,7 +18,7 @@ class Handover:
 
     Args:
         command: `emq.Connector.command`.
-        bot_id: names the keys, so that the token appears in none.
+        bot_id: used in the key names instead of the token, which is secret.
     """
 
     def __init__(self, command: Callable[..., Awaitable[Any]], bot_id: int) -> None:

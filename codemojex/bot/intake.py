@@ -56,8 +56,8 @@ class Intake:
     Attributes:
         counts: updates, by outcome.
         admitted: the number of guesses admitted.
-        admission: seconds from the arrival of a guess to its commit.
-        message_age: seconds from a message's date, which Telegram gives in whole seconds, to its commit.
+        admission: a histogram of the seconds from the arrival of a guess to its commit.
+        message_age: a histogram of the seconds from a message's timestamp (in whole seconds) to its commit.
     """
 
     def __init__(self, runner: Runner, bot: Bot) -> None:
@@ -131,7 +131,7 @@ class Intake:
             log.warning("maintenance mode is on; holding incoming updates", event_key="maintenance.on")
         elif closed and not self._gate.closed_at:
             log.info("maintenance mode is off; processing held updates", event_key="maintenance.off")
-            self._held = None  # until they are read, which may take several tries
+            self._held = None  # unknown until the held updates are read, which may take several tries
         if self._gate.closed_at is None and self._held != frozenset():
             await self._process_held()
 
@@ -160,7 +160,7 @@ class Intake:
         """Commit ``batch``. If the batch itself causes a failure, bisect it and quarantine the update at fault.
 
         Args:
-            were_held: the updates come from the held ones in the database, not from Telegram.
+            were_held: the updates were held in the database earlier, and do not come directly from Telegram.
         """
         if not were_held:
             batch = await self._without_held(batch)
@@ -265,7 +265,7 @@ class Intake:
         return True
 
     def _quarantine(self, tx: Connection, raw: RawUpdate, error: Exception) -> None:
-        """Quarantine an update that fails on its own, unless it was committed and only the reply was lost."""
+        """Quarantine an update that fails on its own, unless it was committed and only the confirmation was lost."""
         key, now = key_of(raw), self._clock()
         updates.release_held(tx, [key.update_id])
         if not updates.find_processed(tx, [key]).has(key):
@@ -275,7 +275,7 @@ class Intake:
     def _handle_all(
         self, session: Session, raws: Sequence[RawUpdate], admins: AdminIds, *, were_held: bool = False
     ) -> Batch:
-        careful, self._careful = self._careful, True  # until this attempt has committed
+        careful, self._careful = self._careful, True  # stays True until this attempt has committed
         batch = Batch(session, self._router, admins, raws, careful)
         try:
             with bound_contextvars(**_log_ids(raws)):

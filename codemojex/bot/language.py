@@ -15,10 +15,10 @@ from codemojex.texts import Texts, texts_in
 
 @dataclass(frozen=True, slots=True)
 class ChatLanguage:
-    """How to address each chat.
+    """The language, quiet mode and reachability of each chat in a batch.
 
     Attributes:
-        chats: the known ones, by id.
+        chats: the chats that are stored in the database, by id.
     """
 
     chats: Mapping[int, Addressee]
@@ -53,6 +53,6 @@ class ChatLanguage:
 
 
 def _addressed(raw: RawUpdate) -> RawUpdate:
-    """Return the chat that an answer is for. An inline query has none, so it is the sender's private chat."""
+    """Return the chat to answer in. An inline query has no chat, so the sender's private chat is used."""
     sender = part(part(raw, "inline_query"), "from")
     return {"id": sender.get("id"), "type": "private"} if sender else chat_of(raw)

@@ -27,7 +27,7 @@ async def publish_menu_button(bot: Bot, store: Store, app_url: str | None) -> No
         wanted = MenuButtonWebApp(texts_in(DEFAULT).menu_button(), WebAppInfo(app_url))
     if _subject(shown) == _subject(wanted):
         return
-    await _record(bot, store, wanted)  # first, so that a crash cannot leave an unrecorded button
+    await _record(bot, store, wanted)  # record first, so that a crash cannot leave an unrecorded button
     await bot.set_chat_menu_button(menu_button=wanted)
     if app_url is not None:
         await _record(bot, store, await bot.get_chat_menu_button())  # Telegram normalizes the URL

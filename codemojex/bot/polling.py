@@ -97,7 +97,7 @@ _CONFLICT_RETRY_S = 0.3
 _MAX_CONFLICT_RETRIES = 5
 _CONFLICT_WINDOW_S = 5.0
 _STANDBY_S = (12.0, 20.0)
-_LEADER_CHECK_S = 0.5  # between checks on the leader
+_LEADER_CHECK_S = 0.5  # the interval at which a standby process checks on the leader
 _HEARTBEAT_INTERVAL_S = 1.0
 
 
@@ -116,7 +116,7 @@ class Poller:
         self.standby = False
         self.last_error = ""
         self.commits = CommitWatch()
-        self._polling_since: float | None = None  # polling without interruption since then
+        self._polling_since: float | None = None  # when the current uninterrupted run of polling began
         self._conflicts, self._last_conflict_at = 0, float("-inf")
         self._source = source
         self._intake = intake
@@ -184,7 +184,7 @@ class Poller:
 
     async def _poll(self) -> list[RawUpdate]:
         """Call ``getUpdates``. Raise `TimeoutError` if `stop` interrupts it."""
-        # Not in a task of its own: every pass through a busy event loop lengthens the polling cycle.
+        # Awaited directly: a separate task would add event loop iterations, which slow polling under load.
         try:
             async with asyncio.timeout(None) as self._polling:
                 return list(await self._source.fetch(self._offset, timeout_s=self._poll_timeout_s()))
@@ -274,7 +274,7 @@ class Poller:
                 self.standby, self._polling_since = False, time.monotonic() - _LEADER_AFTER_S
                 return
             if self._handover and await self._handover.heartbeat_expired():
-                self._intake.reread()  # it may have admitted guesses without enqueuing them
+                self._intake.reread()  # the leader may have admitted guesses without enqueuing them
                 return  # poll; if the leader is alive after all, it wins the conflict
 
     def _is_leader(self) -> bool:

@@ -27,7 +27,7 @@ async def publish_profile(bot: Bot, store: Store, *, polls: bool, app_url: str |
     """Publish the bot's descriptions and command menus in each language, and log if privacy mode is on.
 
     Args:
-        polls: this process polls. A leftover webhook would make every poll fail, so it is deleted.
+        polls: whether this process uses polling. If so, any leftover webhook is deleted, since it makes polls fail.
             Pending updates are kept.
         app_url: the Mini App that the menu button should open, if any.
 

@@ -56,7 +56,7 @@ def key_of(raw: RawUpdate) -> UpdateKey:
 
 
 def as_json(raw: RawUpdate) -> str:
-    """Serialize an update for storage. One that is nested too deeply becomes a note saying so."""
+    """Serialize an update for storage. If it is nested too deeply, return a placeholder text instead."""
     try:
         return json.dumps(raw, ensure_ascii=False)
     except RecursionError:
@@ -137,7 +137,7 @@ def chat_of(raw: RawUpdate) -> RawUpdate:
 
 
 def own_topic(raw: RawUpdate) -> tuple[int, int]:
-    """Return the chat and topic of a message or tap in a topic of a private chat; zeros otherwise."""
+    """Return (chat id, topic id) if a message or tap is in a private chat's topic; otherwise (0, 0)."""
     found = part(raw, kind_of(raw))
     message = part(found, "message") or found
     chat, topic = part(message, "chat"), message.get("message_thread_id")
@@ -157,7 +157,7 @@ def is_id(value: object) -> TypeGuard[int]:
 MAX_BYTES = 1 << 20
 # A message that quotes a message is about a dozen levels deep.
 MAX_DEPTH = 64
-# The quotes and the text outside strings, which is what costs time to parse. A player can lengthen only the strings.
+# The limit on quotes and bytes outside JSON strings, which dominate parsing time. Players control only the strings.
 MAX_SYNTAX_BYTES = 64 << 10
 
 
@@ -230,7 +230,7 @@ def date_of(raw: RawUpdate) -> datetime | None:
 
 
 def read_plain(raw: RawUpdate) -> PlainMessage | None:
-    """Return the message if it is only text from one person, in private or in a group."""
+    """Parse a plain text message from a person, in a private chat or a group. Return None for any other update."""
     message = raw.get("message")
     if not isinstance(message, dict) or raw.keys() != _UPDATE_FIELDS or message.keys() != _MESSAGE_FIELDS:
         return None
@@ -247,9 +247,9 @@ def read_plain(raw: RawUpdate) -> PlainMessage | None:
 
 
 def ordering_keys(raw: RawUpdate) -> frozenset[int]:
-    """Return the ids of the people and chats among whose updates this one must keep its order."""
+    """Return the ids of an update's sender and chats. Updates that share an id must be processed in order."""
     found = part(raw, kind_of(raw))
-    message = part(found, "message") or found  # a tap contains the message with the button
+    message = part(found, "message") or found  # a callback query nests the message that has the button
     ids = [
         part(found, "from").get("id"),
         part(message, "chat").get("id"),

@@ -17,7 +17,7 @@ from codemojex.play.outbox.menus import is_menu
 from codemojex.texts import Texts
 from codemojex.texts.markup import plain
 
-_MAX_TOAST = 200  # Telegram's limit on the answer to a button
+_MAX_TOAST = 200  # Telegram's limit on the length of a callback query answer
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,10 +39,10 @@ class Turn:
 
     Attributes:
         ctx: the first argument of every action.
-        texts: in the language of the chat.
+        texts: the messages in the chat's language.
         menu: the names of the commands that ``/help`` lists.
         pressed: set if the command came from a button.
-        quiet: the group wants no message that was not asked for.
+        quiet: the group is in quiet mode, which suppresses unsolicited messages.
         args: the words after a command.
     """
 
@@ -89,14 +89,14 @@ class Turn:
 
     @property
     def pressed_message(self) -> int | None:
-        """The id of the message whose button was pressed, or None unless it is a menu that may be overwritten."""
+        """The id of the message whose button was pressed, if it is a menu that may be overwritten; otherwise None."""
         if self.pressed is None or not is_menu(self.ctx.tx, self.ctx.actor.chat.id, self.pressed.message_id):
             return None
         return self.pressed.message_id
 
     @property
     def reply_to(self) -> int | None:
-        """The id of the message to quote in a reply: only one that was typed in a group."""
+        """The id of the message to quote in a reply; None unless the message was typed in a group."""
         message = self.update.message or self.update.edited_message
         return None if message is None or self.private or self.pressed is not None else message.message_id
 
@@ -106,7 +106,7 @@ class Turn:
         self._send(kinds.TEXT, data)
 
     def show(self, text: str, markup: Mapping[str, Any] | None = None) -> None:
-        """Replace the menu whose button was pressed. After a typed command or a button on a result, `reply`."""
+        """Edit the menu whose button was pressed. Fall back to `reply` for a typed command or a button on a result."""
         menu = self.pressed_message
         if menu is None:
             self.reply(text, markup)
@@ -118,7 +118,7 @@ class Turn:
         self._send(kinds.PICTURE, data)
 
     def send_daily_result(self, data: payloads.DailyDone) -> None:
-        """Reply with the player's finished daily."""
+        """Reply with the player's result in the daily puzzle."""
         self._send(kinds.DAILY_DONE, data)
 
     def _send(self, kind: kinds.Kind[kinds.Payload], data: kinds.Payload) -> None:
@@ -126,7 +126,7 @@ class Turn:
         self.ctx.write(kind.to(actor.chat.id, data, thread_id=actor.reply_thread, reply_to=self.reply_to))
 
     def toast(self, text: str | None = None, *, alert: bool = False, link: str | None = None) -> None:
-        """Answer the button, if the update came from one. See `CallbackAnswer` for the arguments."""
+        """Answer the callback query, if the update is a button press. See `CallbackAnswer` for the arguments."""
         query = self.pressed or self.update.callback_query
         if query is None:
             return
@@ -140,7 +140,7 @@ class Turn:
         self.ctx.effects.answers.append(answer)
 
     def refuse(self, refusal: GuessRefused | GameRefused) -> None:
-        """Explain a refusal in a reply, or in the answer to the button. Some refusals are silent."""
+        """Explain a refusal in a reply, or in a toast for a button press. Some refusals are silent."""
         text = self.texts.refused(refusal)
         if text is None:
             return

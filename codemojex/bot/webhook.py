@@ -79,7 +79,7 @@ class WebhookAddress:
     Attributes:
         url: the public address. The server answers only on its path.
         host, port: the local listener, behind a proxy that terminates TLS.
-        secret: Telegram sends it with every request.
+        secret: the token that Telegram sends with every request to authenticate itself.
     """
 
     url: str
@@ -208,7 +208,7 @@ class Webhook:
             return ""
         ago_s = (datetime.now(UTC) - reported.last_error_date).total_seconds()
         good_at = max(self.last_good_at or 0.0, self._set_at)
-        # Telegram retries well within `_RECENT_ERROR_S`, so after an older error another process got the updates.
+        # Telegram retries well within `_RECENT_ERROR_S`, so an older error means another process got the updates.
         if ago_s > _RECENT_ERROR_S or time.monotonic() - ago_s < good_at:
             return ""
         return f"{reported.last_error_message}; updates waiting: {reported.pending_update_count}"

@@ -12,7 +12,7 @@ def earlier_modules(package: str) -> str:
 
 
 def earlier_names(package: str, *names: str) -> Callable[[str], Any]:
-    """Return a ``__getattr__`` for a package that used to be a module with these names."""
+    """Return a ``__getattr__`` that provides ``names``, which the package exported when it was a single module."""
 
     def get(name: str) -> Any:
         if name not in names:

@@ -1,4 +1,4 @@
-"""Buttons that early 0.1.0 left in chats. A current menu button carries its command as its callback data."""
+"""Legacy buttons that early 0.1.0 sent to chats. Current menu buttons use their command as callback data."""
 
 COMMANDS = {
     "s:language:auto": "/settings language auto",

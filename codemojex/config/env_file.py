@@ -42,7 +42,7 @@ class Entry:
 
     Attributes:
         value: the value, with ``${NAME}`` references expanded.
-        problem: why the line cannot be used, if it cannot.
+        problem: why the line is invalid; None if it is valid.
         blank_reference: the value consists of references that expanded to nothing.
     """
 

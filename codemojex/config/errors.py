@@ -1,4 +1,4 @@
-"""The base of the errors that a command reports in one message, without a traceback."""
+"""The base class for errors that a command reports in one message, without a traceback."""
 
 
 class CommandError(Exception):

@@ -19,7 +19,7 @@ _DEFAULT_PORTS = {"http": 80, "https": 443, "socks": 1080, "socks5": 1080, "sock
 
 @dataclass(frozen=True, slots=True)
 class Proxy:
-    """An HTTP or SOCKS5 proxy. Its text form is its address, without the credentials."""
+    """An HTTP or SOCKS5 proxy. ``str()`` returns its URL without the credentials."""
 
     scheme: str
     host: str
@@ -32,9 +32,9 @@ class Proxy:
         """Parse a proxy URL. Without a scheme, it is an HTTP proxy.
 
         Raises:
-            ValueError: the message never quotes the URL.
+            ValueError: the URL is invalid. The message never quotes it.
         """
-        with contextlib.suppress(ValueError):  # its message may quote a password
+        with contextlib.suppress(ValueError):  # the parser's error message may quote a password
             parts = urlsplit(url if "://" in url else f"http://{url}")
             bare = parts.path in ("", "/") and not parts.query and not parts.fragment
             if bare and parts.hostname and parts.scheme in _DEFAULT_PORTS:

@@ -1,4 +1,4 @@
-"""The settings and their validation. `.env.example` documents them, and a test keeps the two in step."""
+"""The settings and their validation. `.env.example` documents them, and a test keeps the two in sync."""
 
 from __future__ import annotations
 
@@ -71,7 +71,7 @@ def _lower(value: object) -> str:
 
 
 def _refuse_windows_path(path: str) -> None:
-    """Reject a Windows path, which would be created in the current folder, unless it exists and so may hold data."""
+    """Reject a Windows path, which would be created in the current folder. Allow an existing one: it may hold data."""
     if _WINDOWS_PATH.match(path) and not os.path.exists(path):
         raise ValueError("must not be a Windows path; use one like /var/lib/codemojex")
 
@@ -128,7 +128,7 @@ def _check_webhook_url(value: str | None) -> str | None:
     if value is None:
         return None
     _check_http_url(value)
-    with contextlib.suppress(ValueError):  # its message may quote a password
+    with contextlib.suppress(ValueError):  # the parser's error message may quote a password
         parts = urlsplit(value)
         if parts.hostname and parts.port != 0 and not parts.query and not parts.fragment:
             return value
@@ -140,7 +140,7 @@ def _check_miniapp_url(value: str | None) -> str | None:
         return None
     if "@" in value.partition("://")[2].partition("/")[0]:
         raise ValueError("must not contain a user name or password, because every player receives it")
-    with contextlib.suppress(ValueError):  # its message may quote a password
+    with contextlib.suppress(ValueError):  # the parser's error message may quote a password
         parts = urlsplit(value)
         secure = value.startswith("https://") or (
             value.startswith("http://") and is_loopback(parts.hostname or "")
@@ -281,7 +281,7 @@ class Settings(BaseSettings):
     def _unwrap(cls, value: object, info: ValidationInfo) -> object:
         """Remove the quotes and whitespace that `docker --env-file` and hosting dashboards leave around a value."""
         if not isinstance(value, str) or info.field_name in ("console_token", "codemojex_home"):
-            return value  # any character is valid in these two
+            return value  # any character is valid in these two settings
         value = re.sub(r"""^(["'])(.*)\1$""", r"\2", value.strip())
         if not value:
             raise PydanticUseDefault
@@ -338,7 +338,7 @@ class Settings(BaseSettings):
 
     @property
     def overlooked_home(self) -> Path | None:
-        """The default folder, if it has a database and XDG_DATA_HOME, which early 0.1.0 ignored, has none."""
+        """The default folder, if the database is there and not under XDG_DATA_HOME, which early 0.1.0 ignored."""
         default = self.codemojex_home.expanduser()
         default_has_database, home_has_database = (
             os.path.exists(folder / "codemojex.sqlite3") for folder in (default, self.home)
@@ -465,7 +465,7 @@ class UnknownName:
 
 
 def unknown_names() -> list[UnknownName]:
-    """Return the unknown names that have a value in the settings file. A bare word could be a pasted secret."""
+    """Return the unknown names in the settings file. A name without a value is skipped: it may be a pasted secret."""
     file = current_file()
     entries = file.entries.items() if file else ()
     known = {*NAMES, *STANDARD_NAMES}

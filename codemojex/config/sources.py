@@ -45,7 +45,7 @@ def settings_file() -> Path | None:
 
 
 def current_file() -> EnvFile | None:
-    """Read the settings file in use, if there is one. The contents of a pipe are remembered."""
+    """Read the settings file in use, if there is one. A pipe can be read only once, so its contents are cached."""
     path = settings_file()
     if path is None:
         return None
@@ -72,7 +72,7 @@ def find_sources(names: Collection[str], file: EnvFile | None) -> dict[str, Sour
     # Hosting platforms export PORT. In a file, it usually belongs to another program.
     port = os.environ.get("PORT", "").strip()
     given = {name for name, source in sources.items() if source.value.strip().strip("\"'")}
-    # The one port goes to the webhook if there is one. A bot that polls can serve the Mini App on it.
+    # PORT is used for the webhook if one is configured. A bot that polls can use it for the Mini App instead.
     name = "MINIAPP_LISTEN" if "MINIAPP_URL" in given and "WEBHOOK_URL" not in given else "WEBHOOK_LISTEN"
     listen = sources.get(name)
     if listen and not listen.value and re.fullmatch(r"[0-9]{1,5}", port) and int(port) <= 65_535:

@@ -109,7 +109,7 @@ class GameFacts:
 
 @dataclass(frozen=True, slots=True)
 class EarlierGuess:
-    """An earlier guess. ``number`` counts the player's guesses from 1; the other fields are None until it is scored."""
+    """An earlier guess. ``number`` is 1-based per player; the other fields are None until the guess is scored."""
 
     number: int
     points: int | None = None

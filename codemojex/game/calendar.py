@@ -41,7 +41,7 @@ def minute_of_day(at: datetime, tz: str) -> int:
 
 
 def at_minute(day: str, minute: int, tz: str) -> datetime:
-    """Return the instant of a local time of day, aware UTC.
+    """Convert a local date and minute of the day to an aware UTC datetime.
 
     A time that daylight saving time skips is interpreted with the offset from before the change.
     """

@@ -190,7 +190,7 @@ class Candidates:
         return drawn if len(drawn) <= limit else rng.sample(drawn, limit)
 
     def _thin_out(self, halvings: int, rng: RandomSource) -> Iterator[Iterator[Code]]:
-        # Random bits are expensive, so all rounds share one bit string and each starts at a random offset in it.
+        # Generating random bits is slow, so all rounds share one bit string and each starts at a random offset in it.
         offset = max((left.bit_length() for _, left in self.parts), default=0).bit_length()
         noise = rng.getrandbits(2 << offset) if halvings else 0
         for first, left in self.parts:

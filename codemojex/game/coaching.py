@@ -50,7 +50,7 @@ class GuessReview:
     Attributes:
         before, after: the number of possible codes before the guess and after its feedback.
         skill: the guess's value relative to the best guess found. None for a first guess, as all are equally good.
-        luck: the chance of feedback that would have left more codes; 50 is average.
+        luck: the chance that the feedback could have been worse, leaving more possible codes; 50 is average.
         best: a better guess, or None if none was found.
         ruled_out: the guessed symbols that were already known not to be in the code.
         misplaced: the guessed symbols, with their zero-based places, that were known not to be at those places.
@@ -132,7 +132,7 @@ def _guess_value(table: Table, guess: Code, answer_type: type[Answer]) -> float:
 
 
 def _luck(table: Table, turn: GuessResult) -> int:
-    """Return the chance of feedback that leaves more codes, scaled to `MAX_SCORE`. Ties count half."""
+    """Return the chance of worse feedback, which leaves more codes possible, scaled to `MAX_SCORE`. Ties count half."""
     actual = matching(table, table.all_codes, turn.guess, turn.answer).bit_count()
     sizes = [codes.bit_count() for codes in _partition_by_answer(table, turn.guess, type(turn.answer))]
     worse = sum(size for size in sizes if size > actual) + sum(size for size in sizes if size == actual) / 2
@@ -214,7 +214,7 @@ def _facts(remaining: Candidates, rng: RandomSource) -> Iterator[Fact]:
 
 
 def _group_facts(remaining: Candidates, symbols: Sequence[int], rng: RandomSource) -> Iterator[Fact]:
-    """Yield the pairs and triples of uncertain symbols for which the number in the code is certain."""
+    """Yield facts of the form "exactly n of these are in the code" for pairs and triples of undecided symbols."""
     sample = table_of(remaining.sample(_SAMPLE_SIZE, rng), remaining.symbols)
     for size in (2, 3):
         for group in combinations(symbols, size):

@@ -47,7 +47,7 @@ class DuelScore:
 
     @classmethod
     def of(cls, outcomes: Counter[Outcome]) -> DuelScore:
-        """Return the score of these outcomes."""
+        """Build a score from the counts of wins, losses and draws."""
         return cls(outcomes[Outcome.WON], outcomes[Outcome.LOST], outcomes[Outcome.DRAWN])
 
     @property

@@ -27,12 +27,12 @@ MARKS: Final[frozenset[Field]] = frozenset({"exact", "misplaced"})
 
 @dataclass(frozen=True, kw_only=True)
 class ModeSpec:
-    """The rules of a mode. Cards, boards and notices show no field that is in neither `reveals` nor `final`.
+    """The rules of a mode. Cards, boards and notices show only the fields in `reveals` or `final`.
 
     The shared result of a finished game is the exception: it shows the marks in every mode.
 
     Attributes:
-        rank: the weight of each field in the value of a guess. Players are ranked by their best guess.
+        rank: the weight of each field when computing a guess's value. Players are ranked by their best guess.
         reveals: the fields shown after each guess: `NOTHING`, `POINTS`, `EXACT` or `MARKS`.
         final: further fields shown once the game is over.
     """

@@ -17,7 +17,7 @@ class Notes:
 
 
 def check_notes(notes: Notes, keyboard: Keyboard) -> Notes:
-    """Return ``notes`` with each crossed-out symbol once, and with an entry in ``locked`` for every position.
+    """Return ``notes`` without duplicate crossed-out symbols, and with an entry in ``locked`` for every position.
 
     Raises:
         BadPosition: ``locked`` is longer than the code.

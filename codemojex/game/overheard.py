@@ -22,7 +22,7 @@ class Overheard(NamedTuple):
     """The symbols of a possible guess, which `parsing` has yet to validate.
 
     Attributes:
-        with_words: the message says more, so it may be a remark about an earlier guess.
+        with_words: the message also contains words, so it may be a remark about an earlier guess.
     """
 
     symbols: tuple[str, ...]
@@ -37,11 +37,11 @@ def may_hold_guess(text: str, vocabulary: Vocabulary) -> bool:
 
 
 def overhear(text: str, keyboard: Keyboard, vocabulary: Vocabulary) -> Overheard | None:
-    """Return what a group message guesses, or None if it is conversation.
+    """Extract the guess from a group message, or return None if the message is conversation.
 
     A guess is one of these:
 
-    - a valid code in one piece, beside a few words or emojis that are not on the keyboard;
+    - a valid code as one contiguous run, next to a few words or emojis that are not on the keyboard;
     - emojis with nothing but punctuation and numbers around them;
     - a valid code written in full names. Letters, numbers and prefixes are too common in conversation.
     """
@@ -66,7 +66,7 @@ def overhear(text: str, keyboard: Keyboard, vocabulary: Vocabulary) -> Overheard
 
 
 def _bare_emojis(text: str) -> tuple[str, ...]:
-    """Return the emojis of a text without words."""
+    """Return the emojis in ``text``, or an empty tuple if it contains any word."""
     return () if _WORD.search(text) else tuple(filter(is_emoji, clusters(text)))
 
 

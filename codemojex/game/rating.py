@@ -59,7 +59,7 @@ class Attempt:
 
 
 def change(rating: int, games: int, puzzle: Puzzle, attempt: Attempt) -> int | None:
-    """Return the rating change that a game earns.
+    """Return the rating change for one game.
 
     Args:
         games: the number of rated games before this one.

@@ -2,7 +2,7 @@
 
 A symbol earns 100 points in its own position, 20 fewer for each position it is off, and 0 if it is absent.
 In a mode that reveals only pegs, ranking by distance would leak information, so a misplaced symbol is worth
-`MISPLACED_POINTS` at any distance. A whole guess of misplaced symbols is worth less than one exact symbol.
+`MISPLACED_POINTS` at any distance. One exact symbol outweighs a guess made entirely of misplaced symbols.
 """
 
 from __future__ import annotations
@@ -62,7 +62,7 @@ def max_points(places: int) -> int:
 
 
 def percent(total: int, places: int) -> int:
-    """Return ``total`` as a percentage of the maximum. Totals are multiples of 20, so rounding never meets a tie."""
+    """Return ``total`` as a percentage of the maximum. Totals are multiples of 20, so there are no rounding ties."""
     return round(100 * total / max_points(places))
 
 

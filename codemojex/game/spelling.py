@@ -12,12 +12,12 @@ _MIN_LENGTH, _MAX_LENGTH = 3, 32
 
 
 def closest(word: str, known: Mapping[str, Meaning], similarity: float = 0.65) -> Meaning | None:
-    """Return the meaning of the key most like ``word``, or None if no key is similar enough.
+    """Return the value of the key in ``known`` closest to ``word``, or None if no key is similar enough.
 
     The result is only a guess: offer it to the player instead of acting on it.
 
     Args:
-        similarity: the least share of matching letters. The default allows two swapped letters in three.
+        similarity: the minimum similarity ratio. The default accepts a three-letter word with two letters swapped.
     """
     if word in known:
         return known[word]

@@ -18,7 +18,7 @@ _ONE_DAY = timedelta(days=1)
 
 @dataclass(frozen=True, slots=True)
 class Run:
-    """A streak as of the finished ``day``.
+    """A streak as of ``day``, on which the player finished the daily.
 
     Attributes:
         length: the number of finished days in the streak. Days covered by a freeze do not count.
@@ -40,7 +40,7 @@ class Run:
 def extend_run(run: Run | None, day: date) -> Run:
     """Return the streak after the player finishes a later ``day``.
 
-    A second missed day within seven drops only the days before the first missed one. This ensures that finishing a
+    A second miss within seven days drops only the days before the first miss. This ensures that finishing a
     day never shortens a streak, even if its score arrives late.
     """
     missed = day - _ONE_DAY

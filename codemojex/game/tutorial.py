@@ -37,8 +37,8 @@ class Lesson(StrEnum):
     ORDER = "order"  # all are in the code, and none is in place
     SWAP = "swap"  # all are in the code, and some are in place
     IN = "in"  # one particular symbol is in the code
-    OUT = "out"  # one particular symbol is not
-    REST = "rest"  # all symbols that it lacks are in the code
+    OUT = "out"  # one particular symbol is not in the code
+    REST = "rest"  # all keyboard symbols that the guess omits are in the code
     KEEP = "keep"  # some are in place, and the others are absent
     MOVE = "move"  # some are misplaced, and the others are absent
     MIX = "mix"  # some are in place, some are misplaced, and some are absent
@@ -53,7 +53,7 @@ class Advice:
 
 
 def advice(keyboard: Sequence[str], answers: Sequence[ScoredGuess]) -> Advice | None:
-    """Return the tip for the last of ``answers``; None after a crack or after `MAX_TIPS` guesses."""
+    """Return the tip for the last of ``answers``; None after a correct guess or after `MAX_TIPS` guesses."""
     if not 0 < len(answers) <= MAX_TIPS:
         return None
     last = answers[-1]
@@ -90,7 +90,7 @@ def _newly_certain(keyboard: Sequence[str], answers: Sequence[ScoredGuess]) -> A
     for answer in earlier:
         before = _matching(before, containing, answer)
     now = _matching(before, containing, last)
-    # Prefer a symbol that the player has just brought in, because the deduction is easier to follow.
+    # Prefer a symbol that was not in the previous guess, because the deduction is easier to follow.
     for symbol in sorted(last.symbols, key=lambda symbol: symbol in earlier[-1].symbols):
         was_open = before & containing[symbol] not in (0, before)
         if was_open and now and now & containing[symbol] in (0, now):

@@ -130,7 +130,7 @@ def symbol(text: str, keyboard: Sequence[str], vocabulary: Vocabulary) -> str:
 
 
 def symbol_for_key(token: str, keyboard: Sequence[str]) -> str | None:
-    """Return the symbol for a key letter (from a) or key number (from 1), or None if there is no such key."""
+    """Return the symbol for a key letter (a, b, ...) or 1-based key number, or None if there is no such key."""
     if len(token) == 1 and token.isascii() and token.isalpha():
         index = ord(token.lower()) - ord("a")
     elif token.isascii() and token.isdigit() and len(token) <= 2:

@@ -30,7 +30,7 @@ _MINUTE = timedelta(minutes=1)
 
 @lru_cache(maxsize=1_024)  # ZoneInfo keeps only eight zones, and a menu of zones would reread dozens of files
 def load(zone: str) -> tzinfo:
-    """Return the rules of a zone."""
+    """Return the `tzinfo` for a zone name or fixed offset."""
     minutes = read_offset(zone)
     return ZoneInfo(zone) if minutes is None else timezone(minutes * _MINUTE)
 
@@ -47,12 +47,12 @@ def is_valid(zone: str) -> bool:
 
 
 def offset(zone: str, at: datetime) -> int:
-    """Return how many minutes a zone is ahead of UTC at a time."""
+    """Return how many minutes a zone is ahead of UTC at the given time."""
     return (at.astimezone(load(zone)).utcoffset() or timedelta()) // _MINUTE
 
 
 def read_offset(text: str) -> int | None:
-    """Return the minutes of an offset such as ``UTC+3``, ``GMT-5`` or ``+5:30``; None for any other text."""
+    """Parse into minutes an offset such as ``UTC+3``, ``GMT-5`` or ``+5:30``; None for any other text."""
     found = _OFFSET.fullmatch(text)
     if found is None:
         return None
@@ -67,7 +67,7 @@ def fixed(minutes: int) -> str:
 
 def zone_for_clock(minute: int, now: datetime, likely: Iterable[str]) -> str:
     """Return the first ``likely`` zone whose clocks show this minute of the day, or else a fixed offset."""
-    # Offsets are multiples of 15 minutes, and typing takes a while.
+    # Round to 15 minutes: every offset is a multiple of that, and the typed time may be slightly out of date.
     utc_offset = round((minute - now.timestamp() // 60) / 15) * 15 % (24 * 60)
     matching = (zone for zone in likely if offset(zone, now) % (24 * 60) == utc_offset)
     return next(matching, fixed(utc_offset if utc_offset in _OFFSETS else utc_offset - 24 * 60))

@@ -1,1 +1,1 @@
-"""HTTP servers, their share of open files, and the transport for the Bot API."""
+"""HTTP servers, their file descriptor budgets, and the transport for the Bot API."""

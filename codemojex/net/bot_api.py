@@ -31,7 +31,7 @@ NO_CONNECTION = (
 )
 
 RESPONSE_BYTES = 64 << 20
-"""One Bot API response, decompressed. A hundred updates of the longest messages are a fraction of this."""
+"""The size limit for a decompressed Bot API response. A hundred maximum-length messages need only a fraction of it."""
 
 _MAX_ERROR_LENGTH = 200
 
@@ -71,7 +71,7 @@ class AiohttpRequest(BaseRequest):
     Args:
         connect_s, read_s: the default timeouts in seconds, for connecting and for each read.
         proxy: None to connect directly.
-        connections: the size of the pool; 0 for no limit. A request that waits too long for one fails as not sent.
+        connections: the size of the pool; 0 for no limit. A pool timeout counts as "request not sent".
     """
 
     def __init__(
@@ -129,7 +129,7 @@ class AiohttpRequest(BaseRequest):
         connect_s = _timeout_s(connect_timeout, self._connect_s)
         timeout = aiohttp.ClientTimeout(
             total=None,
-            # This one includes the name lookup, and leaves time to try a second name server and a second address.
+            # This timeout includes the DNS lookup, and leaves time to try a second name server and a second address.
             connect=connect_s and 3 * connect_s,
             sock_connect=connect_s,
             sock_read=_timeout_s(read_timeout, self._read_s),
@@ -217,7 +217,7 @@ def _is_proxy_unreachable(error: Exception) -> bool:
 
 
 def _cause(error: Exception) -> str:
-    """Describe a failure without the error's own text, which may quote the URL and so the token."""
+    """Describe a failure without the error's own text, which may quote the URL, including the token."""
     if isinstance(error, aiohttp.ClientHttpProxyError):
         return f"the proxy answered HTTP {error.status}"
     if isinstance(error, aiohttp.ClientResponseError):

@@ -1,4 +1,4 @@
-"""Serve an aiohttp application within a budget.
+"""Serve an aiohttp application with limits on connections, headers and bodies.
 
 `emq.http` limits the connections and the headers. A handler does its cheap checks first, and then calls `read_body`.
 """
@@ -26,7 +26,7 @@ Refuse = Callable[[Refusal], web.Response]
 
 
 def _plain_refusal(refusal: Refusal) -> web.Response:
-    # The webhook and the metrics document status 400 for oversized headers.
+    # The documented status for oversized headers is 400 on the webhook and metrics endpoints.
     oversized = refusal.status == HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE
     return web.Response(status=400 if oversized else refusal.status, text=f"{refusal}\n")
 
@@ -59,7 +59,7 @@ class HttpListener:
         """Start serving, and return the host and port in use. Port 0 picks a free one.
 
         Args:
-            variable: the setting that names the address.
+            variable: the name of the setting that the address comes from, for the error message.
 
         Raises:
             BadSettings: the address is unavailable.
@@ -89,7 +89,7 @@ class HttpListener:
 
 
 class _Parser(web.RequestHandler):
-    """aiohttp's side of a `Connection`."""
+    """The aiohttp protocol that parses and answers the requests of one `Connection`."""
 
     __slots__ = ("_refuse",)
 
@@ -113,7 +113,7 @@ class _Parser(web.RequestHandler):
         exc: BaseException | None = None,
         message: str | None = None,
     ) -> web.StreamResponse:
-        """Refuse a bad request silently. aiohttp would log a traceback that quotes a header, and so a secret."""
+        """Refuse a bad request silently. aiohttp would log a traceback that quotes a header, which may be a secret."""
         if isinstance(exc, LineTooLong):
             exc = Refusal(
                 HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE, f"the URL must be at most {URL_BYTES:,} bytes"

@@ -16,7 +16,7 @@ from aiohttp import web
 URL_BYTES = 8_190
 
 LOCAL_HEADER_BYTES = 64 * 1024
-"""One header, on a server without a budget. Browsers send the cookies of every application on a host."""
+"""The header size limit on a server without a `Budget`. Browsers send the cookies of every application on a host."""
 
 PARSER_OPTIONS: MappingProxyType[str, Any] = MappingProxyType(
     {
@@ -30,7 +30,7 @@ PARSER_OPTIONS: MappingProxyType[str, Any] = MappingProxyType(
 
 Handler = Callable[[web.BaseRequest], Awaitable[web.StreamResponse]]
 
-# aiohttp quotes these in an error response, and fails with status 500 if one is not text.
+# aiohttp echoes these headers in an error response, and fails with status 500 if one is not valid text.
 _QUOTED_HEADERS = ("Expect", "Upgrade", "Connection")
 
 

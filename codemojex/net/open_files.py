@@ -1,4 +1,4 @@
-"""Divide the process's limit on open files, so that no listener can take those of the database or of Telegram."""
+"""Divide up the process's file descriptor limit, so that no listener can starve the database or Telegram client."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from dataclasses import astuple, dataclass
 
 @dataclass(frozen=True, slots=True)
 class FileShares:
-    """How many files each part of a process may have open. The defaults are the most that each one needs.
+    """How many file descriptors each component may use. The defaults are the most that each one needs.
 
     Attributes:
         reserved: for the database, the queue server and the logs.
@@ -25,7 +25,7 @@ class FileShares:
 
     @classmethod
     def of(cls, files: int) -> FileShares:
-        """Return the shares of a process that may open this many files."""
+        """Divide a limit of ``files`` file descriptors among the components."""
         maximum = cls()
         reserved, telegram = min(maximum.reserved, files // 4), min(maximum.telegram, files // 4)
         webhook, ops = min(maximum.webhook, files // 8), min(maximum.ops, files // 16)

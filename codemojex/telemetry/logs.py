@@ -32,7 +32,7 @@ def id_fields(**ids: Iterable[str | int]) -> dict[str, str]:
 
 
 def is_tracing() -> bool:
-    """Return whether per-guess debug events are enabled. Check first, because building one takes time."""
+    """Return whether per-guess debug events are enabled. Check first, because building an event takes time."""
     return logging.getLogger().isEnabledFor(logging.DEBUG)
 
 
@@ -58,7 +58,7 @@ def _sentry(settings: Settings, secrets: Iterable[str]) -> list[logging.Handler]
 
 
 def start_logs(settings: Settings, stream: TextIO | None = None, *, secrets: Iterable[str] = ()) -> None:
-    """Send every log line of this process to ``stream`` (stderr by default) in the configured form.
+    """Send every log line of this process to ``stream`` (stderr by default) in the configured format.
 
     Raises:
         BadSettings: SENTRY_DSN is set, but is invalid or sentry-sdk is missing.

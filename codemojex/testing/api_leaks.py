@@ -30,7 +30,7 @@ class ApiLeakScan:
     """
 
     def __init__(self) -> None:
-        # These only grow, because retention and forgetting delete rows that earlier responses refer to.
+        # Entries are never removed, because retention and data deletion drop rows that earlier responses refer to.
         self._games: dict[int, StoredGame] = {}
         self._guesses: dict[tuple[int, int, str], datetime] = {}
         self._finished: dict[tuple[int, int], datetime] = {}
@@ -90,7 +90,7 @@ class ApiLeakScan:
 
 
 def _hidden_fields(game: StoredGame, snapshot: dict[str, Any]) -> Iterator[str]:
-    """Describe what the snapshot of an open game must not have."""
+    """Yield a description of each field that an open game's snapshot reveals but must hide."""
     spec = Mode(game.mode).spec
     hidden = [name for name in _SCORE_FIELDS if name not in spec.reveals]
     hidden += ["ending"] if spec.live_ranking else ["ending", "rank"]

@@ -65,7 +65,7 @@ class Chat:
 
     @property
     def buttons(self) -> list[str]:
-        """The labels of the last message that has buttons."""
+        """The button labels of the last message that has buttons."""
         keyboard = next((each.keyboard for each in reversed(self.messages) if each.keyboard), [])
         return [str(button["text"]) for row in keyboard for button in row]
 

@@ -1,4 +1,4 @@
-"""A running clock that a test can move forward."""
+"""A ticking clock that a test can move forward."""
 
 from __future__ import annotations
 

@@ -85,7 +85,7 @@ class StoredFinish:
     won: bool
 
 
-# The names in early 0.1.0.
+# Aliases for the names used in early 0.1.0.
 Played = StoredGame
 Guessed = StoredGuess
 Finished = StoredFinish
@@ -119,7 +119,7 @@ def finishes_of(tx: Connection, game_id: int) -> list[StoredFinish]:
 
 @awaitable_in_async
 def any_unqueued(tx: Connection) -> bool:
-    """Return whether any guess is not known to be in the queue."""
+    """Return whether any waiting guess has not been marked as enqueued."""
     return tx.execute(select(exists().where(is_waiting(), guesses.c.enqueued_at.is_(None)))).scalar_one()
 
 

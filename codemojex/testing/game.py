@@ -206,7 +206,7 @@ class Game:
 
     @argument_aliases(seat="who")
     def waits_for(self, press: str, who: Participant) -> None:
-        """Make `rest` wait for the answer to this button press, which becomes the toast of ``who``."""
+        """Make `rest` wait for the answer to this button press, and store that answer in ``who.toast``."""
         self._pressed.append(press)
         self._presses[press] = who
 

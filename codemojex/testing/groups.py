@@ -13,7 +13,7 @@ from codemojex.testing.participants import Participant, ParticipantHost
 
 
 class GroupHost(ParticipantHost, Protocol):
-    """A `Host` that can create participants and follow new chats."""
+    """A `Host` that can create participants and record the events of new chats."""
 
     async def person(self, name: str, *, language: str = ...) -> Participant: ...
 
@@ -35,7 +35,7 @@ class SharedChat(Chat):
         super().__init__(game, group.id, title, 0 if topic is None else topic.id)
         self._group, self._topic = group, topic
         self.participants: dict[str, Participant] = {}
-        self.seats = self.participants  # its name in early 0.1.0
+        self.seats = self.participants  # an alias for the name used in early 0.1.0
 
     @property
     def group(self) -> TelegramGroup:
@@ -64,7 +64,7 @@ class SharedChat(Chat):
         participant = self.participants[alone.name] = Participant(self._game, alone.person, self, alone)
         return participant
 
-    sit = add  # its name in early 0.1.0
+    sit = add  # an alias for the name used in early 0.1.0
 
     async def board(self) -> str:
         """Return the current text of the last game's board.
@@ -119,7 +119,7 @@ class Group(SharedChat):
 
         Args:
             new_first: deliver the new chat's migration update before the old chat's.
-            told: if False, deliver neither, so that the bot finds out when it next sends a message.
+            told: if False, deliver neither update, so that the bot finds out when it next sends a message.
         """
         self._game.transcript.did(self.title, "the owner", "makes it a supergroup")
         supergroup = Group(self._game, self.group.upgrade(new_first=new_first), f"{self.title}*")

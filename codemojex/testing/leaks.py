@@ -93,7 +93,7 @@ class LeakScan:
 
 
 def _known_since(played: Sequence[StoredGame]) -> dict[tuple[int | None, str], datetime]:
-    """Map (chat id, commitment) to the time since which that player has known a code that others still play."""
+    """Map (chat id, commitment) to when that player's solo game revealed its code. Others may still be playing it."""
     over = [
         (game, game.closed_at) for game in played if game.closed_at is not None and game.kind == "private"
     ]

@@ -22,7 +22,7 @@ class Log:
     @property
     def lines(self) -> list[str]:
         """The non-empty lines so far, oldest first."""
-        # Not splitlines: that ends a line at U+001E too.
+        # Do not use splitlines(), which also splits at U+001E.
         return [line for line in self.stream.getvalue().split("\n") if line]
 
     def at_least(self, *levels: str) -> list[str]:

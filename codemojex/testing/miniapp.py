@@ -40,7 +40,7 @@ class MiniApp:
         self._game, self._name, self._read_stored = game, name, read_stored
         self._game_id: int | None = None
         self._board: Board | None = None
-        self._awaited: set[str] = set()  # the first events of a new stream
+        self._awaited: set[str] = set()  # the initial events that a new stream has yet to deliver
         self._listener: asyncio.Task[None] | None = None
         self._changed = asyncio.Event()
 
@@ -124,7 +124,7 @@ class MiniApp:
         await self._act("PUT", self._path("notes"), {"crossed_out": list(crossed_out), "locked": spots})
 
     async def give_up(self) -> None:
-        """Give up, or vote to in a shared game."""
+        """Give up a solo game, or vote to give up a shared one."""
         await self._act("POST", self._path("give-up"))
 
     async def rematch(self) -> str:
@@ -189,7 +189,7 @@ class MiniApp:
     # -- internals -------------------------------------------------------------------------------
 
     async def lag(self) -> str | None:
-        """Describe how the app differs from the stored state, or return None. `Game.rest` waits for that."""
+        """Describe how the app differs from the stored state, or return None. `Game.rest` waits for None."""
         while self._listener is not None and not self._listener.done():
             stored = await self._read_stored(self._game_id)
             if stored is None:

@@ -31,13 +31,13 @@ from codemojex.testing.snapshots import Board, Room
 from codemojex.testing.waiting import until_none
 from codemojex.texts.language import language
 
-# The server finds a ban or an expiry only with a timer, and a new rating or name only at the next change.
-# After this long, a test stops waiting for that and makes the streams read their state again.
+# The server detects a ban or an expiry only on a timer, and a new rating or name only at the next change.
+# After this timeout, a test stops waiting for the server and forces the streams to reload their state.
 _PUSH_TIMEOUT_S = 0.1
 
 
 class MiniApps:
-    """The Mini App's side of a test.
+    """Manages the Mini App clients of one test, and records what they receive.
 
     Attributes:
         received: every response and stream event so far.
@@ -65,7 +65,7 @@ class MiniApps:
         return f"http://127.0.0.1:{address[1]}/"
 
     def client(self, player_id: int, init_data: str | None) -> MiniAppClient:
-        """Return a client that sends any ``init_data``, or none. The leak scan treats it as ``player_id``."""
+        """Return a client that sends the given ``init_data``, if any. The leak scan treats it as ``player_id``."""
         url = self.url
         self._http = self._http or open_http()
         self._hashes.update(each for each in parse_qs(init_data).get("hash", ()) if len(each) == 64)
@@ -77,7 +77,7 @@ class MiniApps:
 
     async def open(self, person: Person, chat: Chat, link: str | None) -> MiniApp:
         """Launch the app from a chat and load it; see `Participant.open_app`."""
-        self._server()  # fail with the reason before the local Telegram does
+        self._server()  # if the Mini App is off, fail here with a clearer error than the local Telegram's
         telegram = self._game.telegram
         if link is None:
             link = chat.app_link if chat.group else f"https://t.me/{telegram.world.bot.username}?startapp"

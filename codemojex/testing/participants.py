@@ -39,7 +39,7 @@ class Participant:
         chat: the chat that they act in and see.
         alone: the same person in their private chat with the bot.
         toast: the bot's answer to their last button press here.
-        link: the URL that this answer opens, or empty.
+        link: the URL that this answer opens, or an empty string.
     """
 
     def __init__(
@@ -57,15 +57,15 @@ class Participant:
 
     @property
     def id(self) -> int:
-        """Their Telegram id."""
+        """The person's Telegram id."""
         return self.person.id
 
     @property
     def name(self) -> str:
-        """Their first name."""
+        """The person's first name."""
         return self.person.name
 
-    # -- what they do ----------------------------------------------------------------------------
+    # -- actions ---------------------------------------------------------------------------------
 
     async def says(
         self, *texts: str, at: datetime | None = None, send_as: Group | Channel | None = None
@@ -100,7 +100,7 @@ class Participant:
         await self._game.rest()
 
     async def edits(self, text: str) -> None:
-        """Edit their last message."""
+        """Edit the person's last message."""
         await self.person.edit(self.said, text)
         await self._game.rest()
 
@@ -193,11 +193,11 @@ class Participant:
             return await self.alone.open_app()
         return await self._game.miniapps.open(self.person, self.chat, link)
 
-    # -- what they see ---------------------------------------------------------------------------
+    # -- observations ----------------------------------------------------------------------------
 
     @property
     def said(self) -> Message:
-        """Their last message here.
+        """The person's last message in this chat.
 
         Raises:
             AssertionError: they have sent no message.

@@ -17,12 +17,12 @@ try:
 except ImportError:
 
     def _async_fixture(function: Any) -> Any:  # type: ignore[no-redef]
-        """Replace an async fixture with one that names the missing package."""
+        """Replace an async fixture with one that fails with a message about the missing package."""
         message = f"The {function.__name__} fixture needs pytest-asyncio: pip install pytest-asyncio"
         return pytest.fixture(name=function.__name__)(lambda: pytest.fail(message, pytrace=False))
 
 
-# The bot and its libraries are imported by the fixtures, so that runs without flows do not wait for them.
+# The bot and its libraries are imported by the fixtures, so that test runs that do not use them start quickly.
 if TYPE_CHECKING:
     from codemojex.testing.game import Game
     from codemojex.testing.servers import Databases

@@ -28,7 +28,7 @@ from codemojex.testing.game import Game
 from codemojex.testing.logs import kept_log
 
 SECRET = "🍎🍌🍇🍓🍒🍍"
-# Appears on buttons only. Tests connect to the listener on loopback.
+# This URL appears only on buttons. Tests connect to the listener on loopback.
 _MINIAPP_URL = "https://miniapp.invalid/"
 
 
@@ -37,7 +37,7 @@ class Setup:
     """The options of ``@pytest.mark.game``.
 
     Attributes:
-        secret: the secret code of every game that it fits. None draws a random one.
+        secret: the code to use in every game whose level and theme allow it. None draws a random one.
         usual: default arguments for `/new`, like ``hard classic``. Without a level, the game uses the easiest one that
             fits ``secret``, or the player's own level if there is no secret.
         dice: the random seed for secrets, room codes and hints. None uses real randomness.

@@ -1,6 +1,6 @@
 """What the Mini App shows, as the API's JSON objects. ``docs/contributing/miniapp-api.md`` describes the fields.
 
-A list of symbols becomes one string of emojis. Fields that are not declared here are attributes too.
+A list of symbols becomes one string of emojis. Undeclared fields are also available as attributes.
 """
 
 from __future__ import annotations

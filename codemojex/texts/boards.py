@@ -77,7 +77,7 @@ def _rank_label(language: Language, row: BoardRow, game: GameView) -> Html:
 
 
 def _hints(language: Language, hints: int, game: GameView) -> Html:
-    """State the cost of a player's hints, or their number if the mode does not rank by points."""
+    """Describe the point cost of a player's hints, or the hint count if the mode does not rank by points."""
     if game.mode.spec.ranks_by_points:
         return language.say("board-hints", cost=hints * HINT_COST)
     return language.say("board-hinted", hints=hints)

@@ -1,4 +1,4 @@
-"""Buttons that run a command or open a link. Pressing one grants nothing that typing the command would not."""
+"""Buttons that run a command or open a link. Pressing one has the same permissions as typing its command."""
 
 from __future__ import annotations
 

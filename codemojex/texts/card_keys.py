@@ -1,4 +1,4 @@
-"""The buttons under a game's card. A button is shown only while it can do what it says."""
+"""The buttons under a game's card. A button is shown only while its action is available."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def _group_rows(language: Language, view: CardView) -> Rows:
 
 
 def _player_rows(language: Language, view: CardView) -> Rows:
-    """Return a player's emoji keys, and under them Last guess, Hint and More."""
+    """Return a player's emoji keys, followed by a row with the "Last guess", "Hint" and "More" buttons."""
     game, pinned = view.game, [pin for pin in view.pins if pin]
     full = len(view.draft) + len(pinned) >= game.places
     markup = key_rows(
@@ -61,7 +61,7 @@ def _player_rows(language: Language, view: CardView) -> Rows:
 
 
 def _menu_rows(language: Language, view: CardView) -> Rows:
-    """Return the menu that More shows in place of the keys. It disappears with them when the game ends."""
+    """Return the menu that the "More" button shows in place of the keys. It is removed when the game ends."""
     say, solo = language.say, view.kind is RoomKind.PRIVATE
     choices = [(say("guide-skip"), "/skip")] if view.learning else []
     if view.kind is RoomKind.DAILY:

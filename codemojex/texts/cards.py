@@ -28,7 +28,7 @@ from codemojex.texts.tutorial import tip
 PAGE_SIZE = 12
 """The number of guesses on a group's card, unless more results are being delivered."""
 MAX_FEED = 50
-"""The number of guesses that always fit, however long the players' names are."""
+"""The number of guesses that always fit in one message, however long the players' names are."""
 
 _MAX_ROWS = 30
 _BAR_CELLS = 5
@@ -53,9 +53,9 @@ class CardTexts(TextsMixin):
         """Render a card within the limits of one message.
 
         Args:
-            now: aware UTC, for the clock.
+            now: the current time in aware UTC, used to show the time left.
             sees_all: the bot receives every message in this group, so plain emojis count as a guess.
-            screen_reader: a screen reader reads it from the top, so the newest result comes first.
+            screen_reader: put the newest result first, because a screen reader reads from the top.
         """
         language = self._language
         if view.shared:
@@ -69,11 +69,11 @@ class CardTexts(TextsMixin):
         return CardMessage(text, keys(language, view))
 
     def guess_results(self, guesses: Sequence[FeedLine], game: GameView) -> Html:
-        """Render results as they appear on a group's board, for a reply while the board is out of sight."""
+        """Render results as they appear on a group's board, for a reply when the board has scrolled off screen."""
         return rows(*(_line_with_name(self._language, each, game) for each in guesses))
 
     def board_moved(self) -> Html:
-        """Return the text that is left in a board's old message."""
+        """Return the text that replaces a board's old message after the board is moved."""
         return self._language.say("board-moved")
 
 
@@ -163,7 +163,7 @@ def _fingerprint(language: Language, game: GameView) -> Html:
 
 
 def _next_guess(language: Language, view: CardView) -> Html:
-    """Return the tip, if there is one, and the draft."""
+    """Render the tutorial tip, if any, and the draft of the next guess."""
     if not view.playing:
         return Html("")
     advice = tip(language, view)
@@ -172,7 +172,7 @@ def _next_guess(language: Language, view: CardView) -> Html:
 
 
 def line(language: Language, guess: FeedLine, game: GameView) -> Html:
-    """Return one guess with its result. The line contains no entities, of which a message may have only 100."""
+    """Return one guess with its result. The line uses no formatting entities, as Telegram allows only 100."""
     result = _result(language, guess)
     return Html(f"{guess.symbols} {result}" if result else guess.symbols)
 
@@ -195,7 +195,7 @@ def _is_correct(guess: FeedLine) -> bool:
 
 
 def _explanation(language: Language, view: CardView) -> list[Html]:
-    """Put the newest result into words, unless its line says enough. Marks are explained only to new players."""
+    """Explain the newest result in words, unless it is self-explanatory. Marks are explained only to new players."""
     if not view.guesses:
         return []
     *earlier, newest = view.guesses
@@ -220,7 +220,7 @@ def _explanation(language: Language, view: CardView) -> list[Html]:
 
 
 def _rivals(language: Language, view: CardView) -> Html:
-    """Return the standings in a room of friends, once another player has guessed."""
+    """Return the standings in a friends' room, once another player has guessed."""
     others = any(row.player_id != view.player_id for row in view.players)
     return rows(*_standings(language, view)) if others else Html("")
 
@@ -235,7 +235,7 @@ def _standing(language: Language, row: BoardRow, game: GameView) -> Html:
 
 
 def list_name(language: Language, name: str | None, player_id: int) -> Html:
-    """Shorten a name for a list, so that no part of it becomes a link."""
+    """Shorten a name for a list, and prevent Telegram from turning any part of it into a link."""
     if name is None or looks_blank(name):
         return language.name(None, player_id)
     return short_name(name)
@@ -247,7 +247,7 @@ def _group_card(language: Language, view: CardView, now: datetime, sees_all: boo
     header = [_header(language, view, now)]
     if game.open and not view.guesses:
         header.append(Html(f"{say('new-title', places=game.places)} {say('live-each', game.guess_limit)}"))
-    if game.open:  # someone may join at any time
+    if game.open:  # always show the legend, because a new player may join at any time
         header.append(_legend(language, game))
     if not game.open or not view.guesses:
         header.append(_fingerprint(language, game))

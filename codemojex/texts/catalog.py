@@ -19,7 +19,7 @@ _CACHED_TEMPLATES = 8_192
 # A placeholder is a variable's name between two private-use characters.
 _OPEN, _CLOSE = "\ue000", "\ue001"
 _PLACEHOLDER = re.compile(f"{_OPEN}(.+?){_CLOSE}")
-# Also matches bracketed words in ordinary text, which costs a few cache entries and nothing else.
+# Also matches bracketed words in ordinary text, which only costs a few extra cache entries.
 _VARIANT_KEY = re.compile(r"\[\s*([a-zA-Z][\w-]*)\s*\]")
 
 _Argument = str | float | date | None

@@ -16,13 +16,13 @@ _HEADLINES = {Outcome.WON: "duel-won", Outcome.LOST: "duel-lost", Outcome.DRAWN:
 
 
 class ChallengeTexts(TextsMixin):
-    """A rivalry from the first challenge to each rematch.
+    """Messages about challenges, duel results and rematches.
 
-    The ``id`` and ``name`` in a notice's data are those of the reader's rival.
+    The ``id`` and ``name`` in a notice's data identify the reader's rival.
     """
 
     def challenged(self, challenge: Challenge) -> Html:
-        """Introduce the friend's code that the reader has started."""
+        """Announce that the reader has started a friend's challenge, and show the result to beat."""
         name = self._language.name(challenge.name, challenge.player_id)
         return rows(self._say("challenge-begins", name=name), self._to_beat(challenge.result))
 
@@ -31,11 +31,11 @@ class ChallengeTexts(TextsMixin):
         return self._say("challenge-waits")
 
     def start_challenge_button(self, command: str) -> dict[str, Any]:
-        """Return the button that starts the challenge afterwards."""
+        """Return the button that starts a postponed challenge."""
         return menu([(self._say("challenge-again"), command)])
 
     def duel(self, data: Mapping[str, Any]) -> Html:
-        """Compare the two results. Notices written by 0.1.0 have neither hints nor a score."""
+        """Compare the two players' results. Notices written by 0.1.0 have neither hints nor a score."""
         mine, theirs, name = DuelResult(**data["mine"]), DuelResult(**data["theirs"]), self._rival(data)
         compared = rows(
             self._say(_HEADLINES[outcome(mine, theirs)], name=name),
@@ -45,7 +45,7 @@ class ChallengeTexts(TextsMixin):
         return blocks(compared, self._duel_score(name, DuelScore(**data["score"])) if "score" in data else "")
 
     def rematch_started(self, rivalry: Rivalry) -> Html:
-        """Explain that the reader goes first."""
+        """Explain that the reader plays first in the rematch."""
         return self._say("rematch-started", name=self._language.name(rivalry.name, rivalry.rival_id))
 
     def rematch_pending(self, rivalry: Rivalry) -> Html:
@@ -64,7 +64,7 @@ class ChallengeTexts(TextsMixin):
     def rematch_button(
         self, kind: str, data: Mapping[str, Any], game_id: int | None
     ) -> dict[str, Any] | None:
-        """Return the button below a ``duel`` or ``rematch`` notice; None if the rival has been forgotten since."""
+        """Return the button below a ``duel`` or ``rematch`` notice; None if the rival's data has been deleted."""
         if game_id is None or data["id"] < 0:
             return None
         return menu(

@@ -81,13 +81,13 @@ def review(language: Language, data: Mapping[str, Any]) -> Html:
 
 
 def skill_and_luck(guesses: Sequence[Mapping[str, Any]]) -> tuple[int | None, int]:
-    """Return the means over a review's guesses. Skill is None if only the opening guess was made."""
+    """Return the mean skill and luck of a review's guesses. Skill is None if only the opening guess was made."""
     skills = [guess["skill"] for guess in guesses if guess["skill"] is not None]
     return _mean(skills) if skills else None, _mean([guess["luck"] for guess in guesses])
 
 
 def lesson(language: Language, guesses: Sequence[Mapping[str, Any]]) -> Html:
-    """Return the most useful true statement about a game: a missed win, the weakest guess, or praise."""
+    """Return the main takeaway from a game: a missed win, the weakest guess, or praise."""
     numbered, last = list(enumerate(guesses, 1)), guesses[-1]
     for number, guess in numbered:
         if guess["before"] == 1 and not guess["cracked"]:

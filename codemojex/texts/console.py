@@ -60,7 +60,7 @@ class ConsoleTexts:
         return self._say("terminal-bye")
 
     def edited(self) -> str:
-        """Return the marker for an edited message."""
+        """Return the label that marks a message as edited."""
         return self._say("terminal-edited")
 
     # -- help --------------------------------------------------------------------------------------

@@ -13,7 +13,7 @@ from codemojex.texts.markup import Html
 
 _SQUARES = {Mark.DONE: "✅", Mark.LOST: "❌", Mark.MISSED: "⬜", Mark.FROZEN: "🧊", Mark.OPEN: "🔲"}
 _BLANK_DAY = (
-    "⬜"  # a future day, or one before the player's first; a narrower sign would misalign the columns
+    "⬜"  # a future day, or one before the player's first; a narrower symbol would misalign the columns
 )
 _FIRST_PUZZLE_DAY = date(2026, 1, 1)
 _SATURDAY = 5
@@ -39,7 +39,7 @@ class DailyTexts(TextsMixin):
         return self._say("in-daily")
 
     def daily_in_group(self, link: str) -> Html:
-        """Say that the daily is played in private, with a ``link`` to it."""
+        """Say that the daily is played in a private chat, with a ``link`` to it."""
         return self._say("daily-in-group", link=link)
 
     def daily_done_buttons(self, data: Mapping[str, Any]) -> dict[str, Any]:
@@ -120,7 +120,7 @@ def streak(language: Language, days: int, best: int) -> Html:
 
 
 def pending(language: Language, change: int | None) -> list[Html]:
-    """Return the line of `/stats` about the rating change of an unsettled daily, if there is one."""
+    """Return the `/stats` line that shows the pending rating change from an unsettled daily, if any."""
     return [language.say("daily-pending", change=f"{change:+}".replace("-", "−"))] if change else []
 
 

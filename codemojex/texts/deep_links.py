@@ -65,7 +65,7 @@ def challenge_in(payload: str) -> str | None:
 
 
 def has_code(payload: str) -> bool:
-    """Return whether a ``/start`` payload claims to carry the code of a room or a challenge."""
+    """Return whether a ``/start`` payload has the prefix of a room code or a challenge code."""
     return payload.startswith((_ROOM_PREFIX, _CHALLENGE_PREFIX))
 
 

@@ -17,7 +17,7 @@ from codemojex.texts.buttons import menu
 from codemojex.texts.language import Language, rows
 from codemojex.texts.markup import Html
 
-# These causes have a different headline when several people played.
+# These end reasons have a different headline when several people played.
 _MULTIPLAYER_REASONS = frozenset({EndReason.GAVE_UP, EndReason.OUT_OF_GUESSES})
 
 Button = tuple[str, str]
@@ -103,7 +103,7 @@ def buttons(language: Language, data: Mapping[str, Any], share: Sequence[Button]
     """Return the buttons under an ending: play again, change level, share and review.
 
     Args:
-        share: the Share button, which is left out if the reader has nothing to share.
+        share: the Share button. It is omitted if the reader has nothing to share.
     """
     say, kind = language.say, _kind(data)
     if kind is RoomKind.DAILY:

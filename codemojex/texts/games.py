@@ -22,7 +22,7 @@ class GameTexts(TextsMixin):
     """In-game messages other than results and boards."""
 
     def levels(self, options: GameOptions) -> Html:
-        """List the levels above the level chooser, and explain the mode in ``options``."""
+        """Return the level chooser's text: list the levels, and explain the mode in ``options``."""
         mode_help = self._say(f"new-{options.mode}")
         return blocks(self._say("levels"), options_.levels(self._language), mode_help)
 
@@ -48,7 +48,7 @@ class GameTexts(TextsMixin):
         return symbols.composer_line(self._language, known, pins or no_pins(keyboard.places))
 
     def toast(self, draft: Sequence[str], pins: Pins, *, copied: bool = False) -> str:
-        """Return the draft as the plain answer to a tap. If it was ``copied`` from a guess, say how to edit it."""
+        """Return the draft as a plain-text toast. If it was ``copied`` from a guess, say how to edit it."""
         slots = symbols.slots(draft, pins)
         return plain(self._say("composer-copied", slots=slots)) if copied else slots
 

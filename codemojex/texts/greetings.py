@@ -82,7 +82,7 @@ class GreetingTexts(TextsMixin):
         return rows(self._say("greet"), instructions)
 
     def help(self, tab: HelpTab = HelpTab.START, commands: Sequence[str] = ()) -> Html:
-        """Return a page of the help. ``commands`` are the names that the page of commands lists."""
+        """Return a page of the help. ``commands`` are the names to list on the commands page."""
         if tab is HelpTab.COMMANDS:
             listing = rows(
                 *(f"/{name} – {description}" for name, description in commands_in(self._language, commands))
@@ -94,7 +94,7 @@ class GreetingTexts(TextsMixin):
         """Return buttons for the other pages, for playing, and for trying what the page describes.
 
         Args:
-            playing: the reader has a game to return to, which may be the daily that Play would pause.
+            playing: the reader has a game to return to, so show Resume instead of Play, which would pause a daily.
         """
         tabs = [(self._say(f"help-tab-{tab}"), f"/help {tab}") for tab in HelpTab if tab is not shown]
         steps = [self._resume() if playing else self._step("new")]

@@ -87,7 +87,7 @@ def languages() -> list[str]:
 
 @cache
 def language(code: str) -> Language:
-    """Load a language from its folder, once. Missing messages fall back to English.
+    """Load a language from its folder and cache it. Missing messages fall back to English.
 
     Raises:
         CatalogError: one of its files is invalid.

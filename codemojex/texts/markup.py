@@ -13,7 +13,7 @@ from functools import lru_cache
 
 import regex
 
-# Below Telegram's own 4,096 code points and about 100 entities, counted on the markup, which is never
+# Telegram allows 4,096 code points and about 100 entities. These limits apply to the markup, which is never
 # shorter than the text that Telegram counts.
 MAX_CODE_POINTS = 3_500
 MAX_ENTITIES = 100
@@ -33,7 +33,7 @@ _DIRECTION_CLASSES = _BIDI_CONTROLS | {"R", "AL", "AN"}
 # Characters that look blank although they are not whitespace: Hangul fillers and the empty Braille cell.
 _LOOKS_BLANK = frozenset("\u115f\u1160\u2800\u3164\uffa0")
 
-# Every link that Telegram detects by itself contains one of these signs: /commands, @names, #tags, $TAGS, hosts,
+# Every link that Telegram detects by itself contains one of these characters: /commands, @names, #tags, $TAGS, hosts,
 # addresses and phone numbers. The slash in </a> does not start a command.
 _LINK_SIGNS = frozenset("/@#$.:+")
 _LINKS = regex.compile(r"(?:(?<!<)/|[@#$.:+])(?=\S)")
@@ -141,7 +141,7 @@ def _break_links(text: str) -> str:
 
 
 def _clusters(name: str) -> list[str]:
-    """Split ``name`` into grapheme clusters, ignoring the part that is too far in to be shown."""
+    """Split ``name`` into grapheme clusters, ignoring any text far beyond the display limit."""
     start = name[: 4 * _MAX_NAME_CODE_POINTS]
     return list(start) if start.isascii() else regex.findall(r"\X", start)
 

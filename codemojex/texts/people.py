@@ -20,7 +20,7 @@ from codemojex.texts.markup import Html, collapsed, fits
 
 _SEPARATOR = " · "
 _NO_POINTS = PointsBoard(())
-_BAR, _MAX_BAR_WIDTH = "█", 12  # so that a row fits a phone's narrowest screen
+_BAR, _MAX_BAR_WIDTH = "█", 12  # the width lets a row fit on a narrow phone screen
 
 
 class PeopleTexts(TextsMixin):
@@ -29,12 +29,12 @@ class PeopleTexts(TextsMixin):
     def stats(
         self, view: StatsView, level: Level | None = None, name: Html | None = None, *, bars: bool = True
     ) -> Html:
-        """Return a player's headline numbers, a chart of guesses, and their totals in a collapsed quote.
+        """Return a player's key statistics, a chart of guesses, and their totals in a collapsed quote.
 
         Args:
             level: the level to chart. The default is the one played most.
             name: the player's name, in a group.
-            bars: False gives a screen reader words instead of a chart.
+            bars: if False, describe the chart in words for a screen reader.
         """
         head = self._say("stats") if name is None else self._say("stats-of", name=name)
         streak = view.streak
@@ -163,7 +163,7 @@ class PeopleTexts(TextsMixin):
         return self._say("ranked", rating=rating)
 
     def ranked_buttons(self) -> dict[str, Any]:
-        """Return the two answers to `ranked`."""
+        """Return the yes and no buttons for the question in `ranked`."""
         return menu([(self._say("ranked-yes"), "/top shown")], [(self._say("ranked-no"), "/top hidden")])
 
     def _ranking(self, board: LeaderBoard | PointsBoard) -> list[Html]:
@@ -199,7 +199,7 @@ def _level_to_chart(view: StatsView, level: Level | None) -> LevelStats | None:
 
 
 def _guess_chart(language: Language, stats: LevelStats, *, bars: bool) -> Html:
-    """Chart how many guesses a level's codes took, as bars or in words."""
+    """Chart how many guesses the player needed per game at one level, as bars or in words."""
     level = stats.level
     about = language.say("level", name=options.name(language, level), places=level.places, size=level.size)
     head = language.say("stats-guesses-needed", level=about)

@@ -18,7 +18,7 @@ class PostTexts(TextsMixin):
     """The daily post that a group receives at its chosen hour."""
 
     def post(self, view: PostView) -> CardMessage:
-        """Render the post as one message, with a button for the puzzle while that is open."""
+        """Render the post as one message, with a button to play while the puzzle is open."""
         say, game, day = self._language.say, view.game, date.fromisoformat(view.day)
         finished = [each for each in view.entrants if each.guesses is not None]
         lines = [_row(self._language, each, game.guess_limit) for each in finished[:_MAX_NAMES]]

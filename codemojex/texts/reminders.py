@@ -56,10 +56,10 @@ class ReminderTexts(TextsMixin):
         return self._status(setting), menu(steps, [usual, zone], [self._stop_button()])
 
     def zone_menu(self, setting: Reminder, now: datetime, unknown: str = "") -> Menu:
-        """Ask for the player's time zone, with a button for each time that clocks around the world show.
+        """Ask for the player's time zone, with a button showing the local time at each popular UTC offset.
 
         Args:
-            unknown: a place that the player named and that has no known zone.
+            unknown: the place name that the player typed, if no time zone was found for it.
         """
         defaults = {offset(zone, now): zone for zone in reversed(self.likely_zones())}
         clocks = [
@@ -71,7 +71,7 @@ class ReminderTexts(TextsMixin):
         return blocks(head, self._say("zone-ask")), menu(*grid(clocks), [keep])
 
     def zone_confirmation(self, setting: Reminder, now: datetime) -> Menu:
-        """Confirm a time zone, and offer those that show the same time now but may differ in another season."""
+        """Confirm a time zone, and offer other zones that have the same offset now but may differ in another season."""
         others = [
             (zones.name(self._language, zone), f"/daily zone {zone}")
             for zone in self.likely_zones()

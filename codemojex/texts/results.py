@@ -20,7 +20,7 @@ _SEPARATOR = " · "
 
 
 def result(language: Language, data: Mapping[str, Any]) -> Html:
-    """Describe a scored guess: its feedback in words and as a picture, and the guesses that remain."""
+    """Describe a scored guess: its feedback in words and as a bar, and the guesses that remain."""
     shown = feedback(Mode(data["mode"]), data.get("total"), data.get("exact"), data.get("misplaced"))
     if shown.exact is not None:
         return _marks(language, data, shown.exact, shown.misplaced)

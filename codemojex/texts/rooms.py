@@ -49,7 +49,7 @@ class RoomTexts(TextsMixin):
     def lobby_buttons(
         self, link: str, members: Sequence[Member], awaits: int | None, *, owner: bool
     ) -> dict[str, Any]:
-        """Return Send, Start and Leave, and for the owner the buttons that manage the room."""
+        """Return the Send, Start and Leave buttons. The owner also gets the buttons that manage the room."""
         send = self._say("room-send"), share_url(self._say("room-invitation"), link)
         first, leave = [send, (self._say("room-start"), _START_COMMAND)], (self._say("room-leave"), "/leave")
         if not owner:
@@ -91,12 +91,12 @@ class RoomTexts(TextsMixin):
         return rows(*lines)
 
     def joined_buttons(self, *, playing: bool) -> dict[str, Any]:
-        """Return Leave, and Start unless a game is open."""
+        """Return the Leave button, plus the Start button unless a game is open."""
         start = [] if playing else [(self._say("room-start"), _START_COMMAND)]
         return menu([*start, (self._say("room-leave"), "/leave")])
 
     def leave_confirmation(self, room: Room | None) -> Html:
-        """Confirm that the reader has left ``room``, or with None say that they are in no room."""
+        """Confirm that the reader has left ``room``. If it is None, say that they are not in a room."""
         return self._say("left-none") if room is None else self._say("left", code=room.code or room.title)
 
     def room_dormant(self, room: Room) -> Html:
@@ -110,14 +110,14 @@ class RoomTexts(TextsMixin):
     def member_joined(
         self, name: str | None, player_id: int, here: int = 0, awaits: int | None = None
     ) -> Html:
-        """Announce a new member; the room now has ``here`` of the ``awaits`` members that start a game."""
+        """Announce a new member. ``here`` is the member count, and ``awaits`` is the count at which a game starts."""
         text = self._say("member-joined", name=self._language.name(name, player_id))
         if awaits is None or here >= awaits:
             return text
         return Html(f"{text} {self._say('member-joined-of', here=here, awaits=awaits)}")
 
     def member_joined_button(self, awaits: int | None) -> dict[str, Any] | None:
-        """Return Start, unless the game starts automatically."""
+        """Return the Start button, unless the game starts automatically."""
         return menu([(self._say("room-start"), _START_COMMAND)]) if awaits is None else None
 
     def member_left(self, name: str | None, player_id: int) -> Html:
@@ -137,6 +137,6 @@ def _other_members(language: Language, others: Sequence[Member]) -> Html:
 
 
 def _list_names(language: Language, names: Sequence[Html]) -> Html:
-    """List the first names, and count the rest."""
+    """List up to `_MAX_NAMES` names, followed by a count of the rest."""
     shown, more = Html(", ".join(names[:_MAX_NAMES])), len(names) - _MAX_NAMES
     return language.say("joined-more", more, names=shown) if more > 0 else shown

@@ -95,7 +95,7 @@ class SettingTexts(TextsMixin):
 
 
 def _value_label(language: Language, name: str, word: str) -> Html:
-    """Return the label for a setting's value. Numbers share one message; a value with no message is shown as is."""
+    """Return the label for a setting's value. Numeric values share a message; unknown values are shown as is."""
     if name in ("level", "theme"):
         return as_html(options.name(language, word))
     if name == "language" and word in languages():

@@ -25,10 +25,10 @@ class ShareFormat(StrEnum):
 
 
 class SharingTexts(DailyTexts):
-    """Shared results and inline offers."""
+    """Shared results and answers to inline queries."""
 
     def share_buttons(self, game: int | str | None) -> list[Button]:
-        """Return a row with the Share button for a game id or the day of a daily; None shares the latest result."""
+        """Return a row with the Share button for a game id or a daily's date; None shares the latest result."""
         return [(self._say("share-button"), "/share" if game is None else f"/share {game}")]
 
     def shared(self, card: Scorecard, *, words: bool = False, challenge: bool = False) -> Html:

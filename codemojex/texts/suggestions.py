@@ -24,7 +24,7 @@ from codemojex.texts.language import TextsMixin, language, languages
 from codemojex.texts.markup import Html, as_html, plain
 
 _PLAIN_COMMAND = regex.compile(r"/[a-z]+(?: (?:[\p{L}\p{N}\p{So}\ufe0f?_-]+|[0-9]+:[0-9]+))*")
-_SYNONYM_SIMILARITY = 0.8  # among so many synonyms, a loose match is often a coincidence
+_SYNONYM_SIMILARITY = 0.8  # strict, because with so many synonyms a loose match is often a coincidence
 
 Suggestion = tuple[Html, dict[str, Any]]
 """A question, and the ``reply_markup`` with the button that accepts it."""
@@ -34,7 +34,7 @@ class SuggestionTexts(TextsMixin):
     """Suggestions for input that the bot almost understood."""
 
     def suggest_command(self, text: str, commands: Sequence[str]) -> Suggestion | None:
-        """Suggest one of ``commands`` for a mistyped command, or for a message that only names one."""
+        """Suggest one of ``commands`` for a mistyped command, or for a command name without the slash."""
         known, names = _command_words(tuple(commands)), {name: name for name in commands}
         if not text.startswith("/"):
             name = known.get(" ".join(normalize_name(text[:MAX_CALLBACK_BYTES]).strip(" .!?").split()))
@@ -55,7 +55,7 @@ class SuggestionTexts(TextsMixin):
             case BadOption(option=wrong):
                 fixes = {wrong.lower(): options.closest_name(wrong)}
             case UnknownArgument(argument=wrong, known=known) | NotASetting(word=wrong, known=known):
-                # Either side may be a phrase, such as "remind 20:00". Numbers are never corrected.
+                # Typed and known arguments may be phrases, such as "remind 20:00". Numbers are never corrected.
                 words = {word: word for phrase in known for word in phrase.split() if word.isalpha()}
                 fixes = {word: closest(word, words) for word in wrong.lower().split()}
             case _:

@@ -11,11 +11,11 @@ from codemojex.texts.language import Language, language, languages
 from codemojex.texts.markup import plain
 
 _MINUTES_PER_DAY = 24 * 60
-_MAX_TIME_WORDS = 5  # words, as in "8 : 30 p. m."
+_MAX_TIME_WORDS = 5  # as in "8 : 30 p. m."
 
 
 class _DayPart(NamedTuple):
-    """A part of the day: the hour that it stands for alone, and the hour in its middle."""
+    """A part of the day, such as "evening": its default hour, and its middle hour, used to choose a.m. or p.m."""
 
     default: int
     middle: int
@@ -45,7 +45,7 @@ def spelling(lang: Language, keyword: str) -> str:
 
 
 def read_time(words: Sequence[str]) -> tuple[int, Sequence[str]] | None:
-    """Return the minute of the day that `keywords` begin with, and the remaining words; None without a time."""
+    """Parse a time at the start of a `keywords` result. Return the minute of the day and the other words, or None."""
     for length in range(min(len(words), _MAX_TIME_WORDS), 0, -1):
         if (minute := _minute(words[:length])) is not None:
             return minute, words[length:]

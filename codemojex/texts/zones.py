@@ -1,4 +1,4 @@
-"""The names of time zones in each language, and the zone that a typed place stands for."""
+"""The names of time zones in each language, and the lookup of a time zone by place name."""
 
 from __future__ import annotations
 

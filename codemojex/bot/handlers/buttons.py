@@ -14,7 +14,7 @@ _EDITS: Mapping[Key, DraftKey] = {Key.DELETE: "del", Key.CLEAR: "clear", Key.LAS
 
 
 def handle_tap(turn: Turn) -> None:
-    """Edit or submit the player's draft, give a hint or turn a page. The data may be forged."""
+    """Edit or submit the player's draft, give a hint or turn a page. The callback data may be forged."""
     query = turn.update.callback_query
     tap = None if query is None or query.message is None else read_tap(query.data)
     if tap is None:

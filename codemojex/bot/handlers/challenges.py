@@ -21,7 +21,7 @@ def accept_challenge(turn: Turn, code: str) -> None:
 
 @command("rematch", aliases=["rivals"], menu=Menu.HIDDEN, in_groups=only_in_private)
 def rematch(turn: Turn) -> None:
-    """Continue the rivalry of the given game. Without a game, list the player's rivals."""
+    """Start a rematch against the opponent in the given game. Without a game id, list the player's rivals."""
     match turn.args:
         case []:
             rivals = records.rivals(turn.ctx)
@@ -33,7 +33,7 @@ def rematch(turn: Turn) -> None:
 
 
 def _reply(turn: Turn, result: Accepted | RematchStarted | RematchPending | StillPlaying, retry: str) -> None:
-    """Say what happened. ``retry`` is the command to offer if another game must be finished first."""
+    """Reply with the result. ``retry`` is the command to offer if another game must be finished first."""
     texts = turn.texts
     if not isinstance(result, RematchPending) and result.left_room is not None:
         turn.reply(texts.leave_confirmation(result.left_room))

@@ -36,12 +36,12 @@ def handle_membership(turn: Turn) -> None:
 
 
 def handle_write_access(turn: Turn) -> None:
-    """Record that a Mini App user lets the bot message them, although they have not started it."""
+    """Record that a Mini App user has allowed the bot to message them, without sending ``/start``."""
     chats.allow_messages(turn.ctx)
 
 
 def handle_migration(turn: Turn) -> None:
-    """Follow a group that became a supergroup. Both chats report it, in either order."""
+    """Migrate a group that became a supergroup. The old and the new chat both report this, in either order."""
     message = turn.message
     if message.migrate_to_chat_id is not None:
         chats.migrate(turn.ctx, message.chat_id, message.migrate_to_chat_id)
@@ -50,7 +50,7 @@ def handle_migration(turn: Turn) -> None:
 
 
 def delete_pin_notice(turn: Turn) -> None:
-    """Delete Telegram's note that the bot pinned a message; the pin itself is visible."""
+    """Delete the service message that Telegram posts when the bot pins a message; the pin is visible anyway."""
     message = turn.message
     if message.from_user is not None and message.from_user.id == turn.bot.id:
         turn.answer(MessageDeletion(message.chat_id, message.message_id))

@@ -22,7 +22,7 @@ def ask_coach(turn: Turn) -> None:
         case [number] if number.isascii() and number.isdigit() and len(number) < 19:
             result = coach.review(turn.ctx, int(number))
         case [] if turn.pressed is not None and turn.pressed_message is None:
-            # The button under a finished game, even if another has started.
+            # The button under a finished game asks for its review, even if another game has started.
             result = coach.review(turn.ctx)
         case [] | ["yes"]:
             result = coach.ask(turn.ctx, agreed=bool(turn.args), replaces=turn.pressed_message)
@@ -36,7 +36,7 @@ def ask_coach(turn: Turn) -> None:
 
 
 def _acknowledge(turn: Turn, asked: Asked) -> None:
-    """Say where the answer will arrive. A command typed in private needs nothing, as the answer follows."""
+    """Say where the answer will arrive. A command typed in private is not acknowledged, as the answer follows."""
     texts = turn.texts
     text = texts.coach_thinking() if turn.private else texts.coach_in_private(reachable=asked.reachable)
     if turn.pressed is not None:

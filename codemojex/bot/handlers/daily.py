@@ -12,7 +12,7 @@ from codemojex.texts.deep_links import daily_link
 
 
 def _link_to_private(turn: Turn) -> None:
-    """Link to the daily, which is played in private. The button of a daily post also enters the player on it."""
+    """Link to the daily, which is played in private. A tap on a daily post also adds the player to that post."""
     link = daily_link(turn.bot)
     if turn.pressed is None:
         turn.reply(turn.texts.daily_in_group(link))

@@ -19,7 +19,7 @@ from codemojex.texts.buttons import menu
     admins=AdminLookup.ALWAYS,
 )
 def give_up(turn: Turn) -> None:
-    """End the game, or vote to. Buttons add ``yes``, ``no``, the id of the game, or ``yes`` and the id."""
+    """Give up, or vote to give up. Buttons pass ``yes``, ``no``, the game id, or ``yes`` and the game id."""
     confirmed, game_id = False, None
     match [] if turn.ctx.actor.person is None else turn.words:
         case ["no"]:

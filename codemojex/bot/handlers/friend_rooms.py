@@ -57,7 +57,7 @@ def join(turn: Turn) -> None:
 
 @command("leave", order=120, in_groups=only_in_private)
 def leave(turn: Turn) -> None:
-    """Leave the daily or the room of friends."""
+    """Leave the daily puzzle or the friends' room."""
     left = friend_rooms.leave(turn.ctx)
     if left.daily:
         turn.reply(turn.texts.daily_paused(), turn.texts.daily_paused_button())
@@ -68,7 +68,7 @@ def leave(turn: Turn) -> None:
 
 
 def enter(turn: Turn, code: str) -> None:
-    """Join a room, and say who is in it."""
+    """Join a room, and reply with its members."""
     joined = friend_rooms.join(turn.ctx, code)
     text = turn.texts.joined(joined.room, joined.others, playing=joined.playing)
     turn.reply(text, turn.texts.joined_buttons(playing=joined.playing))

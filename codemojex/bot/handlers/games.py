@@ -48,7 +48,7 @@ def new(turn: Turn) -> None:
     requested = read_options(words)
     if _CHOOSE in turn.args:
         options = games.preview(turn.ctx, requested)
-        # Only the chooser's own buttons carry options. Any other message with this button must stay.
+        # Only the chooser's own buttons carry options. Any other message with this button must not be overwritten.
         answer = turn.show if words else turn.reply
         answer(turn.texts.levels(options), _choices(turn.texts, options))
         return

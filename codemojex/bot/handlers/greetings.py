@@ -22,7 +22,7 @@ _HELP_PAGES = {tab.value: tab for tab in HelpTab} | {"modes": HelpTab.SCORE, "fr
 
 
 def _greet_group(turn: Turn) -> None:
-    """Introduce the bot. With an argument it was just added by a link, and has already done so."""
+    """Introduce the bot. An argument means that a link just added the bot, so it has already greeted the group."""
     if not turn.args:
         sees_all = bool(turn.bot.bot.can_read_all_group_messages) or chats.bot_sees_all(turn.ctx)
         turn.reply(

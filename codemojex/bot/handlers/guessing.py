@@ -36,7 +36,7 @@ def guess(turn: Turn) -> None:
 
 
 def private_text(turn: Turn) -> None:
-    """Handle text in private: a guess, a pasted link, a room code, or words."""
+    """Handle text in a private chat: a guess, a pasted link, a room code, or free text."""
     if turn.text.startswith("/"):
         _unknown_command(turn)
     elif looks_like_guess(turn.text):
@@ -48,7 +48,7 @@ def private_text(turn: Turn) -> None:
 
 
 def group_text(turn: Turn) -> None:
-    """Handle what is plainly a guess in a group, and replies to the bot. Ignore all other text."""
+    """Handle group messages that are clearly guesses or are replies to the bot. Ignore all other text."""
     if turn.text.startswith("/"):
         return
     text, replies = without_bot_mention(turn.message), is_reply_to_bot(turn.message)
@@ -63,7 +63,7 @@ def group_text(turn: Turn) -> None:
 
 
 def attachment(turn: Turn) -> None:
-    """Reply to a picture, sticker or voice message in private that only text is read."""
+    """Answer a picture, sticker or voice message in a private chat by saying that the bot reads only text."""
     if turn.message.media_group_id is None or turn.message.caption:  # once per album
         turn.reply(turn.texts.only_text())
 
@@ -83,7 +83,7 @@ def _unknown_command(turn: Turn) -> None:
 
 
 def _enter_room(turn: Turn) -> bool:
-    """Join the room whose code is the whole message, and return whether there is one."""
+    """If the whole message is the code of an existing room, join that room and return True."""
     code = pasted_code(turn.text)
     if code is None:
         return False

@@ -20,6 +20,6 @@ def pin(turn: Turn) -> None:
 
 @command("unpin", order=60, players_only=True)
 def unpin(turn: Turn) -> None:
-    """Free one position, or all of them."""
+    """Unpin one position, or all of them."""
     position = None if not turn.args or turn.words[0] == "all" else turn.args[0]
     turn.reply(turn.texts.unpinned(pins.unpin(turn.ctx, position)))

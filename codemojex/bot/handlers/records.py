@@ -84,6 +84,6 @@ def _read_level(turn: Turn) -> Level | None:
 
 
 def _name(turn: Turn) -> Html | None:
-    """Return the sender's name in a group, where others need to know whose numbers these are."""
+    """Return the sender's name in a group, where it shows whose statistics these are; None in a private chat."""
     user = turn.message.from_user
     return None if turn.private or user is None else turn.texts.name(user.full_name, user.id)

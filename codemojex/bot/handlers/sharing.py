@@ -60,7 +60,7 @@ def _show(turn: Turn, shared: Shared, requested: ShareFormat | None) -> None:
     markup = texts.share_menu(card, summary(words=share_format is ShareFormat.WORDS), link, share_format)
     if share_format is ShareFormat.PICTURE:
         turn.send_picture({"text": text, "card": texts.picture(card), "markup": markup})
-    elif requested is None:  # a button without a format is under a message that must stay
+    elif requested is None:  # a button without a format is under a message that must not be overwritten
         turn.reply(text, markup)
     else:
         turn.show(text, markup)

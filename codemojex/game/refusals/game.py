@@ -33,7 +33,7 @@ class GameRunning(GameRefused):
 
 
 class NoSuchChallenge(GameRefused):
-    """No challenge has this code, or its sender has been forgotten.
+    """No challenge has this code, or its sender's data has been deleted.
 
     Attributes:
         code: the challenge code as typed.
@@ -47,7 +47,7 @@ class NoSuchChallenge(GameRefused):
 
 
 class NotRegistered(GameRefused):
-    """The person is not a stored player, usually because they were forgotten, and the request starts no game."""
+    """The person is not a stored player, usually after deleting their data, and the request starts no game."""
 
     reason = "forgotten"
 
@@ -71,13 +71,13 @@ class NothingToGiveUp(GameRefused):
 
 
 class NotYoursToGiveUp(GameRefused):
-    """Only players who have guessed may vote to give up. Before the first guess, only the game's opener may."""
+    """Only players who have guessed may vote to give up. Before the first guess, only the game's creator may."""
 
     reason = "not_yours_to_give_up"
 
 
 class CannotGiveUpDaily(GameRefused):
-    """The daily puzzle cannot be given up; it ends with its day."""
+    """The daily puzzle cannot be given up; it ends at midnight."""
 
     reason = "daily_not_given_up"
 
@@ -186,7 +186,7 @@ class PinTaken(GameRefused):
     """The symbol is already pinned to another position.
 
     Attributes:
-        position: the position that it is pinned to, from 1.
+        position: the position that it is pinned to (1-based).
     """
 
     reason = "pin_taken"
@@ -329,10 +329,10 @@ class RoomNotYours(GameRefused):
 
 
 class NotASetting(GameRefused):
-    """The words after ``/settings`` name no setting, or no value of it.
+    """The words after ``/settings`` are not a known setting, or not a valid value for the setting.
 
     Attributes:
-        word: the unknown word, shortened; typed by the player, so escape it.
+        word: the unknown word, truncated. It is player input, so escape it.
         known: the words that are valid in its place.
     """
 
@@ -369,7 +369,7 @@ class UnderMaintenance(GameRefused):
 
 
 class HintOutOfOrder(GameRefused):
-    """A hint was requested by a number that skips an earlier hint."""
+    """The requested hint number skips a hint that the player has not taken yet."""
 
     reason = "hint_out_of_order"
 

@@ -79,7 +79,7 @@ class Unknown(GuessRefused):
     """The guess contains symbols that are not on the keyboard.
 
     Attributes:
-        found: one or more pairs of a position, from 1, and the truncated symbol at that position, in order.
+        found: one or more pairs of a 1-based position and the truncated symbol at that position, in order.
     """
 
     reason = "unknown"
@@ -90,7 +90,7 @@ class Unknown(GuessRefused):
 
     @property
     def position(self) -> int:
-        """The position of the first unknown symbol, from 1."""
+        """The 1-based position of the first unknown symbol."""
         return self.found[0][0]
 
     @property
@@ -103,8 +103,8 @@ class Repeated(GuessRefused):
     """A symbol appears twice in the guess.
 
     Attributes:
-        position: the position of the repeat, from 1.
-        first: the position of the first occurrence, from 1.
+        position: the 1-based position of the repeat.
+        first: the 1-based position of the first occurrence.
     """
 
     reason = "repeated"
@@ -154,7 +154,7 @@ class AlreadyTried(GuessRefused):
     The score fields are None if the mode hides them, or if the earlier guess is not scored yet.
 
     Attributes:
-        number: the number of the earlier guess, from 1.
+        number: the 1-based number of the earlier guess.
         total: its points.
         exact, misplaced: its marks.
     """

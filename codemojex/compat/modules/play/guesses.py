@@ -1,4 +1,4 @@
-"""The import path ``codemojex.play.guesses``, whose `Guesses.submit` is awaited."""
+"""The import path ``codemojex.play.guesses``, in which `Guesses.submit` is a coroutine function."""
 
 from __future__ import annotations
 
