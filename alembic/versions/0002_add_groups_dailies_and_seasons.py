@@ -49,7 +49,7 @@ def _chats() -> None:
 
 
 def _rooms() -> None:
-    # SQLite cannot alter a column, so Alembic copies the table there, while `games` still references it.
+    # SQLite cannot alter a column, so Alembic recreates the table, even though `games` references it.
     with op.batch_alter_table("rooms") as rooms:
         rooms.alter_column("chat_id", existing_type=big, nullable=True)
         rooms.add_column(sa.Column("code", sa.String(12)))

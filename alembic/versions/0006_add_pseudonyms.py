@@ -1,4 +1,4 @@
-"""Add pseudonyms, so that a player who was forgotten during a multiplayer game resumes it on returning."""
+"""Add pseudonyms, so that a player who was forgotten during a multiplayer game can resume it if they return."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Add challenges, with which friends replay a finished game's code in games of their own."""
+"""Add challenges, which let friends play their own games with the secret code of a finished game."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Add settings columns for players and chats, the size at which a room starts, and the `schedules` table."""
+"""Add settings for players and chats, the member count that auto-starts a room's game, and the `schedules` table."""
 
 from __future__ import annotations
 

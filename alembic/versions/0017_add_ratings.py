@@ -1,6 +1,6 @@
 """Replace season points with ratings, computed from all finished games in chronological order.
 
-This migration calls the application's rating formula. With a copy, past and future games could be rated differently.
+This migration calls the application's rating formula. A copy of it could drift, and rate old games differently.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ down_revision = "0016"
 branch_labels = None
 depends_on = None
 
-_AT_ONCE = 500  # players
+_AT_ONCE = 500  # players per batch
 
 _CRACKED = """
 UPDATE finishes SET cracked = true WHERE (game_id, player_id) IN

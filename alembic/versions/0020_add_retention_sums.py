@@ -1,4 +1,4 @@
-"""Add the totals of deleted games, and the times from which the history is complete.
+"""Add the totals of deleted games, and the cutoff times before which retention may have deleted rows.
 
 Processes that use the previous revision keep working.
 """

@@ -1,7 +1,8 @@
 """Add points leaderboards, player totals, and the rating changes of deleted games.
 
-A database that comes from before 0017 keeps its leaderboards row for row. Version 0.1.0 dropped them, so for a
-database it migrated they are rebuilt from `finishes` and, for games it deleted, estimated from `sums`.
+A database upgraded from a revision before 0017 keeps its points leaderboards unchanged. Version 0.1.0 dropped those
+leaderboards, so if it migrated the database, they are rebuilt from `finishes`. Points from deleted games are estimated
+from `sums`.
 
 Running 0.1.0 processes keep working: the new column has a default, and the new rows are deleted with their player.
 """
@@ -137,5 +138,5 @@ def downgrade() -> None:
         op.drop_table(table)
     op.drop_index("ix_finishes_uncounted", "finishes")
     op.drop_column("finishes", "counted")
-    # Version 0.1.0 would refuse every plain /new of these players.
+    # Version 0.1.0 has no blind mode, and would reject every /new without arguments from these players.
     op.execute("UPDATE players SET mode = NULL WHERE mode = 'blind'")

@@ -28,7 +28,7 @@ def upgrade() -> None:
         sa.Column("player_id", sa.BigInteger(), nullable=False),
         sa.Column("crossed_out", sa.Text(), nullable=False),
         sa.Column("locked", sa.Text(), nullable=False),
-        # The rows cascade, so that processes that do not know this table can still delete games and players.
+        # Deletes cascade, so that older processes that are unaware of this table can still delete games and players.
         sa.ForeignKeyConstraint(["game_id"], ["games.id"], name="fk_notes_game_id_games", ondelete="CASCADE"),
         sa.ForeignKeyConstraint(
             ["player_id"], ["players.id"], name="fk_notes_player_id_players", ondelete="CASCADE"

@@ -17,7 +17,7 @@ _UNREADABLE = sa.text(
 
 
 def upgrade() -> None:
-    # The `db downgrade` of version 0.2.0 leaves these in place.
+    # The `db downgrade` of version 0.2.0 does not drop the new columns, so they may already exist.
     if "unreadable_by" in {each["name"] for each in sa.inspect(op.get_bind()).get_columns("notices")}:
         return
     op.add_column("alembic_version", sa.Column("latest_num", sa.String(32)))

@@ -1,7 +1,7 @@
-"""Check the consistency of a database snapshot, in full or for what has changed.
+"""Check the consistency of a database snapshot, either in full or incrementally.
 
 The report lists violations with example ids, and never contains a secret. Pending work, such as an unscored guess, is a
-violation only once it has taken far longer than the sweep needs.
+violation only if it has been pending far longer than the sweep would need to handle it.
 """
 
 from __future__ import annotations
@@ -179,7 +179,7 @@ def _configure_transaction(tx: Connection) -> None:
 
 
 def _count_unscored(tx: Connection, players_: Collection[int]) -> int:
-    """Return the number of unscored guesses of these players."""
+    """Return how many unscored guesses these players have."""
     query = select(func.count()).where(guesses.c.scored_at.is_(None), guesses.c.player_id.in_(players_))
     return tx.execute(query).scalar_one()
 

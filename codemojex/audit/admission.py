@@ -25,7 +25,7 @@ from codemojex.store.schema import (
 
 NOT_QUEUED = "not_queued_in_time"
 
-# The sweep always keeps the records of updates for longer than this.
+# Retention always keeps rows in `updates` for longer than this.
 _UPDATES_KEPT_SINCE = ago(timedelta(hours=24))
 
 

@@ -1,4 +1,4 @@
-"""Check pins, notes, hints and coaching. The database compares hints with the secret, so no secret is read."""
+"""Check pins, notes, hints and coaching. Hints are compared with the secret in SQL, so no secret is loaded."""
 
 from __future__ import annotations
 
@@ -70,7 +70,7 @@ def aid_checks() -> Iterator[Check]:
             )
         ),
     )
-    # Earlier releases left coached games unrated: their `moved` is null, which passes.
+    # Earlier releases left coached games unrated: their `moved` is null, so they pass this check.
     helped = exists().where(
         coachings.c.game_id == finishes.c.game_id,
         coachings.c.player_id == finishes.c.player_id,

@@ -1,4 +1,4 @@
-"""Audit checks: their definition, their query shapes, and the scope of an incremental audit.
+"""The `Check` class, helpers for building check queries, and the filters for incremental audits.
 
 An incremental audit keeps one timestamp, before which everything was consistent. A fixed window of days would skip
 rows that were never checked. Unique and foreign keys are checked too, because a restored database may lack them.
@@ -67,7 +67,7 @@ class Check:
 
 SINCE_DAY: BindParameter[str] = bindparam("since_day")
 SINCE_GUESS: BindParameter[str] = bindparam("since_guess")
-"""The first day whose puzzle is checked, and the id of the last guess before the checkpoint."""
+"""SINCE_DAY is the first day whose puzzle is checked. SINCE_GUESS is the last guess id before the checkpoint."""
 
 _FULL_AUDIT = {"since_day": "", "since_guess": ""}
 
@@ -130,7 +130,7 @@ def guesses_where(*conditions: ColumnElement[bool]) -> AnySelect:
 
 
 def guesses_of_games_where(*conditions: ColumnElement[bool]) -> AnySelect:
-    """Select the ids of guesses by conditions on them and on their games."""
+    """Select the ids of the matching guesses, joined to `games` so that conditions can use both tables."""
     return guesses_where(*conditions).join(games, games.c.id == guesses.c.game_id)
 
 
@@ -145,7 +145,7 @@ def notices_where(*conditions: ColumnElement[bool]) -> AnySelect:
 
 
 def is_day_retained(day: ColumnElement[Any]) -> ColumnElement[bool]:
-    """Return SQL that is true if retention has deleted no games of this day; see upkeep/queries/retention.py."""
+    """Return SQL that is true if retention has deleted no games from this day; see upkeep/queries/retention.py."""
     return ~exists().where(deployment.c.days_since > day)
 
 
@@ -221,7 +221,7 @@ _CHANGED_GAMES = union(
     .join(players, players.c.id == guesses.c.player_id)
     .where(players.c.id < LOWEST_CHAT, players.c.created_at >= _SINCE),
 )
-# If no daily has changed, "9" sorts after every date.
+# If no daily has changed, fall back to "9", which sorts after every date and so matches no day.
 _FIRST_DAY = (
     select(func.coalesce(func.min(rooms.c.day), "9"))
     .join(games, games.c.room_id == rooms.c.id)

@@ -82,7 +82,7 @@ def daily_checks() -> Iterator[Check]:
 
 
 def _tally_sum(expression: ColumnElement[int]) -> ColumnElement[int]:
-    """Return SQL that sums an expression over the tallies of a room's day."""
+    """Return SQL that sums an expression over the `tallies` rows for the outer query's daily room."""
     return (
         select(func.coalesce(func.sum(expression), 0)).where(tallies.c.day == rooms.c.day).scalar_subquery()
     )

@@ -1,4 +1,4 @@
-"""Check rooms, their members, days and streaks."""
+"""Check rooms and their members, rematches, pseudonyms, and how daily puzzles end."""
 
 from __future__ import annotations
 

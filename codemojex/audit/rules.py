@@ -1,4 +1,4 @@
-"""Checks that apply the game rules: scores, commitments, streaks, and guesses that fit their keyboard.
+"""Check scores, commitments, streaks and the symbols in each guess against the game rules.
 
 These checks read secrets, including those of open games. Only ids leave this module.
 """
@@ -93,7 +93,7 @@ def _guesses_of(tx: Connection, game_ids: Sequence[int]) -> Iterator[AnyRow]:
 
 
 def _invalid_streaks(tx: Connection, since: Mapping[str, Any] | None) -> list[str]:
-    """Return the ids of players who have a day whose streak does not follow from the previous one."""
+    """Return the ids of players whose streak on some day is inconsistent with their previous finished day."""
     wrong: dict[int, None] = {}
     previous: AnyRow | None = None
     after = (0, "")

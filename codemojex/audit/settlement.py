@@ -28,7 +28,8 @@ from codemojex.store.statements import in_list
 
 NOT_SCORED = "not_scored_in_time"
 
-# A lane's turn comes within moments. Recovery from a dead worker, by lease expiry or the sweep, takes under a minute.
+# Each player's lane is normally served within moments. Recovery from a dead worker, by lease expiry or the sweep,
+# takes under a minute.
 _STARVED_BEFORE = ago(timedelta(minutes=3))
 _RECENT_SINCE = ago(timedelta(minutes=1))
 

@@ -146,7 +146,7 @@ _SUMMED = {"rating": "moved", "games": "games", "wins": "wins"}
 
 
 def _from_sums(name: str) -> Any:
-    """Return SQL for the share of deleted games in a column of `seasons`."""
+    """Return SQL for the amount that deleted games contribute to a column of `seasons`."""
     same_row = sums.c.scope == seasons.c.scope, sums.c.player_id == seasons.c.player_id
     return select(func.coalesce(func.sum(sums.c[_SUMMED[name]]), 0)).where(*same_row).scalar_subquery()
 
@@ -157,7 +157,7 @@ def _group_scope() -> ColumnElement[Any]:
 
 
 def _without_a_season() -> AnySelect:
-    """Select the ids of players who have a result but no row on its leaderboard."""
+    """Select the ids of players who have a game result but no row on the leaderboard that should count it."""
 
     def on_board(scope: Any) -> ColumnElement[bool]:
         return exists().where(

@@ -17,7 +17,8 @@ def compute_reply(request: OpenQuestion, seed: str) -> NewNotice:
     """Compute the reply to a coach request. This can take several seconds.
 
     Args:
-        seed: makes help repeatable. A review depends only on the game, so the chat and the Mini App agree on it.
+        seed: the random seed for an in-game tip. A review is seeded from the guesses instead, so that the chat and
+            the Mini App show the same review.
     """
     question = request.question
     turns = [_to_turn(request, guess) for guess in request.guesses]

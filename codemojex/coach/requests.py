@@ -25,7 +25,7 @@ _POLL_INTERVAL_S = 5.0
 
 
 class CoachRequests:
-    """Enqueue coach requests when they are made, and periodically any that are still unanswered.
+    """Enqueues new coach requests at once, and periodically re-enqueues those that are still unanswered.
 
     Args:
         lanes: the lanes of the coach's queue, one per player.

@@ -1,7 +1,7 @@
 """The worker that answers coach requests.
 
-Counting possible codes can take seconds, so it has its own queue and thread and does not delay scoring. If a
-worker dies, another receives the job when its lease expires. Only the first answer written counts.
+Counting possible codes can take seconds, so the coach has its own queue and thread and does not delay scoring. If a
+worker dies, another receives the job when its lease expires. Only the first answer to be committed is used.
 """
 
 from __future__ import annotations
@@ -30,9 +30,9 @@ from emq import mint
 log = structlog.get_logger(__name__)
 
 
-_HEARTBEAT_MS = 5_000  # this queue is mostly empty
+_HEARTBEAT_MS = 5_000  # a long interval, because this queue is usually empty
 _OUTAGE_RETRY_MS = 5_000
-# A request that keeps crashing its worker gets an apology after this many attempts.
+# If a request keeps crashing its worker, the player gets an apology after this many attempts.
 _MAX_ATTEMPTS = 3
 
 

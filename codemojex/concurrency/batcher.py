@@ -23,7 +23,7 @@ class Batcher(Generic[T, R]):
         is_outage: returns whether an error affects all calls alike. After any other error, each call of the batch is
             retried separately, so that only the faulty one fails.
         interval_s: the minimum time between the starts of batches that are not full. Under load, it trades that much
-            latency for fewer and larger batches. A call after a quiet interval is served at once.
+            latency for fewer and larger batches. A call after an idle period is served at once.
     """
 
     def __init__(
@@ -49,7 +49,7 @@ class Batcher(Generic[T, R]):
     async def submit(self, item: T) -> R:
         """Add ``item`` to a batch and return its result.
 
-        An outage is raised to every caller in the batch, and any other error only to the caller that caused it.
+        An outage error propagates to every caller in the batch. Any other error reaches only the caller that caused it.
         """
         future: asyncio.Future[R] = asyncio.get_running_loop().create_future()
         self._waiting.append((item, future))

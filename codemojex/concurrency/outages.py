@@ -11,12 +11,13 @@ if TYPE_CHECKING:
 
 
 class OutageLog:
-    """A reusable context manager that suppresses ``errors`` and logs the 1st, 2nd, 4th, 8th … in a row.
+    """A reusable context manager that suppresses ``errors`` and logs only the 1st, 2nd, 4th … consecutive failure.
 
     A block that raises nothing resets the count. Any other exception propagates.
 
     Args:
-        message, event_key: the warning. Pass literals, because the log event reference is generated from them.
+        message, event_key: the text and key of the warning. Pass literals, because the documentation of log events is
+            generated from them.
         log: the caller's logger.
         errors: the exceptions to suppress. The warning has the exception's text in its ``error`` field.
         count_field: the name of the field that holds the number of consecutive failures.

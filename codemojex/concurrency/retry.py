@@ -25,10 +25,10 @@ def should_log(times: int) -> bool:
 class Retry:
     """Exponential backoff: the maximum delay doubles with each failure, and a success resets it.
 
-    Each delay is random, from half the maximum to the maximum, so that clients that failed together retry apart.
+    Each delay is a random 50-100% of the maximum, so that clients that failed together do not retry together.
 
     Args:
-        first_s, longest_s: the maximum of the first delay, and of any delay.
+        first_s, longest_s: the upper bound on the first delay, and the cap on all later delays.
         rng: returns a random number from 0 to 1.
 
     Attributes:

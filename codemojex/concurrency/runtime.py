@@ -30,13 +30,13 @@ def reduced_gc() -> Iterator[None]:
         yield
     finally:
         gc.set_threshold(*before)
-        # Equal thresholds mean a nested block. gc.get_freeze_count() would tell too, but it visits every object.
+        # Equal thresholds mean a nested block. gc.get_freeze_count() would also show that, but visits every object.
         if before != _THRESHOLDS:
             gc.unfreeze()
 
 
 def skip_final_collection() -> None:
-    """Exit without collecting the loaded modules, which takes a quarter of a short command's time.
+    """Skip garbage collection at interpreter exit, where it takes a quarter of a short command's run time.
 
     Objects in reference cycles are then not finalized, so the process must close its files and connections itself.
     """

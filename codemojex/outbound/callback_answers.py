@@ -30,7 +30,7 @@ _TIMEOUT_ARGS = ("connect_timeout", "read_timeout", "write_timeout", "pool_timeo
 class CallbackAnswers:
     """Answer button presses and inline queries concurrently.
 
-    Telegram does not rate limit answers. 200 at once sustain 1,300 a second at a round trip of 150 ms.
+    Telegram does not rate limit answers. With a 150 ms round trip, 200 concurrent requests sustain 1,300 per second.
 
     Attributes:
         sent, dropped, failed: counts of answers that were accepted, displaced by newer ones, or unsuccessful.
@@ -49,7 +49,7 @@ class CallbackAnswers:
         self._running: set[asyncio.Task[None]] = set()
 
     def answer(self, answers: Iterable[Answer]) -> None:
-        """Queue answers for sending. Never waits and never fails."""
+        """Queue answers for sending. Never blocks or raises."""
         self._waiting.extend(answers)
         excess = len(self._waiting) - self._max_waiting
         for _ in range(excess):

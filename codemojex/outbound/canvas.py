@@ -28,7 +28,7 @@ class Canvas:
         self._pen.rounded_rectangle(corners, radius * _SCALE, colour)
 
     def disc(self, x: float, y: float, radius: float, colour: str) -> None:
-        """Draw a disc around a point."""
+        """Draw a filled circle centred on (x, y)."""
         self._pen.circle((x * _SCALE, y * _SCALE), radius * _SCALE, colour)
 
     def polygon(self, points: Iterable[tuple[float, float]], colour: str) -> None:
@@ -36,11 +36,11 @@ class Canvas:
         self._pen.polygon([(x * _SCALE, y * _SCALE) for x, y in points], colour)
 
     def diamond(self, x: float, y: float, radius: float, colour: str) -> None:
-        """Draw a diamond around a point."""
+        """Draw a diamond centred on (x, y)."""
         self.polygon([(x, y - radius), (x + radius, y), (x, y + radius), (x - radius, y)], colour)
 
     def star(self, x: float, y: float, radius: float, colour: str) -> None:
-        """Draw a five-pointed star around a point."""
+        """Draw a five-pointed star centred on (x, y)."""
         spokes = [(radius / 2 if n % 2 else radius, n * math.pi / 5) for n in range(10)]
         self.polygon(
             [(x + distance * math.sin(angle), y - distance * math.cos(angle)) for distance, angle in spokes],

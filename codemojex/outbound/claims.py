@@ -5,7 +5,7 @@ never sent without a record. A notice in doubt is left alone while its sender ma
 There is no third attempt, whatever the outcome.
 
 A claim that raises may still have been committed. Its message was never sent, so the claim is remembered and undone
-before the chat's next one. Undoing a claim that was not committed changes nothing.
+before the chat's next claim. Undoing a claim that was not committed changes nothing.
 """
 
 from __future__ import annotations
@@ -71,7 +71,7 @@ class ClaimedMessage:
         wait_s: the seconds after which to check the chat again, if another sender has a message in flight or a card is
             in its cooldown. Otherwise None.
         send_by: the monotonic time after which the message must no longer be sent.
-        deferred: the priority of the most urgent message that was left for a turn of lower priority.
+        deferred: the priority of the most urgent message that was skipped because this turn has a higher priority.
     """
 
     message: Outgoing | None
@@ -124,7 +124,7 @@ class Outbox:
         await self._settle_batcher.submit((message, outcome))
 
     def settle_later(self, message: Outgoing, outcome: SendOutcome) -> None:
-        """Record an outcome before the chat's next claim, or in `close`. Never waits."""
+        """Record an outcome before the chat's next claim, or in `close`. Never blocks."""
         self._unsettled[message.chat_id] = message, outcome
 
     async def pending_chats(
@@ -145,7 +145,7 @@ class Outbox:
         """Write the notice that updates or moves a board.
 
         Args:
-            notice_id: a new id for the notice of a move. Repeating the call with it does not move the board twice.
+            notice_id: a new id for the notice that moves the board. Reuse it on a retry, so that the board moves once.
 
         Raises:
             StoreDown: the notice may or may not have been written.
@@ -207,7 +207,7 @@ class Outbox:
                 deadline, claimed_at = (late_send_by, marked_at) if selection.unclaimed else (send_by, now)
                 message = selection.message and _finalize(selection.message, selection.texts, claimed_at)
                 if message is not None:
-                    self.settle_later(message, NOT_STARTED)  # until `claim` returns it
+                    self.settle_later(message, NOT_STARTED)  # undoes the claim unless `claim` returns it
                 results[chat_id] = ClaimedMessage(
                     message, selection.more, selection.wait_s, deadline, deferred[chat_id]
                 )
@@ -262,8 +262,8 @@ def settle(tx: Connection, outcomes: Sequence[tuple[Outgoing, SendOutcome]], now
             arrived.append((message, outcome.message_id))
         else:
             others.append((message, outcome))
-    # Record failures first. They may wait for a transaction that is writing a refresh, and that transaction may need a
-    # guess that marking a delivery would lock. The other order could deadlock.
+    # Record failures first, to avoid a deadlock. Recording one may wait for a transaction that is writing a card
+    # refresh, and that transaction may need a guess row that recording a delivery would have locked.
     for message, outcome in sorted(others, key=_settle_order):
         _record_undelivered(tx, message, outcome, now, tz)
     _record_delivered(tx, arrived, now)

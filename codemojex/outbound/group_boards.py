@@ -1,4 +1,4 @@
-"""Decide how a group sees new results: on the board where it is, on the board moved down, or in a reply.
+"""Decide how to show new results in a group: edit the board, repost it at the end of the chat, or send a reply.
 
 A player who types a guess looks at the end of the chat, so the result must appear there. Moving the board takes its
 buttons away from other players and costs two of the chat's 20 messages a minute, so it is rate limited.
@@ -37,7 +37,7 @@ class GroupBoard:
     """A group's board at send time.
 
     Attributes:
-        ending: the message that announces the end of the game has yet to be sent.
+        ending: whether the message that announces the end of the game has yet to be sent.
     """
 
     tx: Connection
@@ -68,12 +68,12 @@ class GroupBoard:
         return self._board(pending) if self._is_enabled("quiet") else self._reply_or_edit(pending, unseen)
 
     def _new_board(self, pending: Sequence[Notice], requests: Sequence[Notice]) -> Outgoing:
-        """Return a board that has no message yet, in the thread of the latest request or guess."""
+        """Return the first message for a board that has none, in the thread of the latest request or guess."""
         typed = [notice for notice in pending if _is_typed(notice)]
         return self._board(pending, self._target_thread(requests or typed or pending))
 
     def _moves_for_ending(self, unseen: Sequence[Notice]) -> bool:
-        """Return whether the game's end is about to be announced while the board is out of sight."""
+        """Return whether the game's end is about to be announced while the board has scrolled out of view."""
         return self.ending and (bool(unseen) or self.view.out_of_sight)
 
     def _target_thread(self, causes: Sequence[Notice]) -> int:
@@ -98,11 +98,11 @@ class GroupBoard:
         return self._reply_or_edit(pending, unseen)
 
     def _is_visible_from(self, result: Notice) -> bool:
-        """Return whether the player who typed a guess has the board in sight."""
+        """Return whether the player who typed a guess can probably still see the board."""
         if self.view.out_of_sight or result.thread_id != self.card.topic:
             return False
         if self.chat.sees_all and self.card.topic >= 0:
-            return True  # `far` has counted every message
+            return True  # `out_of_sight` already accounts for every message
         # Only a supergroup numbers all its messages in sequence, including those that privacy mode hides.
         gap = (result.reply_to or 0) - (self.card.message_id or 0)
         return self.card.chat_id <= _FIRST_SUPERGROUP_ID and gap <= OUT_OF_SIGHT
@@ -118,7 +118,7 @@ class GroupBoard:
         return interval_s - abs(self.now - posted_at).total_seconds()  # the clock may have been set back
 
     def _reply_or_edit(self, pending: Sequence[Notice], unseen: Sequence[Notice]) -> Outgoing:
-        """Serve whichever has waited longer: the typed guesses, or the players who use the board's buttons."""
+        """Reply to the typed guesses, or edit the board first if a player who uses its buttons has waited longer."""
         others = [notice for notice in pending if notice not in unseen]
         if any(notice.priority == Priority.REPLY and notice.id < unseen[0].id for notice in others):
             request = next((notice for notice in others if cards.asks_to_repost(notice)), None)
@@ -161,7 +161,7 @@ class GroupBoard:
     def _housekeeping(self, *, new: bool, last: bool) -> Housekeeping:
         """Pin a game's first board until the game ends, and shrink a board that has moved.
 
-        The pinned message outlives a move, because each further pin would cost a message.
+        The original message stays pinned after a move, because each new pin counts against the chat's rate limit.
         """
         if not new and not last:
             return Housekeeping()
@@ -184,7 +184,7 @@ class GroupBoard:
         return Outgoing(self.card.chat_id, 0, ids, attempt, self.now, text, guess_ids=guesses_of(notices))
 
     def _guesses_to_delete(self, results: Sequence[Notice]) -> tuple[int, ...]:
-        """Return the guess messages to delete, if the group has chosen that."""
+        """Return the guess messages to delete, if the group has the `clean` setting on."""
         typed = (notice.reply_to for notice in results if _is_typed(notice) and self._is_enabled("clean"))
         return tuple(id for id in typed if id is not None)
 
@@ -193,7 +193,7 @@ class GroupBoard:
 
 
 def _is_typed(notice: Notice) -> bool:
-    """Return whether a notice is the result of a guess that has a message, unlike one made with buttons."""
+    """Return whether a notice is the result of a typed guess, as opposed to one composed with buttons."""
     return notice.card_id is None and notice.reply_to is not None and notice.reply_to > 0
 
 

@@ -27,7 +27,10 @@ from emq import mint
 log = structlog.get_logger(__name__)
 
 OLD_BOARD_KEPT_S = 300.0
-"""A reply to a deleted message arrives as a plain one, which privacy mode hides. Players need time to finish theirs."""
+"""How long an old board is kept, so that players can finish replying to it.
+
+A reply to a deleted message arrives as an ordinary message, which privacy mode hides from the bot.
+"""
 
 _MAX_ATTEMPTS = 4
 _RETRY_S = 5.0
@@ -37,7 +40,7 @@ _Call = Callable[..., Awaitable[object]]
 
 
 class Housekeeper:
-    """Makes the optional calls. Its methods never wait and never fail.
+    """Makes optional Bot API calls in the background. Its methods never block or raise.
 
     Args:
         timeout_s: the timeout of one call.
@@ -69,7 +72,7 @@ class Housekeeper:
         return True
 
     def follow(self, message: Outgoing, message_id: int) -> None:
-        """Start the housekeeping of a message that was just sent or edited."""
+        """Start the follow-up calls for a message that was just sent or edited."""
         housekeeping, chat_id, bot = message.housekeeping, message.chat_id, self._bot
         if housekeeping is None:
             return
@@ -96,7 +99,7 @@ class Housekeeper:
             self._start(self._update_board(chat_id, update), (kind, update.card_id))
 
     def in_flight(self) -> int:
-        """Return the number of unfinished calls, without those that are due later."""
+        """Return the number of unfinished calls, excluding those that are waiting to run later."""
         return len(self._tasks) - self._asleep
 
     async def close(self) -> None:
@@ -106,7 +109,7 @@ class Housekeeper:
         await asyncio.gather(*self._tasks, return_exceptions=True)
 
     def _start(self, work: Coroutine[Any, Any, None], key: Hashable | None = None) -> None:
-        """Start a task, in place of an unfinished one with the same ``key``."""
+        """Start a task, cancelling any unfinished task with the same ``key``."""
         task = asyncio.create_task(work, name="housekeeping")
         self._tasks.add(task)
         if key is not None:
@@ -151,7 +154,7 @@ class Housekeeper:
         """Make an idempotent call, and retry it after a temporary failure.
 
         Args:
-            counts_as_message: Telegram counts it as a message of the chat.
+            counts_as_message: whether Telegram counts the call against the chat's message rate limit.
         """
         for _ in range(_MAX_ATTEMPTS):
             if counts_as_message:
@@ -162,7 +165,7 @@ class Housekeeper:
             await self._sleep(retry_s)
 
     async def _attempt(self, name: str, chat_id: int, call: _Call) -> float | None:
-        """Make a call once. Return the seconds after which a retry may succeed, or None if there is no point."""
+        """Make a call once. Return the retry delay in seconds, or None if it succeeded or failed permanently."""
         try:
             async with asyncio.timeout(self._timeout_s):
                 await call(read_timeout=self._timeout_s)

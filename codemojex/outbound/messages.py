@@ -44,7 +44,7 @@ class Reaction:
 
 @dataclass(frozen=True, slots=True)
 class CatchUp:
-    """A later update of a board that lacks some results, or that could not move yet.
+    """A deferred update for a board that is missing some results or could not be moved yet.
 
     Attributes:
         move_to: the thread in which to send the board again; None to edit it.
@@ -91,7 +91,7 @@ class Outgoing(NamedTuple):
         document, picture: a file to send, with ``text`` as its caption.
         reaction: an optional reaction to add after delivery.
         housekeeping: the follow-up actions after delivery.
-        celebrates: it announces its reader's win, and is sent with a message effect.
+        celebrates: whether it announces the recipient's win, and is therefore sent with a confetti effect.
         silent: it is sent without a notification.
     """
 
@@ -122,7 +122,7 @@ class Outgoing(NamedTuple):
 
     @property
     def quoted(self) -> int | None:
-        """The message to reply to. Only a reply can enter a comment thread, so there it defaults to the post."""
+        """The message to reply to. In a comment thread, which accepts only replies, the default is its root post."""
         return self.reply_to or (-self.thread_id if self.thread_id < 0 else None)
 
     @property
@@ -185,7 +185,7 @@ class Unknown:
 
     @property
     def counts_as_send(self) -> bool:
-        """False if the response came from something like a captive portal, which passes nothing on."""
+        """False if the response came from something like a captive portal, which does not forward requests."""
         return self.silent or self.server_error
 
 
@@ -315,7 +315,7 @@ def _render(notice: Notice, texts: Texts, now: datetime) -> Outgoing:
 
 def _is_win(notice: Notice) -> bool:
     """Return whether a notice announces a win in a private chat. Telegram allows message effects only there."""
-    if notice.kind == kinds.ENDED.name:  # a daily's arrives at midnight, long after the win was celebrated
+    if notice.kind == kinds.ENDED.name:  # for a daily, this arrives at midnight, long after the win
         won = notice.data.get("you_won") and not notice.data.get("day")
     else:
         won = notice.kind == kinds.DAILY_DONE.name and notice.data.get("cracked")

@@ -1,6 +1,6 @@
 """Select a chat's next message, mark it as being sent, and report when to check the chat again.
 
-A chat's plain notices form one group, and each of its cards another. Groups do not wait for each other. A game's
+A chat's plain notices form one group, and each card forms another. These message groups are independent. A game's
 results are sent with its card.
 """
 
@@ -74,7 +74,7 @@ def message_groups(tx: Connection, chat_ids: Collection[int]) -> dict[int, list[
 
 
 def _group_by_card(pending: Sequence[PendingNotice]) -> list[MessageGroup]:
-    """Group a chat's pending notices by card, keeping the oldest of each group."""
+    """Group a chat's pending notices by card, keeping at most `MAX_GROUP_SIZE` of the oldest in each group."""
     groups: dict[int | None, MessageGroup] = {}
     for notice, card in pending:
         group = groups.setdefault(None if card is None else card.id, MessageGroup([], card))
@@ -98,11 +98,11 @@ def _read_groups(tx: Connection, chat_id: int) -> list[MessageGroup]:
 
 @dataclass(frozen=True, slots=True)
 class Timeouts:
-    """The delays that keep a chat's messages from being sent at once.
+    """The timeouts and cooldowns that can delay a chat's next message.
 
     Attributes:
         claim_timeout: the age at which a claim without an outcome expires.
-        budgets: how long a board is left alone after it was shown or moved.
+        budgets: provides the cooldowns that apply after a board is updated or moved.
     """
 
     claim_timeout: timedelta
@@ -222,7 +222,7 @@ class ChatSelection:
             self.more |= group.full or done < len(group.notices)
 
     def _address_to_board_thread(self, notice: Notice) -> Notice:
-        """Address the end of a group's game to the comment thread that its board is in, if any."""
+        """Send a group's game-over notice to the comment thread that contains the game's board, if there is one."""
         if (
             notice.kind != kinds.ENDED.name
             or notice.chat_id > 0
@@ -332,7 +332,7 @@ def render_requested(tx: Connection, selections: Sequence[ChatSelection], now: d
         requests = [each.requested for each in by_card.values() if each.requested is not None]
         claim_notices(tx, [notice for each in requests for notice in (*each.refreshes, *each.results)], now)
         shown = {each.card.id: each.card for each in requests}
-        # Claiming its notices is enough for a player's own card. Other cards also need their cooldown started.
+        # A player's own card has no cooldown. Other cards must be claimed as well, which starts their cooldown.
         with_cooldown = [card for card in shown.values() if card.kind is not CardKind.COMPOSER]
         claimed = cards.claim(tx, with_cooldown, now) if with_cooldown else {}
         if len(claimed) != len(with_cooldown):

@@ -1,8 +1,8 @@
 """Send pending notices, chat by chat, within Telegram's rate limits.
 
 The outbox is in the database; only chat ids are kept in memory. In its turn, a chat claims its next message, sends it
-and records the outcome. Chats take their turns concurrently, one at a time each, so a flood wait or a block in one
-delays no other. Several notifiers can share a database.
+and records the outcome. Different chats are served concurrently, with one message in flight per chat, so a flood wait
+or a block in one chat does not delay the others. Several notifiers can share a database.
 
     wake(chats) -> schedule: whose turn, and when -> sender: claim, send, settle -> schedule
 """
@@ -185,7 +185,7 @@ class Notifier:
         self._fatal: TokenRefused | None = None
 
     def wake(self, chat_ids: Iterable[int], priority: Priority = Priority.REPLY) -> None:
-        """Report that these chats have pending messages. Never waits; the database keeps what does not fit.
+        """Report that these chats have pending messages. Never blocks; chats that do not fit are polled later.
 
         ``priority`` only decides when the chat is checked. The stored priority decides when a message is sent.
         """
@@ -194,7 +194,7 @@ class Notifier:
         self._wakeup.set()
 
     def reread(self) -> None:
-        """Poll the database now for chats that were never woken. Never waits."""
+        """Poll the database now for chats that were never woken. Never blocks."""
         self._schedule.overflowed = True
         self._poll_at = float("-inf")
         self._wakeup.set()
@@ -243,7 +243,7 @@ class Notifier:
         self._poll_at = now + self._options.poll_interval_s
         # Skip recent notices. Their chats get a wake-up, which another notifier may have received.
         min_age_s = None if self._first_poll or self._schedule.overflowed else self._options.poll_interval_s
-        # Cleared before the read: a chat woken during it either fits or sets it again.
+        # Cleared before the read: a chat that is woken meanwhile either fits or sets the flag again.
         self._schedule.overflowed = False
         try:
             if self._first_poll and await self._outbox.any_in_doubt():
@@ -276,7 +276,7 @@ class Notifier:
             self._probe_task = task if self._telegram.active or self._database.active else None
 
     def _has_room(self, now: float) -> bool:
-        """Return whether a turn may start. None does during an outage; then one at a time tests for its end."""
+        """Return whether a send may start. During an outage, only one runs at a time, as a probe after each backoff."""
         if now < self._paused_until() or len(self._sends) >= self._options.parallel:
             return False
         return not (self._telegram.active or self._database.active) or self._probe_task not in self._sends

@@ -1,4 +1,4 @@
-"""Settings of the notifier."""
+"""Notifier configuration."""
 
 from __future__ import annotations
 
@@ -12,18 +12,18 @@ from codemojex.outbound.limits.rate_limits import Budgets
 
 @dataclass(frozen=True, slots=True)
 class NotifierOptions:
-    """How a notifier behaves.
+    """The limits and timeouts of a notifier.
 
     Attributes:
         budgets: the rate limits.
-        parallel: the maximum number of turns at once.
+        parallel: the maximum number of chats that are served concurrently.
         max_chats: the maximum number of chat ids in memory.
         send_timeout_s: the timeout of one send, from connecting to the response. It is well above the 8 s for which
             Telegram may hold a message to wait out a flood wait.
         claim_timeout_s: the age at which a claim without an outcome expires. The difference from ``send_timeout_s`` is
             the time in which a claimed message must be sent.
         poll_interval_s: the interval between database polls for chats whose wake-up was lost, as in a queue outage.
-        grace_s: how long messages in flight may take after `stop`. It also covers a held message.
+        grace_s: how long messages in flight may take after `stop`. It exceeds Telegram's 8 s hold.
         rng: returns a random number from 0 to 1, for backoff jitter.
         tz: DAILY_TZ, which decides the season of a game that ends because its group moved.
         app_links: set if cards should link to the Mini App.

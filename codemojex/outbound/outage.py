@@ -43,11 +43,11 @@ class Outage:
 
     @property
     def active(self) -> bool:
-        """True from the first failure or doubt to the next success."""
+        """True from the first failure or call to `doubt` until the next success."""
         return self._doubted or self._retry.failures > 0
 
     def doubt(self) -> None:
-        """Mark Telegram as possibly unavailable, so that the next send tests it immediately and alone."""
+        """Mark Telegram as possibly unavailable, so that the next send probes it before any other send starts."""
         self._doubted = True
 
     def failed(self, now: float, reason: str) -> None:

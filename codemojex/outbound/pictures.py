@@ -1,8 +1,9 @@
 """Draw a result as a picture to share.
 
 Each guess is a column that fills towards the top: green for symbols in the right spot, orange for those in the wrong
-spot. Both parts carry a count on the shape of their mark, so the picture can be read without colour vision. It has no
-words except the game's name, so it suits every language; the caption describes it. Drawing needs Pillow.
+spot. The green part shows its count in a circle and the orange part in a diamond, so the picture can be read without
+colour vision. It has no words except the game's name, so it suits every language; the caption describes it. Drawing
+needs Pillow.
 """
 
 from __future__ import annotations
@@ -37,7 +38,7 @@ class ResultCard:
         rows: the numbers of exact and misplaced symbols in each guess.
         places: the length of the code.
         limit: the number of guesses allowed; None for a group's game.
-        note: digits and signs for the top corner, such as the number of a daily.
+        note: a short label without words for the header, such as the number of a daily.
         skipped: the number of guesses before ``rows``.
     """
 
@@ -52,7 +53,7 @@ class ResultCard:
 
     @classmethod
     def read(cls, data: Mapping[str, Any]) -> ResultCard:
-        """Read the data of a notice, ignoring fields that a newer release has added."""
+        """Build a card from a notice's data, ignoring fields that a newer release has added."""
         known = {field.name: data[field.name] for field in fields(cls) if field.name in data}
         return cls(**{**known, "rows": tuple((exact, misplaced) for exact, misplaced, *_ in data["rows"])})
 
@@ -118,7 +119,7 @@ def _draw_header(canvas: Canvas, card: ResultCard) -> None:
     if card.limit is not None:
         canvas.text(end + 14, 296, f"/{card.limit}", 96, _SOFT)
         return
-    for shift, y, colour in ((140, 206, _SOFT), (76, 212, _WHITE)):  # two players
+    for shift, y, colour in ((140, 206, _SOFT), (76, 212, _WHITE)):  # a two-person icon
         canvas.disc(end + shift, y, 22, colour)
         canvas.box(end + shift - 38, y + 30, 76, 54, 26, colour)
 
@@ -151,7 +152,7 @@ def _draw_bulb(canvas: Canvas, x: float, y: float) -> None:
 
 
 def _draw_chart(canvas: Canvas, card: ResultCard) -> None:
-    """Draw a column for each guess, and an empty one for each guess that was left."""
+    """Draw a column for each guess, and an empty one for each unused guess."""
     columns = max(len(card.rows), min(card.limit or 6, _MAX_COLUMNS))
     gap, height = 12, _CHART_BOTTOM - _CHART_TOP
     width = (_WIDTH - 2 * _MARGIN + gap) / columns - gap

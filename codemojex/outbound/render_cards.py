@@ -44,7 +44,7 @@ def render(
 ) -> Outgoing | None:
     """Return the message that updates a player's own card or a daily post. `group_boards` handles a group's board.
 
-    It edits the card's message, unless that is out of sight or in another topic.
+    It edits the card's message, unless that message has scrolled out of view or is in another topic.
 
     Args:
         pending: refreshes of the card and at most 50 results, all with the same number of earlier sends.
@@ -85,7 +85,7 @@ def is_needed(tx: Connection, card: Card, pending: Sequence[Notice], view: CardV
 
 
 def page(pending: Sequence[Notice]) -> int:
-    """Return the page that a player turned to. A new result turns back to the first."""
+    """Return the page number that a player last requested. A new result resets it to 1."""
     if any(notice.card_id is None for notice in pending):
         return 1
     pages = [notice.data["page"] for notice in pending if "page" in notice.data]

@@ -31,7 +31,7 @@ class _Chat:
     retry: Retry
     not_before: float = -math.inf
     no_draft_before: float = -math.inf
-    keeps_place: bool = False  # it was held after waiting its turn, and so returns to the front of its lane
+    keeps_place: bool = False  # it was delayed during its turn, so it returns to the front of its lane
 
     def ready_at(self, priority: Priority = Priority.REPLY) -> float:
         # Other messages leave room in the budget for one reply.
@@ -44,7 +44,7 @@ class _Chat:
 
 @dataclass(slots=True)
 class ChatSchedule:
-    """Hands out turns to the chats that may be written to: by priority, then first come, first served.
+    """Decides which chat is served next: by priority, then first come, first served, within the rate limits.
 
     A chat waits with the priority of its most urgent message, and has one turn at a time.
 
@@ -78,7 +78,7 @@ class ChatSchedule:
     def wake(
         self, chat_ids: Iterable[int], priority: Priority = Priority.REPLY, not_before: float | None = None
     ) -> None:
-        """Queue chats that have pending messages. A chat that is already queued can only move up.
+        """Queue chats that have pending messages. A chat that is already queued never loses priority.
 
         Args:
             not_before: delays the turn of a chat that was idle.
@@ -101,7 +101,7 @@ class ChatSchedule:
         return len(self._queued) + len(self._busy)
 
     def next(self, now: float) -> int | None:
-        """Start the next turn, count its message and return its chat. Return None if no chat may be written to."""
+        """Start the next turn, charge one message to the budgets and return the chat id, or None if none is ready."""
         self._promote_due(now)
         for priority in _PRIORITIES:
             lane = self._lanes[priority]
@@ -124,7 +124,7 @@ class ChatSchedule:
         return self._busy[chat_id]
 
     def next_at(self) -> float | None:
-        """Return when `next` may have a chat again, or None if that takes a `wake` or a `done`."""
+        """Return the earliest time at which `next` may return a chat, or None if no chat is queued."""
         times = [self.overall.ready_at(priority) for priority, lane in self._lanes.items() if lane]
         if self._times:
             times.append(self._times[0][0])
@@ -145,7 +145,7 @@ class ChatSchedule:
         Args:
             spent: whether a request went to Telegram. If not, the budgets are refunded.
             more: whether the chat has more messages of the turn's priority.
-            recheck_at: when to check the chat again without a wake, if ever.
+            recheck_at: when to check the chat again without a wake-up, if at all.
             deferred: the priority of a less urgent message that is pending.
         """
         priority, chat = self._busy.pop(chat_id), self._chat(chat_id)
@@ -235,7 +235,7 @@ class ChatSchedule:
     def _promote_due(self, now: float) -> None:
         while self._times and self._times[0][0] <= now:
             at, chat_id = heapq.heappop(self._times)
-            if self._later.get(chat_id) == at:  # not brought forward meanwhile
+            if self._later.get(chat_id) == at:  # otherwise the chat was rescheduled and this entry is stale
                 self._queue(chat_id, self._queued[chat_id])
 
     def _prune(self, now: float) -> None:

@@ -4,8 +4,8 @@ Responses are classified into a few kinds. `Unknown` means that the message may 
 only once. Every error is `Unknown` unless no connection was established or Telegram refused the request with a 4xx
 status. After an `Unknown`, the sender probes Telegram until it answers, so that the one retry is not wasted.
 
-Texts use python-telegram-bot's requests and errors, but not its objects. Building a `Message` costs more than the
-request, and only its id is needed.
+Text messages use python-telegram-bot's HTTP layer and exceptions, but not its model classes. Building a `Message` costs
+more than the request, and only its id is needed.
 """
 
 from __future__ import annotations
@@ -83,7 +83,7 @@ async def request(
     """Send or edit a message, and return its message id.
 
     Args:
-        timeout_s: the timeout.
+        timeout_s: the request timeout in seconds.
         markup: False sends plain text, without formatting or links.
         uploads: the pictures that were already uploaded to Telegram.
 
@@ -250,7 +250,7 @@ async def _deliver(bot: Bot, message: Outgoing, timeout_s: float, uploads: Uploa
                     error=error.message,
                 )
                 message = message._replace(markup=remaining)
-            elif message.celebrates:  # the error for a rejected effect is undocumented, so retry after any
+            elif message.celebrates:  # the error for a rejected effect is undocumented, so retry without it
                 message = message._replace(celebrates=False)
             elif message.picture is not None and any(phrase in description for phrase in _NO_MEDIA):
                 message = message._replace(picture=None)
@@ -336,7 +336,7 @@ class SendResult:
             the message is None if a probe failed before the claim.
         more: whether the chat has more pending messages.
         wait_s: the seconds after which to check the chat again without a wake-up, if at all.
-        deferred: the priority of a message that is too low for this turn.
+        deferred: the priority of a pending message that was not urgent enough for this turn.
     """
 
     message: Outgoing | None
@@ -406,7 +406,7 @@ class MessageSender:
         return SendResult(message, outcome, claimed.more, claimed.wait_s, claimed.deferred)
 
     async def _probe(self, chat_id: int) -> Unsent | None:
-        """After a failure, check that Telegram answers again: at all, and then for this chat."""
+        """After a failure, check that Telegram is reachable again, and then that requests for this chat work."""
         if self._telegram.active:
             if (failure := await self._check_reachable()) is not None:
                 return failure
@@ -425,7 +425,7 @@ class MessageSender:
         self, message: Outgoing, priority: Priority, send_by: float, *, probed: bool
     ) -> NotArrived | None:
         """Take the steps between the claim and the request. Return an outcome if the request must not be made."""
-        # The first attempt may have been another process's, so this one may not know of the outage.
+        # Another process may have made the first attempt, so this process may be unaware of the outage.
         if message.attempt > 1 and not probed and (failure := await self._check_reachable()) is not None:
             return failure
         # Requested after the claim, so that processes with the same backlog waste no permits.
@@ -449,7 +449,7 @@ class MessageSender:
         return outcome
 
     async def _settle(self, message: Outgoing, outcome: SendOutcome) -> None:
-        """Record the outcome, however long the database takes: only this process knows it."""
+        """Record the outcome, retrying until the database is available, because only this process knows the outcome."""
         try:
             while not await self._try_to_settle(message, outcome):
                 await self._clock.wait(asyncio.Event(), self._database.retry_at - self._clock.monotonic())

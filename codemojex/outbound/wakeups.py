@@ -1,4 +1,4 @@
-"""Wake a notifier in another process with a queue job when a chat has pending notices.
+"""Use a queue job to wake a notifier in another process when a chat has pending notices.
 
 The job is enqueued after the commit. A notifier in the same process is woken directly. Notifiers also poll the
 database, so a queue outage only delays delivery. Each chat has its own lane, so a busy chat delays no other.
@@ -75,13 +75,13 @@ class Waker:
 
     def __init__(self, lanes: emq.Lanes) -> None:
         self._lanes = lanes
-        # The latest notice of each chat: its job cannot have been claimed before that notice was committed.
+        # Only each chat's latest notice is kept. Its job runs after that commit, so it covers the earlier notices too.
         self._waiting: dict[int, NoticeRef] = {}
         self._wakeup = asyncio.Event()
         self._stopping = asyncio.Event()
 
     def announce(self, refs: Iterable[NoticeRef]) -> None:
-        """Buffer wake-ups for notices that are committed. Never waits and never fails."""
+        """Buffer wake-ups for notices that are committed. Never blocks or raises."""
         for ref in refs:
             earlier = self._waiting.get(ref.chat_id)
             if earlier is not None:

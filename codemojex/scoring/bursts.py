@@ -5,8 +5,8 @@ heavy traffic forms large bursts. Each shard flushes separately, so an unavailab
 rows are the outbox. Memory holds a bounded copy of their ids, which is read again if it is lost.
 
 A burst with an unknown outcome is resent whole, with the same ids in the same order, before anything newer. The queue
-returns `duplicate` for jobs that it already has, so the burst converges. Each player has a lane, so one player's flood
-delays no other.
+returns `duplicate` for jobs that it already has, so resending is idempotent. Each player has a lane, so a flood of
+guesses from one player does not delay the others.
 """
 
 from __future__ import annotations
@@ -192,7 +192,7 @@ class Bursts:
         buffer, limits = self._buffer, self._limits
         while buffer.overflowed and not self._stop.is_set() and len(buffer.ids) <= limits.held // 2:
             room = limits.held - len(buffer.ids)
-            # Cleared before the read: a guess committed during it is added by its own caller.
+            # Cleared before the read: a guess that is committed meanwhile arrives through `add`.
             buffer.overflowed = False
             limit = room + len(buffer.ids)
             try:

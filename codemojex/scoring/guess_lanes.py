@@ -32,7 +32,7 @@ _SLOTS = 16_384
 
 
 class GuessLanes:
-    """The queues of guesses, or another queue with a lane for each player.
+    """A queue, optionally sharded, with one lane per player. It is used for guesses and for coach requests.
 
     Args:
         conn: an open connector.
@@ -53,7 +53,7 @@ class GuessLanes:
 
     @classmethod
     async def of(cls, conn: emq.Connector, settings: Settings) -> GuessLanes:
-        """Return a deployment's lanes with the shards that are registered now, for one-off use.
+        """Create an instance from the settings and discover the registered shards once, for short-lived use.
 
         Raises:
             EmqError: the queue is unavailable or refused the call.
@@ -154,7 +154,7 @@ class GuessLanes:
                 await self._conn.command("ZREM", self._key, name)
 
     async def run(self) -> None:
-        """Register this process's shards and discover others until `stop` is called, also through outages."""
+        """Register this process's shards and discover others until `stop` is called. Outages do not end the loop."""
         outages = OutageLog(
             "cannot read the list of shards; using the last known one",
             event_key="queue.shards_unknown",

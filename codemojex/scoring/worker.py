@@ -76,7 +76,7 @@ class RestartableWorker:
             raise
 
     def stop(self) -> None:
-        """Stop claiming guesses. `run` returns once the claimed guesses are settled."""
+        """Stop claiming jobs. `run` returns once the claimed jobs are settled."""
         self.worker.stop()
 
 

@@ -20,17 +20,17 @@ _TOPICS = "codemojex_changes"
 
 
 def player(player_id: int) -> Topic:
-    """Return the topic of what only this player sees."""
+    """Return the topic for changes that are visible only to this player."""
     return Topic(f"p{player_id}")
 
 
 def game(game_id: int) -> Topic:
-    """Return the topic of what everyone in a game sees."""
+    """Return the topic for changes that are visible to all players in a game."""
     return Topic(f"g{game_id}")
 
 
 def room(room_id: int) -> Topic:
-    """Return the topic of a room's members, its code and which game is open in it."""
+    """Return the topic for changes to a room's members, join code or open game."""
     return Topic(f"r{room_id}")
 
 

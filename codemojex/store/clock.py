@@ -23,7 +23,7 @@ log = structlog.get_logger(__name__)
 
 _SYNC_S, _SYNC_IN_DOUBT_S = 10.0, 1.0
 _MAX_SKEW = timedelta(seconds=2)  # far more than the error under NTP
-_MAX_DOWNTIME = timedelta(days=1)  # a longer one looks the same as a jump
+_MAX_DOWNTIME = timedelta(days=1)  # longer downtime is indistinguishable from a clock jump
 # macOS has no CLOCK_BOOTTIME; its CLOCK_MONOTONIC keeps running while the machine sleeps.
 _UPTIME: int | None = getattr(time, "CLOCK_BOOTTIME", getattr(time, "CLOCK_MONOTONIC", None))
 _LAST_UPDATE_AT = select(updates.c.seen_at).order_by(updates.c.update_id.desc()).limit(1)
@@ -48,10 +48,10 @@ def database_time(tx: Connection) -> datetime:
 
 
 class SharedClock:
-    """The game's time: that of the database server, so that a machine with a wrong clock ends no game early.
+    """The game clock. It follows the database server, so that a machine with a wrong clock cannot end games early.
 
-    `SteadyTime` keeps out the jumps of that clock. Running processes record the game's time in the database. A jump
-    that one of them accepts therefore reaches the others, and a process that starts during a jump can detect it.
+    `SteadyTime` filters out jumps in the server's clock. Running processes record the game time in the database,
+    so a jump that one of them accepts reaches the others, and a process that starts during a jump can detect it.
     """
 
     def __init__(self, store: Store) -> None:
@@ -88,7 +88,7 @@ class SharedClock:
         return machine_time() if self._time is None else self._time.now()
 
     def confirm(self, past_event: datetime) -> None:
-        """Accept a jump if the date of an event, by Telegram's clock or another process's, supports it."""
+        """Accept a clock jump if ``past_event``, a timestamp from Telegram or another process, agrees with it."""
         if self._time is not None:
             self._time.confirm(self._system_time(), past_event)
 
@@ -140,7 +140,7 @@ class SharedClock:
     def _recorded_time(self, tx: Connection) -> datetime | None:
         """Return the game's time when a process last ran; None if none has recorded it."""
         recorded: datetime | None = tx.scalar(select(deployment.c.written_at))
-        # Earlier releases do not keep `written_at` current, but they do date the updates that they process.
+        # Earlier releases do not keep `written_at` current, but they do timestamp the updates that they process.
         updated: datetime | None = tx.scalar(_LAST_UPDATE_AT)
         return updated if recorded and updated and recorded < updated <= self._system_time() else recorded
 
@@ -153,7 +153,7 @@ class SharedClock:
 
 
 def confirm_time(clock: Callable[[], datetime], telegram_date: datetime) -> None:
-    """Pass a date from Telegram to `SharedClock.confirm`. Other clocks, such as those of tests, need none."""
+    """Pass a date from Telegram to `SharedClock.confirm`. Do nothing for other clocks, such as test clocks."""
     if isinstance(clock, SharedClock):
         clock.confirm(telegram_date)
 

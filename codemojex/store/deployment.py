@@ -1,4 +1,4 @@
-"""Facts about the whole database: which bot owns it, whether it is writable, and what has been deleted."""
+"""Database-wide state: the owning bot, the write check, maintenance mode, and what retention has deleted."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _ROW_ID = 1
 def claim_owner(tx: Connection, bot_id: int) -> int:
     """Claim the database for ``bot_id`` if it has no owner yet, and return the owner's id.
 
-    Telegram numbers messages and updates separately for each bot, so a second bot's would be skipped as duplicates.
+    Telegram numbers messages and updates separately for each bot, so a second bot's ids would look like duplicates.
     """
     insert = upsert(tx.dialect.name, deployment).values(id=_ROW_ID, bot_id=bot_id)
     claimed = {"bot_id": func.coalesce(deployment.c.bot_id, insert.excluded.bot_id)}

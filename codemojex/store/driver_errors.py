@@ -17,8 +17,8 @@ from codemojex.store.urls import display_url
 class Fault(Enum):
     """The cause of a database error.
 
-    A statement is at fault only for its own text or data. After any other error it may succeed later, so its update or
-    job must not be quarantined.
+    STATEMENT means that the SQL or its parameters are invalid. After any other error the statement may succeed later,
+    so the update or job that ran it must not be quarantined.
     """
 
     OUTAGE = auto()
@@ -29,13 +29,13 @@ class Fault(Enum):
 
 
 class _Outage(NamedTuple):
-    """The end of the sentence "The database at URL ...", and the fix."""
+    """An outage message. ``problem`` completes the sentence "The database at URL ...", and ``fix`` follows it."""
 
     problem: str
     fix: str
 
 
-# By SQLSTATE, or by its class (the first two characters).
+# Keyed by SQLSTATE, or by its class (the first two characters).
 _POSTGRES = {
     "25006": _Outage(
         "is a standby or is read-only",
@@ -95,7 +95,7 @@ _INVALID_OPTION = re.compile(
 
 RESTORE_ADVICE = "Stop codemojex and run `codemojex restore --replace FILE` with a backup"
 
-# By the primary part of SQLite's codes.
+# Keyed by SQLite's primary result code.
 _SQLITE = {
     sqlite3.SQLITE_BUSY: _Outage(
         "is locked by another program", "Find it with `fuser {database}`, and end its transaction"
@@ -124,9 +124,9 @@ _CONFLICT_STATES = {
     "40001",  # serialization failure
     "40P01",  # deadlock
     "57014",  # cancelled: a statement_timeout, or an operator
-    "0A000",  # a prepared plan that a migration made useless
+    "0A000",  # a cached plan that a migration invalidated
     "26000",  # a prepared statement that a connection pooler lost
-    "42P05",  # or one that it has already
+    "42P05",  # a prepared statement that already exists on a pooled connection
 }
 _STATEMENT_CLASSES = ("22", "23", "42")  # data exception, integrity violation, syntax or access
 _DEPLOYMENT_STATES = {
@@ -202,7 +202,7 @@ def _of_sqlite(cause: sqlite3.Error) -> Fault:
     code = _primary_code(cause)
     if code in _SQLITE_CONFLICT_CODES:
         return Fault.CONFLICT  # SQLite has a single lock for all writers
-    # The driver raises some errors itself, without a code: for values it cannot bind.
+    # An error without a code comes from the driver itself, which could not bind a value.
     if code in _SQLITE_STATEMENT_CODES or not code:
         return Fault.OUTAGE if str(cause).startswith(_SQLITE_SCHEMA_MESSAGES) else Fault.STATEMENT
     return Fault.OUTAGE

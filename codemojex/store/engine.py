@@ -143,7 +143,7 @@ class Store:
     """Runs functions in database transactions.
 
     Attributes:
-        listeners: called after each transaction that has noted `changes`.
+        listeners: called after each transaction that has recorded changes; see the `changes` module.
     """
 
     def __init__(self, url: URL, connections: int = DEFAULT_POOL_SIZE) -> None:
@@ -202,7 +202,7 @@ class Store:
             if self._log:
                 await _finish_commit(self._log, durable=durable)
         finally:
-            if changed:  # also after an error, which may have been in the reply to COMMIT
+            if changed:  # even after an error, because the commit may have succeeded
                 for listener in self.listeners:
                     listener(changed)
         return result
@@ -327,7 +327,7 @@ class Store:
 
 
 async def _finish_commit(log: WriteAheadLog, *, durable: bool) -> None:
-    """Sync and checkpoint after a commit. Callers would take any error but `StoreDown` for a rollback."""
+    """Sync and checkpoint after a commit. Any failure raises `UncertainCommit`, so callers assume no rollback."""
     try:
         await log.committed(durable=durable)
     except Exception as error:

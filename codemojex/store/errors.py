@@ -12,7 +12,7 @@ class MalformedDatabaseUrl(StoreError):
 
 
 class StoreDown(StoreError):
-    """The database is unavailable, through no fault of the statements.
+    """The database is unavailable. The transaction's statements did not cause the error.
 
     The transaction may or may not have been committed, and the caller must handle both: retry only what is idempotent,
     and keep what it needs to finish or undo the transaction's work.

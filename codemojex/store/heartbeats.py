@@ -28,7 +28,7 @@ class Role(StrEnum):
 
 
 class ProcessState(StrEnum):
-    """What a process reports about one of its roles."""
+    """The state that a process reports for one of its roles."""
 
     STARTING = "starting"
     RUNNING = "running"
@@ -72,7 +72,7 @@ def release_number(version: str) -> int:
 
 
 def record(tx: Connection, reports: Sequence[Heartbeat]) -> None:
-    """Store heartbeats and delete the expired ones of the same roles.
+    """Store heartbeats, and delete expired heartbeats for the same roles.
 
     A role without a process therefore keeps its last heartbeat, however old.
     """

@@ -31,7 +31,7 @@ OBSOLETE_INDEXES = {
     "ix_guesses_untold": text("DROP INDEX IF EXISTS ix_guesses_untold"),
     "ix_guesses_cracks": text("DROP INDEX IF EXISTS ix_guesses_cracks"),
 }
-"""Indexes that only older versions need, with the statements that drop them once those have stopped."""
+"""Indexes that only older versions need, with the statements that drop them once those versions have stopped."""
 
 _EXISTING_INDEXES = {
     "sqlite": text("SELECT name FROM sqlite_master WHERE type = 'index'"),

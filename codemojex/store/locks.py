@@ -65,7 +65,7 @@ def locked_players(tx: Connection, ids: Collection[int]) -> set[int]:
 
 
 def lock_finishers(tx: Connection, player_ids: Collection[int]) -> None:
-    """Serialize the scoring of each of these players' guesses.
+    """Take a lock per player, so that only one worker at a time scores that player's guesses.
 
     Otherwise two workers that score a player's last two guesses would each see the other guess as unscored. This is an
     advisory lock that only scoring takes, so it never waits for a player's own actions.

@@ -10,7 +10,7 @@ from typing import Any
 
 from sqlalchemy import Connection
 
-# How long a transaction may be idle. Ours wait only for the database, and any sensible job lease is longer.
+# How long a transaction may be idle. Our transactions wait only for the database, and job leases should be longer.
 _IDLE_TIMEOUT_MS = 5_000
 
 # How long a statement waits for a lock before its transaction is retried. This is longer than PostgreSQL's deadlock

@@ -31,8 +31,8 @@ def is_waiting(guess: FromClause = guesses) -> ColumnElement[bool]:
 def is_published() -> ColumnElement[bool]:
     """Return SQL that is true if players may see a guess's score.
 
-    A crack, and every guess after it, gets its notice only when the game is settled. Retention deletes the notices
-    of closed games.
+    A correct guess, and every guess after it, gets its notice only when the game is settled. In a closed game all
+    scores are visible, even if retention has deleted their notices.
     """
     has_notice = any_row(notices.c.id, notices.c.guess_id == guesses.c.id)
     game = games.alias("its_game")
@@ -41,7 +41,7 @@ def is_published() -> ColumnElement[bool]:
 
 
 def any_row(column: ColumnElement[Any], *conditions: ColumnElement[bool]) -> ColumnElement[bool]:
-    """Return an EXISTS test on the table of a non-null ``column``, looked up separately for each outer row.
+    """Return the equivalent of EXISTS as a subquery that runs once per outer row. ``column`` must be non-null.
 
     Under OR or in a select list, PostgreSQL may answer EXISTS by hashing the whole table instead.
     """

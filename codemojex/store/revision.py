@@ -182,7 +182,7 @@ def _describe_difference(difference: tuple[Any, ...]) -> str:
         (part,) = details
         name = part.name or ", ".join(column.name for column in part.columns)
         where = "" if what == "table" else f" of {part.table.name}"
-    else:  # a column, or something about one
+    else:  # a column or one of its attributes
         _, where, column, *_ = details
         name, where = getattr(column, "name", column), f" of {where}"
     return f"{what.replace('fk', 'foreign key')} {name}{where} {_DIFFERENCE_TEXTS[verb]}"
@@ -228,7 +228,7 @@ def upgrade(url: str, tz: str = "UTC") -> str:
 
 
 def downgrade(url: str, *, to: str = "0024", force: bool = False) -> str:
-    """Return the schema to an earlier release's revision, keeping every game, and describe the result.
+    """Downgrade the schema to an earlier release's revision, keeping every game, and describe the result.
 
     Args:
         to: one of `RELEASE_REVISIONS`.
@@ -267,7 +267,7 @@ def _downgrade(connection: Connection, target: URL, to: str, force: bool) -> str
 
 
 def _exclusively(target: URL, work: Callable[[Connection], T]) -> T:
-    """Run ``work`` in one transaction under the migration lock, retrying while other locks are in the way."""
+    """Run ``work`` in one transaction under the migration lock, retrying on lock conflicts."""
     engine = _engine(target)
     deadline = time.monotonic() + _MAX_WAIT_MS / 1_000
     try:
@@ -409,7 +409,7 @@ def _prepare(connection: Any, record: object) -> None:
 
     The setting cannot change inside a transaction. `_check_references` checks the keys before the commit.
     """
-    # Another migration may take a long time on a large file, so wait for it patiently.
+    # Another migration may take a long time on a large file, so use a long busy timeout.
     prepare(connection, record, busy_ms=_MAX_WAIT_MS)
     connection.execute("PRAGMA foreign_keys = OFF")
     connection.execute("PRAGMA temp_store = FILE")  # a table may be larger than memory

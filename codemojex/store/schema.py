@@ -94,21 +94,22 @@ players = Table(
     Column("language", String(35)),
     Column("created_at", UtcDateTime, nullable=False),
     Column("seen_at", UtcDateTime, nullable=False),
-    # They blocked the bot, or use only the Mini App and never allowed messages. Cleared when they write.
+    # The player blocked the bot, or uses only the Mini App and never allowed messages. Cleared by their next message.
     Column("unreachable_at", UtcDateTime),
     Column("pace_tokens", Float),  # the token bucket of game/admission.py
     Column("pace_at", UtcDateTime),
     Column("pace_told", Boolean, nullable=False, default=False, server_default=text("false")),
     Column("locale", String(8)),  # chosen in /settings; null: the language that Telegram reports
     Column("mode", String(16)),  # default mode chosen in /settings; null: pegs
-    Column("daily", String(10)),  # the day of the daily that receives their guesses; null: none
-    # They agreed to be named on the global leaderboard.
+    Column("daily", String(10)),  # the date of the daily puzzle that they are playing; null: none
+    # Whether the player agreed to be named on the global leaderboard.
     Column("named", Boolean, nullable=False, default=False, server_default=text("false")),
     Column("settings", Text),  # JSON: other choices from /settings; see play/rooms/preferences.py
     Column("banned_at", UtcDateTime),  # null: not banned
 )
 
-# Bans, which outlive a player's data. `mark` is a keyed hash, as in `pseudonyms`; see play/admission/gate.py.
+# Bans, which remain after a player's data is deleted. `mark` is a keyed hash of the player's id, as in `pseudonyms`;
+# see play/admission/gate.py.
 bans = Table(
     "bans",
     metadata,
@@ -202,7 +203,7 @@ games = Table(
     Column("challenge_id", RowId),
     # Groups only: the options for the next game, as `/new` arguments; null if none was requested.
     Column("next", String(64)),
-    # The challenge game that this one answers; see play/rooms/rivalries.py. Retention keeps that game.
+    # The challenge game of which this is a rematch; see play/rooms/rivalries.py. Retention keeps that game.
     Column("rematch_of", RowId),
     # Enforces at most one open game per room, across all processes.
     Index(
@@ -267,7 +268,7 @@ pins = Table(
     metadata,
     Column("game_id", RowId, ForeignKey("games.id"), primary_key=True),
     Column("player_id", TelegramId, ForeignKey("players.id"), primary_key=True),
-    Column("position", Integer, primary_key=True, autoincrement=False),  # from 1
+    Column("position", Integer, primary_key=True, autoincrement=False),  # 1-based
     Column("symbol", Text, nullable=False),
     Column("pinned_at", UtcDateTime, nullable=False),
     UniqueConstraint("game_id", "player_id", "symbol"),
@@ -332,7 +333,7 @@ drafts = Table(
     Column("game_id", RowId, ForeignKey("games.id"), nullable=False),
     Column("player_id", TelegramId, ForeignKey("players.id"), nullable=False),
     Column("symbols", Text, nullable=False, default="", server_default=text("''")),
-    Column("version", Integer, nullable=False, default=0, server_default=text("0")),  # goes up at each submit
+    Column("version", Integer, nullable=False, default=0, server_default=text("0")),  # incremented on submit
     Column("changed_at", UtcDateTime, nullable=False),
     UniqueConstraint("game_id", "player_id"),
     Index(None, "player_id"),
@@ -361,7 +362,7 @@ cards = Table(
     Column("game_id", RowId, ForeignKey("games.id"), nullable=False),
     Column("player_id", TelegramId, ForeignKey("players.id")),  # composers only
     Column("message_id", TelegramId),  # null: the card must be sent as a new message
-    Column("topic", TelegramId, nullable=False, default=0, server_default=text("0")),  # of that message
+    Column("topic", TelegramId, nullable=False, default=0, server_default=text("0")),  # the message's topic
     Column("shown_at", UtcDateTime),  # when it was last sent or edited
     UniqueConstraint("kind", "chat_id", "thread_id", "game_id"),
     Index(None, "game_id"),
@@ -389,11 +390,11 @@ finishes = Table(
     Column("guesses", Integer, nullable=False),
     Column("hints", Integer, nullable=False),
     Column("won", Boolean, nullable=False),
-    # They found the code, even if another player won.
+    # Whether the player found the code, even if another player won.
     Column("cracked", Boolean, nullable=False, default=False, server_default=text("false")),
     Column("moved", Integer),  # the rating change; null: unrated
     Column("closed_at", UtcDateTime, nullable=False),
-    # Added to `points` and `totals`. Version 0.1.0 leaves it false; see play/results/points.py.
+    # Whether it has been added to `points` and `totals`. Version 0.1.0 leaves it false; see play/results/points.py.
     Column("counted", Boolean, nullable=False, default=False, server_default=text("false")),
     Index(None, "player_id", "closed_at"),
 )
@@ -419,7 +420,7 @@ tallies = Table(
     Column("players", Integer, nullable=False),
 )
 
-# Each player's reminder of the daily and their time zone; see play/daily/reminders.py.
+# Each player's daily puzzle reminder and time zone; see play/daily/reminders.py.
 reminders = Table(
     "reminders",
     metadata,
@@ -429,7 +430,7 @@ reminders = Table(
     Column("due_at", UtcDateTime),  # when to check next; null: never
     Column("reminded", String(10)),  # the day of the last reminder
     Column("unanswered", Integer, nullable=False, default=0, server_default=text("0")),
-    # Europe/Berlin or UTC+05:30. If set, the reminder is due when its clocks show `minute` + `ahead`.
+    # A time zone such as Europe/Berlin or UTC+05:30. If set, the reminder is due at `minute` + `ahead` local time.
     Column("zone", String(64)),
 )
 
@@ -441,7 +442,7 @@ seasons = Table(
     Column("period", String(12), primary_key=True),  # 2026-11, all
     Column("player_id", TelegramId, ForeignKey("players.id"), primary_key=True),
     Column("rating", Integer),  # after the period's last game; null in groups, whose games are unrated
-    # They have played enough games to be ranked.
+    # Whether the player has played enough games to be ranked.
     Column("ranked", Boolean, nullable=False, default=False, server_default=text("false")),
     Column("games", Integer, nullable=False),  # rated games; in a group, all games played there
     Column("wins", Integer, nullable=False),  # codes cracked; in a group, codes cracked first
@@ -570,7 +571,7 @@ deployment = Table(
     metadata,
     Column("id", Integer, primary_key=True, autoincrement=False),
     Column("bot_id", TelegramId),  # the bot that owns the database; null: no bot has started yet
-    Column("written_at", UtcDateTime),  # the game's time at a process's last check; see `SharedClock`
+    Column("written_at", UtcDateTime),  # the game time of the last write check; see `SharedClock`
     Column("maintenance_at", UtcDateTime),  # when maintenance mode began; null: it is off
     Column("notices_since", UtcDateTime),  # older notices may have been deleted; null: none were
     # The audit checkpoint, before which all rows were consistent; null: a full audit is due. See audit/.
@@ -601,7 +602,7 @@ notices = Table(
     Column("id", JobId, primary_key=True),
     Column("chat_id", TelegramId, nullable=False),
     Column("thread_id", TelegramId, nullable=False, default=0, server_default=text("0")),
-    # Selects the text; `card` renders a card's state at send time.
+    # Selects the message template. The kind `card` renders a card's state at send time.
     Column("kind", String(16), nullable=False),
     Column("player_id", TelegramId, ForeignKey("players.id")),
     Column("game_id", RowId, ForeignKey("games.id")),
@@ -686,7 +687,7 @@ Index(
     sqlite_where=UNREADABLE_NOTICES,
     postgresql_where=UNREADABLE_NOTICES,
 )
-# Notices in a private chat that are not linked to that chat's player. An unregistered user has no others.
+# Notices in a private chat that are not linked to that chat's player. All notices to unregistered users match this.
 NOT_FOR_CHAT_OWNER = text("chat_id > 0 AND (player_id IS NULL OR player_id <> chat_id)")
 Index(
     "ix_notices_of_others",

@@ -1,6 +1,6 @@
 """SQLite connections: their settings, explicit transactions, and waiting for the file lock.
 
-A typical transaction takes less time than a trip to another thread, so it runs on the event loop. When the file is
+A typical transaction takes less time than a handoff to another thread, so it runs on the event loop. When the file is
 locked, the caller yields to the loop and retries every millisecond; SQLite's own busy handler backs off and starves
 some callers. Commits do not wait for the disk: `wal` does that afterwards, in a thread.
 
@@ -27,7 +27,7 @@ from sqlalchemy.util.concurrency import await_, in_greenlet
 
 T = TypeVar("T")
 
-BUSY_MS = 1_000  # then `Store` tries again, and counts it
+BUSY_MS = 1_000  # after this wait, `Store` counts a conflict and retries the transaction
 WAL_BYTES = 8 * 1024 * 1024  # a larger write-ahead log is checkpointed
 
 _BUSY = frozenset({sqlite3.SQLITE_BUSY, sqlite3.SQLITE_BUSY_RECOVERY})

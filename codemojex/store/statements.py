@@ -43,10 +43,10 @@ def pair_in_list(first: ColumnElement[int], second: ColumnElement[int], name: st
 
 
 def pair_in_list_by_index(first: Column[int], second: Column[int], name: str) -> ColumnElement[bool]:
-    """Return `pair_in_list`, with one index lookup for each pair whatever the table's statistics say.
+    """Like `pair_in_list`, but force one index lookup per pair, regardless of the table's statistics.
 
-    PostgreSQL answers `pair_in_list` by reading a table that was small when the statement was prepared, and keeps that
-    plan until the table is analyzed. The table must have a primary key of one column.
+    If the table is small when a `pair_in_list` statement is prepared, PostgreSQL plans a full scan and keeps that plan
+    until the table is analyzed. The table must have a single-column primary key.
     """
     [key] = first.table.primary_key.columns
     return _PairByIndex(first, second, bindparam(name, type_=_Pairs()), key)

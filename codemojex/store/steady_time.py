@@ -1,4 +1,4 @@
-"""Follow a system clock, but not its jumps until they are confirmed.
+"""Follow a system clock, but ignore its jumps until they are confirmed.
 
 A jump can be a mistake or a correction, and the clock alone cannot tell which. Following a mistake would end games
 and delete history, so the time keeps advancing with the machine's uptime until the jump is reverted, confirmed by an
@@ -30,7 +30,7 @@ class SteadyTime:
     """A clock that ignores unconfirmed jumps. `now` may be called from any thread.
 
     Args:
-        start: the current time, aware.
+        start: the current time, timezone-aware.
         uptime_s: returns seconds on a clock that never jumps.
     """
 
@@ -69,7 +69,7 @@ class SteadyTime:
             self._accept(by, "it has lasted for an hour")
 
     def confirm(self, system_time: datetime, past_event: datetime) -> None:
-        """Accept a jump of the system clock if an event that another clock has dated supports it."""
+        """Accept a jump of the system clock if ``past_event``, a timestamp from another clock, agrees with it."""
         now = self.now()
         by = system_time - now
         # The event may be hours old. That explains a date before `now`, but not one after it.

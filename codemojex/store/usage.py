@@ -18,12 +18,12 @@ class Usage:
     players: int = 0
 
     def has_players_of(self, bot_id: int | None) -> bool:
-        """Return whether there are players who may be those of ``bot_id``. None stands for an unknown bot."""
+        """Return whether the database has players and may belong to ``bot_id``. None stands for an unknown bot."""
         return self.players > 0 and (bot_id is None or self.bot_id in (None, bot_id))
 
 
 def read_usage(tx: Connection, ignored_players: Collection[int] = ()) -> Usage:
-    """Return who uses the database. It may have no tables yet."""
+    """Return the database's owning bot and player count. This works even if it has no tables yet."""
     tables, player = inspect(tx).get_table_names(), schema.players.c.id
     count = select(func.count()).where(player > 0, player.not_in(ignored_players))
     return Usage(

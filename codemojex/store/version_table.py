@@ -1,6 +1,6 @@
-"""Read and write `alembic_version`, which says what a database's revision is and which programs may use it.
+"""Read and write `alembic_version`, which records the schema revision and which releases can use the database.
 
-``version_num`` is the oldest revision whose programs can use the database, and ``latest_num`` is the actual revision.
+``version_num`` is the oldest compatible revision, and ``latest_num`` is the actual revision.
 Version 0.2.0 starts only if ``version_num`` equals its own revision, so this lets it run on a newer schema.
 """
 
@@ -16,7 +16,7 @@ from sqlalchemy.exc import NoSuchTableError
 NAME = "alembic_version"
 
 OLDEST_COMPATIBLE = "0030"
-"""Later migrations only add things that the programs of this revision can ignore.
+"""Later migrations only make additions that a release built for this revision can ignore.
 
 A migration that removes or restricts something must set this to its own revision.
 """
@@ -26,7 +26,7 @@ _TABLE = table(NAME, column("version_num"), column("latest_num"))
 
 
 class Stamp(NamedTuple):
-    """A database's revision, and the oldest revision whose programs can use it."""
+    """A database's revision, and the oldest revision that a release may expect and still use the database."""
 
     revision: str
     oldest_compatible: str

@@ -31,7 +31,7 @@ from codemojex.store.sqlite import BUSY_MS, WAL_BYTES, retry_while_busy
 
 log = structlog.get_logger(__name__)
 
-_RETRY_BYTES = 1024 * 1024  # growth of the log between two attempts
+_RETRY_BYTES = 1024 * 1024  # how much the log must grow before a checkpoint is attempted again
 _READER_WAIT_S = 0.1
 _READER_POLL_S = 0.002
 _THREADS = 4
@@ -40,16 +40,16 @@ _fsync = getattr(os, "fdatasync", os.fsync)  # macOS has no fdatasync
 
 
 def _thread_pool() -> ThreadPoolExecutor:
-    """In the loop's default pool, a sync could queue behind pictures and coach searches."""
+    """Return a dedicated pool. In the default one, a sync could queue behind picture drawing and coach searches."""
     return ThreadPoolExecutor(_THREADS, "sqlite-wal")
 
 
 class _LogFile:
-    """The log, kept open so that a commit can be synced even while the process is out of files.
+    """The WAL file, kept open so that a commit can be synced even if the process runs out of file descriptors.
 
     Each thread has its own descriptor, because the kernel reports a lost write only once per descriptor. They are
-    closed when the last reference goes, and so never during a sync. Closing a file releases the process's POSIX locks
-    on it, but SQLite takes none on the log.
+    closed with the last reference to this object, so never during a sync. Closing a file releases the process's POSIX
+    locks on it, but SQLite takes none on the log.
     """
 
     def __init__(self, path: str) -> None:
@@ -69,7 +69,7 @@ class _LogFile:
 
 
 class WriteAheadLog:
-    """The log of one database.
+    """Syncs and checkpoints the write-ahead log of one database.
 
     Args:
         database: The database file.
@@ -99,7 +99,7 @@ class WriteAheadLog:
                 await asyncio.get_running_loop().run_in_executor(self._threads, self._checkpoint)
 
     async def sync(self) -> None:
-        """Wait until every commit so far, of any process, is on disk.
+        """Wait until every commit so far, by any process, is on disk.
 
         Raises:
             StoreDown: The log could not be synced.
@@ -140,7 +140,7 @@ class WriteAheadLog:
             self._sync_error = error
 
     def _checkpoint_is_due(self) -> bool:
-        """SQLite truncates the file to `WAL_BYTES` when it reuses the log, so a larger file is a full log."""
+        """Return whether the log is full. SQLite truncates it to `WAL_BYTES` on reuse, so a larger file is full."""
         size = 0
         with suppress(OSError):
             size = os.stat(self._path).st_size

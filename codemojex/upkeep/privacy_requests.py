@@ -1,7 +1,7 @@
 """Process data export and deletion requests in the background.
 
 Each page is one short transaction followed by a longer pause, which leaves the database free for the game.
-Requests take turns. Progress is stored in the request's row, so any bot process can resume it.
+Requests are served round-robin. Progress is stored in the request's row, so any bot process can resume it.
 """
 
 from __future__ import annotations
@@ -48,7 +48,7 @@ class PrivacyWorker:
 
     Args:
         announce: wakes the chats of the given notices.
-        mark: computes the mark that remains of a forgotten player; see `pseudonyms`.
+        mark: computes the keyed hash that identifies a forgotten player; see `pseudonyms`.
         tz: DAILY_TZ.
     """
 

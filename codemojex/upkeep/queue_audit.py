@@ -50,7 +50,7 @@ class Differences:
     """The differences between the queues and the database.
 
     Attributes:
-        failed: for each check, the ids of the jobs or the names of the queues that fail it. A job has its guess's id.
+        failed: for each check, the ids of the jobs or the names of the queues that fail it. Job ids are guess ids.
         unmarked: guesses that are in the queue but not marked as enqueued in the database.
         counts: the numbers of waiting, active and dead guess jobs.
     """

@@ -44,7 +44,7 @@ class Repair:
     Attributes:
         line: the audit check that fails.
         deed: the action that repairs it.
-        ids: of the affected games, guesses or messages, or the names of the affected queues.
+        ids: the ids of the affected games, guesses or messages, or the names of the affected queues.
     """
 
     line: str

@@ -39,7 +39,7 @@ from emq import mint
 log = structlog.get_logger(__name__)
 
 _BATCH_SIZE = 1_000
-_RESCHEDULE_BATCH_SIZE = 100  # in one transaction; some take a statement each
+_RESCHEDULE_BATCH_SIZE = 100  # rows per transaction; kept small because some rows need their own statement
 _SLOW_INTERVAL = timedelta(minutes=10)
 _SHUTDOWN_S = 0.5
 # Transient errors, which the next sweep retries.
@@ -68,7 +68,7 @@ class SweepIntervals:
 
 @dataclass(slots=True)
 class SweepCounts:
-    """The counts of the sweep's repairs since it started. They never decrease."""
+    """Counts of the repairs made since the sweeper started. They never decrease."""
 
     requeued: int = 0
     settled: int = 0
@@ -109,7 +109,7 @@ class Sweeper:
         self._retention = Retention(store, intervals.kept)
         self._stop = asyncio.Event()
         self._sweeping = asyncio.Lock()
-        # Steps that need the queue come late, so that games still end and players are notified during its outage.
+        # Steps that need the queue come late, so that games still end and players are notified in a queue outage.
         self._steps: list[tuple[SweepStep, timedelta | None]] = [
             (self._reschedule, _SLOW_INTERVAL),
             (self._settle, None),
@@ -180,7 +180,7 @@ class Sweeper:
         return every is None or last_run_at is None or abs(now - last_run_at) > every
 
     async def _for_each(self, items: Sequence[T], process: Callable[[T], Awaitable[None]]) -> None:
-        """Process each item until `stop` is called. Continue after a failure, and raise the worst error at the end."""
+        """Process each item until `stop` is called. Continue after a failure, and raise the most serious error last."""
         worst: Exception | None = None
         for item in items:
             if self._stop.is_set():
@@ -239,7 +239,7 @@ class Sweeper:
             after = (await self._store.transact(forget, long=True)).last_id
 
     async def _count_points(self, now: datetime) -> None:
-        """Count the results that version 0.1.0 wrote during a rolling upgrade."""
+        """Add the results that version 0.1.0 wrote during a rolling upgrade to the points and totals."""
         if await self._store.read(points.is_behind):
             await self._store.transact(lambda tx: points.catch_up(tx, self._intervals.tz, _BATCH_SIZE))
 

@@ -33,7 +33,7 @@ def restore(tx: Connection, now: datetime) -> tuple[list[NoticeRef], bool]:
     from codemojex.texts import texts_in
 
     senders = [each for each in heartbeats.read_live(tx) if each.role == Role.NOTIFIER]
-    # Without any sender, the next one to start may be older.
+    # If no sender is running, the next one to start may be an older release.
     as_text = not senders or any(release_number(each.version) < _RELEASE for each in senders)
     batch = unreadable.lock_skipped_before(tx, _RELEASE, now, _BATCH_SIZE, with_text_form=as_text)
     languages = addressees.languages_of(tx, {notice.chat_id for notice in batch})

@@ -18,8 +18,8 @@ SAFE_RATE = 25.0
 RECOVERY_S = 60.0
 """The time from the end of a flood wait until the limit is lifted."""
 
-_MARGIN = 0.9  # of the accepted rate
-# A flood is at least this many chats, and this share of the messages, refused within the window.
+_MARGIN = 0.9  # the fraction of the accepted rate to back off to
+# A bot-wide flood is detected when at least this many chats, and this share of messages, get a 429 within the window.
 _FLOOD_CHATS, _FLOOD_SHARE, _FLOOD_WINDOW_S = 3, 0.01, 5.0
 _MIN_WAIT_S, _MAX_WAIT_S = 1.0, 60.0
 _MAX_REFUSED_CHATS = 10_000
@@ -47,7 +47,7 @@ class Meter:
 
 @dataclass(frozen=True, slots=True)
 class Backoff:
-    """The response to one flood. The limit follows from it and the time, so processes share nothing else.
+    """A bot-wide backoff. The limit is computed from these fields and the time, so processes need to share only this.
 
     Attributes:
         rate: the limit when the flood wait ends, in messages per second.
@@ -73,7 +73,7 @@ class AdaptiveRate:
     """Tracks Telegram's responses and decides when to back off.
 
     Attributes:
-        throughput: the messages that Telegram accepts. The caller may add those of other processes.
+        throughput: the rate at which Telegram accepts messages. The caller may add other processes' traffic.
         backoff: the latest backoff; at first, one that ended long ago.
     """
 
@@ -93,7 +93,7 @@ class AdaptiveRate:
 
     def refused(self, chat_id: int, wait_s: float, now: float) -> bool:
         """Record a 429 response with its ``retry_after``, and return whether it caused a backoff."""
-        # A chat that is refused twice in a row has a limit of its own. A refusal during the wait is no news either.
+        # Ignore a chat's second 429 in a row, which indicates a per-chat limit, and any 429 during the flood wait.
         if not self._is_first_refusal(chat_id) or now < self.backoff.until:
             return False
         self._recent.pop(chat_id, None)
@@ -103,14 +103,14 @@ class AdaptiveRate:
         accepted = min(self.throughput.read(now), self.limit(now))
         if len(self._recent) < max(_FLOOD_CHATS, _FLOOD_SHARE * accepted * _FLOOD_WINDOW_S):
             return False
-        # Longer waits may be those of single chats.
+        # Use the shortest wait, because longer ones may come from per-chat limits.
         shortest_s = min(wait for _, wait in self._recent.values())
         until = now + min(max(shortest_s, _MIN_WAIT_S), _MAX_WAIT_S)
         self.adopt(Backoff(max(SAFE_RATE, _MARGIN * accepted), until))
         return True
 
     def adopt(self, backoff: Backoff) -> None:
-        """Follow a backoff, such as another process's, unless a later one is known."""
+        """Apply a backoff, possibly from another process, unless the current backoff ends later."""
         if backoff.until > self.backoff.until:
             self.backoff = backoff
             for chat_id in [id for id, (at, _) in self._recent.items() if at < backoff.until]:

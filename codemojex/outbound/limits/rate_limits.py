@@ -12,11 +12,11 @@ from dataclasses import dataclass, field
 
 @dataclass(frozen=True, slots=True)
 class SendRate:
-    """A sustained rate and the burst on top of it.
+    """A sustained message rate and a burst allowance.
 
     Attributes:
-        per_second: messages a second, > 0.
-        burst: messages at once after a quiet time, >= 1. No window of s seconds ever sees more than
+        per_second: messages per second, > 0.
+        burst: messages allowed at once after an idle period, >= 1. No window of s seconds contains more than
             ``burst + s * per_second``.
     """
 
@@ -25,26 +25,27 @@ class SendRate:
 
     @classmethod
     def smooth(cls, per_second: float) -> SendRate:
-        """Return a rate whose burst only makes up for timers that fire up to 50 ms late."""
+        """Return a rate whose burst allowance is just enough to compensate for timers that fire up to 50 ms late."""
         return cls(per_second, burst=1 + math.ceil(per_second / 20))
 
 
 @dataclass(frozen=True, slots=True)
 class Budgets:
-    """The fixed limits on sending. `adaptive_rate` adds one that follows Telegram's responses.
+    """The fixed limits on sending. `adaptive_rate` adds a limit that adapts to Telegram's responses.
 
     Attributes:
         overall: the operator's ceiling on all messages, if any.
         private: Telegram allows about one message a second in a chat, and short bursts.
         group: Telegram allows 20 a minute, including edits. Five at once and one every 4 s never exceed that.
         bulk: Telegram allows about 30 bulk messages a second.
-        drafts: the draft edits of one process. Under a heavier load, players see their drafts in toasts only.
-        draft_delay_s: how long a draft edit waits, so that the next tap or the result can join it.
+        drafts: the limit on draft edits per process. Above it, players see their drafts only in toasts.
+        draft_delay_s: how long a draft edit waits, so that the next tap or the result can be merged into it.
         draft_interval_s: the time from any message in a chat to the next draft edit there.
-        board_cooldown_s: how long a group's board is left alone after it was shown.
-        board_move_s: the least time between two moves of a board that typed guesses cause.
+        board_cooldown_s: the minimum time between updates of a group's board.
+        board_move_s: the minimum time between board moves that are caused by typed guesses.
         board_lag_s: how long a board may lack results that were sent as replies, or ignore a request to move again.
-        max_in_flight: 500 messages a second need about 200 at a round trip of 150 ms, including database time.
+        max_in_flight: the limit on concurrent sends. 500 messages per second need about 200, given a 150 ms round
+            trip plus database time.
         shared: other processes may send with the same token.
     """
 
@@ -106,7 +107,7 @@ class TokenBucket:
         return max(0.0, (self._due - now) * self.rate.per_second)
 
     def merge(self, other: TokenBucket) -> None:
-        """Take over the backlog of ``other``, if it is longer than this bucket's."""
+        """Adopt the backlog of ``other``, if it is longer than this bucket's."""
         self._due = max(self._due, other._due)
 
     def idle_at(self) -> float:

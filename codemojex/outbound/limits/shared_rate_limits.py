@@ -27,7 +27,7 @@ log = structlog.get_logger(__name__)
 
 _PERMITS = Script.of("permits", Path(__file__).with_name("permits.lua").read_text("utf-8"))
 _TIMEOUT_S = 1.0
-# The longest wait with which a permit is granted. It is shorter for drafts and bulk messages, which therefore yield.
+# A permit is refused if its wait would exceed this. Drafts and bulk messages get less, so they give way to replies.
 _HORIZON_MS = {Priority.REPLY: 1_000, Priority.DRAFT: 150, Priority.BULK: 150}
 _FIRST_PAUSE_S, _LONGEST_PAUSE_S = 1.0, 15.0
 
@@ -85,7 +85,7 @@ class SharedBudgets:
 
         Args:
             limit: the current limit on all messages, if any.
-            accepted: the messages that Telegram has accepted from this process since its last request.
+            accepted: the number of messages that Telegram has accepted from this process since its last request.
         """
         if time.monotonic() < self._unavailable_until:
             return None
@@ -115,13 +115,13 @@ class SharedBudgets:
         return Grant(permits, float(throughput), float(backoff_rate), lifted_in_ms / 1000)
 
     def hold(self, chat_id: int, wait_s: float) -> None:
-        """Make all processes observe a chat's flood wait. Never waits and never fails."""
+        """Make all processes observe a chat's flood wait. Never blocks or raises."""
         _, burst_ms = _interval_and_burst_ms(self._budgets.of(chat_id))
         backlog_ms = math.ceil(wait_s * 1000) + burst_ms
         self._write(str(chat_id), str(backlog_ms), backlog_ms)
 
     def back_off(self, rate: float, lifted_in_s: float) -> None:
-        """Publish a backoff to all processes. Never waits and never fails."""
+        """Publish a backoff to all processes. Never blocks or raises."""
         self._write("backoff", str(rate), math.ceil(lifted_in_s * 1000))
 
     async def close(self) -> None:

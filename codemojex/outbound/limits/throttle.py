@@ -1,4 +1,4 @@
-"""Connect this process's bot-wide budget to Telegram's responses and to the other processes."""
+"""Adjust this process's bot-wide rate limit to Telegram's responses, and coordinate it with the other processes."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ log = structlog.get_logger(__name__)
 
 _PERMIT_BATCH_SIZE = 100
 # Replies are claimed this far ahead of their permits, so that no permit goes unused while the database works.
-# Other messages are not, and so they yield to the replies of every process.
+# Other messages are not claimed early, so replies from any process take precedence over them.
 _REPLY_LEAD_S = 0.3
 
 
@@ -60,7 +60,7 @@ class Throttle:
             lead_s = _REPLY_LEAD_S if priority is Priority.REPLY else 0.0
             self._budget.defer(priority, now + permit.wait_s - lead_s)
         if not permit.granted or (priority is Priority.BULK and now < self._adaptive.backoff.until):
-            return Delayed(0.0)  # the budget now holds back its whole priority
+            return Delayed(0.0)  # no per-chat delay: the budget now delays all messages of this priority
         if permit.wait_s:
             await self._clock.wait(asyncio.Event(), permit.wait_s)
         return None
@@ -88,7 +88,7 @@ class Throttle:
             self._shared.back_off(backoff.rate, backoff.until + RECOVERY_S - now)
 
     async def close(self) -> None:
-        """Finish the calls to the queue server."""
+        """Wait briefly for outstanding calls to the queue server."""
         await self._requests.close()
         if self._shared is not None:
             await self._shared.close()

@@ -1,4 +1,4 @@
-"""Back up, restore and copy the database. Each operation completes or changes nothing, and each blocks."""
+"""Back up, restore and copy the database. All operations are atomic and synchronous."""
 
 from codemojex.store.backups.access import require_unused
 from codemojex.store.backups.copy import copy_database

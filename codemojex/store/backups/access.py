@@ -24,7 +24,7 @@ from codemojex.store.driver_errors import Fault, describe_outage, fault_of, reas
 from codemojex.store.errors import StoreDown
 from codemojex.store.urls import database_url, display_url
 
-# How long a client that is disconnecting may take to disappear.
+# How long to wait for a disconnecting client to release the database.
 DISCONNECT_S = 2.0
 
 _SETTINGS = """
@@ -74,7 +74,7 @@ def store_errors(url: URL) -> Iterator[None]:
 
 @contextmanager
 def transaction(url: URL, *, exclusive: bool = False) -> Iterator[Connection]:
-    """Yield a transaction on one snapshot. It covers schema changes too, and commits unless the block raises.
+    """Yield a transaction with a consistent snapshot. It includes DDL, and commits unless the block raises.
 
     Args:
         exclusive: raise `InUse` if a SQLite file is open elsewhere, and keep other processes out of it.
@@ -98,7 +98,7 @@ def transaction(url: URL, *, exclusive: bool = False) -> Iterator[Connection]:
 
 
 def driver_of(tx: Connection) -> Any:
-    """Return the sqlite3 or psycopg connection under ``tx``."""
+    """Return the sqlite3 or psycopg connection that underlies ``tx``."""
     return tx.connection.driver_connection
 
 

@@ -30,7 +30,7 @@ from codemojex.store.version_table import read_revision
 Audit: TypeAlias = Callable[[Connection], dict[str, int]]
 """Returns the number of violations of each audit check that fails."""
 
-# Starting the bot fills these, even if it never serves a player.
+# These tables get rows as soon as the bot starts, so they do not count as data.
 _BOOKKEEPING = {tables.VERSION, tables.HEARTBEATS, deployment.name}
 
 
@@ -50,7 +50,7 @@ class Copied:
 def copy_database(
     source_url: str, target_url: str, audit: Audit, *, replace: bool = False, progress: Progress = no_progress
 ) -> Copied:
-    """Copy all data to another database. The source never changes, and the target only if the copy is verified.
+    """Copy all data to another database. The source is never modified. The target changes only if the copy verifies.
 
     Args:
         replace: overwrite a target that has data.
@@ -93,7 +93,7 @@ def copy_database(
 
 @contextmanager
 def _naming_the_argument() -> Iterator[None]:
-    """Make the store's advice refer to TARGET_URL rather than to the DATABASE_URL setting."""
+    """Rewrite store error messages to refer to TARGET_URL rather than to the DATABASE_URL setting."""
     try:
         yield
     except StoreError as error:

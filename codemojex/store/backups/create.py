@@ -19,7 +19,7 @@ from codemojex.store.version_table import read_revision
 
 @dataclass(frozen=True, slots=True)
 class Backup:
-    """What a new backup file holds."""
+    """A summary of a newly created backup."""
 
     format: Literal["sqlite", "pg_dump"]
     revision: str

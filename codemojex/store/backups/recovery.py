@@ -102,7 +102,7 @@ def _restore_archive(target: URL, file: Path, replace: bool) -> Restored:
 
 @contextmanager
 def _emptied(target: URL, replace: bool) -> Iterator[tuple[Connection, int | None]]:
-    """Yield a PostgreSQL transaction that has dropped the game's tables, and how many players they held."""
+    """Drop the game's tables in a PostgreSQL transaction. Yield the transaction and the previous player count."""
     with access.transaction(target) as tx:
         if not replace and tables.existing(tx):
             raise NotEmpty(target)
@@ -114,7 +114,7 @@ def _emptied(target: URL, replace: bool) -> Iterator[tuple[Connection, int | Non
 def _previous_players(tx: Connection) -> int | None:
     if "players" not in tables.existing(tx):
         return None
-    access.require_no_clients(tx)  # instead of waiting for their locks
+    access.require_no_clients(tx)  # fail now instead of waiting for other clients' locks
     try:
         with tx.begin_nested():
             return tables.count_rows(tx, "players")

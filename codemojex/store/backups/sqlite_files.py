@@ -30,7 +30,7 @@ class Replaced(NamedTuple):
 
 
 def files_of(path: Path) -> list[Path]:
-    """Return the paths of a database's journals, then its own."""
+    """Return the paths of a database's WAL, shared-memory and journal files, followed by the database file."""
     return [Path(f"{path}{suffix}") for suffix in ("-wal", "-shm", "-journal", "")]
 
 

@@ -16,7 +16,7 @@ from codemojex.store.schema import metadata
 from codemojex.store.urls import display_url
 
 VERSION = version_table.NAME
-# Never carried over: the processes they describe would be reported as dead.
+# Heartbeats are never copied or restored, because their processes would be reported as dead.
 HEARTBEATS = "heartbeats"
 
 
@@ -38,7 +38,7 @@ def columns(tx: Connection) -> set[str]:
 
 @cache
 def columns_at(wanted: str) -> frozenset[str]:
-    """Return what `columns` finds in an intact database at a revision."""
+    """Return the columns that the schema has at revision ``wanted``, as ``table.column``."""
     with create_engine("sqlite://", poolclass=NullPool).begin() as tx:
         create_all(tx, wanted)
         return frozenset(columns(tx))
@@ -57,7 +57,7 @@ def analyze(tx: Connection) -> None:
 def create_all(tx: Connection, wanted: str) -> None:
     """Create the empty tables of a revision inside the transaction."""
     revision.create_schema(tx, wanted)
-    # Migration 0017 hands points to 0025 in this table. Left empty, it would keep 0025 from rebuilding them.
+    # Migration 0017 saves points in this table for 0025. An empty copy would stop 0025 from rebuilding the points.
     tx.exec_driver_sql("DROP TABLE IF EXISTS seasons_before_ratings")
 
 

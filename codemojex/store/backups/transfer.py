@@ -1,4 +1,4 @@
-"""Stream the game's tables from one database into another, of either kind, in bounded memory."""
+"""Stream the game's tables from one database into another, SQLite or PostgreSQL, in bounded memory."""
 
 from __future__ import annotations
 
@@ -66,7 +66,7 @@ def transfer(
 
 
 def _describe(tx: Connection, name: str) -> TableClause:
-    """Describe a table with types that mean the same on both databases. `schema` knows only the latest revision."""
+    """Reflect a table with portable column types. `schema` cannot be used: it has only the latest revision."""
     types = {each["name"]: each["type"].as_generic() for each in inspect(tx).get_columns(name)}
     return table(
         name,
@@ -124,7 +124,7 @@ def _bulk_load(target: Connection, names: list[str]) -> Iterator[None]:
 
 
 def _advance_sequence(target: Connection, described: TableClause) -> None:
-    """Make PostgreSQL number new rows after the copied ones, as SQLite does by itself."""
+    """Advance the PostgreSQL id sequence past the copied rows. SQLite does this automatically."""
     if target.dialect.name == "sqlite" or "id" not in described.c:
         return
     if sequence := target.scalar(select(func.pg_get_serial_sequence(described.name, "id"))):

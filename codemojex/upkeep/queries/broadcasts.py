@@ -76,7 +76,7 @@ def is_running(tx: Connection) -> bool:
 
 
 def is_due(tx: Connection) -> bool:
-    """Return whether a broadcast is running and the outbox has room for more of it."""
+    """Return whether a broadcast is running and the outbox has room for more of its messages."""
     return is_running(tx) and outbox.bulk_capacity(tx) > 0
 
 
@@ -135,8 +135,8 @@ _IS_RUNNING = broadcasts.c.ended_at.is_(None)
 _NEXT = (
     select(broadcasts).where(_IS_RUNNING).order_by(broadcasts.c.id).limit(1).with_for_update(skip_locked=True)
 )
-# A bot can write only to people who have written to it in private. That chat has the person's id. It has a room
-# once they have started or played there; until then, only their recent updates show that it exists.
+# A bot can message only users who have sent it a private message. The private chat's id is the user's id. The chat has
+# a room once the user has started or played there; until then, only their recent updates show that it exists.
 _HAS_PRIVATE_CHAT = exists().where(
     rooms.c.chat_id == players.c.id, rooms.c.kind == RoomKind.PRIVATE
 ) | exists().where(updates.c.chat_id == players.c.id)

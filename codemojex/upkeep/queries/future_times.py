@@ -1,4 +1,4 @@
-"""Reschedule work that was planned while the clock was ahead, and that would otherwise wait for that date."""
+"""Reschedule work that was scheduled while the clock was ahead, and is therefore dated too far in the future."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _NEXT_DAY = timedelta(days=2)  # reminders and daily posts are due by tomorrow, 
 
 
 def reschedule(tx: Connection, now: datetime, tz: str, limit: int) -> int:
-    """Bring back up to ``limit`` rows of each kind from the future, and return how many there were."""
+    """Reschedule up to ``limit`` future-dated rows of each kind, and return the total number."""
     # While a jump is unconfirmed, either clock may be the right one.
     future = max(now, database_time(tx)) + MAX_STEP
     return (
@@ -45,7 +45,7 @@ def _restart_timers(tx: Connection, now: datetime, future: datetime, limit: int)
 
 
 def _redate_guesses(tx: Connection, now: datetime, future: datetime, limit: int) -> int:
-    """Let the sweep notice if the queue has lost these guesses."""
+    """Reset future-dated guesses to ``now``, so that the sweep can detect if the queue has lost them."""
     since = func.coalesce(guesses.c.enqueued_at, guesses.c.admitted_at)
     query = select(guesses.c.id).where(is_waiting(), guesses.c.scored_at.is_(None), since > future)
     ids = sorted(tx.scalars(query.limit(limit)))
@@ -54,14 +54,14 @@ def _redate_guesses(tx: Connection, now: datetime, future: datetime, limit: int)
 
 
 def _redate_notices(tx: Connection, now: datetime, future: datetime, limit: int) -> int:
-    """Let the notifier find these messages if their wake-up was lost."""
+    """Reset future-dated notices to ``now``, so that the notifier's poll finds them if their wake-up was lost."""
     query = select(notices.c.id).where(PENDING, notices.c.created_at > future).limit(limit)
     selected = notices.c.id.in_(query.with_for_update(skip_locked=True, key_share=True).correlate(None))
     return tx.execute(update(notices).where(selected).values(created_at=now)).rowcount
 
 
 def _recheck_reminders(tx: Connection, now: datetime, future: datetime, limit: int) -> int:
-    """Make these reminders due for a check, which works out their proper time."""
+    """Make future-dated reminders due now, so that the next check recomputes their time."""
     query = select(reminders.c.player_id).where(reminders.c.due_at > future + _NEXT_DAY).limit(limit)
     selected = reminders.c.player_id.in_(
         query.with_for_update(skip_locked=True, key_share=True).correlate(None)

@@ -64,7 +64,7 @@ Key = TypeVar("Key", int, str)
 
 _ONE_DAY = timedelta(days=1)
 _PLAYERS_PER_STEP = 20
-"""The players of one game to fold in one step. A daily puzzle with thousands of players takes many steps."""
+"""How many of a game's players are folded per step. A daily puzzle with thousands of players takes many steps."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,7 +74,7 @@ class Step(Generic[Key]):
     Attributes:
         deleted: the number of rows or games deleted.
         after: the key after which the next step continues.
-        increments: there may be more expired rows after that key.
+        more: whether there may be more expired rows after that key.
         guesses: guesses deleted with the games.
     """
 
@@ -95,8 +95,8 @@ def delete_old_updates(tx: Connection, older_than: datetime, limit: int) -> int:
 def delete_old_poison(tx: Connection, older_than: datetime) -> int:
     """Delete failed updates recorded before ``older_than`` and return how many.
 
-    Held updates share the table and are kept, because they still have to be processed. So is a failed update that
-    `updates` still refers to.
+    Held updates share the table and are kept, because they still have to be processed. A failed update is also kept
+    while `updates` still refers to it.
     """
     referenced = exists().where(updates.c.update_id == poison.c.update_id)
     return tx.execute(

@@ -188,7 +188,7 @@ _WITHOUT_NOTICE = (
 
 
 def mark_sent_guesses_delivered(tx: Connection, limit: int) -> int:
-    """Mark up to ``limit`` guesses as delivered whose notices were already sent, and return how many."""
+    """Find up to ``limit`` guesses whose notices were already sent, mark them as delivered, and return how many."""
     sent = notices.c.guess_id == guesses.c.id, notices.c.sent_at.is_not(None)
     undelivered = is_waiting(), guesses.c.scored_at.is_not(None)
     query = (
@@ -227,12 +227,13 @@ def close_exhausted(tx: Connection, limit: int, now: datetime) -> int:
 
 @dataclass(frozen=True, slots=True)
 class RetryResult:
-    """The numbers of dropped notices, by the result of retrying them.
+    """The result of retrying dropped notices.
 
     Attributes:
-        queued: are pending again.
-        unreachable: stay dropped, because their chats are unreachable.
-        not_retryable: stay dropped, because they have no attempts left, their text was erased or they are out of date.
+        queued: the number that are pending again.
+        unreachable: the number that stay dropped because their chats are unreachable.
+        not_retryable: the number that stay dropped because they have no attempts left, their text was erased or they
+            are out of date.
     """
 
     queued: int
