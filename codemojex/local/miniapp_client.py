@@ -163,7 +163,7 @@ class MiniAppClient:
         async with self._http.get(url, headers=self._headers, timeout=_STREAM_TIMEOUT) as response:
             if response.status != HTTPStatus.OK:
                 raise ApiError(Response(response.status, response.headers, await response.read()))
-            async with contextlib.aclosing(_events(response.content)) as events:
+            async with contextlib.aclosing(_parse_events(response.content)) as events:
                 yield events
 
     async def follow(self, game_id: int | None = None) -> AsyncGenerator[StreamEvent]:
@@ -193,25 +193,25 @@ class _Backoff:
         self.reset()
 
     def reset(self) -> None:
-        self._pause_s = _FIRST_BACKOFF_S
+        self._delay_s = _FIRST_BACKOFF_S
         self._deadline: float | None = None
 
     async def wait_or_raise(self, error: Exception) -> None:
         now = asyncio.get_running_loop().time()
         if self._deadline is None:
             self._deadline = now + self._limit_s
-        wait_s = self._pause_s * random.uniform(0.5, 1.0)
+        wait_s = self._delay_s * random.uniform(0.5, 1.0)
         if isinstance(error, ApiError):
             if error.final:
                 raise error
             wait_s += error.retry_after_s
         if now + wait_s > self._deadline:
             raise error
-        self._pause_s = min(self._pause_s * 2, _MAX_BACKOFF_S)
+        self._delay_s = min(self._delay_s * 2, _MAX_BACKOFF_S)
         await asyncio.sleep(wait_s)
 
 
-async def _events(content: aiohttp.StreamReader) -> AsyncGenerator[StreamEvent]:
+async def _parse_events(content: aiohttp.StreamReader) -> AsyncGenerator[StreamEvent]:
     """Parse a ``text/event-stream``, skipping comments. An event cut off by the end of the stream is dropped."""
     name, data = "message", list[bytes]()
     async for raw in content:

@@ -101,7 +101,7 @@ class CurrentGame:
         return await self._app.store.transact(self._greeting)
 
     def _refresh(self, tx: Connection) -> None:
-        game = self._game(tx)
+        game = self._running_game(tx)
         self._board = self._board if game is None else game.keyboard
         self._pins = no_pins(self._board.places)
         if game is not None:
@@ -111,7 +111,7 @@ class CurrentGame:
         )
 
     def _greeting(self, tx: Connection) -> str:
-        game = self._game(tx)
+        game = self._running_game(tx)
         if game is None:
             return ""
         view, texts = boards.board(tx, game.id, self._id), texts_in(self._language)
@@ -120,7 +120,7 @@ class CurrentGame:
         status = [*texts.board(view, datetime.now(UTC)), *([texts.pinned(slots)] if any(slots) else [])]
         return "\n\n".join(filter(None, [past, *map(plain, status)]))
 
-    def _game(self, tx: Connection) -> GameView | None:
+    def _running_game(self, tx: Connection) -> GameView | None:
         now = datetime.now(UTC)
         room = rooms.enter(tx, ChatRef(id=self._id, type="private", title=self._name), now)
         with contextlib.suppress(DayOver):

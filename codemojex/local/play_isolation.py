@@ -12,31 +12,34 @@ from codemojex.store.urls import database_url, display_url
 from codemojex.store.usage import Usage
 
 
-async def isolating_overrides(exported: Settings) -> dict[str, str]:
+async def isolating_overrides(env_settings: Settings) -> dict[str, str]:
     """Return the settings that a local game must override so that it does not take a real bot's jobs.
 
     Raises:
         BadSettings: DATABASE_URL names a real bot's database.
     """
-    if exported.database_url is None and exported.redis_url is None:
+    if env_settings.database_url is None and env_settings.redis_url is None:
         return {}
-    if await usage_of(exported.store_url, (TERMINAL_PLAYER_ID, *PERSON_IDS)) == Usage():
-        if not await _queues_are_taken(exported):
+    if await usage_of(env_settings.store_url, (TERMINAL_PLAYER_ID, *PERSON_IDS)) == Usage():
+        if not await _queues_are_in_use(env_settings):
             return {}
-    elif exported.database_url is not None:
+    elif env_settings.database_url is not None:
         raise BadSettings(
-            f"DATABASE_URL names a real bot's database ({display_url(database_url(exported.database_url))}); "
+            f"DATABASE_URL names a real bot's database ({display_url(database_url(env_settings.database_url))}); "
             "to play locally, run `DATABASE_URL= REDIS_URL= codemojex play`."
         )
     # A real bot uses this queue server, or probably does because its SQLite file is in the home folder.
-    return {"guess_queue": f"play.{exported.guess_queue}", "notify_queue": f"play.{exported.notify_queue}"}
+    return {
+        "guess_queue": f"play.{env_settings.guess_queue}",
+        "notify_queue": f"play.{env_settings.notify_queue}",
+    }
 
 
-async def _queues_are_taken(exported: Settings) -> bool:
-    if exported.redis_url is None:
+async def _queues_are_in_use(env_settings: Settings) -> bool:
+    if env_settings.redis_url is None:
         return False
     try:
-        await check_queues(exported, Claimant(None, is_new=True, is_stopped=True))
+        await check_queues(env_settings, Claimant(None, is_new=True, is_stopped=True))
     except ForeignQueue:
         return True
     return False

@@ -19,7 +19,7 @@ from codemojex.texts.console import console
 from codemojex.texts.symbols import vocabulary
 
 # Maps each --keyboard value of early 0.1.0 to the equivalent current level. The key None is the default value.
-_FORMER_LEVELS = {
+_LEGACY_LEVELS = {
     None: Level.HARD,
     Level.EASY: Level.NORMAL,
     Level.NORMAL: Level.HARD,
@@ -66,26 +66,26 @@ def read_options(options: PlayOptions) -> GameSetup:
     defaults = RequestedOptions(given_level, Mode(options.mode), options.theme)
     if not options.secret:
         return GameSetup(defaults, keyboard(options.theme, given_level or Level.FIRST), None)
-    board, secret = _secret_of_any_release(options, given_level)
+    board, secret = _parse_current_or_legacy_secret(options, given_level)
     return GameSetup(replace(defaults, level=board.level), board, secret)
 
 
-def _secret_of_any_release(
+def _parse_current_or_legacy_secret(
     options: PlayOptions, given_level: Level | None
 ) -> tuple[Keyboard, tuple[str, ...]]:
     """Parse the secret. If it is invalid, retry with the options interpreted as in early 0.1.0."""
     try:
         return _parse_secret(options, given_level)
     except BadSettings:
-        if given_level in _FORMER_LEVELS:
+        if given_level in _LEGACY_LEVELS:
             only_letters = " ".join(options.secret)
-            for secret in (options.secret, _without_abbreviations(options.secret), only_letters):
+            for secret in (options.secret, _split_non_names_into_letters(options.secret), only_letters):
                 with contextlib.suppress(BadSettings):
-                    return _parse_secret(replace(options, secret=secret), _FORMER_LEVELS[given_level])
+                    return _parse_secret(replace(options, secret=secret), _LEGACY_LEVELS[given_level])
         raise
 
 
-def _without_abbreviations(secret: str) -> str:
+def _split_non_names_into_letters(secret: str) -> str:
     """Split each word that is not a full name into letters, so that "ban" is three symbols and not a banana."""
     names = {word for name in vocabulary().names for word in name.split()}
     return re.sub("[a-z]+", lambda word: word[0] if word[0] in names else " ".join(word[0]), secret.lower())

@@ -25,9 +25,9 @@ FOLDER = "play"
 TERMINAL_PLAYER_ID = 5_000_000_001
 """The Telegram id of the player at the terminal. Saved games refer to it."""
 
-_DATABASE = "codemojex.sqlite3"
-_COUNTERS = "telegram.json"  # only `play` writes this file
-_MARKER = "play.adopted"
+_DATABASE_FILE = "codemojex.sqlite3"
+_COUNTERS_FILE = "telegram.json"  # only `play` writes this file
+_ADOPTED_MARKER_FILE = "play.adopted"
 
 
 @contextlib.contextmanager
@@ -57,33 +57,33 @@ def adopt(old_home: Path, home: Path) -> str | None:
     Raises:
         CommandError: another `play` process is using ``old_home``.
     """
-    if not (old_home / _COUNTERS).exists() or (home / _MARKER).exists():
+    if not (old_home / _COUNTERS_FILE).exists() or (home / _ADOPTED_MARKER_FILE).exists():
         return None
     with locked(old_home):
         try:
             outcome = _adopt(old_home, home)
         except (sqlite3.Error, OSError) as error:
             return f"Cannot copy the saved games in {old_home}: {error}. The next start will try again."
-        (home / _MARKER).write_text(f"{outcome}\n", "utf-8")
+        (home / _ADOPTED_MARKER_FILE).write_text(f"{outcome}\n", "utf-8")
     return outcome
 
 
 def _adopt(old_home: Path, home: Path) -> str:
-    database = old_home / _DATABASE
-    if database.exists() and _used_by_a_bot(database):
+    database = old_home / _DATABASE_FILE
+    if database.exists() and _is_used_by_real_bot(database):
         return f"Your earlier games were not copied, because a bot also uses {database}. They remain there."
     homes = itertools.chain([home], (home / f"earlier-{number}" for number in itertools.count(1)))
-    vacant = next(each for each in homes if not any((each / FOLDER).glob("*")))
-    _copy(old_home, vacant / FOLDER)
-    if vacant == home:
+    vacant_home = next(each for each in homes if not any((each / FOLDER).glob("*")))
+    _copy(old_home, vacant_home / FOLDER)
+    if vacant_home == home:
         return f"Copied your saved games from {old_home} to {home / FOLDER}."
     return (
         "You also have saved games from an earlier version. To play those, run: "
-        f"CODEMOJEX_HOME={shlex.quote(str(vacant))} codemojex play"
+        f"CODEMOJEX_HOME={shlex.quote(str(vacant_home))} codemojex play"
     )
 
 
-def _used_by_a_bot(database: Path) -> bool:
+def _is_used_by_real_bot(database: Path) -> bool:
     """Return whether a bot has claimed the database, or it has a player that `play` did not create."""
     with contextlib.closing(sqlite3.connect(database)) as connection:
         tables = {name for (name,) in connection.execute("SELECT name FROM sqlite_master")}
@@ -101,9 +101,9 @@ def _copy(source: Path, target: Path) -> None:
     with tempfile.TemporaryDirectory(dir=target.parent) as scratch:
         staged = Path(scratch, FOLDER)
         staged.mkdir(mode=0o700)
-        if (source / _DATABASE).exists():  # absent if DATABASE_URL was set
-            sqlite.copy(str(source / _DATABASE), str(staged / _DATABASE))
-        for name in (_COUNTERS, "page.json", "page.key"):
+        if (source / _DATABASE_FILE).exists():  # absent if DATABASE_URL was set
+            sqlite.copy(str(source / _DATABASE_FILE), str(staged / _DATABASE_FILE))
+        for name in (_COUNTERS_FILE, "page.json", "page.key"):
             if (source / name).exists():
                 shutil.copy(source / name, staged)
         staged.rename(target)

@@ -23,17 +23,19 @@ class Broadcast:
         self.delivered = 0
         self._setup = setup
         self._system = system
-        self._ungreeted: set[int] = set()
+        self._awaiting_greeting: set[int] = set()
         setup.telegram.world.listen(None, self._on_event)
 
     async def gather(self, audience: int) -> None:
         """Create ``audience`` people who send /start and then stay idle."""
         for number in range(1, audience + 1):
             person = await self._setup.person(f"Reader {number}")
-            self._ungreeted.add(person)
+            self._awaiting_greeting.add(person)
             await self._setup.say(person, person, "/start")
             if number % _BATCH_SIZE == 0 or number == audience:
-                await self._system.until(lambda: not self._ungreeted, "the bot did not answer /start in time")
+                await self._system.until(
+                    lambda: not self._awaiting_greeting, "the bot did not answer /start in time"
+                )
 
     async def start(self) -> None:
         """Run `codemojex broadcast`."""
@@ -45,5 +47,5 @@ class Broadcast:
 
     def _on_event(self, event: Event) -> None:
         if event.by is None and event.kind is EventKind.MESSAGE:
-            self._ungreeted.discard(event.chat_id)
+            self._awaiting_greeting.discard(event.chat_id)
             self.delivered += _TEXT in event.text

@@ -26,10 +26,10 @@ class ChatRun(Run[Players]):
 
     def __init__(self, options: SwarmOptions, setup: Setup, system: System | None, display: Display) -> None:
         super().__init__(options, crowd := Players(setup, options), system, display)
-        self._groups = self._tappers = None
+        self._groups = self._tap_scheduler = None
         if isinstance(setup, OwnSetup):
             self._groups = GroupWatch(setup, crowd) if options.shares.group else None
-            self._tappers = Tappers(setup, crowd) if options.taps else None
+            self._tap_scheduler = Tappers(setup, crowd) if options.taps else None
         self._rate = options.rate
         self._offered = 0
 
@@ -40,7 +40,7 @@ class ChatRun(Run[Players]):
             lambda: crowd.closed == 0, _OPEN_TIMEOUT_S, lambda: crowd.closed, lambda: crowd.open(_BATCH_SIZE)
         )
         self._without_game = crowd.closed
-        if self._tappers is not None:
+        if self._tap_scheduler is not None:
             self._rate = len(crowd.all_players())
 
     def _start_tasks(self) -> None:
@@ -50,9 +50,9 @@ class ChatRun(Run[Players]):
         if self._groups is not None and options.chatter:
             self._start(self._groups.chatter(options.chatter, options.seed), "chatter")
         if system is not None and options.renew_s:
-            renewing = self._start(system.renew(options.renew_s), "renew")
+            renew_task = self._start(system.renew(options.renew_s), "renew")
             if options.older is not None:  # without --from, the task never ends
-                self._awaited.append(renewing)
+                self._awaited.append(renew_task)
 
     async def _recover_stalled(self) -> None:
         while True:
@@ -60,7 +60,7 @@ class ChatRun(Run[Players]):
             await self._crowd.recover_stalled()
 
     async def _offer(self, now: float) -> float:
-        act = self._crowd.guess if self._tappers is None else self._tappers.tap
+        act = self._crowd.guess if self._tap_scheduler is None else self._tap_scheduler.tap
         for _ in range(int(now * self._rate) - self._offered):
             if not await act():
                 missed = int((time.monotonic() - self._began) * self._rate) - self._offered
@@ -78,7 +78,7 @@ class ChatRun(Run[Players]):
 
     async def _report(self, seconds: float, used: dict[str, float]) -> Report:
         report = await super()._report(seconds, used)
-        if self._tappers is not None:
-            latencies = {**report.latencies, "tap answered": Latency.of(self._tappers.latencies)}
-            report = dataclasses.replace(report, latencies=latencies, taps=self._tappers.taps)
+        if self._tap_scheduler is not None:
+            latencies = {**report.latencies, "tap answered": Latency.of(self._tap_scheduler.latencies)}
+            report = dataclasses.replace(report, latencies=latencies, taps=self._tap_scheduler.taps)
         return dataclasses.replace(report, groups=None if self._groups is None else self._groups.activity())

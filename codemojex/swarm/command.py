@@ -15,7 +15,7 @@ from codemojex.concurrency import runtime
 if TYPE_CHECKING:
     from codemojex.swarm.report import Snapshot  # imports the database layer, which slows other commands
 
-_ROWS = 15
+_MAX_ROWS = 15
 _HEADERS = (
     "s",
     "sent",
@@ -56,7 +56,7 @@ class LiveTable:
 
     def show(self, now: Snapshot) -> None:
         """Add a row for the latest second."""
-        self._rows = [*self._rows, now][-_ROWS:]
+        self._rows = [*self._rows, now][-_MAX_ROWS:]
         if self._enabled:
             self._live.update(Group(Text(self._title), table(self._rows)), refresh=True)
 
@@ -71,16 +71,16 @@ def table(rows: list[Snapshot]) -> Table:
         values = (row.sent, row.admitted, row.scored, row.told, row.answered, row.waiting)
         grid.add_row(
             f"{row.second:.0f}",
-            *(_number(value) for value in values),
-            _number(None if latency is None else round(latency.p50)),
-            _number(None if latency is None else round(latency.p99)),
-            _number(row.depth),
+            *(_format_number(value) for value in values),
+            _format_number(None if latency is None else round(latency.p50)),
+            _format_number(None if latency is None else round(latency.p99)),
+            _format_number(row.depth),
             "-" if row.oldest_s is None else f"{row.oldest_s:.1f}",
         )
     return grid
 
 
-def _number(value: int | None) -> str:
+def _format_number(value: int | None) -> str:
     return "-" if value is None else f"{value:,}"
 
 

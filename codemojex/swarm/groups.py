@@ -13,13 +13,13 @@ from codemojex.swarm.players import Players
 from codemojex.swarm.report import GroupActivity, percentile
 from codemojex.swarm.setup import OwnSetup
 
-_LINES = ("lol", "anyone up for lunch?", "no way", "that was close 😅", "brb", "see you at 7")
+_CHATTER_LINES = ("lol", "anyone up for lunch?", "no way", "that was close 😅", "brb", "see you at 7")
 _MINUTE_S = 60.0
-_VISIBLE_WITHIN_S = 30.0  # a result that appears later than this does not count as visible
+_VISIBILITY_WINDOW_S = 30.0  # a result that appears later than this does not count as visible
 
 
 @dataclass(slots=True)
-class _Typed:
+class _TypedGuess:
     """A typed guess, and the fewest messages between it and a message that showed its result."""
 
     message_id: int
@@ -38,7 +38,7 @@ class _Timeline:
     """
 
     positions: dict[int, int] = field(default_factory=dict)
-    recent: deque[_Typed] = field(default_factory=deque)
+    recent: deque[_TypedGuess] = field(default_factory=deque)
     writes: list[float] = field(default_factory=list)
 
 
@@ -49,7 +49,7 @@ class GroupWatch:
         self._setup = setup
         self._crowd = crowd
         self._timelines: defaultdict[int, _Timeline] = defaultdict(_Timeline)
-        self._typed: list[_Typed] = []
+        self._typed_guesses: list[_TypedGuess] = []
         self._counts: Counter[str] = Counter()
         setup.telegram.world.listen(None, self._on_event)
 
@@ -59,14 +59,16 @@ class GroupWatch:
         while groups:
             await asyncio.sleep(rng.expovariate(per_second * len(groups)))
             chat = rng.choice(groups)
-            await self._setup.say(rng.choice(chat.players).player_id, chat.chat_id, rng.choice(_LINES))
+            await self._setup.say(
+                rng.choice(chat.players).player_id, chat.chat_id, rng.choice(_CHATTER_LINES)
+            )
             self._counts["chatter"] += 1
 
     def activity(self) -> GroupActivity | None:
         """Summarize all groups, or return None if there were none."""
         if not self._timelines:
             return None
-        distances = sorted(each.distance for each in self._typed if each.distance is not None)
+        distances = sorted(each.distance for each in self._typed_guesses if each.distance is not None)
         return GroupActivity(
             chatter=self._counts["chatter"],
             messages=self._counts["messages"],
@@ -74,7 +76,7 @@ class GroupWatch:
             pins=self._counts["pins"],
             deletions=self._counts["deletions"],
             most_per_minute=max(_max_per_minute(each.writes) for each in self._timelines.values()),
-            results_unseen=len(self._typed) - len(distances),
+            results_unseen=len(self._typed_guesses) - len(distances),
             distance_p50=percentile(distances, 0.5) if distances else None,
             distance_p99=percentile(distances, 0.99) if distances else None,
             distance_max=max(distances, default=None),
@@ -89,7 +91,7 @@ class GroupWatch:
         if event.by is not None:
             guess = self._crowd.awaited(event.by)
             if guess is not None and message.text.endswith(guess.symbols):
-                self._typed.append(typed := _Typed(message.message_id, guess.symbols, now))
+                self._typed_guesses.append(typed := _TypedGuess(message.message_id, guess.symbols, now))
                 timeline.recent.append(typed)
         elif event.kind is EventKind.DELETED:
             self._counts["deletions"] += 1
@@ -97,12 +99,12 @@ class GroupWatch:
             new = "pins" if "pinned_message" in message.raw else "messages"
             self._counts["edits" if event.kind is EventKind.EDITED else new] += 1
             timeline.writes.append(now)
-            _measure(timeline, message, now)
+            _update_distances(timeline, message, now)
 
 
-def _measure(timeline: _Timeline, message: Message, now: float) -> None:
+def _update_distances(timeline: _Timeline, message: Message, now: float) -> None:
     """For each recent guess that this bot message shows, update the distance between the guess and its result."""
-    while timeline.recent and timeline.recent[0].at < now - _VISIBLE_WITHIN_S:
+    while timeline.recent and timeline.recent[0].at < now - _VISIBILITY_WINDOW_S:
         timeline.recent.popleft()
     replied = message.raw.get("reply_to_message", {}).get("message_id")
     for typed in timeline.recent:

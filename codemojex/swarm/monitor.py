@@ -23,10 +23,10 @@ from codemojex.store.schema import AnyRow, AnySelect, guesses, updates
 from codemojex.swarm.crowd import Guess, GuessKey
 
 _PAGE_SIZE = 5_000
-_TICKS = os.sysconf("SC_CLK_TCK") if hasattr(os, "sysconf") else 100
-_BACKENDS = text("SELECT pid FROM pg_stat_activity WHERE datname = current_database()")
+_CLOCK_TICKS_PER_S = os.sysconf("SC_CLK_TCK") if hasattr(os, "sysconf") else 100
+_BACKEND_PIDS_QUERY = text("SELECT pid FROM pg_stat_activity WHERE datname = current_database()")
 
-Sent = Mapping[GuessKey, Guess]
+SentGuesses = Mapping[GuessKey, Guess]
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,12 +63,12 @@ class Monitor:
         self._lanes = GuessLanes(queue, settings.guess_queue, settings.guess_shards)
         self._settings = settings
         self._after_id = ""
-        self._backends: dict[int, float] = {}
+        self._cpu_s_by_backend: dict[int, float] = {}
 
     async def begin(self) -> None:
         """Exclude all existing guesses from later counts."""
         query = select(func.coalesce(func.max(guesses.c.id), ""))
-        [[self._after_id]] = await self._store.read(partial(_rows, query=query))
+        [[self._after_id]] = await self._store.read(partial(_fetch_all, query=query))
 
     async def counts(self) -> GuessCounts:
         """Return the current counts."""
@@ -83,11 +83,13 @@ class Monitor:
 
         # Counting gets slow after a few minutes, and must not block the event loop that the players share.
         (admitted, scored, delivered), since = await self._store.read(read_counts, long=True)
-        self._backends |= await backends(self._store)  # sample now: a backend exits with its client
+        self._cpu_s_by_backend |= await cpu_s_by_backend(
+            self._store
+        )  # sample now: a backend exits with its client
         age = None if since is None else (datetime.now(UTC) - since).total_seconds()
-        return GuessCounts(admitted, scored, delivered, await self._depth(), age)
+        return GuessCounts(admitted, scored, delivered, await self._queue_depth(), age)
 
-    async def _depth(self) -> int | None:
+    async def _queue_depth(self) -> int | None:
         try:
             found = [await shard.counts() for shard in self._lanes.queues]
         except emq.EmqError:  # the test may be simulating a queue outage
@@ -96,22 +98,26 @@ class Monitor:
 
     async def server_s(self) -> float | None:
         """Return the CPU seconds that PostgreSQL has used for this database, or None on SQLite."""
-        self._backends |= await backends(self._store)
-        return sum(self._backends.values()) if self._backends else None
+        self._cpu_s_by_backend |= await cpu_s_by_backend(self._store)
+        return sum(self._cpu_s_by_backend.values()) if self._cpu_s_by_backend else None
 
     async def at_rest(self) -> bool:
         """Return whether every guess is scored and every message is delivered."""
         return not await self._store.read(has_pending_work)
 
-    async def entries(self, sent: Sent) -> list[GuessTimes]:
+    async def entries(self, sent: SentGuesses) -> list[GuessTimes]:
         """Return the timestamps of the guesses in ``sent`` that were admitted from a chat, in admission order."""
-        return [_entry(row, guess) async for row in self._admitted() if (guess := sent.get(_key(row)))]
+        return [
+            _guess_times(row, guess)
+            async for row in self._admitted_rows()
+            if (guess := sent.get(_guess_key(row)))
+        ]
 
-    async def app_entries(self, sent: Sent) -> list[GuessTimes]:
+    async def app_entries(self, sent: SentGuesses) -> list[GuessTimes]:
         """Like `entries`, but for Mini App guesses. A result counts as delivered when the player receives it."""
         return [
-            replace(_entry(row, guess), told_at=guess.answered_at)
-            async for row in self._admitted()
+            replace(_guess_times(row, guess), told_at=guess.answered_at)
+            async for row in self._admitted_rows()
             if (guess := sent.get((row.player_id, row.game_id, row.symbols)))
         ]
 
@@ -119,10 +125,10 @@ class Monitor:
         """Count the rows that repeat a player's earlier guess in the same game."""
         rows = guesses.c
         query = select(func.count(rows.id)).group_by(rows.game_id, rows.player_id, rows.symbols)
-        found = await self._store.read(partial(_rows, query=query.having(func.count() > 1)), long=True)
+        found = await self._store.read(partial(_fetch_all, query=query.having(func.count() > 1)), long=True)
         return sum(copies - 1 for [copies] in found)
 
-    async def _admitted(self) -> AsyncIterator[AnyRow]:
+    async def _admitted_rows(self) -> AsyncIterator[AnyRow]:
         rows, after = guesses.c, self._after_id
         stages = (rows.admitted_at, rows.enqueued_at, rows.scored_at, rows.told_at)
         while True:
@@ -140,17 +146,17 @@ class Monitor:
                 .order_by(rows.id)
                 .limit(_PAGE_SIZE)
             )
-            page = await self._store.read(partial(_rows, query=query))
+            page = await self._store.read(partial(_fetch_all, query=query))
             if not page:
                 return
             for row in page:
                 yield row
             after = page[-1].id
 
-    async def refused(self, sent: Sent) -> int:
+    async def refused(self, sent: SentGuesses) -> int:
         """Count the guesses in ``sent`` that were refused."""
         query = select(updates.c.chat_id, updates.c.message_id).where(updates.c.outcome == "refused")
-        found = await self._store.read(partial(_rows, query=query))
+        found = await self._store.read(partial(_fetch_all, query=query))
         return sum((row.chat_id, row.message_id) in sent for row in found)
 
     async def audit(self) -> AuditReport:
@@ -158,25 +164,25 @@ class Monitor:
         return await run_audit(self._store, self._settings, datetime.now(UTC), everything=True)
 
 
-def _key(row: AnyRow) -> GuessKey:
-    composed = row.message_id < 0
-    return (row.player_id, row.game_id, row.symbols) if composed else (row.chat_id, row.message_id)
+def _guess_key(row: AnyRow) -> GuessKey:
+    is_composed = row.message_id < 0
+    return (row.player_id, row.game_id, row.symbols) if is_composed else (row.chat_id, row.message_id)
 
 
-def _entry(row: AnyRow, guess: Guess) -> GuessTimes:
+def _guess_times(row: AnyRow, guess: Guess) -> GuessTimes:
     queued, scored, delivered = (None if at is None else at.timestamp() for at in row[-3:])
     return GuessTimes(guess.sent_at, row.admitted_at.timestamp(), queued, scored, delivered)
 
 
-def _rows(tx: Connection, query: AnySelect) -> Sequence[AnyRow]:
+def _fetch_all(tx: Connection, query: AnySelect) -> Sequence[AnyRow]:
     return tx.execute(query).all()
 
 
-async def backends(store: Store) -> dict[int, float]:
+async def cpu_s_by_backend(store: Store) -> dict[int, float]:
     """Return the CPU seconds of each PostgreSQL backend of this database, by pid. Empty on SQLite."""
     if store.kind == "SQLite":
         return {}
-    pids = await store.read(lambda tx: tx.execute(_BACKENDS).scalars().all())
+    pids = await store.read(lambda tx: tx.execute(_BACKEND_PIDS_QUERY).scalars().all())
     return {pid: used for pid in pids if (used := used_s(pid)) is not None}
 
 
@@ -186,7 +192,7 @@ def used_s(pid: int) -> float | None:
         fields = Path(f"/proc/{pid}/stat").read_text("ascii").rpartition(")")[2].split()
     except OSError:
         return None
-    return (int(fields[11]) + int(fields[12])) / _TICKS
+    return (int(fields[11]) + int(fields[12])) / _CLOCK_TICKS_PER_S
 
 
 def resident_mib(pid: int) -> float | None:

@@ -19,7 +19,7 @@ MAX_PROCESSES = 1_000
 
 _PLAYERS_PER_RATE = 1.5  # players per guess per second, because each waits for a reply before guessing again
 _APP_PLAYERS_PER_RATE = 6.0  # in the Mini App, the seconds between a player's guesses
-_OWN_SYSTEM_ONLY = {
+_OWN_SYSTEM_OPTIONS = {
     "renew_s": "--renew",
     "latency_ms": "--latency-ms",
     "global_limit": "--global-limit",
@@ -33,7 +33,7 @@ _OWN_SYSTEM_ONLY = {
     "python": "--python",
     "miniapp": "--miniapp",
 }
-_CHAT_ONLY = {
+_CHAT_ONLY_OPTIONS = {
     "taps": "--taps",
     "chatter": "--chatter",
     "privacy": "--privacy",
@@ -157,7 +157,7 @@ class SwarmOptions:
         if self.python is not None and self.renew_s:
             raise BadSettings("--python cannot be used with --renew; use --from to test an upgrade")
         if self.telegram is not None:
-            for field_name, name in _OWN_SYSTEM_ONLY.items():
+            for field_name, name in _OWN_SYSTEM_OPTIONS.items():
                 if getattr(self, field_name):
                     raise BadSettings(f"{name} cannot be used with --telegram")
         if self.older is not None and not self.renew_s:
@@ -169,10 +169,10 @@ class SwarmOptions:
             if url is not None:
                 check_loopback(name, url)
         if self.redis is not None:
-            _check_hosts("--redis", [host for host, _ in _queue_server(self.redis).hosts])
+            _check_hosts("--redis", [host for host, _ in _parse_redis_url(self.redis).hosts])
 
     def _check_miniapp(self) -> None:
-        for field_name, name in _CHAT_ONLY.items():
+        for field_name, name in _CHAT_ONLY_OPTIONS.items():
             if getattr(self, field_name):
                 raise BadSettings(f"{name} cannot be used with --miniapp, whose players use no chat")
         if self.shares.group:
@@ -218,7 +218,7 @@ def check_loopback(name: str, url: str) -> None:
     _check_hosts(name, [parsed.host or "", *_split_hosts(parsed.query.get("host", ()))])
 
 
-def _queue_server(url: str) -> Endpoint:
+def _parse_redis_url(url: str) -> Endpoint:
     """Parse REDIS_URL, which may list several cluster nodes or sentinels."""
     try:
         return parse_url(url)
@@ -231,9 +231,9 @@ def _check_hosts(name: str, hosts: Sequence[str]) -> None:
         raise BadSettings(f"{name} must be on this machine. Use an address on 127.0.0.1 or localhost.")
 
 
-def _split_hosts(found: str | tuple[str, ...]) -> tuple[str, ...]:
+def _split_hosts(host_option: str | tuple[str, ...]) -> tuple[str, ...]:
     """Split the ``host`` option of a PostgreSQL URL."""
-    return tuple(found.split(",")) if isinstance(found, str) else found
+    return tuple(host_option.split(",")) if isinstance(host_option, str) else host_option
 
 
 def _is_local(host: str) -> bool:

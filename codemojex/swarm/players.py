@@ -20,8 +20,8 @@ from codemojex.swarm.setup import BotMessage, GameButtons, Setup
 LEVEL = Level.HARD
 # Each player's guess limit with the default settings. Once all players reach it, the chat starts a new game.
 GUESSES = {GameKind.PRIVATE: LEVEL.guesses, GameKind.GROUP: 30, GameKind.DAILY: Level.EASY.guesses}
-_TYPING_S = 4.0  # the simulated time between selecting a message and sending the reply to it
-_RECENT_CARDS = 8
+_TYPING_DELAY_S = 4.0  # the simulated time between selecting a message and sending the reply to it
+_MAX_RECENT_CARDS = 8
 
 
 @dataclass(slots=True, eq=False)
@@ -94,16 +94,16 @@ class GameChat:
     def receive(self, bot_message: BotMessage, now: float) -> list[Guess]:
         """Process a message from the bot and return the guesses that it answers."""
         answered = [
-            guess for player in self.players if (guess := _answered(player, bot_message, now)) is not None
+            guess for player in self.players if (guess := _match_answer(player, bot_message, now)) is not None
         ]
         is_card = bool(self.cards) and bot_message.message.message_id == self.card.message_id
         if bot_message.buttons is not None:
-            self._show(bot_message.buttons, bot_message.message, now, is_card=is_card)
+            self._record_card(bot_message.buttons, bot_message.message, now, is_card=is_card)
         elif is_card or (answered and self.kind is not GameKind.GROUP):
             self.buttons = None  # the game is over, or a new card is about to appear
         return answered
 
-    def _show(self, buttons: GameButtons, card: Message, now: float, *, is_card: bool) -> None:
+    def _record_card(self, buttons: GameButtons, card: Message, now: float, *, is_card: bool) -> None:
         if is_card:
             now, _ = self.cards.pop()
         if buttons.game_id != self.game_id:
@@ -113,12 +113,12 @@ class GameChat:
                 player.used, player.composing = 0, ()
                 player.sent.clear()
         self.cards.append((now, card))
-        if len(self.cards) > (_RECENT_CARDS if self.kind is GameKind.GROUP else 1):
+        if len(self.cards) > (_MAX_RECENT_CARDS if self.kind is GameKind.GROUP else 1):
             self.cards.popleft()
         self.buttons = buttons
 
 
-def _answered(player: ChatPlayer, bot_message: BotMessage, now: float) -> Guess | None:
+def _match_answer(player: ChatPlayer, bot_message: BotMessage, now: float) -> Guess | None:
     guess = player.waiting
     if guess is None or not guess.is_shown_by(bot_message):
         return None
@@ -126,7 +126,7 @@ def _answered(player: ChatPlayer, bot_message: BotMessage, now: float) -> Guess 
     return guess
 
 
-_REQUEST_RETRY_S = 15.0
+_GAME_REQUEST_RETRY_S = 15.0
 
 
 class Players(Crowd):
@@ -164,13 +164,13 @@ class Players(Crowd):
                     await self._add_group()
             else:
                 for _ in range(max(players, 1) if weight else 0):
-                    await self._add_private(kind)
+                    await self._add_private_chat(kind)
 
     async def open(self, limit: int) -> None:
         """Request a game in up to ``limit`` chats that have none."""
         now = time.time()
         for chat in self._chats.values():
-            if limit and chat.buttons is None and now - chat.asked_at > _REQUEST_RETRY_S:
+            if limit and chat.buttons is None and now - chat.asked_at > _GAME_REQUEST_RETRY_S:
                 limit -= 1
                 await self._request_game(chat)
 
@@ -186,7 +186,7 @@ class Players(Crowd):
             if self._rng.random() < 0.5:
                 text = f"/guess {symbols}"
             else:
-                reply_to = chat.card_at(guess.sent_at - _TYPING_S)
+                reply_to = chat.card_at(guess.sent_at - _TYPING_DELAY_S)
         message_id = await self._setup.say(player.player_id, chat.chat_id, text, reply_to)
         self.guesses[chat.chat_id, message_id] = guess
         return True
@@ -244,19 +244,19 @@ class Players(Crowd):
         self.waiting += 1
         return guess
 
-    async def _add_private(self, kind: GameKind) -> None:
-        id = await self._person()
+    async def _add_private_chat(self, kind: GameKind) -> None:
+        id = await self._create_person()
         chat = self._chats[id] = GameChat(kind, id, id)
         chat.players.append(ChatPlayer(id, chat))
 
     async def _add_group(self) -> None:
-        members = [await self._person() for _ in range(self._options.members)]
+        members = [await self._create_person() for _ in range(self._options.members)]
         chat_id = await self._setup.group(f"Group {len(self._chats)}", members[0], members)
         chat = self._chats[chat_id] = GameChat(GameKind.GROUP, chat_id, members[0])
         chat.players += [ChatPlayer(id, chat) for id in members]
         self._members |= zip(members, chat.players, strict=True)
 
-    async def _person(self) -> int:
+    async def _create_person(self) -> int:
         self._people_created += 1
         return await self._setup.person(f"Player {self._people_created}")
 
@@ -279,7 +279,7 @@ class Players(Crowd):
         chat.buttons = None
         if chat.kind is GameKind.DAILY:
             del self._chats[chat.chat_id]
-            await self._add_private(GameKind.DAILY)
+            await self._add_private_chat(GameKind.DAILY)
             chat = self._chats[next(reversed(self._chats))]
         elif chat.kind is GameKind.GROUP:
             for player in chat.players[: len(chat.players) // 2 + 1]:

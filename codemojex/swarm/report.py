@@ -25,8 +25,8 @@ class Latency:
         if not seconds:
             return None
         ordered = sorted(seconds)
-        marks = (percentile(ordered, 0.5), percentile(ordered, 0.99), ordered[-1])
-        return cls(*(round(1_000 * each, 1) for each in marks))
+        quantiles = (percentile(ordered, 0.5), percentile(ordered, 0.99), ordered[-1])
+        return cls(*(round(1_000 * each, 1) for each in quantiles))
 
 
 @dataclass(frozen=True, slots=True)
@@ -344,9 +344,9 @@ class Report:
             lines += ["", f"CPU time per guess, µs: {used}"]
         if self.memory:
             samples = [self.memory[index].mib for index in (0, len(self.memory) // 2, -1)]
-            held = ", ".join(
+            memory_text = ", ".join(
                 f"{role} " + "/".join(f"{sample.get(role, 0):,.0f}" for sample in samples)
                 for role in samples[-1]
             )
-            lines.append(f"Memory at the start/middle/end, MiB: {held}")
+            lines.append(f"Memory at the start/middle/end, MiB: {memory_text}")
         return "\n".join([*lines, "", *(self.broken or ["Every guess was answered; no violations found."])])

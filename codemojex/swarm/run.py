@@ -49,7 +49,7 @@ class Run(ABC, Generic[C]):
         self._tasks: list[asyncio.Task[None]] = []
         self._awaited: list[asyncio.Task[None]] = []
         self._began = 0.0
-        self._held_back = self._without_game = self._in_window = 0
+        self._held_back = self._without_game = self._answered_in_window = 0
         self._memory: list[MemorySample] = []
         self._traffic: Traffic | None = None
         self._broadcast_delivered: int | None = None
@@ -127,10 +127,10 @@ class Run(ABC, Generic[C]):
                 meter.settle(now)
             if not self._memory or now >= self._memory[-1].second + _MEMORY_INTERVAL_S:
                 self._sample_memory(now)
-            self._check()
+            self._raise_if_failed()
             await asyncio.sleep(min(max(pause_s, _MIN_SLEEP_S), TICK_S))
         self._sample_memory(now)
-        self._in_window = self._crowd.answered
+        self._answered_in_window = self._crowd.answered
         self._traffic = None if meter is None else meter.stop(now)
         return now
 
@@ -152,7 +152,7 @@ class Run(ABC, Generic[C]):
         """Wait until ``done``, or until ``progress`` has not changed for ``seconds``. ``each`` runs between checks."""
         last, since = progress(), time.monotonic()
         while not done():
-            self._check()
+            self._raise_if_failed()
             if (latest := progress()) != last:
                 last, since = latest, time.monotonic()
             if time.monotonic() - since > seconds:
@@ -174,7 +174,7 @@ class Run(ABC, Generic[C]):
         while not await done() and time.monotonic() < until:  # noqa: ASYNC110 (set by other processes)
             await asyncio.sleep(0.1)
 
-    def _check(self) -> None:
+    def _raise_if_failed(self) -> None:
         if self._system is not None:
             self._system.check()
         for task in self._tasks:
@@ -183,12 +183,12 @@ class Run(ABC, Generic[C]):
 
     async def _sample(self) -> None:
         """Take a sample each second, or less often if sampling is slow."""
-        seen, took = 0, 0.0
+        seen, sampling_s = 0, 0.0
         while True:
-            await asyncio.sleep(max(_SAMPLE_INTERVAL_S, _SAMPLE_PAUSE_FACTOR * took))
+            await asyncio.sleep(max(_SAMPLE_INTERVAL_S, _SAMPLE_PAUSE_FACTOR * sampling_s))
             began = time.monotonic()
             found = None if self._monitor is None else await self._monitor.counts()
-            took = time.monotonic() - began
+            sampling_s = time.monotonic() - began
             latest, seen = self._crowd.latencies[seen:], self._crowd.answered
             self._display.show(
                 Snapshot(
@@ -207,13 +207,13 @@ class Run(ABC, Generic[C]):
 
     async def _report(self, seconds: float, used: dict[str, float]) -> Report:
         crowd, database, audit, stages = self._crowd, None, None, {}
-        spent = {} if self._system is None else await self._system.processor_s()
+        cpu_s_after = {} if self._system is None else await self._system.processor_s()
         if self._system is not None and self._options.python is not None:
             await self._system.stop()
             await asyncio.to_thread(self._system.migrate)  # the audit needs this version's schema
         if self._monitor is not None:
             entries = await self._entries(self._monitor)
-            stages, database = _stages(entries), await self._database_counts(self._monitor, entries)
+            stages, database = _stage_latencies(entries), await self._database_counts(self._monitor, entries)
             audit = await self._monitor.audit()
         sent = len(crowd.guesses)
         return Report(
@@ -224,18 +224,18 @@ class Run(ABC, Generic[C]):
             answered=crowd.answered,
             held_back=self._held_back,
             without_game=self._without_game,
-            latencies={"answer": Latency.of(crowd.latencies), **_by_kind(crowd), **stages},
+            latencies={"answer": Latency.of(crowd.latencies), **_latencies_by_kind(crowd), **stages},
             by_kind={str(kind): count for kind, count in crowd.by_kind().items()},
             database=database,
             audit=audit,
             processor_us={
-                name: round(1e6 * (spent[name] - before) / max(1, sent), 1)
+                name: round(1e6 * (cpu_s_after[name] - before) / max(1, sent), 1)
                 for name, before in used.items()
-                if name in spent
+                if name in cpu_s_after
             },
             renewed=0 if self._system is None else self._system.renewed,
             upgraded_from=None if self._system is None else self._system.upgraded_from,
-            answered_in_window=self._in_window,
+            answered_in_window=self._answered_in_window,
             broadcast_delivered=self._broadcast_delivered,
             telegram=self._traffic,
             memory=self._memory,
@@ -250,12 +250,12 @@ class Run(ABC, Generic[C]):
         )
 
 
-def _by_kind(crowd: Crowd) -> dict[str, Latency | None]:
+def _latencies_by_kind(crowd: Crowd) -> dict[str, Latency | None]:
     """Return the latency in each kind of game."""
     return {f"answer, {kind}": Latency.of(crowd.waits(kind)) for kind in GameKind}
 
 
-def _stages(entries: list[GuessTimes]) -> dict[str, Latency | None]:
+def _stage_latencies(entries: list[GuessTimes]) -> dict[str, Latency | None]:
     """Return the duration of each stage, from the database's timestamps."""
     steps: dict[str, list[tuple[float | None, float | None]]] = {
         "sent to admitted": [(e.sent_at, e.admitted_at) for e in entries],

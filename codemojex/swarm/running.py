@@ -17,11 +17,13 @@ from codemojex.swarm.run import Display
 from codemojex.swarm.setup import OwnSetup, RemoteSetup
 from codemojex.swarm.system import System, start
 
-Meanwhile = Callable[[System, Any], Coroutine[Any, Any, None]]
+MeanwhileCallback = Callable[[System, Any], Coroutine[Any, Any, None]]
 """A callback that receives the system and the players: `Players`, or `AppPlayers` with ``options.miniapp``."""
 
 
-async def swarm(options: SwarmOptions, display: Display, meanwhile: Meanwhile | None = None) -> Report:
+async def swarm(
+    options: SwarmOptions, display: Display, meanwhile: MeanwhileCallback | None = None
+) -> Report:
     """Run a load test and return its report.
 
     Args:

@@ -13,9 +13,9 @@ from codemojex.config.errors import CommandError
 from codemojex.config.settings import BadSettings
 from codemojex.local.telegram import EventKind, Group, LocalTelegram, Message, Person
 
-_KEY = re.compile(r"g:(\d+):\d+:([^:]+)")
-_SEEN = (EventKind.MESSAGE, EventKind.EDITED, EventKind.DELETED)
-_WAIT_S = 5.0
+_SYMBOL_BUTTON_DATA = re.compile(r"g:(\d+):\d+:([^:]+)")
+_MESSAGE_EVENT_KINDS = (EventKind.MESSAGE, EventKind.EDITED, EventKind.DELETED)
+_LONG_POLL_TIMEOUT_S = 5.0
 
 Raw = dict[str, Any]
 
@@ -103,7 +103,7 @@ class OwnSetup:
 
     async def receive(self) -> AsyncIterator[BotMessage]:
         async for event in self.telegram.events():
-            if event.by is None and event.kind in _SEEN and event.message is not None:
+            if event.by is None and event.kind in _MESSAGE_EVENT_KINDS and event.message is not None:
                 if (view := self._people.get(event.chat_id) or self._groups.get(event.chat_id)) is not None:
                     view.inbox.clear()  # nothing reads it, and it would keep every message of a long test
                 yield read_bot_message(
@@ -138,10 +138,14 @@ class RemoteSetup:
     async def receive(self) -> AsyncIterator[BotMessage]:
         since = int((await self._request("GET", "events?since=-1"))["next"])
         while True:
-            found = await self._request("GET", f"events?since={since}&wait={_WAIT_S}")
+            found = await self._request("GET", f"events?since={since}&wait={_LONG_POLL_TIMEOUT_S}")
             since = int(found["next"])
             for event in found["events"]:
-                if event["by"] is None and event["kind"] in _SEEN and event["message"] is not None:
+                if (
+                    event["by"] is None
+                    and event["kind"] in _MESSAGE_EVENT_KINDS
+                    and event["message"] is not None
+                ):
                     yield read_bot_message(
                         event["chat_id"], event["message"], deleted=event["kind"] == EventKind.DELETED
                     )
@@ -167,15 +171,15 @@ def read_bot_message(chat_id: int, raw: Raw, *, deleted: bool = False) -> BotMes
     message = Message(raw)
     if deleted:
         return BotMessage(chat_id, message, "", None)
-    return BotMessage(chat_id, message, message.text, _buttons(message))
+    return BotMessage(chat_id, message, message.text, _parse_game_buttons(message))
 
 
-def _buttons(message: Message) -> GameButtons | None:
+def _parse_game_buttons(message: Message) -> GameButtons | None:
     keys = [
         (button["text"], found)
         for row in message.keyboard
         for button in row
-        if (found := _KEY.match(button.get("callback_data", "")))
+        if (found := _SYMBOL_BUTTON_DATA.match(button.get("callback_data", "")))
     ]
     if not keys:
         return None

@@ -33,7 +33,10 @@ from codemojex.swarm.options import SwarmOptions
 
 _START_TIMEOUT_S = 60.0
 _STOP_TIMEOUT_S = 10.0
-_KEPT_IN_GROUPS, _KEPT_IN_PRIVATE = 5_000, 20  # messages per chat; enough to still include a game's card
+_GROUP_HISTORY_SIZE, _PRIVATE_HISTORY_SIZE = (
+    5_000,
+    20,
+)  # messages per chat; enough to still include a game's card
 _INHERITED_VARIABLES = ("PATH", "HOME", "LANG", "LC_ALL", "TMPDIR", "EMQ_SERVER")
 _IMPORT_VARIABLES = ("PYTHONPATH", "VIRTUAL_ENV")
 _MINIAPP_URL = "https://miniapp.invalid/"  # appears only in buttons; players connect to the listener
@@ -156,7 +159,7 @@ class System:
     def memory_mib(self) -> dict[str, float]:
         """Return the resident memory by role, summed over each role's processes."""
         found: dict[str, float] = {}
-        for role, pid in self._running():
+        for role, pid in self._pids_by_role():
             if (resident := resident_mib(pid)) is not None:
                 found[role] = round(found.get(role, 0.0) + resident, 1)
         return found
@@ -176,13 +179,13 @@ class System:
         """The oldest process with the bot role."""
         return next(member for member in self.members if member.role == "bot")
 
-    def _running(self) -> list[tuple[str, int]]:
+    def _pids_by_role(self) -> list[tuple[str, int]]:
         return [*self.pids.items(), *((member.role, member.process.pid) for member in self.members)]
 
     async def processor_s(self) -> dict[str, float]:
         """Return CPU seconds by role, including replaced processes. Empty if the system does not report them."""
         found = dict(self._exited_cpu_s)
-        for role, pid in self._running():
+        for role, pid in self._pids_by_role():
             if (used := used_s(pid)) is not None:
                 found[role] = found.get(role, 0.0) + used
         if (server := await self.monitor.server_s()) is not None:
@@ -217,16 +220,16 @@ async def start(options: SwarmOptions) -> AsyncIterator[System]:
             settings = settings.model_copy(update={"redis_url": server.url})
             pids["Valkey"] = server.pid
         python = _python(options)
-        await asyncio.to_thread(_make_tables, python, settings)
+        await asyncio.to_thread(_create_schema, python, settings)
         database = connections.open_database(settings, any_revision=python != sys.executable)
         store = await stack.enter_async_context(database)
         migrate = partial(revision.upgrade, settings.store_url, settings.daily_tz)
         system = System(
-            telegram, Monitor(store, queue, settings), pids, migrate, partial(_command, python, settings)
+            telegram, Monitor(store, queue, settings), pids, migrate, partial(_run_command, python, settings)
         )
         stack.push_async_callback(system.stop)
         lifted = () if options.limited else ("--lifted",)
-        for roles in _processes(options):
+        for roles in _roles_per_process(options):
             system.members.append(_start_member(python, roles, settings, *lifted))
         if options.older:
             system.outdated, system.upgraded_from = len(system.members), await revision.current(store)
@@ -256,11 +259,11 @@ def _telegram_options(options: SwarmOptions) -> Options:
         latency_s=options.latency_ms / 1_000,
         history=False,
         keep_requests=0,
-        keep_messages=_KEPT_IN_GROUPS if options.shares.group else _KEPT_IN_PRIVATE,
+        keep_messages=_GROUP_HISTORY_SIZE if options.shares.group else _PRIVATE_HISTORY_SIZE,
     )
 
 
-def _processes(options: SwarmOptions) -> list[tuple[str, ...]]:
+def _roles_per_process(options: SwarmOptions) -> list[tuple[str, ...]]:
     """Return the roles of each process, in the order of replacement. The polling bot is last."""
     bot = ["bot"]
     if not options.notifiers:
@@ -289,7 +292,7 @@ def _settings(options: SwarmOptions, home: Path, telegram: LocalTelegram) -> Set
     )
 
 
-def _make_tables(python: str, settings: Settings) -> None:
+def _create_schema(python: str, settings: Settings) -> None:
     """Create the schema with the installation that ``python`` belongs to.
 
     Raises:
@@ -299,12 +302,12 @@ def _make_tables(python: str, settings: Settings) -> None:
         revision.upgrade(settings.store_url)
         return
     try:
-        _command(python, settings, "db", "upgrade")
+        _run_command(python, settings, "db", "upgrade")
     except CommandError as error:
         raise BadSettings(f"--from and --python need an installation of codemojex: {error}") from None
 
 
-def _command(python: str, settings: Settings, *words: str) -> None:
+def _run_command(python: str, settings: Settings, *words: str) -> None:
     """Run a `codemojex` command in the test's home folder, so that it reads no .env file from the current directory.
 
     Raises:
@@ -321,15 +324,15 @@ def _command(python: str, settings: Settings, *words: str) -> None:
         raise CommandError(f"`codemojex {words[0]}` failed with {python} ({last})")
 
 
-def _start_member(python: str, roles: tuple[str, ...], settings: Settings, *more: str) -> Member:
+def _start_member(python: str, roles: tuple[str, ...], settings: Settings, *extra_args: str) -> Member:
     role = roles[0]
     log = settings.home / f"{role}.{time.monotonic_ns()}.log"
-    command = [python, "-m", PROGRAM, *roles, *more]
+    command = [python, "-m", PROGRAM, *roles, *extra_args]
     with log.open("wb") as output:
         process = subprocess.Popen(
             command, **_process_options(python, settings), stdin=subprocess.PIPE, stdout=output, stderr=output
         )
-    return Member(role, process, log, partial(_start_member, sys.executable, roles, settings, *more))
+    return Member(role, process, log, partial(_start_member, sys.executable, roles, settings, *extra_args))
 
 
 def _process_options(python: str, settings: Settings) -> dict[str, Any]:

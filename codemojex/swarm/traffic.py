@@ -8,7 +8,7 @@ from codemojex.local.telegram import LocalTelegram
 from codemojex.local.telegram.bot_api import METHODS
 from codemojex.swarm.report import Calls, Traffic
 
-_LIMITED = frozenset(method.name for method in METHODS.values() if method.sends)
+_RATE_LIMITED_METHODS = frozenset(method.name for method in METHODS.values() if method.sends)
 
 Responses = Counter[tuple[str, int]]
 
@@ -34,7 +34,7 @@ class TrafficMeter:
             by_method[method] += count
 
         def since(at: float, before: Responses) -> Calls:
-            return _calls(responses - before, now - at)
+            return _summarize_calls(responses - before, now - at)
 
         return Traffic(
             overall=since(*self._began),
@@ -46,11 +46,13 @@ class TrafficMeter:
 
 def limited_calls(responses: Responses) -> int:
     """Count the messages, edits and pins among these requests."""
-    return sum(count for (method, _), count in responses.items() if method in _LIMITED)
+    return sum(count for (method, _), count in responses.items() if method in _RATE_LIMITED_METHODS)
 
 
-def _calls(responses: Responses, seconds: float) -> Calls:
-    limited = [(status, count) for (method, status), count in responses.items() if method in _LIMITED]
+def _summarize_calls(responses: Responses, seconds: float) -> Calls:
+    limited = [
+        (status, count) for (method, status), count in responses.items() if method in _RATE_LIMITED_METHODS
+    ]
     calls = limited_calls(responses)
     refused = sum(count for status, count in limited if status == 429)
     accepted = sum(count for status, count in limited if status == 200)

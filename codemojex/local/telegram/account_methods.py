@@ -130,7 +130,7 @@ def _queried_chat(world: World, values: Values) -> Chat:
     return chat
 
 
-_SECRET = re.compile(r"[A-Za-z0-9_-]{1,256}")
+_SECRET_TOKEN_PATTERN = re.compile(r"[A-Za-z0-9_-]{1,256}")
 
 SET_WEBHOOK_FIELDS = {
     "url": string,
@@ -152,7 +152,7 @@ def set_webhook(world: World, values: Values) -> bool:
     if parts.scheme not in ("http", "https") or not parts.hostname:
         raise bad_request("bad webhook: invalid webhook URL specified")
     secret = values.get("secret_token", "")
-    if secret and not _SECRET.fullmatch(secret):
+    if secret and not _SECRET_TOKEN_PATTERN.fullmatch(secret):
         raise bad_request("secret token contains unallowed characters")
     connections = values.get("max_connections", 40)
     if not 1 <= connections <= 100:
@@ -194,10 +194,10 @@ def _apply_update_options(world: World, values: Values) -> None:
         world.updates.clear()
 
 
-_COMMAND = re.compile(r"[a-z0-9_]{1,32}", re.ASCII)
-_LANGUAGE = re.compile(r"(?:[a-z]{2})?", re.ASCII)
+_COMMAND_PATTERN = re.compile(r"[a-z0-9_]{1,32}", re.ASCII)
+_LANGUAGE_PATTERN = re.compile(r"(?:[a-z]{2})?", re.ASCII)
 _NO_FIELDS: frozenset[str] = frozenset()
-_SCOPES = {
+_FIELDS_BY_SCOPE = {
     "default": _NO_FIELDS,
     "all_private_chats": _NO_FIELDS,
     "all_group_chats": _NO_FIELDS,
@@ -222,8 +222,8 @@ def set_commands(world: World, values: Values) -> bool:
     commands = required(values, "commands")
     if len(commands) > _MAX_COMMANDS:
         raise bad_request("BOT_COMMANDS_TOO_MUCH")
-    checked = [_parse_command(command) for command in commands]
-    world.commands[_scope_key(values)] = checked
+    parsed_commands = [_parse_command(command) for command in commands]
+    world.commands[_scope_key(values)] = parsed_commands
     return True
 
 
@@ -242,7 +242,7 @@ def _parse_command(command: Any) -> Raw:
     check_fields("BotCommand", command, frozenset({"command", "description"}))
     name = str(command.get("command", "")).removeprefix("/")
     description = str(command.get("description", "")).strip()
-    if not _COMMAND.fullmatch(name):
+    if not _COMMAND_PATTERN.fullmatch(name):
         raise bad_request("BOT_COMMAND_INVALID")
     if not 1 <= len(description) <= _MAX_DESCRIPTION_LENGTH:
         raise bad_request("BOT_COMMAND_DESCRIPTION_INVALID")
@@ -252,17 +252,17 @@ def _parse_command(command: Any) -> Raw:
 def _scope_key(values: Values) -> tuple[str, str]:
     scope = values.get("scope", {"type": "default"})
     kind = scope.get("type")
-    if kind not in _SCOPES:
+    if kind not in _FIELDS_BY_SCOPE:
         raise bad_request("can't parse BotCommandScope: unsupported type specified")
-    check_fields("BotCommandScope", scope, _SCOPES[kind] | {"type"})
-    if _SCOPES[kind] - set(scope):
+    check_fields("BotCommandScope", scope, _FIELDS_BY_SCOPE[kind] | {"type"})
+    if _FIELDS_BY_SCOPE[kind] - set(scope):
         raise bad_request("can't parse BotCommandScope: chat_id is empty")
     return json.dumps(scope, sort_keys=True), _language(values)
 
 
 def _language(values: Values) -> str:
     language: str = values.get("language_code", "")
-    if not _LANGUAGE.fullmatch(language):
+    if not _LANGUAGE_PATTERN.fullmatch(language):
         raise bad_request("invalid language code specified")
     return language
 

@@ -149,9 +149,9 @@ METHODS: dict[str, Method] = {
 
 
 Raw = dict[str, Any]
-_TOKEN = re.compile(r"\d{1,19}:[A-Za-z0-9_-]{20,}")
+_TOKEN_PATTERN = re.compile(r"\d{1,19}:[A-Za-z0-9_-]{20,}")
 _MAX_CONTENT_TYPE_LENGTH = 160
-_JSON = "application/json"
+_JSON_CONTENT_TYPE = "application/json"
 
 
 class BotApi:
@@ -181,7 +181,9 @@ class BotApi:
         token, _, name = request.path.removeprefix("/bot").partition("/")
         method = METHODS.get(name.lower())
         if not secrets.compare_digest(token.encode("utf-8", "replace"), self.token.encode()):
-            rejection = Refusal(401, "Unauthorized") if _TOKEN.fullmatch(token) else Refusal(404, "Not Found")
+            rejection = (
+                Refusal(401, "Unauthorized") if _TOKEN_PATTERN.fullmatch(token) else Refusal(404, "Not Found")
+            )
             return self._respond(name, {}, _error_reply(rejection))
         try:
             params = await _read_parameters(request)
@@ -190,13 +192,13 @@ class BotApi:
         if method is None:
             return self._respond(name, params, _error_reply(Refusal(404, "Not Found: method not found")))
         fault = self.faults.next(method.name, params.get("chat_id"))
-        serving = self._serve(request, method, params, fault)
+        serve_coroutine = self._serve(request, method, params, fault)
         options = self.world.options
         delayed = options.latency_s or options.hold_floods or (fault and fault.kind is FaultKind.HOLD)
         if method.run is None or not delayed:
-            return await serving
+            return await serve_coroutine
         # A request that is in transit or held takes effect even if the client disconnects.
-        task = asyncio.create_task(serving)
+        task = asyncio.create_task(serve_coroutine)
         self._in_flight.add(task)
         task.add_done_callback(self._in_flight.discard)
         return await asyncio.shield(task)
@@ -281,9 +283,9 @@ class BotApi:
                 await self._wait_unless_closing(self._released.wait())
         return self._disconnect(request, method.name, params, None, fault)
 
-    async def _wait_unless_closing(self, until: Any) -> None:
-        """Await ``until``, but return early if the server is stopping."""
-        waits = [asyncio.ensure_future(until), asyncio.ensure_future(self.closing.wait())]
+    async def _wait_unless_closing(self, awaitable: Any) -> None:
+        """Await ``awaitable``, but return early if the server is stopping."""
+        waits = [asyncio.ensure_future(awaitable), asyncio.ensure_future(self.closing.wait())]
         try:
             await asyncio.wait(waits, return_when=asyncio.FIRST_COMPLETED)
         finally:
@@ -295,7 +297,7 @@ class BotApi:
     ) -> web.Response:
         status, reply = answer
         self._log(name, params, status, reply, fault)
-        return web.Response(status=status, body=_to_json(reply), content_type=_JSON)
+        return web.Response(status=status, body=_to_json(reply), content_type=_JSON_CONTENT_TYPE)
 
     def _disconnect(
         self, request: BaseRequest, name: str, params: Raw, reply: Raw | None, fault: Fault
@@ -312,7 +314,7 @@ class BotApi:
         if not self.requests.maxlen:
             return
         kind = None if fault is None else fault.kind.value
-        params = {key: _loggable(value) for key, value in params.items()}
+        params = {key: _summarize_uploads(value) for key, value in params.items()}
         request = Request(name, params, status, reply, datetime.now(UTC), kind)
         if self.token.encode() in _to_json((name, params, reply)):
             request = request.without(self.token)
@@ -327,10 +329,10 @@ def _to_json(value: Any) -> bytes:
         return json.dumps(value).encode()
 
 
-def _loggable(value: Any) -> Any:
+def _summarize_uploads(value: Any) -> Any:
     """Return a parameter for the request log, with each upload replaced by its name, type and size."""
     if isinstance(value, dict):
-        return {key: _loggable(each) for key, each in value.items()}
+        return {key: _summarize_uploads(each) for key, each in value.items()}
     return repr(value) if isinstance(value, Upload) else value
 
 
@@ -352,12 +354,12 @@ async def _read_parameters(request: BaseRequest) -> Raw:
             if len(request.headers["Content-Type"]) > _MAX_CONTENT_TYPE_LENGTH:  # `post` parses it slowly
                 raise bad_request("can't parse the form")
             for name, value in (await request.post()).items():
-                params[name] = value if isinstance(value, str) else _upload(value)
+                params[name] = value if isinstance(value, str) else _parse_upload(value)
             return resolve_attachments(params)
         body = await request.read()
     except web.HTTPRequestEntityTooLarge:
         raise Refusal(413, "Request Entity Too Large") from None
-    if kind == _JSON:
+    if kind == _JSON_CONTENT_TYPE:
         params.update(_parse_json_object(body))
     elif body:
         try:
@@ -367,7 +369,7 @@ async def _read_parameters(request: BaseRequest) -> Raw:
     return resolve_attachments(params)
 
 
-def _upload(value: web.FileField | bytearray | bytes) -> Upload:
+def _parse_upload(value: web.FileField | bytearray | bytes) -> Upload:
     if not isinstance(value, web.FileField):
         raise bad_request("can't parse the form")
     return make_upload(value.filename, value.content_type, value.file.read())

@@ -20,7 +20,7 @@ def pin_message(world: World, values: Values) -> bool:
         raise bad_request("message to pin not found")
     if is_service(message):
         raise bad_request("service messages can't be pinned")
-    _require_change(message.message_id not in chat.pinned)
+    _require_modification(message.message_id not in chat.pinned)
     chat.pinned = sorted([*chat.pinned, message.message_id])
     _post_pin_message(world, chat, message, quiet=bool(values.get("disable_notification")))
     return True
@@ -33,7 +33,7 @@ def unpin_message(world: World, values: Values) -> bool:
     message = chat.messages.get(message_id)
     if message is None:
         raise bad_request("message to unpin not found")
-    _require_change(message_id in chat.pinned)
+    _require_modification(message_id in chat.pinned)
     chat.pinned.remove(message_id)
     world.emit(EventKind.UNPINNED, chat, message)
     return True
@@ -47,8 +47,8 @@ def _pinnable_chat(world: World, values: Values) -> Chat:
     return chat
 
 
-def _require_change(changes: bool) -> None:
-    if not changes:
+def _require_modification(is_modified: bool) -> None:
+    if not is_modified:
         raise bad_request("CHAT_NOT_MODIFIED")
 
 

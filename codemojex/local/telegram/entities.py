@@ -22,10 +22,10 @@ MAX_CAPTION_LENGTH = 1024
 MAX_ENTITIES = 100
 """Telegram silently drops entities beyond this many. The simulator rejects the message instead."""
 
-_REMOVED = re.compile("[\r\u2028-\u202e]")
-_CONTROL = re.compile("[\x00-\x09\x0b-\x1f]")
-_REMOVED_OR_CONTROL = re.compile("[\x00-\x09\x0b-\x1f\u2028-\u202e]")
-_INVISIBLE = re.compile(
+_REMOVED_CHARS = re.compile("[\r\u2028-\u202e]")
+_CONTROL_CHARS = re.compile("[\x00-\x09\x0b-\x1f]")
+_REMOVED_OR_CONTROL_CHARS = re.compile("[\x00-\x09\x0b-\x1f\u2028-\u202e]")
+_INVISIBLE_TEXT = re.compile(
     "[\\s\u00ad\u034f\u115f\u1160\u180e\u200b-\u200f\u2060-\u2069\u2800\u3164\ufeff\ufffc]*"
 )
 _COMMAND = re.compile(r"/(?<![\w/<>@]/)[A-Za-z0-9_]{1,64}(?:@[A-Za-z0-9_]{3,32})?(?![\w/<>])", re.ASCII)
@@ -75,7 +75,11 @@ def utf16_length(text: str) -> int:
 def clean(text: str, entities: list[Raw]) -> tuple[str, list[Raw]]:
     """Normalize text as Telegram does: remove control characters, trim both ends and shift the entities to match."""
     # Entity offsets refer to the original text, so if there are any, replace characters instead of removing them.
-    text = _REMOVED_OR_CONTROL.sub(" ", text) if entities else _CONTROL.sub(" ", _REMOVED.sub("", text))
+    text = (
+        _REMOVED_OR_CONTROL_CHARS.sub(" ", text)
+        if entities
+        else _CONTROL_CHARS.sub(" ", _REMOVED_CHARS.sub("", text))
+    )
     trimmed = text.lstrip()
     shift = utf16_length(text[: len(text) - len(trimmed)])
     trimmed = trimmed.rstrip()
@@ -116,7 +120,7 @@ def _supersedes(outer: Raw, inner: Raw) -> bool:
 
 def is_blank(text: str) -> bool:
     """Return whether the text has no visible characters."""
-    return _INVISIBLE.fullmatch(text) is not None
+    return _INVISIBLE_TEXT.fullmatch(text) is not None
 
 
 def check_limits(text: str, entities: list[Raw]) -> None:
@@ -193,14 +197,14 @@ _SIMPLE_TAGS = {
 }
 _TAGS = frozenset(_SIMPLE_TAGS) | {"a", "pre", "code", "blockquote", "tg-emoji", "tg-time"}
 _NAMED_REFERENCES = {"lt": "<", "gt": ">", "amp": "&", "quot": '"'}
-_REFERENCE = re.compile(r"&(?:#x([0-9a-fA-F]+)|#([0-9]+)|([A-Za-z]+));?")
-_OPEN = re.compile(r"<([^\s>]*)")
-_NAME = re.compile(r"[^\s=>/\"']*")
-_TOKEN = re.compile(r"[A-Za-z0-9.-]*")
-_CLOSE = re.compile(r"</([^\s>]*)\s*")
+_CHARACTER_REFERENCE = re.compile(r"&(?:#x([0-9a-fA-F]+)|#([0-9]+)|([A-Za-z]+));?")
+_START_TAG = re.compile(r"<([^\s>]*)")
+_ATTRIBUTE_NAME = re.compile(r"[^\s=>/\"']*")
+_UNQUOTED_VALUE = re.compile(r"[A-Za-z0-9.-]*")
+_END_TAG = re.compile(r"</([^\s>]*)\s*")
 _SPACE = re.compile(r"\s*")
-_TIME = re.compile(r"(\d+)\|(r|w?[dD]?[tT]?)")
-_USER = re.compile(r"tg://user\?id=(\d+)")
+_TIME_ARGUMENT = re.compile(r"(\d+)\|(r|w?[dD]?[tT]?)")
+_USER_LINK = re.compile(r"tg://user\?id=(\d+)")
 
 
 @dataclass(slots=True)
@@ -228,7 +232,7 @@ def parse_html(html: str, mention: Mention) -> tuple[str, list[Raw]]:
 
 def unescape(text: str) -> str:
     """Decode the HTML character references that Telegram supports, and leave every other ``&`` unchanged."""
-    return _REFERENCE.sub(_resolve_reference, text) if "&" in text else text
+    return _CHARACTER_REFERENCE.sub(_resolve_reference, text) if "&" in text else text
 
 
 def _resolve_reference(match: re.Match[str]) -> str:
@@ -255,21 +259,21 @@ class _HtmlParser:
         html, at = self._html, 0
         while True:
             tag = html.find("<", at)
-            self._add(unescape(html[at:] if tag < 0 else html[at:tag]))
+            self._add_text(unescape(html[at:] if tag < 0 else html[at:tag]))
             if tag < 0:
                 break
-            at = self._close(tag) if html.startswith("</", tag) else self._open(tag)
+            at = self._parse_end_tag(tag) if html.startswith("</", tag) else self._parse_start_tag(tag)
         if self._stack:
             raise self._error(f'Can\'t find end tag corresponding to start tag "{self._stack[-1].tag}"')
         return "".join(self._pieces), self._entities
 
-    def _add(self, text: str) -> None:
+    def _add_text(self, text: str) -> None:
         if text:
             self._pieces.append(text)
             self._length += utf16_length(text)
 
-    def _open(self, begin: int) -> int:
-        match = _OPEN.match(self._html, begin)
+    def _parse_start_tag(self, begin: int) -> int:
+        match = _START_TAG.match(self._html, begin)
         tag = match.group(1).lower() if match else ""
         at = begin + 1 + len(tag)
         if at >= len(self._html):
@@ -281,17 +285,17 @@ class _HtmlParser:
             at = self._skip_space(at)
             if self._html.startswith(">", at):
                 break
-            name, value, at = self._attribute(tag, begin, at)
-            argument = _argument(tag, name, value, argument)
+            name, value, at = self._parse_attribute(tag, begin, at)
+            argument = _apply_attribute(tag, name, value, argument)
         if tag == "span" and argument != "spoiler":
             where = self._byte_offset(begin)
             raise self._error(f'Tag "span" must have class "tg-spoiler" at byte offset {where}')
         self._stack.append(_OpenTag(tag, argument, self._length, len(self._pieces)))
         return at + 1
 
-    def _attribute(self, tag: str, begin: int, at: int) -> tuple[str, str | None, int]:
+    def _parse_attribute(self, tag: str, begin: int, at: int) -> tuple[str, str | None, int]:
         html = self._html
-        name_match = _NAME.match(html, at)
+        name_match = _ATTRIBUTE_NAME.match(html, at)
         name = name_match.group() if name_match else ""
         if not name:
             if at >= len(html):
@@ -307,28 +311,28 @@ class _HtmlParser:
         at = self._skip_space(at + 1)
         if at >= len(html):
             raise self._error(f'Unclosed start tag "{tag}" at byte offset {self._byte_offset(begin)}')
-        value, at = self._value(at)
+        value, at = self._parse_value(at)
         if at >= len(html):
             raise self._error(f"Unclosed start tag at byte offset {self._byte_offset(begin)}")
         return name, value, at
 
-    def _value(self, at: int) -> tuple[str, int]:
+    def _parse_value(self, at: int) -> tuple[str, int]:
         html = self._html
         if html[at] in "'\"":
             end = html.find(html[at], at + 1)
             if end < 0:
                 return "", len(html)
             return unescape(html[at + 1 : end]), end + 1
-        token = _TOKEN.match(html, at)
+        token = _UNQUOTED_VALUE.match(html, at)
         end = token.end() if token else at
         if end < len(html) and not html[end].isspace() and html[end] != ">":
             raise self._error(f"Unexpected end of name token at byte offset {self._byte_offset(at)}")
         return html[at:end].lower(), end
 
-    def _close(self, begin: int) -> int:
+    def _parse_end_tag(self, begin: int) -> int:
         if not self._stack:
             raise self._error(f"Unexpected end tag at byte offset {self._byte_offset(begin)}")
-        match = _CLOSE.match(self._html, begin)
+        match = _END_TAG.match(self._html, begin)
         at = match.end() if match else begin
         if not self._html.startswith(">", at):
             raise self._error(f"Unclosed end tag at byte offset {self._byte_offset(begin)}")
@@ -339,10 +343,10 @@ class _HtmlParser:
                 f"Unmatched end tag at byte offset {self._byte_offset(begin)},"
                 f' expected "</{top.tag}>", found "</{tag}>"'
             )
-        self._finish(top)
+        self._add_entity(top)
         return at + 1
 
-    def _finish(self, top: _OpenTag) -> None:
+    def _add_entity(self, top: _OpenTag) -> None:
         length = self._length - top.offset
         entity = self._entity(top, "".join(self._pieces[top.begin :])) if length else None
         if entity is not None:
@@ -352,7 +356,7 @@ class _HtmlParser:
         if top.tag in _SIMPLE_TAGS:
             return {"type": _SIMPLE_TAGS[top.tag]}
         if top.tag == "a":
-            return self._link(top.argument or content)
+            return self._link_entity(top.argument or content)
         if top.tag == "blockquote":
             return {"type": "expandable_blockquote" if top.argument else "blockquote"}
         if top.tag == "tg-emoji":
@@ -360,7 +364,7 @@ class _HtmlParser:
                 raise self._error("Invalid custom emoji identifier specified")
             return {"type": "custom_emoji", "custom_emoji_id": top.argument}
         if top.tag == "tg-time":
-            return self._time(top.argument)
+            return self._time_entity(top.argument)
         inner = self._stack[-1] if self._stack else None
         if top.tag == "code" and inner is not None and inner.tag == "pre":
             # <pre><code class="language-x"> becomes one entity if both tags enclose the same text.
@@ -371,14 +375,14 @@ class _HtmlParser:
             return {"type": "pre", "language": top.argument}
         return {"type": top.tag}
 
-    def _time(self, argument: str) -> Raw:
-        time = _TIME.fullmatch(argument)
+    def _time_entity(self, argument: str) -> Raw:
+        time = _TIME_ARGUMENT.fullmatch(argument)
         if time is None:
             raise self._error("Invalid date-time specified")
         return {"type": "date_time", "unix_time": int(time[1]), "date_time_format": time[2]}
 
-    def _link(self, address: str) -> Raw | None:
-        user = _USER.fullmatch(address)
+    def _link_entity(self, address: str) -> Raw | None:
+        user = _USER_LINK.fullmatch(address)
         if user is not None:
             mentioned = self._mention(int(user.group(1)))
             return None if mentioned is None else {"type": "text_mention", "user": mentioned}
@@ -397,7 +401,7 @@ class _HtmlParser:
         return Refusal(400, f"Bad Request: can't parse entities: {text}")
 
 
-def _argument(tag: str, name: str, value: str | None, current: str) -> str:
+def _apply_attribute(tag: str, name: str, value: str | None, current: str) -> str:
     """Return the tag's argument after applying one attribute. Attributes that Telegram ignores leave it unchanged."""
     if tag == "blockquote" and name == "expandable":
         return "1"

@@ -116,15 +116,15 @@ def resolve_attachments(params: Raw) -> Raw:
         if not isinstance(value, str):
             continue
         if value.startswith("attach://"):
-            resolved[name] = _take_attachment(resolved, params, value)
+            resolved[name] = _pop_attachment(resolved, params, value)
         elif name == "media" and "attach://" in value:
             media = json_value(name, value)
             if isinstance(media, dict) and str(media.get("media")).startswith("attach://"):
-                resolved[name] = {**media, "media": _take_attachment(resolved, params, media["media"])}
+                resolved[name] = {**media, "media": _pop_attachment(resolved, params, media["media"])}
     return resolved
 
 
-def _take_attachment(remaining: Raw, params: Raw, address: str) -> Upload:
+def _pop_attachment(remaining: Raw, params: Raw, address: str) -> Upload:
     file = address.removeprefix("attach://")
     upload = params.get(file)
     if not isinstance(upload, Upload):

@@ -14,10 +14,10 @@ MAX_DATA_BYTES = 64
 MAX_BUTTONS = 100
 _MAX_COPY_TEXT_LENGTH = 256
 _MAX_QUERY_LENGTH = 256
-_SWITCHES = ("switch_inline_query", "switch_inline_query_current_chat")
-_ACTIONS = frozenset({"callback_data", "url", *_SWITCHES, "copy_text", "web_app"})
-_FIELDS = frozenset({"text", "style", "icon_custom_emoji_id", *_ACTIONS})
-_OTHER_MARKUP = ("keyboard", "remove_keyboard", "force_reply")
+_SWITCH_INLINE_FIELDS = ("switch_inline_query", "switch_inline_query_current_chat")
+_ACTION_FIELDS = frozenset({"callback_data", "url", *_SWITCH_INLINE_FIELDS, "copy_text", "web_app"})
+_BUTTON_FIELDS = frozenset({"text", "style", "icon_custom_emoji_id", *_ACTION_FIELDS})
+_UNSUPPORTED_MARKUP_FIELDS = ("keyboard", "remove_keyboard", "force_reply")
 
 
 def inline_keyboard(markup: Any, *, private: bool) -> Raw | None:
@@ -31,7 +31,7 @@ def inline_keyboard(markup: Any, *, private: bool) -> Raw | None:
     """
     if not isinstance(markup, dict):
         raise bad_request("object expected as reply markup")
-    for other in _OTHER_MARKUP:
+    for other in _UNSUPPORTED_MARKUP_FIELDS:
         if other in markup:
             raise not_modelled(f'reply markup with "{other}"')
     rows = markup.get("inline_keyboard")
@@ -69,17 +69,17 @@ def check_web_app(info: Any, button: str) -> None:
 def _validate_button(button: Any) -> Raw:
     if not isinstance(button, dict):
         raise _bad_button("InlineKeyboardButton must be an Object")
-    if not button.keys() <= _FIELDS:
-        raise not_modelled(f'inline buttons with "{min(button.keys() - _FIELDS)}"')
+    if not button.keys() <= _BUTTON_FIELDS:
+        raise not_modelled(f'inline buttons with "{min(button.keys() - _BUTTON_FIELDS)}"')
     text = button.get("text")
     if not isinstance(text, str) or not text.strip():
         raise _bad_button('Field "text" must be a non-empty String')
-    actions = button.keys() & _ACTIONS
+    actions = button.keys() & _ACTION_FIELDS
     if len(actions) != 1:
         raise _bad_button("Text buttons are unallowed in the inline keyboard")
     [action] = actions
     if action == "copy_text":
-        _check_copy(button[action])
+        _check_copy_text(button[action])
     elif action == "web_app":
         check_web_app(button[action], "inline keyboard button")
     else:
@@ -94,11 +94,11 @@ def _check_string_action(action: str, value: Any) -> None:
         raise bad_request("BUTTON_DATA_INVALID")
     if action == "url" and "://" not in value and "." not in value:
         raise bad_request(f"inline keyboard button URL '{value}' is invalid: Wrong HTTP URL")
-    if action in _SWITCHES and len(value) > _MAX_QUERY_LENGTH:
+    if action in _SWITCH_INLINE_FIELDS and len(value) > _MAX_QUERY_LENGTH:
         raise bad_request("BUTTON_DATA_INVALID")
 
 
-def _check_copy(value: Any) -> None:
+def _check_copy_text(value: Any) -> None:
     if not isinstance(value, dict):
         raise _bad_button('Field "copy_text" must be of type Object')
     text = check_fields("CopyTextButton", value, frozenset({"text"})).get("text")

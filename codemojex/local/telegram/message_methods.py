@@ -43,7 +43,7 @@ def set_reaction(world: World, values: Values) -> bool:
     message = chat.messages.get(message_id)
     if message is None:
         raise bad_request("message to react not found")
-    emojis = [_emoji(reaction) for reaction in values.get("reaction", [])]
+    emojis = [_parse_reaction_emoji(reaction) for reaction in values.get("reaction", [])]
     if len(emojis) > 1:
         raise bad_request("REACTIONS_TOO_MANY")
     chat.reactions.setdefault(message_id, {})[world.bot.id] = emojis
@@ -71,7 +71,7 @@ def reaction_change(
     }
 
 
-def _emoji(reaction: Any) -> str:
+def _parse_reaction_emoji(reaction: Any) -> str:
     if not isinstance(reaction, dict):
         raise bad_request("can't parse reaction types JSON object")
     kind = reaction.get("type")
@@ -189,7 +189,7 @@ def envelope(chat: Chat, values: Values) -> Raw:
     """Return a new message's fields other than its content: keyboard, protection, effect, reply and topic."""
     fields: Raw = {}
     if values.get("message_effect_id"):
-        fields["effect_id"] = _effect(chat, values["message_effect_id"])
+        fields["effect_id"] = _validate_effect(chat, values["message_effect_id"])
     keyboard = reply_markup(chat, values)
     if keyboard is not None:
         fields["reply_markup"] = keyboard
@@ -226,7 +226,7 @@ EFFECTS = {
 """The message effects that any bot may use, by id."""
 
 
-def _effect(chat: Chat, effect: str) -> str:
+def _validate_effect(chat: Chat, effect: str) -> str:
     if chat.kind != "private":
         raise bad_request("can't use message effects in the chat")
     if effect not in EFFECTS:
@@ -254,7 +254,7 @@ def _reply_target(chat: Chat, parameters: Values | None) -> Message | None:
     return message
 
 
-_ACTIONS = frozenset(
+_CHAT_ACTIONS = frozenset(
     [
         "typing",
         "upload_photo",
@@ -269,7 +269,7 @@ _ACTIONS = frozenset(
         "upload_video_note",
     ]
 )
-_NOT_MODIFIED = (
+_NOT_MODIFIED_ERROR = (
     "message is not modified: specified new message content and reply markup are exactly the same"
     " as a current content and reply markup of the message"
 )
@@ -308,7 +308,7 @@ def edit_markup(world: World, values: Values) -> Raw | bool:
 def chat_action(world: World, values: Values) -> bool:
     chat = reachable_chat(world, values)
     action = required(values, "action")
-    if action not in _ACTIONS:
+    if action not in _CHAT_ACTIONS:
         raise bad_request("wrong parameter action in request")
     world.emit(EventKind.ACTION, chat, detail=action)
     return True
@@ -365,7 +365,7 @@ def apply_edit(world: World, chat: Chat, message: Message, content: Raw, values:
     after = content if markup is None else {**content, "reply_markup": markup}
     names = (*CONTENT_FIELDS, "reply_markup")
     if all(message.raw.get(name) == after.get(name) for name in names):
-        raise bad_request(_NOT_MODIFIED)
+        raise bad_request(_NOT_MODIFIED_ERROR)
     unchanged = {
         name: value for name, value in message.raw.items() if name not in (*names, "link_preview_options")
     }

@@ -60,8 +60,8 @@ class MiniApps:
         """
         options, parts = self._world.options, urlsplit(link)
         query = parse_qs(parts.query, keep_blank_values=True)
-        names_bot = parts.hostname == "t.me" and parts.path.lower() == f"/{options.username.lower()}"
-        if not names_bot or "startapp" not in query:
+        links_to_bot = parts.hostname == "t.me" and parts.path.lower() == f"/{options.username.lower()}"
+        if not links_to_bot or "startapp" not in query:
             raise CannotDo(f"a Mini App link must look like https://t.me/{options.username}?startapp")
         if options.main_web_app is None:
             raise CannotDo("the bot has no main Mini App")

@@ -95,7 +95,7 @@ def author(chat: Chat, user: User, send_as: Chat | None) -> tuple[Raw | None, Ra
     return placeholder, {"sender_chat": send_as.raw}
 
 
-_PAYLOAD = re.compile(r"[A-Za-z0-9_-]{0,64}")
+_START_PAYLOAD = re.compile(r"[A-Za-z0-9_-]{0,64}")
 
 
 class Person(ChatView):
@@ -158,7 +158,7 @@ class Person(ChatView):
 
     async def start(self, payload: str = "") -> Message:
         """Press Start, with a deep-link payload (up to 64 of ``A-Za-z0-9_-``)."""
-        if not _PAYLOAD.fullmatch(payload):
+        if not _START_PAYLOAD.fullmatch(payload):
             raise CannotDo("a start payload must be at most 64 characters from A-Z a-z 0-9 _ -")
         return await self.send(f"/start {payload}")
 
@@ -189,7 +189,7 @@ class Person(ChatView):
         self, message: Message | int, text: str, *, where: SharedChatView | None = None
     ) -> Message:
         """Edit the text of one of this person's messages. If ``message`` is an id, ``where`` is its chat."""
-        before, chat = self._message(message, where), self._chat_of(message, where)
+        before, chat = self._message(message, where), self._chat_containing(message, where)
         channel = chat.kind == "channel" and chat.members.get(self.id, Status.LEFT).admin
         if before.sender_id != self.id and not channel:
             raise CannotDo("a person can edit only their own messages")
@@ -216,19 +216,23 @@ class Person(ChatView):
         Returns:
             The id of the callback query.
         """
-        chat = self._chat_of(message, where)
-        seen = message if isinstance(message, Message) else self._message(message, where)
-        data = seen.callback_data(button)
+        chat = self._chat_containing(message, where)
+        pressed_message = message if isinstance(message, Message) else self._message(message, where)
+        data = pressed_message.callback_data(button)
         if data is None:
-            raise CannotDo(f"message {seen.message_id} has no button {button!r}")
+            raise CannotDo(f"message {pressed_message.message_id} has no button {button!r}")
         current = self._message(message, where).raw
         if inaccessible:
-            current = {"chat": chat.raw, "message_id": seen.message_id, "date": 0}
+            current = {"chat": chat.raw, "message_id": pressed_message.message_id, "date": 0}
         query_id = str(self._world.counters.next("callback"))
         self._world.callbacks[query_id] = Callback(chat.id, self.id, expired=expired)
         query = {"id": query_id, "from": self.user.raw(), "chat_instance": chat.instance, "data": data}
         # For a message sent via the bot, Telegram does not reveal the chat.
-        query |= {"inline_message_id": inline_id(seen)} if "via_bot" in seen.raw else {"message": current}
+        query |= (
+            {"inline_message_id": inline_id(pressed_message)}
+            if "via_bot" in pressed_message.raw
+            else {"message": current}
+        )
         self._world.update("callback_query", query)
         return query_id
 
@@ -312,7 +316,7 @@ class Person(ChatView):
         unknown = [emoji for emoji in emojis if not is_allowed_reaction(emoji)]
         if unknown:
             raise CannotDo(f"{unknown[0]} is not a valid reaction")
-        chat, message_id = self._chat_of(message, where), self._message(message, where).message_id
+        chat, message_id = self._chat_containing(message, where), self._message(message, where).message_id
         reactions = chat.reactions.setdefault(message_id, {})
         before, reactions[self.id] = reactions.get(self.id, []), list(emojis)
         self._world.emit(EventKind.REACTION, chat, chat.messages[message_id], " ".join(emojis), by=self.id)
@@ -326,7 +330,7 @@ class Person(ChatView):
 
         In a group or channel, only admins can delete other people's messages.
         """
-        chat, stored = self._chat_of(message, where), self._message(message, where)
+        chat, stored = self._chat_containing(message, where), self._message(message, where)
         status = chat.members.get(self.id, Status.LEFT)
         if chat.kind != "private" and stored.sender_id != self.id and not status.admin:
             raise CannotDo("only admins can delete other people's messages")
@@ -362,7 +366,7 @@ class Person(ChatView):
     def _chat(self) -> Chat:
         return self._world.open_chat(self.user.private_chat())
 
-    def _chat_of(self, message: Message | int, where: SharedChatView | None) -> Chat:
+    def _chat_containing(self, message: Message | int, where: SharedChatView | None) -> Chat:
         if isinstance(message, Message) and message.chat_id in self._world.chats:
             chat = self._world.chats[message.chat_id]
         else:
@@ -371,7 +375,7 @@ class Person(ChatView):
 
     def _message(self, message: Message | int, where: SharedChatView | None) -> Message:
         message_id = message if isinstance(message, int) else message.message_id
-        stored = self._chat_of(message, where).messages.get(message_id)
+        stored = self._chat_containing(message, where).messages.get(message_id)
         if stored is None and isinstance(message, Message):
             return message
         if stored is None:
@@ -380,7 +384,7 @@ class Person(ChatView):
 
     def _reply_target(self, message: Message | int, where: SharedChatView | None) -> Message | None:
         """Return the message to reply to. If it was deleted, return the root of its topic or comment thread, if any."""
-        chat = self._chat_of(message, where)
+        chat = self._chat_containing(message, where)
         message_id = message if isinstance(message, int) else message.message_id
         if message_id in chat.messages or message_id not in chat.versions:
             return self._message(message, where)

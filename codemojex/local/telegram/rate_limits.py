@@ -14,10 +14,10 @@ MAX_HOLD_S = 8
 _PRIVATE_BURST = 3
 _GROUP_LIMIT, _GROUP_WINDOW_S = 20, 60.0
 # Allows for jitter: requests are counted on arrival, not when they were sent.
-_SLACK = 0.5
+_JITTER_TOLERANCE = 0.5
 
 
-class _Bucket:
+class _TokenBucket:
     """A token bucket that holds up to ``burst`` tokens and refills at ``rate`` tokens per second."""
 
     def __init__(self, rate: float, burst: int, now: float) -> None:
@@ -28,13 +28,13 @@ class _Bucket:
         """Return the seconds until the next request is allowed, or 0 if it is allowed now."""
         self._tokens = min(self._burst, self._tokens + (now - self._updated_at) * self._rate)
         self._updated_at = now
-        return 0.0 if self._tokens >= 1 - _SLACK else (1 - self._tokens) / self._rate
+        return 0.0 if self._tokens >= 1 - _JITTER_TOLERANCE else (1 - self._tokens) / self._rate
 
     def take(self, now: float) -> None:
         self._tokens -= 1
 
 
-class _Window:
+class _SlidingWindow:
     """A sliding window: at most ``limit`` requests in any ``seconds``."""
 
     def __init__(self, limit: int, seconds: float) -> None:
@@ -44,7 +44,7 @@ class _Window:
     def wait_s(self, now: float) -> float:
         """Return the seconds until the next request is allowed, or 0 if it is allowed now."""
         full = len(self._times) == self._times.maxlen
-        return max(0.0, self._times[0] + self._seconds - _SLACK - now) if full else 0.0
+        return max(0.0, self._times[0] + self._seconds - _JITTER_TOLERANCE - now) if full else 0.0
 
     def take(self, now: float) -> None:
         self._times.append(now)
@@ -64,8 +64,8 @@ class Budgets:
     def __init__(self, clock: Callable[[], float], *, per_chat: bool = True, global_limit: int = 0) -> None:
         self._clock = clock
         self._per_chat = per_chat
-        self._global = _Bucket(global_limit, global_limit, clock()) if global_limit else None
-        self._chats: dict[int, _Bucket | _Window] = {}
+        self._global = _TokenBucket(global_limit, global_limit, clock()) if global_limit else None
+        self._chats: dict[int, _TokenBucket | _SlidingWindow] = {}
         self.chat_violations = 0
 
     def spend(self, chat_id: int) -> None:
@@ -86,12 +86,14 @@ class Budgets:
         if chat is not None:
             chat.take(now)
 
-    def _chat_limiter(self, chat_id: int, now: float) -> _Bucket | _Window:
+    def _chat_limiter(self, chat_id: int, now: float) -> _TokenBucket | _SlidingWindow:
         limiter = self._chats.get(chat_id)
         if limiter is None:
             is_group = chat_id < 0
             limiter = (
-                _Window(_GROUP_LIMIT, _GROUP_WINDOW_S) if is_group else _Bucket(1.0, _PRIVATE_BURST, now)
+                _SlidingWindow(_GROUP_LIMIT, _GROUP_WINDOW_S)
+                if is_group
+                else _TokenBucket(1.0, _PRIVATE_BURST, now)
             )
             self._chats[chat_id] = limiter
         return limiter

@@ -52,7 +52,7 @@ KINDS = frozenset(
 )
 # A bot receives these kinds only if it lists them in `allowed_updates`.
 _OPT_IN_KINDS = frozenset({"chat_member", "message_reaction", "message_reaction_count"})
-_MAX_POLL_S = 50
+_MAX_POLL_TIMEOUT_S = 50
 _MAX_BATCH_SIZE = 100
 
 
@@ -98,7 +98,7 @@ class UpdateQueue:
         self._pending[position] = _PendingUpdate(update, sticky)
         if self.on_update is not None:
             self.on_update(position, update)
-        self._release(True)
+        self._wake_poll(True)
         return True
 
     def allow(self, kinds: Iterable[str]) -> None:
@@ -131,7 +131,7 @@ class UpdateQueue:
         self.end_poll(CONFLICT)
         self._confirm(offset)
         if not self._pending and timeout_s > 0:
-            await self._hold(min(timeout_s, _MAX_POLL_S))
+            await self._wait_for_update(min(timeout_s, _MAX_POLL_TIMEOUT_S))
         # Read the queue only now, because updates may have been dropped while the poll was waiting.
         batch = list(
             islice(self._pending.values(), limit if 0 < limit <= _MAX_BATCH_SIZE else _MAX_BATCH_SIZE)
@@ -142,7 +142,7 @@ class UpdateQueue:
 
     def release_poll(self) -> None:
         """End a waiting long poll immediately with an empty result."""
-        self._release(False)
+        self._wake_poll(False)
 
     def _confirm(self, offset: int) -> None:
         if offset < 0:
@@ -162,7 +162,7 @@ class UpdateQueue:
     def _is_confirmed(entry: _PendingUpdate, offset: int) -> bool:
         return not entry.sticky and int(entry.update["update_id"]) < offset
 
-    async def _hold(self, timeout_s: float) -> None:
+    async def _wait_for_update(self, timeout_s: float) -> None:
         held: asyncio.Future[bool] = asyncio.get_running_loop().create_future()
         self._held_poll = held
         timer = held.get_loop().call_later(timeout_s, self._expire, held)
@@ -178,7 +178,7 @@ class UpdateQueue:
         if not held.done():
             held.set_result(False)
 
-    def _release(self, arrived: bool) -> None:
+    def _wake_poll(self, arrived: bool) -> None:
         if self._held_poll is not None and not self._held_poll.done():
             self._held_poll.set_result(arrived)
 
@@ -240,7 +240,7 @@ class WebhookPusher:
         self._lanes: dict[int, deque[tuple[int, Raw]]] = {}
         """The undelivered updates of each chat, in order. The first of each is in flight."""
         self._tasks: set[asyncio.Task[None]] = set()
-        self._slots = asyncio.Semaphore(1)
+        self._connection_slots = asyncio.Semaphore(1)
         self._session: aiohttp.ClientSession | None = None
         self._loop: asyncio.AbstractEventLoop | None = None
         self.webhook: Webhook | None = None
@@ -253,7 +253,7 @@ class WebhookPusher:
         self._cancel_deliveries()
         self.webhook = webhook
         self.last_error = None
-        self._slots = asyncio.Semaphore(webhook.max_connections)
+        self._connection_slots = asyncio.Semaphore(webhook.max_connections)
         self.resume()
 
     def remove(self) -> None:
@@ -312,7 +312,7 @@ class WebhookPusher:
         """Post the update, retrying with backoff until the webhook accepts it."""
         retry = Retry(self._retries.pause_s, self._retries.longest_pause_s, rng=lambda: 1.0)
         while True:
-            async with self._slots:
+            async with self._connection_slots:
                 delivery = await self._post(webhook, update)
             self.deliveries.append(delivery)
             if delivery.taken:

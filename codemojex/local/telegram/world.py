@@ -52,7 +52,7 @@ class Counters:
 
     def next(self, name: str) -> int:
         number = self._next.get(name, self._start)
-        self._use(name, number)
+        self._mark_used(name, number)
         return number
 
     def begin(self, name: str) -> None:
@@ -62,9 +62,9 @@ class Counters:
     def past(self, name: str, number: int) -> None:
         """Advance a counter so that it returns only numbers above ``number``."""
         if self._next.get(name, self._start) <= number:
-            self._use(name, number)
+            self._mark_used(name, number)
 
-    def _use(self, name: str, number: int) -> None:
+    def _mark_used(self, name: str, number: int) -> None:
         if self._path is not None and number >= self._ceiling.get(name, 0):
             self._reserve(self._path, {**self._ceiling, name: number + _RESERVE_BATCH_SIZE})
         self._next[name] = number + 1
@@ -99,7 +99,7 @@ def is_service(message: Message) -> bool:
     return not any(name in message.raw for name in _CONTENT_FIELDS)
 
 
-def bot_receives(chat: Chat, message: Message, bot_id: int, username: str) -> bool:
+def is_delivered_to_bot(chat: Chat, message: Message, bot_id: int, username: str) -> bool:
     """Return whether Telegram delivers this message to the bot.
 
     In privacy mode, a bot that is not an admin receives only service messages, replies to its own messages, messages
@@ -264,7 +264,7 @@ class World:
         """Return whether privacy mode hides a person's message from the bot."""
         if not chat.bot.present or message.sender_id == self.bot.id:
             return False
-        return not bot_receives(chat, message, self.bot.id, self.options.username)
+        return not is_delivered_to_bot(chat, message, self.bot.id, self.options.username)
 
     def keep(self, chat: Chat, message: Message) -> Message:
         """Store a new or edited message and return it."""
@@ -276,7 +276,7 @@ class World:
     def publish(self, chat: Chat, message: Message, by: int, *, edited: bool = False) -> Message:
         """Emit the event for a person's message or a service message, and queue an update if the bot may see it."""
         self.emit(EventKind.EDITED if edited else EventKind.MESSAGE, chat, message, by=by)
-        if bot_receives(chat, message, self.bot.id, self.options.username):
+        if is_delivered_to_bot(chat, message, self.bot.id, self.options.username):
             kind = "channel_post" if chat.kind == "channel" else "message"
             self.update(f"edited_{kind}" if edited else kind, message.raw)
         return message

@@ -12,8 +12,8 @@ from dataclasses import dataclass
 from codemojex.local.telegram import CannotDo, Event, EventKind, Message, Person
 from codemojex.local.terminal.letters import Letters
 
-_PRESS = re.compile(r"/press(?:@\w+)?(?:\s+(\S.*?))?\s*", re.IGNORECASE)
-_NUMBER = re.compile(r"\s*([1-9][0-9]?)\s*")
+_PRESS_COMMAND = re.compile(r"/press(?:@\w+)?(?:\s+(\S.*?))?\s*", re.IGNORECASE)
+_BUTTON_NUMBER = re.compile(r"\s*([1-9][0-9]?)\s*")
 
 # This link opens the client's chat picker, which is useless in a terminal with only one chat.
 _SHARE_URL = "https://t.me/share/url"
@@ -37,8 +37,8 @@ class Buttons:
 
     def __init__(self, letters: Letters) -> None:
         self._letters = letters
-        self._numbered: Message | None = None
-        self._newest: Message | None = None
+        self._numbered_message: Message | None = None
+        self._newest_with_buttons: Message | None = None
         self._last_message_id = 0
         self.last_pressed_id = 0
         """The id of the message whose button was pressed last."""
@@ -51,9 +51,11 @@ class Buttons:
         deleted = event.kind is EventKind.DELETED
         if event.kind is EventKind.MESSAGE:
             self._last_message_id = message.message_id
-        self._newest = _latest_with_buttons(self._newest, message, bool(_pressable(message)) and not deleted)
-        self._numbered = _latest_with_buttons(
-            self._numbered, message, bool(self.labels(message)) and not deleted
+        self._newest_with_buttons = _latest_with_buttons(
+            self._newest_with_buttons, message, bool(_callback_buttons(message)) and not deleted
+        )
+        self._numbered_message = _latest_with_buttons(
+            self._numbered_message, message, bool(self.labels(message)) and not deleted
         )
 
     def is_composer(self, message: Message) -> bool:
@@ -78,15 +80,15 @@ class Buttons:
 
     def labels(self, message: Message) -> list[str]:
         """Return the labels of the numbered buttons, starting with number 1."""
-        return [] if self.is_composer(message) else [label for label, _ in _pressable(message)]
+        return [] if self.is_composer(message) else [label for label, _ in _callback_buttons(message)]
 
     def read(self, line: str) -> Press | str | None:
         """Parse a line as a button press. Return the press, an error text if no button matches, or None otherwise.
 
         A bare number is a press only while the numbered buttons belong to the bot's latest message.
         """
-        bare_number, command = _NUMBER.fullmatch(line), _PRESS.fullmatch(line)
-        numbered = self._numbered
+        bare_number, command = _BUTTON_NUMBER.fullmatch(line), _PRESS_COMMAND.fullmatch(line)
+        numbered = self._numbered_message
         if bare_number is not None:
             if numbered is None or numbered.message_id != self._last_message_id:
                 return None
@@ -94,15 +96,17 @@ class Buttons:
         return None if command is None else self._find(command[1] or "")
 
     def _find(self, query: str) -> Press | str:
-        numbered = self._numbered
+        numbered = self._numbered_message
         if numbered is not None:
-            for number, (label, data) in enumerate(_pressable(numbered), 1):
+            for number, (label, data) in enumerate(_callback_buttons(numbered), 1):
                 if query.casefold() in (str(number), label.casefold()):
                     return self._press(numbered, data, label)
         symbols = self._letters.symbols(query) or [query]
-        for label, data in [] if self._newest is None else _pressable(self._newest):
-            if self._newest is not None and label in (query, symbols[0]):
-                return self._press(self._newest, data, label)
+        for label, data in (
+            [] if self._newest_with_buttons is None else _callback_buttons(self._newest_with_buttons)
+        ):
+            if self._newest_with_buttons is not None and label in (query, symbols[0]):
+                return self._press(self._newest_with_buttons, data, label)
         labels = [] if numbered is None else self.labels(numbered)
         choices = [f"{number} {label}" for number, label in enumerate(labels, 1)]
         return self._letters.words().no_button(query, choices)
@@ -112,7 +116,7 @@ class Buttons:
         return Press(message, data, label)
 
 
-def _pressable(message: Message) -> list[tuple[str, str]]:
+def _callback_buttons(message: Message) -> list[tuple[str, str]]:
     return [
         (str(button["text"]), str(button["callback_data"]))
         for row in message.keyboard
@@ -134,7 +138,7 @@ MAX_MESSAGE_LENGTH = 4096
 """The maximum length of a Telegram message in code points."""
 
 # A pasted deep link is sent as /start, as if it were opened. /join takes a code, but people paste whole links there.
-_LINK = re.compile(
+_DEEP_LINK = re.compile(
     r"(?:/join(?:@\w+)?\s+)?(?:https?://)?(?:t|telegram)\.me/\w+\?start(?:app)?=([A-Za-z0-9_-]{1,64})"
 )
 
@@ -157,7 +161,7 @@ def prepare(line: str, letters: Letters) -> tuple[str, str | None]:
     text = line.strip()
     if len(text) > MAX_MESSAGE_LENGTH:
         return text[:MAX_MESSAGE_LENGTH], letters.words().truncated(MAX_MESSAGE_LENGTH)
-    link = _LINK.fullmatch(text)
+    link = _DEEP_LINK.fullmatch(text)
     return (letters.translate(text) if link is None else f"/start {link[1]}"), None
 
 

@@ -23,9 +23,9 @@ def save_file(folder: Path, name: str, content: bytes) -> Path:
         OSError: the file cannot be written.
     """
     folder.mkdir(mode=0o700, parents=True, exist_ok=True)
-    wanted = Path(name.rpartition("/")[2].lstrip(".") or "file")
+    safe_name = Path(name.rpartition("/")[2].lstrip(".") or "file")
     for number in count(1):
-        path = folder / (wanted.name if number == 1 else f"{wanted.stem}-{number}{wanted.suffix}")
+        path = folder / (safe_name.name if number == 1 else f"{safe_name.stem}-{number}{safe_name.suffix}")
         try:
             file = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
         except FileExistsError:
@@ -36,7 +36,7 @@ def save_file(folder: Path, name: str, content: bytes) -> Path:
     raise AssertionError("unreachable: count() is infinite")
 
 
-_LINK = re.compile(r"t\.me/\w+\?start=")
+_DEEP_LINK = re.compile(r"t\.me/\w+\?start=")
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,7 +74,7 @@ class InboxReader:
         self._downloads = downloads
         self._show_hints = show_hints
         self._read_count = 0
-        self._shown: dict[int, Message] = {}
+        self._last_versions: dict[int, Message] = {}
         self._deleted_card: Message | None = None  # a deleted game card that the bot is about to repost
         self._link_hint_shown = False
 
@@ -88,12 +88,12 @@ class InboxReader:
         events = self._person.inbox[self._read_count :]
         self._read_count += len(events)
         for event in _without_superseded_edits(events):
-            shown = self._to_shown(event)
+            shown = self._prepare_for_display(event)
             self.buttons.track(event)
             if shown is not None:
                 yield shown
 
-    def _to_shown(self, event: Event) -> ShownMessage | None:
+    def _prepare_for_display(self, event: Event) -> ShownMessage | None:
         message = event.message
         if event.kind is EventKind.ANSWER:
             return ShownMessage(event) if event.detail else None
@@ -103,7 +103,7 @@ class InboxReader:
             return None
         if "pinned_message" in message.raw:
             return None  # a terminal has no pinned bar, and the message itself is already on screen
-        before, self._shown[message.message_id] = self._shown.get(message.message_id), message
+        before, self._last_versions[message.message_id] = self._last_versions.get(message.message_id), message
         if event.kind is EventKind.MESSAGE:
             card, self._deleted_card = self._deleted_card, None
             new_lines = frozenset() if card is None else self._new_card_lines(card.text, message.text)
@@ -128,11 +128,11 @@ class InboxReader:
 
     def _show_edit(self, event: Event, before: Message, message: Message) -> ShownMessage | None:
         card = self.buttons.is_composer(before) or self.buttons.is_composer(message)
-        typed = card and self.buttons.last_pressed_id != message.message_id
-        lines = (self._new_card_lines if typed else changed_lines)(before.text, message.text)
+        is_typed_guess = card and self.buttons.last_pressed_id != message.message_id
+        lines = (self._new_card_lines if is_typed_guess else changed_lines)(before.text, message.text)
         rows = self.buttons.rows(message)
         rows = rows if rows != self.buttons.rows(before) else []
-        return ShownMessage(event, lines, rows, follows=typed) if lines or rows else None
+        return ShownMessage(event, lines, rows, follows=is_typed_guess) if lines or rows else None
 
     def _remarks(self, message: Message) -> list[str]:
         words, remarks = self._letters.words(), []
@@ -144,7 +144,7 @@ class InboxReader:
                 remarks.append(words.save_failed(error.strerror or type(error).__name__))
         if self._show_hints and self.buttons.labels(message):
             remarks.append(words.press())
-        if self._show_hints and not self._link_hint_shown and _LINK.search(message.text):
+        if self._show_hints and not self._link_hint_shown and _DEEP_LINK.search(message.text):
             self._link_hint_shown = True
             remarks.append(words.link())
         return remarks

@@ -17,7 +17,9 @@ Slots = Sequence[str | None]
 """The symbol pinned to each place of a guess, or None for an unpinned place."""
 
 _WORD = re.compile("[A-Za-z]{3,8}")
-_TAKES_SYMBOLS = re.compile(r"(/(?:guess|pin)(?:@\w+)?(?:\s+\d(?=\s))?\s+)(\S.*)", re.IGNORECASE | re.DOTALL)
+_COMMAND_WITH_SYMBOLS = re.compile(
+    r"(/(?:guess|pin)(?:@\w+)?(?:\s+\d(?=\s))?\s+)(\S.*)", re.IGNORECASE | re.DOTALL
+)
 
 
 def unpinned() -> Slots:
@@ -88,7 +90,7 @@ class Letters:
 
         In a guess or a pin, letters and names become emojis. Any other text is unchanged.
         """
-        command = _TAKES_SYMBOLS.fullmatch(text)
+        command = _COMMAND_WITH_SYMBOLS.fullmatch(text)
         if command is not None:
             parsed = self.symbols(command[2])
             return command[1] + "".join(parsed) if parsed else text
@@ -104,8 +106,8 @@ class Letters:
         """
         parts = text.split()
         word = "".join(parts) if all(len(part) == 1 for part in parts) else text.strip()
-        on_keyboard = {letter for letter, _, _ in self.current_keys()}
-        unknown = [letter for letter in word.lower() if letter not in on_keyboard]
+        valid_letters = {letter for letter, _, _ in self.current_keys()}
+        unknown = [letter for letter in word.lower() if letter not in valid_letters]
         if not _WORD.fullmatch(word):
             return self._explain_unknown_name(text)
         if 2 * len(unknown) >= len(word):
@@ -117,9 +119,9 @@ class Letters:
                 if self._is_near_guess_length(len(word))
                 else self.words().wrong_length(word, free, places)
             )
-        fits = len(word) in (places, free)
+        has_valid_length = len(word) in (places, free)
         return self.words().unknown_letters(
-            list(dict.fromkeys(unknown)), self.letter_range(), None if fits else free, places
+            list(dict.fromkeys(unknown)), self.letter_range(), None if has_valid_length else free, places
         )
 
     def letter_range(self) -> str:

@@ -39,17 +39,17 @@ _STYLES = {
 
 
 # A score bar in a message. Its colour depends on how full it is.
-_BAR = re.compile("(▰*)(▱*)")
+_SCORE_BAR = re.compile("(▰*)(▱*)")
 _LOW_SCORE, _HIGH_SCORE = 0.4, 0.75
-_GAP = "  "
+_BUTTON_GAP = "  "
 
 # Terminals interpret these characters, so they must not reach the terminal from a message.
-_CONTROL = dict.fromkeys((*range(10), *range(11, 32), *range(127, 160), *range(0x202A, 0x202F)), " ")
+_CONTROL_TO_SPACE = dict.fromkeys((*range(10), *range(11, 32), *range(127, 160), *range(0x202A, 0x202F)), " ")
 
 
 def sanitize(text: str) -> str:
     """Replace each control character, including bidirectional overrides, with one space."""
-    return text.translate(_CONTROL)
+    return text.translate(_CONTROL_TO_SPACE)
 
 
 def render_plain(shown: ShownMessage, edited: str) -> str:
@@ -64,7 +64,7 @@ def render_plain(shown: ShownMessage, edited: str) -> str:
         parts = [
             *lines,
             *filter(None, [file_line(message)]),
-            *(sanitize(_GAP.join(row)) for row in shown.buttons),
+            *(sanitize(_BUTTON_GAP.join(row)) for row in shown.buttons),
         ]
     return "\n".join([*parts, *(f"({sanitize(remark)})" for remark in shown.remarks)])
 
@@ -87,7 +87,7 @@ def _select_lines(lines: list[T], wanted: frozenset[int] | None) -> list[T]:
 
 
 def _button_row(labels: Sequence[str]) -> Text:
-    row = Text(sanitize(_GAP.join(labels)), "dim")
+    row = Text(sanitize(_BUTTON_GAP.join(labels)), "dim")
     row.highlight_regex(r"(?<=\[)\d+", "not dim bold yellow")
     return row
 
@@ -108,7 +108,7 @@ def styled_text(message: Message) -> Text:
 
 
 def _colour_bars(text: Text) -> None:
-    for bar in _BAR.finditer(text.plain):
+    for bar in _SCORE_BAR.finditer(text.plain):
         full, empty = map(len, bar.groups())
         if full + empty > 1:
             share = full / (full + empty)
@@ -156,9 +156,9 @@ class _Utf16Index:
 
 _CLOCK_WIDTH = 5
 _TITLE = "codemojex"
-# To keep a symbol and its name on one line, the space between them is replaced by `_GLUE` during wrapping.
+# To keep a symbol and its name on one line, `_SPACE_PLACEHOLDER` replaces the space between them during wrapping.
 _SPACE_AFTER_EMOJI = re.compile("(?<=[\U0001f300-\U0001faff])[ \u00a0](?=[^\\W\\d_])")
-_GLUE = "\ue000"
+_SPACE_PLACEHOLDER = "\ue000"
 _MAX_ECHO_LENGTH = 400
 
 
@@ -229,15 +229,15 @@ class Output:
         """Print how to play without an emoji keyboard, as a supplement to the bot's /help."""
         row, words = self._letters.current_keys(), self._letters.words()
         cells = [f"{letter} {char} {name}" for letter, char, name in row]
-        widest = max(map(cell_len, cells), default=0) + 2
-        per_line = max(1, self._width() // widest)
+        cell_width = max(map(cell_len, cells), default=0) + 2
+        cells_per_line = max(1, self._width() // cell_width)
         instructions = Text(words.help_letters(self._letters.example(), row[0][2] if row else ""))
         self._highlight(instructions)
         text = Text("\n").join([Text(words.help_title(), "bold"), instructions, Text()])
         for number, cell in enumerate(cells, 1):
-            padded = cell if number % per_line == 0 else cell + " " * (widest - cell_len(cell))
+            padded = cell if number % cells_per_line == 0 else cell + " " * (cell_width - cell_len(cell))
             text.append(padded[0], "bold yellow").append(padded[1:])
-            if number % per_line == 0 or number == len(cells):
+            if number % cells_per_line == 0 or number == len(cells):
                 text.append("\n")
         text.append(words.help_keys())
         self._print_block(text, None, _NOTE_GUTTER)
@@ -252,15 +252,15 @@ class Output:
         return max(20, self._columns() - _CLOCK_WIDTH - 4)
 
     def _print_block(self, text: Text, at: datetime | None, gutter: _Gutter) -> None:
-        clock, sign = self._clock(at), gutter.first
-        text.plain = _SPACE_AFTER_EMOJI.sub(_GLUE, text.plain)
+        clock, marker = self._clock(at), gutter.first
+        text.plain = _SPACE_AFTER_EMOJI.sub(_SPACE_PLACEHOLDER, text.plain)
         with self._console() as console:
             for line in text.wrap(console, self._width()):
-                line.plain = line.plain.replace(_GLUE, " ")
+                line.plain = line.plain.replace(_SPACE_PLACEHOLDER, " ")
                 console.print(
-                    Text.assemble((clock, "dim"), " ", (sign, gutter.style), " ", line), soft_wrap=True
+                    Text.assemble((clock, "dim"), " ", (marker, gutter.style), " ", line), soft_wrap=True
                 )
-                clock, sign = " " * _CLOCK_WIDTH, gutter.rest
+                clock, marker = " " * _CLOCK_WIDTH, gutter.rest
 
     def _clock(self, at: datetime | None) -> str:
         """Return the time column, which is blank unless the minute has changed."""

@@ -47,7 +47,7 @@ async def run_pipe(
         await settled()
         printer.print_new()
     except BrokenPipeError:
-        _close_quietly(stdout)
+        _redirect_to_devnull(stdout)
         return 1
     return 0
 
@@ -58,8 +58,8 @@ async def submit_line(person: Person, line: str, letters: Letters, reader: Inbox
     if pressed is not None:
         return [pressed] if isinstance(pressed, str) else []
     text, note = prepare(line, letters)
-    refused = await send(person, text, letters)
-    return [remark for remark in (note, refused) if remark]
+    send_error = await send(person, text, letters)
+    return [remark for remark in (note, send_error) if remark]
 
 
 class Printer:
@@ -102,19 +102,19 @@ async def read_lines(stdin: TextIO) -> AsyncIterator[str]:
     queue: asyncio.Queue[str | None] = asyncio.Queue()
     read_ahead, stopped = threading.Semaphore(_MAX_LINES_AHEAD), threading.Event()
 
-    def hand_over(line: str | None) -> None:
+    def enqueue(line: str | None) -> None:
         # The loop is closed if the chat was cancelled. The remaining input is then discarded.
         with contextlib.suppress(RuntimeError):
             loop.call_soon_threadsafe(queue.put_nowait, line)
 
     def pump() -> None:
         with contextlib.suppress(OSError, ValueError):
-            for line in _split(_chunks(stdin)):
+            for line in _split_lines(_chunks(stdin)):
                 read_ahead.acquire()
                 if stopped.is_set() or loop.is_closed():
                     return
-                hand_over(line)
-        hand_over(None)
+                enqueue(line)
+        enqueue(None)
 
     threading.Thread(target=pump, name="stdin", daemon=True).start()
     try:
@@ -138,7 +138,7 @@ def _chunks(stdin: TextIO) -> Iterator[str]:
     yield decoder.decode(b"", final=True)
 
 
-def _split(chunks: Iterator[str]) -> Iterator[str]:
+def _split_lines(chunks: Iterator[str]) -> Iterator[str]:
     """Yield lines, each truncated to `_CHUNK_SIZE` characters, which is far above the message length limit."""
     line = ""
     for chunk in chunks:
@@ -151,7 +151,7 @@ def _split(chunks: Iterator[str]) -> Iterator[str]:
         yield last
 
 
-def _close_quietly(stdout: TextIO) -> None:
+def _redirect_to_devnull(stdout: TextIO) -> None:
     """Redirect stdout to /dev/null, so that the interpreter's final flush of a broken pipe does not raise."""
     with contextlib.suppress(OSError, ValueError):
         os.dup2(os.open(os.devnull, os.O_WRONLY), stdout.fileno())

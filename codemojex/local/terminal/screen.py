@@ -89,7 +89,7 @@ Choices = Mapping[str, Sequence[Sequence[str]]]
 Each value is a list of word groups. At most one word from each group may be used.
 """
 
-_WORD = re.compile(r"[^\W\d_]+\Z")
+_TRAILING_WORD = re.compile(r"[^\W\d_]+\Z")
 
 
 class ChatCompleter(Completer):
@@ -111,7 +111,7 @@ class ChatCompleter(Completer):
             else:
                 yield from self._matching_commands(before)
             return
-        word = _WORD.search(before)
+        word = _TRAILING_WORD.search(before)
         if word is not None:
             yield from self._matching_symbols(word.group())
 
@@ -133,7 +133,7 @@ class ChatCompleter(Completer):
                 yield Completion(char, -len(prefix), display=f"{char} {name}")
 
 
-_EXIT_WAIT_S = 5.0
+_EXIT_TIMEOUT_S = 5.0
 """How long to wait for outstanding replies when the user quits."""
 _REDRAW_INTERVAL_S = 1.0
 """How often the prompt is redrawn, to show changes to the pins, letters or language."""
@@ -149,7 +149,7 @@ class Screen:
         self._letters = letters
         self._reader = reader
         self._choices = choices
-        self._help_due = False
+        self._help_pending = False
         self._quit_timer: asyncio.TimerHandle | None = None
 
     async def run(
@@ -169,8 +169,8 @@ class Screen:
                 follower.cancel()
                 await asyncio.gather(follower, return_exceptions=True)
             with contextlib.suppress(TimeoutError):
-                await asyncio.wait_for(settled(), _EXIT_WAIT_S)
-            self._catch_up()
+                await asyncio.wait_for(settled(), _EXIT_TIMEOUT_S)
+            self._print_new_events()
             self._output.note(self._letters.words().bye())
             output.flush()
         return 0
@@ -202,15 +202,15 @@ class Screen:
         text, note = prepare(line, self._letters)
         if not text:
             return
-        self._help_due = self._help_due or text.split("@")[0].split()[0] == "/help"
+        self._help_pending = self._help_pending or text.split("@")[0].split()[0] == "/help"
         async with in_terminal():
             self._output.echo(text)
             if note:
                 self._output.note(note)
-        refused = await send(self._person, text, self._letters)
-        if refused:
+        send_error = await send(self._person, text, self._letters)
+        if send_error:
             async with in_terminal():
-                self._output.note(refused)
+                self._output.note(send_error)
 
     async def _follow(self) -> None:
         """Print the bot's actions above the prompt as they arrive."""
@@ -218,14 +218,14 @@ class Screen:
         while True:
             if not self._reader.up_to_date:
                 async with in_terminal():
-                    self._catch_up()
+                    self._print_new_events()
             await anext(stream)
 
-    def _catch_up(self) -> None:
+    def _print_new_events(self) -> None:
         for shown in self._reader.read_new():
             self._output.print_event(shown)
-            if self._help_due and shown.event.kind is EventKind.MESSAGE:
-                self._help_due = False
+            if self._help_pending and shown.event.kind is EventKind.MESSAGE:
+                self._help_pending = False
                 self._output.letters()
 
     # -- the prompt --------------------------------------------------------------------------------
@@ -245,7 +245,7 @@ class Screen:
                 self._letters, session.default_buffer.text, self._quit_timer is not None
             ),
             input_processors=[AfterInput(lambda: preview(self._letters, session.default_buffer.text))],
-            key_bindings=self._keys(),
+            key_bindings=self._key_bindings(),
             style=STYLE,
             erase_when_done=True,
             reserve_space_for_menu=6,
@@ -258,7 +258,7 @@ class Screen:
         """Return the commands to complete: the bot's menu first, then the other commands."""
         return list((dict(self._person.commands) | dict(self._letters.words().commands())).items())
 
-    def _keys(self) -> KeyBindings:
+    def _key_bindings(self) -> KeyBindings:
         keys = KeyBindings()
 
         @keys.add("c-c")

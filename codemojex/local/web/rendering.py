@@ -34,12 +34,12 @@ def service_text(raw: Raw) -> str | None:
     sender = author(raw)
     if "new_chat_members" in raw:
         names = ", ".join(author({"from": member}) for member in raw["new_chat_members"])
-        joined_alone = [member["id"] for member in raw["new_chat_members"]] == [raw.get("from", {}).get("id")]
-        return f"{sender} joined the group" if joined_alone else f"{sender} added {names}"
+        is_self_join = [member["id"] for member in raw["new_chat_members"]] == [raw.get("from", {}).get("id")]
+        return f"{sender} joined the group" if is_self_join else f"{sender} added {names}"
     if "left_chat_member" in raw:
         left = raw["left_chat_member"]
-        left_alone = left["id"] == raw.get("from", {}).get("id")
-        return f"{sender} left the group" if left_alone else f"{sender} removed {author({'from': left})}"
+        is_self_leave = left["id"] == raw.get("from", {}).get("id")
+        return f"{sender} left the group" if is_self_leave else f"{sender} removed {author({'from': left})}"
     if "forum_topic_created" in raw:
         return f"{sender} opened the topic {raw['forum_topic_created'].get('name', '')}"
     if "pinned_message" in raw:
@@ -139,8 +139,8 @@ def render_group(telegram: LocalTelegram, group: Group) -> Raw:
 
 def _member_ids(group: Group) -> list[int]:
     """Return the ids of a group's members: the owner first, then the others in the order they joined."""
-    others = [user for user, status in group.chat.members.items() if status.present]
-    return sorted(others, key=lambda user: user != group.owner.id)
+    member_ids = [user for user, status in group.chat.members.items() if status.present]
+    return sorted(member_ids, key=lambda user: user != group.owner.id)
 
 
 def render_recent(telegram: LocalTelegram, messages: Sequence[Message]) -> list[Raw]:

@@ -21,15 +21,15 @@ from codemojex.local.web.rendering import Symbols
 from codemojex.local.web.storage import People
 from codemojex.net.http_server import app_runner, media_type
 
-_STATIC = Path(__file__).parent / "static"
+_STATIC_DIR = Path(__file__).parent / "static"
 # The Mini App loads this stand-in for Telegram's script from another origin, and must not learn the page's key.
-_APP_SCRIPT = "/js/telegram-web-app.js"
+_APP_SCRIPT_PATH = "/js/telegram-web-app.js"
 _HEARTBEAT_S = 20.0
 _SHUTDOWN_TIMEOUT_S = 2.0
 MAX_BODY_BYTES = 100_000
 _INLINE_TYPES = frozenset({"image/png"})  # served inline, because no browser renders this type as HTML
 # Load resources only from this server, and never let a string be interpreted as markup or script.
-_POLICY = "; ".join(
+_CONTENT_SECURITY_POLICY = "; ".join(
     [
         "default-src 'none'",
         "script-src 'self'",
@@ -43,7 +43,7 @@ _POLICY = "; ".join(
         "trusted-types 'none'",
     ]
 )
-_HEADERS = {
+_SECURITY_HEADERS = {
     "Cache-Control": "no-store",
     "Cross-Origin-Opener-Policy": "same-origin",
     "Cross-Origin-Resource-Policy": "same-origin",
@@ -97,47 +97,47 @@ class Site:
                 request.transport.abort()
 
     def _app(self) -> web.Application:
-        app = web.Application(middlewares=[self._guard], client_max_size=MAX_BODY_BYTES)
+        app = web.Application(middlewares=[self._check_access], client_max_size=MAX_BODY_BYTES)
         app.on_response_prepare.append(self._add_headers)
         root = f"/{self._access.token}"
-        app.router.add_get(_APP_SCRIPT, self._app_script)
+        app.router.add_get(_APP_SCRIPT_PATH, self._app_script)
         app.router.add_get(f"{root}/", self._page)
-        app.router.add_static(f"{root}/static/", _STATIC)
+        app.router.add_static(f"{root}/static/", _STATIC_DIR)
         app.router.add_get(f"{root}/state", self._state)
         app.router.add_get(f"{root}/events", self._events)
         app.router.add_get(f"{root}/files/{{id}}", self._file)
-        app.router.add_post(f"{root}/do/{{act}}", self._do)
+        app.router.add_post(f"{root}/do/{{act}}", self._run_action)
         return app
 
     @web.middleware
-    async def _guard(self, request: web.Request, handler: Handler) -> web.StreamResponse:
-        if request.path != _APP_SCRIPT:
+    async def _check_access(self, request: web.Request, handler: Handler) -> web.StreamResponse:
+        if request.path != _APP_SCRIPT_PATH:
             self._access.check(request, request.path.split("/")[1])
         return await handler(request)
 
     async def _add_headers(self, request: web.Request, response: web.StreamResponse) -> None:
         """Add the security headers. The page may frame only the host of the bot's Mini App."""
-        response.headers.update(_HEADERS)
-        policy = _POLICY
+        response.headers.update(_SECURITY_HEADERS)
+        policy = _CONTENT_SECURITY_POLICY
         if (app_url := self.roster.telegram.world.options.main_web_app) is not None:
             parts = urlsplit(app_url)
             # Allow any port, because the Mini App's port changes on a restart while the tab stays open.
             policy += f"; frame-src {parts.scheme}://{parts.hostname}:*"
         response.headers["Content-Security-Policy"] = policy
-        if request.path == _APP_SCRIPT:
+        if request.path == _APP_SCRIPT_PATH:
             response.headers["Cross-Origin-Resource-Policy"] = "cross-origin"
 
     async def _app_script(self, request: web.Request) -> web.StreamResponse:
-        return web.FileResponse(_STATIC / "js" / "telegram-web-app.js")
+        return web.FileResponse(_STATIC_DIR / "js" / "telegram-web-app.js")
 
     async def _page(self, request: web.Request) -> web.StreamResponse:
-        return web.FileResponse(_STATIC / "index.html")
+        return web.FileResponse(_STATIC_DIR / "index.html")
 
     async def _state(self, request: web.Request) -> web.Response:
         state = rendering.render_state(self.roster.telegram, self._symbols)
         return web.json_response({"n": self.feed.last, "life": self.feed.run_id, **state})
 
-    async def _do(self, request: web.Request) -> web.Response:
+    async def _run_action(self, request: web.Request) -> web.Response:
         if media_type(request) != "application/json":
             raise web.HTTPUnsupportedMediaType(text="the request body must be JSON\n")
         try:

@@ -169,7 +169,7 @@ class Storage:
         for raw in saved["messages"]:
             message = Message(_replace_bot(bot.raw(), raw))
             for button in chain.from_iterable(message.keyboard):
-                self._renew_app_button(button, chat)
+                self._update_app_button_url(button, chat)
             chat.keep(message, MAX_SHOWN_MESSAGES)
         for message_id, by_user in saved["reactions"].items():
             users = {int(user): emojis for user, emojis in by_user.items()}
@@ -177,7 +177,7 @@ class Storage:
                 user if user in self._roster.people else bot.id: emojis for user, emojis in users.items()
             }
 
-    def _renew_app_button(self, button: Raw, chat: Chat) -> None:
+    def _update_app_button_url(self, button: Raw, chat: Chat) -> None:
         """Point a saved button at this run's Mini App. Its port and the bot's token change in each run."""
         app_url = self._roster.telegram.world.options.main_web_app
         if "web_app" in button and app_url is not None:

@@ -6,7 +6,7 @@ import resource
 
 from codemojex.config.settings import BadSettings
 
-_PER_PLAYER = 2  # an event stream, and a request in flight
+_FILES_PER_PLAYER = 2  # an event stream, and a request in flight
 _OTHER_FILES = 256
 
 
@@ -16,7 +16,7 @@ def allow_connections(players: int) -> None:
     Raises:
         BadSettings: the system does not allow that many.
     """
-    needed = _PER_PLAYER * players + _OTHER_FILES
+    needed = _FILES_PER_PLAYER * players + _OTHER_FILES
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     if soft == resource.RLIM_INFINITY or soft >= needed:
         return

@@ -26,9 +26,9 @@ LEVEL = Level.NORMAL
 # How many guesses a player makes during the ramp-up. The range spans a typical game of eight guesses.
 # If it started at 0, too few players would be near the end of a long game.
 _HEAD_STARTS = range(2, 10)
-_BURST, _GUESS_INTERVAL_S = 3, 1.0  # the default GUESSES_BURST and GUESSES_PER_SECOND
-_MIN_ARRIVING = 20
-_FAILURES = (ApiError, aiohttp.ClientError, TimeoutError)
+_GUESS_BURST, _GUESS_INTERVAL_S = 3, 1.0  # the default GUESSES_BURST and GUESSES_PER_SECOND
+_MIN_RAMP_UP_CONCURRENCY = 20
+_REQUEST_ERRORS = (ApiError, aiohttp.ClientError, TimeoutError)
 
 Json = dict[str, Any]
 
@@ -100,20 +100,20 @@ class AppPlayers(Crowd):
         self._rng = random.Random(options.seed)
         self._players: list[_Player] = []
         self._idle: deque[tuple[_Player, _Board]] = deque()
-        self._due: deque[float] = deque()
+        self._due_times: deque[float] = deque()
         self._tasks: set[asyncio.Task[None]] = set()
-        self._crash: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-        self._ramp_retries = 0
+        self._task_error: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        self._ramp_up_retries = 0
 
     @property
     def resends(self) -> int:
         """The number of request retries and stream reconnections since the ramp-up."""
-        return sum(player.client.retries for player in self._players) - self._ramp_retries
+        return sum(player.client.retries for player in self._players) - self._ramp_up_retries
 
     @property
     def unsent(self) -> int:
         """The number of guesses that are due but still waiting for a free player."""
-        return len(self._due)
+        return len(self._due_times)
 
     @property
     def ready(self) -> int:
@@ -123,7 +123,7 @@ class AppPlayers(Crowd):
     async def follow(self) -> None:
         """Run until cancelled, then stop the players' tasks. Re-raise any unexpected error from those tasks."""
         try:
-            await self._crash
+            await self._task_error
         finally:
             for task in self._tasks:
                 task.cancel()
@@ -137,42 +137,44 @@ class AppPlayers(Crowd):
             for head_start in head_starts:
                 player = _Player(*self._open_app(), head_start, asyncio.Event())
                 self._players.append(player)
-                self._spawn(self._visit(player))
+                self._spawn(self._run_player(player))
                 await player.ready.wait()
 
         # A player who is ramping up guesses about once a second, so admit about `rate` players at a time.
-        await asyncio.gather(*(admit() for _ in range(max(_MIN_ARRIVING, round(self._options.rate)))))
+        await asyncio.gather(
+            *(admit() for _ in range(max(_MIN_RAMP_UP_CONCURRENCY, round(self._options.rate))))
+        )
         self._idle = deque(self._rng.sample(self._idle, len(self._idle)))
-        self._ramp_retries = self.resends
+        self._ramp_up_retries = self.resends
         self.endings.clear()
         self.timings.clear()
 
     def guess(self, due_at: float) -> None:
         """Have the player who has been idle longest guess now, or else the next one who becomes free."""
-        self._due.append(due_at)
+        self._due_times.append(due_at)
         self._dispatch()
-        self.delayed += bool(self._due)
+        self.delayed += bool(self._due_times)
 
     def _dispatch(self) -> None:
-        while self._due and self._idle:
+        while self._due_times and self._idle:
             player, board = self._idle.popleft()
             if not board.idle:
                 continue  # the game ended meanwhile, or the player failed
             board.idle, board.symbols = False, board.solver.choose()
-            guess = board.guess = Guess("".join(board.symbols), board.kind, self._due.popleft())
+            guess = board.guess = Guess("".join(board.symbols), board.kind, self._due_times.popleft())
             self.guesses[player.id, board.game_id, guess.symbols] = guess
             self.waiting += 1
             self._spawn(self._submit(player, board, guess))
 
     async def _submit(self, player: _Player, board: _Board, guess: Guess) -> None:
-        self._time("due to sent", guess.sent_at)
-        with self._counting_failure():
+        self._record_timing("due to sent", guess.sent_at)
+        with self._count_failures():
             await player.client.guess(board.game_id, board.symbols)
-            self._time("sent to receipt", guess.sent_at)
+            self._record_timing("sent to receipt", guess.sent_at)
 
-    async def _visit(self, player: _Player) -> None:
+    async def _run_player(self, player: _Player) -> None:
         try:
-            with self._counting_failure():
+            with self._count_failures():
                 await player.client.call("GET", "api/session")
                 while True:
                     await self._play(player)
@@ -182,25 +184,25 @@ class AppPlayers(Crowd):
     async def _play(self, player: _Player) -> None:
         """Play one game from the start to the end screen, on a new event stream."""
         began = time.time()
-        board = await self._start(player)
+        board = await self._start_game(player)
         if board.kind is GameKind.DAILY:
             self._spawn(self._refresh_session(player))
         async with contextlib.aclosing(player.client.follow(board.game_id)) as events:
             games = (event.data async for event in events if event.name == "game")
             game = await anext(games)
-            self._time("start a game", began)
+            self._record_timing("start a game", began)
             self.connected += 1
             try:
-                while not await self._show(player, board, game):
+                while not await self._process_snapshot(player, board, game):
                     game = await anext(games)
                 board.idle = False
-                await self._end_screen(player, game)
+                await self._visit_end_screen(player, game)
             finally:
                 board.idle = False
                 self.connected -= 1
                 await games.aclose()
 
-    async def _start(self, player: _Player) -> _Board:
+    async def _start_game(self, player: _Player) -> _Board:
         shares = self._options.shares
         if not player.played_daily and self._rng.random() * (shares.private + shares.daily) < shares.daily:
             player.played_daily, kind = True, GameKind.DAILY
@@ -211,11 +213,11 @@ class AppPlayers(Crowd):
         game = response["game"]
         return _Board(game["id"], kind, Solver(game["keys"], game["places"], self._rng))
 
-    async def _show(self, player: _Player, board: _Board, game: Json) -> bool:
+    async def _process_snapshot(self, player: _Player, board: _Board, game: Json) -> bool:
         """Process a snapshot, and return whether the game has ended."""
         last = game["guesses"][-1] if game["guesses"] else None
         if last is not None and not last["pending"] and tuple(last["symbols"]) == board.symbols:
-            self._answer(board, last)
+            self._record_result(board, last)
         if game["ending"] is not None:
             return True
         cracked = last is not None and last["exact"] == game["places"]
@@ -223,7 +225,7 @@ class AppPlayers(Crowd):
             await self._take_turn(player, board)
         return False
 
-    def _answer(self, board: _Board, result: Json) -> None:
+    def _record_result(self, board: _Board, result: Json) -> None:
         if (guess := board.guess) is not None:
             guess.answered_at = time.time()
             self.latencies.append(guess.answered_at - guess.sent_at)
@@ -232,7 +234,7 @@ class AppPlayers(Crowd):
         board.symbols, board.guess = (), None
 
     async def _take_turn(self, player: _Player, board: _Board) -> None:
-        if not player.ready.is_set() and player.played >= _BURST:
+        if not player.ready.is_set() and player.played >= _GUESS_BURST:
             await asyncio.sleep(_GUESS_INTERVAL_S)
         if player.played < player.head_start:
             player.played += 1
@@ -244,50 +246,50 @@ class AppPlayers(Crowd):
             self._idle.append((player, board))
             self._dispatch()
 
-    async def _end_screen(self, player: _Player, game: Json) -> None:
+    async def _visit_end_screen(self, player: _Player, game: Json) -> None:
         self.endings[game["ending"]["reason"]] += 1
-        wanted = player.ready.is_set() and self._rng.random() < self._options.reviews
-        if wanted and game["ending"]["can_review"]:
+        wants_review = player.ready.is_set() and self._rng.random() < self._options.reviews
+        if wants_review and game["ending"]["can_review"]:
             self.reviews += 1
-            self._spawn(self._review(player, game["id"]))
+            self._spawn(self._request_review(player, game["id"]))
         began = time.time()
         self._spawn(self._refresh_session(player))
         await player.client.call("GET", "api/stats")
-        self._time("load the stats", began)
+        self._record_timing("load the stats", began)
         await asyncio.sleep(self._end_screen_s)
 
-    async def _review(self, player: _Player, game_id: int) -> None:
+    async def _request_review(self, player: _Player, game_id: int) -> None:
         """Request the review without polling, because the player starts the next game before a poll would be due."""
         began = time.time()
-        with self._counting_failure():
+        with self._count_failures():
             response = await player.client.call("POST", f"api/games/{game_id}/review")
             if response["review"] is not None:
-                self._time("load the review", began)
+                self._record_timing("load the review", began)
 
     async def _refresh_session(self, player: _Player) -> None:
-        with self._counting_failure():
+        with self._count_failures():
             await player.client.call("GET", "api/session")
 
     @contextlib.contextmanager
-    def _counting_failure(self) -> Iterator[None]:
+    def _count_failures(self) -> Iterator[None]:
         try:
             yield
-        except _FAILURES as error:
-            self.failures[_cause(error)] += 1
+        except _REQUEST_ERRORS as error:
+            self.failures[_failure_cause(error)] += 1
 
-    def _time(self, step: str, began: float) -> None:
+    def _record_timing(self, step: str, began: float) -> None:
         self.timings[step].append(time.time() - began)
 
     def _spawn(self, work: Coroutine[Any, Any, None]) -> None:
         task = asyncio.create_task(work)
         self._tasks.add(task)
-        task.add_done_callback(self._finished)
+        task.add_done_callback(self._on_task_done)
 
-    def _finished(self, task: asyncio.Task[None]) -> None:
+    def _on_task_done(self, task: asyncio.Task[None]) -> None:
         self._tasks.discard(task)
-        if not task.cancelled() and (error := task.exception()) is not None and not self._crash.done():
-            self._crash.set_exception(error)
+        if not task.cancelled() and (error := task.exception()) is not None and not self._task_error.done():
+            self._task_error.set_exception(error)
 
 
-def _cause(error: Exception) -> str:
+def _failure_cause(error: Exception) -> str:
     return f"{error.status} {error.reason}".strip() if isinstance(error, ApiError) else type(error).__name__

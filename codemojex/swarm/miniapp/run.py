@@ -32,10 +32,12 @@ class AppRun(Run[AppPlayers]):
     def __init__(
         self, options: SwarmOptions, system: System, http: aiohttp.ClientSession, display: Display
     ) -> None:
-        super().__init__(options, AppPlayers(_opener(system, http, options), options), system, display)
+        super().__init__(
+            options, AppPlayers(_make_app_opener(system, http, options), options), system, display
+        )
         self._arrivals = arrivals(options.rate, random.Random(options.seed))
-        self._next_s = next(self._arrivals)
-        self._first_at = self._ramp_up_s = 0.0
+        self._next_due_s = next(self._arrivals)
+        self._send_started_at = self._ramp_up_s = 0.0
         self._connected = self._fewest_connected = 0
         self._endings: dict[str, int] = {}
         self._cpu_s: dict[str, float] = {}
@@ -63,7 +65,7 @@ class AppRun(Run[AppPlayers]):
 
     async def _send(self) -> float:
         before = await self._system.processor_s()
-        self._first_at = time.time()
+        self._send_started_at = time.time()
         gc.disable()  # with thousands of streams, a GC pass pauses the players for 100 ms and frees nothing
         try:
             seconds = await super()._send()
@@ -76,11 +78,11 @@ class AppRun(Run[AppPlayers]):
         return seconds
 
     async def _offer(self, now: float) -> float:
-        while self._next_s <= now:
-            self._crowd.guess(self._first_at + self._next_s)
-            self._next_s = next(self._arrivals)
+        while self._next_due_s <= now:
+            self._crowd.guess(self._send_started_at + self._next_due_s)
+            self._next_due_s = next(self._arrivals)
         self._fewest_connected = min(self._fewest_connected, self._crowd.connected)
-        return self._next_s - now
+        return self._next_due_s - now
 
     async def _entries(self, monitor: Monitor) -> list[GuessTimes]:
         return await monitor.app_entries(self._crowd.guesses)
@@ -113,7 +115,7 @@ class AppRun(Run[AppPlayers]):
         )
 
 
-def _opener(
+def _make_app_opener(
     system: System, http: aiohttp.ClientSession, options: SwarmOptions
 ) -> Callable[[], tuple[int, MiniAppClient]]:
     """Return a function that creates a person and launches the app as Telegram would."""

@@ -10,7 +10,7 @@ from string import ascii_lowercase
 
 from codemojex.game.scoring import score
 
-CARELESS_SHARE = 0.25
+RANDOM_GUESS_SHARE = 0.25
 """The fraction of guesses that ignore earlier results. At this value, a `normal` game takes about eight guesses."""
 
 Marks = tuple[int, int]
@@ -26,22 +26,22 @@ class _Position:
     def __init__(self, codes: list[str]) -> None:
         self.guess = codes[0]
         self._codes = codes
-        self._next: dict[Marks, _Position] = {}
+        self._children: dict[Marks, _Position] = {}
 
     def after(self, marks: Marks) -> _Position:
         """Return the position that follows if ``self.guess`` receives these marks."""
-        if not self._next:
+        if not self._children:
             groups: dict[Marks, list[str]] = {}
             for code in self._codes:
                 found = score(code, self.guess)
                 groups.setdefault((found.exact, found.misplaced), []).append(code)
-            self._next = {key: _Position(codes) for key, codes in groups.items()}
+            self._children = {key: _Position(codes) for key, codes in groups.items()}
             self._codes = []
-        return self._next[marks]
+        return self._children[marks]
 
 
 @cache
-def _opening(keys: int, places: int) -> _Position:
+def _initial_position(keys: int, places: int) -> _Position:
     codes = ["".join(code) for code in permutations(ascii_lowercase[:keys], places)]
     random.Random(0).shuffle(codes)
     return _Position(codes)
@@ -52,22 +52,22 @@ class Solver:
 
     def __init__(self, keys: Sequence[str], places: int, rng: random.Random) -> None:
         self._keys, self._places, self._rng = keys, places, rng
-        self._position = _opening(len(keys), places)
+        self._position = _initial_position(len(keys), places)
         self._results: dict[tuple[str, ...], Marks] = {}
 
     def choose(self) -> tuple[str, ...]:
         """Return a guess that has no result yet."""
-        if self._rng.random() < CARELESS_SHARE:
-            careless = tuple(self._rng.sample(self._keys, self._places))
-            if careless not in self._results:
-                return careless
-        while (careful := self._careful()) in self._results:
-            self._position = self._position.after(self._results[careful])
-        return careful
+        if self._rng.random() < RANDOM_GUESS_SHARE:
+            random_guess = tuple(self._rng.sample(self._keys, self._places))
+            if random_guess not in self._results:
+                return random_guess
+        while (consistent_guess := self._consistent_guess()) in self._results:
+            self._position = self._position.after(self._results[consistent_guess])
+        return consistent_guess
 
     def learn(self, guess: tuple[str, ...], marks: Marks) -> None:
         """Record the result of a guess."""
         self._results[guess] = marks
 
-    def _careful(self) -> tuple[str, ...]:
+    def _consistent_guess(self) -> tuple[str, ...]:
         return tuple(self._keys[ascii_lowercase.index(letter)] for letter in self._position.guess)

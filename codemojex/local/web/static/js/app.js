@@ -28,7 +28,7 @@ const connection = new Connection(store, {
 });
 
 const actions = new Actions(store, connection, toast);
-const sheets = new Sheets(byId("app"), store, actions, link);
+const sheets = new Sheets(byId("app"), store, actions, followLink);
 
 // -- user actions ----------------------------------------------------------------------------------
 
@@ -39,7 +39,7 @@ async function send(text, replyTo) {
 }
 
 /** Follow a share link or a deep link to this bot, as Telegram does. Return false for any other link. */
-function link(url, anchor) {
+function followLink(url, anchor) {
   const shared = actions.sharedText(url);
   if (shared !== null) return fillInChosenChat(anchor, shared);
   const payload = actions.startPayload(url);
@@ -71,13 +71,13 @@ function fillInChosenChat(anchor, text) {
 }
 
 /** Start an inline query, in the open chat or in one that the user picks. */
-function ask(anchor, text, inOpenChat) {
+function startInlineQuery(anchor, text, inOpenChat) {
   const typed = `@${store.bot.username} ${text}`;
   if (inOpenChat) composer.fill(typed);
   else fillInChosenChat(anchor, typed);
 }
 
-async function newPerson(fields) {
+async function createPerson(fields) {
   const result = await actions.act("person", fields);
   if (result) toast.show(`${store.people.get(result.person)?.name ?? "A new person"} was added`);
 }
@@ -87,13 +87,13 @@ function openNewMenu(event) {
     {
       label: "New group …",
       icon: "group",
-      run: () => askGroup([...store.people.values()], store.me, newGroup),
+      run: () => askGroup([...store.people.values()], store.me, createGroup),
     },
-    { label: "New person …", icon: "person", run: () => askPerson(newPerson) },
+    { label: "New person …", icon: "person", run: () => askPerson(createPerson) },
   ]);
 }
 
-async function newGroup({ title, members }) {
+async function createGroup({ title, members }) {
   const result = await actions.act("group", { title, owner: store.me, members });
   if (result) pendingRoute = { me: store.me, chatId: result.chat };
   applyRoute();
@@ -144,11 +144,11 @@ function applyRoute() {
 // -- rendering -------------------------------------------------------------------------------------
 
 const handlers = {
-  link,
+  link: followLink,
   command: (text) => send(text, null),
   press: (message, data) => actions.press(message, data),
   copy: (text) => actions.copy(text),
-  ask,
+  ask: startInlineQuery,
   app: (button) => sheets.launch(button),
   react: (message, emoji) => actions.react(message, emoji),
   menu: (event, message) => actions.menu(event, message, (target) => composer.setTarget(target)),
@@ -213,7 +213,7 @@ function drawThemeButton() {
 }
 
 store.addEventListener("change", ({ detail }) => {
-  if (detail.what === "answer" && detail.link) return link(new URL(detail.link));
+  if (detail.what === "answer" && detail.link) return followLink(new URL(detail.link));
   if (detail.what === "answer") return detail.alert ? showAlert(detail.text) : toast.show(detail.text);
   if (detail.what === "all" || (detail.what === "chat" && pendingRoute)) applyRoute();
   if (detail.what === "chat" && detail.chat === store.chatId) drawHeader(); // its members have changed
@@ -242,7 +242,7 @@ document.addEventListener("keydown", (event) => {
 byId("back").addEventListener("click", () => (location.hash = `#${store.me}`));
 byId("open-app").addEventListener("click", () => sheets.launch());
 byId("new").addEventListener("click", openNewMenu);
-byId("newcomer").addEventListener("click", () => newPerson({}));
+byId("newcomer").addEventListener("click", () => createPerson({}));
 byId("skip").addEventListener("click", (event) => {
   event.preventDefault();
   composer.focus();

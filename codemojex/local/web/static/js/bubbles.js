@@ -41,10 +41,10 @@ export function bubble(message, view, handlers) {
       h("p", { class: "forwarded" }, icon("forward"), "Forwarded from ", h("bdi", {}, message.forwarded)),
     message.via && h("p", { class: "forwarded" }, `via ${message.via}`),
     message.reply && quote(message.reply, handlers),
-    message.document && file(message.document),
+    message.document && fileAttachment(message.document),
     message.photo && picture(message),
     messageText(message, handlers),
-    meta(message, edited),
+    timestamp(message, edited),
   );
   row.append(
     h(
@@ -78,7 +78,7 @@ function messageText(message, handlers) {
   return h("div", { class: "text", dir: "auto" }, renderText(message.text, message.entities, handlers));
 }
 
-function meta(message, edited) {
+function timestamp(message, edited) {
   return h(
     "p",
     { class: "meta" },
@@ -101,7 +101,7 @@ function quote(reply, handlers) {
   );
 }
 
-function file(document) {
+function fileAttachment(document) {
   const children = [
     h("span", { class: "file-icon" }, icon("file")),
     h(
@@ -183,14 +183,14 @@ function reactions(message, view, handlers) {
 function keyboard(message, view, handlers) {
   const box = h("div", { class: "keys", role: "group", "aria-label": "Buttons" });
   message.keyboard.forEach((buttons, row) => {
-    const cells = buttons.map((button, column) => key(message, button, `${row}/${column}`, view, handlers));
+    const cells = buttons.map((button, column) => keyboardButton(message, button, `${row}/${column}`, view, handlers));
     box.append(h("div", { class: "keys-row" }, cells));
   });
   box.addEventListener("keydown", (event) => onKeyboardArrow(event, box));
   return box;
 }
 
-function key(message, button, place, view, handlers) {
+function keyboardButton(message, button, place, view, handlers) {
   const attributes = {
     class: `key ${clusters(button.label).length === 1 ? "picture" : ""}`.trim(),
     data: { place, ...(button.style && { style: button.style }) },

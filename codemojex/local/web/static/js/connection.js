@@ -50,13 +50,13 @@ export class Connection {
   #onMessage(message, socket) {
     if (message.kind === "entries") return this.callbacks.onEntries(message.entries);
     // Too many entries were missed. The close handler will reload the full state before it reconnects.
-    this.restart = true;
+    this.needsReload = true;
     socket.close();
   }
 
   #reconnect(stopped) {
-    if (this.restart) {
-      this.restart = false;
+    if (this.needsReload) {
+      this.needsReload = false;
       this.open().catch(() => this.#reconnect(false));
       return;
     }

@@ -1,6 +1,6 @@
 // DOM helpers. Text always becomes text nodes: no part of the page parses markup.
 
-const SVG = "http://www.w3.org/2000/svg";
+const SVG_NAMESPACE = "http://www.w3.org/2000/svg";
 
 /**
  * Create an element with attributes and children. `on` holds event listeners and `data` the dataset. Attributes that
@@ -21,7 +21,7 @@ export function h(tag, attributes = {}, ...children) {
   return element;
 }
 
-const PATHS = {
+const ICON_PATHS = {
   back: "M15 5l-7 7 7 7",
   send: "M4 12l16-8-6 16-3-7-7-1z",
   app: "M5 5h5.5v5.5H5zM13.5 5H19v5.5h-5.5zM5 13.5h5.5V19H5zM13.5 13.5H19V19h-5.5z",
@@ -50,11 +50,11 @@ const PATHS = {
 
 /** Create a line icon that inherits the text colour and is hidden from screen readers. */
 export function icon(name) {
-  const svg = document.createElementNS(SVG, "svg");
-  const path = document.createElementNS(SVG, "path");
+  const svg = document.createElementNS(SVG_NAMESPACE, "svg");
+  const path = document.createElementNS(SVG_NAMESPACE, "path");
   for (const [key, value] of Object.entries({ viewBox: "0 0 24 24", "aria-hidden": "true", class: "icon" }))
     svg.setAttribute(key, value);
-  path.setAttribute("d", PATHS[name]);
+  path.setAttribute("d", ICON_PATHS[name]);
   svg.append(path);
   return svg;
 }

@@ -3,7 +3,7 @@
 import { h } from "./dom.js";
 import { time as clock } from "./formatting.js";
 
-const TAGS = {
+const TAG_BY_ENTITY_TYPE = {
   bold: "strong",
   italic: "em",
   underline: "u",
@@ -16,7 +16,7 @@ const BARE_LINK = /(?:https?:\/\/|t\.me\/)[^\s<>"]+[^\s<>".,;:!?)\]]/gu;
 // As in Telegram, a collapsed quote shows this many lines. Shorter quotes are not collapsible.
 const COLLAPSED_LINES = 3;
 const CHARS_PER_LINE = 48;
-const BLOCKS = new Set(["blockquote", "expandable_blockquote", "pre"]);
+const BLOCK_TYPES = new Set(["blockquote", "expandable_blockquote", "pre"]);
 const NO_AUTOLINK_TYPES = new Set(["code", "pre", "url", "text_link", "email", "mention"]);
 
 /**
@@ -42,9 +42,9 @@ export function renderText(text, entities, handlers) {
       const to = Math.min(entity.offset + entity.length, end);
       if (to <= from) continue;
       if (from > at) nodes.push(document.createTextNode(text.slice(at, from)));
-      nodes.push(element(entity, text.slice(from, to), renderRange(from, to), handlers));
+      nodes.push(entityElement(entity, text.slice(from, to), renderRange(from, to), handlers));
       // A block element already breaks the line, so skip the newline after it.
-      at = BLOCKS.has(entity.type) && to < end && text[to] === "\n" ? to + 1 : to;
+      at = BLOCK_TYPES.has(entity.type) && to < end && text[to] === "\n" ? to + 1 : to;
     }
     if (end > at) nodes.push(document.createTextNode(text.slice(at, end)));
     return nodes;
@@ -64,7 +64,7 @@ function bareLinks(text, entities) {
     );
 }
 
-function element(entity, content, children, handlers) {
+function entityElement(entity, content, children, handlers) {
   switch (entity.type) {
     case "text_link":
       return anchor(entity.url ?? "", children, handlers);
@@ -87,7 +87,7 @@ function element(entity, content, children, handlers) {
     case "hashtag":
       return h("span", { class: "mention" }, children);
     default:
-      return h(Object.hasOwn(TAGS, entity.type) ? TAGS[entity.type] : "span", {}, children);
+      return h(Object.hasOwn(TAG_BY_ENTITY_TYPE, entity.type) ? TAG_BY_ENTITY_TYPE[entity.type] : "span", {}, children);
   }
 }
 

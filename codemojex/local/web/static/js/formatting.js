@@ -2,7 +2,7 @@
 
 import { h } from "./dom.js";
 
-const TONES = 8;
+const TONE_COUNT = 8;
 const segmenter = new Intl.Segmenter("en", { granularity: "grapheme" });
 const clock = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit" });
 const EMOJI = /^\p{Extended_Pictographic}/u;
@@ -24,7 +24,7 @@ export function emojiSize(text) {
 
 /** Return the colour index, 0 to 7, for a user or chat id. */
 export function tone(id) {
-  return Math.abs(Number(id)) % TONES;
+  return Math.abs(Number(id)) % TONE_COUNT;
 }
 
 /** Return one or two initials for an avatar. */

@@ -9,15 +9,15 @@ export class InlineResults {
   constructor(box, { ask, pick, start }) {
     this.box = box;
     this.handlers = { ask, pick, start };
-    this.typed = null;
+    this.queryText = null;
   }
 
   /** Send the text after the bot's username as a query once typing pauses. For any other text, hide the results. */
   follow(username, text) {
     const match = new RegExp(`^@${username}(?:\\s+([\\s\\S]*))?$`, "iu").exec(text);
     const typed = match && (match[1] ?? "").trim();
-    if (typed === this.typed) return;
-    this.typed = typed;
+    if (typed === this.queryText) return;
+    this.queryText = typed;
     clearTimeout(this.timer);
     if (typed === null) return this.#show([]);
     this.timer = setTimeout(() => this.#ask(typed), DEBOUNCE_MS);
@@ -25,7 +25,7 @@ export class InlineResults {
 
   async #ask(typed) {
     const answer = await this.handlers.ask(typed);
-    if (typed !== this.typed || !answer) return;
+    if (typed !== this.queryText || !answer) return;
     const button = answer.button && this.#entry(answer.button.text, "", () => this.handlers.start(answer.button.start));
     const results = answer.results.map(({ id, title, description }) =>
       this.#entry(title, description, () => this.handlers.pick(answer.query, id)),

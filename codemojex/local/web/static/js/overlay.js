@@ -3,9 +3,9 @@
 import { h, icon, moveFocus } from "./dom.js";
 import { avatar } from "./formatting.js";
 
-const TOAST_MS = 3_500;
+const TOAST_DURATION_MS = 3_500;
 // Matches a draft guess: only emojis and empty slots, with no letters or digits.
-const DRAFT = /^[^\p{L}\p{N}]{1,40}$/u;
+const DRAFT_PATTERN = /^[^\p{L}\p{N}]{1,40}$/u;
 
 /** Shows a message for a few seconds. A new message replaces the current one. */
 export class Toast {
@@ -18,10 +18,10 @@ export class Toast {
     this.element.hidden = false;
     this.element.textContent = text;
     this.element.classList.remove("shown");
-    this.element.classList.toggle("big", DRAFT.test(text));
+    this.element.classList.toggle("big", DRAFT_PATTERN.test(text));
     void this.element.offsetWidth; // force a reflow, so that the animation restarts
     this.element.classList.add("shown");
-    this.timer = setTimeout(() => (this.element.hidden = true), TOAST_MS);
+    this.timer = setTimeout(() => (this.element.hidden = true), TOAST_DURATION_MS);
   }
 }
 
@@ -47,24 +47,24 @@ export function menu(anchor, items) {
   document.querySelector(".menu")?.dispatchEvent(new Event("leave"));
   const previousFocus = document.activeElement;
   const box = h("div", { class: "menu", role: "menu" });
-  const leave = (restoreFocus) => {
+  const closeMenu = (restoreFocus) => {
     box.remove();
     document.removeEventListener("pointerdown", onOutsideClick, true);
     if (restoreFocus && previousFocus?.isConnected) previousFocus.focus();
   };
-  const onOutsideClick = (event) => !box.contains(event.target) && leave(false);
+  const onOutsideClick = (event) => !box.contains(event.target) && closeMenu(false);
   const pick = (run) => () => {
-    leave(true);
+    closeMenu(true);
     run();
   };
-  box.append(...items.map((item) => (item.emojis ? emojiRow(item, pick) : entry(item, pick))));
+  box.append(...items.map((item) => (item.emojis ? emojiRow(item, pick) : menuItem(item, pick))));
   const entries = [...box.querySelectorAll("button")];
-  box.addEventListener("leave", () => leave(false));
+  box.addEventListener("leave", () => closeMenu(false));
   box.addEventListener("keydown", (event) => {
     if (event.key === "Escape" || event.key === "Tab") {
       event.preventDefault();
       event.stopPropagation();
-      leave(true);
+      closeMenu(true);
     } else moveFocus(event, entries);
   });
   document.body.append(box);
@@ -73,7 +73,7 @@ export function menu(anchor, items) {
   (box.querySelector("[aria-checked=true]") ?? entries[0]).focus();
 }
 
-function entry(item, pick) {
+function menuItem(item, pick) {
   const checked = item.checked === undefined ? {} : { "aria-checked": String(item.checked) };
   return h(
     "button",
@@ -136,7 +136,7 @@ export function askPerson(done) {
     h("option", { value: "ru" }, "Русский"),
   );
   const fields = [h("label", {}, "Name", name), h("label", {}, "Language in Telegram", language)];
-  form("New person", "Add", fields, () => done({ name: name.value, language: language.value }));
+  showFormDialog("New person", "Add", fields, () => done({ name: name.value, language: language.value }));
 }
 
 /** Ask for a title and members, then call `done({title, members})`. */
@@ -175,7 +175,7 @@ export function askGroup(people, me, done) {
       ),
     ),
   ];
-  form("New group", "Create", fields, () => {
+  showFormDialog("New group", "Create", fields, () => {
     const members = boxes.filter((each) => each.box.checked).map((each) => Number(each.box.value));
     done({ title: title.value, members });
   });
@@ -184,7 +184,7 @@ export function askGroup(people, me, done) {
 /** Ask a yes-or-no question. Resolves to true if the button `buttonLabel` is pressed. */
 export function askConsent(title, question, buttonLabel) {
   return new Promise((resolve) => {
-    const dialog = form(title, buttonLabel, h("p", {}, question), () => resolve(true));
+    const dialog = showFormDialog(title, buttonLabel, h("p", {}, question), () => resolve(true));
     dialog.addEventListener("close", () => resolve(false));
   });
 }
@@ -205,12 +205,14 @@ export function askChat(text, chats) {
     h("fieldset", {}, h("legend", {}, "Send to"), h("div", { class: "picks" }, rows)),
   ];
   return new Promise((resolve) => {
-    const dialog = form("Share", "Send", fields, () => resolve(chats[dialog.querySelector(":checked").value]));
+    const dialog = showFormDialog("Share", "Send", fields, () =>
+      resolve(chats[dialog.querySelector(":checked").value]),
+    );
     dialog.addEventListener("close", () => resolve(null));
   });
 }
 
-function form(title, buttonLabel, fields, done) {
+function showFormDialog(title, buttonLabel, fields, done) {
   const dialog = h("dialog", { class: "dialog", "aria-label": title });
   const cancel = h(
     "button",

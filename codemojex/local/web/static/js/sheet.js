@@ -6,7 +6,7 @@ const VERSION = "8.0";
 const PLATFORM = "weba";
 const SIDES = ["top", "right", "bottom", "left"];
 // Telegram's theme parameters, and the client's CSS variables that supply them.
-const THEME = {
+const THEME_VARIABLES = {
   bg_color: "--panel",
   secondary_bg_color: "--page",
   section_bg_color: "--panel",
@@ -25,8 +25,8 @@ const THEME = {
 };
 
 export class Sheet {
-  #listening = new AbortController();
-  #resizes = new ResizeObserver(() => this.#sendLayout());
+  #listenerAbort = new AbortController();
+  #resizeObserver = new ResizeObserver(() => this.#sendLayout());
   #appReady = false; // until the app sends a message, the frame may still hold about:blank
 
   /** `client` handles `close()`, `openLink(url)`, `sharePrepared(id)` and `allowMessages()`. */
@@ -34,7 +34,7 @@ export class Sheet {
     this.client = client;
     this.origin = new URL(launch.url).origin;
     this.frame = h("iframe", {
-      src: address(launch),
+      src: launchUrl(launch),
       title: `${botName} Mini App`,
       allow: "clipboard-write",
       sandbox: "allow-scripts allow-same-origin allow-forms allow-popups allow-popups-to-escape-sandbox",
@@ -65,8 +65,8 @@ export class Sheet {
       event.stopPropagation();
       client.close();
     });
-    addEventListener("message", (event) => this.#receive(event), { signal: this.#listening.signal });
-    this.#resizes.observe(this.frame);
+    addEventListener("message", (event) => this.#receive(event), { signal: this.#listenerAbort.signal });
+    this.#resizeObserver.observe(this.frame);
   }
 
   focus() {
@@ -84,8 +84,8 @@ export class Sheet {
   }
 
   remove() {
-    this.#listening.abort();
-    this.#resizes.disconnect();
+    this.#listenerAbort.abort();
+    this.#resizeObserver.disconnect();
     this.element.remove();
   }
 
@@ -96,7 +96,7 @@ export class Sheet {
 
   #receive(event) {
     if (event.source !== this.frame.contentWindow || event.origin !== this.origin) return;
-    const message = parse(event.data);
+    const message = tryParseJson(event.data);
     if (!message) return;
     this.#appReady = true;
     this.#handle(message.eventType, message.eventData ?? {});
@@ -163,9 +163,9 @@ export class Sheet {
       const [red, green, blue] = color.match(/\w\w/gu).map((pair) => Number.parseInt(pair, 16));
       style.colorScheme = 0.299 * red + 0.587 * green + 0.114 * blue < 128 ? "dark" : "light";
       style.background = color;
-    } else if (Object.hasOwn(THEME, key)) {
+    } else if (Object.hasOwn(THEME_VARIABLES, key)) {
       style.colorScheme = "";
-      style.background = `var(${THEME[key]})`;
+      style.background = `var(${THEME_VARIABLES[key]})`;
     }
   }
 }
@@ -176,7 +176,7 @@ function button(name, label, click) {
 }
 
 /** Return the app's URL with the launch parameters. Only our stand-in script reads `hostOrigin`. */
-function address(launch) {
+function launchUrl(launch) {
   const url = new URL(launch.url);
   if (launch.start_param) url.searchParams.set("tgWebAppStartParam", launch.start_param);
   url.hash = Object.entries({
@@ -194,7 +194,7 @@ function address(launch) {
 /** Return the client's colours as `#rrggbb`. A probe element is needed to resolve their `light-dark()` values. */
 function themeParams() {
   const probe = document.body.appendChild(h("span", { hidden: true }));
-  const colours = Object.entries(THEME).map(([name, variable]) => {
+  const colours = Object.entries(THEME_VARIABLES).map(([name, variable]) => {
     probe.style.color = `var(${variable})`;
     const channels = getComputedStyle(probe).color.match(/\d+/gu).slice(0, 3);
     return [name, `#${channels.map((each) => Number(each).toString(16).padStart(2, "0")).join("")}`];
@@ -203,7 +203,7 @@ function themeParams() {
   return Object.fromEntries(colours);
 }
 
-function parse(text) {
+function tryParseJson(text) {
   try {
     return JSON.parse(text);
   } catch {

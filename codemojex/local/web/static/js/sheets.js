@@ -5,8 +5,8 @@ import { askChat, askConsent } from "./overlay.js";
 import { Sheet } from "./sheet.js";
 
 // Each app holds an event stream, and a browser opens only six connections to one server.
-const MAX_OPEN = 4;
-const PHONE = matchMedia("(max-width: 759px)");
+const MAX_OPEN_APPS = 4;
+const PHONE_LAYOUT = matchMedia("(max-width: 759px)");
 
 export class Sheets {
   /** `follow(url)` opens a link to the bot, and returns false for any other link. */
@@ -26,7 +26,7 @@ export class Sheets {
     const launch = await this.actions.act("launch", { person, chat: chatId ?? person, ...source });
     if (!launch) return;
     this.#remove(person);
-    if (this.open.size >= MAX_OPEN) this.#remove(this.open.keys().next().value);
+    if (this.open.size >= MAX_OPEN_APPS) this.#remove(this.open.keys().next().value);
     const sheet = new Sheet(launch, this.store.bot.name, this.store.people.get(person).name, {
       close: () => {
         this.#remove(person);
@@ -68,17 +68,17 @@ export class Sheets {
     if (!url || person !== this.store.me) return;
     const text = this.actions.sharedText(url);
     if (text !== null) {
-      const chat = await askChat(text, this.#chats(person));
+      const chat = await askChat(text, this.#shareTargets(person));
       if (chat) await this.actions.act("say", { person, chat: chat.id, text });
     } else if (!this.follow(url)) window.open(url, "_blank", "noopener,noreferrer");
-    else if (PHONE.matches && !url.searchParams.has("startapp")) this.#remove(person); // the app hides the chat
+    else if (PHONE_LAYOUT.matches && !url.searchParams.has("startapp")) this.#remove(person); // the app hides the chat
   }
 
   /** Resolve to null if the message was sent, and otherwise to Telegram's error code. */
   async #sharePrepared(person, id) {
     const preview = await this.actions.act("preview", { person, id });
     if (!preview) return "MESSAGE_EXPIRED";
-    const chats = this.#chats(person).filter((chat) => preview.chats.includes(chat.id));
+    const chats = this.#shareTargets(person).filter((chat) => preview.chats.includes(chat.id));
     if (chats.length === 0) return "MESSAGE_SEND_FAILED";
     const chat = await askChat(preview.text, chats);
     if (!chat) return "USER_DECLINED";
@@ -93,7 +93,7 @@ export class Sheets {
   }
 
   /** Return the chats that a person can share to. Groups come first, because other people can read them. */
-  #chats(person) {
+  #shareTargets(person) {
     const [own, ...groups] = this.store.chatsOf(person);
     return [...groups, own];
   }

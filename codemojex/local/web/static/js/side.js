@@ -25,16 +25,16 @@ export class Side {
       this.elements.people,
       [...store.people.values()],
       (person) => person.id,
-      (person) => this.#chip(person),
-      (chip, person) => this.#update(chip, person),
+      (person) => this.#createChip(person),
+      (chip, person) => this.#updateChip(chip, person),
     );
     const chats = store.me === null ? [] : store.chatsOf(store.me);
     reconcile(
       this.elements.chats,
       chats,
       (chat) => `${store.me}/${chat.id}`,
-      (chat) => this.#entry(chat),
-      (entry, chat) => this.#fill(entry, chat),
+      (chat) => this.#createChatEntry(chat),
+      (entry, chat) => this.#updateChatEntry(entry, chat),
     );
   }
 
@@ -65,7 +65,7 @@ export class Side {
     chip.scrollIntoView({ block: "nearest", inline: "center" });
   }
 
-  #chip(person) {
+  #createChip(person) {
     return h(
       "button",
       { type: "button", class: "chip", role: "radio", on: { click: () => this.go(person.id, null) } },
@@ -74,7 +74,7 @@ export class Side {
     );
   }
 
-  #update(chip, person) {
+  #updateChip(chip, person) {
     const { store } = this;
     const chosen = person.id === store.me;
     const unread = store.chatsOf(person.id).reduce((sum, chat) => sum + store.unread(person.id, chat), 0);
@@ -87,7 +87,7 @@ export class Side {
     badge.hidden = unread === 0;
   }
 
-  #entry(chat) {
+  #createChatEntry(chat) {
     const open = () => this.go(this.store.me, chat.id);
     return h(
       "li",
@@ -111,7 +111,7 @@ export class Side {
     );
   }
 
-  #fill(entry, chat) {
+  #updateChatEntry(entry, chat) {
     const { store } = this;
     const button = entry.firstElementChild;
     const last = lastMessage(chat);

@@ -28,7 +28,7 @@ export class Store extends EventTarget {
     this.people = new Map(state.people.map((person) => [person.id, person]));
     this.chats = new Map(state.chats.map((chat) => [chat.id, withMessageMap(chat)]));
     for (const person of this.people.values()) {
-      for (const chat of this.chatsOf(person.id)) this.read[key(person.id, chat.id)] ??= lastId(chat);
+      for (const chat of this.chatsOf(person.id)) this.read[readMarkerKey(person.id, chat.id)] ??= lastId(chat);
     }
     this.emit("all");
   }
@@ -46,7 +46,7 @@ export class Store extends EventTarget {
         this.chats.set(entry.chat.id, withMessageMap(entry.chat));
         return this.emit("chat", { chat: entry.chat.id });
       case "message":
-        return this.#message(entry);
+        return this.#applyMessage(entry);
       case "deleted":
         chat?.messages.delete(entry.id);
         if (chat) chat.pinned = chat.pinned.filter((id) => id !== entry.id);
@@ -58,11 +58,11 @@ export class Store extends EventTarget {
         if (chat?.messages.has(entry.id)) chat.messages.get(entry.id).reactions = entry.reactions;
         return this.emit("message", { chat: entry.chat, id: entry.id, fresh: false });
       case "answer":
-        return this.#answer(entry);
+        return this.#applyAnswer(entry);
     }
   }
 
-  #message(entry) {
+  #applyMessage(entry) {
     const chat = this.chats.get(entry.chat);
     if (!chat) return;
     const fresh = !chat.messages.has(entry.message.id);
@@ -70,7 +70,7 @@ export class Store extends EventTarget {
     this.emit("message", { chat: entry.chat, id: entry.message.id, fresh });
   }
 
-  #answer(entry) {
+  #applyAnswer(entry) {
     const press = this.pendingPresses.get(entry.press);
     if (!press) this.earlyAnswers.set(entry.press, entry);
     this.pendingPresses.delete(entry.press);
@@ -121,7 +121,7 @@ export class Store extends EventTarget {
 
   /** Count the messages from others that a person has not seen in a chat. */
   unread(person, chat) {
-    const seen = this.read[key(person, chat.id)] ?? 0;
+    const seen = this.read[readMarkerKey(person, chat.id)] ?? 0;
     let count = 0;
     for (const message of [...chat.messages.values()].reverse()) {
       if (message.id <= seen) break;
@@ -135,7 +135,7 @@ export class Store extends EventTarget {
     const chat = this.chats.get(this.chatId);
     if (!chat) return;
     const last = lastId(chat);
-    const markerKey = key(this.me, chat.id);
+    const markerKey = readMarkerKey(this.me, chat.id);
     if (this.read[markerKey] === last) return;
     this.read[markerKey] = last;
     sessionStorage.setItem(STORAGE_KEY, JSON.stringify(this.read));
@@ -174,7 +174,7 @@ function withMessageMap(chat) {
   return { ...chat, messages: new Map(chat.messages.map((message) => [message.id, message])) };
 }
 
-function key(person, chat) {
+function readMarkerKey(person, chat) {
   return `${person}/${chat}`;
 }
 

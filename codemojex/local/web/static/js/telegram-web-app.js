@@ -13,7 +13,7 @@
   /** @type {Map<string, Set<Callback>>} */
   const listeners = new Map();
   /** @type {{ share?: Callback, writeAccess?: Callback }} The callbacks of unanswered requests. */
-  const waiting = {};
+  const pendingCallbacks = {};
 
   /** @type {(eventType: string, eventData?: object) => void} */
   const post = (eventType, eventData) => {
@@ -30,15 +30,15 @@
     for (const callback of listeners.get(name) ?? []) callback.apply(app, values);
   };
 
-  /** @type {(request: keyof typeof waiting, granted: boolean) => void} */
+  /** @type {(request: keyof typeof pendingCallbacks, granted: boolean) => void} */
   const answer = (request, granted) => {
-    const callback = waiting[request];
-    delete waiting[request];
+    const callback = pendingCallbacks[request];
+    delete pendingCallbacks[request];
     callback?.(granted);
   };
 
   /** @type {(color: string) => object} A colour is `#rrggbb` or the name of a theme parameter. */
-  const resolved = (color) => ({ color: app.themeParams[color] ?? color });
+  const resolveColor = (color) => ({ color: app.themeParams[color] ?? color });
 
   const app = {
     initData,
@@ -67,9 +67,9 @@
     setHeaderColor: (color) =>
       post("web_app_set_header_color", color.startsWith("#") ? { color } : { color_key: color }),
     /** @param {string} color */
-    setBackgroundColor: (color) => post("web_app_set_background_color", resolved(color)),
+    setBackgroundColor: (color) => post("web_app_set_background_color", resolveColor(color)),
     /** @param {string} color */
-    setBottomBarColor: (color) => post("web_app_set_bottom_bar_color", resolved(color)),
+    setBottomBarColor: (color) => post("web_app_set_bottom_bar_color", resolveColor(color)),
 
     /** @param {string} address */
     openTelegramLink(address) {
@@ -80,15 +80,15 @@
 
     /** @type {(id: string, callback?: Callback) => void} */
     shareMessage(id, callback) {
-      if ("share" in waiting) throw new Error("WebAppShareMessageOpened");
-      waiting.share = callback;
+      if ("share" in pendingCallbacks) throw new Error("WebAppShareMessageOpened");
+      pendingCallbacks.share = callback;
       post("web_app_send_prepared_message", { id });
     },
 
     /** @param {Callback} [callback] */
     requestWriteAccess(callback) {
-      if ("writeAccess" in waiting) throw new Error("WebAppWriteAccessRequested");
-      waiting.writeAccess = callback;
+      if ("writeAccess" in pendingCallbacks) throw new Error("WebAppWriteAccessRequested");
+      pendingCallbacks.writeAccess = callback;
       post("web_app_request_write_access");
     },
 

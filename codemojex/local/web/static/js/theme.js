@@ -1,20 +1,20 @@
 // The colour theme: light, dark or the system setting. The choice is saved in localStorage.
 
-const KEY = "codemojex.theme";
-const ORDER = ["auto", "light", "dark"];
+const STORAGE_KEY = "codemojex.theme";
+const THEME_CYCLE = ["auto", "light", "dark"];
 
 /** Return the saved theme: "auto", "light" or "dark". */
 export function theme() {
-  const saved = localStorage.getItem(KEY);
-  return ORDER.includes(saved) ? saved : "auto";
+  const saved = localStorage.getItem(STORAGE_KEY);
+  return THEME_CYCLE.includes(saved) ? saved : "auto";
 }
 
 export function nextTheme() {
-  return ORDER[(ORDER.indexOf(theme()) + 1) % ORDER.length];
+  return THEME_CYCLE[(THEME_CYCLE.indexOf(theme()) + 1) % THEME_CYCLE.length];
 }
 
 export function setTheme(name) {
-  localStorage.setItem(KEY, name);
+  localStorage.setItem(STORAGE_KEY, name);
   applyTheme();
 }
 

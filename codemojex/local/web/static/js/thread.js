@@ -15,8 +15,8 @@ export class Thread {
     this.store = store;
     this.handlers = { ...handlers, jump: (id) => this.jump(id) };
     this.shownCount = PAGE_SIZE;
-    this.missed = 0;
-    this.down.addEventListener("click", () => this.#toBottom());
+    this.unseenCount = 0;
+    this.down.addEventListener("click", () => this.#scrollToBottom());
     this.log.addEventListener("scroll", () => this.#updateScrollState());
     new ResizeObserver(() => this.#onResize()).observe(log);
   }
@@ -29,7 +29,7 @@ export class Thread {
   open() {
     this.shownCount = PAGE_SIZE;
     this.#draw();
-    this.#toBottom();
+    this.#scrollToBottom();
   }
 
   /** Add a new message, or update an existing one. */
@@ -39,21 +39,21 @@ export class Thread {
     const wasFollowing = this.following;
     if (this.log.querySelector(".empty")) this.#draw();
     else this.#replace(message);
-    this.#arrange();
-    if (fresh && message.from === this.store.me) this.#toBottom();
-    else if (wasFollowing) this.#toBottom();
-    else if (fresh) this.#countMissed();
+    this.#updateGrouping();
+    if (fresh && message.from === this.store.me) this.#scrollToBottom();
+    else if (wasFollowing) this.#scrollToBottom();
+    else if (fresh) this.#incrementUnseen();
   }
 
   remove(id) {
-    this.#row(id)?.remove();
-    if (this.log.querySelector("[data-id]")) this.#arrange();
+    this.#findRow(id)?.remove();
+    if (this.log.querySelector("[data-id]")) this.#updateGrouping();
     else this.#draw();
   }
 
   /** Scroll a message into view and highlight it. */
   jump(id) {
-    const row = this.#row(id);
+    const row = this.#findRow(id);
     if (!row) return;
     row.scrollIntoView({ block: "center" });
     row.classList.remove("found");
@@ -63,7 +63,7 @@ export class Thread {
 
   // -- private ---------------------------------------------------------------------------------
 
-  #row(id) {
+  #findRow(id) {
     return this.log.querySelector(`[data-id="${CSS.escape(String(id))}"]`);
   }
 
@@ -74,9 +74,9 @@ export class Thread {
     const all = [...chat.messages.values()];
     const newest = all.slice(-this.shownCount);
     if (newest.length < all.length) this.log.append(this.#showEarlierButton());
-    if (newest.length === 0) this.log.append(this.#empty(chat));
+    if (newest.length === 0) this.log.append(this.#emptyState(chat));
     this.log.append(...newest.map((message) => this.#bubble(message)));
-    this.#arrange();
+    this.#updateGrouping();
   }
 
   #bubble(message) {
@@ -87,7 +87,7 @@ export class Thread {
     );
   }
 
-  #empty(chat) {
+  #emptyState(chat) {
     const texts =
       chat.kind === "private"
         ? this.#introduction()
@@ -121,7 +121,7 @@ export class Thread {
 
   /** Append or replace a message's row, keeping the focus on the same button. */
   #replace(message) {
-    const before = this.#row(message.id);
+    const before = this.#findRow(message.id);
     const row = this.#bubble(message);
     if (!before) return this.log.append(row);
     const place = before.contains(document.activeElement) ? document.activeElement.dataset.place : null;
@@ -134,7 +134,7 @@ export class Thread {
   }
 
   /** Insert the day separators, and mark the first and last row of each group of messages. */
-  #arrange() {
+  #updateGrouping() {
     for (const separator of this.log.querySelectorAll(".day")) separator.remove();
     const rows = [...this.log.querySelectorAll("[data-id]")];
     const messages = rows.map((row) => this.chat.messages.get(Number(row.dataset.id)));
@@ -147,19 +147,19 @@ export class Thread {
     });
   }
 
-  #toBottom() {
+  #scrollToBottom() {
     this.log.scrollTop = this.log.scrollHeight;
     this.following = true;
     this.#markSeen();
   }
 
   #onResize() {
-    if (this.following) this.#toBottom();
+    if (this.following) this.#scrollToBottom();
     this.height = this.log.clientHeight;
   }
 
-  #countMissed() {
-    this.missed += 1;
+  #incrementUnseen() {
+    this.unseenCount += 1;
     this.#updateScrollState();
   }
 
@@ -169,15 +169,15 @@ export class Thread {
     this.following = this.log.scrollHeight - this.log.scrollTop - this.log.clientHeight < BOTTOM_THRESHOLD_PX;
     if (this.following) this.#markSeen();
     this.down.hidden = this.following;
-    this.down.querySelector(".badge").textContent = this.missed || "";
+    this.down.querySelector(".badge").textContent = this.unseenCount || "";
     this.down.setAttribute(
       "aria-label",
-      this.missed ? `Jump to latest: ${this.missed} new` : "Jump to latest",
+      this.unseenCount ? `Jump to latest: ${this.unseenCount} new` : "Jump to latest",
     );
   }
 
   #markSeen() {
-    this.missed = 0;
+    this.unseenCount = 0;
     this.down.hidden = true;
     if (document.visibilityState === "visible") this.handlers.seen();
   }
