@@ -98,40 +98,40 @@ def rematch(ctx: Context, game_id: int) -> Accepted | RematchStarted | RematchPe
         return _resume(ctx, running, same=rivalries.rival_in(ctx.tx, running.id, player.id) == rival_id)
     pending = rivalries.pending_rematches(ctx.tx, player.id, rivalry.rival_id)
     if rivalry.rival_id in pending:
-        return _accept(ctx, _code_of(ctx, rivalry.rival_id, pending[rivalry.rival_id]))
+        return _accept(ctx, _rival_challenge_code(ctx, rivalry.rival_id, pending[rivalry.rival_id]))
     if player.id in pending:
         return RematchPending(rivalry)
-    last = _game(ctx, rivalry.last_duel)
+    last = _require_game(ctx, rivalry.last_duel)
     started = open_game(ctx, room, player, GameOptions(last.level, last.mode, last.theme))
     rivalries.mark_rematch(ctx.tx, started.game.id, rivalry)
-    return RematchStarted(rivalry, _go_solo(ctx))
+    return RematchStarted(rivalry, _switch_to_solo(ctx))
 
 
 def _accept(ctx: Context, code: str) -> Accepted:
     challenge = challenges.accept(ctx.tx, ctx.player(), ctx.room(), code, ctx.now, ctx.rules.rng)
     ctx.send_card(challenge.game, ctx.actor.id, fresh=True)
-    return Accepted(challenge, _go_solo(ctx))
+    return Accepted(challenge, _switch_to_solo(ctx))
 
 
 def _resume(ctx: Context, game: GameView, *, same: bool) -> StillPlaying:
     ctx.send_card(game, ctx.actor.id)
-    return StillPlaying(same, _go_solo(ctx))
+    return StillPlaying(same, _switch_to_solo(ctx))
 
 
-def _go_solo(ctx: Context) -> Room | None:
+def _switch_to_solo(ctx: Context) -> Room | None:
     """Route the player's guesses to their solo game, and return the friends' room that they left, if any."""
     daily.end(ctx.tx, ctx.actor.id)
     return None if members.active_room(ctx.tx, ctx.actor.id, ctx.now) is None else leave_room(ctx)
 
 
-def _code_of(ctx: Context, rival_id: int, game_id: int) -> str:
+def _rival_challenge_code(ctx: Context, rival_id: int, game_id: int) -> str:
     rival = players.known_player(ctx.tx, rival_id)
     if rival is None:
         raise NoSuchChallenge(str(game_id))
-    return challenges.code_of(ctx.tx, rival, _game(ctx, game_id), ctx.now, ctx.rules.rng)
+    return challenges.code_of(ctx.tx, rival, _require_game(ctx, game_id), ctx.now, ctx.rules.rng)
 
 
-def _game(ctx: Context, game_id: int) -> GameView:
+def _require_game(ctx: Context, game_id: int) -> GameView:
     game = games.game(ctx.tx, game_id)
     if game is None:  # retention has just deleted it
         raise NoSuchChallenge(str(game_id))

@@ -44,10 +44,10 @@ def bot_in_group(ctx: Context, *, added: bool, sees_all: bool) -> str | None:
     if ctx.actor.private:
         return None
     chat, person, language = ctx.actor.chat, ctx.actor.person, None
-    new = not rooms.is_bot_in_group(ctx.tx, chat.id)
-    if new:  # also on a promotion: the bot may have joined before this database was created
+    is_new_group = not rooms.is_bot_in_group(ctx.tx, chat.id)
+    if is_new_group:  # also on a promotion: the bot may have joined before this database was created
         rooms.upsert_group(ctx.tx, chat, ctx.now)
-    if new and added:
+    if is_new_group and added:
         languages.adopt_language(ctx.tx, chat.id, None if person is None else person.language)
         language = addressees.languages_of(ctx.tx, [chat.id])[chat.id]
     rooms.set_sees_all(ctx.tx, chat.id, sees_all)

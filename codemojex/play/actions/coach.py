@@ -14,7 +14,7 @@ from codemojex.play.rooms import games, preferences, rooms
 from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.rooms import Room, RoomKind
 
-_COST = (RateLimitKind.COMMAND, RateLimitKind.COACH)
+_RATE_LIMIT_COST = (RateLimitKind.COMMAND, RateLimitKind.COACH)
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,7 +31,7 @@ class NeedsConsent:
     game: GameView
 
 
-@action(cost=_COST)
+@action(cost=_RATE_LIMIT_COST)
 def ask(ctx: Context, *, agreed: bool = False, replaces: int | None = None) -> Asked | NeedsConsent:
     """Ask for help in the current game, or for a review of the last one if none is open.
 
@@ -56,7 +56,7 @@ def ask(ctx: Context, *, agreed: bool = False, replaces: int | None = None) -> A
     return _store_question(ctx, Question(game.id, player_id, True, ctx.actor.topic_in(player_id), edits))
 
 
-@action(cost=_COST)
+@action(cost=_RATE_LIMIT_COST)
 def review(ctx: Context, game_id: int | None = None) -> Asked:
     """Ask for a review of a finished game, by default the last one.
 

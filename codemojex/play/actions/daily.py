@@ -15,7 +15,7 @@ from codemojex.play.daily.reminders import Reminder
 from codemojex.play.outbox import payloads
 from codemojex.play.rooms.games import GameView
 
-_MINUTES_OF_DAY = range(24 * 60)
+_VALID_MINUTES = range(24 * 60)
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,7 +57,7 @@ def enter_post(ctx: Context, message_id: int) -> None:
 @action(private_only=True)
 def reminder(ctx: Context) -> Reminder:
     """Return the player's reminder settings."""
-    return _reminder(ctx, _subscriber(ctx))
+    return _reminder(ctx, _prepare_subscriber(ctx))
 
 
 @action(private_only=True)
@@ -69,7 +69,7 @@ def remind_at(ctx: Context, minute: int | None) -> Reminder:
     """
     if minute is not None:
         _check_minute(minute)
-    player_id = _subscriber(ctx)
+    player_id = _prepare_subscriber(ctx)
     reminders.choose(ctx.tx, player_id, minute, ctx.now, ctx.rules.tz)
     return _reminder(ctx, player_id)
 
@@ -77,7 +77,7 @@ def remind_at(ctx: Context, minute: int | None) -> Reminder:
 @action(private_only=True)
 def stop_reminders(ctx: Context) -> Reminder:
     """Turn the player's reminders off."""
-    player_id = _subscriber(ctx)
+    player_id = _prepare_subscriber(ctx)
     reminders.stop(ctx.tx, player_id)
     return _reminder(ctx, player_id)
 
@@ -91,7 +91,7 @@ def set_zone(ctx: Context, zone: str) -> Reminder:
     """
     if not zones.is_valid(zone):
         raise UnknownArgument("/daily", zone)
-    player_id = _subscriber(ctx)
+    player_id = _prepare_subscriber(ctx)
     reminders.set_zone(ctx.tx, player_id, zone, ctx.now, ctx.rules.tz)
     return _reminder(ctx, player_id)
 
@@ -104,21 +104,25 @@ def set_clock(ctx: Context, minute: int, likely: Sequence[str] = zones.POPULAR) 
         likely: the zones to try, in order, if neither their current zone nor DAILY_TZ shows that time.
     """
     _check_minute(minute)
-    player_id = _subscriber(ctx)
+    player_id = _prepare_subscriber(ctx)
     # UTC is skipped as a candidate, because almost no region uses it all year.
-    known = [zone for zone in (_reminder(ctx, player_id).zone, ctx.rules.tz) if zone != "UTC"]
+    preferred_zones = [zone for zone in (_reminder(ctx, player_id).zone, ctx.rules.tz) if zone != "UTC"]
     reminders.set_zone(
-        ctx.tx, player_id, zones.zone_for_clock(minute, ctx.at, [*known, *likely]), ctx.now, ctx.rules.tz
+        ctx.tx,
+        player_id,
+        zones.zone_for_clock(minute, ctx.at, [*preferred_zones, *likely]),
+        ctx.now,
+        ctx.rules.tz,
     )
     return _reminder(ctx, player_id)
 
 
 def _check_minute(minute: int) -> None:
-    if minute not in _MINUTES_OF_DAY:
+    if minute not in _VALID_MINUTES:
         raise UnknownArgument("/daily", str(minute))
 
 
-def _subscriber(ctx: Context) -> int:
+def _prepare_subscriber(ctx: Context) -> int:
     """Store the chat that reminders go to, and return the player's id. Raises as `Context.player` does."""
     player = ctx.player()
     ctx.room()

@@ -56,7 +56,7 @@ def give_up(
         reply_to: a message in the group that the vote count replies to.
     """
     anonymous_admin = ctx.actor.person is None and ctx.actor.admin
-    room = ctx.room() if anonymous_admin else _room_of(ctx, game_id)
+    room = ctx.room() if anonymous_admin else _find_game_room(ctx, game_id)
     game = ctx.running(room)
     if game is None or game_id not in (None, game.id):
         raise NothingToGiveUp
@@ -92,7 +92,7 @@ def last_game(ctx: Context) -> LastGame:
     return LastGame(game, ctx.running(ctx.watched_room()))
 
 
-def _room_of(ctx: Context, game_id: int | None) -> Room:
+def _find_game_room(ctx: Context, game_id: int | None) -> Room:
     """Return the player's private or friends' room if ``game_id`` is open there, otherwise `Context.target_room`."""
     if game_id is not None and ctx.actor.private:
         for room in (ctx.room(), members.joined_room(ctx.tx, ctx.actor.id)):

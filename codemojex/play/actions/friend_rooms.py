@@ -21,7 +21,7 @@ from codemojex.play.rooms.game_options import RequestedOptions, resolve_options
 from codemojex.play.rooms.members import Member
 from codemojex.play.rooms.rooms import Room
 
-MAX_AWAITED = 50
+MAX_AWAITED_MEMBERS = 50
 
 
 @dataclass(frozen=True, slots=True)
@@ -97,13 +97,13 @@ def wait_for(ctx: Context, friends: int) -> Lobby | Started:
     A player who is in no room gets a new one, as with `invite`.
 
     Raises:
-        UnknownArgument: ``friends`` is neither 0 nor between 2 and `MAX_AWAITED`.
+        UnknownArgument: ``friends`` is neither 0 nor between 2 and `MAX_AWAITED_MEMBERS`.
     """
-    if friends != 0 and not 2 <= friends <= MAX_AWAITED:
+    if friends != 0 and not 2 <= friends <= MAX_AWAITED_MEMBERS:
         raise UnknownArgument("/invite", str(friends))
     if members.joined_room(ctx.tx, ctx.player_id()) is None:
         _enter_own_room(ctx)
-    room = replace(_owned(ctx)[0], awaits=friends or None)
+    room = replace(_require_owned_room(ctx)[0], awaits=friends or None)
     members.wait_for(ctx.tx, room, room.awaits)
     return _lobby(ctx, room)
 
@@ -117,7 +117,7 @@ def change_code(ctx: Context, *, remove: int | None = None) -> Lobby | Started |
     """
     if members.joined_room(ctx.tx, ctx.player_id()) is None:
         return None
-    room, others = _owned(ctx)
+    room, others = _require_owned_room(ctx)
     if remove is not None and remove in {other.player_id for other in others}:
         members.remove_member(ctx.tx, remove, ctx.now)
         ctx.write(kinds.PUT_OUT.to(remove, {}, player_id=remove))
@@ -134,20 +134,20 @@ def join(ctx: Context, code: str) -> Joined:
     if ctx.find_player() is None and not members.has_room(ctx.tx, code):
         raise NoSuchRoom(code)  # before registering, because any word of six letters is tried as a code
     player = ctx.register()
-    before = members.joined_room(ctx.tx, player.id)
+    previous_room = members.joined_room(ctx.tx, player.id)
     room = members.join(ctx.tx, player, code, ctx.now)
     daily.end(ctx.tx, player.id)
     present = members.present(ctx.tx, room.id)
     others = [member for member in present if member.player_id != player.id]
     game = ctx.running(room)
-    if before is None or before.id != room.id:
+    if previous_room is None or previous_room.id != room.id:
         data = payloads.Joined(name=player.name, id=player.id, here=len(present), awaits=room.awaits)
         ctx.write(*(kinds.JOINED.to(other.player_id, data, player_id=player.id) for other in others))
-        if before is not None:
-            _announce_departure(ctx, before)
+        if previous_room is not None:
+            _announce_departure(ctx, previous_room)
     if game is not None:
         ctx.send_card(game, player.id)
-    playing = game is not None or _start_if_complete(ctx, room, present) is not None
+    playing = game is not None or _start_if_all_joined(ctx, room, present) is not None
     return Joined(room, others, playing)
 
 
@@ -178,7 +178,7 @@ def _enter_own_room(ctx: Context) -> Room:
     return room
 
 
-def _owned(ctx: Context) -> tuple[Room, list[Member]]:
+def _require_owned_room(ctx: Context) -> tuple[Room, list[Member]]:
     owned = members.owned_room(ctx.tx, ctx.player().id)
     if owned is None:
         raise RoomNotYours
@@ -187,14 +187,14 @@ def _owned(ctx: Context) -> tuple[Room, list[Member]]:
 
 def _lobby(ctx: Context, room: Room) -> Lobby | Started:
     present = members.present(ctx.tx, room.id)
-    started = _start_if_complete(ctx, room, present)
+    started = _start_if_all_joined(ctx, room, present)
     if started is not None:
         return started
     in_daily = daily.still_playing(ctx.tx, [member.player_id for member in present], ctx.today)
     return Lobby(room, present, in_daily, owner=present[0].player_id == ctx.actor.id)
 
 
-def _start_if_complete(ctx: Context, room: Room, present: Sequence[Member]) -> Started | None:
+def _start_if_all_joined(ctx: Context, room: Room, present: Sequence[Member]) -> Started | None:
     """Start a game with the owner's default options if the room has the members it was waiting for."""
     if room.awaits is None or len(present) < room.awaits or ctx.running(room) is not None:
         return None

@@ -86,8 +86,12 @@ def start(
     """
     requested.check()
     player = ctx.register()
-    room, dormant = _room_to_open(ctx)
-    if IfRunning.CORRECT_UNPLAYED in if_running and room.alone and _differs(ctx.running(room), requested):
+    room, dormant = _room_for_new_game(ctx)
+    if (
+        IfRunning.CORRECT_UNPLAYED in if_running
+        and room.alone
+        and _differs_from_request(ctx.running(room), requested)
+    ):
         discard_unplayed(ctx, room)
     if IfRunning.RESUME in if_running and (game := ctx.running(room)) is not None:
         left_daily = False
@@ -115,7 +119,7 @@ def preview(ctx: Context, requested: RequestedOptions) -> GameOptions:
     """Return the options that `start` would use. Refuses non-admins and invalid options as `start` does."""
     requested.check()
     player = ctx.find_player()
-    room, _ = _room_to_open(ctx)
+    room, _ = _room_for_new_game(ctx)
     chosen_mode = None if player is None else player.mode
     return options_for(ctx.tx, room, ctx.actor.id, chosen_mode, ctx.rules.defaults, requested)
 
@@ -190,7 +194,7 @@ def _send_cards_to_members(ctx: Context, room: Room, game: GameView, opener: Pla
     return actor_id in in_daily
 
 
-def _room_to_open(ctx: Context) -> tuple[Room, Membership | None]:
+def _room_for_new_game(ctx: Context) -> tuple[Room, Membership | None]:
     """Return the room for the actor's new game (never the daily's), and their dormant room membership, if any.
 
     Raises:
@@ -217,7 +221,7 @@ def _give_up(ctx: Context, room: Room, player: Player) -> None:
             ctx.announce(*ended.notices)
 
 
-def _differs(game: GameView | None, requested: RequestedOptions) -> bool:
+def _differs_from_request(game: GameView | None, requested: RequestedOptions) -> bool:
     return game is not None and (
         requested.level not in (None, game.level) or requested.mode not in (None, game.mode)
     )

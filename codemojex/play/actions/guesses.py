@@ -84,7 +84,7 @@ def submit_words(ctx: Context, typed: Typed) -> Submitted | NotAGuess:
     game = ctx.running(ctx.target_room())
     if game is None:
         return NotAGuess()
-    reading, keys = _read(typed, game, ctx.pinned(game)), game.keyboard.chars
+    reading, keys = _parse_words(typed, game, ctx.pinned(game)), game.keyboard.chars
     # A single symbol name is treated like a single emoji: as a guess that is too short.
     if (
         reading.kind is TextKind.GUESS
@@ -93,8 +93,8 @@ def submit_words(ctx: Context, typed: Typed) -> Submitted | NotAGuess:
         return _submit(ctx, typed)
     if reading.kind is TextKind.POSSIBLE_GUESS:
         return NotAGuess(game, suggestion=reading.symbols)
-    named = () if reading.unknown_words else reading.symbols
-    return NotAGuess(game, foreign=tuple(symbol for symbol in named if symbol not in keys))
+    named_symbols = () if reading.unknown_words else reading.symbols
+    return NotAGuess(game, foreign=tuple(symbol for symbol in named_symbols if symbol not in keys))
 
 
 @action(cost=(RateLimitKind.GUESS,), keeps_cache=True)
@@ -108,7 +108,7 @@ def submit_overheard(ctx: Context, typed: Typed) -> Submitted | None:
     room = ctx.room()
     game = ctx.running(room)
     if game is None:
-        if _came_too_late(ctx, typed, room):
+        if _is_late_guess(ctx, typed, room):
             raise GameOver
         return None
     if len(typed.text) > MAX_CODE_POINTS and looks_like_guess(typed.text):
@@ -144,7 +144,7 @@ def _submit(ctx: Context, typed: Typed, game_id: int | None = None) -> Submitted
     return admit(ctx, game, symbols, source)
 
 
-def _read(typed: Typed, game: GameView, pins: Slots) -> Reading:
+def _parse_words(typed: Typed, game: GameView, pins: Slots) -> Reading:
     return words.read(typed.text, game.keyboard.chars, (len(pins), pins.count(None)), typed.vocabulary)
 
 
@@ -152,7 +152,7 @@ def _as_emojis(typed: Typed, game: GameView, pins: Slots) -> str:
     """Replace symbol names with their emojis. Raise `NotAName` for a word that is not a symbol name."""
     if len(typed.text) > MAX_CODE_POINTS or looks_like_guess(typed.text):
         return typed.text
-    reading = _read(typed, game, pins)
+    reading = _parse_words(typed, game, pins)
     if reading.unknown_words and reading.kind is not TextKind.POSSIBLE_GUESS:
         raise NotAName(reading.unknown_words, reading.suggestion)
     return "".join(reading.symbols)
@@ -166,7 +166,7 @@ def _is_meant_as_guess(ctx: Context, symbols: tuple[str, ...], game: GameView) -
     return len(symbols) == ctx.pinned(game).count(None) and set(symbols) <= set(game.keyboard.chars)
 
 
-def _came_too_late(ctx: Context, typed: Typed, room: Room) -> bool:
+def _is_late_guess(ctx: Context, typed: Typed, room: Room) -> bool:
     game = None if typed.forwarded else games.latest(ctx.tx, room)
     if game is None or game.closed_at is None or ctx.at > game.closed_at + _LATE_GUESS_WINDOW:
         return False

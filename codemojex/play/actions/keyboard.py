@@ -21,7 +21,7 @@ LAST_PAGE = 1_000_000
 
 
 @dataclass(frozen=True, slots=True)
-class Composed:
+class ComposedDraft:
     """A draft: the symbols chosen so far, which fill the unpinned positions."""
 
     symbols: tuple[str, ...]
@@ -29,13 +29,13 @@ class Composed:
 
 
 @action(cost=(RateLimitKind.TAP,))
-def edit_draft(ctx: Context, game_id: int, key: drafts.Key, version: int | None) -> Composed:
+def edit_draft(ctx: Context, game_id: int, key: drafts.Key, version: int | None) -> ComposedDraft:
     """Add a symbol to the player's draft, or remove some. See `drafts.tap` for arguments and refusals."""
     game, _ = ctx.game(game_id)
     player = ctx.player_in(game)
     draft = drafts.tap(ctx.tx, game, player, key, version, ctx.now)
     ctx.redraw(game, Priority.DRAFT)
-    return Composed(draft.symbols, drafts.pinned(ctx.tx, game, player.id))
+    return ComposedDraft(draft.symbols, drafts.pinned(ctx.tx, game, player.id))
 
 
 @action(cost=(RateLimitKind.TAP,))

@@ -102,8 +102,8 @@ class Runner:
             TooManyRequests, Banned: the request is refused.
         """
         self._charge(player_id, [RateLimitKind.REQUEST])
-        recent = time.monotonic() - self._gate_loaded_at <= GATE_MAX_AGE_S
-        if recent and self._gate.closed_at is None and self._gate.refuses(player_id, self.rules.mark):
+        gate_is_fresh = time.monotonic() - self._gate_loaded_at <= GATE_MAX_AGE_S
+        if gate_is_fresh and self._gate.closed_at is None and self._gate.refuses(player_id, self.rules.mark):
             raise Banned(tell=True)
 
     def charge(self, actor: Actor, cost: Sequence[RateLimitKind]) -> datetime:

@@ -38,14 +38,14 @@ class Changed:
 @action()
 def show(ctx: Context) -> Current:
     """Return the settings of the actor's chat."""
-    return _current(ctx, _chat_id(ctx))
+    return _current_settings(ctx, _chat_id(ctx))
 
 
 @action()
 def show_one(ctx: Context, name: str) -> str:
     """Return the value of a setting that the actor is about to change. Raises as `change` does."""
     chat_id = _chat_id(ctx)
-    return _current(ctx, chat_id).values[_editable_setting(ctx, chat_id, name).name]
+    return _current_settings(ctx, chat_id).values[_editable_setting(ctx, chat_id, name).name]
 
 
 @action()
@@ -64,7 +64,7 @@ def change(ctx: Context, name: str, value: str) -> Changed:
     preferences.choose(ctx.tx, chat_id, setting, word, ctx.actor.thread_id)
     if setting.name == "daily":
         schedules.plan_daily(ctx.tx, ctx.room(), ctx.now, ctx.rules.tz)
-    return Changed(_current(ctx, chat_id), addressees.languages_of(ctx.tx, [chat_id])[chat_id])
+    return Changed(_current_settings(ctx, chat_id), addressees.languages_of(ctx.tx, [chat_id])[chat_id])
 
 
 def _chat_id(ctx: Context) -> int:
@@ -87,7 +87,7 @@ def _editable_setting(ctx: Context, chat_id: int, name: str) -> Setting:
     return setting
 
 
-def _current(ctx: Context, chat_id: int) -> Current:
+def _current_settings(ctx: Context, chat_id: int) -> Current:
     defaults = ctx.rules.defaults
     configured = {"level": defaults.level, "mode": defaults.mode, "theme": defaults.theme}
     chosen = {name: str(word) for name, word in configured.items() if word is not None}

@@ -43,8 +43,12 @@ def share(ctx: Context, game: int | str | None = None) -> Shared | None:
         NothingToShare: the player has not finished ``game``.
     """
     if game is None:
-        return _latest(ctx)
-    found = _daily(ctx, game) if isinstance(game, str) else _game(ctx, game) or _watched(ctx, game)
+        return _share_latest(ctx)
+    found = (
+        _share_daily(ctx, game)
+        if isinstance(game, str)
+        else _share_game(ctx, game) or _share_watched_game(ctx, game)
+    )
     if found is None:
         raise NothingToShare
     return found
@@ -57,37 +61,37 @@ def shareable(ctx: Context) -> list[Shared]:
     if player is None:
         return []
     finished = challenges.find_finished(ctx.tx, player.id)
-    solo = _shared(ctx, player, finished) if finished is not None and finished.alone else None
-    return [each for each in (solo, _daily(ctx, ctx.today)) if each is not None]
+    solo = _build_shared_result(ctx, player, finished) if finished is not None and finished.alone else None
+    return [each for each in (solo, _share_daily(ctx, ctx.today)) if each is not None]
 
 
-def _latest(ctx: Context) -> Shared | None:
+def _share_latest(ctx: Context) -> Shared | None:
     """Return the player's most recent result. A daily is dated by their last guess, not by the end of its day."""
     finished = challenges.find_finished(ctx.tx, ctx.actor.id)
     day = daily.last_finished(ctx.tx, ctx.actor.id, None if finished is None else finished.game.closed_at)
-    if day is not None and (puzzle := _daily(ctx, day)) is not None:
+    if day is not None and (puzzle := _share_daily(ctx, day)) is not None:
         return puzzle
-    return None if finished is None else _shared(ctx, ctx.player(), finished)
+    return None if finished is None else _build_shared_result(ctx, ctx.player(), finished)
 
 
-def _daily(ctx: Context, day: str) -> Shared | None:
+def _share_daily(ctx: Context, day: str) -> Shared | None:
     puzzle = daily.shareable_result(ctx.tx, ctx.actor.id, day)
     return None if puzzle is None else Shared(scorecards.of_daily(puzzle))
 
 
-def _game(ctx: Context, game_id: int) -> Shared | None:
+def _share_game(ctx: Context, game_id: int) -> Shared | None:
     finished = challenges.find_finished(ctx.tx, ctx.actor.id, game_id)
-    return None if finished is None else _shared(ctx, ctx.player(), finished)
+    return None if finished is None else _build_shared_result(ctx, ctx.player(), finished)
 
 
-def _shared(ctx: Context, player: Player, finished: FinishedGame) -> Shared:
+def _build_shared_result(ctx: Context, player: Player, finished: FinishedGame) -> Shared:
     card = scorecards.of_game(ctx.tx, finished, player.id)
     if not finished.alone:
         return Shared(card)
     return Shared(card, challenges.code_of(ctx.tx, player, finished.game, ctx.now, ctx.rules.rng))
 
 
-def _watched(ctx: Context, game_id: int) -> Shared | None:
+def _share_watched_game(ctx: Context, game_id: int) -> Shared | None:
     """Return the result of a closed game in the actor's group that they watched but did not play."""
     game = None if ctx.actor.private or not games.is_valid_id(game_id) else games.game(ctx.tx, game_id)
     if game is None or game.open or game.room_id != ctx.room().id:

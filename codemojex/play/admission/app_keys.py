@@ -18,7 +18,7 @@ from codemojex.store.records import fetch
 from codemojex.store.schema import guesses
 from codemojex.store.statements import pair_in_list_by_index
 
-HIGHEST_ID: Final = -(1 << 52)
+HIGHEST_APP_MESSAGE_ID: Final = -(1 << 52)
 """The app's message ids are the 2**52 numbers from this one down, which JSON can carry exactly.
 
 Telegram's ids are positive, and draft ids stay above this value for the first 450 billion drafts.
@@ -35,7 +35,12 @@ class Admitted(NamedTuple):
 def source(player_id: int, key: str, at: datetime) -> Source:
     """Return the source of the guess that a player sends with ``key``."""
     digest = hashlib.sha256(f"{player_id}:{key}".encode(errors="surrogatepass")).digest()
-    return Source(player_id, HIGHEST_ID - int.from_bytes(digest[:8]) % -HIGHEST_ID, at, in_app=True)
+    return Source(
+        player_id,
+        HIGHEST_APP_MESSAGE_ID - int.from_bytes(digest[:8]) % -HIGHEST_APP_MESSAGE_ID,
+        at,
+        in_app=True,
+    )
 
 
 def find_admitted(tx: Connection, ids: Collection[tuple[int, int]]) -> dict[tuple[int, int], Admitted]:
@@ -44,11 +49,11 @@ def find_admitted(tx: Connection, ids: Collection[tuple[int, int]]) -> dict[tupl
         (row.chat_id, row.message_id): Admitted(
             Receipt(row.id, row.number, True, row.game_id, row.player_id), row.symbols
         )
-        for row in fetch(tx, _ADMITTED, {"ids": ids})
+        for row in fetch(tx, _ADMITTED_GUESSES, {"ids": ids})
     }
 
 
-_ADMITTED = (
+_ADMITTED_GUESSES = (
     select(guesses.c.chat_id, guesses.c.message_id, guesses.c.id, guesses.c.number)
     .add_columns(guesses.c.game_id, guesses.c.player_id, guesses.c.symbols)
     .where(pair_in_list_by_index(guesses.c.chat_id, guesses.c.message_id, "ids"))

@@ -96,7 +96,7 @@ class BatchSnapshot:
         room = self.rooms.get(chat.id)
         # If the first destination refuses the guess, the regular handler tries the next one.
         destination = destinations(sender, message.at, self.tz, private=private)[0]
-        target = self._room_of(destination, sender, room)
+        target = self._destination_room(destination, sender, room)
         if room is None or not _is_unchanged(room, chat) or target is None or target.game_id is None:
             return Skipped.NEEDS_HANDLER
         keyboard = keyboard_of(target.theme, Level(target.level), target.keyboard)
@@ -109,7 +109,9 @@ class BatchSnapshot:
         source = Source(chat.id, message.message_id, message.at, update_id=message.update_id)
         return Submission(target.game_id, person.id, guess, source)
 
-    def _room_of(self, destination: Destination, sender: SenderState, chat: AnyRow | None) -> AnyRow | None:
+    def _destination_room(
+        self, destination: Destination, sender: SenderState, chat: AnyRow | None
+    ) -> AnyRow | None:
         if destination is Destination.DAILY and sender.daily is not None:
             return self.rooms.get(sender.daily)
         return chat if destination is Destination.CHAT else None
@@ -138,13 +140,15 @@ def submit_plain(
         }
     if people.keys() - already_marked:
         tx.execute(_MARK_SEEN, {"players": sorted(people.keys() - already_marked), "now": now})
-    found = iter(Skipped.NEEDS_HANDLER if isinstance(each, _DAILY_FINISHED) else each for each in results)
+    found = iter(
+        Skipped.NEEDS_HANDLER if isinstance(each, _DAILY_FINISHED_REFUSALS) else each for each in results
+    )
     return [next(found) if isinstance(each, Submission) else each for _, each in readings]
 
 
 _UNKNOWN_SENDER = SenderState()
 # After these refusals from the daily, the guess may belong to the player's other game.
-_DAILY_FINISHED = (OutOfGuesses, AlreadySolved, DayOver)
+_DAILY_FINISHED_REFUSALS = (OutOfGuesses, AlreadySolved, DayOver)
 
 
 def _is_unchanged(room: AnyRow, chat: ChatRef) -> bool:

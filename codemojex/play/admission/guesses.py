@@ -163,7 +163,7 @@ class Guesses:
             lock_games(self.tx, {each.game_id for each in submissions}, self.now),
             RateLimit(self.limits.per_second, self.limits.burst),
         )
-        rows = [_row(place, each) for place, each in enumerate(submissions)]
+        rows = [_submission_row(place, each) for place, each in enumerate(submissions)]
         stored_rows = fetch(self.tx, _stored_state_query(self.tx.dialect.name), {"submitted": rows})
         earlier = self._load_earlier(
             {id for stored in stored_rows for id in (stored.first, stored.tried) if id}
@@ -270,7 +270,7 @@ class _BatchState:
         return ordinal, number
 
 
-def _row(index: int, submission: Submission) -> dict[str, Any]:
+def _submission_row(index: int, submission: Submission) -> dict[str, Any]:
     """Return a submission as a row. ``index`` is its position in the batch."""
     return {
         "place": index,

@@ -68,7 +68,7 @@ def find_processed(tx: Connection, keys: Sequence[UpdateKey]) -> SeenUpdates:
         "messages": [key.message for key in keys if key.message is not None],
     }
     known = SeenUpdates()
-    for update_id, chat_id, message_id in tx.execute(_PROCESSED, params):
+    for update_id, chat_id, message_id in tx.execute(_PROCESSED_UPDATES, params):
         known.update_ids.add(update_id)
         known.messages.add((chat_id, message_id))
     return known
@@ -90,7 +90,7 @@ def record_all(tx: Connection, keys: Sequence[tuple[UpdateKey, str, str | None]]
     """
     if not keys:
         return
-    values = [_values(*key) for key in keys]
+    values = [_update_row(*key) for key in keys]
     written = tx.execute(_insert_updates(tx.dialect.name), {"marks": values, "now": now})
     if written.rowcount < len(keys):
         raise TryAgain("an update was processed by another transaction")
@@ -106,8 +106,8 @@ def quarantine_update(
     """
     query = poison.insert().values(
         update_id=update_id,
-        error=_storable(error, _MAX_ERROR_LENGTH),
-        raw=_storable(raw, _MAX_RAW_LENGTH),
+        error=_sanitize_text(error, _MAX_ERROR_LENGTH),
+        raw=_sanitize_text(raw, _MAX_RAW_LENGTH),
         at=now,
         player_id=player_id,
     )
@@ -155,15 +155,15 @@ def replay(tx: Connection, ids: Collection[int] = ()) -> int:
 
 _SELECT_KEYS = select(updates.c.update_id, updates.c.chat_id, updates.c.message_id)
 # A union, so that each half uses its own index.
-_PROCESSED = _SELECT_KEYS.where(in_list(updates.c.update_id, "ids")).union_all(
+_PROCESSED_UPDATES = _SELECT_KEYS.where(in_list(updates.c.update_id, "ids")).union_all(
     _SELECT_KEYS.where(pair_in_list(updates.c.chat_id, updates.c.message_id, "messages"))
 )
 
 
-def _values(key: UpdateKey, outcome: str, reason: str | None) -> dict[str, Any]:
+def _update_row(key: UpdateKey, outcome: str, reason: str | None) -> dict[str, Any]:
     return {
         "update_id": key.update_id,
-        "kind": _storable(key.kind, _MAX_KIND_LENGTH),
+        "kind": _sanitize_text(key.kind, _MAX_KIND_LENGTH),
         "chat_id": key.chat_id,
         "message_id": key.message_id,
         "thread_id": key.thread_id,
@@ -182,6 +182,6 @@ def _insert_updates(dialect: str) -> Any:
     return written.on_conflict_do_nothing().execution_options(preserve_rowcount=True)
 
 
-def _storable(text: str, limit: int) -> str:
+def _sanitize_text(text: str, limit: int) -> str:
     """Truncate ``text``, and replace the NULs and lone surrogates that PostgreSQL cannot store."""
     return text[:limit].replace("\x00", "\ufffd").encode("utf-8", "replace").decode("utf-8")

@@ -149,7 +149,7 @@ def clear_failure(tx: Connection, game_id: int, player_id: int) -> None:
 
 def helped_players(tx: Connection, game_ids: Collection[int]) -> set[tuple[int, int]]:
     """Return a (game id, player id) pair for each player whom the coach helped during these games."""
-    return {(row.game_id, row.player_id) for row in tx.execute(_HELPED, {"games": game_ids})}
+    return {(row.game_id, row.player_id) for row in tx.execute(_HELPED_PLAYERS, {"games": game_ids})}
 
 
 def is_helped(tx: Connection, game_id: int, player_id: int) -> bool:
@@ -180,7 +180,7 @@ def last_played(tx: Connection, player_id: int, today: str) -> GameView | None:
 def is_over(tx: Connection, game: GameView, player_id: int, today: str) -> bool:
     """Return whether a player has played a game and finished it."""
     if not game.open:
-        return bool(tx.execute(_PLAYED, {"game": game.id, "player": player_id}).first())
+        return bool(tx.execute(_PLAYED_GAME, {"game": game.id, "player": player_id}).first())
     for day in (today, day_before(today)):  # a daily stays open for `daily.GRACE` after its day
         room = daily.room_of(tx, day)
         if room is not None and room.id == game.room_id:
@@ -229,7 +229,7 @@ _MARK_ANSWERED = (
 )
 _PLAYER_ROW = coachings.c.game_id == bindparam("game"), coachings.c.player_id == bindparam("player")
 _REVIEW = select(coachings.c.review, coachings.c.in_app, _IS_UNANSWERED.label("pending")).where(*_PLAYER_ROW)
-_HELPED = select(coachings.c.game_id, coachings.c.player_id).where(
+_HELPED_PLAYERS = select(coachings.c.game_id, coachings.c.player_id).where(
     in_list(coachings.c.game_id, "games"), coachings.c.helped
 )
 _CHALLENGE_GAME = select(games.c.id).where(
@@ -241,7 +241,7 @@ _LAST_FINISHED_GAME = (
     .order_by(finishes.c.closed_at.desc())
     .limit(1)
 )
-_PLAYED = select(finishes.c.game_id).where(
+_PLAYED_GAME = select(finishes.c.game_id).where(
     finishes.c.game_id == bindparam("game"),
     finishes.c.player_id == bindparam("player"),
     finishes.c.guesses > 0,

@@ -54,12 +54,12 @@ def unpin(tx: Connection, game: GameView, player: Player, position: int | None =
 
 def pinned(tx: Connection, game: GameView, player_id: int) -> Slots:
     """Return a player's pin for each position; None where there is none."""
-    found = tx.execute(_PINNED, {"game": game.id, "player": player_id})
+    found = tx.execute(_PLAYER_PINS, {"game": game.id, "player": player_id})
     by_position = {row.position: row.symbol for row in found}
     return tuple(by_position.get(position) for position in range(1, game.places + 1))
 
 
-_PINNED = select(pins.c.position, pins.c.symbol).where(
+_PLAYER_PINS = select(pins.c.position, pins.c.symbol).where(
     pins.c.game_id == bindparam("game"), pins.c.player_id == bindparam("player")
 )
 
@@ -154,7 +154,7 @@ def build_guess(
             else WrongLength(chosen, game.places)
         )
     guess = merge(draft.symbols, slots, game.keyboard)
-    if version is None and not draft.symbols and _last_submitted(tx, draft) == "".join(guess):
+    if version is None and not draft.symbols and _last_submitted_symbols(tx, draft) == "".join(guess):
         raise StaleDraft  # All positions are pinned, and shared buttons have no version to reveal a double tap.
     return guess, draft
 
@@ -170,7 +170,7 @@ def draft_of(tx: Connection, game_id: int, player_id: int) -> DraftView | None:
     """Return a player's draft in a game; None before their first tap."""
     query = select(drafts).where(drafts.c.game_id == game_id, drafts.c.player_id == player_id)
     row = tx.execute(query).one_or_none()
-    return None if row is None else _view(row)
+    return None if row is None else _as_draft_view(row)
 
 
 def _lock_draft(
@@ -184,10 +184,10 @@ def _lock_draft(
     if draft is not None:
         return draft
     values = {"game_id": game.id, "player_id": player.id, "changed_at": now}
-    return _view(tx.execute(insert(drafts).values(**values).returning(drafts)).one())
+    return _as_draft_view(tx.execute(insert(drafts).values(**values).returning(drafts)).one())
 
 
-def _last_submitted(tx: Connection, draft: DraftView) -> str | None:
+def _last_submitted_symbols(tx: Connection, draft: DraftView) -> str | None:
     """Return the symbols of the last guess submitted from a draft, if any."""
     last = replace(draft, version=draft.version - 1).message_id
     query = select(guesses.c.symbols).where(
@@ -229,5 +229,5 @@ def _apply_key(
     return (*symbols, symbol) if len(symbols) < pins.count(None) else symbols
 
 
-def _view(row: AnyRow) -> DraftView:
+def _as_draft_view(row: AnyRow) -> DraftView:
     return DraftView(row.game_id, row.player_id, row.id, tuple(row.symbols), row.version)

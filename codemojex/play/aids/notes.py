@@ -11,7 +11,7 @@ from codemojex.game.notes import Notes
 from codemojex.store import changes, schema
 from codemojex.store.statements import upsert
 
-_UNLOCKED = "_"
+_UNLOCKED_PLACEHOLDER = "_"
 
 
 def save(tx: Connection, game_id: int, player_id: int, notes: Notes) -> None:
@@ -20,7 +20,7 @@ def save(tx: Connection, game_id: int, player_id: int, notes: Notes) -> None:
         "game_id": game_id,
         "player_id": player_id,
         "crossed_out": "".join(notes.crossed_out),
-        "locked": "".join(symbol or _UNLOCKED for symbol in notes.locked),
+        "locked": "".join(symbol or _UNLOCKED_PLACEHOLDER for symbol in notes.locked),
     }
     tx.execute(_upsert_notes(tx.dialect.name), values)
     changes.note(tx, changes.player(player_id))
@@ -28,7 +28,10 @@ def save(tx: Connection, game_id: int, player_id: int, notes: Notes) -> None:
 
 def as_notes(crossed_out: str | None, locked: str | None, places: int) -> Notes:
     """Convert the columns of a row of `notes`. They are None if the player has made no notes."""
-    slots = tuple(None if symbol == _UNLOCKED else symbol for symbol in locked or _UNLOCKED * places)
+    slots = tuple(
+        None if symbol == _UNLOCKED_PLACEHOLDER else symbol
+        for symbol in locked or _UNLOCKED_PLACEHOLDER * places
+    )
     return Notes(tuple(crossed_out or ""), slots)
 
 

@@ -83,7 +83,7 @@ class Context:
         """
         if (player := self._cached_player()) is not None:
             return player
-        player = players.upsert_player(self.tx, self._person(), self.now, private=self._reachable_here)
+        player = players.upsert_player(self.tx, self._person(), self.now, private=self._proves_reachable)
         if player.created_at == self.now:
             pseudonyms.restore_progress(self.tx, player.id, self.rules.mark(player.id), self.now)
         return self._cache_player(player)
@@ -96,7 +96,7 @@ class Context:
         """
         if (player := self._cached_player()) is not None:
             return player
-        player = players.update_player(self.tx, self._person(), self.now, private=self._reachable_here)
+        player = players.update_player(self.tx, self._person(), self.now, private=self._proves_reachable)
         return None if player is None else self._cache_player(player)
 
     def player(self) -> Player:
@@ -260,7 +260,7 @@ class Context:
             )
 
     @property
-    def _reachable_here(self) -> bool:
+    def _proves_reachable(self) -> bool:
         """Whether this request proves that the bot may send the actor private messages."""
         return self.actor.private and self.actor.reachable
 
@@ -271,12 +271,12 @@ class Context:
 
     def _cached_player(self) -> Player | None:
         person = self._person()
-        player = self._cache.players.get((person.id, self._reachable_here))
+        player = self._cache.players.get((person.id, self._proves_reachable))
         return player if player is not None and player.matches_profile(person) else None
 
     def _cache_player(self, player: Player) -> Player:
-        self._cache.players.pop((player.id, not self._reachable_here), None)  # it may hold an outdated name
-        self._cache.players[player.id, self._reachable_here] = player
+        self._cache.players.pop((player.id, not self._proves_reachable), None)  # it may hold an outdated name
+        self._cache.players[player.id, self._proves_reachable] = player
         return player
 
     def _uses_app(self, chat_id: int) -> bool:

@@ -153,7 +153,7 @@ def progress(tx: Connection, player_id: int, day: str) -> tuple[int, bool]:
 
 def last_finished(tx: Connection, player_id: int, after: datetime | None = None) -> str | None:
     """Return the day of the last daily that a player finished; None if there is none, or it was before ``after``."""
-    row = tx.execute(_LAST_FINISHED, {"player": player_id}).one_or_none()
+    row = tx.execute(_LAST_FINISHED_DAY, {"player": player_id}).one_or_none()
     return None if row is None or (after is not None and row.finished_at < after) else str(row.day)
 
 
@@ -210,7 +210,7 @@ _STARTED_DAY = select(players.c.daily).where(players.c.id == bindparam("player")
 _STARTED_PLAYERS = select(players.c.id).where(
     in_list(players.c.id, "players"), players.c.daily == bindparam("day")
 )
-_LAST_FINISHED = (
+_LAST_FINISHED_DAY = (
     select(days.c.day, days.c.finished_at)
     .where(days.c.player_id == bindparam("player"))
     .order_by(days.c.day.desc())

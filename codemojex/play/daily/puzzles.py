@@ -147,11 +147,11 @@ def finish_puzzles(
     recent: dict[int, list[Finish]] = {}
     for finish in known:
         recent.setdefault(finish.player_id, []).append(finish)
-    solved = finished_dailies_of(tx, list(last_results))
+    finished_dailies = finished_dailies_of(tx, list(last_results))
     notices = []
     for key, result in last_results.items():
         calendar = streaks.marks(recent[result.player_id], local_date(now, tz))
-        notices.append(_done_notice(result, solved[key].notice_data(calendar, now, tz)))
+        notices.append(_done_notice(result, finished_dailies[key].notice_data(calendar, now, tz)))
     return notices
 
 
@@ -188,7 +188,7 @@ def finished_dailies_of(
     Args:
         keys: (player id, game id) pairs.
     """
-    found = groupby(tx.execute(_SOLVED, {"who": keys}), key=lambda row: (row.player_id, row.game_id))
+    found = groupby(tx.execute(_DAILY_RESULTS, {"who": keys}), key=lambda row: (row.player_id, row.game_id))
     results = {key: _build_result(list(rows)) for key, rows in found}
     return {key: solved for key, solved in results.items() if solved is not None}
 
@@ -220,7 +220,7 @@ def _build_result(rows: Sequence[AnyRow]) -> FinishedDaily | None:
     return FinishedDaily(shared, row.secret, players, row.ahead or 0, frozen, row.reminded, row.game_id)
 
 
-def _solved_query() -> Any:
+def _daily_results_query() -> Any:
     """Build the query for players' guesses in dailies, each with its player's streak, rank and hints.
 
     The code is selected only for players who have finished. The rank is a sum over the day's `tallies`, which has
@@ -230,8 +230,10 @@ def _solved_query() -> Any:
     cracked = func.max(guesses.c.exact).over(partition_by=partition) == func.length(games.c.secret)
     exhausted = func.count(guesses.c.points).over(partition_by=partition) >= games.c.guess_limit
     best = days.alias()
-    of_day = select(func.sum(tallies.c.players)).where(tallies.c.day == rooms.c.day)
-    ahead = of_day.where(tallies.c.guesses > 0, or_(days.c.guesses == 0, tallies.c.guesses < days.c.guesses))
+    finisher_count = select(func.sum(tallies.c.players)).where(tallies.c.day == rooms.c.day)
+    ahead = finisher_count.where(
+        tallies.c.guesses > 0, or_(days.c.guesses == 0, tallies.c.guesses < days.c.guesses)
+    )
     hint_count = select(func.count()).where(
         hints.c.game_id == games.c.id, hints.c.player_id == guesses.c.player_id
     )
@@ -246,7 +248,7 @@ def _solved_query() -> Any:
             .where(best.c.player_id == guesses.c.player_id)
             .scalar_subquery()
             .label("best"),
-            of_day.scalar_subquery().label("finished"),
+            finisher_count.scalar_subquery().label("finished"),
             ahead.scalar_subquery().label("ahead"),
             hint_count.scalar_subquery().label("hints"),
         )
@@ -259,7 +261,7 @@ def _solved_query() -> Any:
     )
 
 
-_SOLVED = _solved_query()
+_DAILY_RESULTS = _daily_results_query()
 
 
 @cache

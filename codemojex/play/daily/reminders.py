@@ -128,10 +128,12 @@ def stop(tx: Connection, player_id: int) -> None:
 
 def set_zone(tx: Connection, player_id: int, zone: str, now: datetime, tz: str) -> None:
     """Store a player's time zone. Their chosen reminder time keeps its local clock time."""
-    before = _load_settings(tx, player_id)
+    old_settings = _load_settings(tx, player_id)
     ahead = zones.offset(zone, now) - zones.offset(tz, now)
-    minute = None if before.local_minute is None else (before.local_minute - ahead) % _MINUTES_PER_DAY
-    due_at = _next_due_at(tx, player_id, _Settings(minute, ahead, zone), now, tz) if before.on else None
+    minute = (
+        None if old_settings.local_minute is None else (old_settings.local_minute - ahead) % _MINUTES_PER_DAY
+    )
+    due_at = _next_due_at(tx, player_id, _Settings(minute, ahead, zone), now, tz) if old_settings.on else None
     _save(tx, player_id, zone=zone, ahead=ahead, minute=minute, due_at=due_at)
 
 
@@ -168,7 +170,7 @@ def remind(tx: Connection, mint: Mint, now: datetime, tz: str, limit: int) -> li
     A player is skipped if they have finished the open puzzle, have finished any puzzle during their own day, or
     have blocked the bot.
     """
-    due = list(tx.execute(_DUE, {"now": now, "limit": limit}))
+    due = list(tx.execute(_DUE_REMINDERS, {"now": now, "limit": limit}))
     if not due:
         return []
     finishes: dict[int, list[Finish]] = {row.player_id: [] for row in due}
@@ -184,8 +186,8 @@ def _check_due(
 ) -> tuple[dict[str, Any], NewNotice | None]:
     """Return the new values of a due row, and the reminder to send, if any."""
     today = local_day(now, tz)
-    last = finishes[-1].day.isoformat() if finishes else ""
-    unanswered = 0 if row.reminded is None or last >= row.reminded else row.unanswered
+    last_finished_day = finishes[-1].day.isoformat() if finishes else ""
+    unanswered = 0 if row.reminded is None or last_finished_day >= row.reminded else row.unanswered
     values = {"player_id": row.player_id, "reminded": row.reminded, "unanswered": unanswered}
     if unanswered >= MAX_UNANSWERED:
         return values | {"due_at": None}, None
@@ -195,7 +197,7 @@ def _check_due(
     if at > now:  # the usual time has moved, or the sweeper was down since yesterday
         return values | {"due_at": at}, None
     values["due_at"] = next_at(minute, day_end(local_day(now, zone), zone), zone)
-    if last >= today or row.reminded == today or row.unreachable_at is not None:
+    if last_finished_day >= today or row.reminded == today or row.unreachable_at is not None:
         return values, None
     if finishes and finishes[-1].at >= _last_dawn(now, settings.zone_at(now, tz)):
         return values, None
@@ -225,7 +227,7 @@ def _save(tx: Connection, player_id: int, **values: Any) -> None:
 
 # These statements are built once, because building them takes longer than running them.
 _SETTINGS = select(reminders).where(reminders.c.player_id == bindparam("player"))
-_DUE = (
+_DUE_REMINDERS = (
     select(reminders, players.c.unreachable_at)
     .join(players, players.c.id == reminders.c.player_id)
     .where(reminders.c.due_at <= bindparam("now"))

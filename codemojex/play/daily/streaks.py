@@ -86,19 +86,19 @@ def record(tx: Connection, finishes: Collection[Finish]) -> tuple[list[Finish], 
         for finish in finishes
         if (finish.player_id, finish.day) not in known
     }
-    counted = _with_streaks([finish for _, finish in sorted((known | new).items())])
-    changed = [finish for finish in counted if known.get((finish.player_id, finish.day)) != finish]
+    recomputed = _with_streaks([finish for _, finish in sorted((known | new).items())])
+    changed = [finish for finish in recomputed if known.get((finish.player_id, finish.day)) != finish]
     if changed:
         tx.execute(_upsert_days(tx.dialect.name), {"days": [_as_row(finish) for finish in changed]})
-    return [finish for finish in changed if (finish.player_id, finish.day) in new], counted
+    return [finish for finish in changed if (finish.player_id, finish.day) in new], recomputed
 
 
 def _with_streaks(finishes: Sequence[Finish]) -> list[Finish]:
     """Recompute the streaks of finishes sorted by player and day. Each player's first finish keeps its streak."""
     result: list[Finish] = []
     for finish in finishes:
-        before = result[-1] if result and result[-1].player_id == finish.player_id else None
-        run = finish.run if before is None else extend_run(before.run, finish.day)
+        previous = result[-1] if result and result[-1].player_id == finish.player_id else None
+        run = finish.run if previous is None else extend_run(previous.run, finish.day)
         result.append(replace(finish, run=run))
     return result
 
@@ -171,9 +171,11 @@ _FINISHES_SINCE = (
     .where(in_list(days.c.player_id, "players"), days.c.day > bindparam("since"))
     .order_by(days.c.player_id, days.c.day)
 )
-_ALL_DAYS = days.alias()
+_DAYS_ALIAS = days.alias()
 _BEST_STREAK = (
-    select(func.max(_ALL_DAYS.c.streak)).where(_ALL_DAYS.c.player_id == bindparam("player")).scalar_subquery()
+    select(func.max(_DAYS_ALIAS.c.streak))
+    .where(_DAYS_ALIAS.c.player_id == bindparam("player"))
+    .scalar_subquery()
 )
 _LATEST_STREAK = (
     select(days.c.day, days.c.streak, days.c.freeze, _BEST_STREAK.label("best"))
@@ -188,5 +190,5 @@ def _upsert_days(dialect: str) -> Any:
     row = rows_from_json(dialect, "days", **{column.name: column.type for column in days.columns})
     # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
     statement = upsert(dialect, days).from_select(list(row), select(*row.values()).where(true()))
-    counted = {name: statement.excluded[name] for name in ("streak", "freeze")}
-    return statement.on_conflict_do_update(index_elements=["player_id", "day"], set_=counted)
+    streak_columns = {name: statement.excluded[name] for name in ("streak", "freeze")}
+    return statement.on_conflict_do_update(index_elements=["player_id", "day"], set_=streak_columns)

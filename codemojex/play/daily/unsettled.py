@@ -36,7 +36,7 @@ class UnsettledDaily:
 
 def of(tx: Connection, player_id: int) -> list[UnsettledDaily]:
     """Return a player's unsettled dailies, oldest first."""
-    rows = tx.execute(_UNSETTLED, {"player": player_id}).all()
+    rows = tx.execute(_UNSETTLED_DAILIES, {"player": player_id}).all()
     standings = standings_among(tx, [row.id for row in rows], [player_id], ()) if rows else {}
     return [
         UnsettledDaily(row.id, row.day, Level(row.level), Mode(row.mode), row.guess_limit, row.at, place)
@@ -55,18 +55,18 @@ def rating_change(dailies: Iterable[UnsettledDaily], rating: int, rated_games: i
     return total
 
 
-_latest = (
+_recent_days = (
     select(days.c.day, days.c.finished_at)
     .where(days.c.player_id == bindparam("player"))
     .order_by(days.c.day.desc())
     .limit(_MAX_DAILIES)
     .subquery()
 )
-_UNSETTLED = (
+_UNSETTLED_DAILIES = (
     select(games.c.id, games.c.level, games.c.mode, games.c.guess_limit)
-    .add_columns(_latest.c.day, _latest.c.finished_at.label("at"))
-    .join_from(_latest, rooms, rooms.c.day == _latest.c.day)
+    .add_columns(_recent_days.c.day, _recent_days.c.finished_at.label("at"))
+    .join_from(_recent_days, rooms, rooms.c.day == _recent_days.c.day)
     .join(games, games.c.room_id == rooms.c.id)
     .where(games.c.state == IS_OPEN)
-    .order_by(_latest.c.day)
+    .order_by(_recent_days.c.day)
 )

@@ -69,7 +69,7 @@ def move_chat(tx: Connection, old: int, new: int, now: datetime, mint: Mint, tz:
         conflict = _conflicting_game(tx, old_room, new_room)
         settled = conflict and settlement.settle(tx, conflict, now, mint, EndReason.MOVED, tz=tz)
         refs += settled.notices if settled else []
-        _merge(tx, new_room, old_room)
+        _merge_rooms(tx, new_room, old_room)
     moved += [_move_scope(tx, table, old, new) for table in (seasons, points, sums)]
     moved.append(_move_once_flags(tx, old, new))
     refs += _move_notices(tx, old, new)
@@ -92,7 +92,7 @@ def _conflicting_game(tx: Connection, old_room: Room, new_room: Room) -> int | N
     return game_by_room[new_room.id] if len(game_by_room) > 1 else None
 
 
-def _merge(tx: Connection, new_room: Room, old_room: Room) -> None:
+def _merge_rooms(tx: Connection, new_room: Room, old_room: Room) -> None:
     """Merge the room ``new_room`` into ``old_room``, which takes over its chat id."""
     tx.execute(update(games).where(games.c.room_id == new_room.id).values(room_id=old_room.id))
     tx.execute(delete(schedules).where(schedules.c.room_id == new_room.id))

@@ -87,7 +87,8 @@ def schedule_next_rounds(tx: Connection, played: Sequence[AnyRow], now: datetime
 def due(tx: Connection, now: datetime) -> list[Scheduled]:
     """Return the starts that are due, oldest first."""
     return [
-        Scheduled(row.room_id, ScheduleKind(row.kind), row.due_at) for row in tx.execute(_DUE, {"now": now})
+        Scheduled(row.room_id, ScheduleKind(row.kind), row.due_at)
+        for row in tx.execute(_DUE_SCHEDULES, {"now": now})
     ]
 
 
@@ -134,15 +135,15 @@ def run_scheduled(
 
 
 def _open_next_round(
-    tx: Connection, room: Room, chat_id: int, now: datetime, mint: Mint, opening: AutoStartConfig
+    tx: Connection, room: Room, chat_id: int, now: datetime, mint: Mint, config: AutoStartConfig
 ) -> list[NoticeRef]:
     """Open the next round. It has no real opener, so any member may end it before the first guess."""
     player = _placeholder_player(tx, now)
     requested = game_options.parse_options(games.planned(tx, room))
-    options = game_options.resolve_options(tx, requested, room, player, opening.defaults)
+    options = game_options.resolve_options(tx, requested, room, player, config.defaults)
     nonce = secrets.token_hex(16)
     try:
-        game = games.open_game(tx, room, player, options, now, opening.rng, nonce, opening.limits)
+        game = games.open_game(tx, room, player, options, now, config.rng, nonce, config.limits)
     except GameRunning:
         return []  # a player has already started a game
     card = cards.get_or_create_board(tx, game.id, chat_id, room.thread_id)
@@ -162,7 +163,7 @@ def _schedule(tx: Connection, room_id: int, kind: ScheduleKind, at: datetime) ->
 
 
 # Unknown kinds, which a newer version may have scheduled, are ignored.
-_DUE = (
+_DUE_SCHEDULES = (
     select(schedules)
     .where(schedules.c.due_at <= bindparam("now"), schedules.c.kind.in_(list(ScheduleKind)))
     .order_by(schedules.c.due_at)

@@ -63,7 +63,7 @@ def stored_result(row: AnyRow) -> Result:
     return as_result(row, Score(row.points, percent(row.points, len(row.symbols)), row.exact, row.misplaced))
 
 
-def result_draft(result: Result, standings: Standings) -> NewNotice:
+def result_notice(result: Result, standings: Standings) -> NewNotice:
     """Return the notice for a guess, with only the fields that its mode reveals."""
     kind = kinds.LATE if result.late else kinds.RESULT
     return kind.to(
@@ -80,7 +80,7 @@ def result_draft(result: Result, standings: Standings) -> NewNotice:
 
 def result_drafts(results: Sequence[Result], standings: Mapping[int, Standings]) -> list[NewNotice]:
     """Return the notices for these guesses, in order. Only modes that report points need ``standings``."""
-    return [result_draft(result, standings.get(result.game_id, Standings())) for result in results]
+    return [result_notice(result, standings.get(result.game_id, Standings())) for result in results]
 
 
 def result_data(result: Result, standings: Standings) -> payloads.GuessResult:
@@ -174,7 +174,7 @@ def score(tx: Connection, ids: Sequence[str], now: datetime, mint: Mint, tz: str
     Args:
         tz: DAILY_TZ, at whose midnight the next daily opens.
     """
-    rows = fetch(tx, _UNSCORED, {"ids": ids})
+    rows = fetch(tx, _UNSCORED_BY_ID, {"ids": ids})
     results = write_scores(tx, rows, now)
     scored = {result.id for result in results}
     others = [] if len(scored) == len(set(ids)) else _load_existing(tx, set(ids) - scored)
@@ -277,7 +277,7 @@ def _unscored_query(condition: ColumnElement[bool]) -> AnySelect:
 
 
 # These statements are built once, because building them takes longer than running them.
-_UNSCORED = _unscored_query(in_list(guesses.c.id, "ids"))
+_UNSCORED_BY_ID = _unscored_query(in_list(guesses.c.id, "ids"))
 _UNSCORED_IN_GAMES = _unscored_query(in_list(guesses.c.game_id, "games"))
 
 # For each game, the ordinal of the earliest crack and the highest guess number of any player.

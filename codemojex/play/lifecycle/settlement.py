@@ -73,7 +73,7 @@ def guess_counts(tx: Connection, game_ids: Collection[int]) -> dict[int, int]:
     return {row.game_id: row.guesses for row in rows}
 
 
-def lock_guesses_of(tx: Connection, game_ids: Collection[int]) -> None:
+def lock_game_guesses(tx: Connection, game_ids: Collection[int]) -> None:
     """Lock every guess of these games; see `store.locks`. On SQLite, the transaction already locks the whole file."""
     if tx.dialect.name == "postgresql":
         tx.execute(_LOCK_GUESSES, {"games": game_ids})
@@ -99,14 +99,14 @@ def close(
         params = {"game": game_id, "now": at, "cause": cause}
         winner = {"winner": crack and crack.player_id, "guess": crack and crack.id}
         closed.append(params | winner)
-    tx.execute(_CLOSE, closed)
+    tx.execute(_CLOSE_GAME, closed)
     tx.execute(_DELETE_PSEUDONYM_LINKS, {"games": causes.keys()})
     return last_guess_at
 
 
 def results_without_notice(tx: Connection, game_ids: Collection[int]) -> list[Result]:
     """Return the results that have no notice yet, ordered by game and admission."""
-    return [stored_result(row) for row in tx.execute(_WITHOUT_NOTICE, {"games": game_ids})]
+    return [stored_result(row) for row in tx.execute(_RESULTS_WITHOUT_NOTICE, {"games": game_ids})]
 
 
 def mark_notices_late(
@@ -150,7 +150,7 @@ _LAST_GUESS_TIMES = (
     .where(_IN_GAMES)
     .group_by(guesses.c.game_id)
 )
-_CLOSE = (
+_CLOSE_GAME = (
     update(games)
     .where(games.c.id == bindparam("game"))
     .values(
@@ -163,7 +163,7 @@ _CLOSE = (
 )
 # A forgotten player cannot return to a closed game, so the link to their pseudonym is deleted.
 _DELETE_PSEUDONYM_LINKS = delete(pseudonyms).where(in_list(pseudonyms.c.game_id, "games"))
-_WITHOUT_NOTICE = (
+_RESULTS_WITHOUT_NOTICE = (
     RESULTS.outerjoin(notices, notices.c.guess_id == guesses.c.id)
     .where(_IN_GAMES, notices.c.id.is_(None))
     .order_by(guesses.c.game_id, guesses.c.ordinal)
@@ -212,7 +212,7 @@ def endings(
         "day": game.day,
         "next": followed,
     }
-    topics = {} if game.kind in (RoomKind.GROUP, RoomKind.TOPIC) else _topics(tx, game)
+    topics = {} if game.kind in (RoomKind.GROUP, RoomKind.TOPIC) else _topics_by_chat(tx, game)
     # Telegram gives a private chat the id of the person in it.
     by_player = {standing.player_id: standing for standing in final_standings.players}
     return [
@@ -271,7 +271,7 @@ def _has_finished(standing: PlayerStanding, game: AnyRow) -> bool:
     return standing.cracked or standing.guesses >= game.guess_limit
 
 
-def _topics(tx: Connection, game: AnyRow) -> dict[int, int]:
+def _topics_by_chat(tx: Connection, game: AnyRow) -> dict[int, int]:
     """Return the topic in which each chat last guessed, by chat id. Chats without topics are omitted."""
     return {row.chat_id: row.thread_id for row in tx.execute(_TOPICS, {"game": game.id})}
 
@@ -392,7 +392,9 @@ def _close_games(
 def _schedule_next_rounds(tx: Connection, batch: _ClosedBatch, now: datetime) -> Collection[int]:
     """Schedule the rounds that start automatically, and return the ids of the games that they follow."""
     games = [
-        game for game in batch.games if _is_followed(game, batch.causes[game.id], batch.standings[game.id])
+        game
+        for game in batch.games
+        if _may_have_next_round(game, batch.causes[game.id], batch.standings[game.id])
     ]
     return schedules.schedule_next_rounds(tx, games, now)
 
@@ -426,10 +428,17 @@ def _record_results(tx: Connection, batch: _ClosedBatch, now: datetime, tz: str)
     """Store each player's result, and update their ratings, seasons and points."""
     ended = []
     for game in batch.games:
-        cause, last = batch.causes[game.id], batch.last_guess_at.get(game.id, now)
-        over_at = _ended_at(game, cause, last, now)
+        cause, last_guess_at = batch.causes[game.id], batch.last_guess_at.get(game.id, now)
+        over_at = _ended_at(game, cause, last_guess_at, now)
         ended.append(
-            Ended(game, batch.winners.get(game.id), over_at, max(now, last), batch.standings[game.id], cause)
+            Ended(
+                game,
+                batch.winners.get(game.id),
+                over_at,
+                max(now, last_guess_at),
+                batch.standings[game.id],
+                cause,
+            )
         )
     return seasons.record(tx, ended, tz)
 
@@ -457,13 +466,13 @@ def _ended_in_app(
     """Return (game id, player id) for each game ended by a Mini App guess that was correct or the last allowed."""
     last = [cracks[game.id] for game in games if _ended_by_crack(game, cracks)]
     if exhausted := [id for id, cause in causes.items() if cause is EndReason.OUT_OF_GUESSES]:
-        last += tx.execute(_LAST_ALLOWED, {"games": exhausted})
+        last += tx.execute(_LAST_ALLOWED_GUESSES, {"games": exhausted})
     return {(guess.game_id, guess.player_id) for guess in last if guess.in_app}
 
 
-_LIMIT = select(games.c.guess_limit).where(games.c.id == guesses.c.game_id).scalar_subquery()
-_LAST_ALLOWED = select(guesses.c.game_id, guesses.c.player_id, guesses.c.in_app).where(
-    _IN_GAMES, guesses.c.number == _LIMIT
+_GUESS_LIMIT = select(games.c.guess_limit).where(games.c.id == guesses.c.game_id).scalar_subquery()
+_LAST_ALLOWED_GUESSES = select(guesses.c.game_id, guesses.c.player_id, guesses.c.in_app).where(
+    _IN_GAMES, guesses.c.number == _GUESS_LIMIT
 )
 
 
@@ -478,12 +487,12 @@ def _with_rating(draft: NewNotice, recorded: seasons.Recorded) -> NewNotice:
     return draft if change is None else replace(draft, data={**draft.data, **change})
 
 
-def _is_followed(game: AnyRow, cause: EndReason, final_standings: Standings) -> bool:
+def _may_have_next_round(game: AnyRow, cause: EndReason, final_standings: Standings) -> bool:
     """Return whether another round may follow: the game had players, or a next game was requested."""
     return cause is not EndReason.MOVED and bool(final_standings.players or game.next)
 
 
-def _ended_at(game: AnyRow, cause: EndReason, last: datetime, closed_at: datetime) -> datetime:
+def _ended_at(game: AnyRow, cause: EndReason, last_guess_at: datetime, closed_at: datetime) -> datetime:
     """Return when a game actually ended. A worker or a sweep may have closed it hours later.
 
     Args:
@@ -491,7 +500,7 @@ def _ended_at(game: AnyRow, cause: EndReason, last: datetime, closed_at: datetim
     """
     if cause is EndReason.CLOCK:
         return game.closes_at or closed_at
-    return last if cause in (EndReason.CRACKED, EndReason.OUT_OF_GUESSES) else closed_at
+    return last_guess_at if cause in (EndReason.CRACKED, EndReason.OUT_OF_GUESSES) else closed_at
 
 
 def _end_reasons(tx: Connection, games: Sequence[AnyRow], now: datetime, tz: str) -> dict[int, EndReason]:
@@ -518,7 +527,7 @@ def _finish_scoring(
 ) -> tuple[list[Result], dict[int, AnyRow]]:
     """Score the remaining guesses and mark the late ones. Return the new results, and the winning guess by game."""
     non_daily = [game.id for game in games if game.kind != RoomKind.DAILY]
-    lock_guesses_of(tx, non_daily)
+    lock_game_guesses(tx, non_daily)
     scored = score_remaining(tx, [game.id for game in games], now)
     cracks = earliest_cracks(tx, [game.id for game in games])
     mark_late(tx, {id: cracks[id] for id in non_daily if id in cracks})

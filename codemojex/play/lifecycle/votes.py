@@ -81,13 +81,15 @@ def give_up(
     game = games.running(tx, room)
     if game is None:
         raise NothingToGiveUp
-    in_time = game.takes_guesses(now)
-    if in_time and not room.alone:
+    within_time_limit = game.takes_guesses(now)
+    if within_time_limit and not room.alone:
         vote = _cast_vote(tx, game, room, player, now, admin=admin and room.chat_id is not None)
         if vote.votes < vote.needed:
             return vote
     app_user = player.id if in_app and player is not None else None
-    settled = settle(tx, game.id, now, mint, EndReason.GAVE_UP if in_time else None, tz=tz, app_user=app_user)
+    settled = settle(
+        tx, game.id, now, mint, EndReason.GAVE_UP if within_time_limit else None, tz=tz, app_user=app_user
+    )
     if settled is None:
         raise NothingToGiveUp
     return settled
@@ -175,17 +177,17 @@ def _cast_vote(
         if eligible:
             raise NotAPlayer
         return Vote(1, 1)
-    if not eligible and (admin or player.id == game.opened_by or _is_gone(tx, game.opened_by, room)):
+    if not eligible and (admin or player.id == game.opened_by or _is_opener_gone(tx, game.opened_by, room)):
         return Vote(1, 1)
     if admin:
         eligible.add(player.id)
     if player.id not in eligible:
         raise NotYoursToGiveUp
     values = {"game_id": game.id, "player_id": player.id, "voted_at": now}
-    new = tx.execute(_insert_vote(tx.dialect.name), values).one_or_none()
+    inserted = tx.execute(_insert_vote(tx.dialect.name), values).one_or_none()
     changes.note(tx, changes.game(game.id))
     vote = tally(voters(tx, game.id), eligible)
-    if new is None and vote.votes < vote.needed:
+    if inserted is None and vote.votes < vote.needed:
         raise VoteCounted(vote.votes, vote.needed)
     return vote
 
@@ -194,7 +196,7 @@ def _participants(tx: Connection, game_id: int) -> Iterable[int]:
     return tx.scalars(_PARTICIPANTS, {"game": game_id}).all()
 
 
-def _is_gone(tx: Connection, opener_id: int, room: Room) -> bool:
+def _is_opener_gone(tx: Connection, opener_id: int, room: Room) -> bool:
     """Return whether a game's opener was forgotten or has left the room."""
     left = room.kind is RoomKind.LINK and opener_id not in members.chats_of(tx, room.id)
     return is_pseudonym(opener_id) or left

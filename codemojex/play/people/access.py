@@ -34,8 +34,8 @@ class Gate:
 
 def gate(tx: Connection) -> Gate:
     """Read the current bans and maintenance mode."""
-    known, marks = tx.execute(_BANNED).scalars(), tx.execute(select(bans.c.mark)).scalars()
-    return Gate(maintenance_at(tx), frozenset(known), frozenset(marks))
+    banned_ids, marks = tx.execute(_BANNED_PLAYER_IDS).scalars(), tx.execute(select(bans.c.mark)).scalars()
+    return Gate(maintenance_at(tx), frozenset(banned_ids), frozenset(marks))
 
 
 def ban(tx: Connection, player_id: int, mark: str, now: datetime) -> bool:
@@ -49,8 +49,8 @@ def ban(tx: Connection, player_id: int, mark: str, now: datetime) -> bool:
 def unban(tx: Connection, player_id: int, mark: str) -> bool:
     """Lift a ban. Return False if there was none."""
     conditions = players.c.id == player_id, players.c.banned_at.is_not(None)
-    known = tx.execute(update(players).where(*conditions).values(banned_at=None)).rowcount
-    return bool(tx.execute(delete(bans).where(bans.c.mark == mark)).rowcount or known)
+    updated_count = tx.execute(update(players).where(*conditions).values(banned_at=None)).rowcount
+    return bool(tx.execute(delete(bans).where(bans.c.mark == mark)).rowcount or updated_count)
 
 
-_BANNED = select(players.c.id).where(players.c.banned_at.is_not(None))
+_BANNED_PLAYER_IDS = select(players.c.id).where(players.c.banned_at.is_not(None))

@@ -88,7 +88,7 @@ def update_player(tx: Connection, person: Person, now: datetime, *, private: boo
     """Update a stored player as `upsert_player` does. Return None, and store nothing, for an unknown person."""
     profile = profile_of(person) | {"seen_at": now}
     reachable = {"unreachable_at": None} if private else {}
-    row = tx.execute(_UPDATE, {"player": person.id, **profile, **reachable}).one_or_none()
+    row = tx.execute(_UPDATE_PLAYER, {"player": person.id, **profile, **reachable}).one_or_none()
     return None if row is None else Player(id=person.id, **row._mapping, **profile)
 
 
@@ -106,7 +106,7 @@ def is_known(tx: Connection, player_id: int) -> bool:
 
 def mark_unreachable(tx: Connection, player_id: int, now: datetime) -> None:
     """Mark a player as unreachable until they next send a private message. An unknown id is ignored."""
-    tx.execute(_UNREACHABLE, {"player": player_id, "now": now})
+    tx.execute(_MARK_UNREACHABLE, {"player": player_id, "now": now})
 
 
 def mark_reachable(tx: Connection, player_id: int) -> None:
@@ -114,9 +114,9 @@ def mark_reachable(tx: Connection, player_id: int) -> None:
     tx.execute(update(players).where(players.c.id == player_id).values(unreachable_at=None))
 
 
-_RETURNED = players.c.created_at, players.c.mode, players.c.daily
-_UPDATE = update(players).where(players.c.id == bindparam("player")).returning(*_RETURNED)
-_UNREACHABLE = (
+_RETURNED_COLUMNS = players.c.created_at, players.c.mode, players.c.daily
+_UPDATE_PLAYER = update(players).where(players.c.id == bindparam("player")).returning(*_RETURNED_COLUMNS)
+_MARK_UNREACHABLE = (
     update(players)
     .where(players.c.id == bindparam("player"), players.c.unreachable_at.is_(None))
     .values(unreachable_at=bindparam("now"))
@@ -131,4 +131,4 @@ def _upsert_player(dialect: str, private: bool) -> Any:
     if private:
         changed["unreachable_at"] = null()
     statement = statement.on_conflict_do_update(index_elements=["id"], set_=changed)
-    return statement.returning(*_RETURNED)
+    return statement.returning(*_RETURNED_COLUMNS)

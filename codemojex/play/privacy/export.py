@@ -145,8 +145,10 @@ def _table_subject(table: Any, *order: ColumnElement[Any]) -> _Subject:
     return _Subject(table.name, key, _for_player(select(*columns), table.c.player_id))
 
 
-_ENDED = games.c.state == IS_CLOSED
-_SCORES = (case((_ENDED, guesses.c[name])).label(name) for name in ("points", "exact", "misplaced", "late"))
+_IS_GAME_CLOSED = games.c.state == IS_CLOSED
+_SCORES = (
+    case((_IS_GAME_CLOSED, guesses.c[name])).label(name) for name in ("points", "exact", "misplaced", "late")
+)
 _GUESSES = (
     select(guesses.c.game_id, guesses.c.number, guesses.c.symbols, guesses.c.chat_id)
     .add_columns(guesses.c.message_id, guesses.c.in_app, guesses.c.admitted_at, guesses.c.told_at, *_SCORES)
@@ -157,7 +159,7 @@ _GAMES = select(games.c.id, games.c.mode, games.c.level, games.c.theme, games.c.
 )
 
 
-def _games(player_id: int) -> AnySelect:
+def _games_query(player_id: int) -> AnySelect:
     opened, won = games.c.opened_by == player_id, games.c.winner_id == player_id
     return _GAMES.add_columns(opened.label("opened_by_you"), won.label("won_by_you"))
 
@@ -166,12 +168,12 @@ def _has_guessed(player_id: int) -> ColumnElement[bool]:
     return exists().where(guesses.c.game_id == games.c.id, guesses.c.player_id == player_id)
 
 
-_ALL_OPEN = select(games.c.id).where(games.c.state == IS_OPEN)
+_OPEN_GAME_IDS = select(games.c.id).where(games.c.state == IS_OPEN)
 
 
 def _is_open_game(player_id: int) -> ColumnElement[bool]:
     """Match the player's open games. The subquery keeps SQLite from scanning all games to satisfy ORDER BY."""
-    return games.c.id.in_(_ALL_OPEN.where(_has_guessed(player_id)))
+    return games.c.id.in_(_OPEN_GAME_IDS.where(_has_guessed(player_id)))
 
 
 def _has_finished(player_id: int) -> ColumnElement[bool]:
@@ -179,9 +181,11 @@ def _has_finished(player_id: int) -> ColumnElement[bool]:
 
 
 _BY_CLOSE_TIME = (finishes.c.closed_at, finishes.c.game_id)
-_FINISH_OF_GUESS = and_(finishes.c.game_id == guesses.c.game_id, finishes.c.player_id == guesses.c.player_id)
+_FINISH_MATCHES_GUESS = and_(
+    finishes.c.game_id == guesses.c.game_id, finishes.c.player_id == guesses.c.player_id
+)
 # Always true. It gives the first page an index range too; otherwise SQLite reads and sorts all the player's guesses.
-_ANY_TIME = finishes.c.closed_at > datetime(1970, 1, 1, tzinfo=UTC)
+_CLOSED_AFTER_EPOCH = finishes.c.closed_at > datetime(1970, 1, 1, tzinfo=UTC)
 _BY_GAME = (guesses.c.game_id, guesses.c.number)
 _UPDATES = select(updates.c.update_id, updates.c.kind, updates.c.message_id, updates.c.seen_at)
 _MESSAGES = select(notices.c.kind, notices.c.created_at, notices.c.sent_at)
@@ -199,12 +203,12 @@ _SEASONS = select(
     func.coalesce(points.c.points, 0).label("points"),
 ).outerjoin_from(seasons, points, and_(*(points.c[key.name] == key for key in seasons.primary_key)))
 # A player whose guesses all arrived after the winning one has no row in `finishes`.
-_ONLY_LATE = guesses.c.late, ~exists().where(_FINISH_OF_GUESS)
+_HAS_ONLY_LATE_GUESSES = guesses.c.late, ~exists().where(_FINISH_MATCHES_GUESS)
 
 
-def _joined_too_late(player_id: int) -> AnySelect:
-    late = select(guesses.c.game_id).where(guesses.c.player_id == player_id, *_ONLY_LATE)
-    return _games(player_id).where(games.c.id.in_(late), games.c.opened_by != player_id)
+def _late_games_query(player_id: int) -> AnySelect:
+    late = select(guesses.c.game_id).where(guesses.c.player_id == player_id, *_HAS_ONLY_LATE_GUESSES)
+    return _games_query(player_id).where(games.c.id.in_(late), games.c.opened_by != player_id)
 
 
 # Append new subjects: an export in progress stores its position in this tuple.
@@ -225,26 +229,32 @@ _SUBJECTS = (
         "games",
         _BY_CLOSE_TIME,
         lambda player_id: (
-            _games(player_id)
+            _games_query(player_id)
             .join(finishes, finishes.c.game_id == games.c.id)
             .where(finishes.c.player_id == player_id)
         ),
     ),
-    _Subject("games", [games.c.id], lambda player_id: _games(player_id).where(_is_open_game(player_id))),
+    _Subject(
+        "games", [games.c.id], lambda player_id: _games_query(player_id).where(_is_open_game(player_id))
+    ),
     _Subject(
         "games",
         [games.c.id],
-        lambda player_id: _games(player_id).where(
-            games.c.opened_by == player_id, ~_has_finished(player_id), or_(_ENDED, ~_has_guessed(player_id))
+        lambda player_id: _games_query(player_id).where(
+            games.c.opened_by == player_id,
+            ~_has_finished(player_id),
+            or_(_IS_GAME_CLOSED, ~_has_guessed(player_id)),
         ),
     ),
     _Subject(
         "guesses",
         (*_BY_CLOSE_TIME, guesses.c.number),
-        _for_player(_GUESSES.join(finishes, _FINISH_OF_GUESS), finishes.c.player_id, _ANY_TIME),
+        _for_player(
+            _GUESSES.join(finishes, _FINISH_MATCHES_GUESS), finishes.c.player_id, _CLOSED_AFTER_EPOCH
+        ),
     ),
     _Subject(
-        "guesses", _BY_GAME, _for_player(_GUESSES, guesses.c.player_id, guesses.c.game_id.in_(_ALL_OPEN))
+        "guesses", _BY_GAME, _for_player(_GUESSES, guesses.c.player_id, guesses.c.game_id.in_(_OPEN_GAME_IDS))
     ),
     *map(_table_subject, (challenges, pins, hints, coachings, votes, drafts)),
     _table_subject(finishes, *_BY_CLOSE_TIME),
@@ -279,7 +289,7 @@ _SUBJECTS = (
     ),
     *map(_table_subject, (points, rating_changes)),
     _table_subject(totals, totals.c.player_id),
-    _Subject("games", [games.c.id], _joined_too_late),
-    _Subject("guesses", _BY_GAME, _for_player(_GUESSES, guesses.c.player_id, *_ONLY_LATE)),
+    _Subject("games", [games.c.id], _late_games_query),
+    _Subject("guesses", _BY_GAME, _for_player(_GUESSES, guesses.c.player_id, *_HAS_ONLY_LATE_GUESSES)),
     _table_subject(notes),
 )

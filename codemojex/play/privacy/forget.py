@@ -71,7 +71,7 @@ from codemojex.store.schema import (
 )
 from codemojex.store.statements import in_list, pair_in_list
 
-REASON = "forgotten"
+ERASURE_REASON = "forgotten"
 
 
 def erase_notices(tx: Connection, player: Player, pseudonym_id: int, now: datetime) -> None:
@@ -82,7 +82,7 @@ def erase_notices(tx: Connection, player: Player, pseudonym_id: int, now: dateti
     """
     in_their_chat = notices.c.chat_id == player.id
     tx.execute(delete(notices).where(in_their_chat, PENDING, notices.c.guess_id.is_(None)))
-    outbox.drop_chat(tx, player.id, REASON, now)
+    outbox.drop_chat(tx, player.id, ERASURE_REASON, now)
     by_id = notices.c.player_id == player.id
     _anonymize_pending(tx, player, pseudonym_id, by_id | _mentions(player, pseudonym_id))
     in_their_games = notices.c.game_id.in_(_shared_games(pseudonym_id)) & _contains_id_or_name(player)
@@ -112,7 +112,7 @@ def erase_traces(tx: Connection, player_id: int) -> None:
     mentions_player = or_(
         poison.c.player_id == player_id, poison.c.raw.contains(id_text), poison.c.error.contains(id_text)
     )
-    tx.execute(update(poison).where(mentions_player).values(raw="", error=REASON, player_id=None))
+    tx.execute(update(poison).where(mentions_player).values(raw="", error=ERASURE_REASON, player_id=None))
 
 
 def _mentions(player: Player, pseudonym_id: int) -> ColumnElement[bool]:
@@ -123,7 +123,7 @@ def _mentions(player: Player, pseudonym_id: int) -> ColumnElement[bool]:
 
 def _contains_id_or_name(player: Player) -> ColumnElement[bool]:
     """Match notices that contain a person's id or name."""
-    words = [str(player.id), *_spellings(player.name)]
+    words = [str(player.id), *_encoded_name_forms(player.name)]
     return or_(*(notices.c.data.contains(word, autoescape=True) for word in words))
 
 
@@ -135,7 +135,7 @@ def _shared_games(pseudonym_id: int) -> AnySelect:
     )
 
 
-def _spellings(name: str) -> list[str]:
+def _encoded_name_forms(name: str) -> list[str]:
     """Return the forms that a name can take in JSON data: plain and HTML-escaped."""
     forms = {name, html.escape(name), html.escape(name, quote=False)}
     return sorted(json.dumps(text, ensure_ascii=False)[1:-1] for text in forms)
@@ -226,7 +226,9 @@ def forget(tx: Connection, player: Player, mark: str, now: datetime, mint: Mint,
     for column in (guesses.c.chat_id, rooms.c.chat_id):
         tx.execute(update(column.table).where(column == player.id).values(chat_id=pseudonym_id))
     tx.execute(update(rooms).where(rooms.c.chat_id == pseudonym_id).values(title=""))
-    tx.execute(update(coachings).where(coachings.c.player_id == pseudonym_id).values(**_CLOSED_QUESTION))
+    tx.execute(
+        update(coachings).where(coachings.c.player_id == pseudonym_id).values(**_CLOSED_QUESTION_VALUES)
+    )
     tx.execute(update(drafts).where(drafts.c.player_id == pseudonym_id).values(symbols=""))
     for table in _DELETED_TABLES:
         tx.execute(delete(table).where(table.c.player_id == player.id))
@@ -266,7 +268,7 @@ def forget_some(tx: Connection, player: Player, now: datetime) -> int:
         if len(found) == FORGET_BATCH_SIZE:
             _forget_games(tx, player, sorted(set(found)), now)
             return FORGET_BATCH_SIZE
-    for ids_query, *statements in _OTHER_STEPS:
+    for ids_query, *statements in _CLEANUP_STEPS:
         found = list(tx.execute(ids_query, params).scalars())
         if len(found) == FORGET_BATCH_SIZE:
             for statement in statements:
@@ -292,7 +294,7 @@ _SENT_WITHOUT_GUESS = (notices.c.guess_id.is_(None), ~PENDING)
 _ABOUT_PLAYER = notices.c.player_id == bindparam("player")
 _TO_PLAYER = notices.c.chat_id == bindparam("player")
 _LISTED_NOTICES = in_list(notices.c.id, "ids")
-_OTHER_STEPS = (
+_CLEANUP_STEPS = (
     (
         _select_batch(cards.c.id, cards.c.player_id == bindparam("player"), _IS_OVER).join(
             games, games.c.id == cards.c.game_id
@@ -357,7 +359,7 @@ _NOTICES_OF_GAMES = notices.c.game_id.in_(
 )
 
 # Pending questions to the coach are closed. The record that the player was helped remains.
-_CLOSED_QUESTION = {
+_CLOSED_QUESTION_VALUES = {
     "answered_at": func.coalesce(coachings.c.answered_at, coachings.c.asked_at),
     "edits": None,
     "review": None,
@@ -381,7 +383,7 @@ _GAME_STATEMENTS = (
     ),
     update(coachings)
     .where(_player_rows(coachings))
-    .values(player_id=bindparam("pseudonym"), **_CLOSED_QUESTION),
+    .values(player_id=bindparam("pseudonym"), **_CLOSED_QUESTION_VALUES),
     update(drafts).where(_player_rows(drafts)).values(player_id=bindparam("pseudonym"), symbols=""),
     *(delete(table).where(_player_rows(table)) for table in (pins, notes)),
 )
@@ -394,8 +396,8 @@ _CLEAR_SENT_RESULTS = (
 
 def _finish_games(tx: Connection, player: Player, now: datetime, mint: Mint, tz: str) -> list[NoticeRef]:
     """Score a player's pending guesses, settle the games that end as a result, and give up their solo game."""
-    waiting = select(guesses.c.id).where(guesses.c.player_id == player.id, guesses.c.scored_at.is_(None))
-    scored = scores.score(tx, list(tx.execute(waiting).scalars()), now, mint, tz)
+    unscored = select(guesses.c.id).where(guesses.c.player_id == player.id, guesses.c.scored_at.is_(None))
+    scored = scores.score(tx, list(tx.execute(unscored).scalars()), now, mint, tz)
     refs, causes = scored.notices, dict.fromkeys(sorted(scored.to_settle))
     solo_games = (
         select(games.c.id)

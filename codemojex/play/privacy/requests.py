@@ -76,7 +76,10 @@ def advance(tx: Connection, request: Request, rows: int, after: str | None = Non
     """Save a request's progress. Return False, and save nothing, if another process has advanced it meanwhile."""
     values = {"rows": request.rows + rows, "after": after, "files": request.files + files}
     unchanged = requests.c.rows == request.rows, requests.c.files == request.files
-    return tx.execute(update(requests).where(*_matches(request), *unchanged).values(values)).rowcount > 0
+    return (
+        tx.execute(update(requests).where(*_request_conditions(request), *unchanged).values(values)).rowcount
+        > 0
+    )
 
 
 def send_export_file(
@@ -96,7 +99,7 @@ def send_export_file(
     if not advance(tx, request, rows, after, files=1):
         return []
     if after is None:
-        tx.execute(delete(requests).where(*_matches(request)))
+        tx.execute(delete(requests).where(*_request_conditions(request)))
     single_file, part = after is None and not request.files, request.files + 1
     name = "codemojex.json" if single_file else f"codemojex-{part}.json"
     data: payloads.Document = {
@@ -111,7 +114,7 @@ def send_export_file(
 _COLUMNS = tuple(requests.c[name] for name in Request.__dataclass_fields__)
 
 
-def _matches(request: Request) -> tuple[ColumnElement[bool], ...]:
+def _request_conditions(request: Request) -> tuple[ColumnElement[bool], ...]:
     return requests.c.player_id == request.player_id, requests.c.kind == request.kind
 
 

@@ -74,7 +74,7 @@ def is_behind(tx: Connection) -> bool:
 
 def catch_up(tx: Connection, tz: str, limit: int) -> int:
     """Count up to ``limit`` uncounted results and return how many. Safe to run from several processes at once."""
-    rows = tx.execute(_UNCOUNTED, {"limit": limit}).all()
+    rows = tx.execute(_UNCOUNTED_RESULTS, {"limit": limit}).all()
     tx.execute(_MARK_COUNTED, {"keys": [(row.game_id, row.player_id) for row in rows]})
     # Forgotten players have negative ids and appear on no leaderboard.
     record(tx, (Result(*row[1:]) for row in rows if row.player_id > 0), tz)
@@ -84,7 +84,7 @@ def catch_up(tx: Connection, tz: str, limit: int) -> int:
 def expire(tx: Connection, player_ids: Collection[int], before: datetime) -> None:
     """Delete these players' daily and weekly points from before ``before``, which no command shows any more."""
     day = (before - timedelta(days=1)).date().isoformat()  # a day's margin covers every time zone
-    tx.execute(_EXPIRE, {"players": player_ids, "day": day, "week": week_of(day)})
+    tx.execute(_DELETE_EXPIRED_POINTS, {"players": player_ids, "day": day, "week": week_of(day)})
 
 
 @cache
@@ -100,7 +100,7 @@ def _upsert_sums(dialect: str, table: Table) -> Any:
 
 
 _ANY_UNCOUNTED = select(finishes.c.game_id).where(UNCOUNTED).limit(1)
-_UNCOUNTED = (
+_UNCOUNTED_RESULTS = (
     select(finishes.c.game_id, finishes.c.player_id, case((rooms.c.kind.in_(SHARED), rooms.c.chat_id)))
     .add_columns(finishes.c.closed_at, games.c.closed_reason, finishes.c.points)
     .add_columns(finishes.c.guesses, finishes.c.won, finishes.c.cracked)
@@ -115,7 +115,7 @@ _MARK_COUNTED = (
     .where(pair_in_list(finishes.c.game_id, finishes.c.player_id, "keys"))
     .values(counted=True)
 )
-_EXPIRE = delete(points).where(
+_DELETE_EXPIRED_POINTS = delete(points).where(
     in_list(points.c.player_id, "players"),
     or_(
         and_(points.c.period.like("____-__-__"), points.c.period < bindparam("day")),

@@ -91,7 +91,7 @@ def record(tx: Connection, ended: Sequence[Ended], tz: str) -> Recorded:
     recorded = Recorded([], {})
     for ending in sorted(ended, key=lambda ending: ending.over_at):
         month = month_of(ending.game.day or local_day(ending.over_at, tz))
-        for standing in _known_players(ending):
+        for standing in _registered_standings(ending):
             rated = ratings.get(standing.player_id)
             delta = (
                 None
@@ -120,18 +120,20 @@ def record(tx: Connection, ended: Sequence[Ended], tz: str) -> Recorded:
         # Sorted, so that concurrent transactions lock rows in the same order.
         tx.execute(_upsert_seasons(tx.dialect.name), [sums[key] for key in sorted(sums)])
     points.record(
-        tx, (_result(ending, standing) for ending in ended for standing in _known_players(ending)), tz
+        tx,
+        (_points_result(ending, standing) for ending in ended for standing in _registered_standings(ending)),
+        tz,
     )
     return recorded
 
 
-def _known_players(ending: Ended) -> list[PlayerStanding]:
+def _registered_standings(ending: Ended) -> list[PlayerStanding]:
     return [standing for standing in ending.standings.players if standing.player_id > 0]
 
 
 def _load_ratings(tx: Connection, ended: Sequence[Ended]) -> dict[int, _Rating]:
     """Return the current ratings of the players of these games."""
-    player_ids = {standing.player_id for ending in ended for standing in _known_players(ending)}
+    player_ids = {standing.player_id for ending in ended for standing in _registered_standings(ending)}
     params = {"players": player_ids, "games": [ending.game.id for ending in ended]}
     found: dict[int, _Rating] = {}
     for row in tx.execute(_RATINGS, params) if player_ids else ():
@@ -174,7 +176,7 @@ def _finish_row(ending: Ended, standing: PlayerStanding, delta: int | None) -> d
     }
 
 
-def _result(ending: Ended, standing: PlayerStanding) -> points.Result:
+def _points_result(ending: Ended, standing: PlayerStanding) -> points.Result:
     return points.Result(
         player_id=standing.player_id,
         group_id=ending.game.chat_id if ending.game.kind in SHARED else None,

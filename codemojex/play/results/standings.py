@@ -96,7 +96,7 @@ def standings(
         unreported: the guesses about to be reported, for which `Standings.previous_best` is filled in.
     """
     found = {game_id: Standings() for game_id in game_ids}
-    return found | _read(tx, {"games": found.keys()}, unreported)
+    return found | _read_standings(tx, {"games": found.keys()}, unreported)
 
 
 def published_standings(tx: Connection, game_ids: Collection[int]) -> dict[int, Standings]:
@@ -111,10 +111,10 @@ def standings_among(
     tx: Connection, game_ids: Collection[int], player_ids: Collection[int], unreported: Collection[str]
 ) -> dict[int, Standings]:
     """Return `standings` for these players only, ranked among themselves. A daily can have thousands of players."""
-    return _read(tx, {"games": game_ids, "players": player_ids}, unreported)
+    return _read_standings(tx, {"games": game_ids, "players": player_ids}, unreported)
 
 
-def _read(
+def _read_standings(
     tx: Connection, params: Mapping[str, Collection[Any]], unreported: Collection[str]
 ) -> dict[int, Standings]:
     rows = fetch(tx, _best_guesses_query("players" in params), params)

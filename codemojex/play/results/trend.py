@@ -19,28 +19,34 @@ def of(tx: Connection, player_id: int) -> int:
 
 def preserve(tx: Connection, game_ids: Collection[int], player_ids: Collection[int]) -> None:
     """Save the rating changes of results that are about to be deleted, keeping the latest `GAMES` per player."""
-    tx.execute(_SAVE, {"games": game_ids, "players": player_ids})
-    tx.execute(_TRIM, {"players": player_ids})
+    tx.execute(_SAVE_CHANGES, {"games": game_ids, "players": player_ids})
+    tx.execute(_TRIM_CHANGES, {"players": player_ids})
 
 
-def _changes(source: FromClause) -> AnySelect:
+def _rating_changes_query(source: FromClause) -> AnySelect:
     return select(*(source.c[column.name] for column in rating_changes.c)).where(source.c.moved.is_not(None))
 
 
-def _latest(source: FromClause) -> Subquery:
-    own = _changes(source).where(source.c.player_id == bindparam("player"))
+def _latest_changes(source: FromClause) -> Subquery:
+    own = _rating_changes_query(source).where(source.c.player_id == bindparam("player"))
     return own.order_by(source.c.closed_at.desc(), source.c.game_id.desc()).limit(GAMES).subquery()
 
 
-_recent = _latest(union_all(select(_latest(finishes)), select(_latest(rating_changes))).subquery())
-_TREND = select(func.coalesce(func.sum(_recent.c.moved), 0))
-_SAVE = rating_changes.insert().from_select(
+_recent_changes = _latest_changes(
+    union_all(select(_latest_changes(finishes)), select(_latest_changes(rating_changes))).subquery()
+)
+_TREND = select(func.coalesce(func.sum(_recent_changes.c.moved), 0))
+_SAVE_CHANGES = rating_changes.insert().from_select(
     list(rating_changes.c),
-    _changes(finishes).where(in_list(finishes.c.game_id, "games"), in_list(finishes.c.player_id, "players")),
+    _rating_changes_query(finishes).where(
+        in_list(finishes.c.game_id, "games"), in_list(finishes.c.player_id, "players")
+    ),
 )
 _saved, _other = rating_changes.c, rating_changes.alias().c
-_newer = select(func.count()).where(
+_newer_count = select(func.count()).where(
     _other.player_id == _saved.player_id,
     tuple_(_other.closed_at, _other.game_id) > tuple_(_saved.closed_at, _saved.game_id),
 )
-_TRIM = delete(rating_changes).where(in_list(_saved.player_id, "players"), _newer.scalar_subquery() >= GAMES)
+_TRIM_CHANGES = delete(rating_changes).where(
+    in_list(_saved.player_id, "players"), _newer_count.scalar_subquery() >= GAMES
+)

@@ -61,12 +61,14 @@ def find_finished(tx: Connection, player_id: int, game_id: int | None = None) ->
     """Return a player's result in the given game or their last one, dailies excluded; None if there is none."""
     if game_id is not None and not games_.is_valid_id(game_id):
         return None
-    query = _FINISHED if game_id is None else _FINISHED.where(finishes.c.game_id == game_id)
+    query = (
+        _LAST_FINISHED_GAME if game_id is None else _LAST_FINISHED_GAME.where(finishes.c.game_id == game_id)
+    )
     row = tx.execute(query, {"player": player_id}).first()
     game = None if row is None else games_.game(tx, row.game_id)
     if row is None or game is None:
         return None
-    marks = list(tx.execute(_MARKS, {"game": game.id, "player": player_id}))
+    marks = list(tx.execute(_GUESS_FEEDBACK, {"game": game.id, "player": player_id}))
     cracked = any(guess.cracks for guess in marks)
     pegs = tuple((guess.exact or 0, guess.misplaced or 0) for guess in marks)
     return FinishedGame(game, row.kind == RoomKind.PRIVATE and _can_reopen(game), pegs, cracked, row.hints)
@@ -80,7 +82,7 @@ def _can_reopen(game: GameView) -> bool:
 def code_of(tx: Connection, player: Player, game: GameView, now: datetime, rng: RandomSource) -> str:
     """Return the challenge code for a solo game that ``player`` has finished. It is the same on every call."""
     existing_code = select(challenges.c.code).where(challenges.c.game_id == game.id)
-    root = tx.execute(_ROOT, {"game": game.id}).scalar_one_or_none() or game.id
+    root = tx.execute(_ROOT_GAME_ID, {"game": game.id}).scalar_one_or_none() or game.id
     for _ in range(_MAX_CODE_ATTEMPTS):
         code = tx.execute(existing_code).scalar_one_or_none()
         if code is not None:
@@ -93,7 +95,9 @@ def code_of(tx: Connection, player: Player, game: GameView, now: datetime, rng: 
 
 def challenge_code_of(tx: Connection, game_id: int) -> str | None:
     """Return the code of the challenge that a game was opened from, if any."""
-    return tx.execute(_ROOT.with_only_columns(challenges.c.code), {"game": game_id}).scalar_one_or_none()
+    return tx.execute(
+        _ROOT_GAME_ID.with_only_columns(challenges.c.code), {"game": game_id}
+    ).scalar_one_or_none()
 
 
 def accept(
@@ -129,7 +133,7 @@ def accept(
     return Challenge(game, row.player_id, name, DuelResult(row.won, row.guesses, row.hints))
 
 
-_FINISHED: AnySelect = (
+_LAST_FINISHED_GAME: AnySelect = (
     select(finishes.c.game_id, finishes.c.hints, rooms.c.kind)
     .join(games, games.c.id == finishes.c.game_id)
     .join(rooms, rooms.c.id == games.c.room_id)
@@ -137,13 +141,13 @@ _FINISHED: AnySelect = (
     .order_by(finishes.c.closed_at.desc(), finishes.c.game_id.desc())
     .limit(1)
 )
-_MARKS = (
+_GUESS_FEEDBACK = (
     select(guesses.c.exact, guesses.c.misplaced, is_crack().label("cracks"))
     .where(guesses.c.game_id == bindparam("game"), guesses.c.player_id == bindparam("player"))
     .where(guesses.c.late.is_(False))
     .order_by(guesses.c.number)
 )
-_ROOT = (
+_ROOT_GAME_ID = (
     select(challenges.c.root_id)
     .join(games, games.c.challenge_id == challenges.c.id)
     .where(games.c.id == bindparam("game"))

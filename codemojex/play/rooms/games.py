@@ -161,7 +161,7 @@ def open_game(
         BadOption: an option is invalid.
     """
     game_keyboard = keyboard(options.theme, options.level)
-    secret = _secret(options, game_keyboard, rng)
+    secret = _choose_secret(options, game_keyboard, rng)
     values = {
         "room_id": room.id,
         "mode": options.mode,
@@ -190,12 +190,12 @@ def open_game(
 
 def running(tx: Connection, room: Room) -> GameView | None:
     """Return the open game of ``room``, without its secret."""
-    return _fetch_one(tx, _RUNNING, {"room": room.id})
+    return _fetch_one(tx, _RUNNING_GAME, {"room": room.id})
 
 
 def unplayed(tx: Connection, room: Room) -> int | None:
     """Return the id of the room's open game if it has no guesses and is not a challenge."""
-    return tx.execute(_UNPLAYED, {"room": room.id}).scalar_one_or_none()
+    return tx.execute(_UNPLAYED_GAME_ID, {"room": room.id}).scalar_one_or_none()
 
 
 def plan_next(tx: Connection, room: Room, options: GameOptions) -> bool:
@@ -207,12 +207,12 @@ def plan_next(tx: Connection, room: Room, options: GameOptions) -> bool:
 
 def planned(tx: Connection, room: Room) -> str | None:
     """Return the options of the game queued after the room's last closed game, in `format_options` form, or None."""
-    return tx.execute(_PLANNED, {"room": room.id}).scalar_one_or_none()
+    return tx.execute(_NEXT_GAME_OPTIONS, {"room": room.id}).scalar_one_or_none()
 
 
 def latest(tx: Connection, room: Room) -> GameView | None:
     """Return the last closed game of ``room``, with its secret and nonce."""
-    return _fetch_one(tx, _LATEST, {"room": room.id})
+    return _fetch_one(tx, _LATEST_CLOSED_GAME, {"room": room.id})
 
 
 def game(tx: Connection, game_id: int) -> GameView | None:
@@ -247,7 +247,7 @@ def _closes_at(room: Room, options: GameOptions, now: datetime) -> datetime | No
     return now + timedelta(minutes=minutes)
 
 
-def _secret(options: GameOptions, game_keyboard: Keyboard, rng: RandomSource) -> tuple[str, ...]:
+def _choose_secret(options: GameOptions, game_keyboard: Keyboard, rng: RandomSource) -> tuple[str, ...]:
     if options.fixed_secret is None:
         return draw(game_keyboard, rng)
     try:
@@ -282,16 +282,16 @@ COLUMNS = (
 
 
 _QUERY = select(*COLUMNS)
-_IN_ROOM = _QUERY.where(games.c.room_id == bindparam("room"))
-_RUNNING = _IN_ROOM.where(games.c.state == IS_OPEN)
-_LATEST = _IN_ROOM.where(games.c.state == IS_CLOSED).order_by(games.c.id.desc()).limit(1)
-_UNPLAYED = select(games.c.id).where(
+_GAMES_IN_ROOM = _QUERY.where(games.c.room_id == bindparam("room"))
+_RUNNING_GAME = _GAMES_IN_ROOM.where(games.c.state == IS_OPEN)
+_LATEST_CLOSED_GAME = _GAMES_IN_ROOM.where(games.c.state == IS_CLOSED).order_by(games.c.id.desc()).limit(1)
+_UNPLAYED_GAME_ID = select(games.c.id).where(
     games.c.room_id == bindparam("room"),
     games.c.state == IS_OPEN,
     games.c.challenge_id.is_(None),
     ~exists().where(guesses.c.game_id == games.c.id),
 )
-_PLANNED = (
+_NEXT_GAME_OPTIONS = (
     select(games.c.next)
     .where(games.c.room_id == bindparam("room"), games.c.state == IS_CLOSED)
     .order_by(games.c.id.desc())

@@ -18,7 +18,7 @@ from codemojex.store.schema import chats
 
 _CHAT_AND_TOPIC = struct.Struct(">qq")
 _SIGNATURE_BYTES = 14  # makes 30 bytes in all, which base64 encodes without padding
-_TOKEN = re.compile(r"[A-Za-z0-9_-]{40}")
+_TOKEN_PATTERN = re.compile(r"[A-Za-z0-9_-]{40}")
 
 
 def token(key: bytes, chat_id: int, thread_id: int = 0) -> str:
@@ -34,7 +34,7 @@ def token(key: bytes, chat_id: int, thread_id: int = 0) -> str:
 
 def parse(key: bytes, text: str) -> tuple[int, int] | None:
     """Return the chat id and topic that a token was made for, or None if ``text`` is not a valid token."""
-    if not _TOKEN.fullmatch(text):
+    if not _TOKEN_PATTERN.fullmatch(text):
         return None
     chat_id, thread_id = _CHAT_AND_TOPIC.unpack_from(base64.urlsafe_b64decode(text))
     return (chat_id, thread_id) if hmac.compare_digest(text, token(key, chat_id, thread_id)) else None
@@ -50,9 +50,9 @@ def find(tx: Connection, key: bytes, text: str) -> ChatRef | None:
     return None if row is None else ChatRef(row.id, row.kind, row.title, thread_id)
 
 
-_linked = chats.alias("linked")
+_linked_chat = chats.alias("linked")
 _GROUP = (
     select(chats.c.id, chats.c.kind, chats.c.title)
-    .join(_linked, chats.c.id == func.coalesce(_linked.c.moved_to, _linked.c.id))
-    .where(_linked.c.id == bindparam("chat"))
+    .join(_linked_chat, chats.c.id == func.coalesce(_linked_chat.c.moved_to, _linked_chat.c.id))
+    .where(_linked_chat.c.id == bindparam("chat"))
 )

@@ -140,7 +140,7 @@ def change_code(tx: Connection, room: Room, rng: RandomSource) -> str:
     """Give a friends' room a new code, which invalidates the old one."""
     for _ in range(_MAX_CODE_ATTEMPTS):
         code = _draw_code(rng)
-        if tx.execute(_LINK.where(rooms.c.code == code)).first() is None:
+        if tx.execute(_FRIEND_ROOMS.where(rooms.c.code == code)).first() is None:
             tx.execute(update(rooms).where(rooms.c.id == room.id).values(code=code, title=code))
             changes.note(tx, changes.room(room.id))
             return code
@@ -160,7 +160,8 @@ def _delete_if_unused(tx: Connection, room: Room) -> None:
     # A joining player locks this row, so wait for them: the check below must see their membership.
     tx.execute(select(rooms.c.id).where(rooms.c.id == room.id).with_for_update())
     used = or_(
-        exists().where(members.c.room_id == room.id, _PRESENT), exists().where(games.c.room_id == room.id)
+        exists().where(members.c.room_id == room.id, _IS_CURRENT_MEMBER),
+        exists().where(games.c.room_id == room.id),
     )
     if not tx.execute(select(used)).scalar_one():
         tx.execute(delete(members).where(members.c.room_id == room.id))
@@ -169,7 +170,7 @@ def _delete_if_unused(tx: Connection, room: Room) -> None:
 
 def joined_room(tx: Connection, player_id: int) -> Room | None:
     """Return the friends' room that a player is in."""
-    row = tx.execute(_JOINED, {"player": player_id}).one_or_none()
+    row = tx.execute(_JOINED_ROOM, {"player": player_id}).one_or_none()
     return None if row is None else as_room(row)
 
 
@@ -196,7 +197,7 @@ def present(tx: Connection, room_id: int) -> list[Member]:
 def present_in(tx: Connection, room_ids: Collection[int]) -> dict[int, list[Member]]:
     """Return the current members by room id, in at most one statement. Empty rooms are omitted."""
     found: dict[int, list[Member]] = {}
-    for row in fetch(tx, _PRESENT_IN, {"rooms": room_ids}) if room_ids else ():
+    for row in fetch(tx, _CURRENT_MEMBERS, {"rooms": room_ids}) if room_ids else ():
         found.setdefault(row.room_id, []).append(Member(row.id, full_name(row.first_name, row.last_name)))
     return found
 
@@ -206,18 +207,18 @@ def chats_of(tx: Connection, room_id: int) -> list[int]:
     return [member.player_id for member in present(tx, room_id)]
 
 
-_PRESENT = members.c.left_at.is_(None)
-_PRESENT_IN = (
+_IS_CURRENT_MEMBER = members.c.left_at.is_(None)
+_CURRENT_MEMBERS = (
     select(members.c.room_id, players.c.id, players.c.first_name, players.c.last_name)
     .join(players, players.c.id == members.c.player_id)
-    .where(in_list(members.c.room_id, "rooms"), _PRESENT)
+    .where(in_list(members.c.room_id, "rooms"), _IS_CURRENT_MEMBER)
     .order_by(members.c.joined_at, players.c.id)
 )
-_LINK: AnySelect = select(*COLUMNS).where(rooms.c.kind == RoomKind.LINK)
-_JOINED = _LINK.join(members, members.c.room_id == rooms.c.id).where(
-    members.c.player_id == bindparam("player"), _PRESENT
+_FRIEND_ROOMS: AnySelect = select(*COLUMNS).where(rooms.c.kind == RoomKind.LINK)
+_JOINED_ROOM = _FRIEND_ROOMS.join(members, members.c.room_id == rooms.c.id).where(
+    members.c.player_id == bindparam("player"), _IS_CURRENT_MEMBER
 )
-_MEMBERSHIP = _JOINED.add_columns(
+_MEMBERSHIP = _JOINED_ROOM.add_columns(
     members.c.joined_at,
     members.c.active_at,
     exists().where(games.c.room_id == rooms.c.id, games.c.state == IS_OPEN).label("playing"),
@@ -232,7 +233,7 @@ _MEMBERSHIP = _JOINED.add_columns(
 
 def _room_by_code(code: str) -> AnySelect:
     """Build the query for the room with a code, locked against deletion."""
-    return _LINK.where(rooms.c.code == code).with_for_update(read=True, key_share=True)
+    return _FRIEND_ROOMS.where(rooms.c.code == code).with_for_update(read=True, key_share=True)
 
 
 def _lock_player(tx: Connection, player_id: int) -> None:
@@ -258,7 +259,7 @@ def _add_member(tx: Connection, room: Room, player_id: int, now: datetime) -> No
 
 
 def _remove_member(tx: Connection, player_id: int, now: datetime) -> None:
-    conditions = members.c.player_id == player_id, _PRESENT
+    conditions = members.c.player_id == player_id, _IS_CURRENT_MEMBER
     left = tx.execute(update(members).where(*conditions).values(left_at=now).returning(members.c.room_id))
     changes.note(tx, changes.player(player_id), *map(changes.room, left.scalars()))
 

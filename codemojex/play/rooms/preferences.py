@@ -54,7 +54,7 @@ class Setting:
         lowered = typed.lower()
         return lowered if lowered in self.words else self.other(typed)
 
-    def word_of(self, stored: object) -> str | None:
+    def from_stored(self, stored: object) -> str | None:
         """Return the value for a stored form; None if it is unset or no longer valid."""
         if stored is None:
             return None
@@ -62,7 +62,7 @@ class Setting:
         return known or self.word(str(stored))
 
 
-def _words(words: Iterable[str]) -> dict[str, Any]:
+def _identity_mapping(words: Iterable[str]) -> dict[str, Any]:
     return {str(word): str(word) for word in words}
 
 
@@ -72,7 +72,7 @@ def _parse_minutes(typed: str) -> str | None:
     return str(int(typed)) if MIN_MINUTES <= int(typed) <= MAX_MINUTES else None
 
 
-_HOURS = ("08:00", "09:00", "10:00", "12:00", "15:00", "18:00", "19:00", "20:00", "21:00")
+_DAILY_POST_TIMES = ("08:00", "09:00", "10:00", "12:00", "15:00", "18:00", "19:00", "20:00", "21:00")
 
 
 def _parse_time(typed: str) -> str | None:
@@ -85,27 +85,36 @@ def _by_name(*settings: Setting) -> Mapping[str, Setting]:
 
 
 PERSONAL = _by_name(
-    Setting("language", {**_words(LANGUAGES), "auto": None}, "auto", column="locale"),
-    Setting("mode", _words(Mode), DEFAULT_MODE, column="mode"),
+    Setting("language", {**_identity_mapping(LANGUAGES), "auto": None}, "auto", column="locale"),
+    Setting("mode", _identity_mapping(Mode), DEFAULT_MODE, column="mode"),
     Setting("name", {"shown": True, "hidden": False}, "hidden", column="named"),
-    Setting("reader", _words(["off", "on"]), "off"),
-    Setting("news", _words(["on", "off"]), "on"),
+    Setting("reader", _identity_mapping(["off", "on"]), "off"),
+    Setting("news", _identity_mapping(["on", "off"]), "on"),
 )
 """The settings of a player."""
 
 SHARED = _by_name(
-    Setting("level", _words(Level), Level.FIRST, of_topic=True),
-    Setting("mode", _words(Mode), DEFAULT_MODE, column="mode", of_topic=True),
-    Setting("clock", _words(["5", "10", "15", "30", "60"]), "15", of_topic=True, other=_parse_minutes),
-    Setting("theme", _words(THEMES), DEFAULT_THEME, of_topic=True),
-    Setting("start", _words(["everybody", "admins"]), "everybody"),
-    Setting("next", _words(["off", "on"]), "off", of_topic=True),
-    Setting("daily", _words(["off", *_HOURS]), "off", of_topic=True, inherited=False, other=_parse_time),
-    Setting("coach", _words(["off", "on"]), "off", of_topic=True),
-    Setting("quiet", _words(["off", "on"]), "off"),
-    Setting("pin", _words(["on", "off"]), "on"),
-    Setting("clean", _words(["off", "on"]), "off"),
-    Setting("language", _words(LANGUAGES), LANGUAGES[0], column="locale"),
+    Setting("level", _identity_mapping(Level), Level.FIRST, of_topic=True),
+    Setting("mode", _identity_mapping(Mode), DEFAULT_MODE, column="mode", of_topic=True),
+    Setting(
+        "clock", _identity_mapping(["5", "10", "15", "30", "60"]), "15", of_topic=True, other=_parse_minutes
+    ),
+    Setting("theme", _identity_mapping(THEMES), DEFAULT_THEME, of_topic=True),
+    Setting("start", _identity_mapping(["everybody", "admins"]), "everybody"),
+    Setting("next", _identity_mapping(["off", "on"]), "off", of_topic=True),
+    Setting(
+        "daily",
+        _identity_mapping(["off", *_DAILY_POST_TIMES]),
+        "off",
+        of_topic=True,
+        inherited=False,
+        other=_parse_time,
+    ),
+    Setting("coach", _identity_mapping(["off", "on"]), "off", of_topic=True),
+    Setting("quiet", _identity_mapping(["off", "on"]), "off"),
+    Setting("pin", _identity_mapping(["on", "off"]), "on"),
+    Setting("clean", _identity_mapping(["off", "on"]), "off"),
+    Setting("language", _identity_mapping(LANGUAGES), LANGUAGES[0], column="locale"),
 )
 """The settings of a group, which only its admins can change."""
 
@@ -118,7 +127,7 @@ def settings_of(chat_id: int) -> Mapping[str, Setting]:
 def chosen(tx: Connection, chat_id: int, thread_id: int = 0) -> dict[str, str]:
     """Return the chosen values that apply in a chat or topic; empty for an unknown chat."""
     row = tx.execute(_settings_query(_table(chat_id)), {"id": chat_id}).one_or_none()
-    return {} if row is None else words_in(row, settings_of(chat_id), thread_id)
+    return {} if row is None else chosen_values(row, settings_of(chat_id), thread_id)
 
 
 class _HasSettings(Protocol):
@@ -128,20 +137,20 @@ class _HasSettings(Protocol):
     def settings(self) -> str | None: ...
 
 
-def words_in(row: AnyRow, settings: Mapping[str, Setting], thread_id: int = 0) -> dict[str, str]:
+def chosen_values(row: AnyRow, settings: Mapping[str, Setting], thread_id: int = 0) -> dict[str, str]:
     """Return the chosen values in a row of `players` or `chats`."""
     values = json.loads(row.settings or "{}")
     values |= {name: row._mapping[each.column] for name, each in settings.items() if each.column is not None}
-    found = {name: _word_in(values, setting, thread_id) for name, setting in settings.items()}
+    found = {name: _chosen_value(values, setting, thread_id) for name, setting in settings.items()}
     return {name: word for name, word in found.items() if word is not None}
 
 
-def _word_in(values: Mapping[str, Any], setting: Setting, thread_id: int) -> str | None:
+def _chosen_value(values: Mapping[str, Any], setting: Setting, thread_id: int) -> str | None:
     """Return the chosen value of one setting."""
     stored = values.get("topics", {}).get(str(thread_id), {}).get(setting.name) if setting.of_topic else None
     if stored is None and (setting.inherited or not thread_id):
         stored = values.get(setting.name)
-    return setting.word_of(stored)
+    return setting.from_stored(stored)
 
 
 def choose(tx: Connection, chat_id: int, setting: Setting, word: str, thread_id: int = 0) -> None:
@@ -173,7 +182,7 @@ def is_chosen(group: _HasSettings, name: str, word: str, thread_id: int = 0) -> 
     """Return whether a group or topic has chosen ``word``, which must not be the default."""
     if group.settings is None:
         return False
-    return _word_in(json.loads(group.settings), SHARED[name], thread_id) == word
+    return _chosen_value(json.loads(group.settings), SHARED[name], thread_id) == word
 
 
 _GROUP_SETTINGS = select(chats.c.id, chats.c.settings).where(

@@ -78,7 +78,7 @@ def rival_in(tx: Connection, game_id: int, player_id: int) -> int | None:
     """
     if not is_valid_id(game_id):
         return None
-    sides = tx.execute(_SIDES, {"game": game_id}).one_or_none()
+    sides = tx.execute(_DUEL_SIDES, {"game": game_id}).one_or_none()
     if sides is None or player_id not in sides or min(sides) < 0:
         return None
     return int(sides.challenger if sides.friend == player_id else sides.friend)
@@ -86,8 +86,8 @@ def rival_in(tx: Connection, game_id: int, player_id: int) -> int | None:
 
 def between(tx: Connection, player_id: int, rival_id: int) -> Rivalry | None:
     """Return a player's record against a rival, or None if they have not finished a duel."""
-    rows = tx.execute(_grouped(pair=True), {"player": player_id, "rival": rival_id}).all()
-    name = tx.execute(_NAME, {"rival": rival_id}).one_or_none()
+    rows = tx.execute(_grouped_duels_query(pair=True), {"player": player_id, "rival": rival_id}).all()
+    name = tx.execute(_RIVAL_NAME, {"rival": rival_id}).one_or_none()
     if not rows or name is None:
         return None
     return Rivalry(rival_id, full_name(*name), _score(rows), max(row.last for row in rows))
@@ -97,24 +97,24 @@ def scores(tx: Connection, pairs: Collection[tuple[int, int]]) -> dict[tuple[int
     """Return the score of each (player, rival) pair from the player's side, in at most one statement."""
     rows: dict[tuple[int, int], list[AnyRow]] = {pair: [] for pair in pairs}
     params = {"players": {player for player, _ in pairs}, "rivals": {rival for _, rival in pairs}}
-    for row in tx.execute(_grouped_by_pair(), params) if pairs else ():
+    for row in tx.execute(_duels_by_pair_query(), params) if pairs else ():
         rows.get((row.player_id, row.rival_id), []).append(row)
     return {pair: _score(duels) for pair, duels in rows.items()}
 
 
 def latest(tx: Connection, player_id: int, limit: int) -> list[Rivalry]:
     """Return up to ``limit`` rivalries, the most recently played first. Forgotten rivals are left out."""
-    rivals = tx.execute(_recent_rivals(), {"player": player_id, "limit": limit}).scalars().all()
+    rivals = tx.execute(_recent_rivals_query(), {"player": player_id, "limit": limit}).scalars().all()
     return [found for rival_id in rivals if (found := between(tx, player_id, rival_id)) is not None]
 
 
 def standings(tx: Connection, player_id: int, limit: int) -> list[Standing]:
     """Like `latest`, but rivals who have sent a pending rematch come first. Runs at most three statements."""
-    rivals = tx.execute(_rivals_by_priority(), {"player": player_id, "limit": limit}).all()
+    rivals = tx.execute(_rivals_by_priority_query(), {"player": player_id, "limit": limit}).all()
     if not rivals:
         return []
     params = {"player": player_id, "games": {each.last for each in rivals}}
-    duels = {row.game_id: row for row in tx.execute(_duel_details(), params)}
+    duels = {row.game_id: row for row in tx.execute(_duel_details_query(), params)}
     score = scores(tx, [(player_id, each.rival_id) for each in rivals])
     found = []
     for rival_id, last, received, sent in rivals:
@@ -128,13 +128,13 @@ def standings(tx: Connection, player_id: int, limit: int) -> list[Standing]:
 
 def total(tx: Connection, player_id: int) -> DuelScore:
     """Return a player's score over all their duels, whoever sent the challenge."""
-    return _score(tx.execute(_grouped(pair=False), {"player": player_id}).all())
+    return _score(tx.execute(_grouped_duels_query(pair=False), {"player": player_id}).all())
 
 
 def results(tx: Connection, game_id: int, player_id: int, rival_id: int) -> tuple[DuelResult, DuelResult]:
     """Return the player's result and the rival's in one of their duels."""
     return _results(
-        tx.execute(_single_duel(), {"player": player_id, "rival": rival_id, "game": game_id}).one()
+        tx.execute(_single_duel_query(), {"player": player_id, "rival": rival_id, "game": game_id}).one()
     )
 
 
@@ -172,7 +172,7 @@ def _result_columns(finish: FromClause, prefix: str) -> list[ColumnElement[Any]]
     ]
 
 
-def _duels(*, pair: bool, many: bool = False) -> Subquery:
+def _duels_subquery(*, pair: bool, many: bool = False) -> Subquery:
     """Build the query for a player's duels as seen from their side.
 
     Args:
@@ -180,7 +180,7 @@ def _duels(*, pair: bool, many: bool = False) -> Subquery:
         many: the player and the rival are given as lists.
     """
 
-    def named(column: ColumnElement[int], name: str) -> ColumnElement[bool]:
+    def matches_param(column: ColumnElement[int], name: str) -> ColumnElement[bool]:
         return in_list(column, f"{name}s") if many else column == bindparam(name)
 
     sent, answered = finishes.alias("sent"), finishes.alias("answered")
@@ -196,16 +196,16 @@ def _duels(*, pair: bool, many: bool = False) -> Subquery:
             select(games.c.id.label("game_id"), me.label("player_id"), rival.label("rival_id"))
             .add_columns(*_result_columns(mine, "my"), *_result_columns(theirs, "their"))
             .select_from(tables)
-            .where(named(me, "player"), games.c.state == IS_CLOSED, games.c.challenge_id.is_not(None))
+            .where(matches_param(me, "player"), games.c.state == IS_CLOSED, games.c.challenge_id.is_not(None))
         )
-        sides.append(side.where(named(rival, "rival")) if pair else side)
+        sides.append(side.where(matches_param(rival, "rival")) if pair else side)
     return union_all(*sides).subquery()
 
 
 @cache
-def _grouped(*, pair: bool) -> AnySelect:
+def _grouped_duels_query(*, pair: bool) -> AnySelect:
     """Group duels by their results, which bounds the row count however many friends accept a challenge."""
-    duels = _duels(pair=pair)
+    duels = _duels_subquery(pair=pair)
     columns = [column for column in duels.c if column.name not in ("game_id", "player_id", "rival_id")]
     return select(*columns, func.count().label("duels"), func.max(duels.c.game_id).label("last")).group_by(
         *columns
@@ -213,21 +213,21 @@ def _grouped(*, pair: bool) -> AnySelect:
 
 
 @cache
-def _grouped_by_pair() -> AnySelect:
-    duels = _duels(pair=True, many=True)
+def _duels_by_pair_query() -> AnySelect:
+    duels = _duels_subquery(pair=True, many=True)
     columns = [column for column in duels.c if column.name != "game_id"]
     return select(*columns, func.count().label("duels")).group_by(*columns)
 
 
 @cache
-def _single_duel() -> AnySelect:
-    duels = _duels(pair=True)
+def _single_duel_query() -> AnySelect:
+    duels = _duels_subquery(pair=True)
     return select(duels).where(duels.c.game_id == bindparam("game"))
 
 
 @cache
-def _recent_rivals() -> AnySelect:
-    duels = _duels(pair=False)
+def _recent_rivals_query() -> AnySelect:
+    duels = _duels_subquery(pair=False)
     return (
         select(duels.c.rival_id)
         .where(duels.c.rival_id > 0)
@@ -238,8 +238,8 @@ def _recent_rivals() -> AnySelect:
 
 
 @cache
-def _rivals_by_priority() -> AnySelect:
-    duels, rematch = _duels(pair=False), games.alias("rematch")
+def _rivals_by_priority_query() -> AnySelect:
+    duels, rematch = _duels_subquery(pair=False), games.alias("rematch")
     pending = (rematch.c.rematch_of == duels.c.game_id) & _is_pending(rematch, duels.c.rival_id)
     last = func.max(duels.c.game_id).label("last")
     received = func.count().filter(rematch.c.opened_by == duels.c.rival_id)
@@ -255,8 +255,8 @@ def _rivals_by_priority() -> AnySelect:
 
 
 @cache
-def _duel_details() -> AnySelect:
-    duels = _duels(pair=False)
+def _duel_details_query() -> AnySelect:
+    duels = _duels_subquery(pair=False)
     return (
         select(duels, games.c.opened_by, players.c.first_name, players.c.last_name)
         .join_from(duels, games, games.c.id == duels.c.game_id)
@@ -269,7 +269,7 @@ def _duel_details() -> AnySelect:
 def _pending_rematches_query() -> AnySelect:
     rematch = games.alias("rematch")
     return select(rematch.c.id, rematch.c.opened_by).where(
-        rematch.c.rematch_of.in_(select(_duels(pair=True).c.game_id)),
+        rematch.c.rematch_of.in_(select(_duels_subquery(pair=True).c.game_id)),
         _is_pending(rematch, bindparam("rival")),
     )
 
@@ -287,10 +287,10 @@ def _is_pending(rematch: FromClause, rival: ColumnElement[int]) -> ColumnElement
 
 
 _duel = games.alias("duel")
-_SIDES = (
+_DUEL_SIDES = (
     select(challenges.c.player_id.label("challenger"), _duel.c.opened_by.label("friend"))
     .join_from(games, _duel, _duel.c.id == func.coalesce(games.c.rematch_of, games.c.id))
     .join(challenges, challenges.c.id == _duel.c.challenge_id)
     .where(games.c.id == bindparam("game"))
 )
-_NAME = select(players.c.first_name, players.c.last_name).where(players.c.id == bindparam("rival"))
+_RIVAL_NAME = select(players.c.first_name, players.c.last_name).where(players.c.id == bindparam("rival"))

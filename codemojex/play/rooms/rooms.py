@@ -98,7 +98,7 @@ def find(tx: Connection, chat: ChatRef) -> Room | None:
 def supergroups_of(tx: Connection, chat_ids: Iterable[int]) -> dict[int, int]:
     """Map the id of each migrated group to its supergroup id. No query runs if all the chats are private."""
     groups = {chat_id for chat_id in chat_ids if chat_id < 0}
-    return {row.id: row.moved_to for row in tx.execute(_MOVED, {"chats": groups})} if groups else {}
+    return {row.id: row.moved_to for row in tx.execute(_MIGRATED_CHATS, {"chats": groups})} if groups else {}
 
 
 def upsert_group(tx: Connection, group: ChatRef, now: datetime) -> int:
@@ -145,12 +145,12 @@ def mark_unreachable(tx: Connection, chat_id: int, now: datetime) -> None:
 
 def has_private_chat(tx: Connection, person_id: int) -> bool:
     """Return whether a person has a private chat with the bot, and the bot may send messages to it."""
-    return tx.execute(_MET_IN_PRIVATE, {"person": person_id}).first() is not None
+    return tx.execute(_REACHABLE_PRIVATE_ROOM, {"person": person_id}).first() is not None
 
 
 def room(tx: Connection, room_id: int) -> Room | None:
     """Return a room by id."""
-    row = tx.execute(_BY_ID, {"room": room_id}).one_or_none()
+    row = tx.execute(_ROOM_BY_ID, {"room": room_id}).one_or_none()
     return None if row is None else as_room(row)
 
 
@@ -189,18 +189,18 @@ def _upsert_group(dialect: str) -> Any:
     return statement.on_conflict_do_update(index_elements=["id"], set_=changed)
 
 
-_BY_ID = select(*COLUMNS).where(rooms.c.id == bindparam("room"))
+_ROOM_BY_ID = select(*COLUMNS).where(rooms.c.id == bindparam("room"))
 _ROOM_BY_CHAT = select(*COLUMNS).where(
     rooms.c.chat_id == bindparam("chat"), rooms.c.thread_id == bindparam("thread")
 )
 # Telegram gives a private chat the id of the person in it.
-_MET_IN_PRIVATE = (
+_REACHABLE_PRIVATE_ROOM = (
     select(rooms.c.id)
     .join(players, players.c.id == rooms.c.chat_id)
     .where(players.c.id == bindparam("person"), players.c.unreachable_at.is_(None))
     .where(rooms.c.kind == RoomKind.PRIVATE)
 )
-_MOVED = select(chats.c.id, chats.c.moved_to).where(
+_MIGRATED_CHATS = select(chats.c.id, chats.c.moved_to).where(
     in_list(chats.c.id, "chats"), chats.c.moved_to.is_not(None)
 )
 _SEES_ALL = select(chats.c.sees_all).where(chats.c.id == bindparam("chat"))

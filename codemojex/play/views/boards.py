@@ -142,13 +142,13 @@ def _is_ranking_hidden(view: GameView) -> bool:
 
 def board_rows(view: GameView, game_standings: Standings) -> tuple[BoardRow, ...]:
     """Return the standings as the game's mode shows them, in an order that reveals nothing more."""
-    rows = [_row(standing, view) for standing in game_standings.players]
+    rows = [_board_row(standing, view) for standing in game_standings.players]
     if _is_ranking_hidden(view):
         rows.sort(key=lambda row: row.player_id)
     return tuple(rows)
 
 
-def _row(standing: PlayerStanding, view: GameView) -> BoardRow:
+def _board_row(standing: PlayerStanding, view: GameView) -> BoardRow:
     best = Feedback()
     if not _is_ranking_hidden(view):
         best = feedback(view.mode, standing.best, standing.exact, standing.misplaced, over=not view.open)
@@ -171,7 +171,7 @@ def _standing(tx: Connection, view: GameView, game_standings: Standings, player_
     )
     if standing is None:
         return Standing(None, None, of, hints=len(hints.revealed_symbols(tx, view.id, player_id)))
-    row = _row(standing, view)
+    row = _board_row(standing, view)
     return Standing(row.best, row.rank, of, standing.guesses, standing.hints)
 
 
@@ -216,7 +216,7 @@ def feed(tx: Connection, game: GameView, carried: Collection[str], limit: int, p
     carried_ids = {row.id for row in rows if row.id in carried}
     others = [row.id for row in rows if row.id not in carried_ids]
     shown = carried_ids.union(others[: max(0, limit - len(carried_ids))])
-    lines = [_line(row, game) for row in reversed(rows) if row.id in shown]
+    lines = [_feed_line(row, game) for row in reversed(rows) if row.id in shown]
     return Feed(lines, rows[0].last if rows else 0)
 
 
@@ -227,8 +227,8 @@ def guesses_on(tx: Connection, games_by_card: Mapping[int, GameView]) -> dict[in
         games_by_card: the game of each card.
     """
     found: dict[int, list[FeedLine]] = {}
-    for row in fetch(tx, _ON_CARDS, {"cards": games_by_card.keys()}) if games_by_card else ():
-        found.setdefault(row.card, []).append(_line(row, games_by_card[row.card]))
+    for row in fetch(tx, _GUESSES_BY_CARD, {"cards": games_by_card.keys()}) if games_by_card else ():
+        found.setdefault(row.card, []).append(_feed_line(row, games_by_card[row.card]))
     return found
 
 
@@ -240,23 +240,23 @@ def delivered_guesses(tx: Connection, game: GameView, player_id: int) -> list[Fe
         .where(guesses.c.game_id == game.id, guesses.c.player_id == player_id, guesses.c.told_at.is_not(None))
         .order_by(guesses.c.ordinal)
     )
-    return [_line(row, game) for row in tx.execute(query)]
+    return [_feed_line(row, game) for row in tx.execute(query)]
 
 
-# The columns that `_line` needs. Timestamps are left out, because they are slow to convert.
+# The columns that `_feed_line` needs. Timestamps are left out, because they are slow to convert.
 _LINE_COLUMNS = (
     *(guesses.c.id, guesses.c.player_id, guesses.c.symbols, guesses.c.late, guesses.c.ordinal),
     *(guesses.c.points, guesses.c.exact, guesses.c.misplaced),
     *(players.c.first_name, players.c.last_name),
 )
 # Select only guesses that have a notice. Any other may be correct, which must stay hidden until the game is settled.
-_REPORTED: AnySelect = (
+_REPORTED_GUESSES: AnySelect = (
     select(*_LINE_COLUMNS)
     .join(players, players.c.id == guesses.c.player_id)
     .join(notices, notices.c.guess_id == guesses.c.id)
 )
-_ON_CARDS = (
-    _REPORTED.add_columns(cards.c.id.label("card"))
+_GUESSES_BY_CARD = (
+    _REPORTED_GUESSES.add_columns(cards.c.id.label("card"))
     .join(cards, (cards.c.game_id == guesses.c.game_id) & (cards.c.player_id == guesses.c.player_id))
     .where(in_list(cards.c.id, "cards"))
     .order_by(guesses.c.ordinal)
@@ -272,7 +272,7 @@ def _page_query() -> AnySelect:
     top = last - bindparam("skip")
     on_page = (guesses.c.ordinal <= top) & (guesses.c.ordinal > top - bindparam("max_rows"))
     return (
-        _REPORTED.add_columns(last.label("last"))
+        _REPORTED_GUESSES.add_columns(last.label("last"))
         .where(in_game, or_(in_list(guesses.c.id, "carried"), on_page))
         .order_by(guesses.c.ordinal.desc())
     )
@@ -281,7 +281,7 @@ def _page_query() -> AnySelect:
 _PAGE = _page_query()
 
 
-def _line(row: AnyRow, game: GameView) -> FeedLine:
+def _feed_line(row: AnyRow, game: GameView) -> FeedLine:
     shown = feedback(game.mode, row.points, row.exact, row.misplaced, over=not game.open)
     name = full_name(row.first_name, row.last_name)
     return FeedLine(name, row.player_id, row.symbols, *shown, row.late, row.ordinal)

@@ -36,7 +36,7 @@ from codemojex.store.statements import in_list
 OUT_OF_SIGHT = 3
 """A group's card counts as scrolled off screen once this many messages follow it."""
 # With a phone's keyboard open, only one message fits below the card's newest result and its buttons.
-_OUT_OF_SIGHT_IN_PRIVATE = 2
+_PRIVATE_OFF_SCREEN_MESSAGE_COUNT = 2
 
 
 class CardView(NamedTuple):
@@ -100,13 +100,15 @@ def card_views(tx: Connection, requested: Collection[Card]) -> dict[int, CardVie
     """
     rows = fetch(tx, _CARD_ROWS, {"cards": [card.id for card in requested]})
     games = {row.id: as_view(row) for row in rows}
-    own = guesses_on(tx, {row.card: games[row.id] for row in rows if row.player_id is not None})
+    own_guesses = guesses_on(tx, {row.card: games[row.id] for row in rows if row.player_id is not None})
     shared_ids = {row.id for row in rows if row.kind not in (RoomKind.PRIVATE, RoomKind.DAILY)}
     boards_by_game = boards(tx, [games[id] for id in shared_ids]) if shared_ids else {}
-    votable = [
+    open_group_game_ids = [
         row.id for row in rows if row.id in shared_ids and row.player_id is None and games[row.id].open
     ]
-    vote_counts: Mapping[int, Vote] = votes.count_votes(tx, votable) if votable else {}
+    vote_counts: Mapping[int, Vote] = (
+        votes.count_votes(tx, open_group_game_ids) if open_group_game_ids else {}
+    )
     views = {}
     for row in rows:
         game = games[row.id]
@@ -114,7 +116,7 @@ def card_views(tx: Connection, requested: Collection[Card]) -> dict[int, CardVie
             game=game,
             kind=RoomKind(row.kind),
             player_id=row.player_id,
-            guesses=own.get(row.card, ()),
+            guesses=own_guesses.get(row.card, ()),
             used=row.used,
             players=boards_by_game[game.id].rows if game.id in boards_by_game else (),
             draft=tuple(row.symbols or ()),
@@ -125,7 +127,7 @@ def card_views(tx: Connection, requested: Collection[Card]) -> dict[int, CardVie
             day=row.day,
             vote=vote_counts.get(game.id),
             out_of_sight=row.received + row.sent
-            >= (OUT_OF_SIGHT if row.player_id is None else _OUT_OF_SIGHT_IN_PRIVATE),
+            >= (OUT_OF_SIGHT if row.player_id is None else _PRIVATE_OFF_SCREEN_MESSAGE_COUNT),
             topic=row.topic,
             learning=row.learning,
             hints=row.hints,
@@ -137,10 +139,10 @@ def card_views(tx: Connection, requested: Collection[Card]) -> dict[int, CardVie
 
 def is_learning(tx: Connection, player_id: int, game_id: int | None) -> bool:
     """Return `CardView.learning` for a player's current game, or for their next one if ``game_id`` is None."""
-    return bool(tx.execute(_LEARNING, {"player": player_id, "game": game_id or 0}).scalar_one())
+    return bool(tx.execute(_IS_LEARNING, {"player": player_id, "game": game_id or 0}).scalar_one())
 
 
-def _learning(game: ColumnElement[int], player: ColumnElement[int]) -> ColumnElement[bool]:
+def _is_learning_condition(game: ColumnElement[int], player: ColumnElement[int]) -> ColumnElement[bool]:
     played_before = exists().where(guesses.c.chat_id == player, guesses.c.game_id != game)
     skipped = exists().where(told_once.c.chat_id == player, told_once.c.subject == NO_TIPS)
     return ~played_before & ~skipped
@@ -160,12 +162,15 @@ def _card_query() -> AnySelect:
         select(*COLUMNS, cards.c.id.label("card"), player, cards.c.topic)
         .add_columns(rooms.c.kind, rooms.c.code, rooms.c.day)
         .add_columns(drafts.c.symbols, drafts.c.version, solved.label("solved"), has_pins.label("pins"))
-        .add_columns(and_(player.is_not(None), _learning(game, player)).label("learning"))
+        .add_columns(and_(player.is_not(None), _is_learning_condition(game, player)).label("learning"))
         .add_columns(
             hint_count.scalar_subquery().label("hints"), games.c.challenge_id.is_not(None).label("challenge")
         )
         .add_columns(select(func.count()).where(*own_guesses).scalar_subquery().label("used"))
-        .add_columns(_count_below(updates).label("received"), _count_below(notices, standalone).label("sent"))
+        .add_columns(
+            _count_later_messages(updates).label("received"),
+            _count_later_messages(notices, standalone).label("sent"),
+        )
         .add_columns(and_(rooms.c.kind == RoomKind.LINK, votes.has_voted(game, player)).label("voted"))
         .select_from(cards)
         .join(games, games.c.id == game)
@@ -175,7 +180,7 @@ def _card_query() -> AnySelect:
     )
 
 
-def _count_below(table: FromClause, *conditions: ColumnElement[bool]) -> ColumnElement[int]:
+def _count_later_messages(table: FromClause, *conditions: ColumnElement[bool]) -> ColumnElement[int]:
     """Count the messages in ``table`` that come after a card, up to `OUT_OF_SIGHT`."""
     row = table.c
     lower = row.chat_id == cards.c.chat_id, row.message_id > cards.c.message_id
@@ -185,4 +190,4 @@ def _count_below(table: FromClause, *conditions: ColumnElement[bool]) -> ColumnE
 
 
 _CARD_ROWS = _card_query()
-_LEARNING = select(_learning(bindparam("game"), bindparam("player")))
+_IS_LEARNING = select(_is_learning_condition(bindparam("game"), bindparam("player")))

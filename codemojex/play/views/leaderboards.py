@@ -96,7 +96,7 @@ def global_leaderboard(
     if mine is None:
         return LeaderBoard(top)
     ahead = tx.execute(_COUNT_AHEAD, params | {"rating": mine.rating, "max_rows": MAX_RANK}).scalar_one()
-    ahead -= tx.execute(_BANNED_AHEAD, params | {"rating": mine.rating}).scalar_one()
+    ahead -= tx.execute(_COUNT_BANNED_AHEAD, params | {"rating": mine.rating}).scalar_one()
     return LeaderBoard(top, as_leader(mine, ahead + 1))
 
 
@@ -114,7 +114,7 @@ def group_leaderboard(
             row.rating is not None and not row.ranked,
             row.wins,
         )
-        for row in tx.execute(_GROUP, params)
+        for row in tx.execute(_GROUP_LEADERBOARD, params)
     ]
     mine = rows[TOP_SIZE] if len(rows) > TOP_SIZE else None
     return LeaderBoard(tuple(rows[:TOP_SIZE]), mine)
@@ -124,30 +124,30 @@ def _name(row: AnyRow) -> str:
     return full_name(row.first_name, row.last_name)
 
 
-_NAMES = (players.c.first_name, players.c.last_name, players.c.named)
+_NAME_COLUMNS = (players.c.first_name, players.c.last_name, players.c.named)
 _ROWS = (
-    select(seasons.c.player_id, seasons.c.rating, *_NAMES)
+    select(seasons.c.player_id, seasons.c.rating, *_NAME_COLUMNS)
     .join(players, players.c.id == seasons.c.player_id)
     .where(players.c.banned_at.is_(None))
 )
-_GLOBAL = and_(
+_IS_GLOBALLY_RANKED = and_(
     seasons.c.scope == GLOBAL_SCOPE, seasons.c.period == bindparam("period"), seasons.c.ranked.is_(True)
 )
-_TOP = _ROWS.where(_GLOBAL).order_by(seasons.c.rating.desc(), seasons.c.player_id).limit(TOP_SIZE)
-_VIEWER_ROW = _ROWS.where(_GLOBAL, seasons.c.player_id == bindparam("player"))
+_TOP = _ROWS.where(_IS_GLOBALLY_RANKED).order_by(seasons.c.rating.desc(), seasons.c.player_id).limit(TOP_SIZE)
+_VIEWER_ROW = _ROWS.where(_IS_GLOBALLY_RANKED, seasons.c.player_id == bindparam("player"))
 _COUNT_AHEAD = select(func.count()).select_from(
     select(literal(1))
     .select_from(seasons)
-    .where(_GLOBAL, seasons.c.rating > bindparam("rating"))
+    .where(_IS_GLOBALLY_RANKED, seasons.c.rating > bindparam("rating"))
     .limit(bindparam("max_rows"))
     .subquery()
 )
 # Few players are banned, so they are counted separately instead of joining every player who is ahead.
-_BANNED_AHEAD = (
+_COUNT_BANNED_AHEAD = (
     select(func.count())
     .select_from(players)
     .join(seasons, seasons.c.player_id == players.c.id)
-    .where(players.c.banned_at.is_not(None), _GLOBAL, seasons.c.rating > bindparam("rating"))
+    .where(players.c.banned_at.is_not(None), _IS_GLOBALLY_RANKED, seasons.c.rating > bindparam("rating"))
 )
 
 
@@ -167,7 +167,13 @@ def _group_query() -> Any:
     ranked = func.coalesce(in_period.c.ranked, all_time.c.ranked, False)
     order = (ranked.desc(), func.coalesce(rating, 0).desc(), in_group.c.wins.desc())
     candidates = (
-        select(in_group.c.player_id, in_group.c.wins, rating.label("rating"), ranked.label("ranked"), *_NAMES)
+        select(
+            in_group.c.player_id,
+            in_group.c.wins,
+            rating.label("rating"),
+            ranked.label("ranked"),
+            *_NAME_COLUMNS,
+        )
         .add_columns(func.rank().over(order_by=order).label("place"))
         .add_columns(func.row_number().over(order_by=(*order, in_group.c.player_id)).label("nth"))
         .join(players, players.c.id == in_group.c.player_id)
@@ -181,4 +187,4 @@ def _group_query() -> Any:
     return select(candidates).where(wanted).order_by(candidates.c.nth)
 
 
-_GROUP = _group_query()
+_GROUP_LEADERBOARD = _group_query()

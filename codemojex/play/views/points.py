@@ -57,14 +57,14 @@ def points_board(tx: Connection, scope: int, period: Period, today: str, viewer_
     return PointsBoard(top, as_row(mine, min(ahead, MAX_RANK) + 1))
 
 
-_BANNED = select(players.c.id).where(players.c.banned_at.is_not(None)).correlate(None)
-_LISTED = select(points.c.player_id).where(
+_BANNED_PLAYER_IDS = select(players.c.id).where(players.c.banned_at.is_not(None)).correlate(None)
+_LISTED_PLAYERS = select(points.c.player_id).where(
     points.c.scope == bindparam("scope"),
     points.c.period == bindparam("period"),
-    points.c.player_id.not_in(_BANNED),
+    points.c.player_id.not_in(_BANNED_PLAYER_IDS),
 )
 _ROWS = (
-    _LISTED.add_columns(
+    _LISTED_PLAYERS.add_columns(
         points.c.points, points.c.wins, players.c.first_name, players.c.last_name, players.c.named
     )
     .join(players, players.c.id == points.c.player_id)
@@ -75,7 +75,7 @@ _VIEWER_ROW = _ROWS.where(points.c.player_id == bindparam("player"))
 
 
 def _count(*conditions: ColumnElement[bool]) -> ColumnElement[int]:
-    rows = _LISTED.where(*conditions).limit(bindparam("max_rows")).subquery()
+    rows = _LISTED_PLAYERS.where(*conditions).limit(bindparam("max_rows")).subquery()
     return select(func.count()).select_from(rows).scalar_subquery()
 
 

@@ -70,7 +70,7 @@ def post_view(tx: Connection, card: Card, game: GameView, day: str) -> PostView:
         for row in tx.execute(_ENTRANTS, {"card": card.id, "game": game.id, "day": day})
     ]
     params = {"chat": card.chat_id, "thread": card.thread_id, "day": day_before(day)}
-    row = tx.execute(_YESTERDAY, params).one_or_none() if game.open else None
+    row = tx.execute(_YESTERDAY_RESULT, params).one_or_none() if game.open else None
     yesterday = None if row is None else DayResult(row.secret, row.players, row.cracked)
     return PostView(game, day, sorted(found, key=_sort_key), yesterday)
 
@@ -80,16 +80,18 @@ def _sort_key(entrant: Entrant) -> tuple[bool, bool]:
     return entrant.guesses is None, entrant.guesses == 0
 
 
-_hints = select(func.count()).where(hints.c.game_id == bindparam("game"), hints.c.player_id == players.c.id)
+_hint_count = select(func.count()).where(
+    hints.c.game_id == bindparam("game"), hints.c.player_id == players.c.id
+)
 _ENTRANTS = (
     select(players.c.id, players.c.first_name, players.c.last_name, days.c.guesses)
-    .add_columns(_hints.scalar_subquery().label("hints"))
+    .add_columns(_hint_count.scalar_subquery().label("hints"))
     .join(entrants, entrants.c.player_id == players.c.id)
     .outerjoin(days, and_(days.c.player_id == players.c.id, days.c.day == bindparam("day")))
     .where(entrants.c.card_id == bindparam("card"))
     .order_by(days.c.guesses, days.c.finished_at, entrants.c.entered_at, players.c.id)
 )
-_YESTERDAY = (
+_YESTERDAY_RESULT = (
     select(games.c.secret, func.count(days.c.player_id).label("players"))
     .add_columns(func.count(days.c.player_id).filter(days.c.guesses > 0).label("cracked"))
     .join(rooms, rooms.c.id == games.c.room_id)

@@ -80,7 +80,7 @@ def of_game(tx: Connection, finished: FinishedGame, player_id: int) -> Scorecard
 
 def of_group(tx: Connection, game: GameView, player_id: int, hints: int = 0) -> Scorecard:
     """Return the scorecard of a group's closed game, for the member ``player_id`` to share."""
-    latest = tx.execute(_LATEST, {"game": game.id}).all()
+    latest = tx.execute(_LATEST_GUESSES, {"game": game.id}).all()
     return Scorecard(
         rows=tuple((row.exact, row.misplaced) for row in reversed(latest)),
         used=latest[0].ordinal if latest else 0,
@@ -96,7 +96,7 @@ def of_group(tx: Connection, game: GameView, player_id: int, hints: int = 0) -> 
 
 
 _ROOM_KIND = select(rooms.c.kind).where(rooms.c.id == bindparam("room"))
-_LATEST = (
+_LATEST_GUESSES = (
     select(guesses.c.ordinal, guesses.c.exact, guesses.c.misplaced)
     .where(guesses.c.game_id == bindparam("game"), guesses.c.late.is_(False))
     .order_by(guesses.c.ordinal.desc())

@@ -123,10 +123,10 @@ def stats(tx: Connection, player_id: int, today: str) -> StatsView:
         today: the local day; a streak that ended before yesterday is broken.
     """
     params = {"player": player_id}
-    played = tx.execute(_ALL_TIME, params).all()
+    played = tx.execute(_ALL_TIME_SEASONS, params).all()
     groups = [row for row in played if row.scope != GLOBAL_SCOPE]
     levels: dict[Level, tuple[dict[int, int], list[int]]] = {}
-    by_level = tx.execute(_BY_LEVEL, params).all()
+    by_level = tx.execute(_RESULTS_BY_LEVEL, params).all()
     for row in by_level:
         cracked, missed = levels.setdefault(Level(row.level), ({}, []))
         if row.cracked:
@@ -255,15 +255,15 @@ def replay(
     return game, delivered_guesses(tx, game, player_id)
 
 
-_OF_PLAYER = finishes.c.player_id == bindparam("player")
-_ALL_TIME = select(seasons.c.scope, seasons.c.rating, seasons.c.games, seasons.c.wins).where(
+_BELONGS_TO_PLAYER = finishes.c.player_id == bindparam("player")
+_ALL_TIME_SEASONS = select(seasons.c.scope, seasons.c.rating, seasons.c.games, seasons.c.wins).where(
     seasons.c.player_id == bindparam("player"), seasons.c.period == ALL_TIME
 )
-_BY_LEVEL = union_all(
+_RESULTS_BY_LEVEL = union_all(
     select(games.c.level, finishes.c.cracked, finishes.c.guesses, func.count().label("games"))
     .add_columns(func.count().filter(finishes.c.moved.is_(None)).label("unrated"))
     .join(games, games.c.id == finishes.c.game_id)
-    .where(_OF_PLAYER, finishes.c.moved.is_not(None) | games.c.challenge_id.is_not(None))
+    .where(_BELONGS_TO_PLAYER, finishes.c.moved.is_not(None) | games.c.challenge_id.is_not(None))
     .group_by(games.c.level, finishes.c.cracked, finishes.c.guesses),
     # Totals of the games that retention has deleted. Challenge games are never deleted.
     select(sums.c.level, sums.c.guesses > 0, sums.c.guesses, sums.c.games, literal(0)).where(
@@ -281,7 +281,7 @@ _HISTORY = (
     .add_columns(or_(games.c.challenge_id.is_not(None), games.c.rematch_of.is_not(None)).label("challenge"))
     .join(games, games.c.id == finishes.c.game_id)
     .join(rooms, rooms.c.id == games.c.room_id)
-    .where(_OF_PLAYER)
+    .where(_BELONGS_TO_PLAYER)
     .order_by(finishes.c.closed_at.desc(), finishes.c.game_id.desc())
     .limit(bindparam("max_rows"))
     .offset(bindparam("before"))

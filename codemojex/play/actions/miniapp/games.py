@@ -96,7 +96,7 @@ def daily(ctx: Context) -> GameSnapshot:
 def accept(ctx: Context, code: str) -> Entered:
     """Accept a friend's challenge. See `challenges.accept` for refusals."""
     with in_private(ctx) as chat_ctx:
-        return _enter(chat_ctx, lambda: challenges.accept(chat_ctx, code))
+        return _enter_challenge(chat_ctx, lambda: challenges.accept(chat_ctx, code))
 
 
 @action()
@@ -105,7 +105,7 @@ def rematch(ctx: Context, game_id: int) -> Entered:
     if rivalries.rival_in(ctx.tx, game_id, ctx.actor.id) is None:
         seat_in(ctx, game_id)
     with in_private(ctx) as chat_ctx:
-        return _enter(chat_ctx, lambda: challenges.rematch(chat_ctx, game_id))
+        return _enter_challenge(chat_ctx, lambda: challenges.rematch(chat_ctx, game_id))
 
 
 @action()
@@ -198,7 +198,7 @@ def set_reminder(ctx: Context, enabled: bool, time_zone: str | None = None) -> b
     return chosen.at is not None
 
 
-_STATUSES = {
+_STATUS_BY_RESULT_TYPE = {
     Accepted: EntryStatus.ACCEPTED,
     RematchStarted: EntryStatus.STARTED,
     RematchPending: EntryStatus.PENDING,
@@ -206,7 +206,7 @@ _STATUSES = {
 }
 
 
-def _enter(
+def _enter_challenge(
     ctx: Context, attempt: Callable[[], Accepted | RematchStarted | RematchPending | StillPlaying]
 ) -> Entered:
     result = attempt()
@@ -214,6 +214,6 @@ def _enter(
     if isinstance(result, StillPlaying) and not result.same and games.discard_unplayed(ctx, ctx.room()):
         result = attempt()
     resumed = isinstance(result, StillPlaying) and result.same
-    status = EntryStatus.RESUMED if resumed else _STATUSES[type(result)]
+    status = EntryStatus.RESUMED if resumed else _STATUS_BY_RESULT_TYPE[type(result)]
     game = ctx.running(ctx.room())
     return Entered(None if game is None else snapshot(ctx, game.id), status)

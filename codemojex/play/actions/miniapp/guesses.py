@@ -73,10 +73,10 @@ def submit_many(session: Session, guesses: Sequence[AppGuess]) -> list[Receipt |
         for index, (guess, seat, key) in enumerate(zip(guesses, seats, keys, strict=True)):
             if index in results or key in batch:
                 continue
-            checked = _check(session, guess, seat, admitted.get(key), guess.actor.id in known)
+            checked = _check_app_guess(session, guess, seat, admitted.get(key), guess.actor.id in known)
             if isinstance(checked, Seat):
                 submission = Submission(
-                    guess.game_id, guess.actor.id, "".join(_symbols(guess)), sources[index]
+                    guess.game_id, guess.actor.id, "".join(_normalized_symbols(guess)), sources[index]
                 )
                 batch[key] = index, checked, submission
             else:
@@ -95,20 +95,20 @@ def submit_many(session: Session, guesses: Sequence[AppGuess]) -> list[Receipt |
     return [results[index] for index in range(len(guesses))]
 
 
-def _symbols(guess: AppGuess) -> tuple[str, ...]:
+def _normalized_symbols(guess: AppGuess) -> tuple[str, ...]:
     return tuple(map(without_selectors, guess.symbols))
 
 
-def _check(
+def _check_app_guess(
     session: Session, guess: AppGuess, seat: Seat | GameRefused, first: Admitted | None, registered: bool
 ) -> Seat | Receipt | Refusal:
     """Return the seat if the guess is to be submitted, and otherwise its result."""
     if first is not None:
-        same = first.receipt.game_id == guess.game_id and tuple(first.symbols) == _symbols(guess)
+        same = first.receipt.game_id == guess.game_id and tuple(first.symbols) == _normalized_symbols(guess)
         return refusal_of(session, guess.actor) or (first.receipt if same else KeyReused())
     if isinstance(seat, Seat):
         try:
-            check_guess(_symbols(guess), seat.game.keyboard)
+            check_guess(_normalized_symbols(guess), seat.game.keyboard)
             if not registered:
                 at_seat(Context(session, guess.actor), seat).check_may_join(seat.game)
         except (GuessRefused, GameRefused) as refusal:

@@ -18,7 +18,7 @@ def enter(ctx: Context) -> RoomSnapshot:
     with in_private(ctx) as private_ctx:
         chats.register(private_ctx)
         friend_rooms.invite(private_ctx)
-    return _room(ctx)
+    return _room_snapshot(ctx)
 
 
 @action(cost=friend_rooms.join.cost)
@@ -31,7 +31,7 @@ def join(ctx: Context, code: str) -> RoomSnapshot:
     with in_private(ctx) as private_ctx:
         friend_rooms.join(private_ctx, code)
         chats.register(private_ctx)
-    return _room(ctx)
+    return _room_snapshot(ctx)
 
 
 @action()
@@ -57,5 +57,5 @@ def start(ctx: Context, requested: RequestedOptions) -> GameSnapshot:
     return snapshot(ctx, started.game.id)
 
 
-def _room(ctx: Context) -> RoomSnapshot:
+def _room_snapshot(ctx: Context) -> RoomSnapshot:
     return rooms.snapshots(ctx.tx, [ctx.actor.id])[ctx.actor.id]

@@ -48,17 +48,17 @@ def read(
     scores = rivalries.scores(tx, {(player_id, each.id) for (_, player_id), each in duels.items()})
     for key, opponent in duels.items():
         if (theirs := opponent.rival.result) is not None:
-            duel = Duel(_result(finished.get(key)), theirs, scores[key[1], opponent.id])
+            duel = Duel(_duel_result(finished.get(key)), theirs, scores[key[1], opponent.id])
             found[key] = replace(found[key], duel=duel, can_rematch=True)
 
     finished_dailies = {
-        (seat.player_id, seat.game.id): seat for seat in seats if _finished_daily(seat, guesses[seat.key])
+        (seat.player_id, seat.game.id): seat for seat in seats if _has_finished_daily(seat, guesses[seat.key])
     }
     for player_game, solved in (
         puzzles.finished_dailies_of(tx, finished_dailies.keys()).items() if finished_dailies else ()
     ):
         seat = finished_dailies[player_game]
-        found[seat.key] = _daily_ending(seat, solved, _rating(finished.get(seat.key)), now, tz)
+        found[seat.key] = _daily_ending(seat, solved, _rating_change(finished.get(seat.key)), now, tz)
     return found
 
 
@@ -70,7 +70,7 @@ def _ending(seat: Seat, finish: AnyRow | None) -> Ending:
         won=game.winner_id == seat.player_id,
         winner=None if daily else seat.winner,
         secret=game.secret or (),
-        rating=_rating(finish),
+        rating=_rating_change(finish),
         daily=None,
         duel=None,
         can_review=finish is not None and game.mode.spec.coach is not None,
@@ -105,7 +105,7 @@ def _daily_ending(
     )
 
 
-def _finished_daily(seat: Seat, guesses: Sequence[OwnGuess]) -> bool:
+def _has_finished_daily(seat: Seat, guesses: Sequence[OwnGuess]) -> bool:
     if seat.day is None or not guesses or any(guess.pending for guess in guesses):
         return False
     return len(guesses) >= seat.game.guess_limit or any(
@@ -113,13 +113,13 @@ def _finished_daily(seat: Seat, guesses: Sequence[OwnGuess]) -> bool:
     )
 
 
-def _rating(finish: AnyRow | None) -> RatingChange | None:
+def _rating_change(finish: AnyRow | None) -> RatingChange | None:
     if finish is None or finish.moved is None or finish.rating is None:
         return None
     return RatingChange(finish.rating, finish.moved)
 
 
-def _result(finish: AnyRow | None) -> DuelResult:
+def _duel_result(finish: AnyRow | None) -> DuelResult:
     """Convert a row of `finishes`. A player who gave up without guessing has none."""
     return (
         DuelResult(False, 0) if finish is None else DuelResult(finish.cracked, finish.guesses, finish.hints)

@@ -43,18 +43,18 @@ def snapshots(tx: Connection, seats: Sequence[Seat], now: datetime, tz: str) -> 
     def snapshot(seat: Seat) -> GameSnapshot:
         game, own_guesses, aid, ending = seat.game, own[seat.key], aids[seat.key], ended.get(seat.key)
         opponent = opponents.get(game.id)
-        hinted = tuple(symbol for symbol in aid[-MAX_HINTS:] if symbol is not None)
-        in_time = game.takes_guesses(now) and seat.day in (None, today)
+        hint_symbols = tuple(symbol for symbol in aid[-MAX_HINTS:] if symbol is not None)
+        within_time_limit = game.takes_guesses(now) and seat.day in (None, today)
         return GameSnapshot(
             game=game,
             kind=seat.kind,
             day=seat.day,
-            playing=in_time and game.is_playing(len(own_guesses), finished=ending is not None),
+            playing=within_time_limit and game.is_playing(len(own_guesses), finished=ending is not None),
             guesses=tuple(own_guesses),
             feed=shared_games.feed(seat),
             players=shared_games.players(seat),
-            hints=hinted,
-            hints_left=MAX_HINTS - len(hinted),
+            hints=hint_symbols,
+            hints_left=MAX_HINTS - len(hint_symbols),
             notes=as_notes(aid.crossed_out, aid.locked, game.places),
             vote=shared_games.vote(seat),
             rival=None if opponent is None else opponent.rival,

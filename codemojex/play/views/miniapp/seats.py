@@ -69,7 +69,7 @@ def find(tx: Connection, claims: Sequence[Claim]) -> list[Seat | GameRefused]:
     rows = {row.id: row for row in fetch(tx, _GAMES, {"games": ids})} if ids else {}
     views = {id: as_view(row) for id, row in rows.items()}
     present = members.present_in(tx, {row.room_id for row in rows.values() if row.kind == RoomKind.LINK})
-    inside = {
+    memberships = {
         (room_id, member.player_id) for room_id, room_members in present.items() for member in room_members
     }
     outsiders = [
@@ -78,19 +78,21 @@ def find(tx: Connection, claims: Sequence[Claim]) -> list[Seat | GameRefused]:
         if (row := rows.get(claim.game_id)) is not None
         and row.kind == RoomKind.LINK
         and not views[row.id].open
-        and (row.room_id, claim.player_id) not in inside
+        and (row.room_id, claim.player_id) not in memberships
     ]
-    played = set(fetch(tx, _PLAYED, {"seats": outsiders})) if outsiders else set()
-    group_of = {id: row.chat_id for id, row in rows.items() if _kind(row) is GameKind.GROUP}
-    elsewhere = (each.chat_id for each in claims if group_of.get(each.game_id) not in (None, each.chat_id))
-    moved = supergroups_of(tx, elsewhere)
+    played = set(fetch(tx, _PLAYED_SEATS, {"seats": outsiders})) if outsiders else set()
+    group_id_by_game = {id: row.chat_id for id, row in rows.items() if _kind(row) is GameKind.GROUP}
+    mismatched_chat_ids = (
+        each.chat_id for each in claims if group_id_by_game.get(each.game_id) not in (None, each.chat_id)
+    )
+    moved = supergroups_of(tx, mismatched_chat_ids)
 
     def seat(claim: Claim) -> Seat | GameRefused:
         row = rows.get(claim.game_id)
         if row is None:
             return NoSuchGame()
         chat_ids = claim.player_id, moved.get(claim.chat_id, claim.chat_id)
-        is_member = (row.room_id, claim.player_id) in inside or (row.id, claim.player_id) in played
+        is_member = (row.room_id, claim.player_id) in memberships or (row.id, claim.player_id) in played
         if not may_use_game(
             RoomKind(row.kind), row.chat_id, chat_ids=chat_ids, private=True, is_member=is_member
         ):
@@ -112,10 +114,14 @@ def find(tx: Connection, claims: Sequence[Claim]) -> list[Seat | GameRefused]:
 
 
 def _kind(row: AnyRow) -> GameKind:
-    return _KINDS[row.kind] if row.challenge_id is None and row.rematch_of is None else GameKind.CHALLENGE
+    return (
+        _GAME_KIND_BY_ROOM_KIND[row.kind]
+        if row.challenge_id is None and row.rematch_of is None
+        else GameKind.CHALLENGE
+    )
 
 
-_KINDS = {
+_GAME_KIND_BY_ROOM_KIND = {
     RoomKind.PRIVATE: GameKind.SOLO,
     RoomKind.DAILY: GameKind.DAILY,
     RoomKind.LINK: GameKind.ROOM,
@@ -130,6 +136,6 @@ _GAMES = (
     .outerjoin(players, players.c.id == games.c.winner_id)
     .where(in_list(games.c.id, "games"))
 )
-_PLAYED = select(guesses.c.game_id, guesses.c.player_id).where(
+_PLAYED_SEATS = select(guesses.c.game_id, guesses.c.player_id).where(
     pair_in_list_by_index(guesses.c.game_id, guesses.c.player_id, "seats")
 )

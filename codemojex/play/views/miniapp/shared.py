@@ -48,7 +48,7 @@ class SharedGames:
         boards = {id: _board(seat, standings_by_game.get(id, Standings())) for id, seat in by_game.items()}
         groups = [id for id, seat in by_game.items() if seat.kind is GameKind.GROUP]
         latest: dict[int, list[AnyRow]] = {}
-        for row in fetch(tx, _LATEST, {"games": groups}) if groups else ():
+        for row in fetch(tx, _LATEST_GUESSES, {"games": groups}) if groups else ():
             latest.setdefault(row.game_id, []).append(row)
         return cls(
             boards, latest, votes.voters_of(tx, [id for id, seat in by_game.items() if seat.game.open])
@@ -104,8 +104,10 @@ def _board(seat: Seat, standings: Standings) -> dict[int, BoardRow]:
 
 
 _other = guesses.alias("other")
-_last = select(func.max(_other.c.ordinal)).where(_other.c.game_id == guesses.c.game_id).scalar_subquery()
-_LATEST = (
+_last_ordinal = (
+    select(func.max(_other.c.ordinal)).where(_other.c.game_id == guesses.c.game_id).scalar_subquery()
+)
+_LATEST_GUESSES = (
     select(
         guesses.c.game_id, guesses.c.player_id, guesses.c.symbols, players.c.first_name, players.c.last_name
     )
@@ -113,7 +115,7 @@ _LATEST = (
     .join(players, players.c.id == guesses.c.player_id)
     .where(
         in_list(guesses.c.game_id, "games"),
-        guesses.c.ordinal > _last - MAX_FEED,
+        guesses.c.ordinal > _last_ordinal - MAX_FEED,
         is_published(),
         ~guesses.c.late,
     )

@@ -42,14 +42,14 @@ def read(tx: Connection, watched: Sequence[tuple[int | None, int]]) -> list[Vers
         for index, (game_id, player_id) in enumerate(watched)
     ]
     rows = tx.execute(_own_state_query(tx.dialect.name), {"seats": seats}).all()
-    found = tx.execute(_SHARED, {"games": {seat["game_id"] for seat in seats}})
+    found = tx.execute(_SHARED_STATE, {"games": {seat["game_id"] for seat in seats}})
     shared = {row[0]: tuple(row) for row in found}
     return [
         Version(row[0], row[1:], shared.get(seat["game_id"])) for seat, row in zip(seats, rows, strict=True)
     ]
 
 
-def _progress(*conditions: ColumnElement[bool]) -> Any:
+def _progress_counter(*conditions: ColumnElement[bool]) -> Any:
     """Return a counter that increases whenever a guess is admitted or scored."""
     return select(func.count() + func.count(guesses.c.points)).where(*conditions).scalar_subquery()
 
@@ -63,7 +63,7 @@ def _own_state_query(dialect: str) -> Any:
         return (table.c.game_id == seat.game_id) & (table.c.player_id == seat.player_id)
 
     return (
-        select(any_row(players.c.id, players.c.id == seat.player_id), _progress(own(guesses)))
+        select(any_row(players.c.id, players.c.id == seat.player_id), _progress_counter(own(guesses)))
         .add_columns(select(games.c.state).where(games.c.id == seat.game_id).scalar_subquery())
         .add_columns(select(func.count()).where(own(hints)).scalar_subquery())
         .add_columns(select(notes.c.locked + notes.c.crossed_out).where(own(notes)).scalar_subquery())
@@ -72,9 +72,9 @@ def _own_state_query(dialect: str) -> Any:
     )
 
 
-_PRESENT = members.c.room_id == games.c.room_id, members.c.left_at.is_(None)
-_SHARED = (
-    select(games.c.id, _progress(guesses.c.game_id == games.c.id))
+_IS_CURRENT_MEMBER = members.c.room_id == games.c.room_id, members.c.left_at.is_(None)
+_SHARED_STATE = (
+    select(games.c.id, _progress_counter(guesses.c.game_id == games.c.id))
     .add_columns(
         *(
             select(func.count()).where(table.c.game_id == games.c.id).scalar_subquery()
@@ -85,7 +85,7 @@ _SHARED = (
     .add_columns(
         select(func.sum(guesses.c.player_id % 2**31)).where(guesses.c.game_id == games.c.id).scalar_subquery()
     )
-    .add_columns(select(func.sum(members.c.player_id % 2**31)).where(*_PRESENT).scalar_subquery())
+    .add_columns(select(func.sum(members.c.player_id % 2**31)).where(*_IS_CURRENT_MEMBER).scalar_subquery())
     .join(rooms, rooms.c.id == games.c.room_id)
     .where(in_list(games.c.id, "games"), rooms.c.kind.not_in([RoomKind.PRIVATE, RoomKind.DAILY]))
 )
