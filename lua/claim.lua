@@ -2,8 +2,9 @@
 claim: lease the oldest waiting jobs until one shared deadline, each with a new fencing token.
 
 Lanes are served round-robin. A turn is as many jobs as the lane's weight, 1 by default, within the lane's limit. The source
-'turn' claims only the turn of the lane at the head of the ring. With both sources, each supplies half, the first also any
-odd job, and either makes up for the other's shortfall. Lanes supply at most 100 jobs, because they are the slower source.
+'turn' claims only the turn of the lane at the head of the ring. With both sources, each supplies half of the batch,
+rounded up for the first, and either makes up for the other's shortfall. Lanes then supply at most 100 jobs, because
+they are the slower source.
 
 KEYS   1 pending    zset    waiting jobs without a lane, all at score 0
        2 ring       list    groups that can be served
@@ -64,7 +65,7 @@ if settings.paused then
   return {}
 end
 redis.call('ZCARD', active) -- fail on a wrong type before any write
--- A server that is out of memory rejects a script's first write only if that write can allocate.
+-- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
 redis.call('PERSIST', active)
 
 -- include: clock
@@ -89,7 +90,7 @@ local served, misses, deadline = {}, 0, digits(now + lease)
 if source == 'pending' or (mixed and redis.call('LLEN', ring) == 0) then
   misses = claim_pending(base, pending, active, deadline, size, served)
 else
-  -- Included here because a server defines a script's functions on every call, which slows a claim of one job.
+  -- Included only in this branch: the server redefines a script's functions on every call, which slows small claims.
   -- include: claim_lanes
 
   local for_lanes = mixed and math.min(size, 100) or size
@@ -113,7 +114,7 @@ end
 -- lanes, and emq's unless scheduled jobs or signals remain. Errors are ignored, because the claimed jobs must be
 -- reported.
 local has_ungrouped, lanes = redis.pcall('ZCARD', pending), redis.pcall('LLEN', ring)
-if has_ungrouped ~= 0 or lanes ~= 0 or (rates and rates.rested) then -- an idle worker learns when the lane is due
+if has_ungrouped ~= 0 or lanes ~= 0 or (rates and rates.rested) then -- a worker must learn when to retry the lane
   wake(base)
 elseif redis.pcall('EXISTS', base .. 'schedule', base .. 'flow:outbox') == 0 then
   redis.pcall('DEL', base .. 'wake', base .. 'wake:emq')

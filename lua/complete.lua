@@ -79,8 +79,8 @@ local function check(i)
   return false, place, group, job[3], job[4], result
 end
 
--- Write the `completed` markers for deleted rows. Copying the first, with its time to live, takes a third of the time
--- of writing each.
+-- Write the `completed` markers for deleted rows. Copying the first marker, with its time to live, is three times as
+-- fast as writing each one.
 local function write_markers(rows)
   if note_end(rows[1], 'completed', remember) then
     for i = 2, #rows do
@@ -94,17 +94,18 @@ local signal_parent
 -- Signal the parent while the child still exists, so that a step that is refused half-way can be repeated.
 local function notify_parent(id, result)
   if not signal_parent then
-    -- Included here because a server defines a script's functions on every call, and most jobs have no parent.
+    -- Included only in this branch: the server redefines a script's functions on every call, and most jobs have no
+    -- parent.
     -- include: flow
     signal_parent = signal_ancestors
-    -- A server that is out of memory rejects a script's first write only if that write can allocate.
+    -- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
     redis.call('PERSIST', base .. 'job:' .. id)
   end
   signal_parent(base, id, 'done', result or id)
 end
 
--- Remove a completed job from the queue. The row goes first: if a missing permission stops the script, that leaves a
--- member without a row, which is dropped when it is found.
+-- Remove a completed job from the queue. Delete the row first: if a missing permission stops the script, that leaves
+-- only an id without a row, which is dropped later.
 local function finish(id, group, place, has_extra_keys, result)
   local row, dedup = base .. 'job:' .. id, nil
   if has_extra_keys then

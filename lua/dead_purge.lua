@@ -1,7 +1,8 @@
 --[[
-dead_purge: delete the dead letters that died before a given time. Each follows its on_death as a lost child.
+dead_purge: delete the dead letters that died before a given time. Parents are signalled according to on_death.
 
-`dead_at` is the time of death only if the last claim ended the job. A job that EchoMQ dead-lettered is as old as its id.
+`dead_at` is valid only if the job's last claim dead-lettered it. For a job that EchoMQ dead-lettered, the timestamp in
+its id is used instead.
 
 KEYS   1 dead       zset    dead jobs, all at score 0
        2 base       string  emq:{q}:
@@ -45,7 +46,7 @@ end
 
 -- include: clock
 
--- A server that is out of memory rejects a script's first write only if that write can allocate.
+-- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
 redis.call('PERSIST', dead)
 
 local from = after == '' and '-' or '(' .. after

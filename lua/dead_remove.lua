@@ -1,5 +1,6 @@
 --[[
-dead_remove: delete a dead letter. It follows its on_death as a lost child.
+dead_remove: delete a dead letter. If it has a parent, the parent is signalled as for a lost child, according to
+on_death.
 
 KEYS   1 dead       zset    dead jobs, all at score 0
        2 row        hash    the job
@@ -44,7 +45,7 @@ end
 
 -- include: clock
 
--- A server that is out of memory rejects a script's first write only if that write can allocate.
+-- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
 redis.call('PERSIST', dead)
 signal_ancestors(base, id, 'lost', 'it was deleted from the dead letters', now)
 discard(base, id)

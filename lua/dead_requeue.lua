@@ -1,5 +1,6 @@
 --[[
-dead_requeue: return a dead job to its lane or to pending, with all its attempts. Its history is kept.
+dead_requeue: return a dead job to its lane or to pending, with its full number of attempts restored. Its history is
+kept.
 
 A parent with unfinished children waits for them again, so the dead ones must be requeued too.
 
@@ -48,7 +49,7 @@ local waiting_set = group and base .. 'g:' .. group .. ':pending' or base .. 'pe
 local was_empty = redis.call('ZCARD', waiting_set) == 0 -- fail on a wrong type before any write
 local in_flight = group and in_flight_of(base, group)
 
--- A server that is out of memory rejects a script's first write only if that write can allocate.
+-- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
 redis.call('PERSIST', dead)
 if (children_left(base, id) or 0) > 0 then
   redis.call('ZADD', base .. 'parents', 0, id)
@@ -58,7 +59,8 @@ if (children_left(base, id) or 0) > 0 then
   redis.call('ZREM', dead, id)
   return 1
 end
--- Update the ring first and leave the old set last. If a missing permission stops the script, every job is then still
+-- Update the ring first, and remove a job from its old set last. If a missing permission stops the script, every job is
+-- then still
 -- in a set, and no lane with jobs is missing from the ring.
 if group then
   ring_add_for_job(base, group, in_flight, was_empty)

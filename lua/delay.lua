@@ -1,5 +1,5 @@
 --[[
-delay: return a claimed job to the schedule. Its token is spent, and the attempt does not count.
+delay: return a claimed job to the schedule. Its token becomes invalid, and the attempt does not count.
 
 KEYS   1 active     zset    job id -> lease deadline, server ms
        2 schedule   zset    job id -> due time, server ms
@@ -52,7 +52,7 @@ redis.call('ZCARD', schedule) -- fail on a wrong type before any write
 
 -- include: clock
 
--- A server that is out of memory rejects a script's first write only if that write can allocate.
+-- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
 redis.call('PERSIST', row)
 block_lane(base, group, id)
 local new_uncounted = digits((whole(uncounted) or 0) + 1)

@@ -45,8 +45,9 @@ end
 
 local was_empty = false
 
--- Add all ids to `pending` with one command. Returns whether each was new there, so that only its row is left to write.
--- Otherwise `admit` decides for each job. Either way rows come last, and a member without a row is never served.
+-- Add all ids to `pending` with one command. Return true if none was there already, so that only the rows remain to be
+-- written. Otherwise `admit` checks each job. In both cases the rows are written last, and an id without a row is never
+-- served.
 local function add_all()
   local members = {}
   for i = 1, count do

@@ -43,7 +43,7 @@ end
 
 -- include: clock
 
--- A server that is out of memory rejects a script's first write only if that write can allocate.
+-- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
 refused = error_of(redis.pcall('PERSIST', active))
   or error_of(redis.pcall('ZADD', active, digits(now + lease), id))
 if refused then

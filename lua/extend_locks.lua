@@ -15,7 +15,7 @@ REPLY  {id ...}           the ids not extended, in input order, repeated where t
 ]]
 local active, base = KEYS[1], KEYS[2]
 local lease = ARGV[1]
-local SLICE = 1000 -- pairs in one variadic command; unpack ends near 8,000 values
+local SLICE = 1000 -- pairs per variadic command; unpack is limited to about 8,000 values
 
 -- include: number
 -- include: error_of
@@ -59,7 +59,7 @@ for from = 2, #ARGV, 2 * SLICE do
     end
   end
 end
--- A server that is out of memory rejects a script's first write only if that write can allocate.
+-- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
 local refused = size > 0 and error_of(try_call('PERSIST', active))
 for from = 1, size, 2 * SLICE do
   refused = refused or error_of(try_call('ZADD', active, unpack(live, from, math.min(from + 2 * SLICE - 1, size))))

@@ -1,5 +1,5 @@
 --[[
-flow_cancel: continue the cancellation of flows, with children in this queue or with descendants that an earlier call left.
+flow_cancel: continue cancelling flows: cancel children in this queue, or descendants that an earlier call deferred.
 
 KEYS   1 pending    zset    waiting jobs without a lane, all at score 0
        2 base       string  emq:{q}:
@@ -42,10 +42,10 @@ local pending, base = KEYS[1], KEYS[2]
 -- include: withdraw
 -- include: cancel
 
--- A server that is out of memory rejects a script's first write only if that write can allocate.
+-- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
 redis.call('PERSIST', pending)
 
--- Whether the id of a cancelled job belongs to a new job by now.
+-- Return whether a new job has reused the id of a cancelled job.
 local function is_reused(id)
   local job = redis.call('HMGET', base .. 'job:' .. id, 'state', 'abandoned')
   return job[1] and job[1] ~= 'cancelled' and not job[2]

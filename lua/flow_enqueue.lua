@@ -106,7 +106,7 @@ local function add_parent(job)
   redis.call('HSET', base .. 'job:' .. id, 'spent', '0')
 end
 
--- A child in another queue is listed by flow_link.
+-- A child in another queue is recorded under its parent by flow_link instead.
 local function link(job)
   local id = job.parent
   if id ~= '' and job.queue == '' then

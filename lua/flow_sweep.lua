@@ -70,7 +70,7 @@ local function check_children(id)
       if apply then
         local policy, text = signal_for(outcome, on_death, detail)
         signal_ancestors(base, id, 'died', apply_signal(base, id, child, policy, text, now), now)
-        if token then -- once for each death, so that the parent can be requeued before the child
+        if token then -- signal each death only once, so that the parent can be requeued before the child
           mark_signalled(child, token)
         end
       end
@@ -80,7 +80,7 @@ local function check_children(id)
   end
 end
 
--- Unlist a parent that another client released, failed or deleted.
+-- Remove from `parents` a job that another client released, failed or deleted.
 local function unlist(id, state)
   if not state then
     discard(base, id)
@@ -94,7 +94,7 @@ local signals_pending = redis.call('EXISTS', base .. 'flow:outbox') == 1
 for _, id in ipairs(page) do
   local state = is_branded(id) and redis.call('HGET', base .. 'job:' .. id, 'state')
   if state ~= 'awaiting_children' then
-    -- The score is gone if the parent has just died with a child of this page.
+    -- The parent is no longer in `parents` if a child handled earlier in this call has just failed it.
     problems = problems + (redis.call('ZSCORE', parents, id) and 1 or 0)
     if apply and redis.call('ZREM', parents, id) == 1 and is_branded(id) then
       unlist(id, state)

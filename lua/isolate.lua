@@ -1,5 +1,5 @@
 --[[
-isolate: record that a claimed job is about to run alone. If its lease then expires, the job itself is to blame.
+isolate: record that a claimed job is about to run alone. If its lease then expires, the job itself is the cause.
 
 KEYS   1 active   zset    job id -> lease deadline, server ms
        2 row      hash    the job
@@ -24,7 +24,7 @@ end
 if not redis.call('ZSCORE', active, id) then
   return redis.error_reply('EMQIDLE the job is not in flight')
 end
--- A server that is out of memory rejects a script's first write only if that write can allocate.
+-- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
 redis.call('PERSIST', row)
 redis.call('HSET', row, 'isolated', token)
 return 1

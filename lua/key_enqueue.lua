@@ -1,8 +1,9 @@
 --[[
-key_enqueue: add a job with a natural key, which one job holds at a time.
+key_enqueue: add a job with a natural key, which only one job can hold at a time.
 
-If the key is taken, either the first job wins or, with debouncing, the last. Then a waiting holder gets the new payload and
-a new due time. If the holder is running, the new job takes the key and does not start until the holder has ended.
+If the key is taken, the first job wins, unless the call debounces. With debouncing, a waiting holder gets the new
+payload and a new due time. If the holder is running, the new job takes the key and does not start until the holder has
+ended.
 
 KEYS   1 row       hash    the job
        2 pending   zset    waiting jobs, all at score 0
@@ -64,7 +65,8 @@ local function holder_state_of(id)
   return (job[2] == 'pending' or job[2] == 'scheduled') and job[3] == (job[4] or '0') and 'waiting' or 'running'
 end
 
--- Without a quiet period, a job that waits for its predecessor is already due. The step that ends the predecessor reads this.
+-- Without a quiet period, a job that waits for its predecessor is already due. Record that for the script that ends the
+-- predecessor.
 local function mark_due(row)
   if quiet == 0 and redis.call('HEXISTS', row, 'after') == 1 then
     redis.call('HSET', row, 'due', digits(now))

@@ -44,7 +44,7 @@ local function enqueue(i)
   end
   seen[row] = true
 
-  -- Write the row last. If a missing permission stops the script, a resent job is then not taken for a duplicate.
+  -- Write the row last. If a missing permission stops the script, a resent job is then not mistaken for a duplicate.
   join_lane(base, group, id)
   redis.call('HSET', row, 'state', 'pending', 'attempts', '0', 'payload', payload, 'group', group)
   return 1

@@ -34,11 +34,12 @@ end
 
 redis.call('ZCARD', lane) -- fail on a wrong type before any write
 local expired = redis.call('ZRANGEBYSCORE', active, '-inf', digits(now), 'LIMIT', digits(skip), digits(limit))
--- A server that is out of memory rejects a script's first write only if that write can allocate.
+-- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
 if #expired > 0 then
   redis.call('PERSIST', active)
 end
--- Update the ring first and leave the old set last. If a missing permission stops the script, every job is then still
+-- Update the ring first, and remove a job from its old set last. If a missing permission stops the script, every job is
+-- then still
 -- in a set, and no lane with jobs is missing from the ring.
 local moved = 0
 for i = 1, #expired do

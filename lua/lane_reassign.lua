@@ -46,9 +46,10 @@ local in_flight = in_flight_of(base, group)
 
 local is_waiting = redis.call('ZSCORE', base .. 'pending', id)
   or (source and redis.call('ZSCORE', base .. 'g:' .. source .. ':pending', id))
--- A server that is out of memory rejects a script's first write only if that write can allocate.
+-- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
 redis.call('PERSIST', row)
--- Update the ring first and leave the old set last. If a missing permission stops the script, every job is then still
+-- Update the ring first, and remove a job from its old set last. If a missing permission stops the script, every job is
+-- then still
 -- in a set, and no lane with jobs is missing from the ring.
 if is_waiting then
   ring_add_for_job(base, group, in_flight, was_empty)

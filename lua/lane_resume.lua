@@ -22,7 +22,7 @@ local group = ARGV[1]
 local can_serve = redis.call('ZCARD', lane) > 0
   and in_flight_of(base, group) < limit_of(base, group)
   and not redis.call('LPOS', base .. 'ring', group)
--- A server that is out of memory rejects a script's first write only if that write can allocate.
+-- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
 redis.call('PERSIST', paused)
 -- Update the ring first, so that a missing permission cannot leave a lane that is never served.
 if can_serve then

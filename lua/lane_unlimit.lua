@@ -24,7 +24,7 @@ local group = ARGV[1]
 
 redis.call('ZCARD', lane) -- fail on a wrong type before any write
 redis.call('HLEN', glimit) -- likewise
--- A server that is out of memory rejects a script's first write only if that write can allocate.
+-- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
 redis.call('PERSIST', glimit)
 -- Update the ring first, so that a missing permission cannot leave a lane that is never served.
 ring_add_if_missing(base, group, -1)

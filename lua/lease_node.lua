@@ -25,7 +25,7 @@ for at = 3, #ARGV do
   local node = base .. 'node:' .. number
   local holder = redis.call('GET', node)
   if not holder or holder == owner then
-    -- A server that is out of memory rejects a script's first write only if that write can allocate.
+    -- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
     redis.call('PERSIST', node)
     redis.call('SET', node, owner, 'PX', digits(ttl))
     return at - 2

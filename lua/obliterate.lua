@@ -1,8 +1,8 @@
 --[[
-obliterate: one step of deleting everything a paused queue has.
+obliterate: run one step of deleting all of a paused queue's keys.
 
-The sets go first, so that no job can move, then every key that the scan finds, and the pause last. The outboxes stay
-for the host to deliver, with a signal for each deleted child whose parent is in another queue.
+The sets are deleted first, so that no job can move, then every key that the scan finds, and the pause flag last. The
+outboxes are kept for the client to deliver. They get a signal for each deleted child whose parent is in another queue.
 
 KEYS   1 meta       hash    `paused`
        2 active     zset    jobs in flight

@@ -7,7 +7,7 @@ REPLY  1                  paused
 ]]
 local meta, base = KEYS[1], KEYS[2]
 
--- A server that is out of memory rejects a script's first write only if that write can allocate.
+-- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
 redis.call('PERSIST', meta)
 redis.call('HSET', meta, 'paused', '1')
 return 1

@@ -34,7 +34,7 @@ local limit = ARGV[1]
 -- include: unfinished
 -- include: unblock
 
--- The step that ends a predecessor releases its successor at once. This interval covers clients that do not.
+-- The script that ends a job releases its debounced successor at once. This recheck covers clients that do not.
 local RECHECK_MS = 5000
 
 limit = positive(limit)
@@ -44,11 +44,12 @@ end
 -- include: clock
 
 local due = redis.call('ZRANGEBYSCORE', schedule, '-inf', digits(now), 'LIMIT', 0, digits(limit))
--- A server that is out of memory rejects a script's first write only if that write can allocate.
+-- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
 if #due > 0 then
   redis.call('PERSIST', schedule)
 end
--- Update the ring first and leave the old set last. If a missing permission stops the script, every job is then still
+-- Update the ring first, and remove a job from its old set last. If a missing permission stops the script, every job is
+-- then still
 -- in a set, and no lane with jobs is missing from the ring.
 local moved, dropped, has_ungrouped, failure = 0, 0, false, nil
 for i = 1, #due do

@@ -1,5 +1,5 @@
 --[[
-rate: limit the claims from a queue or a lane in any period. Earlier claims do not count.
+rate: limit how many jobs can be claimed from a queue or a lane per period. Claims before this call do not count.
 
 KEYS   1 meta     hash    the queue's `rate`, and `lane_rates` if any lane has a rate limit
        2 grate    hash    group -> rate limit
@@ -32,7 +32,7 @@ jobs, period = whole(jobs), positive(period)
 if not jobs or not period or period > 86400000 then
   return redis.error_reply('EMQARG jobs must be a whole number, and the period from 1 ms to one day')
 end
--- A server that is out of memory rejects a script's first write only if that write can allocate.
+-- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
 redis.call('PERSIST', meta)
 local rate = jobs > 0 and digits(jobs) .. ' ' .. digits(period)
 if group == '' then

@@ -1,7 +1,8 @@
 --[[
 release: return claimed jobs to the set they were claimed from, without counting the attempt.
 
-Waiting jobs are ordered by id, so each job takes its original place. Its token is spent, and the next claim gets a larger
+Waiting jobs are ordered by id, so each job takes its original place. Its token becomes invalid, and the next claim gets
+a larger
 one. A job that has been reaped is already waiting; only its attempt is uncounted. An error on one job does not affect
 the others.
 
@@ -58,7 +59,7 @@ local function check(id, token)
   return false, place, { group = group, uncounted = whole(job[4]) or 0, permit = job[5], lane_permit = job[6] }
 end
 
--- Take one job off the rate limit bucket that counted this claim. Return whether that bucket still exists.
+-- Decrement the rate limit bucket that counted this claim. Return whether that bucket still exists.
 local function refund(key, permit, token)
   local bucket = string.match(permit or '', '^' .. token .. ' (%d+)$')
   if not bucket then
@@ -95,7 +96,7 @@ local function release(i)
   local row, group = base .. 'job:' .. id, job.group
   local waiting_set = group and base .. 'g:' .. group .. ':pending' or pending
   local waiting = redis.call('ZCARD', waiting_set) -- fail on a wrong type before any write
-  -- A server that is out of memory rejects a script's first write only if that write can allocate.
+  -- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
   redis.call('PERSIST', row)
   if place == 'active' then
     if group then

@@ -1,8 +1,8 @@
 --[[
 remove: remove or cancel a job, wherever it is.
 
-The parent of a removed job continues without it, and its children run on their own. A cancelled job follows its on_death,
-and its descendants are cancelled too.
+The parent of a removed job continues without it, and its children run on their own. The parent of a cancelled job is
+signalled according to the job's on_death, and the job's descendants are cancelled too.
 
 KEYS   1 row        hash    the job
        2 base       string  emq:{q}:
@@ -64,7 +64,7 @@ end
 -- include: clock
 
 if not cancelling or job.state ~= 'cancelled' then
-  -- A server that is out of memory rejects a script's first write only if that write can allocate.
+  -- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
   redis.call('PERSIST', base .. 'active')
   signal_ancestors(base, id, cancelling and 'lost' or 'removed', 'it was cancelled', now)
   withdraw(base, id, job, remember)

@@ -53,7 +53,7 @@ local function destination(id, state, group)
   if state ~= 'awaiting_children' then
     return state == 'dead' and 'dead' or 'pending'
   end
-  -- The counter decides, because EchoMQ does not add its parents to `parents`.
+  -- Use the dependency counter, because EchoMQ does not add its parents to `parents`.
   local children = tonumber(redis.call('GET', base .. 'job:' .. id .. ':dependencies') or '')
   if not children then
     return 'dead' -- its children may not have finished, so an operator must decide

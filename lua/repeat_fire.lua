@@ -61,7 +61,8 @@ if exclusive and is_unfinished(base, record[4]) then
   redis.call('ZADD', times, digits(following), name)
   return 2
 end
--- This changes nothing. It refuses a caller who may not advance the time, and who would otherwise add a job on every call.
+-- This write is a no-op that checks permissions. A caller that cannot update the due time would otherwise add a job on
+-- every call.
 redis.call('ZADD', times, time, name)
 if exclusive then
   redis.call('HSET', base .. 'repeat:' .. name, 'last', new)

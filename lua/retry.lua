@@ -79,7 +79,7 @@ redis.call('ZCARD', exhausted and dead or schedule) -- fail on a wrong type befo
 
 -- include: clock
 
--- A server that is out of memory rejects a script's first write only if that write can allocate.
+-- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
 redis.call('PERSIST', row)
 if exhausted and parent then
   -- include: flow
@@ -90,7 +90,7 @@ local history = append_history(job[5], line)
 redis.call('HSET', row, 'last_error', reason, 'history', history, 'spent', token, 'traceback', trace)
 if exhausted then
   redis.call('HSET', row, 'state', 'dead', 'dead_at', digits(now))
-  redis.pcall('HDEL', row, 'excused') -- here too, because emq 0.2.0 keeps it when it requeues the job
+  redis.pcall('HDEL', row, 'excused') -- emq 0.2.0 does not clear this field when it requeues a job
   redis.call('ZADD', dead, 0, id)
 else
   block_lane(base, group, id)

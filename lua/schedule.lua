@@ -37,7 +37,7 @@ redis.call('ZCARD', schedule) -- fail on a wrong type before any write
 
 -- include: clock
 
--- Write the row last. If a missing permission stops the script, a resent job is then not taken for a duplicate.
+-- Write the row last. If a missing permission stops the script, a resent job is then not mistaken for a duplicate.
 redis.call('ZADD', schedule, digits(mode == 'in' and now + ms or ms), id)
 local fields = { 'state', 'scheduled', 'attempts', '0', 'payload', payload }
 if group ~= '' then

@@ -87,7 +87,7 @@ enum { HANDLES_ASYNC_LOADING = 1 << 2, HANDLES_SLOT_MIGRATION = 1 << 5 };
     F(int, ReplyWithArray, (Ctx *, long length))                                        \
     F(int, ReplyWithString, (Ctx *, String *))
 
-/* Only newer servers have these. On others, the pointers are null. */
+/* Only newer servers have these functions. On older servers, the pointers are null. */
 #define NEWER_API(F)                                                                    \
     F(long long, CachedMicroseconds, (void))                                            \
     F(Command *, GetCommand, (Ctx *, const char *name))                                 \
@@ -207,7 +207,7 @@ typedef struct {
     Ctx *ctx;
     Text base;
     String *active;
-    long long deadline; /* of all leases, in server ms; 0 if the lease argument is malformed */
+    long long deadline; /* the new deadline of every lease, in server ms; 0 if the lease argument is malformed */
     Job *jobs;
     long count;
 } Batch;
@@ -218,7 +218,7 @@ static int refuse(Ctx *ctx, const char *message) {
     return 0;
 }
 
-/* Return the calling user, whose permissions apply to each row, or null, in which case the command is refused. The
+/* Return the calling user, whose permissions apply to each row. If this returns null, the command is refused. The
  * lookup is by client id, because before Valkey 8.1 the API for the current user's name may dereference a null user. */
 static User *find_caller(Ctx *ctx) {
     unsigned long long client = GetClientId(ctx);
@@ -389,7 +389,7 @@ static int extend_one(Ctx *ctx, String **argv, int argc) {
 }
 
 static int extend_many(Ctx *ctx, String **argv, int argc) {
-    /* The name, 2, two keys, the lease, then whole pairs: an odd count. An id without its token is refused. */
+    /* argc must be odd: the command name, the key count, two keys and the lease, followed by (id, token) pairs. */
     if (argc < 5 || argc % 2 == 0) return refuse(ctx, "ERR EMQ.EXTENDS wrong number of arguments");
     Batch batch = {ctx, text_of(argv[3]), argv[2], deadline_of(text_of(argv[4])), 0, (argc - 5) / 2};
     if (!text_equal(text_of(argv[1]), text("2")) || !is_concat(text_of(argv[2]), batch.base, text("active")))
@@ -415,9 +415,9 @@ static int extend_many(Ctx *ctx, String **argv, int argc) {
 
 /* ---- Loading ------------------------------------------------------------------------------------------------ */
 
-/* The flags include "deny-script", because scripts have Lua equivalents. They omit "deny-oom", so that a full server
- * still extends leases, as the scripts do. The keys are always arguments 2 and 3, so clients can route the command
- * directly. */
+/* Register a command. The flags include "deny-script", because a script can run the Lua version of the command instead.
+ * They omit "deny-oom", so that a full server still extends leases, as the scripts do. The keys are always arguments 2
+ * and 3, so clients can route the command directly. */
 static int add_command(Ctx *ctx, const char *name, Handler *handler, const char *flags) {
     if (CreateCommand(ctx, name, handler, flags, 2, 3, 1) != OK) return ERR;
     if (GetCommand && SetCommandACLCategories) return SetCommandACLCategories(GetCommand(ctx, name), "write");

@@ -10,12 +10,12 @@ import typer
 MAX_INTEGER = 2**63 - 1
 """The largest integer that the databases accept."""
 
-# Telegram's ids have at most 52 significant bits; those of forgotten players are negative.
+# Telegram's ids have at most 52 significant bits; the ids of forgotten players are negative.
 MAX_PLAYER_ID = 2**61
 
 
 def integer_between(lowest: int, highest: int) -> Callable[[int | list[int] | None], object]:
-    """Return a callback that checks a range. Unlike Typer's own, it keeps 19-digit bounds out of the help."""
+    """Return a callback that checks a range. Typer's range check would print 19-digit bounds in the help."""
 
     def check(value: int | list[int] | None) -> object:
         for number in [value] if isinstance(value, int) else value or ():
@@ -27,7 +27,7 @@ def integer_between(lowest: int, highest: int) -> Callable[[int | list[int] | No
 
 
 def telegram_id(value: str) -> int:
-    """Parse a player's ID, and explain how to find it when given a name."""
+    """Parse a player's numeric ID. If the value is a name, the error explains how to look up the ID."""
     try:
         return int(value)
     except ValueError:

@@ -17,7 +17,7 @@ from codemojex.config.errors import CommandError
 
 MAX_LENGTH = 4_000
 
-# Words that an operator may type in the belief that they are subcommands, by the command that was probably meant.
+# Maps a command to the words that an operator might mistake for a subcommand when they mean that command.
 _MISTAKEN_WORDS = {
     "broadcast --stop": "stop cancel abort end halt kill quit pause off clear delete remove drop undo стоп отмена",
     "broadcast": "status state progress list ls show info stats last history log check json статус",

@@ -50,7 +50,7 @@ def load_settings(**overrides: object) -> Settings:
 
 
 def load_admin_settings() -> Settings:
-    """Call `load_settings` for a command that uses the database, and warn if that is the default one."""
+    """Call `load_settings` for a command that uses the database, and warn if no database is configured."""
     settings = load_settings()
     _warn_about_default_database(settings)
     return settings
@@ -70,7 +70,7 @@ def warn_once(message: str) -> None:
 
 
 def _warn_about_default_database(settings: Settings) -> None:
-    """Warn if nothing chose the database, as when cron runs a command in the wrong folder."""
+    """Warn if no setting selects the database, for example because cron ran the command in the wrong folder."""
     chosen = settings.database_url or "codemojex_home" in settings.model_fields_set
     if not chosen and settings_file() is None:
         warn_once(

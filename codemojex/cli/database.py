@@ -94,7 +94,7 @@ def db_check(as_json: Json = False) -> None:
     _report(settings, as_json, [message], {"ok": True, "revision": found})
 
 
-# The parser's own error for a second URL would print it, password included.
+# Accept extra arguments: Typer's error for a second URL would print that URL, including its password.
 @db.command("copy", context_settings={"allow_extra_args": True})
 def db_copy(
     context: typer.Context,
@@ -244,7 +244,7 @@ def _progress_bar() -> Iterator[Progress]:
         progress.BarColumn(),
         progress.TaskProgressColumn(),
         "{task.completed:,} rows",
-        "{task.elapsed:.0f} s",  # rich's own clock would stop at the last row, before the audit
+        "{task.elapsed:.0f} s",  # rich's elapsed time would stop at the last row, before the audit
     )
     with progress.Progress(*columns, console=console, transient=True, disable=not console.is_terminal) as bar:
         task = bar.add_task("Preparing", total=None)

@@ -62,7 +62,7 @@ def run(app: typer.Typer) -> None:
         raise SystemExit(code)
 
 
-# Cached because it inspects every signature, which adds up if a process runs many command lines.
+# Cached because it inspects every signature, which is slow if one process runs many commands.
 _command = cache(get_command)
 
 
@@ -98,7 +98,10 @@ def _error_message(error: Exception) -> str | None:
 
 
 def _url_location(message: str) -> str:
-    """Name the line of the server URL that ``message`` is about. These URLs are validated only on first use."""
+    """Return a suffix that says where the settings file sets the URL that ``message`` is about, or "".
+
+    DATABASE_URL and REDIS_URL are validated on first use, so their errors do not include a location.
+    """
     for name in ("DATABASE_URL", "REDIS_URL"):
         with contextlib.suppress(EnvFileError, OSError):
             if (
@@ -151,7 +154,7 @@ _SECTION_OF = {name: section for section, names in _SECTIONS.items() for name in
 
 
 class _SectionedGroup(TyperGroup):
-    """Lists the commands as `_SECTIONS` arranges them, followed by any others."""
+    """A command group that lists its commands in the order of `_SECTIONS`, followed by any others."""
 
     def list_commands(self, ctx: Any) -> list[str]:
         """Return the command names in display order."""
@@ -198,7 +201,7 @@ def main() -> None:
     # The data folder holds the secrets of open games, so other users must not read it.
     os.umask(0o077)
     runtime.skip_final_collection()
-    with runtime.reduced_gc():  # most of what a command loads lives until it exits
+    with runtime.reduced_gc():  # most objects that a command creates live until it exits
         run(app)
 
 

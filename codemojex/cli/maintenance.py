@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 class MaintenanceState(StrEnum):
-    """The argument of the command."""
+    """The state that `codemojex maintenance` switches to."""
 
     ON = "on"
     OFF = "off"

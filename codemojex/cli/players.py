@@ -163,7 +163,7 @@ def forget(player: PlayerId, yes: Yes = False, as_json: Json = False) -> None:
         return True
 
     if not yes:
-        read_admin_settings()  # any warning about the database must precede the question
+        read_admin_settings()  # any warning about the database must precede the confirmation prompt
         typer.confirm(f"Permanently delete all data of player {player}?", abort=True, err=as_json)
     if not transact(record_request):
         raise CommandError(f"There is no player {player}.")

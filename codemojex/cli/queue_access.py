@@ -1,4 +1,4 @@
-"""Keep commands that change jobs away from the queues of other deployments."""
+"""Prevent commands from modifying jobs in the queues of other deployments."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from collections.abc import Collection, Sequence
 from codemojex.config.settings import Settings, is_queue_name
 from codemojex.process.connections import check_queues, claimant_of
 
-# Any other subcommand of `emq`, including a future one, counts as changing the queues that it names.
+# Any other subcommand of `emq`, including a future one, is assumed to modify the queues in its arguments.
 _READ_ONLY_COMMANDS = {
     "queues", "stats", "watch", "peek", "browse", "job", "dead", "lanes", "repeats", "server", "native",
 }  # fmt: skip
@@ -17,10 +17,10 @@ async def require_own_queues(settings: Settings, names: Collection[str] | None =
     """Check that ``names``, by default the configured queues, belong to no other deployment.
 
     Without a token or a database there is no deployment to compare with, and every queue is allowed, as with `emq`.
-    An unavailable server is left for the command to report.
+    If the server is unavailable, this check passes and the command reports the error.
 
     Raises:
-        ForeignQueue: one of them does.
+        ForeignQueue: a queue belongs to another deployment.
     """
     claimant = await claimant_of(settings)
     if claimant.bot_id is not None or claimant.has_database:
@@ -28,7 +28,7 @@ async def require_own_queues(settings: Settings, names: Collection[str] | None =
 
 
 def queues_changed_by(words: Sequence[str]) -> list[str]:
-    """Return the words of an `emq` command line that may name a queue that it changes on the configured server."""
+    """Return the names of the queues that an `emq` command line might modify on the configured server."""
     subcommand, *arguments = words
     if subcommand in _READ_ONLY_COMMANDS or any(word.partition("=")[0] == "--url" for word in arguments):
         return []

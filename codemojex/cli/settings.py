@@ -63,7 +63,7 @@ def _redact(name: str, value: object) -> object:
 
 
 def env_template() -> str:
-    """Return the text of `.env.example`; a wheel carries it inside this package."""
+    """Return the text of `.env.example`. In a wheel, the file is installed inside this package."""
     installed = Path(__file__).with_name("env.example")
     return (installed if installed.exists() else Path(__file__).parents[2] / ".env.example").read_text(
         "utf-8"

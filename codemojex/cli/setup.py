@@ -103,7 +103,7 @@ def _open_file() -> EnvFile:
     if not path.parent.is_dir():
         raise BadSettings(f"Cannot write the settings file {path}: its folder does not exist.")
     file = (path.exists() and current_file()) or EnvFile(path, _FILE_HEADER)
-    file.check(NAMES)  # including overridden lines: rewriting around a stray quote could lose settings
+    file.check(NAMES)  # also overridden lines: a stray quote could make the rewrite lose settings
     return file
 
 
@@ -156,7 +156,7 @@ def _verify(settings: Settings, token: str) -> tuple[str, str]:
 
 
 async def _separate_home(settings: Settings) -> Path | None:
-    """Return a new data folder for the bot if its database would otherwise be in another bot's default folder."""
+    """Create and return a separate data folder if another bot already uses the default one. Otherwise return None."""
     from codemojex.process import data_folder
     from codemojex.process.connections import claimant_of
 
@@ -173,7 +173,7 @@ async def _separate_home(settings: Settings) -> Path | None:
 
 
 def _prepare_database(saved: Mapping[str, str], progress: Callable[[str], None]) -> str | None:
-    """Create or upgrade the schema. Return the redacted URL of a database whose data is being left behind."""
+    """Create or upgrade the schema. Return the previous database's redacted URL if its data was not copied."""
     from codemojex.store import revision
     from codemojex.telemetry.logs import start_logs
 
@@ -207,12 +207,12 @@ async def _previous_database(settings: Settings, saved: Mapping[str, str]) -> st
         except MalformedDatabaseUrl:
             continue
         except StoreError:
-            return url  # unavailable does not mean empty
+            return url  # an unavailable database may still have players
     return None
 
 
 def _enable_retention(progress: Callable[[str], None]) -> None:
-    """Write a retention period for each setting that the operator has not named, not even with an empty value."""
+    """Write a retention period for each retention setting that is absent. An empty value counts as present."""
     file = _open_file()
     sources = find_sources(_RETENTION, file)
     if new := {name: days for name, days in _RETENTION.items() if sources[name].kind == "default"}:

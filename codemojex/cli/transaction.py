@@ -19,7 +19,7 @@ T = TypeVar("T")
 
 
 def transact(work: Callable[[Connection, datetime], T], *, long: bool = False) -> T:
-    """Call ``work`` with a transaction and the database's time. ``long`` extends the statement timeout."""
+    """Call ``work`` with a transaction and the database's current time. ``long`` extends the statement timeout."""
     return _with_store(lambda store, now: store.transact(lambda tx: work(tx, now), long=long))
 
 

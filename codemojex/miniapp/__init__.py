@@ -1,1 +1,1 @@
-"""The Mini App: its page, and the HTTP API through which the page plays. See docs/contributing/miniapp-api.md."""
+"""The Mini App: its web page and the HTTP API that the page calls. See docs/contributing/miniapp-api.md."""

@@ -26,9 +26,9 @@ CLOCK_SKEW = timedelta(minutes=10)
 """How far ``auth_date`` may lie in the future."""
 
 MAX_BYTES = 8 * 1024
-"""The ``Authorization`` header. Real ones are shorter than 4 KiB."""
+"""The maximum size of the ``Authorization`` header. Real headers are shorter than 4 KiB."""
 
-_MAX_REMEMBERED = 10_000  # launches; verifying each request again took a twelfth of the bot's CPU time
+_MAX_REMEMBERED = 10_000  # without the cache, verification took a twelfth of the bot's CPU time
 _MAX_ID = 2**53 - 1  # Telegram's ids have at most 52 bits
 _UNIX_TIME = re.compile("[0-9]{1,11}")
 _UNSTORABLE = re.compile("[\0\ud800-\udfff]")
@@ -39,7 +39,7 @@ class Launch:
     """The verified facts about one launch of the app.
 
     Attributes:
-        start_param: from the link that opened the app; empty if there was none. Anyone can write such a link.
+        start_param: the parameter of the link that opened the app, or empty. It is untrusted: anyone can write a link.
         reachable: the user allows the bot to message them.
         expires_at: when requests with this launch data stop being accepted.
     """
@@ -55,7 +55,7 @@ class Authenticator:
 
     Args:
         clock: the game's clock.
-        confirm_time: receives each verified ``auth_date``, which may confirm that the system clock's jump was real.
+        confirm_time: receives each verified ``auth_date``, as evidence that a jump in the system clock was correct.
     """
 
     def __init__(
@@ -67,10 +67,10 @@ class Authenticator:
         self._key = secret_key(token)
         self._clock = clock
         self._confirm_time = confirm_time
-        self._launches: dict[bytes, Launch] = {}  # by the digest of their initData
+        self._launches: dict[bytes, Launch] = {}  # keyed by the digest of the initData
 
     def authenticate(self, header: str | None) -> Launch:
-        """Return the launch that an ``Authorization`` header proves.
+        """Verify an ``Authorization`` header and return its launch data.
 
         Raises:
             ApiError: ``auth_missing``, ``auth_invalid``, ``auth_expired`` or ``headers_too_large``.
@@ -86,7 +86,7 @@ class Authenticator:
         return launch
 
     def _launch(self, raw: str) -> Launch:
-        """Verify launch data, except for its expiry. A client sends the same data with every request."""
+        """Verify launch data, except for its expiry. The result is cached, because every request repeats the data."""
         digest = hashlib.sha256(raw.encode(errors="surrogatepass")).digest()
         if digest not in self._launches:
             fields = verified_fields(raw, self._key)
@@ -120,7 +120,7 @@ def _date(text: str) -> datetime:
 
 
 def _object(text: str) -> dict[str, Any]:
-    """Return a JSON object, or an empty one if ``text`` is anything else."""
+    """Parse ``text`` as a JSON object. Return an empty dict if it is not one."""
     with contextlib.suppress(ValueError, RecursionError):
         if isinstance(value := json.loads(text), dict):
             return value
@@ -128,5 +128,5 @@ def _object(text: str) -> dict[str, Any]:
 
 
 def _text(value: object) -> str | None:
-    """Return an optional field as text that the database can store. Telegram sends an unset one as empty."""
+    """Return an optional field as text that the database can store. Telegram sends an unset field as ""."""
     return _UNSTORABLE.sub("\ufffd", value) if isinstance(value, str) and value else None

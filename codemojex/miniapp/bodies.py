@@ -29,7 +29,7 @@ async def read_json(request: web.BaseRequest, budget: Budget) -> bytes:
 
     Raises:
         Refusal: the body is too large, too slow or incomplete.
-        ApiError: it is not declared as JSON.
+        ApiError: the body is compressed, or its Content-Type is not JSON.
     """
     body = await read_body(request, budget)
     if body and (media_type(request) != "application/json" or "Content-Encoding" in request.headers):
@@ -41,7 +41,7 @@ def parse_body(body: bytes, model: type[_B]) -> _B:
     """Return ``body`` as an instance of ``model``. An empty body counts as an empty object.
 
     Raises:
-        ApiError: it is not JSON, or does not match the model.
+        ApiError: the body is not JSON, or does not match the model.
     """
     try:
         return model.model_validate_json(body or b"{}")

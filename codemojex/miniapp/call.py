@@ -1,4 +1,4 @@
-"""What a route's handler receives: one authenticated request, and the services of the process."""
+"""The argument of a route handler: one authenticated request, with access to the process's services."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ _CODE = re.compile(r"[A-Za-z0-9]{1,32}")
 
 @dataclass(frozen=True, slots=True)
 class Services:
-    """What all requests share."""
+    """The services that all requests share."""
 
     runner: Runner
     bot: Bot
@@ -45,9 +45,9 @@ class Call:
     """An authenticated request.
 
     Attributes:
-        actor: the player, in the group whose link opened the app, or else in their private chat.
-        language: for the text in the response.
-        params: the values of the placeholders in the route's path.
+        actor: the player and their chat, which is the group whose link opened the app, or else their private chat.
+        language: the language of the response.
+        params: the path parameters, by name.
         content: the raw body.
     """
 
@@ -64,14 +64,14 @@ class Call:
         return parse_body(self.content, model)
 
     def number(self, name: str) -> int:
-        """Return a placeholder of the path as a positive integer; see `parse_id`."""
+        """Return a path parameter as a positive integer; see `parse_id`."""
         return parse_id(name, self.params[name])
 
     def code(self) -> str:
-        """Return the code of a room or a challenge from the path.
+        """Return the ``code`` path parameter, which identifies a room or a challenge.
 
         Raises:
-            ApiError: it cannot be a code.
+            ApiError: the code is malformed.
         """
         if _CODE.fullmatch(self.params["code"]):
             return self.params["code"]
@@ -83,10 +83,10 @@ class Call:
 
 
 def parse_id(name: str, text: str) -> int:
-    """Return ``text`` as a positive integer that fits the database.
+    """Return ``text`` as a positive integer that fits a 64-bit database column.
 
     Raises:
-        ApiError: it is anything else.
+        ApiError: ``text`` is not such an integer.
     """
     if text.isascii() and text.isdigit() and len(text) < 20 and 0 < int(text) <= _MAX_ID:
         return int(text)

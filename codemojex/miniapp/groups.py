@@ -1,4 +1,4 @@
-"""Launches from a group's board. Anyone can forward the link, so Telegram is asked whether the user is a member."""
+"""Check group membership when the app is opened from a group's board, because anyone can forward that link."""
 
 from __future__ import annotations
 
@@ -25,12 +25,12 @@ MEMBER_TTL = timedelta(seconds=60)
 """How long a member who has left, or an admin who was demoted, keeps their access."""
 
 REFUSAL_TTL = timedelta(seconds=5)
-"""How long a new member can still be refused. It limits the lookups that one user can cause."""
+"""How long a refusal is cached, even if the user joins meanwhile. This limits the lookups that one user can cause."""
 
 _LOOKUP_TIMEOUT_S = 3.0
 _MAX_CACHED = 20_000
 _ADMINS = (ChatMember.OWNER, ChatMember.ADMINISTRATOR)
-# Telegram does not document its error texts. Any other text also refuses, but as a temporary failure.
+# Telegram does not document its error texts. Any other error also denies access, but as a temporary failure.
 _UNKNOWN_USER = ("user not found", "member not found", "participant_id_invalid", "user_not_participant")
 
 _Key = tuple[str, int]
@@ -46,7 +46,7 @@ class _Membership:
 
 
 class Groups:
-    """Turns a launch into an actor, with a cache of memberships that expires by the game's clock."""
+    """Resolves a launch to an actor. Group memberships are cached, and expire according to the game's clock."""
 
     def __init__(self, runner: Runner, bot: Bot) -> None:
         self._runner = runner
@@ -81,7 +81,7 @@ class Groups:
     async def _membership(self, token: str, player: Actor) -> _Membership:
         key = token, player.id
         cached, now = self._cache.get(key), self._clock()
-        # A later expiry means that the clock was set back.
+        # An expiry more than MEMBER_TTL ahead means that the clock was set back.
         if cached is not None and now < cached[0] <= now + MEMBER_TTL:
             return cached[1]
         if key not in self._lookups:
@@ -129,7 +129,7 @@ class Groups:
 
 
 def _refusal_of(member: ChatMember) -> str | None:
-    if isinstance(member, ChatMemberRestricted):  # restrictions outlast a membership
+    if isinstance(member, ChatMemberRestricted):  # a user stays restricted after leaving the group
         if not member.is_member:
             return "not_a_member"
         return None if member.can_send_messages else "muted"

@@ -9,12 +9,12 @@ _MAX_FIELDS = 64  # Telegram sends about ten
 
 
 def secret_key(token: str) -> bytes:
-    """Return the key with which Telegram signs the initData of the bot with this token."""
+    """Derive from a bot token the key that Telegram uses to sign that bot's initData."""
     return hmac.digest(b"WebAppData", token.encode(), "sha256")
 
 
 def verified_fields(init_data: str, key: bytes) -> dict[str, str] | None:
-    """Return the fields of initData other than its hash, or None unless exactly those were signed with ``key``."""
+    """Return the fields of initData without the hash, or None if ``key`` did not sign exactly these fields."""
     try:
         pairs = parse_qsl(
             init_data,
@@ -28,7 +28,8 @@ def verified_fields(init_data: str, key: bytes) -> dict[str, str] | None:
         signed = "\n".join(f"{name}={fields[name]}" for name in sorted(fields)).encode()
     except ValueError:
         return None
-    # The signed text must have only one reading. Otherwise a field could swallow its neighbour, or part of its value.
+    # The signed text must be unambiguous. Otherwise an attacker could move the boundaries between names and values
+    # without changing the signature.
     ambiguous = len(pairs) != len(fields) + 1 or signed.count(b"\n") >= len(fields) or "=" in "".join(fields)
     authentic = hmac.compare_digest(hmac.digest(key, signed, "sha256").hex().encode(), claimed)
     return fields if authentic and not ambiguous else None

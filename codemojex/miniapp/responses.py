@@ -15,7 +15,7 @@ HEADERS = MappingProxyType(
         "X-Content-Type-Options": "nosniff",
     }
 )
-"""Static files replace the cache policy, and the page also replaces the content security policy."""
+"""The default headers. Static files override Cache-Control, and the page also overrides Content-Security-Policy."""
 
 
 def dumps(value: object) -> bytes:

@@ -19,7 +19,8 @@ class Route:
     Attributes:
         path: relative to MINIAPP_URL. A ``{name}`` stands for one segment.
         takes_body: the handler reads a body. Other routes accept only an empty one, or ``{}``.
-        streams: the handler is cancelled when its client disconnects. Other handlers always finish.
+        streams: the response is an event stream, so the handler is cancelled when its client disconnects. Other
+            handlers always finish.
     """
 
     method: str
@@ -45,7 +46,7 @@ class Router:
         return any(pattern.fullmatch(path) for pattern, _ in self._routes)
 
     def resolve(self, method: str, path: str) -> tuple[Route, dict[str, str]]:
-        """Return the matching route and the values of its placeholders.
+        """Return the matching route and its path parameters.
 
         Raises:
             ApiError: ``not_found`` or ``method_not_allowed``.

@@ -29,7 +29,7 @@ from codemojex.texts.language import Language, language
 log = structlog.get_logger(__name__)
 
 MAX_IN_FLIGHT = 2_000
-"""API requests that are being handled at once, not counting event streams."""
+"""The maximum number of concurrent API requests, not counting event streams."""
 
 TIMEOUT_S = 8.0
 """After this long, for example if the database hangs, the client is asked to retry. The handler keeps running."""
@@ -48,7 +48,7 @@ class MiniAppServer:
     """Serves the page and the API.
 
     Args:
-        connections: how many may be open at once.
+        connections: the maximum number of open connections.
 
     Attributes:
         stats: the counters for metrics.
@@ -95,7 +95,7 @@ class MiniAppServer:
         self.address = None
         deadline = time.monotonic() + _STOP_TIMEOUT_S
         await self._http.close()
-        if self._in_flight:  # their connections are closed
+        if self._in_flight:  # their connections are closed, but the handlers are still running
             await asyncio.wait(self._in_flight, timeout=max(0, deadline - time.monotonic()))
         for task in self._in_flight:
             task.cancel()
@@ -120,7 +120,7 @@ class MiniAppServer:
     def _relative(self, path: str) -> str:
         """Return ``path`` relative to MINIAPP_URL, whether or not the proxy has stripped the URL's own path."""
         path, prefix = path.removeprefix("/"), self.site.prefix
-        # A stripped path can start with the prefix too, if that is /api or /static.
+        # If the prefix is /api or /static, a path can start with it even after the proxy has stripped it.
         if not prefix or not f"{path}/".startswith(f"{prefix}/"):
             return path
         return path if path in self.site.files or self._router.knows(path) else path[len(prefix) + 1 :]
@@ -152,7 +152,7 @@ class MiniAppServer:
             if not response.prepared and request.writer.output_size and request.transport is not None:
                 request.transport.close()  # the stream has begun, so it is too late for an error response
             return route.name, response
-        # In a task of its own, so that neither a disconnection nor the timeout interrupts an action.
+        # Run the handler in its own task, so that neither a disconnection nor the timeout interrupts an action.
         task = asyncio.create_task(self._guarded(handle, response_language))
         self._in_flight.add(task)
         task.add_done_callback(self._in_flight.discard)
@@ -199,9 +199,10 @@ class MiniAppServer:
 
 
 def _language(request: web.BaseRequest, launch: Launch | None = None) -> Language:
-    """Return the language of the response, without reading the database, which may be the reason for an error.
+    """Return the language of the response. This does not read the database, which may be unavailable.
 
-    The page names the session's language in ``Accept-Language``. A browser's own list yields to Telegram's language.
+    The page sends the session's language in ``Accept-Language``. If the header is the browser's default list instead,
+    the user's Telegram language takes precedence.
     """
     accepted = request.headers.get("Accept-Language", "")
     if accepted in LANGUAGES or launch is None:

@@ -22,10 +22,12 @@ STATIC = Path(__file__).with_name("static")
 TELEGRAM_SCRIPT = "https://telegram.org/js/telegram-web-app.js"
 TELEGRAM_WEB = "https://web.telegram.org"
 
-# In a frame, Telegram's script adds an empty <style>. Telegram Web's own scrollbar styles for it stay blocked.
+# In an iframe, Telegram's script adds an empty <style> element, which this hash allows. The scrollbar styles that
+# Telegram Web later puts in that element stay blocked.
 _EMPTY_STYLE = f"'sha256-{base64.b64encode(hashlib.sha256(b'').digest()).decode()}'"
 
-# Only these are served. The system's own table varies between machines, and nosniff makes a wrong type fatal.
+# Only these file types are served. The system's MIME table varies between machines, and with nosniff, browsers reject a
+# file that has the wrong type.
 _TYPES = {
     ".css": "text/css; charset=utf-8",
     ".js": "text/javascript; charset=utf-8",
@@ -62,11 +64,11 @@ class Site:
 
     Args:
         url: MINIAPP_URL.
-        host: `Overrides.miniapp_host`.
+        host: the origin of the local page that frames the app, if any; see `Overrides.miniapp_host`.
 
     Attributes:
         prefix: the decoded path of ``url``, without slashes at either end.
-        files: by path, relative to ``url``. The page's path is empty.
+        files: the files, keyed by their path relative to ``url``. The page's path is empty.
     """
 
     def __init__(self, url: str, host: str | None = None) -> None:
@@ -103,5 +105,5 @@ def _page(base: str, host: str | None) -> File:
 
 
 def _local_origins(host: str) -> str:
-    """Return the origins of the local host page, which answers under both names of the loopback address."""
+    """Return the origins of the local host page, which is reachable as both 127.0.0.1 and localhost."""
     return " ".join(dict.fromkeys([host, host.replace("//127.0.0.1:", "//localhost:")]))

@@ -9,21 +9,21 @@ from codemojex.telemetry.histogram import Histogram
 
 STATIC_ROUTE = "static"
 NO_ROUTE = "none"
-"""For an unknown path, and for a request that is rejected before routing."""
+"""The route label for an unknown path, and for a request that is rejected before routing."""
 
 
 @dataclass(slots=True)
 class MiniAppStats:
-    """What the server has done since it started.
+    """The server's counters and latency histograms since startup.
 
     Attributes:
-        responses: by route and HTTP status. The route is a `Route.name`, `STATIC_ROUTE` or `NO_ROUTE`.
+        responses: response counts by route and HTTP status. The route is a `Route.name`, `STATIC_ROUTE` or `NO_ROUTE`.
         errors: error responses, by reason.
         latency: the time taken to answer an API request. Event streams are not included.
         admitted: the number of guesses admitted. A retry of an admitted guess is not counted.
         admission: seconds from the arrival of a guess to its commit.
         streams: the event streams that are open now.
-        events: the snapshots sent on them.
+        events: the number of snapshots sent on event streams.
     """
 
     responses: Counter[tuple[str, int]] = field(default_factory=Counter)

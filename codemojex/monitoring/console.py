@@ -41,7 +41,7 @@ _MAX_CHART_SPAN_S = 1_800.0
 _MIN_CHART_SPAN_S = 120.0
 _CHART_BUCKETS = 60
 _MAX_ROWS = 50
-_FETCH_LIMIT = _MAX_ROWS + 1  # the extra row shows that a list is longer
+_FETCH_LIMIT = _MAX_ROWS + 1  # the extra row reveals whether a list was truncated
 _MAX_BURSTS = 5
 _PROBE_TIMEOUT_S = 2.0
 _VERDICT = re.compile(r'^codemojex_guesses_enqueued_total\{verdict="(\w+)"\} (\S+)', re.MULTILINE)
@@ -77,7 +77,7 @@ class ProcessReport:
     """The readiness and enqueue counts of the process at OPS_LISTEN.
 
     Attributes:
-        parts: each part's name, state and reason, as `/ready` has them, and whether it is ready.
+        parts: each part's name, state and reason, as `/ready` reports them, and whether it is ready.
         verdicts: each enqueue verdict and its count.
     """
 
@@ -106,7 +106,7 @@ class GamePages:
     """The pages that the game adds to emq's console.
 
     Args:
-        history: the queues' recent history and their connection.
+        history: recent samples of the queues, and the connection to the queue server.
     """
 
     def __init__(self, history: History, store: Store, settings: Settings) -> None:

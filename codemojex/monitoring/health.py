@@ -17,7 +17,7 @@ from codemojex.store.indexes import missing_indexes
 
 @dataclass(frozen=True, slots=True)
 class Health:
-    """What the database shows about service to players at ``now``, which is the database's time."""
+    """The deployment's health as recorded in the database. ``now`` is the database's time when it was read."""
 
     now: datetime
     roles: Sequence[RoleStatus]

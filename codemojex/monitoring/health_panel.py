@@ -71,7 +71,7 @@ def _overdue(since: datetime | None, now: datetime) -> str | None:
 
 
 def processes(roles: Sequence[RoleStatus]) -> Html:
-    """Render every live process, and the last few of each role that have ended."""
+    """Render every live process, and each role's most recently ended processes."""
     rows = [row for status in roles for row in _rows(status)]
     columns = ("Role", "State", "Version", "Last seen", "Host", "PID")
     return tag("section", tag("h2", "Processes"), table(columns, rows))

@@ -158,7 +158,7 @@ def _answers_metrics(bot: BotParts) -> Iterator[Metric]:
 
 
 def _miniapp_metrics(server: MiniAppServer) -> Iterator[Metric]:
-    """Yield the Mini App's metrics. Routes and reasons are constants of the code, so clients cannot add series."""
+    """Yield the Mini App's metrics. Routes and reasons are fixed in the code, so clients cannot add series."""
     stats = server.stats
     responses = {(route, str(status)): count for (route, status), count in stats.responses.items()}
     yield _labelled("codemojex_miniapp_responses", responses)
@@ -203,14 +203,14 @@ def _age_s(since: datetime | None, now: datetime) -> float:
 
 
 def _metric(name: str, values: float | Mapping[str, float]) -> Metric:
-    """Build a defined counter or gauge from one value, or from a value for each label value."""
+    """Build a counter or gauge in `DEFINITIONS` from one value, or from a mapping of label value to value."""
     by_label = values if isinstance(values, Mapping) else {"": values}
     labels = len(DEFINITIONS[name].labels)
     return _labelled(name, {(key,)[:labels]: value for key, value in by_label.items()})
 
 
 def _labelled(name: str, samples: Mapping[Any, float]) -> Metric:
-    """Build a defined counter or gauge from a value for each tuple of label values."""
+    """Build a counter or gauge in `DEFINITIONS` from samples that are keyed by tuples of label values."""
     definition = DEFINITIONS[name]
     kind: MetricKind = "counter" if definition.kind == "counter" else "gauge"
     return Metric(name, kind, definition.help, definition.labels, samples)
@@ -244,7 +244,7 @@ class Durations(Collector):
 
 
 def _family(name: str, *histograms: Histogram) -> HistogramMetricFamily:
-    """Build a defined histogram from the sum of ``histograms``."""
+    """Build a histogram in `DEFINITIONS` from the sum of ``histograms``."""
     counts = map(sum, zip(*(each.counts for each in histograms), strict=True))
     buckets = zip(_BUCKET_LABELS, map(float, accumulate(counts)), strict=True)
     return HistogramMetricFamily(

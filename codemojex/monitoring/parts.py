@@ -65,7 +65,7 @@ class Parts:
         notify_queue, coach_queue: the names of the other queues.
         clock: the clock used for timestamps in the database.
         folders: the local data folders of the ``database`` and the ``queue``, if they are embedded.
-        bot, miniapp, outbound, worker, coach: None if the process does not run it.
+        bot, miniapp, outbound, worker, coach: each is None if the process does not run that component.
         restarts: how often each part has been restarted after a crash.
     """
 

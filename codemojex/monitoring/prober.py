@@ -55,7 +55,7 @@ class Probe(Generic[T]):
             self._started_at = time.monotonic()
             self._task = asyncio.create_task(self._run_check(), name="ops: probe")
         task = self._task
-        # Do not cancel a slow check: that would drop the driver's connection, and the next would be no faster.
+        # Do not cancel a slow check: that would drop the driver's connection, and the next check would be no faster.
         await asyncio.wait([task], timeout=max(0.0, self._started_at + TIMEOUT_S - time.monotonic()))
         if not task.done():
             self.result = None
@@ -107,7 +107,7 @@ class Prober:
         return states
 
     async def metrics(self) -> list[Metric]:
-        """Return the current metrics, omitting those of an unavailable server."""
+        """Return the current metrics, omitting those that come from an unavailable server."""
         states = await self.states()
         found = list(metrics.of_process(self._parts, states))
         if self._database.result is not None:
@@ -148,7 +148,7 @@ class Prober:
 
 
 def _explain(error: Exception) -> str:
-    """Describe an error. An unexpected one is reduced to its type, because its text may quote a player."""
+    """Describe an error. For an unexpected error, give only the type, because its text may contain player data."""
     if isinstance(error, StoreError | emq.EmqError):
         return str(error)
     return f"the check failed: {type(error).__name__}"

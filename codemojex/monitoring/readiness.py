@@ -73,7 +73,7 @@ def _of_poller(poller: Poller, now: float) -> PartState:
     detail = f" ({poller.last_error})" if poller.last_error else ""
     if good_at is None:
         return PartState("updates", False, "starting", f"Telegram has not answered yet{detail}")
-    # The bot does not poll while it commits, so that time does not count against Telegram.
+    # The bot does not poll while it commits, so that time does not count as Telegram being unresponsive.
     if now - max(good_at, poller.commits.committed_at) > SILENT_S:
         reason = f"Telegram has not answered getUpdates for {now - good_at:.0f} s{detail}"
         return PartState("updates", False, "silent", reason, good_at)
@@ -115,7 +115,7 @@ def of_messages(outage_s: float) -> PartState:
 
 
 def of_miniapp(streams: int, capacity: int) -> PartState:
-    """Return the Mini App's readiness. A full one is still ready, so that the process keeps getting its webhooks."""
+    """Return the Mini App's readiness. It stays ready at its stream limit, so that webhooks still reach the process."""
     if streams >= capacity:
         reason = f"{streams:,} event streams are open, which is the limit; new ones are refused"
         return PartState("miniapp", True, "full", reason)
@@ -127,7 +127,7 @@ def of_indexes(server: PartState, missing: Mapping[str, bool]) -> PartState:
 
     Args:
         server: the result of `of_server`.
-        missing: maps each missing index to whether it is unique. Statements fail without a unique index.
+        missing: maps each missing index to whether it is unique. Some SQL statements fail if a unique index is missing.
     """
     if not server.ready or not missing:
         return server
@@ -155,7 +155,7 @@ def of_queue(server: PartState, paused: Sequence[str], failing_s: float) -> Part
 
 
 def of_worker(shards: Sequence[WorkerStats], now: float) -> PartState:
-    """Return a scoring worker's readiness, judged by the shard with the oldest claim."""
+    """Return a scoring worker's readiness, based on the shard whose last claim is the oldest."""
     stats = min(shards, key=lambda each: each.claimed_at or 0.0, default=WorkerStats())
     at = stats.claimed_at
     if at is None:

@@ -1,4 +1,4 @@
-"""Decide from heartbeats whether each role is served. The console, `doctor` and the metrics share this verdict."""
+"""Decide from heartbeats whether each role is running. The console, `doctor` and the metrics all use the result."""
 
 from __future__ import annotations
 
@@ -97,7 +97,7 @@ class RoleStatus:
 
     @property
     def fix(self) -> str:
-        """What to do about a failed role; empty for any other."""
+        """The suggested fix if the role has failed; otherwise empty."""
         if self.state is RoleState.DOWN:
             return f"start `codemojex {self.role}` or `codemojex up`; if it is running, check its log"
         return f"check the {self.role}'s log" if self.failed else ""
@@ -126,7 +126,7 @@ def _state(processes: Sequence[Heartbeat], now: datetime) -> RoleState:
     for state in (RoleState.RUNNING, RoleState.STALLED, RoleState.STANDBY):
         if state in live:
             return state
-    # Starting does not extend the grace period. Otherwise a crash loop would never be reported.
+    # A process that is still starting does not extend the grace period. Otherwise a crash loop would never be reported.
     absent_since = max(
         (process.seen_at for process in processes if process.state != ProcessState.STARTING),
         default=min(process.started_at for process in processes),

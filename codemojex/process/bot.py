@@ -50,7 +50,7 @@ log = structlog.get_logger(__name__)
 # Errors that a restart cannot fix.
 FATAL = (InvalidToken,)
 
-# Enough for a message that Telegram holds for 8 s. Cancelling it would cause a duplicate after the restart.
+# Long enough for a send that takes Telegram 8 s to answer. Cancelling the send would cause a duplicate after a restart.
 NOTIFIER_GRACE_S = 8.7
 
 _FIRST_WAIT_S, _LONGEST_WAIT_S = 1.0, 15.0
@@ -79,7 +79,7 @@ async def open_telegram_parts(
     if settings.miniapp_url is not None:
         from codemojex.process.miniapp import open_miniapp
 
-        # It stops first, so that the bursts still enqueue the guesses of its last requests.
+        # The Mini App stops first, so that `Bursts` can still enqueue the guesses from its last requests.
         parts = [*await open_miniapp(stack, app, runner, telegram), *parts]
     return parts, outbound
 
@@ -128,7 +128,7 @@ def _outbound_parts(app: App, bot: Bot) -> list[Part]:
 
 
 def _bot_parts(app: App, bot: Bot, source: UpdateSource | None) -> tuple[Runner, list[Part]]:
-    """Return the process's runner and the parts of the bot. Without a source, Telegram posts to the webhook."""
+    """Return the process's runner and the parts of the bot. If ``source`` is None, the bot uses a webhook."""
     settings, notifier = app.settings, app.notifier
 
     def reread() -> None:

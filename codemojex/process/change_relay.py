@@ -26,7 +26,7 @@ log = structlog.get_logger(__name__)
 NO_SUBSCRIBER_PAUSE_S = 1.0
 """The time between messages while no other process is subscribed, or the server is unavailable."""
 
-_MAX_TOPICS = 5_000  # in one message; the subscribers' poll finds the rest
+_MAX_TOPICS = 5_000  # per message; subscribers find any further changes by polling
 _FIRST_WAIT_S, _LONGEST_WAIT_S = 0.1, 5.0
 
 
@@ -108,5 +108,5 @@ class ChangeRelay:
         try:
             receivers: int = await self._conn.command("PUBLISH", self._channel, message)
         except emq.EmqError:
-            return False  # the subscribers log the cause, which affects them too
+            return False  # subscribers have the same problem, and they log it
         return receivers > self._subscribed

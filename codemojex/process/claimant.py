@@ -1,4 +1,4 @@
-"""Identify the deployment that wants to use a data folder or a queue, from its database."""
+"""Read a deployment's identity from its database, to decide whether it may use a data folder or a queue."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ class Claimant:
     Earlier releases recorded no owner of a folder or queue. The other attributes help to infer one.
 
     Attributes:
-        bot_id: the bot that owns the database, else the token's. None if neither is known.
+        bot_id: the id of the bot that owns the database, or else the id in the bot token. None if neither is known.
         has_database: the database exists and could be read.
         is_new: no bot or player has used the database, so the deployment cannot have any jobs.
         is_stopped: no worker or notifier is running. False if unknown, as for version 0.1.0, which has no heartbeats.
@@ -32,7 +32,7 @@ class Claimant:
 
 
 def read_claimant(tx: Connection, token_bot_id: int | None) -> Claimant:
-    """Describe the deployment of a database at any schema revision."""
+    """Describe the deployment that uses this database. This works at any schema revision."""
     usage = read_usage(tx)
     roles = read_roles(tx) if inspect(tx).has_table(schema.heartbeats.name) else []
     is_new = usage == Usage()

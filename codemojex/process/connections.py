@@ -42,7 +42,7 @@ class Connections:
 
     @property
     def folders(self) -> dict[str, Path]:
-        """The local folders that this process writes to: those of a SQLite database and of the embedded queue."""
+        """The local folders that hold this process's SQLite database and embedded queue, if it has them."""
         found = {}
         if self.store.file is not None:
             found["database"] = self.store.file.parent
@@ -78,7 +78,7 @@ async def open_database(
 
 
 async def usage_of(url: str, ignored_players: Collection[int] = ()) -> Usage:
-    """Return who uses the database at ``url``. A missing SQLite file is unused, and is not created.
+    """Return the `Usage` of the database at ``url``. A missing SQLite file counts as unused and is not created.
 
     Raises:
         StoreError: The database cannot be read.
@@ -90,7 +90,7 @@ async def usage_of(url: str, ignored_players: Collection[int] = ()) -> Usage:
 
 
 async def claimant_of(settings: Settings) -> Claimant:
-    """Describe the deployment of ``settings``. If its database is unavailable, only the token identifies it."""
+    """Describe the deployment that ``settings`` configure. If its database is unavailable, use only the bot token."""
     with contextlib.suppress(StoreError):
         async with contextlib.aclosing(open_store(settings.store_url)) as store:
             if revision.is_missing(store.url):
@@ -100,13 +100,13 @@ async def claimant_of(settings: Settings) -> Claimant:
 
 
 async def with_own_folder(settings: Settings, *, webhook: bool = False, create: bool = True) -> Settings:
-    """Return settings whose home is this bot's own data folder, if it needs one. The database stays the same.
+    """Return settings with ``home`` set to this bot's own data folder, if it needs one. The database stays the same.
 
     Call this before opening the queue server, except for a simulated bot, whose id changes at each start.
 
     Args:
         webhook: the caller needs the webhook secret too.
-        create: take the folder, instead of only finding it.
+        create: reserve the folder and create it if necessary, instead of only looking it up.
     """
     needs_secret = webhook and settings.webhook_url is not None and settings.webhook_secret is None
     if settings.redis_url is not None and not needs_secret:
@@ -122,7 +122,7 @@ async def with_own_folder(settings: Settings, *, webhook: bool = False, create: 
 
 
 async def check_queues(settings: Settings, claimant: Claimant, names: Collection[str] | None = None) -> None:
-    """Connect to the queue server and call `QueueOwners.check`. A failure of the server is left to its next user.
+    """Connect to the queue server and call `QueueOwners.check`. Server errors are left for later calls to report.
 
     Raises:
         ForeignQueue: a queue belongs to another deployment.
@@ -144,7 +144,7 @@ async def open_queue(url: str) -> AsyncIterator[emq.Connector]:
         BadSettings: the connection failed. The message gives the fix.
     """
     try:
-        # Remember no completed jobs: if the database loses a score, the guess must be accepted again at once.
+        # Keep no markers of completed jobs: if the database loses a score, the guess must be accepted again at once.
         conn = await emq.connect(url, remember_ms=0)
     except emq.EmqError as error:
         raise BadSettings(f"REDIS_URL: {error}") from error
@@ -273,7 +273,7 @@ async def _audit_all(store: Store, settings: Settings, now: datetime, since: dat
 async def _audit_database(
     store: Store, now: datetime, since: datetime | None, paused: Collection[int] = ()
 ) -> AuditReport:
-    """Audit the database and save the checkpoint. It lags by `NOTICE_GRACE_PERIOD`, as newer rows may still change."""
+    """Audit the database and save a checkpoint `NOTICE_GRACE_PERIOD` before ``now``, as newer rows may change."""
     report = await store.read(lambda tx: audit_of(tx, now, paused, since), long=True)
     if report.holds or since is None:
         verified = now - NOTICE_GRACE_PERIOD if report.holds else None

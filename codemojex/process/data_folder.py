@@ -1,4 +1,4 @@
-"""Give each bot that uses one CODEMOJEX_HOME its own folder for the embedded queue and the webhook secret.
+"""Give each bot in a shared CODEMOJEX_HOME its own folder for the embedded queue and the webhook secret.
 
 The first bot keeps the top folder, whose file `owner` holds its id. Every other bot gets `bots/<bot id>`.
 A folder from an earlier release has no such file and never gets one: all existing deployments stay in it, because
@@ -18,7 +18,7 @@ _CONTENTS = ("queue", "webhook.secret")
 
 
 def locate(home: Path, claimant: Claimant) -> Path | None:
-    """Return the claimant's folder, without changing anything. None means that its bot must be known first."""
+    """Return the claimant's folder, without changing anything. Return None if that depends on an unknown bot id."""
     own = None if claimant.bot_id is None else _subfolder(home, claimant.bot_id)
     if own is not None and own.is_dir():
         return own
@@ -29,7 +29,7 @@ def locate(home: Path, claimant: Claimant) -> Path | None:
 
 
 def reserve(home: Path, claimant: Claimant) -> Path:
-    """Take and return the claimant's folder in ``home``, which must exist. An unknown bot gets ``home`` itself."""
+    """Reserve and return the claimant's folder in ``home``, which must exist. An unknown bot gets ``home`` itself."""
     if not _is_from_earlier_release(home):
         _claim(home, claimant.bot_id)
     if claimant.bot_id is None or locate(home, claimant) == home:
@@ -54,7 +54,11 @@ def _is_from_earlier_release(home: Path) -> bool:
 
 
 def _claim(home: Path, bot_id: int | None) -> None:
-    """Record the owner, unless there is one. An empty file marks a free folder that is not an earlier release's."""
+    """Write ``bot_id`` to the owner file, unless the folder already has an owner.
+
+    If the bot is unknown, the file is left empty. That distinguishes an unowned folder from one that an earlier release
+    created.
+    """
     with os.fdopen(os.open(home / _OWNER, os.O_RDWR | os.O_CREAT, 0o600), "r+b") as file:
         fcntl.flock(file, fcntl.LOCK_EX)
         if bot_id is not None and _parse(file.read()) is None:

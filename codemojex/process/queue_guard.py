@@ -1,4 +1,4 @@
-"""Keep a process off the queues of other deployments, at startup and while it runs."""
+"""Prevent a process from using the queues of other deployments, at startup and while it runs."""
 
 from __future__ import annotations
 
@@ -67,9 +67,10 @@ async def _open_checked(
 
 
 async def _wait_for_bot(settings: Settings) -> None:
-    """Wait while it is unknown whether the queue is this process's own.
+    """Wait until it is known whether the queue belongs to this process's deployment.
 
-    That happens to a worker without a token, on a database that no bot has used, if the queue or folder is taken.
+    Only a worker without a token has to wait, and only if no bot has used its database and the queue or folder already
+    has an owner.
     """
     if settings.telegram_token is not None:
         return
@@ -98,13 +99,13 @@ class QueueGuard:
     """Checks and claims the queues of one process. Its methods raise `ForeignQueue`, which stops the process.
 
     Only the bot that owns the database claims queues, because Telegram has confirmed that id. A mistyped token
-    therefore locks no bot out.
+    therefore cannot lock another bot out of its queues.
 
     Args:
         simulated: the process serves no real bot, so it uses only queues without an owner and claims none.
 
     Attributes:
-        settings, connections: what the rest of the process must use.
+        settings, connections: the settings and connections that the rest of the process must use.
     """
 
     def __init__(self, settings: Settings, connections: Connections, *, simulated: bool) -> None:
@@ -166,7 +167,7 @@ class QueueGuard:
 
     @contextlib.contextmanager
     def _tolerating_outages(self) -> Iterator[None]:
-        """Leave a failed attempt to the next renewal. The other parts of the process report outages."""
+        """Suppress server errors, because the next renewal tries again. Other components report outages."""
         try:
             yield
         except (emq.NotSent, emq.Uncertain, StoreError):

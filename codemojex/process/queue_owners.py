@@ -17,7 +17,8 @@ from codemojex.scoring.guess_lanes import shard_names
 from emq.connection.resp import checked
 from emq.keys import Keyspace, Script
 
-# Claims a free queue, or one whose claim is later than `since`. Returns the owner, its time and whether it was written.
+# Claims a queue that has no owner, or that was claimed later than `since`. Returns the owner, the time of the owner's
+# claim, and whether this call wrote the record.
 _CLAIM = Script.of(
     "claim_queue",
     """
@@ -55,7 +56,7 @@ class ForeignQueue(BadSettings):
 
 
 class QueueOwners:
-    """The owners of the queues that ``settings`` name. Every method can raise `emq.EmqError`.
+    """Checks and records which bot owns each queue in ``settings``. Every method can raise `emq.EmqError`.
 
     Attributes:
         names: the guess queue and its shards, the notify queue and the coach queue.
@@ -84,7 +85,8 @@ class QueueOwners:
     async def claim(self, bot_id: int) -> None:
         """Make ``bot_id`` the owner of all its queues. Call it again to restore records that the server has lost.
 
-        The earliest claim wins, so a running bot takes its queues back from one that found the server empty.
+        The earliest claim wins, so a running bot reclaims its queues from a bot that claimed them after the server lost
+        its data.
 
         Raises:
             ForeignQueue: a queue has another owner. The queues that this call claimed are free again.
@@ -109,18 +111,18 @@ class QueueOwners:
             raise ForeignQueue(self._settings, f"{name} belongs to bot {owner}, but {ours}", owner)
 
     async def _check_unowned(self, name: str, claimant: Claimant) -> None:
-        """Look for signs of a deployment of an earlier release, which records no owner."""
+        """Raise `ForeignQueue` if the queue seems to be in use by an earlier release, which records no owner."""
         if claimant.is_new:
             counts = await self._conn.queue(name).counts()
             if counts.waiting + counts.active + counts.scheduled + counts.dead:
                 raise ForeignQueue(self._settings, f"{name} holds jobs that are not in this database")
-        # Not the guess queue: it may be served by a program that embeds `ScoreWorker` and sends no heartbeats.
+        # Skip the guess queue: it may be served by a program that embeds `ScoreWorker` and sends no heartbeats.
         is_internal = name in (self._settings.notify_queue, self._settings.coach_queue)
         if claimant.is_stopped and is_internal and await self._has_idle_worker(name):
             raise ForeignQueue(self._settings, f"{name} has a running worker that uses another database")
 
     async def _has_idle_worker(self, name: str) -> bool:
-        """Offer a wake token and take it back. A worker that is waiting for jobs receives it in between."""
+        """Push a wake token and try to remove it again. If it is already gone, an idle worker has consumed it."""
         key, token = Keyspace(name).own_wake, secrets.token_hex(8)
         _, taken_back = map(
             checked, await self._conn.pipeline([("LPUSH", key, token), ("LREM", key, 1, token)])

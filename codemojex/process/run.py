@@ -95,7 +95,8 @@ async def run(
         if not await _wait_unless_stopped(opening, stopping):
             return
         app, parts = opening.result()
-        # Local play serves no real players: it must neither stand in for a dead role nor leave one behind.
+        # Local play serves no real players: its heartbeats would hide a role that is down, or make a role look down
+        # after it exits.
         if app.overrides.monitored or not app.overrides.simulated:
             parts.append(app.heartbeat_part())
         supervisor = Supervisor(parts, fatal=fatal, stopping=stopping)
@@ -147,7 +148,7 @@ async def _make_parts(
         bot, outbound = await open_telegram_parts(
             stack, settings, app, bot=roles.bot, notifier=roles.notifier
         )
-    # They stop in this order, so that the last scores are still delivered.
+    # The parts stop in this order, so that the last scores are still delivered.
     worker = app.worker_parts() if roles.worker else []
     return app, [*bot, *worker, *outbound, *app.shared_parts()]
 

@@ -25,7 +25,7 @@ class Part:
         name: its name in logs and metrics.
         run: returns after `stop` is called. Any exception counts as a failure.
         stop: asks `run` to return, without waiting.
-        grace_s: how long after the start of the shutdown it may still run, if longer than the supervisor's grace.
+        grace_s: how long the part may run after shutdown begins. The supervisor's grace period applies if it is longer.
     """
 
     name: str

@@ -11,7 +11,7 @@ import os
 import socket
 from collections.abc import AsyncIterator
 
-_PINGS_PER_TIMEOUT = 3  # pings per watchdog timeout, after which systemd restarts a silent process
+_PINGS_PER_TIMEOUT = 3  # systemd restarts a process that sends no ping for a whole watchdog timeout
 
 
 @contextlib.asynccontextmanager

@@ -48,13 +48,13 @@ class Overrides:
     """Values that local play and tests use in place of a deployment's.
 
     Attributes:
-        defaults: the options of `/new` for anything that neither its arguments nor the chat's settings specify.
+        defaults: the options that `/new` uses when neither its arguments nor the chat's settings specify them.
         fixed_secret: the secret of every game whose keyboard has these symbols.
         budgets: the rate limits for sending to Telegram.
         rng: the random source for secrets, room codes and hints.
         clock: returns the game's time in aware UTC. None means the database server's time.
         simulated: Telegram is simulated. The bot's id changes at each start, so no bot claims the database.
-        monitored: send heartbeats although simulated, so that a load test can be watched in the console.
+        monitored: send heartbeats even if ``simulated`` is set, so that a load test can be watched in the console.
         miniapp_host: the origin of a local page that frames the Mini App and supplies Telegram's script.
     """
 

@@ -7,7 +7,7 @@ local function admit(base, row, pending, id, payload)
   -- ZCARD also fails on a wrong type before any write.
   local first = not occupied and call('ZCARD', pending) == 0
 
-  -- Write the row last. If a missing permission stops the script, a resent job is then not taken for a duplicate.
+  -- Write the row last. If a missing permission stops the script, a resent job is then not mistaken for a duplicate.
   if call('ZADD', pending, '0', id) == 0 and is_known(row) then
     return false
   end

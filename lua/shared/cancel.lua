@@ -1,6 +1,6 @@
 -- Cancels the descendants of a job. Needs withdraw, signal, branded and wake.
 
--- One script call visits at most this many descendants. The rest continues through `flow:cancels`.
+-- One script call visits at most this many descendants. The remainder are deferred to `flow:cancels`.
 local visits_left = 100
 
 -- Cancel one child of `parent`. Return whether its own children must be cancelled too.

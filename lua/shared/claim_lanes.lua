@@ -50,7 +50,7 @@ local function read_lanes(base, groups)
     if paused[i] == 1 or seen[groups[i]] or not is_branded(groups[i]) then
       room = 0
     end
-    if room > 0 and limits[i] == '1' then -- only such a lane can be ordered
+    if room > 0 and limits[i] == '1' then -- only a lane with a limit of 1 can be ordered
       blockers = blockers or redis.call('HMGET', base .. 'gordered', unpack(groups))
       room = blocks_lane(base, groups[i], blockers[i]) and 0 or room
     end
@@ -69,7 +69,7 @@ local function read_lanes(base, groups)
   return lanes
 end
 
--- Return how many turns each lane gets in one round. This is more than one only if the lanes are the whole ring.
+-- Return how many turns each lane gets in one round. This is more than one only if `lanes` covers the whole ring.
 local function turns_per_lane(lanes, want, is_whole_ring)
   local jobs_per_round = 0
   for i = 1, #lanes do

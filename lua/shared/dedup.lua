@@ -1,5 +1,5 @@
 -- Release the natural key of a job that has ended. A key with a time to live is kept, unless the job was removed.
--- `after` is the running job that a removed job was waiting for, which takes the key back.
+-- If a removed job was waiting for a running job, `after` is that job's id, and the key is reassigned to it.
 -- Return the debounced job that is due and was waiting only for this one, if there is one.
 local function free_key(base, id, dedup, removed, after)
   local holder = dedup and redis.pcall('GET', base .. 'de:' .. dedup)

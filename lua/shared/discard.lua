@@ -1,8 +1,9 @@
--- Delete a job's row and the keys that belong to it. `keep_children` leaves the list of its children to a cancellation.
+-- Delete a job's row and the keys that belong to it. `keep_children` keeps its list of children for a cancellation to
+-- use.
 --
 -- EchoMQ counts a child's signal without checking that the parent exists, and enqueues the parent when the counter
--- reaches zero. So the record of finished children expires, which absorbs a repeated signal, and a parent with unfinished
--- children leaves a counter that they cannot exhaust.
+-- reaches zero. So the record of finished children is left to expire, and repeated signals are ignored until then. A
+-- parent with unfinished children leaves a counter that is too large for them to bring to zero.
 local function discard(base, id, remember, keep_children)
   local row = base .. 'job:' .. id
   local counter = base .. 'job:' .. id .. ':dependencies'

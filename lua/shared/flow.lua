@@ -54,8 +54,8 @@ local function make_claimable(base, group, id)
   end
 end
 
--- Apply a signal to a parent in this queue. Return the parent's reason if it died. `recount` is true if this is certainly
--- the first signal from the child's present row.
+-- Apply a signal to a parent in this queue. Return the parent's reason if it died. `recount` is true if the child has
+-- certainly sent no signal since it was last enqueued.
 local function apply_signal(base, id, child, policy, text, now, recount)
   local left = children_left_if_awaited(base, id, child, recount)
   if not left then
@@ -64,7 +64,7 @@ local function apply_signal(base, id, child, policy, text, now, recount)
   if policy == 'fp' then
     return fail_parent(base, id, child, text, now)
   end
-  -- The record comes last: if a missing permission stops the step, the signal counts when it is sent again.
+  -- Record the signal last. If a missing permission stops the script, the signal then counts when it is resent.
   local parent = left <= 1 and redis.call('HMGET', base .. 'job:' .. id, 'state', 'group') or {}
   if parent[1] == 'awaiting_children' then
     make_claimable(base, parent[2] or '', id)

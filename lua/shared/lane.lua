@@ -35,7 +35,8 @@ end
 local searches_left = 4 -- ring searches that this call may still make; 0 once a lane has been found in the ring
 
 -- Restores a lane that has work but is missing from the ring, for example after another client removed it.
--- LPOS is linear, so a call checks only a few lanes, and none in a ring of more than 200. Once one is missing, it checks all.
+-- LPOS is linear, so a call checks only a few lanes, and none in a ring of more than 200. After finding a missing lane,
+-- it checks every lane.
 local function ring_restore(base, group, in_flight)
   searches_left = searches_left - 1
   if searches_left < 0 or not is_open(base, group, in_flight) then

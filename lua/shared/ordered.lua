@@ -1,5 +1,5 @@
 -- An ordered lane is blocked while its current job is scheduled for a retry or a delay. `gordered` maps each ordered group
--- to that job. The job's own state decides, so an entry that another client left behind blocks nothing.
+-- to that job. The job's state is checked too, so a stale entry from another client blocks nothing.
 
 -- Whether the job `id`, read from `gordered`, blocks the lane of `group`.
 local function blocks_lane(base, group, id)

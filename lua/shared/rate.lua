@@ -15,7 +15,7 @@ local function limiter_for(key, rate)
   end
   limiter.free_at = expiries[1]
 
-  -- Count jobs that were handed out. Each row notes its token and bucket in `field`, so that a release can refund it.
+  -- Count jobs that were handed out. Each row records its token and bucket in `field`, so that a release can refund it.
   function limiter.record_claims(claimed, field)
     local count = #claimed
     local step = math.ceil(period / 50)
@@ -40,7 +40,7 @@ end
 -- A lane that has reached its rate limit moves from the ring to `resting`, until the limit allows another claim.
 local lane_rates = { rested = false }
 
--- Return lanes to the ring whose wait is over. A lane that is paused, full or empty returns when that changes.
+-- Move lanes whose wait is over back to the ring. A lane that is paused, full or empty returns when that changes.
 function lane_rates.resume_due()
   local groups = redis.call('ZRANGEBYSCORE', base .. 'resting', '-inf', digits(now), 'LIMIT', 0, 100)
   for i = 1, #groups do

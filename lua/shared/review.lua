@@ -1,7 +1,9 @@
 -- Decide whether the previous claim of a job that was just claimed again counts as an attempt, and amend the reply.
--- An expired lease is a strike. It is excused, because any job in the dead worker may have been the cause, unless the job
--- ran alone: then its earlier strikes count too. A job that runs alone and is settled loses its strikes.
--- The reply includes the excused expiries, because a worker must not run a job with a single attempt after one.
+-- Each expired lease adds a strike. The expiry is normally excused (not counted as an attempt), because any job in the
+-- dead worker may have caused the crash. If the job ran alone, this expiry counts, and so do its earlier ones. A job's
+-- strikes are cleared when it runs alone and is settled.
+-- The reply includes the excused expiries, because a job that is limited to one attempt must not run again after an
+-- expiry.
 local function review_claim(base, served)
   local id, previous = served[1], tonumber(served[3]) - 1
   local row = base .. 'job:' .. id

@@ -20,7 +20,7 @@ local function job_row(base, id)
   return row
 end
 
--- Count members that were in a set without a row to serve.
+-- Add to the metric of dropped ids: set members whose job row was missing.
 local function count_dropped(base, dropped)
   if dropped > 0 then
     redis.pcall('HINCRBY', base .. 'metrics:dropped', 'count', dropped)

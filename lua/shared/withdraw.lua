@@ -18,10 +18,10 @@ local function read_job(base, id)
   }
 end
 
--- Take a job out of the queue, wherever it is. With `remember` it is cancelled, and with '' it is removed.
+-- Take a job out of the queue, wherever it is. The job is removed if `remember` is '', and cancelled otherwise.
 local function withdraw(base, id, job, remember)
   local place = place_of(base, id, job.group)
-  -- The row goes first: a step that is refused half-way leaves a member without a row, which is dropped when it is found.
+  -- Delete the row first. If the script is then refused, it leaves only an id without a row, which is dropped later.
   discard(base, id, remember, remember ~= '' or job.state == 'cancelled')
   if remember ~= '' then
     note_end(base .. 'job:' .. id, 'cancelled', remember)

@@ -63,7 +63,7 @@ async def run_checks(settings: Settings) -> list[Finding]:
 
 
 def print_findings(findings: Sequence[Finding]) -> bool:
-    """Print the findings and return whether none of them failed."""
+    """Print the findings and return True if every check passed or has only a note."""
     labels = {Level.OK: "ok    ", Level.NOTE: "note  ", Level.FAILED: "FAILED"}
     for finding in findings:
         echo(f"{labels[finding.level]} {finding.what}: {printable(finding.seen)}")
@@ -197,7 +197,7 @@ async def _eviction(conn: emq.Connector) -> list[Finding]:
 
 
 def _flatten(reply: object) -> list[object]:
-    """CONFIG GET returns a list in RESP2 and a map in RESP3."""
+    """Return a CONFIG GET reply as a flat list. The reply is a list in RESP2 and a map in RESP3."""
     if isinstance(reply, dict):
         return [word for pair in reply.items() for word in pair]
     return list(reply) if isinstance(reply, (list, tuple)) else []

@@ -119,7 +119,7 @@ async def _check_stream(http: aiohttp.ClientSession, url: str, settings: Setting
     from codemojex.local.miniapp_client import ApiError, MiniAppClient
 
     if settings.telegram_token is None:
-        return None  # the check of Telegram reports it
+        return None  # the Telegram check reports the missing token
     client = MiniAppClient(http, url, _probe_init_data(settings.token()))
     try:
         async with asyncio.timeout(STREAM_TIMEOUT_S), client.stream() as events:
@@ -147,7 +147,7 @@ def _refusal_finding(status: int, reason: str) -> Finding:
 
 
 def _probe_init_data(token: str) -> str:
-    """Return launch data that is of no use if it leaks: it names the bot's own id, and is about to expire."""
+    """Return launch data that is harmless if leaked: its user is the bot itself, and it is about to expire."""
     from codemojex.local.telegram.init_data import sign
     from codemojex.miniapp.auth import LIFETIME
     from emq.digits import read_number
@@ -158,7 +158,7 @@ def _probe_init_data(token: str) -> str:
 
 
 async def _unreachable(settings: Settings, detail: str, fix: str) -> Finding:
-    """Report a URL that does not answer, which is expected until a bot runs."""
+    """Report an unreachable URL: as a failure if a bot is running, and otherwise as a note."""
     if await _bot_is_running(settings):
         return Finding(_CHECK_NAME, Level.FAILED, detail, fix)
     return Finding(

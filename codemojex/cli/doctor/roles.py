@@ -30,7 +30,7 @@ async def check_roles(settings: Settings) -> tuple[list[Finding], dict[str, Any]
 
 
 def _mixed_versions(statuses: Sequence[RoleStatus]) -> Iterator[Finding]:
-    """Yield a note unless every running process has the version of this command."""
+    """Yield a note if any running process has a different version than this command."""
     roles_by_version: dict[str, Counter[str]] = defaultdict(Counter)
     for process in (process for status in statuses for process in status.live):
         roles_by_version[process.version][process.role] += 1

@@ -26,7 +26,7 @@ def storage_findings(tx: Connection, settings: Settings, now: datetime) -> list[
 
 
 def size_finding(size_bytes: int, stored: int, recent: int) -> Finding:
-    """Describe size and growth, estimating the bytes added from the ``recent`` share of the ``stored`` guesses."""
+    """Describe the database's size and growth. Growth is estimated from the ratio of recent to stored guesses."""
     detail = f"{size_bytes / 1e6:,.1f} MB; guesses: {stored:,}, of which {recent:,} in the last {_WINDOW.days} days"
     if stored >= _MIN_GUESSES:
         detail += f" (about {size_bytes * recent / stored / 1e6:,.1f} MB of growth)"
@@ -53,7 +53,7 @@ async def check_previous_database(settings: Settings) -> list[Finding]:
         if not previous.has_players_of(settings.bot_id) or (await usage_of(settings.store_url)).players:
             return []
     except StoreError:
-        return []  # the database check reports a problem with the one in use
+        return []  # the database check reports any problem with the configured database
     detail = f"DATABASE_URL names a database without players, but the SQLite file in {settings.home} has some"
     command = f"DATABASE_URL={shlex.quote(default.store_url)} codemojex db copy TARGET_URL"
     fix = f"to move them, stop the bot and run `{command}`"

@@ -52,10 +52,10 @@ async def _database_version(settings: Settings) -> list[Finding]:
     try:
         async with open_database(settings, any_revision=True) as store:
             if store.file is not None and not store.file.exists():
-                return []  # connecting would create it
+                return []  # connecting would create the file
             numbers = await store.read(lambda tx: tx.dialect.server_version_info or ())
     except StoreError:
-        return []  # the database check reports it
+        return []  # the database check reports the error
     return [_version("database version", store.kind, ".".join(map(str, numbers)))]
 
 

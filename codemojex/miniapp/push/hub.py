@@ -1,4 +1,4 @@
-"""The event streams of this process: wakes them, reads their snapshots in batches, and polls for lost wake-ups."""
+"""Manage this process's event streams: wake them, read their snapshots in batches, and poll for missed changes."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ POLL_S = 3.0
 """A stream that has not been read for this long is compared with the database."""
 
 CROWD = 10
-"""A change that wakes more streams than this is read in the background, so that players' own results go first."""
+"""If a change wakes more streams than this, they are read at low priority, so that players' own results go first."""
 
 _TICK_S = 0.5
 _INTERVAL_S = 0.025
@@ -80,7 +80,7 @@ class Hub:
                 stream.wake(urgent=len(streams) <= CROWD)
 
     def wake_all(self) -> None:
-        """Make every stream repeat its access checks and read its snapshot, because wake-ups were lost."""
+        """Make every stream repeat its access checks and reread its snapshot. Call this if wake-ups were lost."""
         for stream in self._streams:
             stream.wake(urgent=False)
 
@@ -88,7 +88,7 @@ class Hub:
         """Return the stream's current snapshot.
 
         Raises:
-            GameRefused, ApiError: the player may not watch, or has been forgotten.
+            GameRefused, ApiError: the player has no access to the game, or their data was deleted.
             StoreDown: the database is unavailable. The next successful poll wakes the stream.
         """
         batcher = self._urgent if stream.begin_read() else self._background

@@ -5,9 +5,12 @@ from __future__ import annotations
 STREAMS_PER_PLAYER = 5
 
 REPLACEABLE_AFTER_S = 30.0
-"""At the player's limit, a stream this old makes way for a new one. A phone that changes networks closes nothing."""
+"""When a player is at the limit, a new stream replaces one that is at least this old.
+
+A phone that changes networks leaves its old connections open.
+"""
 
 
 def stream_capacity(connections: int) -> int:
-    """Return how many streams fit a listener. Each one's client sends its requests on a second connection."""
+    """Return the stream limit for a connection limit. Each client needs a second connection for its API requests."""
     return connections // 2

@@ -13,7 +13,7 @@ from codemojex.play.actions.types import Actor, Session
 
 
 class Watch(NamedTuple):
-    """What a stream shows: the actor's friends' room, and optionally a game."""
+    """The subject of a stream: the friends' room that the actor is in, and optionally a game."""
 
     actor: Actor
     game_id: int | None
@@ -34,7 +34,7 @@ class Snapshot(NamedTuple):
 
 
 def outlines(session: Session, watches: Sequence[Watch]) -> list[Outline | GameRefused]:
-    """Return the outline of each watch, or `Banned` or `UnderMaintenance`."""
+    """Return an `Outline` for each `Watch`, or `Banned` or `UnderMaintenance` if its actor is refused."""
     rooms = views.rooms_of(session, {watch.actor.id for watch in watches})
     return [
         refusal_of(session, watch.actor) or Outline(version, rooms.get(watch.actor.id))
@@ -43,7 +43,7 @@ def outlines(session: Session, watches: Sequence[Watch]) -> list[Outline | GameR
 
 
 def snapshots(session: Session, watches: Sequence[Watch]) -> list[Snapshot | GameRefused]:
-    """Return the snapshot of each watch, or the reason why its actor may not see it."""
+    """Return a `Snapshot` for each `Watch`, or the refusal if its actor has no access."""
     games = iter(views.games_of(session, [(actor, id) for actor, id in watches if id is not None]))
     found: list[Snapshot | GameRefused] = []
     for watch, outline in zip(watches, outlines(session, watches), strict=True):

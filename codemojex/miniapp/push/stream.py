@@ -17,13 +17,13 @@ BACKGROUND_GAP_S = 0.25
 
 @dataclass(slots=True, eq=False)
 class Stream:
-    """What a client watches, and whether that may have changed. Nothing is queued, so a slow client costs no memory.
+    """A client's subscription and its pending wake-up. Events are not queued, so a slow client uses no extra memory.
 
     Attributes:
         expires_at: when the client's launch data expires.
-        topics: the changes that wake it.
-        outline: that of the last snapshot; None if the last read failed.
-        registered: a snapshot has shown that the player is stored.
+        topics: the change topics that wake the stream.
+        outline: the outline of the last snapshot; None if the last read failed.
+        registered: whether the last snapshot showed that the player exists in the database.
         checked_at: when ``outline`` was last known to be current. Like ``opened_at``, in monotonic seconds.
         closed: the server is ending the stream, and the client should reconnect.
     """
@@ -59,7 +59,7 @@ class Stream:
         return self._woken.is_set()
 
     def begin_read(self) -> bool:
-        """Consume the wake-ups so far, and return whether the read is urgent. A later one causes another read."""
+        """Clear the pending wake-ups and return whether any was urgent. A later wake-up causes another read."""
         urgent = self._urgent.is_set()
         self._woken.clear()
         self._urgent.clear()

@@ -1,4 +1,4 @@
-"""The table of API routes. The server authenticates a request, and checks its group, before a handler sees it."""
+"""The table of API routes. The server authenticates a request and checks group membership before calling a handler."""
 
 from __future__ import annotations
 

@@ -18,7 +18,7 @@ from codemojex.play.actions.types import RateLimitKind
 from codemojex.store.errors import StoreDown
 
 PING_S = 15.0
-"""The longest silence on a stream. Proxies close idle connections, and clients detect dead ones by it."""
+"""The ping interval on an idle stream. Pings stop proxies from closing it, and let clients detect a dead connection."""
 
 WRITE_S = 30.0
 """How long a client may leave its socket's buffers full before it is disconnected."""
@@ -33,7 +33,7 @@ _PING = b": ping\n\n"
 
 
 async def stream_events(call: Call) -> web.StreamResponse:
-    """Send the current snapshots, and then each one that changes. A refusal before the first is an HTTP error."""
+    """Stream the current snapshots, then every change. A refusal before the first event becomes an HTTP error."""
     services, game = call.services, call.request.query.get("game")
     game_id = None if game is None else parse_id("game", game)
     services.runner.charge(call.actor, [RateLimitKind.TAP])
@@ -83,7 +83,7 @@ class _Sender:
         return b"".join(changed)
 
     async def _next(self) -> bytes:
-        """Wait for the next events or ping. Return nothing once the stream is closed."""
+        """Wait for the next events or ping. Return empty bytes once the stream is closed."""
         ping_at = time.monotonic() + PING_S
         while (left_s := ping_at - time.monotonic()) > 0:
             woken = await self._stream.wait(left_s)
@@ -106,7 +106,7 @@ class _Sender:
 
 
 def _event(name: str, data: object) -> bytes:
-    """Encode an event. JSON escapes line breaks, so a player's name cannot end it."""
+    """Encode an event. JSON escapes line breaks, so a player's name cannot terminate the event."""
     return b"event: %b\ndata: %b\n\n" % (name.encode(), dumps(data))
 
 

@@ -26,7 +26,7 @@ _Symbol = Annotated[str, Field(max_length=16)]
 
 
 class NewGame(Body):
-    """An option that is left out takes the player's or the group's default."""
+    """The request body that starts a game. An omitted option takes the player's or the group's default."""
 
     level: Level | None = None
     mode: Mode | None = None
@@ -34,13 +34,13 @@ class NewGame(Body):
 
 
 class Guess(Body):
-    """The symbols are entries of the game's ``keys``."""
+    """The request body that submits a guess. Each symbol must be one of the game's ``keys``."""
 
     symbols: tuple[_Symbol, ...]
 
 
 class NewNotes(Body):
-    """Replaces all of the player's notes on a game."""
+    """The request body that replaces all of the player's notes on a game."""
 
     crossed_out: tuple[_Symbol, ...] = ()
     locked: tuple[_Symbol | None, ...] = ()
@@ -67,7 +67,7 @@ async def accept_challenge(call: Call) -> web.Response:
 
 
 async def rematch(call: Call) -> web.Response:
-    """Continue the rivalry of a finished challenge, as either of its sides."""
+    """Start a rematch after a finished challenge. Either of its two players may request it."""
     return _entered(call, await call.run(games.rematch, call.number("id")))
 
 
@@ -77,7 +77,7 @@ async def get_game(call: Call) -> web.Response:
 
 
 async def submit_guess(call: Call) -> web.Response:
-    """Admit a guess, and answer once it is committed. Its result arrives on the event stream."""
+    """Admit a guess, and respond once it is committed. Its result arrives on the event stream."""
     key = call.request.headers.get("Idempotency-Key", "")
     if not _IDEMPOTENCY_KEY.fullmatch(key):
         raise ApiError(
@@ -110,7 +110,7 @@ async def give_up(call: Call) -> web.Response:
 
 
 def game_response(call: Call, game: GameSnapshot) -> web.Response:
-    """Return the response that holds one game."""
+    """Return a JSON response that contains one game."""
     return json_response({"game": serializers.game(game, call.language)})
 
 

@@ -11,7 +11,7 @@ from codemojex.miniapp.call import Call
 from codemojex.miniapp.responses import json_response
 from codemojex.play.actions.miniapp import reviews
 
-# Together shorter than the time that requests get at shutdown.
+# The sum must be less than the grace period that requests get at shutdown.
 _PAUSES_S = (0.05, 0.1, 0.2, 0.4, 1.0)
 
 

@@ -1,4 +1,4 @@
-"""Friends' rooms."""
+"""Routes to create, join and leave a friends' room, and to start its games."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from codemojex.play.actions.types import RequestedOptions
 
 
 class NewRoomGame(Body):
-    """Without a level, the game has the room's default."""
+    """The request body that starts a room's game. If the level is omitted, the room's default applies."""
 
     level: Level | None = None
 

@@ -1,4 +1,4 @@
-"""The player: what the page needs at launch, their statistics and their daily reminder."""
+"""Routes for the player's session (the state that the page loads at launch), statistics and daily reminder."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from codemojex.texts.language import language
 
 
 class Reminder(Body):
-    """``time_zone`` is an IANA name, such as ``Europe/Paris``."""
+    """The request body that sets the daily reminder. ``time_zone`` is an IANA name, such as ``Europe/Paris``."""
 
     enabled: bool
     time_zone: str | None = Field(None, max_length=64)

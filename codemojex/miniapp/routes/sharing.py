@@ -23,7 +23,7 @@ _PREPARE_TIMEOUT_S = 1.5
 
 
 async def share(call: Call) -> web.Response:
-    """Return a result as text, and the id of the same result as a message that the player can send."""
+    """Return a game's result as text, with the id of a prepared Telegram message that the player can share."""
     shared = await call.run(games.share, call.number("id"))
     texts, card, challenge = texts_in(call.language.code), shared.card, shared.challenge_code is not None
     bot = call.services.bot

@@ -29,7 +29,7 @@ onResume(() => {
 window.addEventListener("focus", () => running() && refreshSession(true));
 setInterval(() => running() && state.screen !== "board" && refreshSession(true), IDLE_REFRESH_MS);
 
-// Countdowns.
+// Render every second while a countdown is visible.
 setInterval(() => running() && (state.game?.closes_at || state.game?.ending?.daily) && update({}), 1000);
 
 new ResizeObserver(() => update({})).observe(/** @type {Element} */ (document.querySelector("#app")));

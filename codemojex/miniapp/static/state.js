@@ -27,12 +27,12 @@ const initial = {
   tips: false,
   /** The ids of the duels whose result the player has seen in the list of rivals. */
   seenDuels: /** @type {number[]} */ ([]),
-  /** The game and the vote count whose banner the player has closed. The next vote brings it back. */
+  /** The game and vote count at which the player dismissed the vote banner. The next vote shows it again. */
   dismissedVote: "",
 
   screen: /** @type {"loading" | "board" | "ending" | "room" | "group"} */ ("loading"),
   sheet: /** @type {Sheet | null} */ (null),
-  /** Replaces the screen. */
+  /** If set, an error screen is shown instead of `screen`. */
   problem: /** @type {{ kind: ProblemKind, detail?: string } | null} */ (null),
   toast: /** @type {string | null} */ (null),
   /** What the player has picked for the next game. */

@@ -34,7 +34,7 @@ class FoundPlayer:
 
 @dataclass(frozen=True, slots=True)
 class Ban:
-    """A ban. ``player`` is None if only a keyed hash is stored, as for a player who was forgotten or never wrote."""
+    """A ban. ``player`` is None if only a keyed hash is stored, because the player is not in the database."""
 
     player: int | None
     name: str | None
@@ -43,7 +43,7 @@ class Ban:
 
 
 def find_players(tx: Connection, query: str, limit: int) -> list[FoundPlayer]:
-    """Return the players whose name or username contains ``query``: exact matches first, then the last seen.
+    """Return the players whose name or username contains ``query``: exact matches first, then most recently seen.
 
     An id or an ``@username`` must match exactly. Names are compared in Python, because SQLite folds only ASCII and
     PostgreSQL's folding depends on its locale.
@@ -73,7 +73,7 @@ def list_bans(tx: Connection, key: bytes | None, limit: int) -> list[Ban]:
         if banned_at := marked_at or row.banned_at:
             found.append(Ban(row.id, _name(row), row.username, banned_at))
             ban_times.add(row.banned_at)
-    # A hash made with another key shares its timestamp with the player's row.
+    # A hash made with an earlier bot token matches no id. Skip it if a player listed above has the same ban time.
     found += [Ban(None, None, None, at) for at in marks.values() if at not in ban_times]
     return heapq.nlargest(limit, found, key=lambda ban: ban.banned_at)
 
@@ -90,9 +90,9 @@ def _name(row: AnyRow) -> str:
 
 
 def _fold(text: str) -> str:
-    """Remove differences of case, accents and spacing."""
+    """Normalize case, accents and whitespace for comparison."""
     if not text.isascii():
         text = "".join(
             char for char in unicodedata.normalize("NFKD", text) if not unicodedata.combining(char)
         )
-    return " ".join(text.upper().casefold().split())  # upper() also unites the Turkish dotless i with i
+    return " ".join(text.upper().casefold().split())  # upper() also makes the Turkish dotless i match i

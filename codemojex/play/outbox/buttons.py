@@ -1,6 +1,7 @@
 """The buttons on a game's card: the keys that compose a guess, Hint, and the pages.
 
-A button carries ``g:<game>:<key>:<version>``, followed by ``:x`` if it takes its symbol out of the draft. Callback data
+A button's callback data is ``g:<game>:<key>:<version>``, followed by ``:x`` if it takes its symbol out of the draft.
+Callback data
 is untrusted, and parsing checks only its format. The action checks that the player may play the game.
 """
 
@@ -44,7 +45,8 @@ class Tap(NamedTuple):
         key: an action, or the zero-based index of a symbol on the game's keyboard.
         version: the version of the draft that the button edits, or None if several players share the button. For a page
             button, the page number.
-        removes: it takes its symbol out of the draft. Adding and removing are separate so that both are idempotent.
+        removes: the button removes its symbol from the draft. Adding and removing are separate so that both are
+            idempotent.
     """
 
     game_id: int
@@ -127,7 +129,7 @@ def key_rows(
     """Return the ``reply_markup`` that composes a guess: the game's symbols, then Delete, Clear and Submit.
 
     Args:
-        version: of the draft that these buttons edit; None in a group, where each player has their own.
+        version: the version of the draft that these buttons edit; None in a group, where each player has a draft.
         used: the symbols to highlight.
         removable: the symbols whose keys take them out of the draft.
         complete: the draft can be submitted.

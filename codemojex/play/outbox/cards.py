@@ -118,7 +118,7 @@ def send_composer(
 
     Args:
         topic: the topic in that chat, or 0 for none.
-        fresh: this transaction opened the game, so the card cannot have a pending notice.
+        fresh: True if this transaction opened the game, so the card cannot have a pending notice.
     """
     card = _composer(tx, game_id, player_id, topic)
     refs = (_write_notices if fresh else _repost)(tx, mint, now, [card], REPOST)
@@ -126,9 +126,10 @@ def send_composer(
 
 
 def reserve(tx: Connection, game_id: int, player_id: int) -> None:
-    """Create the composer of a player in the Mini App without sending it.
+    """Create a composer card, without sending it, for a player who is playing in the Mini App.
 
-    It is sent with the first result of a guess in the chat, or by `send_composer`. Until then nothing refreshes it.
+    The card is sent when the player's first guess in the chat is scored, or by `send_composer`. Until then it is not
+    refreshed.
     """
     _composer(tx, game_id, player_id, 0)
 
@@ -189,7 +190,7 @@ def refresh_games(
 def refresh_composers(
     tx: Connection, mint: Mint, now: datetime, seats: Collection[tuple[int, int]]
 ) -> list[NoticeRef]:
-    """Request an update of the composers of these (player, game) pairs, except those that are only reserved."""
+    """Request a composer update for each (player, game) pair, skipping unsent composers created by `reserve`."""
     rows = fetch(tx, _OF_SEATS, {"seats": seats}) if seats else ()
     return _write_notices(tx, mint, now, [_in_its_topic(as_card(row)) for row in rows])
 
@@ -223,7 +224,7 @@ def retire(tx: Connection, mint: Mint, now: datetime, game_ids: Collection[int])
 
 
 def _in_its_topic(card: Card) -> Card:
-    """Address a composer to the topic that it is shown in. A notice for another topic would send it again."""
+    """Set a composer's ``thread_id`` to its current topic. A notice for another topic would repost the card."""
     return card._replace(thread_id=card.topic) if card.kind is CardKind.COMPOSER else card
 
 
@@ -279,7 +280,8 @@ def _write_notices(
 ) -> list[NoticeRef]:
     """Write a notice for each card that has no pending one, and return the new notices.
 
-    An existing pending notice is locked until this transaction ends, so its sender sees this transaction's changes.
+    An existing pending notice is locked until this transaction ends, so that the notifier that sends it sees this
+    transaction's changes.
     """
     rows = [
         _notice_row(card, mint("JOB"), now, data or {}) | {"priority": priority.value} for card in targets
@@ -321,7 +323,8 @@ def _notice_row(card: Card, id: str, now: datetime, data: CardUpdate) -> dict[st
 
 
 _BY_ID = select(cards).where(cards.c.id == bindparam("card"))
-# See `reserve`. The result of a chat guess may be on its way, with a card that is not marked as shown yet.
+# Matches composers that `reserve` created and that were never sent. A player who has guessed in the chat is excluded,
+# because their card may be in flight with the result and not yet marked as shown.
 _RESERVED = (
     (cards.c.kind == CardKind.COMPOSER)
     & cards.c.shown_at.is_(None)
@@ -373,7 +376,7 @@ SHOWN_ON_CARD = kinds.having(Trait.ON_CARD)
 
 
 class PendingNotice(NamedTuple):
-    """A pending notice and the card that displays it, or None if it is a separate message."""
+    """A pending notice and the card that displays it. ``card`` is None if the notice is a separate message."""
 
     notice: Notice
     card: Card | None
@@ -427,7 +430,7 @@ def not_shown_by(targets: Collection[Card]) -> ColumnElement[bool]:
 
 def _select_pending_by_chat() -> AnySelect:
     card_columns = [cards.c[name].label(f"shown_{name}") for name in Card._fields]
-    # Listing every kind lets the database use the index that starts with that column.
+    # Listing every kind lets the database use the index that starts with the `kind` column.
     same_chat = cards.c.kind.in_(list(CardKind)) & (cards.c.chat_id == notices.c.chat_id)
     shows = or_(notices.c.card_id == cards.c.id, notices.c.kind.in_(SHOWN_ON_CARD))
     return (
@@ -520,7 +523,7 @@ def withdraw(tx: Connection, ids: Sequence[str]) -> None:
 
 
 def release(tx: Connection, ids: Sequence[str], attempt: int, claimed_at: datetime) -> None:
-    """Undo a claim on card notices that were certainly not sent. A newer pending notice takes their place.
+    """Undo a claim on card notices that are known to be unsent. Each is merged with any newer pending notice.
 
     Args:
         attempt, claimed_at: identify the claim, as for `outbox.release`.

@@ -12,8 +12,8 @@ from codemojex.store.schema import STANDALONE_MESSAGES, notices
 def is_menu(tx: Connection, chat_id: int, message_id: int) -> bool:
     """Return whether every notice in a sent message is of a kind with `Trait.MENU`.
 
-    A card is not a menu. Neither is a message whose notices were deleted: after their retention period, or within ten
-    minutes if the recipient is not a registered player.
+    A card is not a menu. A message whose notices were deleted is not a menu either. Notices are deleted after their
+    retention period, or within ten minutes if the recipient is not a registered player.
     """
     found = set(tx.execute(_KINDS, {"chat": chat_id, "message": message_id}).scalars())
     return bool(found) and found.issubset(kinds.having(Trait.MENU))

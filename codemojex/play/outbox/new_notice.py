@@ -1,4 +1,4 @@
-"""A notice on its way into the outbox."""
+"""The value object for a notice that is about to be written to the outbox."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ class NewNotice:
         thread_id: a forum topic; the negated id of a post, for its comment thread; or 0 for neither.
         guess_id: the guess whose result this is. A guess has at most one notice.
         reply_to: the id of the message to reply to, in the same chat.
-        in_app: the Mini App shows this instead, so it is stored as already delivered.
+        in_app: the Mini App displays this notice and no message is sent, so it is stored as already delivered.
     """
 
     chat_id: int

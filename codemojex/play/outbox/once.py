@@ -1,4 +1,4 @@
-"""Record facts about a chat that arise only once, such as a warning that a player has received."""
+"""Record one-time events in a chat, such as a warning that a player should receive only once."""
 
 from __future__ import annotations
 

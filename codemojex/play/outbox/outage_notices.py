@@ -21,8 +21,8 @@ def notify_outage(
 ) -> list[NoticeRef]:
     """Write a ``safe`` notice for each chat with guesses that the queue has not accepted in time.
 
-    A chat gets one notice for its oldest pending guess, however often this runs, and so one per outage.
-    Guesses from the Mini App are left out, because it shows them as pending.
+    The notice is keyed by the chat's oldest pending guess, so a chat gets one per outage however often this runs.
+    Guesses from the Mini App are left out, because the app shows them as pending.
 
     Args:
         older_than: guesses admitted after this time are ignored, because they may still be in flight.

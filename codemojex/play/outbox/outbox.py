@@ -35,20 +35,20 @@ NEVER_RESENT = kinds.having(Trait.SENT_ONCE)
 ANSWER_LOST = "answer lost"
 UNREADABLE = "unreadable"
 MAX_PENDING_BULK = 100
-"""Reminders and broadcasts are written only as fast as they are sent, so that they stay current."""
+"""The limit on pending reminders and broadcasts. They are written only as fast as they are sent, so none goes stale."""
 
 PENDING = notices.c.sent_at.is_(None) & notices.c.failure.is_(None)
 SENDABLE = PENDING & (notices.c.unreadable_by == literal_column("0"))
-"""The notice is pending, and no sender has failed to render it."""
+"""Matches pending notices that no sender has failed to render."""
 DROPPED = notices.c.sent_at.is_(None) & notices.c.failure.is_not(None)
 EXHAUSTED = (notices.c.sends >= MAX_SENDS) | ((notices.c.sends > 0) & notices.c.kind.in_(NEVER_RESENT))
 CLAIMED = (notices.c.sends == bindparam("attempt")) & (notices.c.sending_at == bindparam("claimed_at"))
-"""The notice is still under a given claim. Every way to end a claim clears ``sending_at``."""
+"""Matches notices that a given claim still holds. Ending a claim in any way clears ``sending_at``."""
 
 
 @dataclass(frozen=True, slots=True)
 class NoticeRef:
-    """A reference to a stored notice, with the chat that must be woken for it."""
+    """A reference to a stored notice, with the chat id that is needed to wake a notifier."""
 
     id: str
     chat_id: int
@@ -111,7 +111,7 @@ def write_many(tx: Connection, mint: Mint, now: datetime, drafts: Sequence[NewNo
     """Store notices. Within a chat, they are delivered in the order given.
 
     Returns:
-        The notices that were written and must be sent. A guess that has its notice already gets no second one.
+        The notices that were written and must be sent. A notice is skipped if its guess already has one.
     """
     rows = [_row(draft, mint("JOB"), now) for draft in drafts]
     if not rows:
@@ -130,7 +130,7 @@ def write_many(tx: Connection, mint: Mint, now: datetime, drafts: Sequence[NewNo
 
 
 def _hide_from_version_0_2(tx: Connection, ids: Sequence[str], now: datetime) -> None:
-    """Keep notices from senders that would drop them. The sweep then restores them as text; see `unreadable`."""
+    """Hide notices from 0.2.0 senders, which would drop them. The sweep restores them as text; see `unreadable`."""
     if version_0_2.is_sending(tx):
         for chunk in chunks(ids):
             statement = update(notices).where(notices.c.id.in_(chunk), PENDING)
@@ -160,7 +160,7 @@ def pending_chats(
 
     Args:
         after: skip chats up to this id.
-        since: ignore notices written after this time.
+        since: include only notices that have been pending since this time or earlier.
     """
     chat = notices.c.chat_id
     query = (
@@ -312,8 +312,9 @@ def release(tx: Connection, ids: Sequence[str], attempt: int, claimed_at: dateti
     """End a claim, so that its notices are pending again. Notices that are not under this claim stay unchanged.
 
     Args:
-        attempt, claimed_at: identify the claim. The attempt alone does not, because a release can undo it.
-        sends: how often the notices may have arrived.
+        attempt, claimed_at: identify the claim. The attempt number alone is not unique, because releasing a claim can
+            decrement it.
+        sends: the number of send attempts that may have reached the chat.
     """
     tx.execute(_RELEASE, {"ids": ids, "attempt": attempt, "claimed_at": claimed_at, "arrived": sends})
 

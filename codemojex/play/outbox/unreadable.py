@@ -3,8 +3,8 @@
 The sender records its release in ``unreadable_by`` and goes on with the chat's other notices. The notice stays pending,
 but no sender reads it again until a newer release restores it.
 
-Version 0.2.0 does not know that column. It marks such a notice as failed, and a writer that sees one of its senders
-running does so in advance. These notices are restored in the same way.
+Version 0.2.0 does not know that column. It marks such a notice as failed, and while a 0.2.0 sender is running, newer
+releases mark the notice as failed when they write it. These notices are restored in the same way.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from codemojex.play.outbox.outbox import Notice, as_notice, dump_data
 from codemojex.play.people.pseudonyms import LOWEST_CHAT
 from codemojex.store.schema import UNREADABLE_NOTICES, notices
 
-# A notice that failed before this is not restored, so that an upgrade does not send old news.
+# A notice that failed longer ago than this is not restored, so that an upgrade does not send stale messages.
 _MAX_FAILED_AGE = timedelta(days=1)
 
 
@@ -37,10 +37,10 @@ def any_skipped_before(tx: Connection, release: int, now: datetime) -> bool:
 def lock_skipped_before(
     tx: Connection, release: int, now: datetime, limit: int, *, with_text_form: bool
 ) -> list[Notice]:
-    """Lock and return up to ``limit`` such notices, except those that another transaction has locked.
+    """Lock and return up to ``limit`` notices that only older releases failed to render, skipping locked rows.
 
     Args:
-        with_text_form: leave out cards and documents, which a text cannot replace.
+        with_text_form: leave out cards and documents, which cannot be converted to a text message.
     """
     query = select(notices).where(_skipped_before(release, now))
     if with_text_form:

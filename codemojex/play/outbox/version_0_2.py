@@ -1,7 +1,8 @@
 """What the senders of version 0.2.0 can read.
 
-Later senders skip a notice that they cannot render. These drop it, or stop sending to its chat, so the outbox hides
-such a notice from them; see `unreadable`. The lists describe a released program and never change.
+Later senders skip a notice that they cannot render. A 0.2.0 sender drops the notice or stops sending to its chat, so
+the outbox hides such notices from it; see `unreadable`. The lists below describe a published release and must not
+change.
 """
 
 from __future__ import annotations
@@ -23,10 +24,10 @@ _PICTURE_FIELDS = frozenset({"rows", "places", "limit", "cracked", "note", "skip
 
 
 def can_read(kind: str, data: Mapping[str, Any]) -> bool:
-    """Return whether these senders can render a notice. They ignore unknown fields, except those of a picture."""
+    """Return whether a 0.2.0 sender can render a notice. It ignores unknown fields, except in a picture notice."""
     return kind in KINDS and (kind != "picture" or _PICTURE_FIELDS.issuperset(data.get("card", ())))
 
 
 def is_sending(tx: Connection) -> bool:
-    """Return whether one of these senders is running."""
+    """Return whether a 0.2.0 sender is running."""
     return any(each.role == Role.NOTIFIER and each.version == "0.2.0" for each in heartbeats.read_live(tx))

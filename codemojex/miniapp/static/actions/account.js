@@ -1,9 +1,9 @@
 /**
- * Notice that the player has deleted their data, and delete what this device keeps too.
+ * Detect that the player has deleted their data, and clear this device's local storage too.
  *
- * The page's history entry records that it has served a registered player. Unlike storage, it names nobody, and it
- * survives a reload but not closing the app. A reload therefore starts no game for a forgotten player, while opening
- * the app again does.
+ * The page's history entry records that it has served a registered player. Unlike storage, that entry does not identify
+ * the player. It survives a reload, but not closing the app. So after a player's data is deleted, a reload does not
+ * start a new game, but reopening the app does.
  */
 
 import { clear, load, save } from "../platform/storage.js";
@@ -13,7 +13,7 @@ import { clear, load, save } from "../platform/storage.js";
 const REGISTERED = "registered";
 
 /**
- * Delete the stored values, unless they belong to the session's registration.
+ * Clear local storage unless it was written since the player last registered.
  * @param {Session} session
  */
 export function adoptSession({ registered_at: registeredAt }) {
@@ -31,7 +31,9 @@ export function wasForgotten(session) {
   return !session.registered_at && history.state === REGISTERED;
 }
 
-/** Delete the stored values. Reloading drops the rest, including the requests that are waiting for a retry. */
+/**
+ * Delete the stored values. The reload discards in-memory state, including requests that are waiting for a retry.
+ */
 export function forget() {
   clear();
   history.replaceState(REGISTERED, "");

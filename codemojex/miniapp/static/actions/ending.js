@@ -8,7 +8,7 @@ import { call, command, toast } from "./feedback.js";
 
 /** @import { Game, Review } from "../types.js" */
 
-const REVIEW_REQUESTS = 10; // the server holds each one for a few seconds while the coach is working
+const REVIEW_REQUESTS = 10; // the server delays each response for a few seconds while the review is pending
 
 export async function loadStats() {
   if (state.stats === "failed") update({ stats: null });
@@ -38,7 +38,7 @@ export function shareResult({ id }) {
 
 /** @param {boolean} enabled */
 export async function setReminder(enabled) {
-  // Not part of the command: a client that never answers would leave the page busy.
+  // Ask outside `command`: if the Telegram client never answered, the page would stay busy.
   if (enabled && !(await requestWriteAccess())) return toast(t("reminder-needs-access"));
   await command(async () => {
     const zone = enabled && { time_zone: Intl.DateTimeFormat().resolvedOptions().timeZone };

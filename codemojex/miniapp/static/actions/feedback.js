@@ -38,7 +38,7 @@ export function isMaintenance(error) {
 }
 
 /**
- * Return the server's explanation, which is in the player's language, or a general one.
+ * Return the server's explanation, which is in the player's language, or else a generic message.
  * @param {ApiError} error
  */
 export function explain(error) {
@@ -46,7 +46,7 @@ export function explain(error) {
 }
 
 /**
- * Show the screen for a fatal error, and return whether it was one.
+ * If the error is fatal, show its screen and return true.
  * @param {ApiError} error
  */
 export function reportIfFatal(error) {

@@ -20,7 +20,7 @@ export async function enter(method, path, body) {
   const response = await call(method, path, body);
   if (response.game) {
     open(response.game);
-    // A solo game is now the player's current one, and that is all a new read of the session would add.
+    // Starting a solo game changes only the session's current game, so the session need not be fetched again.
     const solo = path === "api/games" && response.game.kind === "solo";
     if (solo && !state.session?.learning) setCurrentGame(response.game);
     else refreshSession(false);
@@ -46,7 +46,7 @@ export function chooseLevel() {
 }
 
 /**
- * Start a game with the chosen options. If a solo game is in the way, ask whether to give it up.
+ * Start a game with the chosen options. If a solo game is already open, ask whether to give it up.
  * @param {GameOptions} options
  */
 export function playWith(options) {
@@ -68,8 +68,8 @@ export function replaceGame() {
 }
 
 /**
- * Play the rival's waiting code, or else a new code to send them.
- * @param {number} id A duel against the rival.
+ * Play the code that the rival has sent. If there is none, play a new code, which is then sent to the rival.
+ * @param {number} id The id of a game against the rival.
  * @param {string} name
  */
 export function rematch(id, name) {

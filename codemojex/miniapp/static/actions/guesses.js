@@ -60,7 +60,7 @@ export function submit() {
   deliver(guess);
 }
 
-/** Re-send the guesses that an earlier visit got no answer for. */
+/** Resend the guesses that were still unacknowledged when the page was last closed. */
 export function resumeSendingGuesses() {
   update({ outbox: load("outbox", []) });
   for (const guess of state.outbox) deliver(guess);
@@ -92,7 +92,7 @@ async function deliver(guess) {
 }
 
 /**
- * Poll for the result if the stream is slow to bring it, as it is behind a proxy that buffers responses.
+ * Poll for the result if the stream is slow to deliver it, for example behind a proxy that buffers responses.
  * @param {Outgoing} guess
  */
 async function awaitResult(guess) {

@@ -57,7 +57,7 @@ async function openFirstScreen({ launch: link, game, room, group, registered_at:
   else if (link?.kind === "daily") await enter("POST", "api/daily");
   else if (group && game?.playing && !registeredAt) await enter("POST", "api/games", { group: true });
   else if (game) open(game);
-  // A new game would start the clock for other people too, so it takes a tap.
+  // A new game would start the timer for other players too, so wait for the player to tap.
   else if (group) update({ screen: "group" });
   else if (room) showRoom();
   else await enter("POST", "api/games", {});
@@ -101,7 +101,7 @@ function showOutage(error, failures) {
 }
 
 /**
- * Load the messages of a language, or the English ones if there are none. Loads finish in the order requested.
+ * Load the messages of a language, falling back to English. Loads finish in the order requested.
  * @param {string} language
  */
 function loadStrings(language) {

@@ -46,7 +46,7 @@ export function setNotes(notes) {
   setTimeout(saveNotes, SAVE_DELAY_MS);
 }
 
-/** Save the notes that an earlier visit could not. */
+/** Save the notes that were still unsaved when the page was last closed. */
 export function resumeSavingNotes() {
   for (const [gameId, notes] of load("notes", /** @type {[number, Notes][]} */ ([]))) {
     edited.set(gameId, notes);

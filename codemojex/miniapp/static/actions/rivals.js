@@ -1,4 +1,4 @@
-/** Track which news of the player's rivalries they have seen. */
+/** Track which rivalry updates the player has seen. */
 
 import { save } from "../platform/storage.js";
 import { state, update } from "../state.js";

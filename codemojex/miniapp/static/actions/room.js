@@ -24,7 +24,7 @@ export function showRoom() {
 export const createRoom = () => command(async () => update({ room: (await call("PUT", "api/room")).room }));
 
 /**
- * Join a room, and its race if one is on.
+ * Join a room, and its game if one is in progress.
  * @param {string} code
  */
 export async function enterRoom(code) {

@@ -1,4 +1,4 @@
-/** Keep the open game, the room and the session in step with the server. */
+/** Keep the open game, the room and the session in sync with the server. */
 
 import { isolate, t } from "../i18n.js";
 import { furthest, scored } from "../logic/snapshots.js";
@@ -44,7 +44,7 @@ export function connect() {
   closeStream();
   closeStream = openStream(state.game ? `api/events?game=${state.game.id}` : "api/events", {
     onEvent(name, data) {
-      // A new stream cannot report that the player was forgotten while there was none.
+      // A new stream does not report that the player's data was deleted while the page was disconnected.
       if (state.connection !== "online") refreshSession(false);
       update({ connection: "online" });
       if (name === "game") receive(/** @type {Game} */ (data));
@@ -54,7 +54,7 @@ export function connect() {
       if (reportIfFatal(error)) return closeStream();
       if (error.transient) return update({ connection: isMaintenance(error) ? "maintenance" : "offline" });
       update({ game: null, sheet: null, problem: { kind: "gone", detail: explain(error) } });
-      refreshSession(false); // they may have lost the game by being forgotten
+      refreshSession(false); // the game may be gone because the player's data was deleted
     },
   });
 }
@@ -92,7 +92,8 @@ function finish(game, showFinalRow) {
   loadEnding(game);
   refreshSession(replaced);
 
-  // The pause also keeps a double tap on Submit off the ending's buttons, and lets a replacement arrive first.
+  // The pause also stops a double tap on Submit from hitting the ending screen's buttons, and gives a game that
+  // replaces this one time to arrive.
   const pauseMs = reducedMotion.matches ? FINAL_ROW_MS / 3 : FINAL_ROW_MS;
   setTimeout(
     () => {
@@ -150,7 +151,7 @@ export async function refreshSession(follow) {
 }
 
 /**
- * Record the player's current game in the session, and discard any read that began before it started.
+ * Record the player's current game in the session, and ignore any session request that began before the game started.
  * @param {Game} game
  */
 export function setCurrentGame(game) {

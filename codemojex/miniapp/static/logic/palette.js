@@ -1,7 +1,7 @@
 /**
  * Derive the page's colours from a Telegram theme.
  *
- * Telegram's own hint and button colours miss WCAG AA in the default themes (white on #007aff is 4.0:1), and
+ * Telegram's own hint and button colours fail WCAG AA in the default themes (white on #007aff is 4.0:1), and
  * users can install any theme. Each colour is therefore moved towards black or white until it is readable.
  */
 
@@ -17,7 +17,7 @@ const FALLBACKS = {
 
 /**
  * @param {{ bg_color?: string, text_color?: string, button_color?: string }} theme
- * @param {boolean} prefersDark Decides only if the theme has no background colour.
+ * @param {boolean} prefersDark Used only if the theme has no background colour.
  * @returns {{ dark: boolean, colors: Record<string, string> }} Colours by the name of their CSS custom property.
  */
 export function palette(theme, prefersDark) {
@@ -27,7 +27,7 @@ export function palette(theme, prefersDark) {
   const ink = dark ? WHITE : BLACK;
   const button = parse(theme.button_color) ?? fallback.button;
   const shade = mix(ink, button, 0.3);
-  // Text that is readable on `raised`, the surface closest to the ink, is readable on all the others.
+  // Text that is readable on `raised`, the surface closest to the text colour, is readable on all other surfaces.
   const raised = mix(background, shade, dark ? 0.22 : 0.13);
   const text = readable(parse(theme.text_color) ?? fallback.text, raised, ink);
   // Darkening a pale button for white text would make it look disabled on a dark page.

@@ -12,9 +12,9 @@
  */
 
 /**
- * Return the snapshot that is further on. Responses and stream events can arrive out of order.
+ * Return the more recent of two snapshots. Responses and stream events can arrive out of order.
  * @param {Game} current
- * @param {Game} incoming Wins a tie.
+ * @param {Game} incoming Returned if both are equally recent.
  */
 export function furthest(current, incoming) {
   const before = progress(current);

@@ -17,7 +17,7 @@ export class ApiError extends Error {
     super(message);
     this.reason = reason;
     this.retryAfterMs = retryAfterMs;
-    /** Whether a rate limit refused it. */
+    /** Whether the request was rate limited. */
     this.limited = status === 429;
     /** Whether the request should be sent again. */
     this.transient = status === 0 || status === 408 || status === 429 || status >= 500;
@@ -70,7 +70,7 @@ export async function request(method, path, body, headers = {}) {
     });
     if (!response.ok) throw await errorFrom(response);
     const offsetMs = Date.parse(response.headers.get("Date") ?? "") - Date.now();
-    // The header is rounded to seconds, so a small offset is noise.
+    // The Date header is rounded to seconds, so a small offset is noise.
     if (authenticated) clockOffsetMs = Math.abs(offsetMs) > 3000 ? offsetMs : 0;
     return JSON.parse((await response.text()) || "null");
   } catch (error) {

@@ -1,4 +1,4 @@
-/** Retries with exponential backoff. Every write of the API is safe to send again. */
+/** Retries with exponential backoff. Every API write is safe to retry. */
 
 import { onResume } from "../platform/lifecycle.js";
 import { ApiError } from "./api.js";
@@ -9,7 +9,7 @@ const MAX_WAIT_MS = 4000;
 
 /**
  * Wait before the next attempt. The wait ends early when the player or the network comes back.
- * @param {number} failures The number of failures in a row, from 1.
+ * @param {number} failures The number of consecutive failures, at least 1.
  * @param {number} atLeastMs
  * @returns {Promise<void>}
  */
@@ -27,10 +27,10 @@ export function backOff(failures, atLeastMs = 0) {
 }
 
 /**
- * Call `send` until it succeeds or fails with a final error.
+ * Call `send` until it succeeds or fails with a permanent error.
  * @template T
  * @param {() => Promise<T>} send
- * @param {(error: ApiError, failures: number) => boolean} shouldRetry Asked after each transient error.
+ * @param {(error: ApiError, failures: number) => boolean} shouldRetry Called after each transient error.
  * @returns {Promise<T>}
  */
 export async function retry(send, shouldRetry = () => true) {

@@ -18,7 +18,7 @@ const STABLE_AFTER_MS = 5000;
  * Keep a stream open.
  * @param {string} path
  * @param {Listener} listener
- * @returns {() => void} Closes it.
+ * @returns {() => void} A function that closes the stream.
  */
 export function openStream(path, { onEvent, onError }) {
   let connection = new AbortController();
@@ -70,7 +70,8 @@ async function read(path, connection, onEvent) {
       buffer = rest;
       for (const { name, data } of events) {
         const payload = JSON.parse(data);
-        // An error event has no status. If the error is final, the next connection is refused with one.
+        // An error event has no HTTP status, so it is retried. If the error is permanent, the next request gets a
+        // status.
         if (name === "error") return new ApiError(payload.error ?? payload);
         onEvent(name, payload);
       }

@@ -1,4 +1,4 @@
-/** Keep the CSS custom properties in step with Telegram's theme, viewport and safe areas. */
+/** Keep the CSS custom properties in sync with Telegram's theme, viewport and safe areas. */
 
 import { palette } from "../logic/palette.js";
 import { matchFrame, onAppearanceChange, onScriptLoad, themeParams, viewport } from "./telegram.js";

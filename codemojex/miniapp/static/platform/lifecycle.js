@@ -1,4 +1,4 @@
-/** Detect that the player or the network has come back. */
+/** Detect when the player returns to the app or the network reconnects. */
 
 import { onActivated, onScriptLoad } from "./telegram.js";
 

@@ -1,4 +1,7 @@
-/** Per-player `localStorage`. Telegram Web frames the page, so storage may be blocked; the game works without it. */
+/**
+ * Per-player `localStorage`. Telegram Web runs the page in an iframe, so storage may be blocked; the game works without
+ * it.
+ */
 
 let prefix = "codemojex";
 
@@ -29,7 +32,7 @@ export function save(name, value) {
   try {
     localStorage.setItem(`${prefix}:${name}`, JSON.stringify(value));
   } catch {
-    // Blocked or full: the value lasts only until the page is closed.
+    // Storage is blocked or full, so the value lasts only until the page is closed.
   }
 }
 
@@ -40,6 +43,6 @@ export function clear() {
       if (key.startsWith(`${prefix}:`)) localStorage.removeItem(key);
     }
   } catch {
-    // Blocked, so nothing was stored.
+    // Storage is blocked, so nothing was stored.
   }
 }

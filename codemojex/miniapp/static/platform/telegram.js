@@ -20,7 +20,7 @@ const user = parseObject(fields.get("user"));
 export const clientLanguage = (user.language_code ?? navigator.language).slice(0, 2).toLowerCase();
 
 /**
- * Return the API if the client supports a version of it.
+ * Return the WebApp API if the client supports at least the given version.
  * @param {string} version
  */
 function since(version) {
@@ -69,7 +69,7 @@ export function matchFrame() {
   since("7.10")?.setBottomBarColor("bg_color");
 }
 
-/** Return the height that excludes transient changes, and the margins that the device and Telegram cover. */
+/** Return the stable viewport height, and the safe area insets of the device and Telegram combined. */
 export function viewport() {
   /** @param {"top" | "right" | "bottom" | "left"} side */
   const inset = (side) => (app?.safeAreaInset?.[side] ?? 0) + (app?.contentSafeAreaInset?.[side] ?? 0);
@@ -131,14 +131,14 @@ export function share({ text, link, prepared_id: preparedId }) {
       // The script throws if the client never answered an earlier call.
     }
   }
-  // Telegram for iOS shows the "+" that URLSearchParams writes for a space.
+  // Avoid URLSearchParams: it encodes a space as "+", which Telegram for iOS displays literally.
   const url = `https://t.me/share/url?url=${encodeURIComponent(link)}&text=${encodeURIComponent(text)}`;
   if (app) app.openTelegramLink(url);
   else window.open(url, "_blank", "noopener");
 }
 
 /**
- * Ask for permission to message the player, unless the bot has it.
+ * Ask for permission to message the player, unless the bot already has permission.
  * @returns {Promise<boolean>}
  */
 export async function requestWriteAccess() {

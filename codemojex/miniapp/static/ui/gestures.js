@@ -30,14 +30,14 @@ export function gestures({ tap, hold, drop }) {
       handled = false;
       if (event.button === 0) track(event, hold && holdOnce, drop);
     },
-    /** @param {TouchEvent} event Otherwise Chromium takes a quick drag for a fling, and ignores the next tap. */
+    /** @param {TouchEvent} event Unless cancelled, a quick drag counts as a fling and Chromium drops the next tap. */
     ontouchmove(event) {
       if (drop && event.cancelable && event.touches.length === 1) event.preventDefault();
     },
     onkeydown() {
       handled = false;
     },
-    /** @param {MouseEvent} event Does not take the focus, so that Enter still submits the guess. */
+    /** @param {MouseEvent} event Cancelled, so that the button does not take focus and Enter still submits. */
     onmousedown: (event) => event.preventDefault(),
     /** @param {MouseEvent} event */
     onclick(event) {

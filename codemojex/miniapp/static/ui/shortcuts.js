@@ -26,7 +26,7 @@ export function handleShortcut(event) {
   else return;
 
   event.preventDefault();
-  // Enter presses the focused button, and after typing a whole guess that should be Submit.
+  // Enter presses the focused button, so move the focus to Submit once the guess is complete.
   if (completed(state.draft) && event.target instanceof HTMLButtonElement) focus("#submit");
 }
 

@@ -1,4 +1,4 @@
-/** One line about something that needs the player's attention elsewhere. */
+/** A one-line banner about something outside this screen that needs the player's attention. */
 
 import { giveUp, resume } from "../actions/games.js";
 import { rivalNews, showRivals } from "../actions/rivals.js";
@@ -32,7 +32,7 @@ export function banner() {
   if (screen === "ending" && other && other.id !== game.id && !other.ending && !untouched) {
     return view(t("other-game"), t("continue"), () => resume(other.id));
   }
-  // A rival never interrupts a game: the dot in the header is enough until it ends.
+  // News from a rival never interrupts a game. Until the game ends, only the dot in the header shows it.
   const idle = screen === "ending" || (game.kind === "solo" && game.guesses.length === 0);
   const news = idle && rivalNews();
   return news ? view(rivalHeadline(news), t("rivals-open"), showRivals) : null;

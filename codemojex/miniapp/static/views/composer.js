@@ -117,7 +117,7 @@ function toolbar(game, active) {
       icon("pencil"),
       t("notes"),
     ),
-    // Not `disabled`: it keeps the focus after a guess, and a tap explains what is missing.
+    // Submit is never `disabled`, so that it keeps the focus after a guess and a tap can explain what is missing.
     h(
       "button.button.primary",
       { id: "submit", "aria-disabled": !ready, ...gestures({ tap: submit }) },

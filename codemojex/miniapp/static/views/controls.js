@@ -96,6 +96,6 @@ export function segmented(label, choices, chosen, choose) {
 export const card = (title, ...children) =>
   h("section.card", { key: title }, h("h2", {}, title), ...children);
 
-/** The live region announces the same text. */
+/** The toast message. Screen readers get the same text from the live region. */
 export const toastView = () =>
   state.toast && h("p.toast", { key: state.toast, "aria-hidden": true }, state.toast);

@@ -18,7 +18,7 @@ export function duelCard({ rival }, { duel }) {
 }
 
 /**
- * @param {string} name The rival's.
+ * @param {string} name The rival's name.
  * @param {Duel} duel
  */
 export function verdict(name, duel) {
@@ -29,7 +29,7 @@ export function verdict(name, duel) {
 }
 
 /**
- * @param {string} name The rival's.
+ * @param {string} name The rival's name.
  * @param {Duel} duel
  * @param {Child} [footer]
  */

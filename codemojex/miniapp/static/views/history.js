@@ -39,7 +39,7 @@ export function history(game) {
 /**
  * @param {Game} game
  * @param {number} number
- * @param {boolean} current Whether it mirrors the draft, which lines that up with the earlier guesses.
+ * @param {boolean} current Whether the row shows the draft, so that the draft lines up with the earlier guesses.
  */
 function outline(game, number, current) {
   const tiles = state.draft.slots.map((symbol) => h("span.tile", {}, current && symbol && emoji(symbol)));
@@ -122,7 +122,7 @@ function rowsOf(game) {
 /**
  * @param {Row} row
  * @param {Game} game
- * @param {boolean} live Whether it shows the notes and can be copied into the draft.
+ * @param {boolean} live Whether the row shows the notes and can be copied into the draft.
  */
 function rowView(row, game, live) {
   const { crossed_out: crossedOut, locked } = state.notes;

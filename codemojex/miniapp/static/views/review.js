@@ -1,4 +1,4 @@
-/** The coach's review. The lesson comes first, and the details unfold. */
+/** The coach's review. The lesson comes first, followed by expandable details. */
 
 import { loadReview } from "../actions/ending.js";
 import { formatNumber, symbolNames, t } from "../i18n.js";

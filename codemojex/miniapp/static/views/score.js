@@ -8,14 +8,14 @@ import { maxPoints } from "../wording.js";
 
 /**
  * @param {"exact" | "misplaced"} kind
- * @param {number | null} count Null for the bare shape.
+ * @param {number | null} count Null to draw the shape without a number.
  */
 export function mark(kind, count) {
   return h(`span.mark.${kind}`, { class: count === 0 && "none" }, count);
 }
 
 /**
- * The caller provides the same result in words.
+ * Draw a result. It is hidden from screen readers, so the caller must also provide it as text.
  * @param {Score & { pending?: boolean, late?: boolean }} result
  * @param {Game} game
  */

@@ -8,7 +8,7 @@ import { button, spoken } from "./controls.js";
 
 /** @import { Stats } from "../types.js" */
 
-/** @param {number | null} highlight The number of guesses of the game that was just won. */
+/** @param {number | null} highlight How many guesses the player needed in the game that they just won. */
 export function statsView(highlight) {
   const { stats } = state;
   if (stats === null) return [h("p.muted.placeholder", {}, t("loading"))];
