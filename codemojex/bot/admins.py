@@ -38,7 +38,7 @@ class Admins:
         clock: Callable[[], float] = time.monotonic,
     ) -> None:
         self._bot = bot
-        self._restricted = restricted
+        self._filter_restricted = restricted
         self._clock = clock
         self._cache: dict[int, tuple[float, frozenset[int]]] = {}
 
@@ -49,15 +49,15 @@ class Admins:
         for which Telegram does not answer is left out, and so has no admins for this batch.
         """
         chats = groups_needing_admins(batch)
-        if starting := set(groups_needing_admins(batch, AdminLookup.IF_RESTRICTED)) - set(chats):
-            chats += sorted(await self._restricted(starting))
+        if starting_games := set(groups_needing_admins(batch, AdminLookup.IF_RESTRICTED)) - set(chats):
+            chats += sorted(await self._filter_restricted(starting_games))
         if not chats:
             return {}
         now = self._clock()
-        self._cache = {chat: known for chat, known in self._cache.items() if now - known[0] < _CACHE_TTL_S}
-        unknown = [chat for chat in chats if chat not in self._cache][:_MAX_GROUPS]
-        if unknown:
-            await self._fetch_all(unknown, now)
+        self._cache = {chat: entry for chat, entry in self._cache.items() if now - entry[0] < _CACHE_TTL_S}
+        uncached = [chat for chat in chats if chat not in self._cache][:_MAX_GROUPS]
+        if uncached:
+            await self._fetch_all(uncached, now)
         return {chat: self._cache[chat][1] for chat in chats if chat in self._cache}
 
     async def _fetch_all(self, chats: Iterable[int], now: float) -> None:

@@ -135,7 +135,7 @@ class _PendingUpdate:
 class _PlainGuess(NamedTuple):
     """A guess that can be submitted together with others, or refused for its symbols."""
 
-    case: _PendingUpdate
+    pending: _PendingUpdate
     message: PlainMessage
     reading: Submission | GuessRefused
 
@@ -166,105 +166,107 @@ class Batch:
     def run(self) -> None:
         """Process and record every update, then append their effects to the session's effects in batch order."""
         self.session.cache.expected = _text_senders(self.raws)
-        cases = self._deduplicate()
-        waiting = [case for case in cases if not self._screen(case)]
+        pending_updates = self._deduplicate()
+        waiting = [pending for pending in pending_updates if not self._screen(pending)]
         while waiting:
             waiting = self._run_round(waiting)
-        records = [(case.key, str(self.results[case.index][0]), case.reason) for case in cases]
+        records = [
+            (pending.key, str(self.results[pending.index][0]), pending.reason) for pending in pending_updates
+        ]
         updates.record_all(self.tx, records, self.session.now)
         for index in sorted(self.results):
             self.session.effects.add(self.results[index][1])
 
     def _deduplicate(self) -> list[_PendingUpdate]:
         """Return the updates that are not duplicates."""
-        cases = [_pending_update(index, raw) for index, raw in enumerate(self.raws)]
+        pending_updates = [_pending_update(index, raw) for index, raw in enumerate(self.raws)]
         known = updates.SeenUpdates()
         if self.careful:
-            known = updates.find_processed(self.tx, [case.key for case in cases])
+            known = updates.find_processed(self.tx, [pending.key for pending in pending_updates])
         new = []
-        for case in cases:
-            if known.has(case.key):
-                self._finish(case, UpdateOutcome.DUPLICATE)
+        for pending in pending_updates:
+            if known.has(pending.key):
+                self._finish(pending, UpdateOutcome.DUPLICATE)
                 continue
-            known.add(case.key)
-            new.append(case)
+            known.add(pending.key)
+            new.append(pending)
         return new
 
-    def _screen(self, case: _PendingUpdate) -> bool:
+    def _screen(self, pending: _PendingUpdate) -> bool:
         """Apply the rate limits and access checks. Return True if the update needs no further processing."""
         try:
-            outcome = self._classify(case)
+            outcome = self._classify(pending)
         except Exception:
             return False  # `_handle` parses it again, and quarantines it
-        if outcome is None and case.charge is not None:
+        if outcome is None and pending.charge is not None:
             try:
-                self.session.rates.charge(*case.charge)
-                self._check_access(case, case.charge.actor)
+                self.session.rates.charge(*pending.charge)
+                self._check_access(pending, pending.charge.actor)
             except GameRefused as refusal:
-                case.refusal, case.plain = refusal, None
+                pending.refusal, pending.plain = refusal, None
                 outcome = None if refusal.tell else UpdateOutcome.REFUSED
         if outcome is not None:
-            self._finish(case, outcome)
+            self._finish(pending, outcome)
         return outcome is not None
 
-    def _check_access(self, case: _PendingUpdate, actor: int) -> None:
-        if case.plain is not None:
-            self.session.check_access(actor, private=case.plain.chat.id > 0)
+    def _check_access(self, pending: _PendingUpdate, actor: int) -> None:
+        if pending.plain is not None:
+            self.session.check_access(actor, private=pending.plain.chat.id > 0)
             return
         command, private = (
-            command_table().find(command_name(case.raw)),
-            chat_of(case.raw).get("type") == "private",
+            command_table().find(command_name(pending.raw)),
+            chat_of(pending.raw).get("type") == "private",
         )
         self.session.check_access(
             actor, private=private, open_to_banned=bool(command and command.open_to_banned)
         )
 
-    def _classify(self, case: _PendingUpdate) -> UpdateOutcome | None:
+    def _classify(self, pending: _PendingUpdate) -> UpdateOutcome | None:
         """Set the update's handler and cost. Return its outcome if no handler needs to see it."""
-        plain = case.plain
+        plain = pending.plain
         if plain is not None:
             kinds = guesses.submit.cost
             if not plain.symbols:
-                kinds, case.plain = cost_of_text(text_of(case.raw), private=plain.chat.id > 0), None
+                kinds, pending.plain = cost_of_text(text_of(pending.raw), private=plain.chat.id > 0), None
                 if not kinds:
                     return UpdateOutcome.HANDLED  # conversation in a group
-            case.charge = _Charge(plain.person.id, kinds, plain.at)
+            pending.charge = _Charge(plain.person.id, kinds, plain.at)
             return None
-        match = self.router.match(case.raw, self.session.now)
+        match = self.router.match(pending.raw, self.session.now)
         if isinstance(match, UpdateOutcome):
             return match
-        case.match, update = match, match.update
+        pending.match, update = match, match.update
         if (actor := sender_id(update)) is not None:
-            case.charge = _Charge(actor, cost_of(update, match.handler), sent_at(update, self.session.now))
+            pending.charge = _Charge(actor, cost_of(update, match.handler), sent_at(update, self.session.now))
         return None
 
     def _run_round(self, waiting: Sequence[_PendingUpdate]) -> list[_PendingUpdate]:
         """Process the updates that need not wait for another one, and return the rest."""
-        plain = [case.plain for case in waiting if case.plain is not None]
+        plain = [pending.plain for pending in waiting if pending.plain is not None]
         snapshot = BatchSnapshot.of(self.tx, plain, self.session.rules.tz)
-        together: list[_PlainGuess] = []
+        bulk_guesses: list[_PlainGuess] = []
         alone: list[_PendingUpdate] = []
-        later: list[_PendingUpdate] = []
-        after_alone: set[int] = set()  # people and chats with an update in `alone`
-        after_later: set[int] = set()  # people and chats with an update in `later`
-        for case in waiting:
-            reading = _read_guess(case, snapshot)
+        deferred: list[_PendingUpdate] = []
+        alone_keys: set[int] = set()  # people and chats with an update in `alone`
+        deferred_keys: set[int] = set()  # people and chats with an update in `later`
+        for pending in waiting:
+            reading = _read_guess(pending, snapshot)
             needs_handler = reading is Skipped.NEEDS_HANDLER
-            if case.order_keys & after_later or (not needs_handler and case.order_keys & after_alone):
-                after_later |= case.order_keys
-                later.append(case)
+            if pending.order_keys & deferred_keys or (not needs_handler and pending.order_keys & alone_keys):
+                deferred_keys |= pending.order_keys
+                deferred.append(pending)
             elif isinstance(reading, Skipped):
                 if needs_handler:
-                    after_alone |= case.order_keys
-                    alone.append(case)
+                    alone_keys |= pending.order_keys
+                    alone.append(pending)
                 else:
-                    self._finish(case, UpdateOutcome.HANDLED)
-            elif case.plain is not None:
-                together.append(_PlainGuess(case, case.plain, reading))
-        self._submit(snapshot, together)
-        for case in alone:
-            self._handle_alone(case)
-        return later
+                    self._finish(pending, UpdateOutcome.HANDLED)
+            elif pending.plain is not None:
+                bulk_guesses.append(_PlainGuess(pending, pending.plain, reading))
+        self._submit(snapshot, bulk_guesses)
+        for pending in alone:
+            self._handle_alone(pending)
+        return deferred
 
     def _submit(self, snapshot: BatchSnapshot, plain: Sequence[_PlainGuess]) -> None:
         """Submit guesses together. If that fails, bisect to isolate the guess that causes the failure."""
@@ -277,7 +279,7 @@ class Batch:
         except Exception as error:
             self._check_rolled_back(error)
             if len(plain) == 1:
-                self._handle_alone(plain[0].case)
+                self._handle_alone(plain[0].pending)
                 return
             log.info(
                 "submitting guesses failed; retrying in halves",
@@ -290,58 +292,58 @@ class Batch:
             self._submit(snapshot, plain[middle:])
             return
         for each, result in zip(plain, results, strict=True):
-            case = each.case
+            pending = each.pending
             if isinstance(result, Receipt):
                 admitted = [] if result.duplicate else [result.item]
-                self._finish(case, UpdateOutcome.HANDLED, Effects(guesses=admitted))
+                self._finish(pending, UpdateOutcome.HANDLED, Effects(guesses=admitted))
                 continue
             if isinstance(result, GuessRefused):
-                case.refusal = self._charge_refusal(case, result)
-            if case.refusal is None or case.refusal.tell:
-                self._handle_alone(case)
+                pending.refusal = self._charge_refusal(pending, result)
+            if pending.refusal is None or pending.refusal.tell:
+                self._handle_alone(pending)
             else:
-                self._finish(case, UpdateOutcome.REFUSED)
+                self._finish(pending, UpdateOutcome.REFUSED)
 
-    def _handle_alone(self, case: _PendingUpdate) -> None:
-        with bound_contextvars(**id_fields(update=[case.raw["update_id"]])):
-            self._handle(case)
+    def _handle_alone(self, pending: _PendingUpdate) -> None:
+        with bound_contextvars(**id_fields(update=[pending.raw["update_id"]])):
+            self._handle(pending)
 
-    def _handle(self, case: _PendingUpdate) -> None:
+    def _handle(self, pending: _PendingUpdate) -> None:
         """Pass one update to its handler, and quarantine it if that fails."""
         self._languages = languages = self._languages or ChatLanguage.of(self.tx, self.raws)
         effects = Effects()
         try:
-            match = case.match or self.router.match(case.raw, self.session.now)
+            match = pending.match or self.router.match(pending.raw, self.session.now)
             if isinstance(match, UpdateOutcome):
                 outcome = match
             else:
-                post_id = commented_post(self.tx, case.raw, self.session.now)
-                actor = actor_of(case.raw, match.update, self.admins, post_id)
+                post_id = commented_post(self.tx, pending.raw, self.session.now)
+                actor = actor_of(pending.raw, match.update, self.admins, post_id)
                 at = sent_at(match.update, self.session.now)
                 with self._savepoint(), Context(self.session, actor, at, effects) as ctx:
-                    if languages.is_reachable_again(case.raw):
+                    if languages.is_reachable_again(pending.raw):
                         players.mark_reachable(self.tx, actor.chat.id)  # not every handler loads the player
-                    texts, quiet = languages.texts(case.raw), languages.quiet(case.raw)
-                    turn = Turn(match.update, ctx, texts, self.router.menu, _read_press(case.raw), quiet)
-                    outcome = self._call(match, case, turn)
+                    texts, quiet = languages.texts(pending.raw), languages.quiet(pending.raw)
+                    turn = Turn(match.update, ctx, texts, self.router.menu, _read_press(pending.raw), quiet)
+                    outcome = self._call(match, pending, turn)
         except Exception as error:
             self._check_rolled_back(error)
             self.session.cache.clear()
             effects, outcome = Effects(), UpdateOutcome.POISON
-            quarantine(self.tx, case.raw, error, self.session.now)
-        self._finish(case, outcome, effects)
+            quarantine(self.tx, pending.raw, error, self.session.now)
+        self._finish(pending, outcome, effects)
 
-    def _call(self, match: Match, case: _PendingUpdate, turn: Turn) -> UpdateOutcome:
+    def _call(self, match: Match, pending: _PendingUpdate, turn: Turn) -> UpdateOutcome:
         update, handler, found = match
-        if case.refusal is None:
+        if pending.refusal is None:
             handler.collect_additional_context(turn, update, None, found)  # type: ignore[arg-type]
             try:
                 callback: Any = handler.callback  # a plain function; see `filters`
                 callback(turn)
                 return UpdateOutcome.HANDLED
             except (GuessRefused, GameRefused) as refusal:
-                case.refusal = self._charge_refusal(case, refusal)
-        turn.refuse(case.refusal)
+                pending.refusal = self._charge_refusal(pending, refusal)
+        turn.refuse(pending.refusal)
         return UpdateOutcome.REFUSED
 
     def _savepoint(self) -> AbstractContextManager[object]:
@@ -358,13 +360,17 @@ class Batch:
         if not self.careful:
             raise TryAgain("an update failed outside a savepoint") from error
 
-    def _charge_refusal(self, case: _PendingUpdate, refusal: Refusal) -> Refusal:
-        return refusal if case.charge is None else self.session.rates.charge_refusal(*case.charge, refusal)
+    def _charge_refusal(self, pending: _PendingUpdate, refusal: Refusal) -> Refusal:
+        return (
+            refusal if pending.charge is None else self.session.rates.charge_refusal(*pending.charge, refusal)
+        )
 
-    def _finish(self, case: _PendingUpdate, outcome: UpdateOutcome, effects: Effects | None = None) -> None:
+    def _finish(
+        self, pending: _PendingUpdate, outcome: UpdateOutcome, effects: Effects | None = None
+    ) -> None:
         effects = effects or Effects()
-        effects.answers += missing_answers(case.raw, effects.answers)
-        self.results[case.index] = outcome, effects
+        effects.answers += missing_answers(pending.raw, effects.answers)
+        self.results[pending.index] = outcome, effects
 
 
 def _pending_update(index: int, raw: RawUpdate) -> _PendingUpdate:
@@ -376,12 +382,12 @@ def _pending_update(index: int, raw: RawUpdate) -> _PendingUpdate:
     return _PendingUpdate(index, raw, key, frozenset((person, chat)), plain)
 
 
-def _read_guess(case: _PendingUpdate, snapshot: BatchSnapshot) -> Reading:
+def _read_guess(pending: _PendingUpdate, snapshot: BatchSnapshot) -> Reading:
     """Read an update as a plain guess. One that cannot be read goes to a handler, where it can be quarantined."""
-    if case.plain is None:
+    if pending.plain is None:
         return Skipped.NEEDS_HANDLER
     try:
-        return snapshot.read(case.plain)
+        return snapshot.read(pending.plain)
     except Exception:
         return Skipped.NEEDS_HANDLER
 

@@ -156,10 +156,10 @@ class CommandTable:
 
     def __init__(self, commands: Iterable[Command]) -> None:
         self._commands = sorted(set(commands), key=lambda each: (each.order, each.name))
-        self._by_name: dict[str, Command] = {}
+        self._commands_by_name: dict[str, Command] = {}
         for each in self._commands:
             for name in each.names:
-                if self._by_name.setdefault(name, each) is not each:
+                if self._commands_by_name.setdefault(name, each) is not each:
                     raise ValueError(f"command names must be unique, but /{name} is declared twice")
 
     def __iter__(self) -> Iterator[Command]:
@@ -167,7 +167,7 @@ class CommandTable:
 
     def find(self, name: str) -> Command | None:
         """Return the command with this name or alias, given without the slash."""
-        return self._by_name.get(name)
+        return self._commands_by_name.get(name)
 
     def handlers(self) -> list[Handler]:
         """Return the handlers of all commands."""
@@ -186,6 +186,6 @@ class CommandTable:
         """Return the terminal's tab completions, keyed by the command and the arguments typed so far."""
         return {
             f"{name} {typed}".rstrip(): words
-            for name, each in self._by_name.items()
+            for name, each in self._commands_by_name.items()
             for typed, words in each.completions.items()
         }

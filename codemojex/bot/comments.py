@@ -18,13 +18,18 @@ def commented_post(tx: Connection, raw: RawUpdate, now: datetime) -> int:
     """Return the id of the message that starts the comment thread of an update, or 0 outside such a thread."""
     update, chat = part(raw, kind_of(raw)), chat_of(raw)
     message = part(update, "message") or update  # a callback query nests the message that has the button
-    post = message.get("message_thread_id")
-    if chat.get("type") != "supergroup" or message.get("is_topic_message") or not is_id(post) or post <= 0:
+    post_id = message.get("message_thread_id")
+    if (
+        chat.get("type") != "supergroup"
+        or message.get("is_topic_message")
+        or not is_id(post_id)
+        or post_id <= 0
+    ):
         return 0
-    parent, subject = part(message, "reply_to_message"), f"comments:{post}"
+    parent, subject = part(message, "reply_to_message"), f"comments:{post_id}"
     # A command that replies to a person may be a nested comment. If it is not, answering there does no harm.
     nested = message is update and part(parent, "from").get("is_bot") is False
     if parent.get("is_automatic_forward") or (nested and command_name(raw) not in ("", "guess")):
         once.record_if_new(tx, chat["id"], subject, now)
-        return post
-    return post if once.is_recorded(tx, chat["id"], subject) else 0
+        return post_id
+    return post_id if once.is_recorded(tx, chat["id"], subject) else 0

@@ -50,16 +50,16 @@ async def _publish(
     """Update each language's text, but only if the current one is empty or was published by the bot."""
     now, digests = datetime.now(UTC), sorted({_digest(text) for text in texts.values()})
     await store.transact(lambda tx: [once.record_if_new(tx, bot_id, digest, now) for digest in digests])
-    ours = _V0_1_DIGESTS | {_digest("")} | await store.read(lambda tx: once.subjects(tx, bot_id))
+    own_digests = _V0_1_DIGESTS | {_digest("")} | await store.read(lambda tx: once.subjects(tx, bot_id))
 
     # The text without a language code is the fallback for all other languages.
     fallback = await read(None)
-    customized = _digest(fallback) not in ours
+    customized = _digest(fallback) not in own_digests
     for code, text in texts.items():
         language = None if code == DEFAULT else code
-        shown = fallback if language is None else await read(language)
+        current = fallback if language is None else await read(language)
         wanted = "" if customized else text  # our translation would hide the operator's fallback
-        if shown != wanted and _digest(shown) in ours:
+        if current != wanted and _digest(current) in own_digests:
             await write(wanted, language)
 
 

@@ -46,13 +46,13 @@ class _SentAsChat(filters.MessageFilter):
 
 
 # Edited messages, channel posts and business messages never count as moves.
-_NEW = filters.UpdateType.MESSAGE
-PERSON = _NEW & _Person(name="person")
+_NEW_MESSAGE = filters.UpdateType.MESSAGE
+PERSON = _NEW_MESSAGE & _Person(name="person")
 PRIVATE = PERSON & filters.ChatType.PRIVATE
 EDITED = filters.UpdateType.EDITED_MESSAGE & _Person(name="person")
 GROUP = PERSON & filters.ChatType.GROUPS
-ANONYMOUS = _NEW & filters.ChatType.GROUPS & _Anonymous(name="anonymous admin")
-SENT_AS_CHAT = _NEW & filters.ChatType.GROUPS & _SentAsChat(name="in disguise")
+ANONYMOUS = _NEW_MESSAGE & filters.ChatType.GROUPS & _Anonymous(name="anonymous admin")
+SENT_AS_CHAT = _NEW_MESSAGE & filters.ChatType.GROUPS & _SentAsChat(name="in disguise")
 ANYONE = PERSON | SENT_AS_CHAT
 
 

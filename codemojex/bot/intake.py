@@ -70,7 +70,7 @@ class Intake:
         self._router = Router(bot)
         self._admins = Admins(bot, lambda ids: store.read(partial(preferences.opened_by_admins, ids=ids)))
         self._careful = True  # see `Batch`
-        self._held: frozenset[int] | None = None  # people whose updates are held; None if unknown
+        self._held_player_ids: frozenset[int] | None = None  # people whose updates are held; None if unknown
         self._gate = Gate()
         self._lock = asyncio.Lock()
         self._stop = asyncio.Event()
@@ -113,7 +113,7 @@ class Intake:
         if dates:
             confirm_time(self._clock, max(dates))
         async with self._lock:
-            if self._held is None:
+            if self._held_player_ids is None:
                 await self._refresh_gate()
             before = self.admitted
             if self._gate.closed_at is None:
@@ -126,13 +126,15 @@ class Intake:
 
     async def _refresh_gate(self) -> None:
         """Reload the bans and the maintenance mode, and process held updates unless maintenance is on."""
-        closed, self._gate = self._gate.closed_at, await self._runner.load_gate()
-        if self._gate.closed_at and not closed:
+        was_closed_at, self._gate = self._gate.closed_at, await self._runner.load_gate()
+        if self._gate.closed_at and not was_closed_at:
             log.warning("maintenance mode is on; holding incoming updates", event_key="maintenance.on")
-        elif closed and not self._gate.closed_at:
+        elif was_closed_at and not self._gate.closed_at:
             log.info("maintenance mode is off; processing held updates", event_key="maintenance.off")
-            self._held = None  # unknown until the held updates are read, which may take several tries
-        if self._gate.closed_at is None and self._held != frozenset():
+            self._held_player_ids = (
+                None  # unknown until the held updates are read, which may take several tries
+            )
+        if self._gate.closed_at is None and self._held_player_ids != frozenset():
             await self._process_held()
 
     async def _hold_for_maintenance(self, batch: Sequence[RawUpdate], since: datetime) -> None:
@@ -163,16 +165,16 @@ class Intake:
             were_held: the updates were held in the database earlier, and do not come directly from Telegram.
         """
         if not were_held:
-            batch = await self._without_held(batch)
+            batch = await self._hold_blocked_updates(batch)
         if not batch:
             return
         handle_all = partial(self._handle_all, raws=batch, admins=admins, were_held=were_held)
         try:
-            work = await self._runner.transact(handle_all, self._gate)
-        except _Locked as locked:
+            processed = await self._runner.transact(handle_all, self._gate)
+        except _LockTimeout as locked:
             if were_held:  # they stay held, for the next attempt
                 raise StoreLocked(str(locked)) from locked
-            await self._find_locked(batch, locked, final=tries <= 1)
+            await self._hold_locked_players(batch, locked, final=tries <= 1)
             await self._commit(batch, admins, tries - 1)
             return
         except Exception as error:
@@ -197,12 +199,14 @@ class Intake:
             return
         self._careful = False
         if is_tracing():
-            _trace(batch, work)
-        for outcome, _ in work.results.values():
+            _log_outcomes(batch, processed)
+        for outcome, _ in processed.results.values():
             self.counts[outcome] += 1
-        self.admitted += len(work.session.effects.guesses)
+        self.admitted += len(processed.session.effects.guesses)
 
-    async def _find_locked(self, batch: Sequence[RawUpdate], locked: _Locked, *, final: bool) -> None:
+    async def _hold_locked_players(
+        self, batch: Sequence[RawUpdate], locked: _LockTimeout, *, final: bool
+    ) -> None:
         """Find the players whose rows are locked, and hold their updates so that the others can proceed.
 
         Raises:
@@ -218,11 +222,11 @@ class Intake:
                 event_key="update.player_locked",
                 players=len(found),
             )
-            self._held = (self._held or frozenset()) | found
+            self._held_player_ids = (self._held_player_ids or frozenset()) | found
 
-    async def _without_held(self, batch: Sequence[RawUpdate]) -> Sequence[RawUpdate]:
+    async def _hold_blocked_updates(self, batch: Sequence[RawUpdate]) -> Sequence[RawUpdate]:
         """Hold the updates of people whose earlier updates are held, and return the rest."""
-        people = self._held or frozenset()
+        people = self._held_player_ids or frozenset()
         held = [raw for raw in batch if ordering_keys(raw) & people] if people else []
         if not held:
             return batch
@@ -246,11 +250,11 @@ class Intake:
                 raws.append(json.loads(raw))
         people = _player_ids(raws)
         locked = await self._store.transact(lambda tx: locked_players(tx, people)) if raws else set()
-        free = [raw for raw in raws if not ordering_keys(raw) & locked]
-        self._held = frozenset(people)
-        for chunk in chunks(free, 100):
+        unlocked = [raw for raw in raws if not ordering_keys(raw) & locked]
+        self._held_player_ids = frozenset(people)
+        for chunk in chunks(unlocked, 100):
             await self._commit(chunk, await self._admins.of(chunk), were_held=True)
-        self._held = frozenset(locked)
+        self._held_player_ids = frozenset(locked)
 
     async def _caused_by_updates(self, error: Exception) -> bool:
         """Return whether the database is healthy, so that the updates must have caused ``error``."""
@@ -284,12 +288,12 @@ class Intake:
                 batch.run()
         except DBAPIError as error:
             if is_locked(error):  # the lock timeout has passed; a plain retry would delay everyone again
-                raise _Locked(describe_outage(error, self._store.url)) from error
+                raise _LockTimeout(describe_outage(error, self._store.url)) from error
             raise
         return batch
 
 
-class _Locked(Exception):
+class _LockTimeout(Exception):
     """Another transaction holds a lock that a batch needs. The message says how to fix that."""
 
 
@@ -297,9 +301,9 @@ def _log_ids(raws: Sequence[RawUpdate]) -> dict[str, str]:
     return id_fields(update=[raw["update_id"] for raw in raws])
 
 
-def _trace(batch: Sequence[RawUpdate], work: Batch) -> None:
+def _log_outcomes(batch: Sequence[RawUpdate], processed: Batch) -> None:
     """Log the outcome of each update, with the ids of the guesses and notices it created."""
-    for index, (outcome, effects) in sorted(work.results.items()):
+    for index, (outcome, effects) in sorted(processed.results.items()):
         guesses, notices = [job.id for job in effects.guesses], [ref.id for ref in effects.notices]
         log_fields = _log_ids([batch[index]]) | id_fields(guess=guesses, notice=notices)
         log.debug("update committed", event_key="update.committed", outcome=str(outcome), **log_fields)

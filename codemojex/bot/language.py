@@ -26,7 +26,7 @@ class ChatLanguage:
     @classmethod
     def of(cls, tx: Connection, batch: Sequence[RawUpdate]) -> ChatLanguage:
         """Read the chats of ``batch`` from the database."""
-        return cls(addressees(tx, {id for raw in batch if is_id(id := _addressed(raw).get("id"))}))
+        return cls(addressees(tx, {id for raw in batch if is_id(id := _reply_chat(raw).get("id"))}))
 
     def quiet(self, raw: RawUpdate) -> bool:
         """Return whether an update comes from a group in quiet mode."""
@@ -42,7 +42,7 @@ class ChatLanguage:
 
     def texts(self, raw: RawUpdate) -> Texts:
         """Return the texts for an update's chat. A new player gets the language of their Telegram client."""
-        chat = _addressed(raw)
+        chat = _reply_chat(raw)
         id = chat.get("id")
         known = self.chats.get(id) if is_id(id) else None
         code = None if known is None else known.language
@@ -52,7 +52,7 @@ class ChatLanguage:
         return texts_in(code)
 
 
-def _addressed(raw: RawUpdate) -> RawUpdate:
+def _reply_chat(raw: RawUpdate) -> RawUpdate:
     """Return the chat to answer in. An inline query has no chat, so the sender's private chat is used."""
     sender = part(part(raw, "inline_query"), "from")
     return {"id": sender.get("id"), "type": "private"} if sender else chat_of(raw)

@@ -18,31 +18,35 @@ from codemojex.texts import texts_in
 
 async def publish_menu_button(bot: Bot, store: Store, app_url: str | None) -> None:
     """Make the menu button open the Mini App at ``app_url``, or list the commands if that is None."""
-    shown = await bot.get_chat_menu_button()
-    if isinstance(shown, MenuButtonWebApp) and not await _is_ours(bot, store, shown):
+    current = await bot.get_chat_menu_button()
+    if isinstance(current, MenuButtonWebApp) and not await _was_published_by_bot(bot, store, current):
         return
     wanted: MenuButton = MenuButtonCommands()
     if app_url is not None:
         # Telegram has one default button for all languages.
         wanted = MenuButtonWebApp(texts_in(DEFAULT).menu_button(), WebAppInfo(app_url))
-    if _subject(shown) == _subject(wanted):
+    if _button_key(current) == _button_key(wanted):
         return
-    await _record(bot, store, wanted)  # record first, so that a crash cannot leave an unrecorded button
+    await _record_button(
+        bot, store, wanted
+    )  # record first, so that a crash cannot leave an unrecorded button
     await bot.set_chat_menu_button(menu_button=wanted)
     if app_url is not None:
-        await _record(bot, store, await bot.get_chat_menu_button())  # Telegram normalizes the URL
+        await _record_button(bot, store, await bot.get_chat_menu_button())  # Telegram normalizes the URL
 
 
-async def _is_ours(bot: Bot, store: Store, button: MenuButtonWebApp) -> bool:
-    return await store.read(lambda tx: once.is_recorded(tx, bot.id, _subject(button)))
+async def _was_published_by_bot(bot: Bot, store: Store, button: MenuButtonWebApp) -> bool:
+    return await store.read(lambda tx: once.is_recorded(tx, bot.id, _button_key(button)))
 
 
-async def _record(bot: Bot, store: Store, button: MenuButton) -> None:
+async def _record_button(bot: Bot, store: Store, button: MenuButton) -> None:
     if isinstance(button, MenuButtonWebApp):
-        await store.transact(lambda tx: once.record_if_new(tx, bot.id, _subject(button), datetime.now(UTC)))
+        await store.transact(
+            lambda tx: once.record_if_new(tx, bot.id, _button_key(button), datetime.now(UTC))
+        )
 
 
-def _subject(button: MenuButton) -> str:
+def _button_key(button: MenuButton) -> str:
     """Return a short name that identifies a button's label and URL."""
     if not isinstance(button, MenuButtonWebApp):
         return button.type

@@ -123,7 +123,7 @@ class Poller:
         self._handover = handover
         self._offset: int | None = None
         self._stop = asyncio.Event()
-        self._polling: asyncio.Timeout | None = None
+        self._poll_cancel_scope: asyncio.Timeout | None = None
         self._retry = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S)
         self._stall_retry = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S)
 
@@ -153,8 +153,8 @@ class Poller:
     def stop(self) -> None:
         """Stop fetching. `run` returns once the batch in flight is committed."""
         self._stop.set()
-        if self._polling and not self._polling.expired():
-            self._polling.reschedule(0)
+        if self._poll_cancel_scope and not self._poll_cancel_scope.expired():
+            self._poll_cancel_scope.reschedule(0)
 
     async def _send_heartbeats(self) -> None:
         while self._handover:
@@ -186,10 +186,10 @@ class Poller:
         """Call ``getUpdates``. Raise `TimeoutError` if `stop` interrupts it."""
         # Awaited directly: a separate task would add event loop iterations, which slow polling under load.
         try:
-            async with asyncio.timeout(None) as self._polling:
+            async with asyncio.timeout(None) as self._poll_cancel_scope:
                 return list(await self._source.fetch(self._offset, timeout_s=self._poll_timeout_s()))
         finally:
-            self._polling = None
+            self._poll_cancel_scope = None
 
     def _poll_timeout_s(self) -> int | None:
         """Return the long-poll timeout for the next poll."""

@@ -99,8 +99,8 @@ def pressed_command(raw: RawUpdate) -> str:
     if not command.startswith("/"):
         return ""
     # Only the owner of a private chat may press its buttons.
-    own = chat.get("type") != "private" or chat.get("id") == part(press, "from").get("id")
-    return command if own else ""
+    is_allowed = chat.get("type") != "private" or chat.get("id") == part(press, "from").get("id")
+    return command if is_allowed else ""
 
 
 def command_name(raw: RawUpdate) -> str:
@@ -237,7 +237,7 @@ def read_plain(raw: RawUpdate) -> PlainMessage | None:
     text, date, number = message["text"], message["date"], message["message_id"]
     if not isinstance(text, str) or not 0 < len(text) <= MAX_CODE_POINTS or text[0] == "/":
         return None
-    person, chat = _person(message["from"]), _chat(message["chat"])
+    person, chat = _parse_person(message["from"]), _parse_chat(message["chat"])
     if person is None or chat is None or (chat.id > 0 and chat.id != person.id):
         return None
     if type(date) is not int or not 0 <= date < _MAX_DATE or not is_id(number) or number <= 0:
@@ -259,28 +259,33 @@ def ordering_keys(raw: RawUpdate) -> frozenset[int]:
     return frozenset(id for id in ids if is_id(id))
 
 
-def _person(raw: Any) -> Person | None:
+def _parse_person(raw: Any) -> Person | None:
     if not isinstance(raw, dict) or not raw.keys() <= _USER_FIELDS or raw.get("is_bot") is not False:
         return None
     names = [raw.get(name) for name in ("last_name", "username", "language_code")]
     id, first = raw.get("id"), raw.get("first_name")
-    if not is_id(id) or id <= 0 or not isinstance(first, str) or not all(_is_text(name) for name in names):
+    if (
+        not is_id(id)
+        or id <= 0
+        or not isinstance(first, str)
+        or not all(_is_optional_str(name) for name in names)
+    ):
         return None
     return Person(id, first, *names)
 
 
-def _chat(raw: Any) -> ChatRef | None:
+def _parse_chat(raw: Any) -> ChatRef | None:
     if not isinstance(raw, dict) or not is_id(raw.get("id")):
         return None
     kind, id = raw.get("type"), raw["id"]
     if kind == "private" and id > 0:
         first, last = raw.get("first_name"), raw.get("last_name")
-        if isinstance(first, str) and _is_text(last):
+        if isinstance(first, str) and _is_optional_str(last):
             return ChatRef(id, kind, full_name(first, last))
     elif kind in GROUP_TYPES and id < 0 and isinstance(raw.get("title"), str):
         return ChatRef(id, kind, raw["title"])
     return None
 
 
-def _is_text(value: object) -> bool:
+def _is_optional_str(value: object) -> bool:
     return value is None or isinstance(value, str)

@@ -17,7 +17,7 @@ from codemojex.play.outbox.menus import is_menu
 from codemojex.texts import Texts
 from codemojex.texts.markup import plain
 
-_MAX_TOAST = 200  # Telegram's limit on the length of a callback query answer
+_MAX_TOAST_LENGTH = 200  # Telegram's limit on the length of a callback query answer
 
 
 @dataclass(frozen=True, slots=True)
@@ -131,8 +131,8 @@ class Turn:
         if query is None:
             return
         shown = None if text is None else self.texts.adapt_text(text)
-        if shown is not None and len(shown) > _MAX_TOAST:
-            shown = shown[: _MAX_TOAST - 1] + "…"
+        if shown is not None and len(shown) > _MAX_TOAST_LENGTH:
+            shown = shown[: _MAX_TOAST_LENGTH - 1] + "…"
         self.answer(CallbackAnswer(query.id, shown, alert, link))
 
     def answer(self, answer: Answer) -> None:

@@ -52,11 +52,11 @@ def load_or_create_secret(path: Path) -> str:
         if WEBHOOK_SECRET.fullmatch(stored):
             return stored
         # The file is new, or was truncated by a power failure. An empty secret must never be accepted.
-        fresh = secrets.token_urlsafe(32)
+        new_secret = secrets.token_urlsafe(32)
         file.seek(0)
         file.truncate()
-        file.write(fresh)
-        return fresh
+        file.write(new_secret)
+        return new_secret
 
 
 SECRET_FILE = "webhook.secret"  # noqa: S105 - the file's name
@@ -69,7 +69,7 @@ _BODY_TIMEOUT_S = 15.0
 _SHUTDOWN_TIMEOUT_S = 5
 _FIRST_WAIT_S = 0.5
 _LONGEST_WAIT_S = 15.0
-_RECENT_ERROR_S = 1_800.0
+_MAX_ERROR_AGE_S = 1_800.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -154,8 +154,8 @@ class Webhook:
         self._budget = Budget(file_shares().webhook, MAX_BYTES, _BODY_TIMEOUT_S)
         self._in_flight = 0
         self._times_lost = 0
-        self._set_at = 0.0
-        self._warned: set[str] = set()
+        self._registered_at = 0.0
+        self._warned_event_keys: set[str] = set()
         self._stop = asyncio.Event()
 
     async def run(self) -> None:
@@ -206,10 +206,10 @@ class Webhook:
         """Return Telegram's delivery error if updates are pending and none has arrived since."""
         if not reported.pending_update_count or reported.last_error_date is None:
             return ""
-        ago_s = (datetime.now(UTC) - reported.last_error_date).total_seconds()
-        good_at = max(self.last_good_at or 0.0, self._set_at)
-        # Telegram retries well within `_RECENT_ERROR_S`, so an older error means another process got the updates.
-        if ago_s > _RECENT_ERROR_S or time.monotonic() - ago_s < good_at:
+        error_age_s = (datetime.now(UTC) - reported.last_error_date).total_seconds()
+        good_at = max(self.last_good_at or 0.0, self._registered_at)
+        # Telegram retries well within `_MAX_ERROR_AGE_S`, so an older error means another process got the updates.
+        if error_age_s > _MAX_ERROR_AGE_S or time.monotonic() - error_age_s < good_at:
             return ""
         return f"{reported.last_error_message}; updates waiting: {reported.pending_update_count}"
 
@@ -234,7 +234,7 @@ class Webhook:
             else:
                 log.info("webhook registered", event_key="webhook.set", url=self._address.url)
                 self.is_set, self.last_error = True, ""
-                self._set_at = self.checked_at = time.monotonic()
+                self._registered_at = self.checked_at = time.monotonic()
                 return
 
     async def _handle_request(self, request: web.Request) -> web.Response:
@@ -283,12 +283,12 @@ class Webhook:
         with self.commits.attempt():
             await self._handle(batch)
         self.last_good_at = time.monotonic()
-        if self._warned:
-            self._warned.clear()
+        if self._warned_event_keys:
+            self._warned_event_keys.clear()
         return [None] * len(batch)
 
     def _warn_once(self, message: str, *, event_key: str, **fields: str) -> None:
         """Log a warning at most once between commits, so that hostile requests cannot flood the log."""
-        if event_key not in self._warned:
-            self._warned.add(event_key)
+        if event_key not in self._warned_event_keys:
+            self._warned_event_keys.add(event_key)
             log.warning(message, event_key=event_key, **fields)

@@ -19,12 +19,12 @@ from dotenv.parser import Binding, parse_stream
 from dotenv.variables import parse_variables
 
 MAX_BYTES = 2**20
-_LIMIT = f"{MAX_BYTES // 2**20} MiB"
+_SIZE_LIMIT_TEXT = f"{MAX_BYTES // 2**20} MiB"
 
 _NEWLINE = re.compile(r"\r\n?|\n")
 # Byte order marks and zero-width spaces at the start of a line, and the end-of-file mark of Windows' `copy`.
 _INVISIBLE = re.compile(r"^[\ufeff\u200b]+|\x1a\Z", re.MULTILINE)
-_UNDECODED = re.compile(r"[\udc80-\udcff]")
+_UNDECODED_BYTES = re.compile(r"[\udc80-\udcff]")
 # An assignment in any common syntax: dotenv, cmd, PowerShell, Dockerfile, YAML, JSON or a pasted table.
 _ASSIGNMENT = re.compile(
     r"""[\s{"'-]*(?i:(?:export|setx?|env|declare\ -x)\s+"?|\$env:)?(?P<name>\w+)["']?(?:\s*[=:]|\s+[^\s\#])""",
@@ -80,7 +80,7 @@ class EnvFile:
         except OSError as error:
             raise EnvFileError(f"Cannot read the settings file {path}: {error.strerror}.") from None
         if len(data) > MAX_BYTES:
-            raise EnvFileError(f"The settings file {path} must be at most {_LIMIT}.")
+            raise EnvFileError(f"The settings file {path} must be at most {_SIZE_LIMIT_TEXT}.")
         return cls(path, _decode(path, data))
 
     def locate(self, name: str) -> str:
@@ -117,24 +117,30 @@ class EnvFile:
         if text and not text.endswith("\n"):
             text += "\n"
         text += "".join(f"{name}={_quote(value)}\n" for name, value in missing.items())
-        _replace(self.path.resolve(), text.replace("\n", self._newline).encode("utf-8", "surrogateescape"))
+        _replace_atomically(
+            self.path.resolve(), text.replace("\n", self._newline).encode("utf-8", "surrogateescape")
+        )
 
     def _assignments(self) -> Iterator[Entry]:
         variables = ChainMap[str, str]({}, os.environ)
         size = 0
         for binding in self._bindings:
-            first, lines = _lines(binding)
+            first, lines = _statement_lines(binding)
             value = ""
             for atom in parse_variables(binding.value or ""):
                 part = atom.resolve(variables)
                 if (size := size + len(part)) > MAX_BYTES:
-                    raise EnvFileError(f"{self.path}, line {first}: the values expand to more than {_LIMIT}.")
+                    raise EnvFileError(
+                        f"{self.path}, line {first}: the values expand to more than {_SIZE_LIMIT_TEXT}."
+                    )
                 value += part
             if binding.key:
                 variables[binding.key] = value
             if binding.key and binding.key.isidentifier():
                 raw = binding.value or ""
-                yield Entry(binding.key, first, value, _problem(raw), blank_reference=bool(raw and not value))
+                yield Entry(
+                    binding.key, first, value, _value_problem(raw), blank_reference=bool(raw and not value)
+                )
             elif found := _ASSIGNMENT.match(lines[0]):
                 yield Entry(
                     found["name"], first, problem="must be written as NAME=value, with matching quotes"
@@ -144,15 +150,15 @@ class EnvFile:
                     yield Entry(found["name"], number, problem=f"is inside a quote opened on line {first}")
 
 
-def _lines(binding: Binding) -> tuple[int, list[str]]:
+def _statement_lines(binding: Binding) -> tuple[int, list[str]]:
     """Return a statement's first line number and its lines, without the blank lines that the parser includes."""
     text = binding.original.string
     statement = text.lstrip()
     return binding.original.line + text.count("\n") - statement.count("\n"), statement.split("\n")
 
 
-def _problem(value: str) -> str | None:
-    if _UNDECODED.search(value):
+def _value_problem(value: str) -> str | None:
+    if _UNDECODED_BYTES.search(value):
         return "has characters in an unknown encoding; save the file as UTF-8"
     if "\n" in value.strip():
         return "contains a line break; close the quote, and use single quotes around backslashes"
@@ -163,25 +169,25 @@ def _problem(value: str) -> str | None:
 
 def _decode(path: Path, data: bytes) -> str:
     """Decode a file. Bytes of a legacy code page are kept as surrogates: they are harmless in comments."""
-    encoding = _encoding(data)
+    encoding = _detect_encoding(data)
     if encoding == "utf-8":
         text = data.decode(encoding, "surrogateescape")
-        damage = text.find("\0")  # PowerShell's >> appends UTF-16
+        error_offset = text.find("\0")  # PowerShell's >> appends UTF-16
     else:
         text = data.decode(encoding, "replace")
         appended = re.search(rb"[A-Z_]{6}=", data)  # other shells append UTF-8
-        damage = (
+        error_offset = (
             len(data[: appended.start()].decode(encoding, "replace")) if appended else text.find("\ufffd")
         )
-    if damage >= 0:
-        line = len(_NEWLINE.findall(text, 0, damage)) + 1
+    if error_offset >= 0:
+        line = len(_NEWLINE.findall(text, 0, error_offset)) + 1
         raise EnvFileError(
             f"{path}, line {line}: binary data or mixed encodings; settings must be UTF-8 text."
         )
     return text
 
 
-def _encoding(data: bytes) -> str:
+def _detect_encoding(data: bytes) -> str:
     """Return the widest encoding in which ``data`` starts with a byte order mark or an ASCII character."""
     for encoding in ("utf-32-le", "utf-32-be", "utf-16-le", "utf-16-be"):
         if re.match(r"[\ufeff\t-~]", data[:4].decode(encoding, "replace")):
@@ -197,7 +203,7 @@ def _quote(value: str) -> str:
     return f"'{escaped}'"
 
 
-def _replace(path: Path, data: bytes) -> None:
+def _replace_atomically(path: Path, data: bytes) -> None:
     if path.exists() and not path.is_file():
         raise EnvFileError(f"Cannot write the settings file {path}: it is not a regular file.")
     try:

@@ -47,7 +47,7 @@ _URL_WITH_USER = re.compile(r"https?://[^/?#@\[\]\s]*@[^/?#@\s]+([/?#][^@\s]*)?"
 _WINDOWS_PATH = re.compile(r"[A-Za-z]:[\\/]|\.{0,2}\\")
 _SQLITE_URL = re.compile(r"sqlite[+\w]*:///(?P<path>[^?]+)")
 _QUOTES = "\"'`«„“”\u2018\u2019"
-_LISTEN = re.compile(r"(?P<host>\[[0-9A-Fa-f:.]+\]|[^\s:\[\]]+):(?P<port>[0-9]{1,5})")
+_LISTEN_ADDRESS = re.compile(r"(?P<host>\[[0-9A-Fa-f:.]+\]|[^\s:\[\]]+):(?P<port>[0-9]{1,5})")
 
 
 class BadSettings(CommandError):
@@ -61,7 +61,7 @@ class LogFormat(StrEnum):
     JSON = "json"
 
 
-def _log_level(value: object) -> object:
+def _normalize_log_level(value: object) -> object:
     name = str(value).upper()
     return "WARNING" if name == "WARN" else name
 
@@ -156,7 +156,7 @@ def _check_miniapp_url(value: str | None) -> str | None:
 def _check_address(value: str) -> str:
     if value.startswith(":"):
         value = f"0.0.0.0{value}"  # noqa: S104
-    found = _LISTEN.fullmatch(value)
+    found = _LISTEN_ADDRESS.fullmatch(value)
     if found is None or int(found["port"]) > 65_535:
         raise ValueError("must be host:port, like 127.0.0.1:8080 or [::1]:8080, or :8080 for all interfaces")
     return value
@@ -217,7 +217,7 @@ class Settings(BaseSettings):
             super().__init__(**(values | overrides))
         except ValidationError as error:
             lines = {name: file.locate(name) for name, source in sources.items() if file and source.line}
-            raise BadSettings("\n".join(_describe(each, lines) for each in error.errors())) from None
+            raise BadSettings("\n".join(_describe_error(each, lines) for each in error.errors())) from None
         self._proxy_variables = proxy_variables
 
     @classmethod
@@ -273,12 +273,14 @@ class Settings(BaseSettings):
     console_token: Annotated[SecretStr | None, AfterValidator(_check_console_token)] = None
     sentry_dsn: SecretStr | None = None
 
-    log_level: Annotated[Literal["DEBUG", "INFO", "WARNING", "ERROR"], BeforeValidator(_log_level)] = "INFO"
+    log_level: Annotated[
+        Literal["DEBUG", "INFO", "WARNING", "ERROR"], BeforeValidator(_normalize_log_level)
+    ] = "INFO"
     log_format: Annotated[LogFormat, BeforeValidator(_lower)] = LogFormat.TEXT
 
     @field_validator("*", mode="before")
     @classmethod
-    def _unwrap(cls, value: object, info: ValidationInfo) -> object:
+    def _strip_quotes(cls, value: object, info: ValidationInfo) -> object:
         """Remove the quotes and whitespace that `docker --env-file` and hosting dashboards leave around a value."""
         if not isinstance(value, str) or info.field_name in ("console_token", "codemojex_home"):
             return value  # any character is valid in these two settings
@@ -306,7 +308,7 @@ class Settings(BaseSettings):
             "OPS_LISTEN": self.ops_address,
         }
         for name, other in others.items():
-            if self.miniapp_address and other and _overlap(self.miniapp_address, other):
+            if self.miniapp_address and other and _addresses_conflict(self.miniapp_address, other):
                 raise ValueError(
                     f"MINIAPP_LISTEN and {name} both use port {other[1]}; give each its own port"
                 )
@@ -434,7 +436,7 @@ def _host_and_port(address: str) -> tuple[str, int]:
     return host.strip("[]"), int(port)
 
 
-def _overlap(one: tuple[str, int], other: tuple[str, int]) -> bool:
+def _addresses_conflict(one: tuple[str, int], other: tuple[str, int]) -> bool:
     """Return whether two listeners would need the same port on the same interface."""
     if one[1] != other[1] or one[1] == 0:
         return False
@@ -443,7 +445,7 @@ def _overlap(one: tuple[str, int], other: tuple[str, int]) -> bool:
     return a == b or (same_family and (a in _ALL_INTERFACES or b in _ALL_INTERFACES))
 
 
-def _describe(error: ErrorDetails, lines: Mapping[str, str]) -> str:
+def _describe_error(error: ErrorDetails, lines: Mapping[str, str]) -> str:
     """Describe an invalid setting without its value. ``lines`` locates the settings that came from a file."""
     message = error["msg"].removeprefix("Value error, ").replace("Input should", "must")
     if error["loc"]:
@@ -493,5 +495,5 @@ def _closest_setting(name: str) -> str | None:
     """Return the setting that ``name`` resembles: TELEGRAM_TOKEN for TELEGRAM_TOKN or TOKEN, else None."""
     close = get_close_matches(name, NAMES, 1, _FILE_SIMILARITY)
     words = set(name.split("_"))
-    within = [each for each in NAMES if words < set(each.split("_"))]
-    return next(iter([*close, *within]), None)
+    containing_words = [each for each in NAMES if words < set(each.split("_"))]
+    return next(iter([*close, *containing_words]), None)

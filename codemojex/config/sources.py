@@ -13,7 +13,7 @@ from typing import Literal
 
 from codemojex.config.env_file import EnvFile
 
-_selected: Path | None = None
+_selected_file: Path | None = None
 _read_once = cache(EnvFile.read)
 
 
@@ -29,19 +29,19 @@ class Source:
 @contextlib.contextmanager
 def using_file(path: Path) -> Iterator[None]:
     """Make this process read ``path`` instead of `.env`."""
-    global _selected
-    previous, _selected = _selected, path.absolute()
+    global _selected_file
+    previous, _selected_file = _selected_file, path.absolute()
     try:
         yield
     finally:
-        _selected = previous
+        _selected_file = previous
         _read_once.cache_clear()
 
 
 def settings_file() -> Path | None:
     """Return the absolute path of the settings file in use, or None if there is none."""
     default = Path(".env")  # a folder of this name is a virtual environment
-    return _selected or (default.absolute() if default.is_file() or default.is_fifo() else None)
+    return _selected_file or (default.absolute() if default.is_file() or default.is_fifo() else None)
 
 
 def current_file() -> EnvFile | None:

@@ -30,9 +30,9 @@ def version_problem(product: str, version: str) -> str | None:
 
 def is_older(version: str, other: str) -> bool:
     """Compare the leading dotted numbers of two versions; return False if either has none."""
-    return () < _numbers(version) < _numbers(other)
+    return () < _version_numbers(version) < _version_numbers(other)
 
 
-def _numbers(version: str) -> tuple[int, ...]:
+def _version_numbers(version: str) -> tuple[int, ...]:
     match = re.match(r"\d+(\.\d+)*", version)
     return tuple(map(int, match[0].split("."))) if match else ()

@@ -150,31 +150,31 @@ class Candidates:
 
     def __len__(self) -> int:
         """Return the number of possible codes."""
-        return sum(left.bit_count() for _, left in self.parts)
+        return sum(bitset.bit_count() for _, bitset in self.parts)
 
     def after(self, guess: Code, answer: Answer) -> Candidates:
         """Return the candidates that would give ``answer`` to ``guess``."""
         tables = _tables(self.symbols, self.places)
-        parts = ((first, matching(tables[first], left, guess, answer)) for first, left in self.parts)
+        parts = ((first, matching(tables[first], bitset, guess, answer)) for first, bitset in self.parts)
         return Candidates(self.symbols, self.places, tuple(part for part in parts if part[1]))
 
     def intersection(self, other: Candidates) -> Candidates:
         """Return the codes that are also in ``other``, which must use the same keyboard."""
         other_parts = dict(other.parts)
-        parts = ((first, left & other_parts.get(first, 0)) for first, left in self.parts)
+        parts = ((first, bitset & other_parts.get(first, 0)) for first, bitset in self.parts)
         return Candidates(self.symbols, self.places, tuple(part for part in parts if part[1]))
 
     def number_of(self, symbols: Sequence[int]) -> int | None:
         """Return how many of ``symbols`` are in the secret, or None if that is not yet certain."""
-        found = {number_of(table, left, symbols) for table, left in self._tables()}
+        found = {number_of(table, bitset, symbols) for table, bitset in self._tables()}
         return found.pop() if len(found) == 1 else None
 
     def is_at(self, symbol: int, place: int) -> bool | None:
         """Return whether ``symbol`` is at the zero-based ``place``, or None if that is not yet certain."""
         found = set()
-        for table, left in self._tables():
-            with_symbol = left & table.at[symbol][place]
-            if with_symbol and with_symbol != left:
+        for table, bitset in self._tables():
+            with_symbol = bitset & table.at[symbol][place]
+            if with_symbol and with_symbol != bitset:
                 return None
             found.add(bool(with_symbol))
         return found.pop() if len(found) == 1 else None
@@ -186,21 +186,21 @@ class Candidates:
         halvings = (count // (2 * limit + 6 * isqrt(limit) + 8)).bit_length()
         drawn: list[Code] = []
         while len(drawn) < min(limit, count):
-            drawn = [code for part in self._thin_out(halvings, rng) for code in part]
+            drawn = [code for part in self._subsample(halvings, rng) for code in part]
         return drawn if len(drawn) <= limit else rng.sample(drawn, limit)
 
-    def _thin_out(self, halvings: int, rng: RandomSource) -> Iterator[Iterator[Code]]:
+    def _subsample(self, halvings: int, rng: RandomSource) -> Iterator[Iterator[Code]]:
         # Generating random bits is slow, so all rounds share one bit string and each starts at a random offset in it.
-        offset = max((left.bit_length() for _, left in self.parts), default=0).bit_length()
+        offset = max((bitset.bit_length() for _, bitset in self.parts), default=0).bit_length()
         noise = rng.getrandbits(2 << offset) if halvings else 0
-        for first, left in self.parts:
+        for first, bitset in self.parts:
             for _ in range(halvings):
-                left &= noise >> rng.getrandbits(offset)
-            yield (_code_at(self.symbols, self.places, first, number) for number in _set_bits(left))
+                bitset &= noise >> rng.getrandbits(offset)
+            yield (_code_at(self.symbols, self.places, first, number) for number in _set_bits(bitset))
 
     def _tables(self) -> Iterator[tuple[Table, int]]:
         tables = _tables(self.symbols, self.places)
-        return ((tables[first], left) for first, left in self.parts)
+        return ((tables[first], bitset) for first, bitset in self.parts)
 
 
 @lru_cache
@@ -271,9 +271,9 @@ def _tables(symbols: int, places: int) -> list[Table]:
 
 def _full_table(symbols: int, places: int) -> Table:
     """Return the table of all codes of one size, in lexicographic order."""
-    packed, every = _packed_table(symbols, places)
+    packed, all_bits = _packed_table(symbols, places)
     at = [[int.from_bytes(codes, "little") for codes in row] for row in packed]
-    return Table(at, [_union(row) for row in at], int.from_bytes(every, "little"))
+    return Table(at, [_union(row) for row in at], int.from_bytes(all_bits, "little"))
 
 
 def _packed_table(symbols: int, places: int) -> tuple[list[list[bytes]], bytes]:
@@ -286,11 +286,11 @@ def _packed_table(symbols: int, places: int) -> tuple[list[list[bytes]], bytes]:
         size = _bit_length(symbols, 1) // 8
         last = [[(1 << symbol).to_bytes(size, "little")] for symbol in numbers]
         return last, ((1 << symbols) - 1).to_bytes(size, "little")
-    shorter, every = _packed_table(symbols - 1, places - 1)
-    empty = bytes(len(every))
+    shorter, all_bits = _packed_table(symbols - 1, places - 1)
+    empty = bytes(len(all_bits))
 
     def at_first_place(symbol: int) -> bytes:
-        return b"".join(every if symbol == first else empty for first in numbers)
+        return b"".join(all_bits if symbol == first else empty for first in numbers)
 
     def at_later_place(symbol: int, place: int) -> bytes:
         # Removing the first symbol lowers the index of every later symbol by one.
@@ -301,7 +301,7 @@ def _packed_table(symbols: int, places: int) -> tuple[list[list[bytes]], bytes]:
         [at_first_place(symbol), *(at_later_place(symbol, place) for place in range(places - 1))]
         for symbol in numbers
     ]
-    return rows, every * symbols
+    return rows, all_bits * symbols
 
 
 @cache

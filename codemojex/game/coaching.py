@@ -74,13 +74,13 @@ def review(symbols: int, turns: Sequence[GuessResult], rng: RandomSource) -> lis
         symbols: the number of symbols on the keyboard.
         turns: the guesses in order; at least one.
     """
-    verdicts = []
+    reviews = []
     remaining = all_codes(symbols, len(turns[0].guess))
     for number, turn in enumerate(turns):
         after = remaining.after(turn.guess, turn.answer)
-        verdicts.append(_review_guess(remaining, len(after), turn, turns[:number], rng))
+        reviews.append(_review_guess(remaining, len(after), turn, turns[:number], rng))
         remaining = after
-    return verdicts
+    return reviews
 
 
 def _review_guess(
@@ -127,8 +127,8 @@ def _guess_value(table: Table, guess: Code, answer_type: type[Answer]) -> float:
     """Return the expected information of a guess in bits, plus its chance of being the code."""
     count = table.all_codes.bit_count()
     sizes = [codes.bit_count() for codes in _partition_by_answer(table, guess, answer_type)]
-    right = reduce(and_, (table.at[symbol][place] for place, symbol in enumerate(guess))).bit_count()
-    return log2(count) - sum(size * log2(size) for size in sizes) / count + right / count
+    winning_codes = reduce(and_, (table.at[symbol][place] for place, symbol in enumerate(guess))).bit_count()
+    return log2(count) - sum(size * log2(size) for size in sizes) / count + winning_codes / count
 
 
 def _luck(table: Table, turn: GuessResult) -> int:
@@ -184,17 +184,17 @@ def deduce(
         remaining: the possible codes after all ``turns``.
         before: the possible codes before the last turn.
     """
-    best, rank = None, 4
-    for fact in _facts(remaining, rng):
-        known = 2 * any(_is_stated_by(turn, fact) for turn in turns) + _holds(before, fact)
-        if known < rank:
-            best, rank = fact, known
-        if not rank:
+    best, best_obviousness = None, 4
+    for fact in _certain_facts(remaining, rng):
+        obviousness = 2 * any(_is_stated_by(turn, fact) for turn in turns) + _is_certain(before, fact)
+        if obviousness < best_obviousness:
+            best, best_obviousness = fact, obviousness
+        if not best_obviousness:
             break
     return best
 
 
-def _facts(remaining: Candidates, rng: RandomSource) -> Iterator[Fact]:
+def _certain_facts(remaining: Candidates, rng: RandomSource) -> Iterator[Fact]:
     """Yield the facts that are certain, the most helpful first."""
     symbols, places = range(remaining.symbols), range(remaining.places)
     numbers = {symbol: remaining.number_of([symbol]) for symbol in symbols}
@@ -224,7 +224,7 @@ def _group_facts(remaining: Candidates, symbols: Sequence[int], rng: RandomSourc
                 yield CountFact(group, number)
 
 
-def _holds(remaining: Candidates, fact: Fact) -> bool:
+def _is_certain(remaining: Candidates, fact: Fact) -> bool:
     if isinstance(fact, PositionFact):
         return remaining.is_at(fact.symbol, fact.place) is fact.is_there
     return remaining.number_of(fact.symbols) == fact.number

@@ -60,10 +60,10 @@ class ModeSpec:
     @property
     def coach(self) -> type[Answer] | None:
         """The kind of feedback that the coach reasons from, or None if it cannot help in this mode."""
-        return _COACHED.get(self.reveals)
+        return _COACH_FEEDBACK_TYPES.get(self.reveals)
 
 
-_COACHED: Mapping[frozenset[Field], type[Answer]] = {MARKS: Pegs, POINTS: Total}
+_COACH_FEEDBACK_TYPES: Mapping[frozenset[Field], type[Answer]] = {MARKS: Pegs, POINTS: Total}
 
 
 class Mode(StrEnum):

@@ -26,7 +26,7 @@ MAX_CODE_POINTS: Final = 256
 _MAX_SHOWN_CODE_POINTS: Final = 8
 _JOINER: Final = "\u200d"
 # Invisible characters, whitespace and list separators.
-_DROPPED = regex.compile(
+_IGNORED_CHARACTERS = regex.compile(
     r"(?V1)[[\p{Default_Ignorable_Code_Point}--[\u200d\ufe0e\ufe0f\U000e0020-\U000e007f]]\s\x1c-\x1f,;/|·•،、，；]+"
 )
 _CLUSTER = regex.compile(r"\X")
@@ -36,7 +36,7 @@ _EMOJI = regex.compile(r"\p{Emoji_Presentation}|\p{Extended_Pictographic}|\p{Reg
 
 def clusters(text: str) -> list[str]:
     """Split ``text`` into grapheme clusters, dropping invisible characters and separators. Runs in linear time."""
-    found = map(without_selectors, _CLUSTER.findall(_DROPPED.sub("", text)))
+    found = map(without_selectors, _CLUSTER.findall(_IGNORED_CHARACTERS.sub("", text)))
     return [cluster for cluster in found if cluster]
 
 
@@ -66,11 +66,11 @@ def check_guess(symbols: Sequence[str], keyboard: Keyboard) -> tuple[str, ...]:
     unknown = [(i, _shorten(symbol)) for i, symbol in enumerate(symbols, 1) if symbol not in known]
     if unknown:
         raise Unknown(tuple(unknown))
-    first: dict[str, int] = {}
+    first_position: dict[str, int] = {}
     for position, symbol in enumerate(symbols, 1):
-        if symbol in first:
-            raise Repeated(position, first[symbol], symbol)
-        first[symbol] = position
+        if symbol in first_position:
+            raise Repeated(position, first_position[symbol], symbol)
+        first_position[symbol] = position
     return tuple(symbols)
 
 

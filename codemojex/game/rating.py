@@ -27,7 +27,7 @@ INITIAL_RATING: Final = 1_500
 PROVISIONAL_GAMES: Final = 10
 """The number of rated games after which a rating is no longer provisional."""
 
-_SCALE = 400
+_ELO_SCALE = 400
 _MIN_K_FACTOR, _K_NUMERATOR, _K_PRIOR_GAMES = 16, 640, 4
 
 
@@ -119,10 +119,10 @@ def _mean_result(results: Sequence[float], shares: Sequence[float]) -> float:
 
 def _expected_result(lead: float) -> float:
     """Return Elo's expected result for a player with the given rating lead."""
-    return 1 / (1 + 10 ** (-lead / _SCALE))
+    return 1 / (1 + 10 ** (-lead / _ELO_SCALE))
 
 
 def _rating_lead(result: float) -> int:
     """Return the rating lead whose expected result is ``result``, clamped so that the lead stays finite."""
     result = min(max(result, 0.01), 0.99)
-    return round(_SCALE * math.log10(result / (1 - result)))
+    return round(_ELO_SCALE * math.log10(result / (1 - result)))

@@ -37,8 +37,11 @@ class Score:
 
 def distances(secret: Sequence[str], guess: Sequence[str]) -> tuple[int | None, ...]:
     """Return how many positions each guessed symbol is off, or None for a symbol that is not in the secret."""
-    place = {symbol: i for i, symbol in enumerate(secret)}
-    return tuple(abs(place[symbol] - i) if symbol in place else None for i, symbol in enumerate(guess))
+    position_by_symbol = {symbol: i for i, symbol in enumerate(secret)}
+    return tuple(
+        abs(position_by_symbol[symbol] - i) if symbol in position_by_symbol else None
+        for i, symbol in enumerate(guess)
+    )
 
 
 def points(distance: int | None) -> int:

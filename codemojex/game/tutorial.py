@@ -13,7 +13,7 @@ from typing import Final
 MAX_TIPS: Final = 3
 """The number of guesses that get a tip."""
 
-_MAX_SETS: Final = 1_000  # every render of the board needs the tip, so the search must stay small
+_MAX_CANDIDATE_SETS: Final = 1_000  # every render of the board needs the tip, so the search must stay small
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,7 +67,7 @@ def advice(keyboard: Sequence[str], answers: Sequence[ScoredGuess]) -> Advice | 
     rest = "".join(symbol for symbol in keyboard if symbol not in last.symbols)
     if len(rest) == last.absent:
         return Advice(Lesson.REST, rest)
-    certain = _newly_certain(keyboard, answers)
+    certain = _find_new_deduction(keyboard, answers)
     if certain is not None:
         return certain
     if last.exact and last.misplaced:
@@ -75,7 +75,7 @@ def advice(keyboard: Sequence[str], answers: Sequence[ScoredGuess]) -> Advice | 
     return Advice(Lesson.KEEP if last.exact else Lesson.MOVE)
 
 
-def _newly_certain(keyboard: Sequence[str], answers: Sequence[ScoredGuess]) -> Advice | None:
+def _find_new_deduction(keyboard: Sequence[str], answers: Sequence[ScoredGuess]) -> Advice | None:
     """Find a symbol of the last guess that its result, with the earlier ones, proves to be in or out of the code.
 
     A candidate is a set of symbols that the code may consist of. An integer holds many candidates, one bit for each.
@@ -83,18 +83,18 @@ def _newly_certain(keyboard: Sequence[str], answers: Sequence[ScoredGuess]) -> A
     *earlier, last = answers
     places = len(last.symbols)
     total = comb(len(keyboard), places)
-    if not earlier or total > _MAX_SETS:
+    if not earlier or total > _MAX_CANDIDATE_SETS:
         return None
     containing = dict(zip(keyboard, _candidates_by_key(len(keyboard), places), strict=True))
     before = (1 << total) - 1
     for answer in earlier:
         before = _matching(before, containing, answer)
-    now = _matching(before, containing, last)
+    after = _matching(before, containing, last)
     # Prefer a symbol that was not in the previous guess, because the deduction is easier to follow.
     for symbol in sorted(last.symbols, key=lambda symbol: symbol in earlier[-1].symbols):
-        was_open = before & containing[symbol] not in (0, before)
-        if was_open and now and now & containing[symbol] in (0, now):
-            return Advice(Lesson.IN if now & containing[symbol] else Lesson.OUT, symbol)
+        was_uncertain = before & containing[symbol] not in (0, before)
+        if was_uncertain and after and after & containing[symbol] in (0, after):
+            return Advice(Lesson.IN if after & containing[symbol] else Lesson.OUT, symbol)
     return None
 
 

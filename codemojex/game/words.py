@@ -105,7 +105,7 @@ def read(text: str, keyboard: Sequence[str], lengths: Collection[int], vocabular
     ):
         lenient = _Reader(keyboard, lengths, vocabulary, joined=False, typos=True)
         lenient.read(tokens)
-        if not lenient.strange and lenient.valid_guess(lenient.symbols) == tuple(lenient.symbols):
+        if not lenient.unknown_words and lenient.valid_guess(lenient.symbols) == tuple(lenient.symbols):
             return Reading(TextKind.GUESS, reading.symbols, reading.unknown_words, tuple(lenient.symbols))
     return reading
 
@@ -116,7 +116,7 @@ def symbols(
     """Return all symbols that ``text`` names, or None if it has other words. For input that is never conversation."""
     reader = _Reader(keyboard, lengths, vocabulary, joined=True, any_length=True)
     reader.read(_tokens(text[:MAX_CODE_POINTS]))
-    return None if reader.strange else tuple(reader.symbols)
+    return None if reader.unknown_words else tuple(reader.symbols)
 
 
 def symbol(text: str, keyboard: Sequence[str], vocabulary: Vocabulary) -> str:
@@ -126,7 +126,7 @@ def symbol(text: str, keyboard: Sequence[str], vocabulary: Vocabulary) -> str:
         return reading.symbols[0]
     lenient = _Reader(keyboard, (1,), vocabulary, joined=False, typos=True)
     lenient.read(_tokens(text[:MAX_CODE_POINTS]))
-    return lenient.symbols[0] if len(lenient.symbols) == 1 and not lenient.strange else text
+    return lenient.symbols[0] if len(lenient.symbols) == 1 and not lenient.unknown_words else text
 
 
 def symbol_for_key(token: str, keyboard: Sequence[str]) -> str | None:
@@ -161,20 +161,20 @@ class _Reader:
         typos: bool = False,
     ) -> None:
         self._keyboard, self._lengths, self._vocabulary = keyboard, lengths, vocabulary
-        self._joined = joined  # read "abcd" as four key letters rather than as a word
+        self._split_into_keys = joined  # read "abcd" as four key letters rather than as a word
         self._any_length = any_length  # do so even for a single word of the wrong length, such as "ab"
-        self._typos = typos  # read a misspelled word as the closest name
+        self._allow_typos = typos  # read a misspelled word as the closest name
         self._names = {name: char for name, char in vocabulary.names.items() if char in keyboard}
         self.symbols: list[str] = []
-        self.strange: list[str] = []
+        self.unknown_words: list[str] = []
         self._name_count = 0
         self._unpaired: Counter[tuple[str, bool]] = Counter()
 
     def read(self, tokens: Sequence[str]) -> None:
         at = 0
         while at < len(tokens):
-            spelled = self._spelled(tokens[at]) if self._joined else None
-            if spelled and len(tokens) == 1 and self._is_spelled(spelled):
+            spelled = self._symbols_for_keys(tokens[at]) if self._split_into_keys else None
+            if spelled and len(tokens) == 1 and self._is_key_sequence(spelled):
                 self.symbols += spelled
                 return
             char, length = self._name_at(tokens, at)
@@ -183,12 +183,12 @@ class _Reader:
                 self._add(char, as_emoji=False)
             elif is_emoji(tokens[at]):
                 self._add(tokens[at], as_emoji=True)
-            elif keyed := symbol_for_key(tokens[at], self._keyboard):
-                self.symbols.append(keyed)
+            elif key_symbol := symbol_for_key(tokens[at], self._keyboard):
+                self.symbols.append(key_symbol)
             elif spelled and (len(tokens) > 1 or self._any_length):
                 self.symbols += spelled
             else:
-                self.strange.append(tokens[at])
+                self.unknown_words.append(tokens[at])
             at += length
 
     def _add(self, char: str, *, as_emoji: bool) -> None:
@@ -202,20 +202,21 @@ class _Reader:
     def classify(self, tokens: Sequence[str]) -> Reading:
         """Classify the text from what `read` has collected."""
         emojis = [token for token in tokens if is_emoji(token)]
-        guess = (() if self.strange else self.valid_guess(self.symbols)) or self.valid_guess(emojis)
-        likely = bool(emojis) or self._name_count > 1 or self._is_near(len(self.symbols))
-        sense = TextKind.CONVERSATION
-        if self.strange:
+        guess = (() if self.unknown_words else self.valid_guess(self.symbols)) or self.valid_guess(emojis)
+        likely = bool(emojis) or self._name_count > 1 or self._is_near_valid_length(len(self.symbols))
+        kind = TextKind.CONVERSATION
+        if self.unknown_words:
             mostly_names = (
-                self._name_count > len(self.strange) and self._name_count + len(self.strange) in self._lengths
+                self._name_count > len(self.unknown_words)
+                and self._name_count + len(self.unknown_words) in self._lengths
             )
-            sense = TextKind.GUESS if mostly_names else sense
+            kind = TextKind.GUESS if mostly_names else kind
         elif likely and not (len(tokens) == 1 and normalize_name(tokens[0]) in _AMBIGUOUS_WORDS):
             # An extra emoji beside a full guess, such as a smiley, makes it only a possible guess.
-            sense = TextKind.GUESS if len(self.symbols) in self._lengths or not guess else sense
-        if sense is TextKind.CONVERSATION and guess:
-            return Reading(TextKind.POSSIBLE_GUESS, guess, tuple(self.strange))
-        return Reading(sense, tuple(self.symbols), tuple(self.strange))
+            kind = TextKind.GUESS if len(self.symbols) in self._lengths or not guess else kind
+        if kind is TextKind.CONVERSATION and guess:
+            return Reading(TextKind.POSSIBLE_GUESS, guess, tuple(self.unknown_words))
+        return Reading(kind, tuple(self.symbols), tuple(self.unknown_words))
 
     def valid_guess(self, symbols: Sequence[str]) -> tuple[str, ...]:
         """Return the symbols that are on the keyboard if they form a valid guess, otherwise an empty tuple."""
@@ -240,7 +241,7 @@ class _Reader:
             char = next(filter(None, map(self._lookup, [words, *singulars])), None)
             if char is not None:
                 return char, length
-        if self._typos and (char := self._misspelled_phrase(tokens[at : at + 2])):
+        if self._allow_typos and (char := self._misspelled_phrase(tokens[at : at + 2])):
             return char, 2
         prefix = normalize_name(tokens[at])
         if len(prefix) < _MIN_PREFIX_LENGTH:
@@ -248,7 +249,7 @@ class _Reader:
         found = {char for name, char in self._names.items() if name.startswith(prefix)}
         if len(found) == 1:
             return found.pop(), 1
-        return (closest(prefix, self._names) if self._typos and not found else None), 1
+        return (closest(prefix, self._names) if self._allow_typos and not found else None), 1
 
     def _misspelled_phrase(self, pair: Sequence[str]) -> str | None:
         """Return the emoji whose two-word name two tokens resemble, as "ice craem" does."""
@@ -257,20 +258,20 @@ class _Reader:
         phrases = {name: char for name, char in self._names.items() if " " in name}
         return closest(normalize_name(" ".join(pair)), phrases, _PHRASE_SIMILARITY)
 
-    def _spelled(self, token: str) -> list[str] | None:
+    def _symbols_for_keys(self, token: str) -> list[str] | None:
         """Return the symbols for a run of key letters or digits, or None if a character is not a key."""
         found = [symbol_for_key(char, self._keyboard) for char in token]
         return None if None in found else [char for char in found if char is not None]
 
-    def _is_spelled(self, symbols: Sequence[str]) -> bool:
+    def _is_key_sequence(self, symbols: Sequence[str]) -> bool:
         """Return whether a single word is meant as key letters or digits.
 
         A word of the wrong length qualifies only if it repeats no letter, which excludes words such as "hello".
         """
         return len(symbols) in self._lengths or (
-            self._is_near(len(symbols)) and len(set(symbols)) == len(symbols)
+            self._is_near_valid_length(len(symbols)) and len(set(symbols)) == len(symbols)
         )
 
-    def _is_near(self, count: int) -> bool:
+    def _is_near_valid_length(self, count: int) -> bool:
         """Return whether ``count`` is within one of a valid length, which suggests that a guess was intended."""
         return count > 0 and any(abs(count - length) <= 1 for length in self._lengths)

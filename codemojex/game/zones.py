@@ -8,7 +8,7 @@ from datetime import datetime, timedelta, timezone, tzinfo
 from functools import cache, lru_cache
 from zoneinfo import ZoneInfo, available_timezones
 
-_POPULAR = {
+_POPULAR_CITIES_BY_REGION = {
     "Europe": "London Berlin Kyiv Moscow Istanbul Kaliningrad Samara",
     "America": "New_York Chicago Los_Angeles Denver Sao_Paulo Mexico_City Bogota Phoenix Halifax Caracas Santiago "
     "Anchorage St_Johns Havana",
@@ -18,13 +18,15 @@ _POPULAR = {
     "Australia": "Sydney Brisbane Adelaide Darwin",
     "Pacific": "Auckland Honolulu",
 }
-POPULAR = tuple(f"{region}/{city}" for region, cities in _POPULAR.items() for city in cities.split())
+POPULAR = tuple(
+    f"{region}/{city}" for region, cities in _POPULAR_CITIES_BY_REGION.items() for city in cities.split()
+)
 """The zones offered on buttons. Of zones that show the same time, the first is the default."""
 
 _OFFSET = re.compile(
     r"(?:utc|gmt)? ?([-+\N{MINUS SIGN}]) ?([0-9]{1,2})(?:[:.]?(00|15|30|45))?", re.IGNORECASE
 )
-_OFFSETS = range(-12 * 60, 14 * 60 + 1)
+_VALID_OFFSET_MINUTES = range(-12 * 60, 14 * 60 + 1)
 _MINUTE = timedelta(minutes=1)
 
 
@@ -57,7 +59,7 @@ def read_offset(text: str) -> int | None:
     if found is None:
         return None
     minutes = (int(found[2]) * 60 + int(found[3] or 0)) * (1 if found[1] == "+" else -1)
-    return minutes if minutes in _OFFSETS else None
+    return minutes if minutes in _VALID_OFFSET_MINUTES else None
 
 
 def fixed(minutes: int) -> str:
@@ -70,4 +72,4 @@ def zone_for_clock(minute: int, now: datetime, likely: Iterable[str]) -> str:
     # Round to 15 minutes: every offset is a multiple of that, and the typed time may be slightly out of date.
     utc_offset = round((minute - now.timestamp() // 60) / 15) * 15 % (24 * 60)
     matching = (zone for zone in likely if offset(zone, now) % (24 * 60) == utc_offset)
-    return next(matching, fixed(utc_offset if utc_offset in _OFFSETS else utc_offset - 24 * 60))
+    return next(matching, fixed(utc_offset if utc_offset in _VALID_OFFSET_MINUTES else utc_offset - 24 * 60))

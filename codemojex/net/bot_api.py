@@ -44,8 +44,8 @@ class GatewayError(NotTelegram):
     """A 5xx response from a gateway, which may have passed the request on to Telegram."""
 
 
-_KEEPALIVE_S = 5.0  # how long an idle connection stays open; see `outbound.notifier`
-_JSON = {"Content-Type": "application/json"}
+_KEEPALIVE_TIMEOUT_S = 5.0  # how long an idle connection stays open; see `outbound.notifier`
+_JSON_HEADERS = {"Content-Type": "application/json"}
 
 
 class _ParsedBody(bytes):
@@ -54,7 +54,7 @@ class _ParsedBody(bytes):
     parsed: dict[str, Any]
 
 
-async def _bounded_body(response: aiohttp.ClientResponse, url: str) -> bytes:
+async def _read_limited_body(response: aiohttp.ClientResponse, url: str) -> bytes:
     """Read a response, raising `NotTelegram` as soon as it exceeds `RESPONSE_BYTES`."""
     chunks, size = [], 0
     while chunk := await response.content.readany():
@@ -79,20 +79,22 @@ class AiohttpRequest(BaseRequest):
     ) -> None:
         self._proxy = proxy
         self._connections = connections
-        self._connect_s = connect_s
-        self._read_s = read_s
+        self._connect_timeout_s = connect_s
+        self._read_timeout_s = read_s
         self._session: aiohttp.ClientSession | None = None
 
     @property
     def read_timeout(self) -> float:
         """The default timeout for each read, in seconds."""
-        return self._read_s
+        return self._read_timeout_s
 
     async def initialize(self) -> None:
         """Create the session. Connections are opened on demand."""
         if self._session is None:
             self._session = aiohttp.ClientSession(
-                connector=_connector(self._proxy, limit=self._connections, keepalive_timeout=_KEEPALIVE_S),
+                connector=_connector(
+                    self._proxy, limit=self._connections, keepalive_timeout=_KEEPALIVE_TIMEOUT_S
+                ),
                 proxy=_http_proxy_url(self._proxy),
                 headers={"User-Agent": self.USER_AGENT},
                 cookie_jar=aiohttp.DummyCookieJar(),
@@ -126,15 +128,15 @@ class AiohttpRequest(BaseRequest):
         """
         if self._session is None:
             raise RuntimeError("the client is not open: call initialize() before making requests")
-        connect_s = _timeout_s(connect_timeout, self._connect_s)
+        connect_s = _timeout_s(connect_timeout, self._connect_timeout_s)
         timeout = aiohttp.ClientTimeout(
             total=None,
             # This timeout includes the DNS lookup, and leaves time to try a second name server and a second address.
             connect=connect_s and 3 * connect_s,
             sock_connect=connect_s,
-            sock_read=_timeout_s(read_timeout, self._read_s),
+            sock_read=_timeout_s(read_timeout, self._read_timeout_s),
         )
-        body, headers = _body(request_data)
+        body, headers = _encode_body(request_data)
         try:
             async with self._session.request(
                 method,
@@ -144,13 +146,15 @@ class AiohttpRequest(BaseRequest):
                 timeout=timeout,
                 allow_redirects=False,
             ) as response:
-                status, payload = response.status, await _bounded_body(response, url)
+                status, payload = response.status, await _read_limited_body(response, url)
         except TimeoutError as error:
-            raise TimedOut(f"{_cause(error)} at {self._route(url)}") from error
+            raise TimedOut(f"{_describe_cause(error)} at {self._describe_route(url)}") from error
         except (aiohttp.ClientError, OSError) as error:
             if self._proxy is not None and _is_proxy_unreachable(error):
-                raise NetworkError(f"cannot connect to the proxy {self._proxy}: {_cause(error)}") from error
-            raise NetworkError(f"{_cause(error)} at {self._route(url)}") from error
+                raise NetworkError(
+                    f"cannot connect to the proxy {self._proxy}: {_describe_cause(error)}"
+                ) from error
+            raise NetworkError(f"{_describe_cause(error)} at {self._describe_route(url)}") from error
         result = _ParsedBody(payload)
         try:
             result.parsed = _parse_json(payload)
@@ -158,10 +162,10 @@ class AiohttpRequest(BaseRequest):
             result.parsed = {}
         if not _is_bot_api_response(status, result.parsed):
             kind = GatewayError if status >= 500 else NotTelegram
-            raise kind(f"HTTP {status} from {self._route(url)} is not a Bot API response")
+            raise kind(f"HTTP {status} from {self._describe_route(url)} is not a Bot API response")
         return status, result
 
-    def _route(self, url: str) -> str:
+    def _describe_route(self, url: str) -> str:
         """Name the host and the proxy for an error message, without the token or any password."""
         return _host(url) if self._proxy is None else f"{_host(url)} through the proxy {self._proxy}"
 
@@ -216,7 +220,7 @@ def _is_proxy_unreachable(error: Exception) -> bool:
     return isinstance(error, connecting) and error.errno is not None
 
 
-def _cause(error: Exception) -> str:
+def _describe_cause(error: Exception) -> str:
     """Describe a failure without the error's own text, which may quote the URL, including the token."""
     if isinstance(error, aiohttp.ClientHttpProxyError):
         return f"the proxy answered HTTP {error.status}"
@@ -257,7 +261,7 @@ def _timeout_s(timeout: Any, default: float) -> float | None:
     return None if timeout is None else float(timeout)
 
 
-def _body(data: RequestData | None) -> tuple[bytes | aiohttp.FormData | None, dict[str, str]]:
+def _encode_body(data: RequestData | None) -> tuple[bytes | aiohttp.FormData | None, dict[str, str]]:
     """Return a request's body and headers: JSON, or a multipart form if there are files.
 
     A URL-encoded form would triple the size of emojis, and take longer to encode and decode.
@@ -265,7 +269,7 @@ def _body(data: RequestData | None) -> tuple[bytes | aiohttp.FormData | None, di
     if data is None:
         return None, {}
     if not data.contains_files:
-        return orjson.dumps(data.json_parameters), _JSON
+        return orjson.dumps(data.json_parameters), _JSON_HEADERS
     form = aiohttp.FormData(default_to_multipart=True)
     for name, value in data.json_parameters.items():
         form.add_field(name, value)

@@ -43,7 +43,7 @@ def _escape_controls(_: Any, __: str, event: Any) -> Any:
     return {name: printable(value) if isinstance(value, str) else value for name, value in event.items()}
 
 
-def _sentry(settings: Settings, secrets: Iterable[str]) -> list[logging.Handler]:
+def _sentry_handlers(settings: Settings, secrets: Iterable[str]) -> list[logging.Handler]:
     """Return the Sentry handler, if SENTRY_DSN is set."""
     if settings.sentry_dsn is None:
         return []
@@ -64,14 +64,14 @@ def start_logs(settings: Settings, stream: TextIO | None = None, *, secrets: Ite
         BadSettings: SENTRY_DSN is set, but is invalid or sentry-sdk is missing.
     """
     stream = stream or sys.stderr
-    shared: list[Any] = [
+    shared_processors: list[Any] = [
         structlog.contextvars.merge_contextvars,
         structlog.stdlib.add_log_level,
         structlog.stdlib.add_logger_name,
         structlog.stdlib.ExtraAdder(),
         structlog.processors.TimeStamper(fmt="iso", utc=True),
     ]
-    final: list[Any] = (
+    renderers: list[Any] = (
         [structlog.processors.JSONRenderer(ensure_ascii=False), _escape_controls]
         if settings.log_format is LogFormat.JSON
         # Plain tracebacks: the pretty ones print local variables, and those hold secrets.
@@ -83,25 +83,25 @@ def start_logs(settings: Settings, stream: TextIO | None = None, *, secrets: Ite
         ]
     )
     formatter = structlog.stdlib.ProcessorFormatter(
-        foreign_pre_chain=shared,
+        foreign_pre_chain=shared_processors,
         processors=[
             structlog.stdlib.ProcessorFormatter.remove_processors_meta,
             structlog.processors.format_exc_info,
-            *final,
+            *renderers,
         ],
     )
     handler = logging.StreamHandler(stream)
-    hidden = [*secrets_of(settings), *secrets]
-    handler.setFormatter(Redactor(formatter, hidden))
+    all_secrets = [*secrets_of(settings), *secrets]
+    handler.setFormatter(Redactor(formatter, all_secrets))
     root = logging.getLogger()
-    root.handlers = [handler, *_sentry(settings, hidden)]
+    root.handlers = [handler, *_sentry_handlers(settings, all_secrets)]
     root.setLevel(settings.log_level)
     for name in _NOISY_LOGGERS:
         logging.getLogger(name).setLevel(logging.WARNING)
     structlog.configure(
         processors=[
             structlog.stdlib.filter_by_level,
-            *shared,
+            *shared_processors,
             structlog.stdlib.ProcessorFormatter.wrap_for_formatter,
         ],
         logger_factory=structlog.stdlib.LoggerFactory(),

@@ -12,7 +12,7 @@ from urllib.parse import quote, quote_plus, unquote
 from codemojex.config.settings import Settings
 
 # A password is the text between the user name and the last @, even if not percent-encoded, or a query parameter.
-_PASSWORDS = (
+_PASSWORD_PATTERNS = (
     re.compile(r"://[^:/?#]*:([^/?#@]+)@"),
     re.compile(r"://[^:/?#]*:(.+)@"),
     re.compile(r"[?&][a-z_]*password=([^&#]+)", re.IGNORECASE),
@@ -71,5 +71,5 @@ def secrets_of(settings: Settings) -> list[str]:
     urls = [settings.database_url, settings.redis_url, settings.telegram_api_url, settings.webhook_url]
     urls += [url if "://" in url else f"http://{url}" for url in settings.proxy_urls]
     for url in urls:
-        found += [password for form in _PASSWORDS for password in form.findall(url or "")]
+        found += [password for form in _PASSWORD_PATTERNS for password in form.findall(url or "")]
     return found

@@ -71,11 +71,11 @@ class SentryHandler(logging.Handler):
         if record.name.startswith(_SDK_LOGGERS):
             return
         with contextlib.suppress(Exception):  # the record is in the log even if reporting fails
-            payload = json.dumps(_event(record), ensure_ascii=False)
+            payload = json.dumps(_build_event(record), ensure_ascii=False)
             self._client.capture_event(json.loads(redacted(payload, self._secrets)))
 
 
-def _event(record: logging.LogRecord) -> dict[str, Any]:
+def _build_event(record: logging.LogRecord) -> dict[str, Any]:
     """Build a Sentry event. For a standard-library record, only the format string is sent, not its arguments."""
     fields = record.msg if isinstance(record.msg, dict) else {"event": record.msg, **get_contextvars()}
     if event_key := getattr(record, "event_key", None):
@@ -88,11 +88,13 @@ def _event(record: logging.LogRecord) -> dict[str, Any]:
     }
     error = sys.exception() if fields.get("exc_info") is True else (record.exc_info or (None, None))[1]
     if error is not None:
-        event["exception"] = {"values": [_exception(each) for each in reversed(list(_chain(error)))]}
+        event["exception"] = {
+            "values": [_serialize_exception(each) for each in reversed(list(_cause_chain(error)))]
+        }
     return event
 
 
-def _chain(error: BaseException) -> Iterator[BaseException]:
+def _cause_chain(error: BaseException) -> Iterator[BaseException]:
     """Yield an error and its chain of causes."""
     seen: set[int] = set()
     current: BaseException | None = error
@@ -102,7 +104,7 @@ def _chain(error: BaseException) -> Iterator[BaseException]:
         current = current.__cause__ or (None if current.__suppress_context__ else current.__context__)
 
 
-def _exception(error: BaseException) -> dict[str, Any]:
+def _serialize_exception(error: BaseException) -> dict[str, Any]:
     frames = []
     for frame, line in traceback.walk_tb(error.__traceback__):
         module = frame.f_globals.get("__name__", "")

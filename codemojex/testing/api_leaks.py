@@ -19,7 +19,7 @@ from codemojex.testing.secret_search import Leak, pattern_of, unescaped
 
 _SCORE_FIELDS = ("exact", "misplaced", "points")
 _CODE_LENGTHS = range(4, 19)
-_GROUPS = ("group", "topic")
+_GROUP_ROOM_KINDS = ("group", "topic")
 
 
 class ApiLeakScan:
@@ -33,33 +33,33 @@ class ApiLeakScan:
         # Entries are never removed, because retention and data deletion drop rows that earlier responses refer to.
         self._games: dict[int, StoredGame] = {}
         self._guesses: dict[tuple[int, int, str], datetime] = {}
-        self._finished: dict[tuple[int, int], datetime] = {}
-        self._entered: dict[int, set[str]] = defaultdict(set)
+        self._finish_times: dict[tuple[int, int], datetime] = {}
+        self._sent_sequences: dict[int, set[str]] = defaultdict(set)
 
     def refresh(self, tx: Connection) -> None:
         """Read the games and guesses. Call it after receiving the responses to check."""
         self._games |= {game.id: game for game in facts.all_games(tx)}
         self._guesses |= facts.guess_times(tx)
-        self._finished |= facts.daily_finish_times(tx)
+        self._finish_times |= facts.daily_finish_times(tx)
 
     def check(self, received: Received) -> Iterator[Leak]:
         """Yield the leaks in one response or event."""
         player, where = received.player_id, f"{received.request} to {received.player_id}"
-        self._entered[player].update(_sequences(received.sent))
+        self._sent_sequences[player].update(_symbol_sequences(received.sent))
         hidden = [game for game in self._games.values() if self._is_hidden(game, received)]
         if not hidden:
             return
         body = received.response.body.decode(errors="replace")
         text = unescaped("\n".join([body, *received.response.headers.values()]))
-        for known in sorted(self._known(received), key=len, reverse=True):
+        for known in sorted(self._known_sequences(received), key=len, reverse=True):
             text = pattern_of(known).sub("(known)", text)
         try:
-            objects = list(_objects(json.loads(body)))
+            objects = list(_json_objects(json.loads(body)))
         except ValueError:
             objects = []
         for game in hidden:
             found = pattern_of(game.secret).findall(text) + re.findall(game.nonce, text, re.IGNORECASE)
-            found += self._others_symbols(game, player, text)
+            found += self._find_leaked_guesses(game, player, text)
             for each in objects:
                 if each.get("id") == game.id and "fingerprint" in each:
                     found += _hidden_fields(game, each)
@@ -67,24 +67,24 @@ class ApiLeakScan:
 
     def _is_hidden(self, game: StoredGame, received: Received) -> bool:
         """Return whether the game was open, and the recipient had not finished it, when the response arrived."""
-        ends = (game.closed_at, self._finished.get((received.player_id, game.id)))
+        ends = (game.closed_at, self._finish_times.get((received.player_id, game.id)))
         return game.opened_at <= received.at and all(end is None or received.at < end for end in ends)
 
-    def _known(self, received: Received) -> set[str]:
+    def _known_sequences(self, received: Received) -> set[str]:
         player = received.player_id
-        known = set(self._entered[player])
+        known = set(self._sent_sequences[player])
         for game in self._games.values():
             known.add(game.keyboard)
             # A challenge repeats the code of a finished solo game, which only its own player has seen.
-            theirs = game.kind != "private" or game.chat_id == player
-            if theirs and game.opened_at <= received.at and not self._is_hidden(game, received):
+            is_visible_to_player = game.kind != "private" or game.chat_id == player
+            if is_visible_to_player and game.opened_at <= received.at and not self._is_hidden(game, received):
                 known.add(game.secret)
         for (game_id, author, symbols), at in self._guesses.items():
-            if at <= received.at and (author == player or self._games[game_id].kind in _GROUPS):
+            if at <= received.at and (author == player or self._games[game_id].kind in _GROUP_ROOM_KINDS):
                 known.add(symbols)
         return known
 
-    def _others_symbols(self, game: StoredGame, player: int, text: str) -> list[str]:
+    def _find_leaked_guesses(self, game: StoredGame, player: int, text: str) -> list[str]:
         others = {symbols for id, author, symbols in self._guesses if id == game.id and author != player}
         return [f"another player's guess {each}" for each in sorted(others) if pattern_of(each).search(text)]
 
@@ -94,25 +94,25 @@ def _hidden_fields(game: StoredGame, snapshot: dict[str, Any]) -> Iterator[str]:
     spec = Mode(game.mode).spec
     hidden = [name for name in _SCORE_FIELDS if name not in spec.reveals]
     hidden += ["ending"] if spec.live_ranking else ["ending", "rank"]
-    for each in _objects(snapshot):
+    for each in _json_objects(snapshot):
         for name in hidden:
             if each.get(name) is not None:
                 yield f"{name} = {each[name]} in an open {game.mode} game"
 
 
-def _objects(value: Any) -> Iterator[dict[str, Any]]:
+def _json_objects(value: Any) -> Iterator[dict[str, Any]]:
     """Yield every object in a JSON value."""
     if isinstance(value, dict):
         yield value
         value = list(value.values())
     if isinstance(value, list):
         for each in value:
-            yield from _objects(each)
+            yield from _json_objects(each)
 
 
-def _sequences(sent: Any) -> Iterator[str]:
+def _symbol_sequences(sent: Any) -> Iterator[str]:
     """Yield each list in a request's body that could be a code or a keyboard, as a string."""
-    lists = (value for each in _objects(sent) for value in each.values() if isinstance(value, list))
+    lists = (value for each in _json_objects(sent) for value in each.values() if isinstance(value, list))
     for items in lists:
         if len(items) in _CODE_LENGTHS and all(isinstance(item, str) and len(item) == 1 for item in items):
             yield "".join(items)

@@ -62,9 +62,9 @@ class RecordingClient(MiniAppClient):
             except ApiError as error:
                 self._record("GET api/events", None, error.response)
                 raise
-            recorded = (self._recorded(event) async for event in events)
+            recorded = (self._record_event(event) async for event in events)
             yield await stack.enter_async_context(contextlib.aclosing(recorded))
 
-    def _recorded(self, event: StreamEvent) -> StreamEvent:
+    def _record_event(self, event: StreamEvent) -> StreamEvent:
         self._record(f"event {event.name}", None, Response(200, {}, event.body))
         return event

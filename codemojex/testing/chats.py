@@ -44,7 +44,7 @@ class Chat:
         """The bot's messages in their current form, oldest first."""
         chat = self._game.telegram.world.chats.get(self.id)
         found = [] if chat is None else list(chat.messages.values())
-        return [each for each in found if self._is_ours(each)]
+        return [each for each in found if self._is_bot_message_here(each)]
 
     @property
     def pinned(self) -> list[Message]:
@@ -86,7 +86,7 @@ class Chat:
 
     def saw(self, words: str) -> bool:
         """Return whether any message has contained ``words``, even if it was edited later."""
-        return any(_shows(event, words) for event in self.events)
+        return any(_event_contains(event, words) for event in self.events)
 
     async def sees(self, words: str, within_s: float = 30.0) -> Message:
         """Return the first message that contains ``words``, waiting for a new or edited one if necessary.
@@ -94,7 +94,7 @@ class Chat:
         Raises:
             AssertionError: none appeared within ``within_s`` seconds.
         """
-        event = await self.until(lambda event: _shows(event, words), f"see {words!r}", within_s)
+        event = await self.until(lambda event: _event_contains(event, words), f"see {words!r}", within_s)
         assert event.message is not None
         return event.message
 
@@ -158,10 +158,10 @@ class Chat:
         self.events.append(event)
         self._changed.set()
 
-    def _is_ours(self, message: Message) -> bool:
+    def _is_bot_message_here(self, message: Message) -> bool:
         ours = message.sender_id == self._game.telegram.world.bot.id and not is_service(message)
         return ours and (message.thread_id or 0) == self.thread
 
 
-def _shows(event: Event, words: str) -> bool:
+def _event_contains(event: Event, words: str) -> bool:
     return event.kind in (EventKind.MESSAGE, EventKind.EDITED) and words in event.text

@@ -13,9 +13,9 @@ class MovableClock:
     """
 
     def __init__(self, at: datetime | None = None) -> None:
-        began = datetime.now(UTC)
+        system_now = datetime.now(UTC)
         # Each offset from the system clock, and when it took effect.
-        self._offsets = [(began, timedelta(0) if at is None else at - began)]
+        self._offsets = [(system_now, timedelta(0) if at is None else at - system_now)]
 
     def __call__(self) -> datetime:
         """Return the current time in UTC."""
@@ -37,7 +37,7 @@ class MovableClock:
 
     def shown_at(self, machine: datetime) -> datetime:
         """Return what this clock showed at the given system time."""
-        ahead = next(
-            (ahead for since, ahead in reversed(self._offsets) if since <= machine), self._offsets[0][1]
+        offset = next(
+            (offset for since, offset in reversed(self._offsets) if since <= machine), self._offsets[0][1]
         )
-        return machine + ahead
+        return machine + offset

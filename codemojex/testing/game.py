@@ -49,9 +49,9 @@ class Game:
         self.miniapps = MiniApps(self)
         self._participants: dict[str, Participant] = {}
         self._chats: dict[tuple[int, int], Chat] = {}
-        self._presses: dict[str, Participant] = {}
-        self._pressed: list[str] = []
-        self._hurried = False
+        self._unanswered_presses: dict[str, Participant] = {}
+        self._press_ids: list[str] = []
+        self._skip_waiting = False
         self._loop = asyncio.get_running_loop()
         telegram.world.listen(None, self._on_event)
 
@@ -90,16 +90,16 @@ class Game:
             names, admins: first names. The first admin owns the group; without admins, a silent extra member does.
             language: the language of any newly created people.
         """
-        alone = [await self.person(name, language=language) for name in (*admins, *names)]
+        participants = [await self.person(name, language=language) for name in (*admins, *names)]
         group = self.telegram.group(
             title,
-            [each.person for each in alone[len(admins) :]],
-            [each.person for each in alone[: len(admins)]],
+            [each.person for each in participants[len(admins) :]],
+            [each.person for each in participants[: len(admins)]],
             forum=forum,
             supergroup=supergroup,
         )
         shared_chat = self.show(Group(self, group, title))
-        for each in alone:
+        for each in participants:
             shared_chat.add(each)
         await self.rest()
         return shared_chat
@@ -125,18 +125,18 @@ class Game:
         Raises:
             AssertionError: it is still busy after a minute.
         """
-        if not self._hurried:
+        if not self._skip_waiting:
             await until_none(self._unfinished_work)
             await self.miniapps.catch_up()
 
     @contextlib.asynccontextmanager
     async def hurry(self) -> AsyncIterator[None]:
         """Let actions in this block return without waiting for replies, and wait for idle at its end."""
-        self._hurried = True
+        self._skip_waiting = True
         try:
             yield
         finally:
-            self._hurried = False
+            self._skip_waiting = False
         await self.rest()
 
     async def pass_time(self, **step: float) -> None:
@@ -207,12 +207,12 @@ class Game:
     @argument_aliases(seat="who")
     def waits_for(self, press: str, who: Participant) -> None:
         """Make `rest` wait for the answer to this button press, and store that answer in ``who.toast``."""
-        self._pressed.append(press)
-        self._presses[press] = who
+        self._press_ids.append(press)
+        self._unanswered_presses[press] = who
 
     def presses(self) -> list[str]:
         """Return the ids of the button presses so far."""
-        return list(self._pressed)
+        return list(self._press_ids)
 
     def answers(self) -> list[str]:
         """Return the ids of the presses that the bot answered, in the order of its answers."""
@@ -241,9 +241,9 @@ class Game:
         """Describe the unfinished work, or return None."""
         if self.telegram.pending():
             return "updates are pending"
-        if self._presses:
+        if self._unanswered_presses:
             self._collect_answers()
-            if self._presses:
+            if self._unanswered_presses:
                 return "a button press is unanswered"
         if unfinished := await self.app.store.read(self._check_database):
             return unfinished
@@ -259,7 +259,7 @@ class Game:
 
     def _collect_answers(self) -> None:
         for request in self.telegram.requests:
-            who = self._presses.pop(str(request.params.get("callback_query_id")), None)
+            who = self._unanswered_presses.pop(str(request.params.get("callback_query_id")), None)
             if who is not None:
                 who.toast = str(request.params.get("text", ""))
                 who.link = str(request.params.get("url", ""))

@@ -44,7 +44,7 @@ class LeakScan:
 
     def __init__(self, game: Game) -> None:
         self._game = game
-        self._requests = self._lines = self._api_leaks = 0
+        self._requests_scanned = self._lines_scanned = self._api_leaks_reported = 0
         self.searched = 0
         """The number of texts searched so far."""
 
@@ -56,16 +56,16 @@ class LeakScan:
         self.searched += len(outputs)
         played = await self._game.played()
         finishers = await self._game.app.store.read(finishers_of)
-        known = _known_since(played)
+        known = _code_reveal_times(played)
         apps = self._game.miniapps
         await apps.scan()
-        found, self._api_leaks = apps.leaks[self._api_leaks :], len(apps.leaks)
+        found, self._api_leaks_reported = apps.leaks[self._api_leaks_reported :], len(apps.leaks)
         found += [leak for each in outputs for leak in apps.init_data_in(each.where, each.text)]
         for game in played:
             patterns = _patterns(game)
             for each in outputs:
-                theirs = known.get((each.chat_id, game.commitment))
-                if theirs is not None and theirs <= self._game.clock.shown_at(each.at):
+                revealed_at = known.get((each.chat_id, game.commitment))
+                if revealed_at is not None and revealed_at <= self._game.clock.shown_at(each.at):
                     continue
                 if self._was_open(game, each.at) and (each.chat_id, game.id) not in finishers:
                     found += [Leak(game.id, each.where, what) for what in _matches(patterns, each.text)]
@@ -77,7 +77,7 @@ class LeakScan:
 
     def _new_requests(self) -> Iterator[_Output]:
         telegram = self._game.telegram
-        new, self._requests = telegram.requests_seen - self._requests, telegram.requests_seen
+        new, self._requests_scanned = telegram.requests_seen - self._requests_scanned, telegram.requests_seen
         for request in telegram.requests[-new:] if new else []:
             for text in _texts(dict(request.params)):
                 yield _Output(request.at, _destination(request), request.chat_id, text)
@@ -85,19 +85,19 @@ class LeakScan:
     def _new_lines(self) -> Iterator[_Output]:
         lines = self._game.log.lines
         at = datetime.now(UTC)
-        for line in lines[self._lines :]:
+        for line in lines[self._lines_scanned :]:
             stamp = _TIMESTAMP.match(line)
             at = at if stamp is None else datetime.fromisoformat(f"{stamp[1]}+00:00")
             yield _Output(at, "log", None, line)
-        self._lines = len(lines)
+        self._lines_scanned = len(lines)
 
 
-def _known_since(played: Sequence[StoredGame]) -> dict[tuple[int | None, str], datetime]:
+def _code_reveal_times(played: Sequence[StoredGame]) -> dict[tuple[int | None, str], datetime]:
     """Map (chat id, commitment) to when that player's solo game revealed its code. Others may still be playing it."""
-    over = [
+    finished_solo_games = [
         (game, game.closed_at) for game in played if game.closed_at is not None and game.kind == "private"
     ]
-    return {(game.chat_id, game.commitment): at for game, at in over}
+    return {(game.chat_id, game.commitment): at for game, at in finished_solo_games}
 
 
 def _destination(request: Request) -> str:

@@ -40,7 +40,9 @@ class MiniApp:
         self._game, self._name, self._read_stored = game, name, read_stored
         self._game_id: int | None = None
         self._board: Board | None = None
-        self._awaited: set[str] = set()  # the initial events that a new stream has yet to deliver
+        self._pending_initial_events: set[str] = (
+            set()
+        )  # the initial events that a new stream has yet to deliver
         self._listener: asyncio.Task[None] | None = None
         self._changed = asyncio.Event()
 
@@ -110,7 +112,7 @@ class MiniApp:
     async def guess(self, *guesses: str | Iterable[str]) -> None:
         """Submit guesses in order, waiting for the result of each."""
         for guess in map("".join, guesses):
-            with self._recorded(f"guesses {guess}"):
+            with self._record_action(f"guesses {guess}"):
                 await self.client.guess(self.board.id, guess)
             await self._game.rest()
 
@@ -160,11 +162,11 @@ class MiniApp:
     async def reload(self) -> None:
         """Load the page: read the session, follow the link that opened the app, and open the event stream."""
         first_load = not self.session
-        with self._recorded("loads"):
+        with self._record_action("loads"):
             self.session = await self.client.call("GET", "api/session")
         game = self.session["game"]
         should_join = first_load and game and game["playing"] and not self.session["registered_at"]
-        await self._show(game and game["id"])
+        await self._switch_to_game(game and game["id"])
         match self.session["launch"]:
             case {"kind": "challenge", "code": code}:
                 await self._act("POST", f"api/challenges/{code}")
@@ -199,28 +201,28 @@ class MiniApp:
             board, room = stored
             if room is None or room.game_id in (None, self._game_id) or (board and not board.ending):
                 return None
-            await self._show(room.game_id)
+            await self._switch_to_game(room.game_id)
         return None
 
     def _path(self, rest: str) -> str:
         return f"api/games/{self.board.id}/{rest}"
 
     async def _act(self, method: str, path: str, body: Any = None) -> Any:
-        with self._recorded(f"{method} {path}" + (f" {body}" if body else "")):
+        with self._record_action(f"{method} {path}" + (f" {body}" if body else "")):
             answer = await self.client.call(method, path, body)
         if answer and answer.get("game") and answer["game"]["id"] != self._game_id:
-            await self._show(answer["game"]["id"])
+            await self._switch_to_game(answer["game"]["id"])
         await self._game.rest()
         return answer
 
-    async def _show(self, game_id: int | None) -> None:
+    async def _switch_to_game(self, game_id: int | None) -> None:
         """Open a stream for this game, and wait for its first snapshots."""
         await self.close()
         self._game_id, self._board, self.disconnected = game_id, None, None
-        self._awaited = {"room"} if game_id is None else {"room", "game"}
+        self._pending_initial_events = {"room"} if game_id is None else {"room", "game"}
         listener = self._listener = asyncio.create_task(self._listen(), name=f"the event stream of {self}")
         listener.add_done_callback(lambda _: self._changed.set())
-        await self.until(lambda: not self._awaited or listener.done())
+        await self.until(lambda: not self._pending_initial_events or listener.done())
         if listener.done():
             await self.close()  # raises the listener's error
 
@@ -242,11 +244,11 @@ class MiniApp:
         elif name == "error":
             self.disconnected = data["reason"]
             self._log(f"is disconnected: {self.disconnected}")
-        self._awaited.discard(name)
+        self._pending_initial_events.discard(name)
         self._changed.set()
 
     @contextlib.contextmanager
-    def _recorded(self, action: str) -> Iterator[None]:
+    def _record_action(self, action: str) -> Iterator[None]:
         self._log(action)
         try:
             yield

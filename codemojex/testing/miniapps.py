@@ -49,8 +49,8 @@ class MiniApps:
         self.leaks: list[Leak] = []
         self._game = game
         self._apps: list[MiniApp] = []
-        self._hashes: set[str] = set()
-        self._scan, self._scanned = ApiLeakScan(), 0
+        self._init_data_hashes: set[str] = set()
+        self._scan, self._scanned_count = ApiLeakScan(), 0
         self._http: aiohttp.ClientSession | None = None
 
     @property
@@ -68,7 +68,7 @@ class MiniApps:
         """Return a client that sends the given ``init_data``, if any. The leak scan treats it as ``player_id``."""
         url = self.url
         self._http = self._http or open_http()
-        self._hashes.update(each for each in parse_qs(init_data).get("hash", ()) if len(each) == 64)
+        self._init_data_hashes.update(each for each in parse_qs(init_data).get("hash", ()) if len(each) == 64)
 
         def record(request: str, sent: Any, response: Response) -> None:
             self.received.append(Received(self._game.app.clock(), player_id, request, sent, response))
@@ -83,7 +83,7 @@ class MiniApps:
             link = chat.app_link if chat.group else f"https://t.me/{telegram.world.bot.username}?startapp"
         launch = telegram.mini_apps.from_link(person, link, chat.group)
         client = self.client(person.id, launch.init_data)
-        app = MiniApp(self._game, person.name, client, partial(self._stored, launch.init_data))
+        app = MiniApp(self._game, person.name, client, partial(self._read_stored_state, launch.init_data))
         self._apps.append(app)
         await app.reload()
         return app
@@ -91,19 +91,19 @@ class MiniApps:
     async def catch_up(self) -> None:
         """Wait until every open app shows the stored state, and scan what they received."""
         if self._apps:
-            await until_none(partial(self._lag, time.monotonic()))
+            await until_none(partial(self._describe_lag, time.monotonic()))
         await self.scan()
 
     async def scan(self) -> None:
         """Add the leaks in new responses and events to `leaks`."""
-        new, self._scanned = self.received[self._scanned :], len(self.received)
+        new, self._scanned_count = self.received[self._scanned_count :], len(self.received)
         if new:
             await self._game.app.store.read(self._scan.refresh)
             self.leaks += [leak for each in new for leak in self._scan.check(each)]
 
     def init_data_in(self, where: str, text: str) -> Iterator[Leak]:
         """Yield a leak for each initData whose hash, the part that authenticates it, is in ``text``."""
-        return (Leak(0, where, "initData") for each in self._hashes if each in text)
+        return (Leak(0, where, "initData") for each in self._init_data_hashes if each in text)
 
     async def ends_well(self, log: str) -> None:
         """Check that the API leaked nothing and never failed, and that ``log`` has no initData.
@@ -126,7 +126,7 @@ class MiniApps:
             if self._http is not None:
                 await self._http.close()
 
-    async def _lag(self, since: float) -> str | None:
+    async def _describe_lag(self, since: float) -> str | None:
         for app in self._apps:
             if lag := await app.lag():
                 if time.monotonic() - since > _PUSH_TIMEOUT_S:
@@ -140,7 +140,9 @@ class MiniApps:
             raise RuntimeError("the Mini App is off; mark the test with @pytest.mark.game(miniapp=True)")
         return server
 
-    async def _stored(self, init_data: str, game_id: int | None) -> tuple[Board | None, Room | None] | None:
+    async def _read_stored_state(
+        self, init_data: str, game_id: int | None
+    ) -> tuple[Board | None, Room | None] | None:
         """Implement `ReadStored` without a request, which would count against the player's rate limits."""
         services = self._server().services
         authenticator = Authenticator(self._game.telegram.token, self._game.app.clock)

@@ -49,7 +49,7 @@ class Participant:
         self.alone = alone or self
         self.toast = self.link = ""
         self._game = game
-        self._last: Message | None = None
+        self._last_message: Message | None = None
         self._inline_answer: InlineAnswer | None = None
 
     def __repr__(self) -> str:
@@ -77,7 +77,9 @@ class Participant:
             send_as: send as the group itself, like an anonymous admin, or as one of their channels.
         """
         for text in texts:
-            self._last = await self.person.say(self._group, text, topic=self._topic, send_as=send_as, at=at)
+            self._last_message = await self.person.say(
+                self._group, text, topic=self._topic, send_as=send_as, at=at
+            )
             await self._game.rest()
 
     async def guesses(self, *guesses: str | Iterable[str], at: datetime | None = None) -> None:
@@ -86,8 +88,8 @@ class Participant:
 
     async def replies(self, text: str) -> None:
         """Reply to the bot's last message."""
-        above = self.chat.messages[-1]
-        self._last = await self.person.say(self._group, text, topic=self._topic, reply_to=above)
+        bot_message = self.chat.messages[-1]
+        self._last_message = await self.person.say(self._group, text, topic=self._topic, reply_to=bot_message)
         await self._game.rest()
 
     async def starts(self, payload: str = "") -> None:
@@ -160,9 +162,9 @@ class Participant:
     async def sends_inline(self, result: InlineResult) -> Message:
         """Send one of the results of the last `asks_inline`."""
         assert self._inline_answer is not None, f"{self} has made no inline query"
-        self._last = await self.person.choose(self._inline_answer.query_id, result.id, self._group)
+        self._last_message = await self.person.choose(self._inline_answer.query_id, result.id, self._group)
         await self._game.rest()
-        return self._last
+        return self._last_message
 
     async def blocks(self) -> None:
         """Block the bot."""
@@ -202,8 +204,8 @@ class Participant:
         Raises:
             AssertionError: they have sent no message.
         """
-        assert self._last is not None, f"{self} has sent no message"
-        return self._last
+        assert self._last_message is not None, f"{self} has sent no message"
+        return self._last_message
 
     @property
     def last(self) -> str:

@@ -30,7 +30,7 @@ if TYPE_CHECKING:
 
 _GAME: pytest.StashKey[Game] = pytest.StashKey()
 _FAILED: pytest.StashKey[bool] = pytest.StashKey()
-_LAST_LINES = 30
+_LOG_TAIL_LINES = 30
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -81,10 +81,10 @@ def game_setup(request: pytest.FixtureRequest) -> Setup:
     """The options from ``@pytest.mark.game``. For each keyword, the closest mark wins."""
     from codemojex.testing.setup import Setup
 
-    chosen: dict[str, Any] = {}
+    options: dict[str, Any] = {}
     for mark in reversed(list(request.node.iter_markers("game"))):
-        chosen |= mark.kwargs
-    return Setup.of(chosen)
+        options |= mark.kwargs
+    return Setup.of(options)
 
 
 @_async_fixture
@@ -120,5 +120,5 @@ def pytest_runtest_makereport(
         if _GAME in item.stash:
             game = item.stash[_GAME]
             report.sections.append(("what was said", str(game.transcript)))
-            report.sections.append(("the end of the log", "\n".join(game.log.lines[-_LAST_LINES:])))
+            report.sections.append(("the end of the log", "\n".join(game.log.lines[-_LOG_TAIL_LINES:])))
     return report

@@ -36,10 +36,14 @@ def pattern_of(code: str) -> re.Pattern[str]:
 
 def unescaped(text: str) -> str:
     """Decode JSON and Python escapes, however deeply nested."""
-    once = _BACKSLASHES.sub(r"\\", text)
-    read = _UNICODE_ESCAPES.sub(lambda found: _hex(found[0], "\\u").decode("utf-16-be", "replace"), once)
-    return _BYTE_ESCAPES.sub(lambda found: _hex(found[0], "\\x").decode("utf-8", "replace"), read)
+    collapsed = _BACKSLASHES.sub(r"\\", text)
+    decoded = _UNICODE_ESCAPES.sub(
+        lambda found: _escapes_to_bytes(found[0], "\\u").decode("utf-16-be", "replace"), collapsed
+    )
+    return _BYTE_ESCAPES.sub(
+        lambda found: _escapes_to_bytes(found[0], "\\x").decode("utf-8", "replace"), decoded
+    )
 
 
-def _hex(escapes: str, mark: str) -> bytes:
-    return bytes.fromhex(escapes.replace(mark, ""))
+def _escapes_to_bytes(escapes: str, prefix: str) -> bytes:
+    return bytes.fromhex(escapes.replace(prefix, ""))

@@ -43,7 +43,7 @@ class Databases:
         self._server = None if server == SQLITE else make_url(server)
         self._folder = folder
         self._stack = contextlib.ExitStack()
-        self._prepared: str | None = None
+        self._prepared_database: str | None = None
 
     @contextlib.contextmanager
     def fresh(self) -> Iterator[str]:
@@ -58,21 +58,21 @@ class Databases:
                     file.unlink()
         else:
             # Creating a database takes half a second; emptying one is almost free.
-            self._prepared = self._prepared or self._create(self._server)
+            self._prepared_database = self._prepared_database or self._create(self._server)
             try:
-                yield self._prepared
+                yield self._prepared_database
             finally:
-                empty(self._prepared)
+                empty(self._prepared_database)
 
     def close(self) -> None:
         """Drop the databases created on a PostgreSQL server."""
         self._stack.close()
 
     def _template(self) -> str:
-        if self._prepared is None:
-            self._prepared = str(self._folder / "template")
-            revision.upgrade(f"sqlite:///{self._prepared}")
-        return self._prepared
+        if self._prepared_database is None:
+            self._prepared_database = str(self._folder / "template")
+            revision.upgrade(f"sqlite:///{self._prepared_database}")
+        return self._prepared_database
 
     def _create(self, server: URL) -> str:
         url = self._stack.enter_context(postgres_database(server))

@@ -31,14 +31,14 @@ class Transcript:
     def heard(self, chat: str, who: str, event: Event) -> None:
         """Record an event in a chat."""
         number = "" if event.message_id is None else f" #{event.message_id}"
-        text = (event.detail or event.text or _service(event)).replace("\n", _INDENT)
+        text = (event.detail or event.text or _describe_service_message(event)).replace("\n", _INDENT)
         self.lines.append(f"{chat} | {who}{_EVENT_LABELS[event.kind]}{number}: {text}{_buttons(event)}")
 
     def __str__(self) -> str:
         return "\n".join(self.lines) or "(nothing was said)"
 
 
-def _service(event: Event) -> str:
+def _describe_service_message(event: Event) -> str:
     """Describe a service message: a join, a departure or a pin."""
     raw = {} if event.message is None else event.message.raw
     if "pinned_message" in raw:

@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable
 
 _TIMEOUT_S = 60.0
 # Poll with backoff, because Telegram, the queue and the database share no signal.
-_FIRST_POLL_S, _MAX_POLL_S = 0.002, 0.015
+_INITIAL_POLL_INTERVAL_S, _MAX_POLL_INTERVAL_S = 0.002, 0.015
 
 
 async def until_none(busy: Callable[[], Awaitable[str | None]]) -> None:
@@ -16,11 +16,11 @@ async def until_none(busy: Callable[[], Awaitable[str | None]]) -> None:
     Raises:
         AssertionError: it still returns a description after a minute.
     """
-    reason, pause_s = await busy(), _FIRST_POLL_S
+    reason, pause_s = await busy(), _INITIAL_POLL_INTERVAL_S
     try:
         async with asyncio.timeout(_TIMEOUT_S):
             while reason is not None:
                 await asyncio.sleep(pause_s)
-                reason, pause_s = await busy(), min(pause_s * 1.5, _MAX_POLL_S)
+                reason, pause_s = await busy(), min(pause_s * 1.5, _MAX_POLL_INTERVAL_S)
     except TimeoutError:
         raise AssertionError(f"still busy after {_TIMEOUT_S:g} s: {reason}") from None

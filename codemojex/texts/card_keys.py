@@ -35,10 +35,10 @@ def _group_rows(language: Language, view: CardView) -> Rows:
     rows: Rows = key_rows(game.id, game.keyboard, None)["inline_keyboard"] if view.playing else []
     pages = [(plain(language.say("card-earlier")), view.page + 1)] if view.page < view.pages else []
     pages += [(plain(language.say("card-later")), view.page - 1)] if view.page > 1 else []
-    last = page_row(game.id, *pages)
+    last_row = page_row(game.id, *pages)
     if view.playing and view.app_link is not None:
-        last.append({"text": plain(language.say("open-app")), "url": view.app_link})
-    return [*rows, last] if last else rows
+        last_row.append({"text": plain(language.say("open-app")), "url": view.app_link})
+    return [*rows, last_row] if last_row else rows
 
 
 def _player_rows(language: Language, view: CardView) -> Rows:

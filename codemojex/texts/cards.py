@@ -80,16 +80,16 @@ class CardTexts(TextsMixin):
 def _player_card(language: Language, view: CardView, now: datetime) -> Html:
     """Render the card in a player's private chat."""
     game = view.game
-    opening = view.playing and not view.guesses
+    before_first_guess = view.playing and not view.guesses
     header = [_header(language, view, now)]
-    if opening or not game.open:
+    if before_first_guess or not game.open:
         header.append(_fingerprint(language, game))
     guesses = [line(language, each, game) for each in view.guesses[-MAX_FEED:]]
-    middle = _rules(language, view) if opening else [*guesses, *_explanation(language, view)]
-    draft = _next_guess(language, view)
+    middle = _rules(language, view) if before_first_guess else [*guesses, *_explanation(language, view)]
+    draft = _tip_and_draft(language, view)
     # A tip takes the place of the blank line, or it would push the newest result off a small screen.
     body = rows(*middle, draft) if guesses and tip(language, view) else blocks(rows(*middle), draft)
-    return blocks(rows(*header), _rivals(language, view), body)
+    return blocks(rows(*header), _rival_standings(language, view), body)
 
 
 def _screen_reader_card(language: Language, view: CardView, now: datetime) -> Html:
@@ -100,9 +100,9 @@ def _screen_reader_card(language: Language, view: CardView, now: datetime) -> Ht
     return blocks(
         rows(result, *_explanation(language, view._replace(learning=False))),
         _header(language, view, now),
-        _next_guess(language, view),
+        _tip_and_draft(language, view),
         rows(language.say("aloud-earlier"), *history) if history else "",
-        _rivals(language, view),
+        _rival_standings(language, view),
     )
 
 
@@ -112,7 +112,7 @@ def _header(language: Language, view: CardView, now: datetime) -> Html:
     parts = [_title(language, view)]
     if game.secret is not None:
         # Players who get no ending message for a daily see its code here.
-        if view.day is not None and not _gets_ending(view):
+        if view.day is not None and not _receives_ending_message(view):
             parts.append(say("card-over", symbols="".join(game.secret)))
         else:
             parts.append(say("card-cracked" if game.winner_id and view.day is None else "card-ended"))
@@ -137,7 +137,7 @@ def _title(language: Language, view: CardView) -> Html:
     return language.say("card-title", level=level.capitalize())
 
 
-def _gets_ending(view: CardView) -> bool:
+def _receives_ending_message(view: CardView) -> bool:
     """Return whether the player left a daily unfinished, in which case a message announces its end."""
     return 0 < view.used < view.game.guess_limit and not any(map(_is_correct, view.guesses))
 
@@ -162,7 +162,7 @@ def _fingerprint(language: Language, game: GameView) -> Html:
     return language.say("card-fingerprint", fingerprint=fingerprint(game.commitment))
 
 
-def _next_guess(language: Language, view: CardView) -> Html:
+def _tip_and_draft(language: Language, view: CardView) -> Html:
     """Render the tutorial tip, if any, and the draft of the next guess."""
     if not view.playing:
         return Html("")
@@ -219,7 +219,7 @@ def _explanation(language: Language, view: CardView) -> list[Html]:
     return [Html(_SEPARATOR.join(parts))]
 
 
-def _rivals(language: Language, view: CardView) -> Html:
+def _rival_standings(language: Language, view: CardView) -> Html:
     """Return the standings in a friends' room, once another player has guessed."""
     others = any(row.player_id != view.player_id for row in view.players)
     return rows(*_standings(language, view)) if others else Html("")
@@ -259,8 +259,8 @@ def _group_card(language: Language, view: CardView, now: datetime, sees_all: boo
     )
     ranked = _standings(language, view)
     for shown in range(len(ranked), -1, -1):  # the first attempt almost always fits
-        left_out = len(view.players) - shown
-        more = [say("board-more", left_out)] if left_out else []
+        omitted = len(view.players) - shown
+        more = [say("board-more", omitted)] if omitted else []
         text = blocks(rows(*header), rows(*ranked[:shown], *more), guesses, instructions)
         if fits(text):
             break

@@ -15,10 +15,10 @@ from fluent.syntax import FluentParser, ast
 
 from codemojex.texts.markup import Html, as_html
 
-_CACHED_TEMPLATES = 8_192
+_TEMPLATE_CACHE_SIZE = 8_192
 # A placeholder is a variable's name between two private-use characters.
-_OPEN, _CLOSE = "\ue000", "\ue001"
-_PLACEHOLDER = re.compile(f"{_OPEN}(.+?){_CLOSE}")
+_PLACEHOLDER_START, _PLACEHOLDER_END = "\ue000", "\ue001"
+_PLACEHOLDER = re.compile(f"{_PLACEHOLDER_START}(.+?){_PLACEHOLDER_END}")
 # Also matches bracketed words in ordinary text, which only costs a few extra cache entries.
 _VARIANT_KEY = re.compile(r"\[\s*([a-zA-Z][\w-]*)\s*\]")
 
@@ -65,7 +65,7 @@ class Catalog:
             # Lets a translation refer to an untranslated message or term. The first definition wins.
             self._bundle.add_resource(ast.Resource(list(fallback.entries.values())))
             self._variant_keys |= fallback._variant_keys
-        self._template = lru_cache(maxsize=_CACHED_TEMPLATES)(self._resolve)
+        self._template = lru_cache(maxsize=_TEMPLATE_CACHE_SIZE)(self._resolve)
 
     def __contains__(self, key: str) -> bool:
         """Whether ``key`` can be formatted, here or by the fallback."""
@@ -127,15 +127,17 @@ class Catalog:
                 raise KeyError(key)
             # The fallback's own bundle applies the plural rules that its messages were written for.
             return self._fallback._resolve(key, *arguments)
-        text, errors = self._bundle.format_pattern(pattern, {name: _fluent(name, v) for name, v in arguments})
+        text, errors = self._bundle.format_pattern(
+            pattern, {name: _to_fluent_value(name, v) for name, v in arguments}
+        )
         if errors:
             raise CatalogError(f"{self._locations[key.partition('.')[0]]}: cannot format {key}: {errors[0]}")
         return _PLACEHOLDER.sub(r"{\1}", str(text).replace("{", "{{").replace("}", "}}"))
 
 
-def _fluent(name: str, argument: _Argument) -> object:
+def _to_fluent_value(name: str, argument: _Argument) -> object:
     if argument is None:
-        return f"{_OPEN}{name}{_CLOSE}"
+        return f"{_PLACEHOLDER_START}{name}{_PLACEHOLDER_END}"
     if isinstance(argument, (int, float)):
         return fluent_number(
             argument, useGrouping=False

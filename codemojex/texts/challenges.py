@@ -24,7 +24,7 @@ class ChallengeTexts(TextsMixin):
     def challenged(self, challenge: Challenge) -> Html:
         """Announce that the reader has started a friend's challenge, and show the result to beat."""
         name = self._language.name(challenge.name, challenge.player_id)
-        return rows(self._say("challenge-begins", name=name), self._to_beat(challenge.result))
+        return rows(self._say("challenge-begins", name=name), self._result_to_beat(challenge.result))
 
     def challenge_postponed(self) -> Html:
         """Ask the reader to finish their open game first."""
@@ -36,13 +36,15 @@ class ChallengeTexts(TextsMixin):
 
     def duel(self, data: Mapping[str, Any]) -> Html:
         """Compare the two players' results. Notices written by 0.1.0 have neither hints nor a score."""
-        mine, theirs, name = DuelResult(**data["mine"]), DuelResult(**data["theirs"]), self._rival(data)
-        compared = rows(
+        mine, theirs, name = DuelResult(**data["mine"]), DuelResult(**data["theirs"]), self._rival_name(data)
+        comparison = rows(
             self._say(_HEADLINES[outcome(mine, theirs)], name=name),
             self._say("duel-you", result=self._duel_result(mine)),
             self._say("duel-other", name=name, result=self._duel_result(theirs)),
         )
-        return blocks(compared, self._duel_score(name, DuelScore(**data["score"])) if "score" in data else "")
+        return blocks(
+            comparison, self._duel_score(name, DuelScore(**data["score"])) if "score" in data else ""
+        )
 
     def rematch_started(self, rivalry: Rivalry) -> Html:
         """Explain that the reader plays first in the rematch."""
@@ -54,12 +56,12 @@ class ChallengeTexts(TextsMixin):
 
     def rematch_sent(self, data: Mapping[str, Any]) -> Html:
         """Confirm that the reader's code has gone to the rival."""
-        return self._say("rematch-sent", name=self._rival(data))
+        return self._say("rematch-sent", name=self._rival_name(data))
 
     def rematch_offered(self, data: Mapping[str, Any]) -> Html:
         """Invite the reader to play the code that the rival has just finished."""
-        head = self._say("rematch-offered", name=self._rival(data))
-        return rows(head, self._to_beat(DuelResult(**data["theirs"])))
+        head = self._say("rematch-offered", name=self._rival_name(data))
+        return rows(head, self._result_to_beat(DuelResult(**data["theirs"])))
 
     def rematch_button(
         self, kind: str, data: Mapping[str, Any], game_id: int | None
@@ -91,10 +93,10 @@ class ChallengeTexts(TextsMixin):
         ]
         return menu(*buttons, [(self._say("played-back"), "/stats")])
 
-    def _rival(self, data: Mapping[str, Any]) -> Html:
+    def _rival_name(self, data: Mapping[str, Any]) -> Html:
         return self._language.name(data["name"], data["id"])
 
-    def _to_beat(self, result: DuelResult) -> Html:
+    def _result_to_beat(self, result: DuelResult) -> Html:
         if not result.cracked:
             return self._say("challenge-uncracked")
         return self._say("challenge-to-beat", result=self._duel_result(result))

@@ -12,7 +12,7 @@ from codemojex.texts.language import Language, TextsMixin, blocks, rows
 from codemojex.texts.markup import Html, fits
 
 _SEPARATOR = " · "
-_GOOD_SKILL = 90  # a guess with at least this skill is not criticized
+_GOOD_SKILL_THRESHOLD = 90  # a guess with at least this skill is not criticized
 
 
 class CoachTexts(TextsMixin):
@@ -109,7 +109,7 @@ def lesson(language: Language, guesses: Sequence[Mapping[str, Any]]) -> Html:
 
 
 def _is_weak(guess: Mapping[str, Any]) -> bool:
-    return guess["best"] is not None and guess["skill"] < _GOOD_SKILL and not guess["cracked"]
+    return guess["best"] is not None and guess["skill"] < _GOOD_SKILL_THRESHOLD and not guess["cracked"]
 
 
 def _guess_review(language: Language, number: int, guess: Mapping[str, Any]) -> Html:

@@ -50,7 +50,7 @@ def _rating(language: Language, data: Mapping[str, Any]) -> list[Html]:
     return [language.say(key, rating=data["rating"], change=abs(change)), *advice]
 
 
-def _kind(data: Mapping[str, Any]) -> RoomKind:
+def _room_kind(data: Mapping[str, Any]) -> RoomKind:
     return RoomKind(data.get("room", RoomKind.PRIVATE))
 
 
@@ -58,13 +58,13 @@ def _own_result(language: Language, data: Mapping[str, Any]) -> list[Html]:
     """Describe the reader's best guess and rank, unless they won."""
     if not data["best"] or data["you_won"]:
         return []
-    parts = [_best(language, data)]
+    parts = [_best_guess(language, data)]
     if data.get("rank") and data["of"] > 1:
         parts.append(language.say("ended-rank", rank=language.say("rank", data["rank"], of=data["of"])))
     return parts
 
 
-def _best(language: Language, data: Mapping[str, Any]) -> Html:
+def _best_guess(language: Language, data: Mapping[str, Any]) -> Html:
     """Describe the reader's best guess. Notices written by earlier releases contain only points."""
     shown = feedback(Mode(data["mode"]), data["best"], data.get("exact"), data.get("misplaced"), over=True)
     if shown.exact is not None:
@@ -73,29 +73,29 @@ def _best(language: Language, data: Mapping[str, Any]) -> Html:
 
 
 def _headline(language: Language, data: Mapping[str, Any]) -> Html:
-    kind, reason = _kind(data), data["reason"]
+    kind, reason = _room_kind(data), data["reason"]
     if kind is RoomKind.DAILY:
-        return _daily(language, data)
+        return _daily_headline(language, data)
     if data["you_won"]:
         return language.say("ended-you-won", data["guesses"])
     if reason == "cracked":
-        return language.say("ended-other-won", winner=_winner(language, data))
+        return language.say("ended-other-won", winner=_winner_name(language, data))
     key = f"ended-{reason.replace('_', '-')}"
     if kind is not RoomKind.PRIVATE and reason in _MULTIPLAYER_REASONS:
         key += "-together"
     return language.say(key if language.has_message(key) else "ended-over")
 
 
-def _daily(language: Language, data: Mapping[str, Any]) -> Html:
-    over = language.say("ended-daily", day=language.day(date.fromisoformat(data["day"])))
+def _daily_headline(language: Language, data: Mapping[str, Any]) -> Html:
+    headline = language.say("ended-daily", day=language.day(date.fromisoformat(data["day"])))
     if data["you_won"]:
-        return Html(f"{over} {language.say('ended-daily-you')}")
+        return Html(f"{headline} {language.say('ended-daily-you')}")
     if data["winner_id"] is None:
-        return over
-    return Html(f"{over} {language.say('ended-daily-first', winner=_winner(language, data))}")
+        return headline
+    return Html(f"{headline} {language.say('ended-daily-first', winner=_winner_name(language, data))}")
 
 
-def _winner(language: Language, data: Mapping[str, Any]) -> Html:
+def _winner_name(language: Language, data: Mapping[str, Any]) -> Html:
     return language.name(data["winner"], data["winner_id"])
 
 
@@ -105,7 +105,7 @@ def buttons(language: Language, data: Mapping[str, Any], share: Sequence[Button]
     Args:
         share: the Share button. It is omitted if the reader has nothing to share.
     """
-    say, kind = language.say, _kind(data)
+    say, kind = language.say, _room_kind(data)
     if kind is RoomKind.DAILY:
         return menu(
             [(say("step-daily"), "/daily"), (say("step-top"), "/top")], share if data["you_won"] else []
@@ -114,12 +114,12 @@ def buttons(language: Language, data: Mapping[str, Any], share: Sequence[Button]
     played = data.get("of", 1) if kind in SHARED else data["guesses"]
     review = (say("step-coach"), f"/coach {data['game']}" if "game" in data else "/coach")
     results = [*share, review] if Mode(data["mode"]).spec.coach else share
-    levels = _levels(language, data)
+    levels = _level_buttons(language, data)
     next_game = [again, levels] if len(levels) > 1 else [again + levels]
     return menu(*next_game, results if played else [])
 
 
-def _levels(language: Language, data: Mapping[str, Any]) -> list[Button]:
+def _level_buttons(language: Language, data: Mapping[str, Any]) -> list[Button]:
     """Return a button for the level below the game's and one for the level above, where they exist."""
     levels = list(Level)
     if data.get("level") not in levels:

@@ -56,19 +56,21 @@ class GreetingTexts(TextsMixin):
     def start_buttons(self, add_to_group: str, app_url: str | None = None) -> dict[str, Any]:
         """Return the greeting's buttons, given the links that add the bot to a group and open the Mini App."""
         add = self._say("start-add"), add_to_group
-        markup = menu([self._step("new"), self._step("daily")], [self._step("help"), add])
+        markup = menu(
+            [self._step_button("new"), self._step_button("daily")], [self._step_button("help"), add]
+        )
         if app_url is not None:
             markup["inline_keyboard"].insert(1, [app_button(self._say("open-app"), app_url)])
         return markup
 
     def step_buttons(self, *names: str) -> dict[str, Any]:
         """Return one row of buttons that suggest these commands as the next step."""
-        return menu([self._step(name) for name in names])
+        return menu([self._step_button(name) for name in names])
 
-    def _step(self, name: str) -> tuple[str, str]:
+    def _step_button(self, name: str) -> tuple[str, str]:
         return self._say(f"step-{name}"), f"/{name}"
 
-    def _resume(self) -> tuple[str, str]:
+    def _resume_button(self) -> tuple[str, str]:
         return self._say("step-resume"), "/board"
 
     def greet_group(self, bot: str | None, sees_all: bool) -> Html:
@@ -88,7 +90,7 @@ class GreetingTexts(TextsMixin):
                 *(f"/{name} – {description}" for name, description in commands_in(self._language, commands))
             )
             return self._say("help-commands", commands=listing)
-        return _TABS[tab](self._language)
+        return _PAGE_RENDERERS[tab](self._language)
 
     def help_buttons(self, shown: HelpTab, *, private: bool = True, playing: bool = False) -> dict[str, Any]:
         """Return buttons for the other pages, for playing, and for trying what the page describes.
@@ -97,13 +99,13 @@ class GreetingTexts(TextsMixin):
             playing: the reader has a game to return to, so show Resume instead of Play, which would pause a daily.
         """
         tabs = [(self._say(f"help-tab-{tab}"), f"/help {tab}") for tab in HelpTab if tab is not shown]
-        steps = [self._resume() if playing else self._step("new")]
+        steps = [self._resume_button() if playing else self._step_button("new")]
         if shown in (HelpTab.LEVELS, HelpTab.SCORE):
             steps.append((self._say("step-levels"), "/new ?"))
         elif shown is HelpTab.DAILY:
-            steps.append(self._step("daily"))
+            steps.append(self._step_button("daily"))
         elif shown is HelpTab.GROUPS and private:
-            steps.append(self._step("invite"))
+            steps.append(self._step_button("invite"))
         return menu(tabs[:2], tabs[2:4], tabs[4:], steps)
 
     def rules(self, keyboard: Keyboard | None = None, theme: str = DEFAULT_THEME) -> Html:
@@ -119,7 +121,7 @@ class GreetingTexts(TextsMixin):
     def rules_buttons(self, *, playing: bool = False) -> dict[str, Any]:
         """Return a button for each theme's names and, for a reader who is ``playing``, one back to the game."""
         themes = [(self._say(f"theme-{name}"), f"/rules {name}") for name in THEMES]
-        return menu(themes[:3], themes[3:], [self._resume()] if playing else [])
+        return menu(themes[:3], themes[3:], [self._resume_button()] if playing else [])
 
     def tips_skipped(self) -> Html:
         """Confirm that the tips for new players are turned off."""
@@ -170,7 +172,7 @@ class GreetingTexts(TextsMixin):
         return self._say("aside-anonymous")
 
 
-def _start(language: Language) -> Html:
+def _start_page(language: Language) -> Html:
     return language.say(
         "help-start",
         code="🐶🐱🐸🦊",
@@ -183,7 +185,7 @@ def _start(language: Language) -> Html:
     )
 
 
-def _levels(language: Language) -> Html:
+def _levels_page(language: Language) -> Html:
     return language.say(
         "help-levels",
         levels=options.levels(language),
@@ -193,10 +195,10 @@ def _levels(language: Language) -> Html:
     )
 
 
-_TABS: Mapping[HelpTab, Callable[[Language], Html]] = {
-    HelpTab.START: _start,
+_PAGE_RENDERERS: Mapping[HelpTab, Callable[[Language], Html]] = {
+    HelpTab.START: _start_page,
     HelpTab.PLAYING: lambda language: language.say("help-playing"),
-    HelpTab.LEVELS: _levels,
+    HelpTab.LEVELS: _levels_page,
     HelpTab.SCORE: lambda language: language.say("help-score", modes=options.modes(language), cost=HINT_COST),
     HelpTab.DAILY: lambda language: language.say("help-daily"),
     HelpTab.GROUPS: lambda language: language.say("help-groups"),

@@ -21,8 +21,8 @@ MAX_ENTITIES = 100
 _NAME_CACHE_SIZE = 1_024  # a card renders its players' names again on every edit
 _MAX_NAME_CLUSTERS = 32
 _MAX_NAME_CODE_POINTS = 64
-_MAX_SHORT_CLUSTERS = 12
-_MAX_SHORT_MARKUP = 32
+_MAX_SHORT_NAME_CLUSTERS = 12
+_MAX_SHORT_NAME_MARKUP_LENGTH = 32
 
 _FIRST_STRONG_ISOLATE = "\u2068"
 _POP_ISOLATE = "\u2069"
@@ -31,11 +31,11 @@ _BIDI_CONTROLS = frozenset({"LRE", "RLE", "LRO", "RLO", "PDF", "LRI", "RLI", "FS
 _DIRECTION_CLASSES = _BIDI_CONTROLS | {"R", "AL", "AN"}
 
 # Characters that look blank although they are not whitespace: Hangul fillers and the empty Braille cell.
-_LOOKS_BLANK = frozenset("\u115f\u1160\u2800\u3164\uffa0")
+_BLANK_CHARACTERS = frozenset("\u115f\u1160\u2800\u3164\uffa0")
 
 # Every link that Telegram detects by itself contains one of these characters: /commands, @names, #tags, $TAGS, hosts,
 # addresses and phone numbers. The slash in </a> does not start a command.
-_LINK_SIGNS = frozenset("/@#$.:+")
+_LINK_CHARACTERS = frozenset("/@#$.:+")
 _LINKS = regex.compile(r"(?:(?<!<)/|[@#$.:+])(?=\S)")
 _WORD_JOINER = "\u2060"
 # Matches tags, and text that Telegram may turn into an entity.
@@ -81,10 +81,10 @@ def short_name(name: str) -> Html:
     kept, length = [], 0
     line = " ".join(name[: 4 * _MAX_NAME_CODE_POINTS].split())
     without_controls = "".join(c for c in line if unicodedata.bidirectional(c) not in _BIDI_CONTROLS)
-    clusters = _truncate_first(_clusters(without_controls), _MAX_SHORT_CLUSTERS)
-    for cluster in clusters[:_MAX_SHORT_CLUSTERS]:
-        length += len(as_html(cluster)) + (cluster in _LINK_SIGNS)
-        if length > _MAX_SHORT_MARKUP:
+    clusters = _truncate_first_cluster(_clusters(without_controls), _MAX_SHORT_NAME_CLUSTERS)
+    for cluster in clusters[:_MAX_SHORT_NAME_CLUSTERS]:
+        length += len(as_html(cluster)) + (cluster in _LINK_CHARACTERS)
+        if length > _MAX_SHORT_NAME_MARKUP_LENGTH:
             break
         kept.append(cluster)
     ellipsis = "" if len(kept) == len(clusters) else "…"
@@ -94,12 +94,12 @@ def short_name(name: str) -> Html:
 @lru_cache(maxsize=_NAME_CACHE_SIZE)
 def looks_blank(name: str) -> bool:
     """Return whether ``name`` has no visible characters."""
-    return all(c in _LOOKS_BLANK or unicodedata.category(c)[0] in "ZCM" for c in name)
+    return all(c in _BLANK_CHARACTERS or unicodedata.category(c)[0] in "ZCM" for c in name)
 
 
 def truncate(name: str) -> str:
     """Truncate ``name`` to 32 grapheme clusters and 64 code points, adding an ellipsis if it was longer."""
-    clusters = _truncate_first(_clusters(name), _MAX_NAME_CODE_POINTS)
+    clusters = _truncate_first_cluster(_clusters(name), _MAX_NAME_CODE_POINTS)
     kept, length = [], 0
     for cluster in clusters[:_MAX_NAME_CLUSTERS]:
         length += len(cluster)
@@ -146,7 +146,7 @@ def _clusters(name: str) -> list[str]:
     return list(start) if start.isascii() else regex.findall(r"\X", start)
 
 
-def _truncate_first(clusters: list[str], code_points: int) -> list[str]:
+def _truncate_first_cluster(clusters: list[str], code_points: int) -> list[str]:
     """Truncate the first cluster, so that a long run of combining marks does not leave the name empty."""
     first, *others = clusters or [""]
     return [first[:code_points], *others]

@@ -65,11 +65,13 @@ def export(message: ast.Message | ast.Term) -> Message:
     match message.value:
         case ast.Pattern(elements=[ast.Placeable(expression=ast.SelectExpression() as select)]):
             if isinstance(select.selector, ast.VariableReference) and select.selector.id.name == "n":
-                return {_name(variant): _template(message, variant.value) for variant in select.variants}
+                return {
+                    _variant_name(variant): _template(message, variant.value) for variant in select.variants
+                }
     return _template(message, message.value)
 
 
-def _name(variant: ast.Variant) -> str:
+def _variant_name(variant: ast.Variant) -> str:
     if variant.default:
         return "other"
     return variant.key.name if isinstance(variant.key, ast.Identifier) else variant.key.value

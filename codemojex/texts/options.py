@@ -23,12 +23,12 @@ OPTIONS: Mapping[str, tuple[str, ...]] = MappingProxyType(
 
 def option(word: str) -> Option | None:
     """Return the option for a name or prefix in any language, or None if it is unknown or ambiguous."""
-    return _by_prefix().get(_fold(word))
+    return _options_by_prefix().get(_normalize(word))
 
 
 def closest_name(word: str) -> str | None:
     """Return the option name, in any language, that ``word`` is probably a misspelling of."""
-    return closest(_fold(word), {known: known for known in _known()})
+    return closest(_normalize(word), {known: known for known in _options_by_name()})
 
 
 def name(lang: Language, value: str) -> str:
@@ -56,24 +56,26 @@ def modes(lang: Language) -> Html:
 
 
 @lru_cache
-def _known() -> Mapping[str, Option]:
+def _options_by_name() -> Mapping[str, Option]:
     """Map every name in every language, and each option's own value, to its option."""
     found = {value: (kind, value) for kind, values in OPTIONS.items() for value in values}
     for code in languages():
         for kind, values in OPTIONS.items():
             for value in values:
-                found |= {_fold(name): (kind, value) for name in _names(language(code), value)}
+                found |= {_normalize(name): (kind, value) for name in _names(language(code), value)}
     return MappingProxyType(found)
 
 
 @lru_cache
-def _by_prefix() -> Mapping[str, Option]:
+def _options_by_prefix() -> Mapping[str, Option]:
     """Map each name, and each prefix that fits only one option, to that option."""
     meanings: defaultdict[str, set[Option]] = defaultdict(set)
-    for name, target in _known().items():
+    for name, target in _options_by_name().items():
         for length in range(1, len(name)):
             meanings[name[:length]].add(target)
-    return {prefix: target.pop() for prefix, target in meanings.items() if len(target) == 1} | dict(_known())
+    return {prefix: target.pop() for prefix, target in meanings.items() if len(target) == 1} | dict(
+        _options_by_name()
+    )
 
 
 def _names(lang: Language, value: str) -> list[str]:
@@ -84,5 +86,5 @@ def _split_message(lang: Language, key: str) -> list[str]:
     return plain(lang.say(key)).split(", ")
 
 
-def _fold(word: str) -> str:
+def _normalize(word: str) -> str:
     return word.lower().replace("ё", "е")

@@ -121,12 +121,14 @@ class PeopleTexts(TextsMixin):
         by_points = self._ranking(points)
         if not period.has_ratings:
             return rows(title, *by_points or [self._say("top-no-points")])
-        below = rows(self._say("top-by-points"), *by_points) if by_points else ""
+        points_section = rows(self._say("top-by-points"), *by_points) if by_points else ""
         if not ratings.rows:
-            return blocks(title, below, self._say("top-none" if group is None else "top-none-here"))
+            return blocks(title, points_section, self._say("top-none" if group is None else "top-none-here"))
         head = [self._say("top-by-rating")] if any(row.rating is not None for row in ratings.rows) else []
         note = [self._say("top-provisional")] if any(row.provisional for row in ratings.rows) else []
-        text = blocks(title, rows(*head, *self._ranking(ratings), *note), below and collapsed(below))
+        text = blocks(
+            title, rows(*head, *self._ranking(ratings), *note), points_section and collapsed(points_section)
+        )
         if points.rows and not fits(text):  # two full lists of long, escaped names
             return self.top(ratings, group, period, replace(points, rows=points.rows[:-1]))
         return text
@@ -194,8 +196,8 @@ class PeopleTexts(TextsMixin):
 
 def _level_to_chart(view: StatsView, level: Level | None) -> LevelStats | None:
     """Return the stats of ``level`` if it has been played, otherwise those of the level played most."""
-    asked = next((each for each in view.levels if each.level is level), None)
-    return asked or max(view.levels, key=lambda each: each.games, default=None)
+    requested = next((each for each in view.levels if each.level is level), None)
+    return requested or max(view.levels, key=lambda each: each.games, default=None)
 
 
 def _guess_chart(language: Language, stats: LevelStats, *, bars: bool) -> Html:

@@ -25,11 +25,11 @@ def _simple(key: str) -> Renderer:
     return lambda language, _: language.say(key)
 
 
-def _with_length(key: str) -> Renderer:
+def _message_with_code_length(key: str) -> Renderer:
     return lambda language, refusal: language.say(key, places=refusal.places)
 
 
-def _unknown(language: Language, refusal: Any) -> Html:
+def _unknown_symbols(language: Language, refusal: Any) -> Html:
     if len(refusal.found) == 1:
         return language.say("refused-unknown", shown=sanitize(refusal.shown), position=refusal.position)
     return language.say("refused-unknown-many", emojis=_unknown_positions(language, refusal))
@@ -125,12 +125,12 @@ REFUSALS: Mapping[str, Renderer] = MappingProxyType(
         "not_six": lambda language, refusal: language.say(
             "refused-not-six", count=refusal.count, places=refusal.places
         ),
-        "empty": _with_length("refused-empty"),
-        "too_long": _with_length("refused-too-long"),
+        "empty": _message_with_code_length("refused-empty"),
+        "too_long": _message_with_code_length("refused-too-long"),
         "not_a_name": lambda language, refusal: language.say(
             "refused-not-a-name", len(refusal.words), names=sanitize(", ".join(refusal.words))
         ),
-        "unknown": _unknown,
+        "unknown": _unknown_symbols,
         "repeated": lambda language, refusal: language.say(
             "refused-repeated", symbol=refusal.symbol, first=refusal.first, position=refusal.position
         ),

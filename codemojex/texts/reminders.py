@@ -14,8 +14,8 @@ from codemojex.texts.buttons import grid, menu
 from codemojex.texts.language import Language, TextsMixin, blocks, rows
 from codemojex.texts.markup import Html
 
-_HOURS = ("09:00", "13:00", "18:00", "20:00")
-_MAX_ALTERNATIVES = 6
+_SUGGESTED_TIMES = ("09:00", "13:00", "18:00", "20:00")
+_MAX_ALTERNATIVE_ZONES = 6
 
 Menu = tuple[Html, dict[str, Any]]
 """A message with its ``reply_markup``."""
@@ -44,7 +44,7 @@ class ReminderTexts(TextsMixin):
         """Show the player's reminder, with buttons that change it."""
         usual = self._say("button-remind-usual"), "/daily remind usual"
         zone = self._say("button-zone"), "/daily zone"
-        hours = [(hour, f"/daily remind {hour}") for hour in _HOURS]
+        hours = [(hour, f"/daily remind {hour}") for hour in _SUGGESTED_TIMES]
         if setting.at is None:
             return self._status(setting), menu(hours, [usual, zone])
         if setting.usual:
@@ -67,7 +67,7 @@ class ReminderTexts(TextsMixin):
             for _, zone in sorted(defaults.items())
         ]
         head = self._say("zone-unknown", place=unknown[:32]) if unknown else self._status(setting)
-        keep = self._say("button-zone-keep", zone=self._zone(setting)), f"/daily zone {setting.zone}"
+        keep = self._say("button-zone-keep", zone=self._zone_name(setting)), f"/daily zone {setting.zone}"
         return blocks(head, self._say("zone-ask")), menu(*grid(clocks), [keep])
 
     def zone_confirmation(self, setting: Reminder, now: datetime) -> Menu:
@@ -76,9 +76,9 @@ class ReminderTexts(TextsMixin):
             (zones.name(self._language, zone), f"/daily zone {zone}")
             for zone in self.likely_zones()
             if zone != setting.zone and offset(zone, now) == offset(setting.zone, now)
-        ][:_MAX_ALTERNATIVES]
+        ][:_MAX_ALTERNATIVE_ZONES]
         head = self._say(
-            "zone-set", zone=self._zone(setting), time=format_clock(minute_of_day(now, setting.zone))
+            "zone-set", zone=self._zone_name(setting), time=format_clock(minute_of_day(now, setting.zone))
         )
         text = blocks(rows(head, self._status(setting)), self._say("zone-others") if others else "")
         return text, menu(*grid(others), [self.reminder_button()])
@@ -106,9 +106,9 @@ class ReminderTexts(TextsMixin):
             return self._say("remind-off")
         if setting.usual:
             return self._say("remind-usual", time=self._language.time_of_day(int(setting.at.timestamp())))
-        return self._say("remind-on", time=format_clock(setting.minute), zone=self._zone(setting))
+        return self._say("remind-on", time=format_clock(setting.minute), zone=self._zone_name(setting))
 
-    def _zone(self, setting: Reminder) -> str:
+    def _zone_name(self, setting: Reminder) -> str:
         return zones.name(self._language, setting.zone)
 
     def _stop_button(self) -> tuple[str, str]:

@@ -23,8 +23,8 @@ def result(language: Language, data: Mapping[str, Any]) -> Html:
     """Describe a scored guess: its feedback in words and as a bar, and the guesses that remain."""
     shown = feedback(Mode(data["mode"]), data.get("total"), data.get("exact"), data.get("misplaced"))
     if shown.exact is not None:
-        return _marks(language, data, shown.exact, shown.misplaced)
-    return _blind(language, data) if shown.points is None else _points(language, data)
+        return _marks_result(language, data, shown.exact, shown.misplaced)
+    return _blind_result(language, data) if shown.points is None else _points_result(language, data)
 
 
 def late(language: Language, data: Mapping[str, Any]) -> Html:
@@ -38,7 +38,7 @@ def bar(total: int, places: int, cells: int = _BAR_CELLS) -> str:
     return "▰" * full + "▱" * (cells - full)
 
 
-def _points(language: Language, data: Mapping[str, Any]) -> Html:
+def _points_result(language: Language, data: Mapping[str, Any]) -> Html:
     total, places = data["total"], len(data["symbols"])
     maximum = max_points(places)
     values = {"total": total, "most": maximum, "percent": data["percent"]}
@@ -51,18 +51,18 @@ def _points(language: Language, data: Mapping[str, Any]) -> Html:
         )
     if data["rank"] and data["of"] > 1:
         parts.append(language.say("rank", data["rank"], of=data["of"]))
-    below = [language.say("result-crack")] if total == maximum else _guesses_left(language, data)
-    return _layout(parts, bar(total, places), below)
+    footer = [language.say("result-crack")] if total == maximum else _guesses_left(language, data)
+    return _layout(parts, bar(total, places), footer)
 
 
-def _marks(language: Language, data: Mapping[str, Any], exact: int, misplaced: int | None) -> Html:
+def _marks_result(language: Language, data: Mapping[str, Any], exact: int, misplaced: int | None) -> Html:
     places = len(data["symbols"])
     text = marks.in_words(language, "result", exact, misplaced, symbols="".join(data["symbols"]))
-    below = [language.say("result-crack")] if exact == places else _guesses_left(language, data)
-    return rows(text, *below)
+    footer = [language.say("result-crack")] if exact == places else _guesses_left(language, data)
+    return rows(text, *footer)
 
 
-def _blind(language: Language, data: Mapping[str, Any]) -> Html:
+def _blind_result(language: Language, data: Mapping[str, Any]) -> Html:
     text = language.say("result-blind", symbols="".join(data["symbols"]))
     return Html(_SEPARATOR.join([text, *_guesses_left(language, data)]))
 
@@ -76,6 +76,6 @@ def _guesses_left(language: Language, data: Mapping[str, Any]) -> list[Html]:
     return [language.say("result-left", left)] if alone or left <= _FEW_GUESSES_LEFT else []
 
 
-def _layout(parts: list[Html], picture: str, below: list[Html]) -> Html:
+def _layout(parts: list[Html], picture: str, footer: list[Html]) -> Html:
     # The bar gets its own line. Next to the number of guesses left, it would seem to depict that number.
-    return Html("\n".join([_SEPARATOR.join(parts), picture, *([_SEPARATOR.join(below)] if below else [])]))
+    return Html("\n".join([_SEPARATOR.join(parts), picture, *([_SEPARATOR.join(footer)] if footer else [])]))

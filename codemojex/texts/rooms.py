@@ -42,7 +42,7 @@ class RoomTexts(TextsMixin):
         lines = [self._say("room-here", names=_list_names(self._language, marked))]
         if awaits is not None:
             lines.append(self._say("room-awaits", awaits))
-        elif is_owner and _sizes(members):
+        elif is_owner and _auto_start_sizes(members):
             lines.append(self._say("room-auto-start"))
         return rows(*lines)
 
@@ -58,7 +58,7 @@ class RoomTexts(TextsMixin):
             (self._say("setting-chosen", word=self._say("room-friends", size)), "/invite 0")
             if size == awaits
             else (self._say("room-friends", size), f"/invite {size}")
-            for size in _sizes(members)
+            for size in _auto_start_sizes(members)
         ]
         removals = [
             [
@@ -125,7 +125,7 @@ class RoomTexts(TextsMixin):
         return self._say("member-left", name=self._language.name(name, player_id))
 
 
-def _sizes(members: Sequence[Member]) -> list[int]:
+def _auto_start_sizes(members: Sequence[Member]) -> list[int]:
     return [size for size in _OFFERED_SIZES if size > len(members)]
 
 

@@ -21,7 +21,7 @@ from codemojex.texts.symbols import KEYS, name
 _SYMBOL = f"[{''.join(KEYS)}]\ufe0f?"
 _MARKS = rf"{EXACT}\d(?:[ ]{MISPLACED}\d)? | {EXACT}{{4,6}}"
 _WEEK = "[✅❌⬜🧊🔲]{7}"
-_PARTS = regex.compile(
+_CONVERTIBLE_PARTS = regex.compile(
     rf"""
     (?P<copied> <(code|pre)> .*? </\2> )
     | (?P<picture> \n[▰▱]+(?=\n|$) | [ ]?[▰▱]+ )  # a bar
@@ -33,7 +33,7 @@ _PARTS = regex.compile(
     """,
     regex.DOTALL | regex.VERBOSE,
 )
-_KEYS = {"⌫": "key-delete", "🗑": "key-clear", "✅": "key-submit"}
+_BUTTON_MESSAGE_KEYS = {"⌫": "key-delete", "🗑": "key-clear", "✅": "key-submit"}
 
 
 class ScreenReader:
@@ -45,7 +45,7 @@ class ScreenReader:
 
     def text(self, text: str) -> Html:
         """Convert ``text`` to words. Return it unchanged if the result would be empty or too long for a message."""
-        converted = Html(_PARTS.sub(self._convert_match, text).strip())
+        converted = Html(_CONVERTIBLE_PARTS.sub(self._convert_match, text).strip())
         return converted if converted and fits(converted) else Html(text)
 
     def buttons(self, markup: Mapping[str, Any] | None) -> dict[str, Any] | None:
@@ -58,7 +58,7 @@ class ScreenReader:
         return {**markup, "inline_keyboard": rows}
 
     def _button(self, button: Mapping[str, Any]) -> str:
-        key = _KEYS.get(button["text"])
+        key = _BUTTON_MESSAGE_KEYS.get(button["text"])
         label = plain(self._language.say(key) if key else self.text(button["text"]))
         return (
             plain(self._language.say("aloud-used", name=label))
@@ -74,16 +74,16 @@ class ScreenReader:
         if match["alone"]:
             return self._marks_in_words(match["alone"])
         if match["free"]:
-            return self._separate(match, self._language.say("aloud-free", len(match["free"])))
+            return self._with_separator(match, self._language.say("aloud-free", len(match["free"])))
         if match["symbols"]:
             named = self._symbol_names(match["symbols"])
             # In "🍎 apple" the name follows anyway, so drop the emoji.
             if match["gap"] and match.string.startswith(named, match.end()):
                 return ""
-            return f"{self._separate(match, named)}{match['gap']}"
+            return f"{self._with_separator(match, named)}{match['gap']}"
         return ""
 
-    def _separate(self, match: regex.Match[str], words: str) -> str:
+    def _with_separator(self, match: regex.Match[str], words: str) -> str:
         """Prefix ``words`` with a comma if they would otherwise run into the preceding text."""
         before = match.string[: match.start()][-1:]
         return f", {words}" if before and not before.isspace() and before not in "(>“«" else words

@@ -76,18 +76,18 @@ class SharingTexts(DailyTexts):
         """Return an inline result that shares ``card``, with a button for ``link``; see `shared` for ``challenge``."""
         text, outcome = self.shared(card, challenge=challenge), self._outcome(card)
         if card.day:
-            return self._offer("daily", "offer-daily", outcome, text, ("offer-play", link))
+            return self._inline_result("daily", "offer-daily", outcome, text, ("offer-play", link))
         title, label = ("offer-game", "offer-accept") if challenge else ("share-button", "offer-play")
-        return self._offer("game", title, outcome, text, (label, link))
+        return self._inline_result("game", title, outcome, text, (label, link))
 
     def offer_puzzle(self, link: str) -> dict[str, Any]:
         """Return an inline result that invites a friend to the daily."""
         text = rows(self._say("share-daily"), link)
-        return self._offer(
+        return self._inline_result(
             "puzzle", "offer-puzzle", self._say("offer-puzzle-what"), text, ("offer-play", link)
         )
 
-    def _offer(self, id: str, title: str, about: Html, text: Html, button: Button) -> dict[str, Any]:
+    def _inline_result(self, id: str, title: str, about: Html, text: Html, button: Button) -> dict[str, Any]:
         label, link = button
         return {
             "type": "article",

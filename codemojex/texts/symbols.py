@@ -84,8 +84,8 @@ def theme(language: Language, theme: Theme) -> Html:
 DRAFT_PREFIX = "🎯"
 """The prefix of a draft's line, in every language."""
 
-_EMPTY = "⬜"  # as wide as an emoji, and visible on both light and dark backgrounds
-_EMPTY_DRAFT = re.compile(rf"(?:^|\s){_EMPTY}+$")
+_EMPTY_SLOT = "⬜"  # as wide as an emoji, and visible on both light and dark backgrounds
+_EMPTY_DRAFT = re.compile(rf"(?:^|\s){_EMPTY_SLOT}+$")
 Pins = Sequence[str | None]
 """The pinned symbol at each position of a guess, or None."""
 
@@ -93,10 +93,10 @@ Pins = Sequence[str | None]
 def slots(draft: Sequence[str], pins: Pins) -> str:
     """Render a guess in progress: the pins in their positions, and the draft in the others."""
     if len(draft) > pins.count(None):  # the draft covers pinned positions too, and the pins override them
-        chosen = [*draft, *_EMPTY * len(pins)]
+        chosen = [*draft, *_EMPTY_SLOT * len(pins)]
         return "".join(pin or symbol for pin, symbol in zip(pins, chosen, strict=False))
     rest = iter(draft)
-    return "".join(pin or next(rest, _EMPTY) for pin in pins)
+    return "".join(pin or next(rest, _EMPTY_SLOT) for pin in pins)
 
 
 def composer_line(language: Language, draft: Sequence[str], pins: Pins) -> Html:

@@ -35,7 +35,7 @@ KEYWORDS = ("remind", "usual", "off", "clock", "zone", _FILLER, *_DAY_PARTS)
 
 def keywords(words: Sequence[str]) -> list[str]:
     """Translate known words to their English keywords, and drop fillers such as "at"."""
-    translated = (_known().get(_fold(word), word.strip(",!")) for word in words)
+    translated = (_keywords_by_spelling().get(_normalize(word), word.strip(",!")) for word in words)
     return [word for word in translated if word and word != _FILLER]
 
 
@@ -47,12 +47,12 @@ def spelling(lang: Language, keyword: str) -> str:
 def read_time(words: Sequence[str]) -> tuple[int, Sequence[str]] | None:
     """Parse a time at the start of a `keywords` result. Return the minute of the day and the other words, or None."""
     for length in range(min(len(words), _MAX_TIME_WORDS), 0, -1):
-        if (minute := _minute(words[:length])) is not None:
+        if (minute := _parse_minute_of_day(words[:length])) is not None:
             return minute, words[length:]
     return None
 
 
-def _minute(words: Sequence[str]) -> int | None:
+def _parse_minute_of_day(words: Sequence[str]) -> int | None:
     *digits, last = words
     part = _DAY_PARTS.get(last)
     if part is None:
@@ -71,9 +71,9 @@ def _minute(words: Sequence[str]) -> int | None:
 
 
 @cache
-def _known() -> Mapping[str, str]:
+def _keywords_by_spelling() -> Mapping[str, str]:
     return {
-        _fold(word): keyword
+        _normalize(word): keyword
         for code in languages()
         for keyword in KEYWORDS
         for word in _spellings(language(code), keyword)
@@ -84,5 +84,5 @@ def _spellings(lang: Language, keyword: str) -> list[str]:
     return plain(lang.say(f"daily-word-{keyword}")).split(", ")
 
 
-def _fold(word: str) -> str:
+def _normalize(word: str) -> str:
     return word.lower().replace("ё", "е").replace("’", "'").strip(".,!")

@@ -24,9 +24,9 @@ def name(lang: Language, zone: str) -> str:
 @cache
 def likely(lang: Language) -> tuple[str, ...]:
     """Return the popular zones, starting with those of the country where the language is most used."""
-    home = babel.Locale.parse(get_global("likely_subtags").get(lang.code, lang.code)).territory
+    main_country = babel.Locale.parse(get_global("likely_subtags").get(lang.code, lang.code)).territory
     countries = get_global("zone_territories")
-    return tuple(sorted(zones.POPULAR, key=lambda zone: countries.get(zone) != home))
+    return tuple(sorted(zones.POPULAR, key=lambda zone: countries.get(zone) != main_country))
 
 
 def find(text: str) -> str | None:
@@ -34,26 +34,26 @@ def find(text: str) -> str | None:
     if len(text) > _MAX_PLACE_LENGTH:  # normalizing a run of combining marks takes quadratic time
         return None
     minutes = zones.read_offset(text)
-    return _index().get(_fold(text)) if minutes is None else zones.fixed(minutes)
+    return _zones_by_place().get(_normalize(text)) if minutes is None else zones.fixed(minutes)
 
 
 @cache
-def _index() -> Mapping[str, str]:
-    return {_fold(place): zone for place, zone in _places() if zone in zones.names()}
+def _zones_by_place() -> Mapping[str, str]:
+    return {_normalize(place): zone for place, zone in _places() if zone in zones.names()}
 
 
 def _places() -> Iterator[tuple[str, str]]:
     """Yield names with their zones. A later name overrides an earlier one."""
-    current = get_global("zone_aliases")
+    canonical_names = get_global("zone_aliases")
     for zone in sorted(zones.names()):
         yield zone, zone
         if "/" in zone and not zone.startswith("Etc/"):  # Etc/GMT+3 is three hours behind UTC
-            yield zone.rpartition("/")[2], current.get(zone, zone)
+            yield zone.rpartition("/")[2], canonical_names.get(zone, zone)
     for code in languages():
         locale = babel.Locale.parse(code)
-        for country, its_zones in get_global("territory_zones").items():
-            if len(its_zones) == 1 and country in locale.territories:
-                yield locale.territories[country], its_zones[0]
+        for country, country_zones in get_global("territory_zones").items():
+            if len(country_zones) == 1 and country in locale.territories:
+                yield locale.territories[country], country_zones[0]
         for zone in get_global("zone_territories"):
             if not zone.startswith("Etc/"):
                 yield _city(locale, zone), zone
@@ -66,7 +66,7 @@ def _city(locale: babel.Locale, zone: str) -> str:
     return str(locale.time_zones.get(zone, {}).get("city", zone.rpartition("/")[2].replace("_", " ")))
 
 
-def _fold(text: str) -> str:
+def _normalize(text: str) -> str:
     """Drop case, accents, spaces and punctuation, but keep the sign of a name like ``Etc/GMT+3``."""
     return "".join(
         char for char in unicodedata.normalize("NFKD", text.casefold()) if char.isalnum() or char == "+"

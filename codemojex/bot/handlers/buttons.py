@@ -10,7 +10,7 @@ from codemojex.game.refusals import NoSuchGame
 from codemojex.play.actions import hints, keyboard
 from codemojex.play.actions.types import DraftKey, Key, Remove, Tap, read_tap
 
-_EDITS: Mapping[Key, DraftKey] = {Key.DELETE: "del", Key.CLEAR: "clear", Key.LAST: "last"}
+_DRAFT_EDIT_KEYS: Mapping[Key, DraftKey] = {Key.DELETE: "del", Key.CLEAR: "clear", Key.LAST: "last"}
 
 
 def handle_tap(turn: Turn) -> None:
@@ -34,7 +34,7 @@ def handle_tap(turn: Turn) -> None:
 def _draft_key(tap: Tap) -> DraftKey:
     if isinstance(tap.key, int):
         return Remove(tap.key) if tap.removes else tap.key
-    return _EDITS[tap.key]
+    return _DRAFT_EDIT_KEYS[tap.key]
 
 
 def handlers() -> list[Handler]:

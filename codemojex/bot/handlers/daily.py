@@ -49,7 +49,7 @@ def daily_(turn: Turn) -> None:
         case ["zone" | "clock", *words]:
             _set_zone(turn, " ".join(words))
         case _:
-            raise _not_understood(turn)
+            raise _unknown_argument_error(turn)
 
 
 def _remind_at(turn: Turn, minute: int, location: str) -> None:
@@ -57,7 +57,7 @@ def _remind_at(turn: Turn, minute: int, location: str) -> None:
     if location:
         zone = zones.find(location)
         if zone is None:
-            raise _not_understood(turn)
+            raise _unknown_argument_error(turn)
         daily.set_zone(turn.ctx, zone)
     chosen, texts = daily.remind_at(turn.ctx, minute), turn.texts
     turn.show(*texts.reminder_menu(chosen) if chosen.zone_known else texts.zone_menu(chosen, turn.ctx.now))
@@ -71,7 +71,7 @@ def _set_zone(turn: Turn, location: str) -> None:
         turn.show(*turn.texts.zone_confirmation(daily.set_zone(turn.ctx, zone), turn.ctx.now))
 
 
-def _not_understood(turn: Turn) -> UnknownArgument:
+def _unknown_argument_error(turn: Turn) -> UnknownArgument:
     return UnknownArgument("/daily", " ".join(turn.args), turn.texts.daily_options())
 
 

@@ -13,7 +13,7 @@ from codemojex.play.actions.games import Resumed, Started
 from codemojex.texts.deep_links import pasted_code, room_link
 from codemojex.texts.language import blocks
 
-_SIZE = re.compile(r"0|[1-9][0-9]?")
+_ROOM_SIZE = re.compile(r"0|[1-9][0-9]?")
 _PLAYER_ID = re.compile(r"[1-9][0-9]{0,15}")
 
 
@@ -34,7 +34,7 @@ def invite(turn: Turn) -> None:
             result = friend_rooms.change_code(turn.ctx)
         case ["out", player_id] if _PLAYER_ID.fullmatch(player_id):
             result = friend_rooms.change_code(turn.ctx, remove=int(player_id))
-        case [size] if _SIZE.fullmatch(size):
+        case [size] if _ROOM_SIZE.fullmatch(size):
             result = friend_rooms.wait_for(turn.ctx, int(size))
         case _:
             raise UnknownArgument("/invite", turn.words[0])

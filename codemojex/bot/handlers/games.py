@@ -28,7 +28,7 @@ from codemojex.texts import Texts
 from codemojex.texts.buttons import menu
 from codemojex.texts.options import option
 
-_CHOOSE = "?"
+_CHOOSER_ARGUMENT = "?"
 _NUMBER = re.compile(r"[+-]?[0-9]+(?:[.,][0-9]+)?")
 _INTEGER = re.compile(r"0*([0-9]{1,4})")
 
@@ -44,15 +44,15 @@ _INTEGER = re.compile(r"0*([0-9]{1,4})")
 )
 def new(turn: Turn) -> None:
     """Start a game with the given options. With ``?``, offer the levels and modes instead."""
-    words = [word for word in turn.args if word not in (_CHOOSE, INSTEAD, NEXT)]
+    words = [word for word in turn.args if word not in (_CHOOSER_ARGUMENT, INSTEAD, NEXT)]
     requested = read_options(words)
-    if _CHOOSE in turn.args:
+    if _CHOOSER_ARGUMENT in turn.args:
         options = games.preview(turn.ctx, requested)
         # Only the chooser's own buttons carry options. Any other message with this button must not be overwritten.
         answer = turn.show if words else turn.reply
-        answer(turn.texts.levels(options), _choices(turn.texts, options))
+        answer(turn.texts.levels(options), _chooser_buttons(turn.texts, options))
         return
-    match games.start(turn.ctx, requested, _if_running(turn)):
+    match games.start(turn.ctx, requested, _running_game_policy(turn)):
         case Queued(options):
             turn.show(turn.texts.next_level_queued(options.level))
         case Resumed(left_daily=True):
@@ -75,7 +75,7 @@ def board(turn: Turn) -> None:
             turn.reply(part)
 
 
-def _if_running(turn: Turn) -> IfRunning:
+def _running_game_policy(turn: Turn) -> IfRunning:
     flags = IfRunning.REFUSE
     if NEXT in turn.args:
         flags |= IfRunning.QUEUE
@@ -86,13 +86,13 @@ def _if_running(turn: Turn) -> IfRunning:
     return flags
 
 
-def _choices(texts: Texts, options: GameOptions) -> dict[str, Any]:
+def _chooser_buttons(texts: Texts, options: GameOptions) -> dict[str, Any]:
     """Return a button to start each level, and one to switch to each other mode."""
     levels = [
         (texts.level_name(level), f"/new {option_words(replace(options, level=level))}") for level in Level
     ]
     modes = [
-        (texts.mode_button(mode), f"/new {_CHOOSE} {option_words(replace(options, mode=mode))}")
+        (texts.mode_button(mode), f"/new {_CHOOSER_ARGUMENT} {option_words(replace(options, mode=mode))}")
         for mode in Mode
         if mode is not options.mode
     ]
@@ -108,12 +108,12 @@ def read_options(words: Sequence[str]) -> RequestedOptions:
         BadMinutes: a number is not a valid time limit.
     """
     values: dict[str, Any] = {}
-    first_word: dict[str, str] = {}
+    first_word_by_kind: dict[str, str] = {}
     for word in words:
         kind, value = _read_option(word)
         if values.setdefault(kind, value) != value:
-            raise ConflictingOptions(kind, first_word[kind], word)
-        first_word.setdefault(kind, word)
+            raise ConflictingOptions(kind, first_word_by_kind[kind], word)
+        first_word_by_kind.setdefault(kind, word)
     return RequestedOptions(**values)
 
 

@@ -30,7 +30,7 @@ from codemojex.texts.symbols import vocabulary
 def guess(turn: Turn) -> None:
     """Submit the text after the command. This reaches the bot even in groups with privacy mode on."""
     # The command is ASCII and starts the message, so its length in UTF-16 units equals its length here.
-    submitted = guesses.submit(turn.ctx, _typed(turn, skip=turn.message.entities[0].length))
+    submitted = guesses.submit(turn.ctx, _typed_input(turn, skip=turn.message.entities[0].length))
     if turn.pressed is not None:
         turn.show(turn.texts.guess_accepted(submitted.symbols))
 
@@ -38,12 +38,12 @@ def guess(turn: Turn) -> None:
 def private_text(turn: Turn) -> None:
     """Handle text in a private chat: a guess, a pasted link, a room code, or free text."""
     if turn.text.startswith("/"):
-        _unknown_command(turn)
+        _reply_to_unknown_command(turn)
     elif looks_like_guess(turn.text):
-        guesses.submit(turn.ctx, _typed(turn))
+        guesses.submit(turn.ctx, _typed_input(turn))
     elif (payload := pasted_payload(turn.text)) is not None:
         greetings.follow_link(turn, payload)
-    elif not _enter_room(turn):
+    elif not _try_enter_room(turn):
         _submit_words(turn)
 
 
@@ -51,14 +51,14 @@ def group_text(turn: Turn) -> None:
     """Handle group messages that are clearly guesses or are replies to the bot. Ignore all other text."""
     if turn.text.startswith("/"):
         return
-    text, replies = without_bot_mention(turn.message), is_reply_to_bot(turn.message)
-    typed = replace(_typed(turn), text=text)
+    text, is_reply = without_bot_mention(turn.message), is_reply_to_bot(turn.message)
+    typed = replace(_typed_input(turn), text=text)
     if looks_like_guess(text):
-        addressed = replies or text != turn.text
+        addressed = is_reply or text != turn.text
         (guesses.submit if addressed else guesses.submit_overheard)(turn.ctx, typed)
         return
     submitted = may_hold_guess(text, typed.vocabulary) and guesses.submit_overheard(turn.ctx, typed)
-    if replies and not submitted:
+    if is_reply and not submitted:
         _submit_words(turn)
 
 
@@ -68,13 +68,13 @@ def attachment(turn: Turn) -> None:
         turn.reply(turn.texts.only_text())
 
 
-def _typed(turn: Turn, skip: int = 0) -> Typed:
+def _typed_input(turn: Turn, skip: int = 0) -> Typed:
     message = turn.message
     forwarded = message.forward_origin is not None
     return Typed(turn.text[skip:], message.message_id, turn.update.update_id, forwarded, vocabulary())
 
 
-def _unknown_command(turn: Turn) -> None:
+def _reply_to_unknown_command(turn: Turn) -> None:
     texts = turn.texts
     if suggestion := texts.suggest_command(turn.text, turn.menu):
         turn.reply(*suggestion)
@@ -82,7 +82,7 @@ def _unknown_command(turn: Turn) -> None:
         turn.reply(texts.unknown_command(turn.text.split()[0]), texts.step_buttons("new", "help"))
 
 
-def _enter_room(turn: Turn) -> bool:
+def _try_enter_room(turn: Turn) -> bool:
     """If the whole message is the code of an existing room, join that room and return True."""
     code = pasted_code(turn.text)
     if code is None:
@@ -96,7 +96,7 @@ def _enter_room(turn: Turn) -> bool:
 
 def _submit_words(turn: Turn) -> None:
     texts = turn.texts
-    match guesses.submit_words(turn.ctx, _typed(turn)):
+    match guesses.submit_words(turn.ctx, _typed_input(turn)):
         case NotAGuess(suggestion=None) if offer := texts.suggest_command(turn.text, turn.menu):
             turn.reply(*offer)
         case NotAGuess(game=None):

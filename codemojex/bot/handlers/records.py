@@ -34,7 +34,7 @@ def stats(turn: Turn) -> None:
             level = _read_level(turn)
             view = records.statistics(turn.ctx)
             turn.show(
-                texts.stats(view, level, _name(turn), bars=not texts.in_words),
+                texts.stats(view, level, _sender_name(turn), bars=not texts.in_words),
                 texts.stats_buttons(view, level, private=turn.private),
             )
 
@@ -70,7 +70,7 @@ def top(turn: Turn) -> None:
 def _show_history(turn: Turn, page: int) -> None:
     history = records.history(turn.ctx, page)
     buttons = turn.texts.history_buttons(history.games, history.page, more=history.more)
-    turn.show(turn.texts.history(history.games, _name(turn)), buttons)
+    turn.show(turn.texts.history(history.games, _sender_name(turn)), buttons)
 
 
 def _read_level(turn: Turn) -> Level | None:
@@ -83,7 +83,7 @@ def _read_level(turn: Turn) -> Level | None:
     return Level(found[1])
 
 
-def _name(turn: Turn) -> Html | None:
+def _sender_name(turn: Turn) -> Html | None:
     """Return the sender's name in a group, where it shows whose statistics these are; None in a private chat."""
     user = turn.message.from_user
     return None if turn.private or user is None else turn.texts.name(user.full_name, user.id)

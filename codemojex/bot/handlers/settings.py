@@ -18,7 +18,7 @@ from codemojex.texts.markup import plain
 from codemojex.texts.options import option
 
 _MORE = "more"
-_MAIN = ("level", "clock", "daily", "language")
+_FIRST_PAGE_SETTINGS = ("level", "clock", "daily", "language")
 """The group settings on the first page. The others are under ``/settings more``."""
 
 
@@ -46,7 +46,7 @@ def settings_(turn: Turn) -> None:
         changed = settings.change(turn.ctx, setting.name, word)
         texts = texts_in(changed.language)
         turn.toast(plain(texts.setting_changed(setting.name, word)))
-        _show_all(turn, texts, changed.current, more=_is_under_more(turn, setting.name))
+        _show_all(turn, texts, changed.current, more=_is_on_more_page(turn, setting.name))
 
 
 def read_setting(words: Sequence[str], known: Mapping[str, Setting]) -> tuple[Setting | None, str | None]:
@@ -72,8 +72,8 @@ def _read_value(setting: Setting, typed: str) -> str | None:
     return setting.word(value if kind == setting.name else typed)
 
 
-def _is_under_more(turn: Turn, name: str) -> bool:
-    return not turn.private and name not in _MAIN
+def _is_on_more_page(turn: Turn, name: str) -> bool:
+    return not turn.private and name not in _FIRST_PAGE_SETTINGS
 
 
 def _show_all(turn: Turn, texts: Texts, current: Current, *, more: bool = False) -> None:
@@ -83,13 +83,13 @@ def _show_all(turn: Turn, texts: Texts, current: Current, *, more: bool = False)
     buttons = [
         (texts.setting_button(name, word), f"/settings {name}")
         for name, word in current.values.items()
-        if turn.private or _is_under_more(turn, name) == more
+        if turn.private or _is_on_more_page(turn, name) == more
     ]
     if turn.private:
-        last = texts.reminder_button()
+        last_button = texts.reminder_button()
     else:
-        last = (texts.back(), "/settings") if more else (texts.say("menu-more"), f"/settings {_MORE}")
-    turn.show(texts.settings(group=not turn.private), menu(*grid(buttons), [last]))
+        last_button = (texts.back(), "/settings") if more else (texts.say("menu-more"), f"/settings {_MORE}")
+    turn.show(texts.settings(group=not turn.private), menu(*grid(buttons), [last_button]))
 
 
 def _show_choices(turn: Turn, setting: Setting, value: str) -> None:
@@ -99,5 +99,5 @@ def _show_choices(turn: Turn, setting: Setting, value: str) -> None:
         for word in dict.fromkeys([*setting.words, value])
     ]
     local_time = format_clock(minute_of_day(turn.ctx.now, turn.ctx.rules.tz))
-    back = texts.back(), f"/settings {_MORE}" if _is_under_more(turn, setting.name) else "/settings"
+    back = texts.back(), f"/settings {_MORE}" if _is_on_more_page(turn, setting.name) else "/settings"
     turn.show(texts.setting(setting.name, local_time), menu(*grid(buttons), [back]))

@@ -16,7 +16,7 @@ from codemojex.texts.deep_links import daily_link, share_link
 from codemojex.texts.language import rows
 from codemojex.texts.sharing import ShareFormat
 
-_GAME = re.compile(r"(?P<id>[1-9][0-9]{0,17})|[0-9]{4}-[0-9]{2}-[0-9]{2}")
+_GAME_ID_OR_DATE = re.compile(r"(?P<id>[1-9][0-9]{0,17})|[0-9]{4}-[0-9]{2}-[0-9]{2}")
 
 
 @command("share", order=150, players_only=True)
@@ -27,7 +27,7 @@ def share(turn: Turn) -> None:
     for typed, word in zip(turn.args, turn.words, strict=True):
         if word in set(ShareFormat):
             share_format = ShareFormat(word)
-        elif found := _GAME.fullmatch(word):
+        elif found := _GAME_ID_OR_DATE.fullmatch(word):
             game = int(word) if found["id"] else word
         else:
             raise UnknownArgument("/share", typed, tuple(ShareFormat))
@@ -35,7 +35,7 @@ def share(turn: Turn) -> None:
     if shared is None:
         turn.reply(turn.texts.share_not_yet())
     else:
-        _show(turn, shared, share_format)
+        _show_result(turn, shared, share_format)
 
 
 def inline_query(turn: Turn) -> None:
@@ -47,7 +47,7 @@ def inline_query(turn: Turn) -> None:
     turn.answer(InlineAnswer(query.id, [*offers, texts.offer_puzzle(daily_link(turn.bot))]))
 
 
-def _show(turn: Turn, shared: Shared, requested: ShareFormat | None) -> None:
+def _show_result(turn: Turn, shared: Shared, requested: ShareFormat | None) -> None:
     texts, card, link, share_format = (
         turn.texts,
         shared.card,
