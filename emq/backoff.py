@@ -17,13 +17,13 @@ from .results import Refused
 T = TypeVar("T")
 
 Backoff: TypeAlias = Callable[[int], int]
-"""Maps the number of attempts so far (at least 1) to the delay before the next, in milliseconds."""
+"""Maps the number of attempts so far (at least 1) to the delay before the next attempt, in milliseconds."""
 
 _MAX_DOUBLINGS = 40
 
 
 class _Named:
-    """A backoff with a readable repr, for printing the options that contain it."""
+    """A backoff function with a readable repr, so that the options that contain it print legibly."""
 
     def __init__(self, name: str, delay_ms: Backoff) -> None:
         self._name = name

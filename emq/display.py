@@ -23,7 +23,7 @@ def lane_name(group: object) -> str:
 
 
 _SMALL = 2**53
-"""Numeric keys are below this; hashed text and generated IDs are not."""
+"""Groups made from a number are below this limit; groups made from hashed text or generated IDs are not."""
 
 
 def text(value: bytes | str | None, limit: int = 200) -> str:

@@ -34,5 +34,5 @@ def to_ms(duration: Duration, name: str, *, allow_zero: bool = True) -> int:
 
 
 def as_ms(duration: int | timedelta, name: str) -> int:
-    """Convert a `timedelta` for a parameter that counts in milliseconds. A number is returned unchecked."""
+    """Convert a `timedelta` to milliseconds. A number is already in milliseconds, and is returned unchecked."""
     return to_ms(duration, name) if isinstance(duration, timedelta) else duration

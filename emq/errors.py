@@ -34,7 +34,7 @@ def _revived(kind: type[Picklable], args: tuple[Any, ...], attributes: dict[str,
 
 
 def reason_of(error: BaseException) -> str:
-    """Return an error's message without the advice on what to do next."""
+    """Return an error's message, without the retry advice that `Uncertain` appends."""
     return (error.reason if isinstance(error, Uncertain) else str(error)) or type(error).__name__
 
 
@@ -206,7 +206,7 @@ class LeaseLost(EmqError):
 
 
 class NodeLapsed(EmqError):
-    """A node id that was set with ``until``, or leased for a separate minter, has expired."""
+    """The lease on a node id has expired. This applies to a node id set with ``until`` or leased for another minter."""
 
 
 class NoNode(EmqError):

@@ -13,7 +13,7 @@ _UNSAFE = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202
 
 
 def printable(text: str) -> str:
-    r"""Return ``text`` with control characters escaped, as in ``\u001b[2J``. JSON keeps its meaning."""
+    r"""Return ``text`` with control characters escaped, as in ``\u001b[2J``. JSON text stays equivalent."""
     return _UNSAFE.sub(lambda found: f"\\u{ord(found[0]):04x}", text)
 
 
@@ -28,7 +28,8 @@ class SafeFormatter(logging.Formatter):
 def sanitize_record(record: logging.LogRecord) -> bool:
     """A logging filter that escapes and shortens a record, however the application has configured logging.
 
-    ``exc_info`` stays as it is for error trackers. Standard formatters print ``exc_text`` when it is set.
+    ``exc_info`` is left unchanged for error trackers. The escaped traceback goes in ``exc_text``, which standard
+    formatters print instead.
     """
     message = record.getMessage()
     if (safe := _sanitized(message)) != message:

@@ -84,7 +84,7 @@ def is_valid(id: object, namespace: str | None = None) -> bool:
 def surely_valid(ids: Sequence[str], namespace: Literal["JOB"] | None = None) -> bool:
     """Quickly check that all ``ids`` are well formed and in ``namespace`` (``JOB``, or any).
 
-    False is not conclusive: ids minted in 2087 or later need :func:`is_valid`.
+    A false result is inconclusive: valid ids minted in 2087 or later fail this check, so use :func:`is_valid` then.
     """
     matches = _all_jobs if namespace else _all_well_formed
     for at in range(0, len(ids), _CHECK_BATCH_SIZE):
@@ -237,10 +237,10 @@ ECHOMQ_NODE = 68
 NODES = tuple(node for node in range(MAX_NODE + 1) if node != ECHOMQ_NODE)
 
 MAX_MINT_COUNT = 100_000
-"""The limit for one :func:`mint_many` call. Ids run ahead of the clock by a millisecond per 4,096."""
+"""The maximum count for one :func:`mint_many` call. Every 4,096 ids put the timestamp 1 ms ahead of the clock."""
 
 _UPPER_HALF = (MAX_SEQ + 1) // 2
-"""The lowest starting sequence number on a shared node id. A sole owner starts lower and rarely gets this far."""
+"""The lowest starting sequence number on a shared node id. An exclusive owner starts lower and rarely reaches it."""
 
 _EPOCH = EPOCH_MS << 12
 _NEVER = 1 << 80
@@ -301,7 +301,7 @@ class Minter:
             self.chosen = True
             self._move(node)
             self._expires_at = until
-            self._own(_NEVER if until == math.inf else -_NEVER)  # with an expiry, check it for every id
+            self._own(_NEVER if until == math.inf else -_NEVER)  # -_NEVER: check the expiry for every id
 
     def lease(self, node: int, until_ms: int) -> None:
         """Use the node id ``node``, which is leased until ``until_ms`` (Unix milliseconds)."""
@@ -361,8 +361,8 @@ class Minter:
     def _next_counter(self) -> int:
         """Return ``ms << 12 | seq`` for the next id.
 
-        A signal handler may mint while this thread does. Handlers run only at function calls, so there must be no call
-        between reading ``_last`` here and the caller's writing it.
+        A signal handler may interrupt this thread and mint an id. Handlers run only at function calls, so there must be
+        no call between the read of ``_last`` here and the write in the caller.
         """
         now = self._clock() << 12
         counter = now - self._start

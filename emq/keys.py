@@ -2,8 +2,9 @@
 
 A queue's keys share the hash tag ``{<queue>}``, so all of them are in one slot.
 
-Every script call declares the queue's base, ``emq:{<queue>}:``, and at least one other key. The base never exists, so
-neither node runs the call while the slot is migrating. See "Slot migration" in docs/contributing/emq/keys.md.
+Every script call declares the queue's base, ``emq:{<queue>}:``, and at least one other key. The base never exists as a
+key, so while the slot is migrating, neither the source node nor the target node runs the call.
+See "Slot migration" in docs/contributing/emq/keys.md.
 """
 
 from __future__ import annotations

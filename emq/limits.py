@@ -10,19 +10,19 @@ KIB = 1 << 10
 MIB = 1 << 20
 
 VALUE_BYTES = 512 * MIB
-"""A payload, result or checkpoint: the server's default ``proto-max-bulk-len``."""
+"""The maximum size of a payload, result or checkpoint. This is the server's default ``proto-max-bulk-len``."""
 
 NOTE_BYTES = MIB
-"""One line of a job's log, or its progress."""
+"""The maximum size of a job's progress value, or of one line of its log."""
 
 QUEUE_CHARS = 128
-"""A queue name."""
+"""The maximum length of a queue name."""
 
 KEY_CHARS = 1_000_000
-"""A natural key."""
+"""The maximum length of a deduplication key."""
 
 REPEAT_CHARS = 10_000
-"""The name or the cron expression of a repeat."""
+"""The maximum length of a repeat's name or cron expression."""
 
 FLOW_DEPTH = 5_000
 FLOW_JOBS = 1_000_000
@@ -65,14 +65,14 @@ def truncated(value: bytes, limit: int, size: int | None = None) -> bytes:
 
 
 def original_size(size: int, tail: bytes) -> int:
-    """Return the length that a stored value had before :func:`note` truncated it, given its length and its end."""
+    """Return a value's length before :func:`note` truncated it, given its stored length and its last bytes."""
     if 0 <= NOTE_BYTES - size < _LONGEST_CHARACTER and (marker := _MARKER.search(tail)):
         return max(size, int(marker[1].replace(b",", b"")))
     return size
 
 
 def note(text: str | bytes) -> bytes:
-    """Encode a log line or progress value. It is truncated, since refusing it would fail a healthy job.
+    """Encode a log line or progress value. An oversized value is truncated, because an error would fail the job.
 
     Raises:
         MalformedPayload: it is neither text nor bytes.
@@ -81,7 +81,7 @@ def note(text: str | bytes) -> bytes:
         return truncated(text, NOTE_BYTES)
     if not isinstance(text, str):
         raise MalformedPayload(f"a log line or progress value must be text, not {type(text).__name__}")
-    # Encoding in pieces measures a huge text without copying it.
+    # Encode in pieces, to measure a huge string without making a full copy of it.
     pieces = (
         text[at : at + NOTE_BYTES].encode(errors="backslashreplace") for at in range(0, len(text), NOTE_BYTES)
     )

@@ -1,7 +1,7 @@
 """Leases this process's node id from the queue server, so that no two processes mint the same id.
 
-A process has one node id, and each open connector keeps it leased on its own server. If another process holds it there,
-this process switches to a free one, which its other connectors lease at their next renewal.
+A process has one node id, and each open connector keeps it leased on its own server. If another process already holds
+that node id, this process switches to a free one, and its other connectors lease the new id at their next renewal.
 """
 
 from __future__ import annotations
@@ -33,13 +33,13 @@ TTL_MS = 600_000
 RENEW_EVERY_S = 60.0
 
 REUSE_AFTER_MS = 2_000
-"""How long a released node id stays unused. It must exceed clock skew plus the time that minting runs ahead."""
+"""How long a released node id stays unused. This must exceed clock skew plus how far ids run ahead of the clock."""
 
 RELEASE_TIMEOUT_S = 0.5
 """How long shutdown waits for the server to confirm the release."""
 
 FIRST_CANDIDATES = 8
-"""Alternatives offered in the first request. One is free unless hundreds of processes are running."""
+"""The number of alternative node ids in the first lease request. One is free unless hundreds of processes run."""
 
 Run: TypeAlias = Callable[[Script, Sequence[str], Sequence[Word]], Awaitable[Reply]]
 
@@ -145,7 +145,9 @@ class NodeKeeper:
         with contextlib.suppress(EmqError, TimeoutError):
             async with asyncio.timeout(RELEASE_TIMEOUT_S):
                 await self._lease([number], REUSE_AFTER_MS)
-                if self._process.leases:  # a connector opened meanwhile and may be using it
+                if (
+                    self._process.leases
+                ):  # a connector was opened in the meantime and may be using the node id
                     await self._lease([number], TTL_MS)
 
     def _start_renewal(self) -> None:

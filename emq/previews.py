@@ -1,7 +1,7 @@
 """Read jobs for display in bounded memory.
 
 A stored value can be as large as the server allows, whichever client wrote it. The console and the `emq` command
-therefore have the server send only the beginning of each.
+therefore have the server send only the beginning of each value.
 """
 
 from __future__ import annotations
@@ -21,17 +21,17 @@ from .results import Children
 from .scripts import script
 
 PREVIEW_BYTES = 64 * KIB
-"""The part of a stored value that is read."""
+"""The maximum number of bytes that are read from a stored value."""
 
 LINE_BYTES = 2 * KIB
-"""The same for a line of a log page that exceeds its budget."""
+"""The maximum number of bytes per log line, when a page of lines exceeds its size budget."""
 
 PAGE_LOG_BYTES = 256 * KIB
 JSON_LOG_BYTES = 8 * MIB
-"""The budgets of a log page: for a person to read, and for a program."""
+"""The size budgets for a page of log lines: the first for display, the second for JSON output."""
 
 _BATCH = 100  # rows per flush, and values per script call
-_UNANSWERED = 4  # calls that the server runs before it turns to another client
+_UNANSWERED = 4  # calls in flight; the server may run all of them before it serves another client
 
 
 class Excerpt(bytes):
@@ -56,14 +56,14 @@ class LogPage:
 
 
 class Previews:
-    """Excerpts of what one queue stores."""
+    """Reads excerpts of one queue's jobs, logs and repeats."""
 
     def __init__(self, queue: Queue) -> None:
         self._conn = queue.conn
         self._keys = Keyspace(queue.name)
 
     async def job(self, id: str) -> dict[str, Excerpt]:
-        """Return every field of a job's row, or nothing if there is no row."""
+        """Return an excerpt of each stored field of a job, or an empty dict if the job does not exist."""
         key = self._keys.job(id)
         return await self._fields(key, await self._conn.command("HKEYS", key))
 
@@ -79,7 +79,7 @@ class Previews:
             yield dead_letter(ids[at], _by_name(DEAD_FIELDS, values))
 
     async def repeats(self, schedule: Sequence[tuple[bytes, int]]) -> AsyncIterator[Repeat]:
-        """Yield the repeats in a part of ``Repeats.schedule()``, skipping cancelled and unreadable ones."""
+        """Yield the repeats for a slice of ``Repeats.schedule()``, skipping cancelled and unreadable ones."""
         keys = [self._keys.record(name.decode(errors="replace")) for name, _ in schedule]
         async for at, record in self._rows(keys, REPEAT_FIELDS, skip_wrong_type=True):
             if any(record):
@@ -88,7 +88,7 @@ class Previews:
     async def log(self, id: str, offset: int, limit: int, budget: int) -> LogPage:
         """Return up to ``limit`` lines, skipping the newest ``offset``.
 
-        Lines are whole if together they fit in ``budget`` bytes. Otherwise each is cut to `LINE_BYTES`.
+        Lines are returned in full if their total size fits in ``budget`` bytes. Otherwise each is cut to `LINE_BYTES`.
         """
         key = self._keys.logs(id)
         total = await self._conn.command("LLEN", key)

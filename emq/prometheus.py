@@ -56,7 +56,7 @@ async def serving(
 
 
 def _response(exchange: server.Exchange, metrics: CollectorRegistry) -> tuple[int, bytes, dict[str, str]]:
-    """Return the status, body and headers from the library's application, which negotiates the format."""
+    """Return the status, body and headers from prometheus-client's WSGI app, which negotiates the format."""
     started: list[tuple[int, dict[str, str]]] = []
     environ = {
         "REQUEST_METHOD": exchange.method,

@@ -116,7 +116,7 @@ class Suspect(Claim):
 
     Attributes:
         strikes: the number of its leases that expired.
-        excused: how many of those did not count as attempts, since the job was enqueued or last requeued.
+        excused: the number of expired leases that did not count as attempts, since the job was enqueued or requeued.
     """
 
     strikes: int = 0
@@ -327,7 +327,7 @@ def described(error: BaseException) -> str:
     """Describe ``error`` in one line that is short enough to store on a job."""
     try:
         words = " ".join(str(error).split(maxsplit=ERROR_CHARS)[:ERROR_CHARS])
-    except Exception:  # its own __str__ fails
+    except Exception:  # the exception's __str__ raised an error
         words = ""
     return shortened(f"{type(error).__name__}: {words}" if words else type(error).__name__)
 

@@ -27,7 +27,7 @@ class Script:
 
     @classmethod
     def of(cls, name: str, text: str) -> Script:
-        """Build a script. `Connector.run` runs an application's scripts as it runs the queue's."""
+        """Create a script from Lua source. An application can pass its own scripts to `Connector.run`."""
         return cls(name, text, hashlib.sha1(text.encode(), usedforsecurity=False).hexdigest())
 
     @property

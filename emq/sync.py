@@ -8,7 +8,7 @@ from __future__ import annotations
 import functools
 import os
 import weakref
-from _thread import RLock  # gevent leaves this lock native; no holder yields
+from _thread import RLock  # gevent does not patch this lock, so code that holds it must not yield
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping, Sequence
 from types import TracebackType
 from typing import Any, Concatenate, Final, Generic, ParamSpec, TypeVar
@@ -79,7 +79,7 @@ class Producer:
             line.close()
 
     async def reached(self, line: LoopThread) -> Connector:
-        """Return the connector of ``line``, retrying the connection for up to ``within_s``."""
+        """Return the background thread's connector, retrying the connection for up to ``within_s``."""
         return await until_reached(line.conn, f"the queue server at {self.address}", log, self._within_s)
 
     def line(self) -> LoopThread:
@@ -100,7 +100,7 @@ class Producer:
 
 
 class _Blocking(Generic[Target]):
-    """The blocking form of an async object, which ``side`` gets from a connector."""
+    """A blocking wrapper around an async object. The ``side`` function returns that object for a connector."""
 
     def __init__(self, producer: Producer, name: str, side: Callable[[Connector], Target]) -> None:
         self._producer = producer
@@ -131,7 +131,7 @@ class _BlockingEnqueuer(_Blocking[Side], Generic[Side, Item]):
 
 
 class _Connecting:
-    """A queue that opens its connector as part of each attempt to enqueue."""
+    """A queue proxy that connects, if necessary, on each enqueue attempt, so that connecting is retried too."""
 
     def __init__(self, line: LoopThread, side: Callable[[Connector], Enqueues[Any]]) -> None:
         self._thread = line

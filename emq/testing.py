@@ -1,4 +1,4 @@
-"""Test helpers: a pytest plugin with a queue server, a worker that runs until it is done, and jobs without a server.
+"""Test helpers: pytest fixtures for a queue server, a worker that stops when the queue is empty, and fake jobs.
 
 Enable it with ``pytest_plugins = ["emq.testing"]`` in the top-level conftest.py. It needs ``pytest-asyncio``.
 """
@@ -125,7 +125,7 @@ async def run_until_empty(
 
 
 async def _skip_to_next_job(queue: Queue, max_ms: float) -> int | None:
-    """Move all scheduled jobs forward until the first is due, by at most ``max_ms``, and return by how much.
+    """Make all scheduled jobs due earlier, until the first is due now. Return the shift, at most ``max_ms``.
 
     Return ``None`` if no job is scheduled.
     """

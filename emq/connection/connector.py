@@ -41,7 +41,7 @@ log: logging.Logger = logging.getLogger("emq.connection")
 
 
 REMEMBER_MS = 300_000
-"""How long a completed job's id is remembered, and so how long a resent batch is deduplicated."""
+"""How long a completed job's id is remembered. A batch that is resent within this time is deduplicated."""
 
 
 class Connecting(Coroutine[Any, Any, "Connector"]):
@@ -491,7 +491,7 @@ class Connector:
 
     @contextlib.asynccontextmanager
     async def _connection_slot(self) -> AsyncIterator[None]:
-        """Hold one of ``max_connections`` for an exchange."""
+        """Reserve one of the ``max_connections`` connections for the duration of an exchange."""
         async with self._connection_slots:
             self._check()  # the connector may have been closed during the wait
             yield
@@ -503,7 +503,7 @@ class Connector:
 
     def _check_loop(self) -> None:
         if asyncio.get_running_loop() is not self._loop:
-            raise Closed(  # Closed also stops callers that would retry forever
+            raise Closed(  # callers do not retry after Closed; they would retry a plain NotSent forever
                 "this connector belongs to another event loop: call emq.connect on this one. "
                 "Each asyncio.run creates a new loop, and by default so does each pytest-asyncio test"
             )

@@ -78,8 +78,8 @@ def in_parts(frames: Frames) -> Iterator[bytes]:
 
 
 _ASKING = pack(("ASKING",))
-_MAX_RESENDS = 60  # consecutive NOSCRIPT replies and redirections; ends a redirection loop
-_IMMEDIATE_RESENDS = 4  # later ones pause first, because nodes that still disagree need time
+_MAX_RESENDS = 60  # the limit on consecutive NOSCRIPT replies and redirections, which ends a redirection loop
+_IMMEDIATE_RESENDS = 4  # further resends pause first, to let the nodes agree on the slot's owner
 _UNAVAILABLE_WAIT_S = 2.0  # how long to wait for a slot that no node serves
 _PAUSE_S = 0.02
 _MAX_PAUSE_S = 0.2
@@ -91,10 +91,10 @@ class _Attempt:
     """Some of the commands, to be sent to one server in one exchange.
 
     Attributes:
-        resends: how many NOSCRIPT replies and redirections in a row they received.
-        cause: the error code that they are resent for, or ``held``.
+        resends: the number of consecutive NOSCRIPT replies and redirections that these commands have received.
+        cause: the error code that caused the resend, or ``held`` for commands that were held back.
         server: where to send them; by default the owner of the slot.
-        held: commands to send once these are answered. One command polls a migrating slot for a whole batch.
+        held: commands held back until these are answered. While a slot migrates, only one command of a batch retries.
     """
 
     indexes: Sequence[int]
@@ -105,7 +105,7 @@ class _Attempt:
 
 
 class Delivery:
-    """One batch of packed commands of one slot, from the first write to the last reply.
+    """Sends one batch of encoded commands for a single hash slot, and collects the replies.
 
     Args:
         topology: finds the server for each slot.
@@ -114,7 +114,7 @@ class Delivery:
         load: the packed SCRIPT LOAD that fixes NOSCRIPT, if the commands are scripts.
         timeout_s: a request fails if no data arrives for this many seconds.
         migration_timeout_s: seconds to wait for a migrating slot; after that, TRYAGAIN is the reply.
-        gate: entered for each exchange, and not held during the pauses between them.
+        gate: returns a context manager that is entered for each exchange, but not for the pauses between exchanges.
 
     Attributes:
         server: the server of the current or last exchange.
@@ -246,7 +246,7 @@ class Delivery:
     def _is_retryable(self, error: ServerError) -> bool:
         if error.code == "NOSCRIPT":
             return self._load is not None
-        # A cluster proxy passes TRYAGAIN on. The other codes are useful only to a cluster-aware client.
+        # Retry TRYAGAIN in any mode, because a cluster proxy forwards it. The other codes need a cluster-aware client.
         if error.code == "TRYAGAIN":
             return time.monotonic() < self._started_at + self._migration_timeout_s
         if error.code == "CLUSTERDOWN" and self._topology.clustered:
@@ -257,7 +257,7 @@ class Delivery:
         self, attempt: _Attempt, asked: Server, error: ServerError, indexes: list[int]
     ) -> _Attempt:
         if error.code == "TRYAGAIN":
-            # Start over at the owner: the migration may finish, or be cancelled.
+            # Retry at the slot's owner, because the migration may finish or be cancelled in the meantime.
             return _Attempt(indexes[:1], cause=error.code, held=attempt.held or indexes[1:])
         server = asked
         if error.code in ("MOVED", "ASK"):

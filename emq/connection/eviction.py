@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from .topology import Topology
 
 TIMEOUT_S = 1.0
-"""The longest that an unresponsive primary delays a connect."""
+"""The maximum time by which an unresponsive primary can delay `emq.connect`."""
 
 log: logging.Logger = logging.getLogger("emq.connection")
 

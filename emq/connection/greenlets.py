@@ -1,8 +1,8 @@
 """Threads and events that also work in a process that gevent has monkey-patched.
 
-There, `threading.Thread` starts a greenlet. An event loop in a greenlet is the running loop of the whole OS thread, so
-every other greenlet looks like async code, and Django refuses its queries. The loop therefore needs a real thread,
-and callers must wait for it without blocking other greenlets.
+In such a process, `threading.Thread` starts a greenlet. An event loop in a greenlet becomes the running loop of the
+whole OS thread, so Django treats every other greenlet as async code and rejects its database queries. The loop
+therefore needs a real thread, and callers must wait for that thread without blocking other greenlets.
 """
 
 from __future__ import annotations
@@ -44,18 +44,18 @@ def start_thread(function: Callable[[], None], name: str) -> None:
 
 
 def destroy_hub() -> None:
-    """Free the hub that patched sockets created in this thread. gevent leaks its descriptors otherwise."""
+    """Destroy this thread's gevent hub, which patched sockets create. Otherwise its file descriptors leak."""
     if patched():
         import_module("gevent").get_hub().destroy(destroy_loop=True)
 
 
 def new_signal() -> Signal:
-    """Return a signal whose waiter blocks only itself."""
+    """Return a signal whose ``wait`` blocks only the calling greenlet or thread."""
     return _HubSignal() if patched() else threading.Event()
 
 
 class _HubSignal:
-    """Wakes a greenlet through the hub of its own thread."""
+    """A signal that wakes a greenlet through the gevent hub of the thread that the greenlet runs in."""
 
     def __init__(self) -> None:
         self._loop = import_module("gevent").get_hub().loop
@@ -65,6 +65,6 @@ class _HubSignal:
         self._loop.run_callback_threadsafe(self._event.set)
 
     def wait(self) -> None:
-        # The hub cannot see the other thread. Without a timer, it would take this wait for a deadlock.
+        # The hub is unaware of the other thread, so it would report a wait without a timeout as a deadlock.
         while not self._event.wait(3_600):
             pass

@@ -1,4 +1,4 @@
-"""Checks that a server's queues use this wire version."""
+"""Checks that a server's queues use the same protocol version as this client."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ _CLAIM = pack(("SET", VERSION_KEY, VERSION, "NX"))
 
 
 async def check_version(send: Callable[[Sequence[bytes]], Awaitable[list[Reply]]], address: str) -> None:
-    """Verify the version key, and create it if it is missing. A cluster node that does not hold the key passes.
+    """Verify the version key, and create it if it is missing. Skip the check on a cluster node that redirects.
 
     Args:
         send: sends packed commands and returns their replies.

@@ -8,7 +8,7 @@ import concurrent.futures.thread  # noqa: F401 - name resolution needs it, and i
 import os
 import socket
 import threading
-from _thread import RLock  # gevent leaves this lock native; no holder yields or blocks
+from _thread import RLock  # gevent does not patch this lock, so code that holds it must not yield or block
 from collections.abc import Callable, Coroutine
 from typing import Any, TypeVar
 
@@ -105,7 +105,7 @@ class LoopThread:
         ended.wait()
 
     def _call_soon(self, callback: Callable[[], object]) -> bool:
-        """Schedule a callback, unless the loop may stop before running it."""
+        """Schedule a callback and return true. Once closing has begun, return false, because it might never run."""
         with self._lock:
             if not self._left:
                 self._loop.call_soon_threadsafe(callback)
@@ -143,7 +143,7 @@ class LoopThread:
 
 @atexit.register
 def _close_all() -> None:
-    """Wait for every thread. One that is still inside a gevent hub can crash the interpreter as it exits."""
+    """Close every loop thread and wait for it. A thread still inside a gevent hub can crash the exiting interpreter."""
     for thread in list(_running):
         thread.close()
 

@@ -24,7 +24,7 @@ Executor: TypeAlias = Literal["native", "scripts"]
 _PROBE = pack(("COMMAND", "INFO", *NATIVE_COMMANDS.values()))
 _SCAN_STEP = 1_000
 _PROBE_TIMEOUT_S = 1.0
-_PROBE_RETRY_S = 5.0  # after a primary that did not answer
+_PROBE_RETRY_S = 5.0  # the delay before probing again, after a primary did not respond
 
 _MISSING = (
     "wire=6 requires native commands, and {shown} does not have them: load the module there "
@@ -109,14 +109,14 @@ class NativeSupport:
             return
         replies = await on_each_primary(self._topology, _PROBE, self._timeout_s)
         self._native = all(has_native_commands(reply) for _, reply in replies)
-        # Count after the replies: a dead connection found on the way has been replaced by now.
+        # Read `lost` after the replies, because the probe itself may have found and replaced a dead connection.
         self._probed = [(server, server.lost) for server in primaries]
 
 
 async def fill(
     replies: list[Reply], indexes: Sequence[int], send: Callable[[], Awaitable[list[Reply]]]
 ) -> None:
-    """Store the replies of ``send`` at ``indexes``, the indexes in ``replies`` where no native command ran.
+    """Call ``send`` and store its replies in ``replies`` at ``indexes``, the positions where no native command ran.
 
     Raises:
         NotSent: no call in the batch ran.

@@ -19,7 +19,7 @@ Column: TypeAlias = Sequence[str] | Sequence[bytes]
 Call: TypeAlias = (
     tuple[Sequence[str], Sequence[Word]] | tuple[Sequence[str], Sequence[Word], Sequence[Column]]
 )
-"""Keys and arguments, and the columns of items if there are any, as :func:`pack_items` takes them."""
+"""One call's keys, arguments and optional per-item argument columns, in the form that :func:`pack_items` takes."""
 
 # hiredis's type stub wrongly declares a one-element tuple.
 _pack: Callable[[tuple[Word, ...]], bytes] = cast(Any, hiredis.pack_command)
@@ -27,7 +27,7 @@ _pack: Callable[[tuple[Word, ...]], bytes] = cast(Any, hiredis.pack_command)
 # fakeredis' server puts ERR in front of an error that a script raised or returned.
 _RAISED_IN_SCRIPTS = ("EMQ", "WRONGTYPE ")
 
-# A script's ACL errors lack the NOPERM code. The first prefix is Redis 7's, the second all other servers'.
+# ACL errors inside a script lack the NOPERM code. Redis 7 uses the first prefix, and other servers use the second.
 _DENIED_IN_SCRIPTS = ("The user executing the script", "ACL failure in script")
 
 MORE = object()
@@ -91,7 +91,7 @@ def pack_items(
         return _pack((*verb, len(keys), *keys, *first, *(column[0] for column in columns)))
     text = all(isinstance(column[0], str) for column in columns)
     size, end = ("$%d", "\r\n") if text else (b"$%d", b"\r\n")
-    words: list[Any] = [end[:0]] * (count * width + 1)  # one more, for the line break at the end
+    words: list[Any] = [end[:0]] * (count * width + 1)  # the extra element adds the final line break
     for at, column in enumerate(columns):
         packed = column if text else _in_bytes(column)
         words[2 * at : -1 : width] = _sizes(packed, size)

@@ -1,4 +1,4 @@
-"""One server address: its connections, opened by redis-py, each checked before its first command."""
+"""The connection pool for one server address. redis-py opens each connection, and emq checks the protocol version."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ class Server:
         timeout_s: a request fails if no data arrives for this many seconds.
 
     Attributes:
-        lost: the number of broken or discarded connections. After one, another server may have the address.
+        lost: the number of broken or discarded connections. After a loss, the address may lead to another server.
     """
 
     def __init__(self, pool: ConnectionPool, shown: str, timeout_s: float) -> None:
@@ -143,7 +143,7 @@ def _settings(endpoint: Endpoint) -> dict[str, Any]:
 
 
 def one_server(endpoint: Endpoint) -> Server:
-    """Return the server of a ``redis://``, ``rediss://`` or ``unix://`` URL."""
+    """Return the connection pool for a ``redis://``, ``rediss://`` or ``unix://`` URL."""
     settings = _settings(endpoint)
     if endpoint.kind is Kind.UNIX:
         pool: ConnectionPool = ConnectionPool(connection_class=UnixDomainSocketConnection, **settings)

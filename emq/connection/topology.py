@@ -21,7 +21,7 @@ _ASK_SLOTS = pack(("CLUSTER", "SLOTS"))
 
 
 class Topology(Protocol):
-    """Finds the server of a slot."""
+    """Finds the server that owns a hash slot."""
 
     clustered: bool
 
@@ -45,7 +45,7 @@ class Topology(Protocol):
 
 
 class Single:
-    """One server for every slot."""
+    """A topology in which a single server owns all slots."""
 
     clustered = False
 
@@ -190,7 +190,7 @@ class Cluster:
 
 
 async def discover(endpoint: Endpoint) -> Topology:
-    """Find the server or servers of a URL and check their protocol version.
+    """Find the servers that a URL refers to, and check their protocol version.
 
     Raises:
         Unreachable: nothing answered, or the server refused the connection.
@@ -216,7 +216,7 @@ async def discover(endpoint: Endpoint) -> Topology:
 
 
 def _check_tls_files(endpoint: Endpoint) -> None:
-    """Name an unreadable TLS file, which the ssl module's own error does not."""
+    """Raise an error that names any unreadable TLS file. The ssl module's own error omits the file name."""
     for option in ("ssl_ca_certs", "ssl_certfile", "ssl_keyfile"):
         if path := endpoint.options.get(option):
             try:
@@ -227,7 +227,7 @@ def _check_tls_files(endpoint: Endpoint) -> None:
 
 
 async def _check_cluster_version(topology: Topology, endpoint: Endpoint) -> None:
-    """Follow redirections to the version key: while its slot migrates, the owner may no longer have it."""
+    """Check the version key, following redirections: during a migration, the slot's owner may no longer have it."""
     where, timeout_s = slot(VERSION_KEY), endpoint.socket_timeout_s
     try:
         await check_version(

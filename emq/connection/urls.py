@@ -135,7 +135,7 @@ _SCHEMES: dict[str, tuple[Kind, bool]] = {
 }
 
 
-# Valkey's aliases.
+# Accept valkey as an alias of redis in each scheme.
 _SCHEMES |= {name.replace("redis", "valkey", 1): kind for name, kind in _SCHEMES.items() if name != "unix"}
 
 
@@ -176,7 +176,7 @@ def _read_options(query: str) -> dict[str, Any]:
     options: dict[str, Any] = {}
     for name, text in parse_qsl(query, keep_blank_values=True):
         if name not in _OPTIONS:
-            # Do not quote it: a stray ? in a password makes the rest look like an option.
+            # Keep the name out of the message: a stray ? in a password makes the rest look like an option.
             raise MalformedUrl(f"the URL has an unknown option; the valid ones are {', '.join(_OPTIONS)}")
         read, meaning = _OPTIONS[name]
         try:
@@ -226,7 +226,7 @@ def _host(text: str, default_port: int) -> tuple[str, int]:
         host, _, port = text.rpartition(":")
     number = read_number(port) if port else default_port
     if not host or not number or number > 65_535:
-        # Do not quote it: without its @host, this may be "user:password".
+        # Keep the text out of the message: if the URL lacks its @host part, the text may be "user:password".
         raise MalformedUrl(f"the URL needs a host and a port number, such as 127.0.0.1:{default_port}")
     return unquote(host), number
 

@@ -24,7 +24,7 @@ _HUNG_UP = getattr(select, "POLLRDHUP", 0) | getattr(select, "POLLHUP", 0) | get
 
 
 class Broken(Exception):
-    """The connection failed during an exchange. ``replies`` has those that arrived before the failure."""
+    """The connection failed during an exchange. ``replies`` holds the replies that arrived before the failure."""
 
     def __init__(self, reason: str, replies: list[Reply]) -> None:
         super().__init__(reason)
@@ -63,7 +63,7 @@ class Wire(asyncio.Protocol):
 
     @property
     def dead(self) -> bool:
-        """Whether the connection is unusable. This also asks the kernel, which knows before the event loop does."""
+        """Whether the connection is unusable. This polls the socket, since the event loop notices a close later."""
         if self._lost or self._transport.is_closing():
             return True
         return self._hung_up is not None and bool(self._hung_up.poll(0))
@@ -159,7 +159,7 @@ class Wire(asyncio.Protocol):
                 self._rest = memoryview(part)
                 self._parts_started += 1
             if self._unanswered is not None and self._parts_started > len(self._replies) + self._unanswered:
-                return  # keep this part until another reply arrives
+                return  # hold back this part until another reply arrives
             chunk, self._rest = self._rest[:_SLICE], self._rest[_SLICE:]
             self._bytes_written += len(chunk)
             self._transport.write(chunk)
@@ -189,7 +189,7 @@ class Wire(asyncio.Protocol):
 
 
 def _hang_up_watch(transport: Any) -> select.poll | None:
-    """Return a poll object that detects a closed peer, which the kernel knows of before the event loop does."""
+    """Return a poll object that detects a connection closed by the peer before the event loop reports it."""
     sock = transport.get_extra_info("socket")
     if sock is None or not hasattr(select, "poll"):
         return None

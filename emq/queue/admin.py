@@ -30,7 +30,7 @@ LOG_KEEP = 1_000
 MAX_PAGE_SIZE = 1_000
 
 SAMPLE = 1_000
-"""The maximum number of lanes, or of active or scheduled jobs, that one call examines."""
+"""The maximum number of lanes, active jobs or scheduled jobs that one call examines."""
 
 _MAX_SCORE = 2**53  # the largest integer that a score represents exactly
 _SCAN_COUNT = 1_000  # keys scanned in each step of obliterate
@@ -419,7 +419,7 @@ class Admin:
         """Return the ids of the newest pending jobs, including those in lanes."""
         k = self._keys
         sets = [k.pending, *(k.lane(group) for group in await self._lanes.groups())]
-        # A set cannot contribute to the page if `limit` other sets have a newer first job.
+        # Only the `limit` sets with the newest first entries can contribute jobs to the page.
         heads = zip(await self._newest(sets, 1, start), sets, strict=True)
         first = sorted(((ids[0], name) for ids, name in heads if ids), reverse=True)[:limit]
         found = await self._newest([name for _, name in first], limit, start)
@@ -477,7 +477,7 @@ def _since(moments: Iterable[int], now: int) -> int | None:
 
 
 def with_scores(reply: list[Any]) -> dict[bytes, int]:
-    """Return (member, score) pairs from a RESP2 or RESP3 reply."""
+    """Convert a RESP2 or RESP3 ``WITHSCORES`` reply to a dict that maps each member to its score."""
     flat = not reply or not isinstance(reply[0], list)
     scored = zip(reply[::2], reply[1::2], strict=True) if flat else reply
     # Another client may have stored an infinite score.

@@ -34,14 +34,14 @@ from .validation import (
 T = TypeVar("T")
 
 CHUNK = 100
-"""Items in one script call, so that no other client waits more than a millisecond or two."""
+"""The default number of items per script call. It keeps other clients from waiting more than 1 or 2 ms."""
 
 MAX_CHUNK = 1_000
 CHUNK_BYTES = 1 << 16
-"""Bytes of payloads in one script call, for the same reason; a larger payload is sent alone."""
+"""The maximum payload bytes per script call, which also limits other clients' wait. A larger payload is sent alone."""
 
 MAX_UNANSWERED = 2
-"""Calls in flight at once: the one that the server is running, and the next."""
+"""The maximum number of calls in flight: the call that the server is running, and the next one."""
 
 Progress: TypeAlias = Callable[[int], object]
 """Called after each step of a long operation, with the number of jobs handled so far."""
@@ -130,7 +130,7 @@ async def _flush(
 
 
 def _read_all(replies: list[Reply], read: Callable[[Reply], T]) -> list[T]:
-    """Read every reply, or only the first in the usual case that all are equal."""
+    """Convert each reply with ``read``. If all replies are equal, as is usual, convert the first and reuse it."""
     first = replies[0]
     if type(first) is int and replies.count(first) == len(replies):
         return [read(first)] * len(replies)
@@ -174,7 +174,7 @@ def read_verdict(reply: Reply) -> Verdict:
 
 
 def read_key_verdict(reply: Reply) -> KeyVerdict:
-    """Convert the reply for one item with a natural key."""
+    """Convert the reply for one item that was enqueued with a deduplication key."""
     if isinstance(reply, ServerError):
         return KeyVerdict(read_verdict(reply), "")
     new, holder = reply
@@ -192,7 +192,7 @@ Source: TypeAlias = Literal["pending", "lanes", "turn", "lanes+pending", "pendin
 """The source argument of lua/claim.lua."""
 
 MAX_LANE_JOBS = 100
-"""Jobs from lanes in one claim call, unless it claims one turn. They cost the server twice as much as other jobs."""
+"""The maximum lane jobs per claim call, except for a claim of one turn. A lane job takes twice the server time."""
 
 CLAIM_SLICE: Mapping[Source, int] = {
     "pending": 200,
@@ -201,11 +201,11 @@ CLAIM_SLICE: Mapping[Source, int] = {
     "lanes+pending": 200,
     "pending+lanes": 200,
 }
-"""Jobs in one claim call, so that no other client waits more than a few milliseconds."""
+"""The maximum number of jobs per claim call, by source, so that other clients wait a few milliseconds at most."""
 
 _MAX_MISSES = 1_000  # a claim stops after this many invalid entries, and must be repeated
 
-_claim = tuple.__new__  # a named tuple's own constructor takes twice as long, and there is one for each job
+_claim = tuple.__new__  # builds a Claim in half the time of its constructor; this runs for every job
 
 
 async def claim_from(
@@ -243,7 +243,8 @@ async def _claim_slice(
     """Make one claim call, and repeat it as long as it only removes invalid entries."""
     declared, args = (keys.pending, keys.ring, keys.active, keys.base), (lease_ms, size, source, int(review))
     while True:
-        # Callers count a lease from before the claim, so a longer wait would hand them jobs that seem expired.
+        # Wait for a migrating slot for only a quarter of the lease. Callers time a lease from before the claim, so
+        # after a longer wait the jobs would appear to have expired.
         reply = await conn.run(script("claim"), declared, args, migration_timeout_s=lease_ms / 4_000)
         if isinstance(reply, list):
             if reply and type(reply[0]) is int:
@@ -267,19 +268,19 @@ def _read_claim(served: Sequence[bytes]) -> Claim:
 
 
 EXTEND_SLICE = 350
-"""Leases in one script call. Calls are sent one at a time, so other clients wait a few milliseconds at most."""
+"""The maximum number of leases per script call. Calls are sent one at a time, so other clients wait only briefly."""
 
 NATIVE_SLICE = 1_000
-"""The same for the native command."""
+"""The maximum number of leases per call of the native command."""
 
 Pairs = tuple[Sequence[str], Sequence[str]]
-"""Ids, and the token of each."""
+"""Two parallel sequences: job ids and their fencing tokens."""
 
 
 async def extend_all(conn: Connector, keys: Keyspace, held: Pairs, lease_ms: int) -> list[str]:
     """Extend leases to one deadline, and return the ids that were not extended, in input order.
 
-    If several calls are needed, all count from one reading of the server's clock.
+    If several calls are needed, they all compute the deadline from a single reading of the server's clock.
 
     If a job's key has the wrong type, the server rejects the whole call. That job is reported as not extended, and the
     others are resent.
@@ -330,7 +331,7 @@ async def _extend_valid_rows(
             at for at, row in enumerate(rows) if isinstance(row, ServerError) and row.code == "WRONGTYPE"
         ]
         if not broken:
-            checked(refusal)  # no row has the wrong type, so another key does
+            checked(refusal)  # no job hash has the wrong type, so the error is about another key
         ends = [*broken, len(ids)]
         begins = [0, *(at + 1 for at in broken)]
         valid_runs = [_part(pairs, *run) for run in zip(begins, ends, strict=True)]

@@ -53,7 +53,7 @@ def packed(event: Event) -> str:
 
 
 def unpacked(data: bytes) -> Event | None:
-    """Decode an event, or return ``None``. From another publisher's invalid JSON, read only the name and the job."""
+    """Decode an event, or return ``None``. If another client sent invalid JSON, extract only the name and job id."""
     text = data.decode(errors="replace")
     try:
         decoded = json.loads(text)
@@ -166,7 +166,7 @@ async def _until_broken(subscription: Subscription) -> AsyncIterator[bytes]:
 
 MAX_BUFFERED_EVENTS = 10_000
 FLUSH_INTERVAL_S = 0.01
-"""The pause between two checks for subscribers. Each costs as much as settling twenty jobs."""
+"""The pause between flushes. Each flush checks for subscribers, which costs as much as settling twenty jobs."""
 
 _NOTHING: Mapping[str, str] = MappingProxyType({})
 

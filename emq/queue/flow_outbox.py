@@ -1,4 +1,4 @@
-"""The flow outboxes of a queue: results on their way up to parents, and cancellations on their way down to children.
+"""A queue's flow outboxes. They hold pending signals: results for parent jobs, and cancellations for child jobs.
 
 A signal is written in the step that settles the job, and removed after the other queue has accepted it. After a crash
 in between it is sent again, which is safe because delivery is idempotent.
@@ -30,12 +30,12 @@ from .batches import flush_chunks
 log: logging.Logger = logging.getLogger("emq.flows")
 
 PAGE = 100
-"""Signals read from an outbox at a time."""
+"""The number of signals that are read from an outbox at a time."""
 
 POISON_KEEP = 1_000
 """How many undeliverable signals are kept."""
 
-_FAILURE = b"\0fail\0"  # begins the signal of a child that died
+_FAILURE = b"\0fail\0"  # the prefix of the signal for a failed child
 
 
 class Signal(NamedTuple):
@@ -77,7 +77,7 @@ def _split(raw: bytes, parts: int) -> list[bytes]:
 
 
 class _Receipt(NamedTuple):
-    """The result of sending signals to one queue. ``error`` is why some of them are still in the outbox."""
+    """The result of sending signals to one queue. ``error`` explains why any signals remain in the outbox."""
 
     delivered: int
     removed: int
@@ -85,7 +85,7 @@ class _Receipt(NamedTuple):
 
 
 class Outbox:
-    """The signals from a queue's jobs to their parents. Close it after use.
+    """Delivers the signals from a queue's jobs to their parent jobs. Call :meth:`aclose` after use.
 
     Args:
         conn: an open connector.
@@ -113,13 +113,13 @@ class Outbox:
         return self._keys.outbox
 
     def _may_add_signals(self, page: Sequence[bytes]) -> bool:
-        """Whether delivering a page can add entries to this outbox, as a failure that climbs a deep flow does."""
+        """Return whether delivering a page can add entries to this outbox, as when a failure propagates up a flow."""
         return any(raw.startswith(_FAILURE) for raw in page)
 
     async def deliver(self, limit: int) -> int:
-        """Deliver about ``limit`` signals at most, a page at a time, and return how many were delivered.
+        """Deliver up to roughly ``limit`` signals, one page at a time, and return the number delivered.
 
-        Signals for an unavailable queue stay in place and do not count. Those that no queue can take are quarantined.
+        Signals for an unavailable queue stay in the outbox and are not counted. Undeliverable signals are quarantined.
 
         Raises:
             EmqError: some outcomes could not be delivered; the error explains why. All other outcomes were delivered.
@@ -200,7 +200,7 @@ class Outbox:
         return _Receipt(len(delivered), len(delivered) + len(poison), refusal)
 
     async def _remove(self, delivered: Sequence[bytes], poison: Sequence[bytes]) -> None:
-        """Remove signals from the outbox. Poison is copied to its own list first, so a crash loses nothing."""
+        """Remove signals from the outbox. Undeliverable ones are quarantined first, so a crash loses nothing."""
         k = self._keys
         kept: list[tuple[Word, ...]] = []
         for raw in poison:
@@ -217,9 +217,9 @@ class Outbox:
 
 
 class CancelOutbox(Outbox):
-    """The descendants of a queue's cancelled jobs that remain to be cancelled.
+    """Delivers pending cancellations to the descendants of a queue's cancelled jobs.
 
-    It is a separate list because EchoMQ would read its entries as results.
+    These signals have their own list, because EchoMQ would read them as results if they were in the main outbox.
     """
 
     _script = "flow_cancel"
@@ -233,10 +233,10 @@ class CancelOutbox(Outbox):
 
 
 async def finish_cancellations(conn: Connector, queue: str) -> None:
-    """Deliver the pending cancellations of a queue, and of every queue that they lead to.
+    """Deliver a queue's pending cancellations, and then those of every queue that the cancellations propagate to.
 
     Raises:
-        EmqError: why a queue could not be reached. The others were, and workers deliver the rest.
+        EmqError: a queue could not be reached. All other queues were processed, and workers deliver what remains.
 
     Source: lua/flow_cancel.lua
     """

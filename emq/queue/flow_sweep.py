@@ -1,4 +1,4 @@
-"""Finds waiting parents that another client has changed without emq's bookkeeping."""
+"""Finds and repairs waiting parent jobs that another client has changed without updating emq's records."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from ..scripts import script
 async def sweep_page(
     conn: Connector, keys: Keyspace, after: bytes, *, apply: bool = True
 ) -> tuple[bytes, int]:
-    """Check the parents after an id. Return the id to continue after, empty at the end, and the problem count.
+    """Check one page of waiting parents. Return the next cursor (empty after the last page) and the problem count.
 
     Source: lua/flow_sweep.lua
     """

@@ -32,16 +32,16 @@ Item: TypeAlias = tuple[str, str | bytes]
 OnDeath: TypeAlias = Literal["fail", "ignore", "remove"]
 
 POLICIES = {"fail": "fp", "ignore": "id", "remove": "rd"}
-"""The names of the ``on_death`` values in lua/flow_enqueue.lua."""
+"""Maps each ``on_death`` value to its code in lua/flow_enqueue.lua."""
 
 CHILD_OUTCOMES = ("processed", "unsuccessful", "failed")
 """The hashes in which a parent records its finished children."""
 
 MAX_CALL_JOBS = 200
-"""Jobs in one call, and therefore in the largest flow that is enqueued atomically."""
+"""The maximum number of jobs per script call, which is also the size of the largest atomically enqueued flow."""
 
 MAX_CALL_BYTES = 16 * CHUNK_BYTES
-"""Payload bytes in one call. A larger flow is sent in several."""
+"""The maximum payload bytes per script call. A larger flow is sent in several calls."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -197,7 +197,7 @@ class Flows:
         return delivered
 
     async def _send(self, calls: Sequence[_Call]) -> tuple[list[Reply], EmqError | None]:
-        """Return the reply to each call, or ``None`` if there is none, and the error that caused that."""
+        """Send the calls. Return their replies, with ``None`` for each missing reply, and the error, if any."""
         replies: list[Reply] = [None] * len(calls)
         failure: EmqError | None = None
         for queue, name in dict.fromkeys((call.queue, call.script) for call in calls):
@@ -229,8 +229,8 @@ class Flows:
 def read_children(
     done: Mapping[str, bytes], ignored: Mapping[str, bytes], fatal: Mapping[str, bytes]
 ) -> Children:
-    """Build a parent's view of its children from the hashes of `CHILD_OUTCOMES`."""
-    # EchoMQ writes the child's id where there was no result.
+    """Build the results and failures of a parent's children from the three hashes named in `CHILD_OUTCOMES`."""
+    # For a child without a result, EchoMQ stores the child's id as the value.
     results = {child: b"" if done[child] == child.encode() else done[child] for child in sorted(done)}
     died = {child: args for child, args in {**ignored, **fatal}.items() if args and child not in done}
     return Children(results, {child: died[child].decode(errors="replace") for child in sorted(died)})
@@ -248,7 +248,7 @@ class _Job:
     depth: int
     payload: bytes = b""
     children: list[_Job] = field(default_factory=list)
-    linked: bool = False  # whether its parent in another queue has listed it
+    linked: bool = False  # whether the job is registered with its parent, which is in another queue
 
     def args(self) -> tuple[Word, ...]:
         if self.parent is None:
@@ -267,7 +267,7 @@ class _Job:
 
 @dataclass(slots=True)
 class _Call:
-    """Jobs of one flow that are added to one queue together, parents first."""
+    """A script call that adds some jobs of a flow to one queue, parents first."""
 
     script: ClassVar[str] = "flow_enqueue"
 
@@ -296,7 +296,7 @@ class _Call:
 
 
 class _Link(_Call):
-    """Children in other queues, to be listed under their parent before they are added."""
+    """A call that registers children in other queues with their parent, before those children are enqueued."""
 
     script = "flow_link"
 
@@ -368,7 +368,7 @@ def _build_tree(flow: Flow, queue: str) -> _Job | Refused:
 
 
 def _calls(flow: int, siblings: Sequence[_Job]) -> list[_Call]:
-    """Return the calls that add siblings. A job is sent with all its descendants if they fit in one call."""
+    """Return the calls that enqueue ``siblings``. A job is sent with all its descendants if they fit in one call."""
     calls: list[_Call] = []
     unfilled: dict[str, _Call] = {}
     for job in siblings:
@@ -394,7 +394,7 @@ def _calls(flow: int, siblings: Sequence[_Job]) -> list[_Call]:
 
 
 def _subtree(job: _Job) -> list[_Job]:
-    """Return a job and its descendants, parents first; or the job alone if they span queues or are too many."""
+    """Return a job and its descendants, parents first. Return only the job if they span queues or exceed one call."""
     subtree = [job]
     for one in subtree:  # the loop appends to this list
         subtree += one.children

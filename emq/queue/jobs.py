@@ -400,7 +400,7 @@ async def send_until_landed(
 
 
 class _Burst(Generic[Item]):
-    """The items of a batch, and the verdict of each so far."""
+    """A batch that is being retried: its items and their latest verdicts."""
 
     def __init__(self, queue: Enqueues[Item], items: Sequence[Item]) -> None:
         self.items = items
@@ -433,7 +433,7 @@ class _Burst(Generic[Item]):
         return not self._unresolved()
 
     def timeout_error(self, when: str) -> NotSent | Uncertain:
-        """Return the error to raise when the time is up."""
+        """Return the error to raise when the time limit has expired."""
         reason = reason_of(self.last_error)
         if not self._sent:
             return NotSent(f"{when}, nothing has been sent: {reason}; send the same items again")

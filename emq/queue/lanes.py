@@ -30,10 +30,10 @@ from .validation import (
 from .verbs import MOVE_SLICE, QueueBase, about
 
 DRAIN_SLICE = 200
-"""Jobs removed in one script call."""
+"""The maximum number of jobs that one script call removes."""
 
 LANES_SLICE = 500
-"""Lanes read in one round trip."""
+"""The maximum number of lanes that are read in one round trip."""
 
 MAX_WEIGHT = 1_000
 
@@ -50,7 +50,10 @@ async def drain(
     progress: Progress | None = None,
     before: int = 0,
 ) -> int:
-    """Delete the jobs in ``source``, which is the lane of ``group`` if given. Return their number plus ``before``."""
+    """Delete the jobs in the set ``source``, and return the number deleted plus ``before``.
+
+    Pass ``group`` if ``source`` is that group's lane.
+    """
     removed, kept = before, 0
     while True:
         args = (group, kept, DRAIN_SLICE)

@@ -122,7 +122,7 @@ def _of_queue(queue: str, counts: Counts, ages: Ages, *, paused: bool) -> list[M
 
 @dataclass(frozen=True, slots=True)
 class _MetricFactory:
-    """Makes metrics of one queue and one kind."""
+    """Creates metrics that share a queue label and a kind (counter or gauge)."""
 
     queue: str
     kind: MetricKind

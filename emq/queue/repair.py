@@ -1,4 +1,4 @@
-"""Finds and repairs orphaned jobs: rows that belong to no set, which no worker would ever claim."""
+"""Finds and repairs orphaned jobs: stored jobs that are in no state's set, so no worker would ever claim them."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from .lanes import Lanes
 from .views import State
 
 STEP = 200
-"""Keys examined in one script call, so that other clients wait a few milliseconds at most."""
+"""The number of keys examined per script call, so that other clients wait a few milliseconds at most."""
 
 log: logging.Logger = logging.getLogger("emq.repair")
 
@@ -38,7 +38,7 @@ class Orphan:
 async def repair_orphans(
     conn: Connector, keys: Keyspace, apply: bool, progress: Progress | None
 ) -> list[Orphan]:
-    """Return the orphans of a queue by id, and put them back if ``apply`` is true."""
+    """Return a queue's orphaned jobs, sorted by id. If ``apply`` is true, also return them to the queue."""
     found: dict[str, Orphan] = {}  # SCAN may return a key twice
     args = (STEP, "apply" if apply else "")
     async for _, rows in conn.scan_with(script("repair"), (keys.pending, keys.base), args):

@@ -23,7 +23,7 @@ from .admin import with_scores
 from .validation import encoded, positive
 
 PAGE = 1_000
-"""Repeats read in one round trip."""
+"""The number of repeats that are read in one round trip."""
 
 REPEAT_FIELDS = ("every_ms", "cron", "template", "group", "overlap")
 
@@ -55,7 +55,7 @@ class Repeat:
     overlap: bool = True
 
     def after(self, now_ms: int) -> int:
-        """Return its first due time after ``now_ms``, skipping the times in between.
+        """Return the repeat's first due time after ``now_ms``, skipping any missed occurrences.
 
         Raises:
             MalformedArgument: its schedule is invalid or has no later time.
@@ -66,7 +66,7 @@ class Repeat:
         return _after(self.cron, now_ms)
 
     def times(self, count: int) -> list[datetime]:
-        """Return its next ``count`` due times, in UTC.
+        """Return the repeat's next ``count`` due times, in UTC.
 
         Raises:
             MalformedArgument, EmqError: as for :meth:`after`.
@@ -187,7 +187,7 @@ class Repeats:
         times: dict[bytes, int] = {}
         for index in (self._keys.cron, self._keys.repeat):  # an interval overrides a stale cron entry
             cursor = None
-            while cursor != b"0":  # unlike ranks, a scan misses no repeat that fires meanwhile
+            while cursor != b"0":  # paging by rank could miss a repeat that fires between two pages
                 cursor, entries = await self._conn.command("ZSCAN", index, cursor or 0, "COUNT", PAGE)
                 times |= with_scores(entries)
         return sorted(times.items(), key=lambda entry: (entry[1], entry[0]))
@@ -227,7 +227,7 @@ class Repeats:
         return fired
 
     def _warn_once(self, name: Word, error: EmqError) -> None:
-        """Log a repeat that cannot be fired, only once, because it stays due until some worker can fire it."""
+        """Warn once about a repeat that cannot be fired. It stays due, so the same error recurs on every tick."""
         if name not in self._unreadable:
             self._unreadable.add(name)
             shown = name.decode(errors="replace") if isinstance(name, bytes) else name
@@ -275,7 +275,7 @@ class Repeats:
 
 
 _Entry: TypeAlias = tuple[bytes, int, Reply]
-"""A repeat's name, next time and fields. The fields are ``None`` if it was cancelled; a wrong type is an error."""
+"""A repeat's name, next due time and HMGET reply: ``None`` values if it was cancelled, or a WRONGTYPE error."""
 
 
 def read_repeat(name: bytes, next_ms: int, record: Sequence[bytes | None]) -> Repeat:
@@ -305,7 +305,7 @@ def _ms(time: Sequence[bytes]) -> int:
 
 
 def _after(cron: str, now_ms: int) -> int:
-    """Return the first time after ``now_ms`` that matches an expression followed by its time zone."""
+    """Return the first time after ``now_ms`` that matches ``cron``, a cron expression followed by a time zone."""
     try:
         from cronsim import CronSim, CronSimError
     except ModuleNotFoundError as error:

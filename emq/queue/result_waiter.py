@@ -12,11 +12,11 @@ from ..keys import Keyspace
 from .events import Events
 
 POLL_INTERVAL_S = 5.0
-"""Seconds after which the row is read without an event, because events can be missed or turned off."""
+"""How often a job's state is polled when no event arrives, because events can be missed or turned off."""
 
 
 class ResultWaiter:
-    """Waits for jobs to end. An event says when to read a job's row, and the row holds the outcome.
+    """Waits for jobs to end. An event only triggers a check; the outcome is always read from the stored job.
 
     Args:
         conn: an open connector. One more connection is open while any caller is waiting.
@@ -44,7 +44,7 @@ class ResultWaiter:
         return ended
 
     async def _read_result(self, id: str) -> bytes | None:
-        """Return the result in a job's row, or ``None`` if the job has not ended."""
+        """Return a job's stored result, or ``None`` if the job has not ended."""
         command = ("HMGET", self._keys.job(id), "state", "result", "last_error")
         state, result, error = await self._conn.command(*command)
         if state is None:
@@ -57,7 +57,7 @@ class ResultWaiter:
 
     @contextlib.asynccontextmanager
     async def _subscribed(self, id: str) -> AsyncIterator[asyncio.Event]:
-        """Yield a flag that each event of a job sets. The first waiter subscribes, and the last unsubscribes."""
+        """Yield a flag that is set on each event for job ``id``. The first waiter subscribes; the last unsubscribes."""
         notified = asyncio.Event()
         self._waiting.setdefault(id, set()).add(notified)
         if self._listener is None:

@@ -37,7 +37,7 @@ def whole(number: int, what: str) -> int:
     return number
 
 
-_SECONDS = range(10**9, 10**11)  # as seconds, 2001 or later; as milliseconds, the early 1970s
+_SECONDS = range(10**9, 10**11)  # likely seconds (2001 or later); as milliseconds, these are in the 1970s
 
 
 def moment_ms(moment: int | datetime) -> int:
@@ -88,7 +88,7 @@ def _as_bytes(payload: object) -> bytes:
 
 
 def encoded_all(payloads: Sequence[object], verdicts: list[Verdict | None]) -> Sequence[bytes]:
-    """Return payloads as bytes. An invalid one becomes empty, and is refused at its index in ``verdicts``."""
+    """Return payloads as bytes. For an invalid payload, return empty bytes and store a refusal in ``verdicts``."""
     bodies = [
         one.encode() if type(one) is str and one.isascii() and len(one) <= VALUE_BYTES else one
         for one in payloads

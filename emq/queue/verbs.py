@@ -41,13 +41,13 @@ from .validation import NOT_A_GROUP, admitted, encoded, encoded_all, positive, r
 T = TypeVar("T")
 
 MOVE_SLICE = 500
-"""Jobs in one reaping or promoting script call."""
+"""The maximum number of jobs that one script call reaps or promotes."""
 
 ERROR_LENGTH = 2_000
-"""Characters of an error text that are kept in a row."""
+"""The maximum number of characters of an error message that are stored on a job."""
 
 TRACEBACK_LENGTH = 4_000
-"""Characters that are kept from the end of a traceback."""
+"""The maximum number of characters that are stored from the end of a traceback."""
 
 NOT_AN_ID = Refused("kind", "not a valid job id")
 
@@ -402,7 +402,7 @@ class QueueBase:
         debounce_ms: int | None,
         groups: Sequence[str] = (),
     ) -> list[KeyVerdict]:
-        """Enqueue jobs with natural keys in one round trip, skipping those already refused in ``verdicts``."""
+        """Enqueue jobs with deduplication keys in one round trip, skipping those already refused in ``verdicts``."""
         if keys is None or isinstance(keys, str) or len(keys) != len(ids):
             raise MalformedArgument(
                 f"keys must have one string for each of the {len(ids)} jobs, not {keys!r:.60}"
@@ -428,7 +428,10 @@ class QueueBase:
         return await flush_each(self._conn, lua_script, k.base, frame, answers, read_key_verdict)
 
     async def _move(self, lua_script: Script, source: str, limit: int) -> tuple[int, int]:
-        """Return the number of jobs moved, and the third value of the last reply, or -1 if it has none."""
+        """Run the reap or promote script until ``limit`` jobs are handled or none are left.
+
+        Return the number of jobs moved, and the milliseconds until the next due job (-1 if the script reports none).
+        """
         left, total, more = positive(limit, "limit"), 0, -1
         while left > 0:
             wanted = min(left, MOVE_SLICE)
@@ -448,7 +451,7 @@ _GONE = "there is no such job: it was completed or removed"
 
 @contextlib.contextmanager
 def about(id: str) -> Iterator[None]:
-    """Prefix the job's id to any error about it."""
+    """Prefix the job's id to the message of any job-related error that the block raises."""
     try:
         yield
     except (Gone, Stale, NotActive, WrongState, Locked) as error:
@@ -462,7 +465,7 @@ def about(id: str) -> Iterator[None]:
 def _columns(
     held: Iterable[tuple[str, int] | Held], action: str
 ) -> tuple[list[str], list[str], list[Settlement | Refused | None]]:
-    """Return the ids, the tokens, and a refusal for each malformed id."""
+    """Split held jobs into ids, tokens and initial outcomes: a refusal for a malformed id, otherwise ``None``."""
     pairs = _pairs(held)
     if not pairs:
         raise EmptyPipeline(f"there is nothing to {action}")

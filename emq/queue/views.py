@@ -22,13 +22,13 @@ class State(StrEnum):
     DEAD = "dead"
     AWAITING_CHILDREN = "awaiting_children"
     COMPLETED = "completed"
-    """It was completed, and its id is still taken."""
+    """The job was completed, and its id is still reserved."""
     CANCELLED = "cancelled"
-    """It was cancelled, and its id is still taken."""
+    """The job was cancelled, and its id is still reserved."""
     UNKNOWN = "unknown"
-    """It is orphaned: it has a row but is in no set."""
+    """The job is orphaned: it is stored, but is not in any state's set."""
     ABSENT = "absent"
-    """It never existed, was removed, or ended more than ``remember_ms`` ago."""
+    """The job never existed, was removed, or ended more than ``remember_ms`` ago."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,7 +80,7 @@ def rate_of(kept: bytes | None) -> Rate | None:
 
 @dataclass(frozen=True, slots=True)
 class LaneRow:
-    """A lane that has jobs, a limit or a pause.
+    """A lane that has jobs, has a limit or is paused.
 
     Attributes:
         group: the lane's group id.
@@ -154,7 +154,7 @@ def job_row(id: str, fields: Sequence[bytes | None], due_ms: int | None) -> JobR
 
 
 FIELDS = ("payload", "group", "attempts", "last_error")
-"""The fields of a row that :func:`job_row` reads."""
+"""The fields of a job's hash that :func:`job_row` reads."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -188,11 +188,11 @@ class DeadLetter:
 
 
 DEAD_FIELDS = (*FIELDS, "spent", "lapses", "stalled", "dead_at", "history", "traceback")
-"""The fields of a row that :func:`dead_letter` reads."""
+"""The fields of a job's hash that :func:`dead_letter` reads."""
 
 
 def dead_letter(id: str, row: Mapping[str, bytes]) -> DeadLetter:
-    """Build a :class:`DeadLetter` from a job's row."""
+    """Build a :class:`DeadLetter` from the fields of a job's hash."""
     group = _text(row.get("group", b""))
     # Another client that dead-letters a job leaves the traceback of an earlier failure.
     traceback_is_current = row.get("spent") == row.get("attempts")
@@ -205,7 +205,7 @@ def dead_letter(id: str, row: Mapping[str, bytes]) -> DeadLetter:
         # EchoMQ, and earlier versions of emq, count expired leases in `stalled`.
         stalled=(read_number(row.get("lapses")) or 0) + (read_number(row.get("stalled")) or 0),
         minted_ms=parse(id).unix_ms if is_valid(id) else 0,
-        # If EchoMQ has requeued the job since, this is the time of an earlier death.
+        # `dead_at` is stale if EchoMQ has since requeued the job and dead-lettered it again.
         died_ms=read_number(row.get("dead_at")) if row.get("spent") == row.get("attempts") else None,
         history=history(row.get("history", b"")),
         traceback=_text(row.get("traceback", b"")) if traceback_is_current else "",
@@ -213,7 +213,7 @@ def dead_letter(id: str, row: Mapping[str, bytes]) -> DeadLetter:
 
 
 def history(lines: bytes) -> tuple[Failure, ...]:
-    """Parse the ``history`` field of a row."""
+    """Parse the ``history`` field of a job's hash."""
     found = []
     for line in _text(lines).split("\n"):
         at, _, rest = line.partition(" ")

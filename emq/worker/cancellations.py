@@ -15,13 +15,13 @@ from ..queue.jobs import Queue
 from .dispatcher import Dispatcher
 
 POLL_S = 0.25
-"""The polling interval. Younger calls are skipped, so a worker with fast jobs sends nothing."""
+"""The polling interval. Handler calls that have run for less time are not checked, so fast jobs cause no requests."""
 
 BATCH_SIZE = 1_000
 
 
 async def watch_cancellations(queue: Queue, dispatcher: Dispatcher) -> None:
-    """Poll until cancelled. Losing a job's lease is what cancels its handler."""
+    """Poll until this task is cancelled. Mark the lease of each cancelled job as lost, which cancels its handler."""
     while True:
         await asyncio.sleep(POLL_S)
         with contextlib.suppress(EmqError, OSError):  # the lease keeper reports outages

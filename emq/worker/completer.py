@@ -54,7 +54,7 @@ class Ending(NamedTuple):
 
 @dataclass(slots=True)
 class Settled:
-    """The number of jobs with each result."""
+    """Counts of settled jobs, by result."""
 
     completed: int = 0
     retried: int = 0
@@ -88,7 +88,7 @@ async def settle_unfinished(jobs: QueueBase, ending: Ending) -> Literal["schedul
 
 
 async def _send(jobs: QueueBase, endings: Sequence[Ending]) -> list[tuple[Ending, Answer]]:
-    """Send endings of any kind, and return each with the server's answer or the error."""
+    """Send any mix of completions, releases and retries. Return each ending with the server's reply or an error."""
     answered: list[tuple[Ending, Answer]] = []
     if done := [ending for ending in endings if isinstance(ending.outcome, Done | Result)]:
         results = {ending.id: ending.outcome.value for ending in done if isinstance(ending.outcome, Result)}
@@ -185,7 +185,7 @@ class Completer:
 
     @property
     def releasing(self) -> bool:
-        """Whether a release is on its way to the server."""
+        """Whether any release is pending or in flight."""
         return self._releases_in_flight or bool(self._releases)
 
     def settle(self, endings: Sequence[Ending]) -> None:
@@ -236,7 +236,7 @@ class Completer:
     async def flush_through(self, jobs: QueueBase) -> None:
         """Settle every unsettled job from another thread, over that thread's connection, while the loop is blocked.
 
-        The answers are kept for the loop, which counts them and publishes the events when it resumes.
+        The replies are saved, so that the worker's loop can count them and publish their events when it resumes.
         """
         done = map(_completed, [*self._done_in_flight, *self._done])
         unsettled = [*done, *self._in_flight, *self._waiting, *self._releases]
@@ -246,7 +246,7 @@ class Completer:
                 self._answered_elsewhere[ending[:2]] = answer
 
     async def _flush(self, jobs: Sequence[HeldJob], endings: Sequence[Ending]) -> tuple[list[Ending], float]:
-        """Send everything. Return the endings to send again, and the seconds to wait first."""
+        """Complete ``jobs`` and send ``endings``. Return the endings to resend, and the seconds to wait first."""
         elsewhere = self._answered_elsewhere
         answered: list[tuple[Ending, Answer]]
         if endings or elsewhere:
@@ -282,7 +282,7 @@ class Completer:
         return to_resend, self._outage.failed("settling", first_error)
 
     def _best_answer(self, ending: Ending, own: Answer) -> Answer:
-        """If both threads sent an ending, return the answer of the one that reached the server first."""
+        """If both the loop and the loop guard sent an ending, return the reply to the request that arrived first."""
         other = self._answered_elsewhere.pop(ending[:2], own)
         return other if own in (Settlement.GONE, Settlement.STALE) or isinstance(own, Exception) else own
 
@@ -304,7 +304,7 @@ class Completer:
             self._publisher.publish("delayed", ending.id, delay_ms=str(ending.outcome.delay_ms))
 
     def _count(self, ending: Ending, answer: Answer) -> Exception | None:
-        """Count one answer, or return the reason to send the ending again."""
+        """Add a final reply to the counters. If the ending must be resent, return the reason instead."""
         counts = self.counts
         if answer is Settlement.COMPLETED:
             counts.completed += 1

@@ -1,4 +1,4 @@
-"""Runs a worker's handler on claimed jobs, within its concurrency, and passes the outcomes to the completer."""
+"""Runs a worker's handler on claimed jobs, within the concurrency limit, and passes the outcomes to the completer."""
 
 from __future__ import annotations
 
@@ -38,14 +38,14 @@ MAX_WAIT_S = 0.2
 """A claimed job that has not started within this time is released."""
 
 SLOW_CLAIM_S = 0.8
-"""A claim that takes longer uses up that time: its jobs may have been cancelled while the loop was blocked."""
+"""Claim time beyond this counts against `MAX_WAIT_S`, because the jobs may have been cancelled in the meantime."""
 
 CLAIM_BATCH_SIZE = CLAIM_SLICE["lanes+pending"]
 MAX_PREFETCHED = 2 * CLAIM_BATCH_SIZE
 """The default prefetch limit: two claims, so that the server prepares one while the worker runs the other."""
 
 STRIKES = 2
-"""A job runs alone after this many expired leases. One is usually a killed worker, and not worth a stall."""
+"""A job runs alone after this many expired leases. A single expiry usually means a killed worker, not a bad job."""
 
 EXPIRED = "its lease expired, so its handler may have run; a job with a single attempt is not run again"
 INTERRUPTED = "its handler was interrupted by a shutdown; a job with a single attempt is not run again"
@@ -77,7 +77,7 @@ class Call:
         return self.started_at + self.timeout_s + self.blocked_s - time.monotonic()
 
     def note_lost(self, lease: Lease) -> None:
-        """Cancel the call once it has lost all of its jobs."""
+        """Count a lost lease, and cancel the call once the leases of all its jobs are lost."""
         self.lost += 1
         if self.lost == len(self.jobs) and self.slot is not None and self.override is None:
             self.cancel(self.slot)
@@ -126,7 +126,7 @@ class Dispatcher:
         self._max_prefetched = (
             max(1, MAX_PREFETCHED // per_call) if options.prefetch is None else options.prefetch // per_call
         )
-        # The attempt limit of jobs that run at most once. No job has a limit of 0.
+        # A job with this attempt limit runs at most once. No job has a limit of 0, so 0 turns that rule off.
         self._once_limit = 0 if options.rerun_interrupted else 1
         self._may_prefetch = True
         # The loop guard's thread also takes calls from this deque. The thread that pops a call owns it.
@@ -151,7 +151,7 @@ class Dispatcher:
         prefetch = self._prefetch
         free = self.slots.free + len(self._starting) - len(self._waiting) + prefetch
         if (
-            free <= prefetch // 2  # a claim for each free slot would cost more than fast handlers do
+            free <= prefetch // 2  # claim in bulk: a claim per free slot takes longer than a fast handler
             or len(self._completer) >= 2 * (self.slots.size + prefetch) * self._per_call
             or self._completer.releasing  # a claim now would overtake the jobs being released
         ):
@@ -175,7 +175,7 @@ class Dispatcher:
         return list(self._running.values())
 
     def dispatch(self, claims: Sequence[Claim], leased_at: float, *, start: bool = True) -> None:
-        """Take over claimed jobs.
+        """Track the leases of claimed jobs, and queue the jobs for the handler.
 
         Args:
             leased_at: ``time.monotonic()`` from before the claim.
@@ -199,7 +199,8 @@ class Dispatcher:
             return
         self._waiting += self._calls_of(claims, limits, timeouts, leased_at)
         if self.slots.free:
-            # Any start resets this. Without it, a loop that lags by more than MAX_WAIT_S would never start a job.
+            # Double the allowed wait until a call starts, which resets it. Otherwise a loop that lags by more than
+            # MAX_WAIT_S would never start a job.
             self._wait_s *= 2
         self._fill_slots()
         if self._expiry is None:
@@ -233,7 +234,7 @@ class Dispatcher:
             self._release(jobs, Release.UNSTARTED)
 
     def release_overdue(self) -> None:
-        """Release the waiting jobs if the first is overdue: all of them, to keep their order. Thread-safe."""
+        """If the first waiting job is overdue, release all waiting jobs, to preserve their order. Thread-safe."""
         with contextlib.suppress(IndexError):
             if time.monotonic() >= self._waiting[0].start_by:
                 self.release_waiting()
@@ -349,7 +350,11 @@ class Dispatcher:
             slot.task.add_done_callback(partial(self._note_exit, slot))
 
     async def _run(self, slot: Slot) -> None:
-        """Make one call, and more while they are fast and leave no state behind: a task for each costs more."""
+        """Run handler calls in one slot.
+
+        Creating a task per call is expensive, so this task runs further calls as long as they are fast and leave no
+        threads or context variables behind.
+        """
         self._starting.discard(slot)
         slot.enter()
         context, until = copy_context(), time.monotonic() + YIELD_AFTER_S
@@ -369,14 +374,14 @@ class Dispatcher:
                 return
 
     def _startable(self, jobs: Sequence[HeldJob]) -> list[HeldJob]:
-        """Return the jobs that are still held. The others will not start."""
+        """Return the jobs whose leases are still held. The other jobs are not started."""
         held = held_of([job.lease for job in jobs])
         if not all(held):
             self._release_lost([job for job, is_held in zip(jobs, held, strict=True) if not is_held])
         return list(compress(jobs, held))
 
     def _start_next(self, slot: Slot) -> Call | None:
-        """Take the next call at the last moment: a handler ahead of it may have blocked the loop."""
+        """Start the next waiting call, unless it is overdue: an earlier handler may have blocked the loop."""
         try:
             call = self._waiting.popleft()
         except IndexError:
@@ -432,7 +437,7 @@ class Dispatcher:
             named(jobs),
             extra={"event_key": "emq.worker.handler_abandoned"},
         )
-        slot.task.cancel()  # its cleanup may be what hangs
+        slot.task.cancel()  # cancel again, in case the handler is stuck in its cleanup code
         self._end(slot, {})
         self.slots.close(slot)
         for job in jobs:
@@ -524,7 +529,10 @@ class Dispatcher:
         self._completer.release(endings)
 
     def _release_lost(self, unstarted: Sequence[HeldJob]) -> None:
-        """Release unstarted jobs whose lost leases would dead-letter them. A token is valid until the next claim."""
+        """Release unstarted at-most-once jobs whose leases were lost, so that they are not dead-lettered.
+
+        This works after a lease has expired, because a fencing token stays valid until the job's next claim.
+        """
         self._completer.release(
             [
                 Ending(job.id, job.token, Release.UNSTARTED)
@@ -540,10 +548,10 @@ class Dispatcher:
 
 
 def _same_context(one: Context, other: Context) -> bool:
-    """Return whether two contexts hold identical objects. Equality would call user code."""
+    """Return whether two contexts hold the same objects. Compare by identity, because ``==`` could run user code."""
     if (size := len(one)) != len(other):
         return False
-    return size == 1 or all(other.get(var) is value for var, value in one.items())  # one is the slot
+    return size == 1 or all(other.get(var) is value for var, value in one.items())  # 1: only the slot is set
 
 
 def _held_jobs(

@@ -56,7 +56,7 @@ class _OutcomeReader:
         given = {job.id for job in jobs}
         default: Outcome = DONE
         if unknown := [id for id in answer if id not in given]:
-            # An unknown id may be a misspelt one, so a missing id no longer means that its job is done.
+            # An unknown id may be a misspelling of a real one, so retry the jobs that are missing from the result.
             message = (
                 f"the handler returned {len(unknown)} ids that it was not given, such as {unknown[0]!r:.80}; "
                 "the jobs missing from its result are retried"
@@ -83,7 +83,7 @@ def _is_outcome(answer: object) -> bool:
 def each(
     handler: EachHandler, middleware: Sequence[Middleware], delay_of: Callable[[HeldJob], int]
 ) -> Callable[[Sequence[HeldJob]], Awaitable[Outcomes]]:
-    """Wrap a handler of single jobs.
+    """Wrap a handler that takes one job at a time.
 
     Args:
         delay_of: returns the milliseconds until the next attempt of a job that failed.
@@ -130,7 +130,7 @@ def batch(
 def _with_middleware(
     handler: Callable[[Any], Awaitable[object]], middleware: Sequence[Middleware]
 ) -> Callable[[Any], Awaitable[object]]:
-    """Wrap the handler in its middleware, with the first outermost."""
+    """Wrap the handler in its middleware. The first middleware is the outermost."""
     for outer in reversed(middleware):
         require_async(outer, "middleware")
         handler = partial(_call, outer, handler)
@@ -156,7 +156,7 @@ def require_async(handler: object, name: str) -> None:
 def _failure(
     error: BaseException, jobs: Sequence[HeldJob], delay_of: Callable[[HeldJob], int] | None = None
 ) -> Outcome:
-    """Return the outcome for a handler's exception. Re-raise an interrupt or a cancellation from outside."""
+    """Return the outcome for a handler's exception. Re-raise KeyboardInterrupt or a cancellation of the task."""
     _strip_worker_frames(error)
     if isinstance(error, Again | Dead) and (error.__cause__ or error.__context__):
         error.traceback = error.traceback or _traceback(error)
@@ -203,7 +203,7 @@ def _strip_worker_frames(error: BaseException) -> None:
 
 
 def named(jobs: Sequence[HeldJob]) -> str:
-    """Describe the jobs of one call for the log."""
+    """Describe the jobs of one handler call, for a log message."""
     return jobs[0].id if len(jobs) == 1 else f"{len(jobs)} jobs from {jobs[0].id} on"
 
 

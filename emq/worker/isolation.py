@@ -1,7 +1,7 @@
 """Runs a job that is suspected of crashing workers while nothing else runs in the process.
 
-A crash expires the lease of every job in the process, so it proves nothing about any one of them. Only a crash during
-such a run counts as a failed attempt; see lua/shared/review.lua.
+A crash expires the lease of every job in the process, so it does not show which job caused it. Only a crash during
+an isolated run counts as a failed attempt; see lua/shared/review.lua.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from .dispatcher import Dispatcher
 from .job import HeldJob
 
 POLL_S = 0.01
-"""The workers of a process may run on different event loops, so they poll each other."""
+"""The interval at which workers in one process poll each other. They may run on different event loops."""
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
@@ -36,12 +36,12 @@ def in_progress() -> bool:
 
 
 class Isolator:
-    """Runs the suspects of one worker.
+    """Runs one worker's suspect jobs in isolation.
 
     Args:
         jobs: the queue.
         dispatcher: the worker's dispatcher.
-        lease_ms: also how long a suspect first waits for the running jobs to finish.
+        lease_ms: the lease duration, which is also the initial time that a suspect waits for running jobs to finish.
         stopping: set when the worker is stopping.
     """
 
@@ -55,7 +55,7 @@ class Isolator:
 
     @contextlib.contextmanager
     def registered(self) -> Iterator[None]:
-        """Make the suspects of all workers in this process wait for this worker's jobs."""
+        """Register this worker, so that no suspect job in this process starts while this worker is busy."""
         _dispatchers.add(self._dispatcher)
         try:
             yield
@@ -85,7 +85,7 @@ class Isolator:
         return self._dispatcher.slots.free > 0 and not any(other.busy for other in list(_dispatchers))
 
     def _postpone(self, job: HeldJob) -> None:
-        """Resume normal work, since a running job may be waiting for a queued one. The next wait is twice as long."""
+        """Postpone the suspect and double the next wait. A running job may depend on a job that is still queued."""
         log.warning(
             "%s must run alone but other jobs are still running; postponed by %d ms",
             job.id,

@@ -1,4 +1,4 @@
-"""The job that a handler receives, and the records that the handler keeps for it."""
+"""The job that a handler receives, and the storage for that job's progress, log and checkpoints."""
 
 from __future__ import annotations
 
@@ -77,7 +77,7 @@ class JobRecords:
 
 
 async def note_cancelled(queue: Queue, leases: Sequence[Lease]) -> None:
-    """Set ``cancelled`` on leases that are about to be lost, if the server can be asked."""
+    """Set ``cancelled`` on each lease whose job was cancelled. Do nothing if the server is unavailable."""
     with contextlib.suppress(EmqError, OSError):
         states = await queue.admin.states([lease.id for lease in leases])
         for lease, state in zip(leases, states, strict=True):
@@ -85,7 +85,7 @@ async def note_cancelled(queue: Queue, leases: Sequence[Lease]) -> None:
 
 
 class _NoRecords(JobRecords):
-    """The records of a `HeldJob` that was constructed without any."""
+    """A placeholder for a `HeldJob` that was constructed without ``records``. Any use raises an error."""
 
     def __init__(self) -> None:
         pass
@@ -101,7 +101,7 @@ class HeldJob(NamedTuple):
         id: the JOB id.
         payload: the bytes it was enqueued with.
         token: the fencing token of this claim.
-        attempt: the number of this attempt, from 1. Delays, releases and worker crashes caused by other jobs do not
+        attempt: the 1-based attempt number. Delays, releases and worker crashes caused by other jobs do not
             count as attempts.
         group: its lane, if any.
         max_attempts: the attempt limit. The job is dead-lettered if its last attempt fails.

@@ -147,7 +147,7 @@ class Lease:
         if self._loop is None:
             try:
                 self._call_back()
-            except BaseException:  # this is the keeper's thread, and if it ended, every lease would expire
+            except BaseException:  # keep the keeper's thread alive; otherwise every lease would expire
                 log.exception(
                     "the callback for the lost lease of %s failed",
                     self.id,
@@ -170,7 +170,7 @@ class Lease:
 
 
 def held_of(leases: Sequence[Lease]) -> list[bool]:
-    """Return ``held`` of each lease, reading the clock once."""
+    """Return whether each lease is still held, reading the clock once."""
     moment = now()
     return [(moment < lease._until and not lease._lost) or lease.held for lease in leases]
 
@@ -181,7 +181,7 @@ def _wake(future: asyncio.Future[None]) -> None:
 
 
 def _after_fork() -> None:
-    # A thread that does not exist in the child may have held it.
+    # The lock may have been held by a thread that does not exist in the child.
     global _lock
     _lock = threading.Lock()
 

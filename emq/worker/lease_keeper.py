@@ -29,7 +29,7 @@ _RENEW_AT = attrgetter("renew_at")
 
 
 class LeaseTable:
-    """The leases that one keeper tracks. Any thread may add and drop; only the keeper's thread renews.
+    """The leases that one keeper tracks. Any thread may add or drop leases; only the keeper's thread renews them.
 
     Args:
         lease_s: the length of a lease in seconds.
@@ -63,7 +63,7 @@ class LeaseTable:
                 self._leases.pop(lease, None)
 
     def next_wake(self, not_before: float) -> float:
-        """Return the time of the next renewal, not earlier than ``not_before``, or of the next expiry."""
+        """Return the time of the next renewal or expiry. A renewal is not scheduled before ``not_before``."""
         with self._lock:
             renewal = min((lease.renew_at for lease in self._leases), default=math.inf)
             expiry = min((lease.until for lease in self._leases), default=math.inf)
@@ -71,9 +71,9 @@ class LeaseTable:
             return self._wake_at
 
     def renewable(self) -> list[Lease]:
-        """Return the leases that are still held, and lose those that have expired."""
+        """Return the leases that are still held, and mark the expired ones as lost."""
         with self._lock:
-            self._wake_at = -math.inf  # awake now, so nothing needs to wake the keeper
+            self._wake_at = -math.inf  # the keeper is running, so `add` need not wake it
             leases = list(self._leases)
         held = [lease for lease in leases if lease.held]
         if len(held) < len(leases):
@@ -81,10 +81,10 @@ class LeaseTable:
         return held
 
     def apply_reply(self, asked: Sequence[Lease], failed: Sequence[str], sent_at: float) -> None:
-        """Renew the leases in ``asked``, counting from ``sent_at``, and lose those whose ids are in ``failed``."""
+        """Renew the leases in ``asked``, counting from ``sent_at``. Mark those with an id in ``failed`` as lost."""
         refused = Counter(failed)
         gone = []
-        # One job may be tracked under two tokens: then the older one is the stale one.
+        # A job may be tracked under two tokens. In that case, a refusal applies to the older token.
         for lease in sorted(asked, key=lambda lease: lease.token):
             if refused[lease.id] > 0:
                 refused[lease.id] -= 1
@@ -99,7 +99,7 @@ class LeaseTable:
         """Stop tracking leases and report them as lost."""
         for lease in leases:
             with self._lock:
-                # If it was dropped during the call, its job was settled and the refusal is expected.
+                # A lease that was dropped during the extension call belongs to a settled job, so a refusal is expected.
                 tracked = lease in self._leases
                 self._leases.pop(lease, None)
             if tracked:
@@ -116,7 +116,7 @@ Guard: TypeAlias = Callable[[Jobs, Sequence[Lease]], Awaitable[Sequence[Lease]]]
 """Awaited on the keeper's thread before each extension. Returns the leases to give up."""
 
 Watch: TypeAlias = Callable[[Callable[[], Awaitable[Jobs]]], Coroutine[None, None, None]]
-"""Runs on the keeper's thread until the keeper stops. Its argument returns the queue on the keeper's connection."""
+"""Runs on the keeper's thread until the keeper stops. It receives a function that returns the keeper's queue."""
 
 
 class LeaseKeeper:
@@ -233,7 +233,7 @@ class LeaseKeeper:
         """Open a connection for the keeper's thread."""
         conn = await open_connector(self._url, self._wire)
         try:
-            await conn.look_for_native()  # now, because an extension may have no time for another round trip
+            await conn.look_for_native()  # check now; an extension may have no time for an extra round trip
         except BaseException:
             await conn.close()
             raise
@@ -320,7 +320,7 @@ class _RenewalThread:
                 await self._sleep_until(self._tracked.next_wake(not_before))
                 leases = self._tracked.renewable()
                 if leases:
-                    self._connection()  # early, so that a slow connection is open for the first extension
+                    self._connection()  # connect early, so that even a slow connection is ready in time
                 due = min((lease.renew_at for lease in leases), default=math.inf)
                 if max(due, not_before) <= now():
                     await self._renew(leases)
@@ -363,7 +363,7 @@ class _RenewalThread:
                 await self._woken.wait()
 
     async def _renew(self, leases: Sequence[Lease]) -> None:
-        """Try once to extend all leases. The call gets a quarter of a lease, which leaves time to retry."""
+        """Try once to extend all leases. The timeout is a quarter of the lease duration, leaving time to retry."""
         sent_at = 0.0
         try:
             connecting = self._connection()

@@ -23,11 +23,11 @@ SAMPLE_S = 0.1
 """How often the guard checks the loop."""
 
 BLOCKED_S = 0.2
-"""Once the loop has been blocked for this long, the guard settles and releases jobs in its place."""
+"""Once the loop has been blocked for this long, the guard settles and releases jobs on the loop's behalf."""
 
 BLOCKED_LEASES = 3
-"""One handler may block the loop for this many leases. Fewer would fail jobs that compute for a while, or that run on a
-machine that is swapping. More would delay the jobs of a loop that never recovers."""
+"""One handler may block the loop for this many lease durations. A lower limit would fail CPU-bound jobs, or jobs on a
+machine that is swapping. A higher limit would delay the jobs held by a loop that never recovers."""
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
@@ -35,9 +35,9 @@ log: logging.Logger = logging.getLogger("emq.worker")
 class LoopGuard:
     """Watches a worker's event loop from the lease keeper's thread. Create it on the loop that it is to watch.
 
-    While the loop is blocked, the guard settles finished jobs, releases those that have not started, and stops the
+    While the loop is blocked, the guard settles finished jobs, releases those that have not started, and pauses the
     timeouts of the other running jobs. The blocking handler cannot be cancelled, so the guard fails its job when it
-    times out or has blocked for three leases. In the second case the worker's other leases are left to expire.
+    times out or has blocked for three lease durations. In the second case the worker's other leases are left to expire.
     """
 
     def __init__(self, queue: Queue, lease_ms: int, dispatcher: Dispatcher, completer: Completer) -> None:
@@ -61,7 +61,7 @@ class LoopGuard:
             self._dispatcher.release_overdue()
             if not len(self._completer):
                 continue
-            with contextlib.suppress(EmqError, OSError):  # the next sample retries, and so does the loop
+            with contextlib.suppress(EmqError, OSError):  # the next sample or the worker's loop will retry
                 async with asyncio.timeout(self._lease_s / 4):
                     conn = (await connect()).conn
                     queue = Queue(conn, self._queue.name, remember_ms=self._queue.remember_ms)
@@ -98,7 +98,7 @@ class LoopGuard:
         )
 
     def _sample(self) -> float:
-        """Return how long the loop has been blocked, and exempt that time from the timeouts of innocent calls."""
+        """Return how long the loop has been blocked, and extend the timeouts of the calls that are not blocking it."""
         previous, self._sampled_at = self._sampled_at, time.monotonic()
         if (pinged_at := self._pinged_at) is None:
             self._pinged_at = self._stuck_since = self._sampled_at

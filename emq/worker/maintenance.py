@@ -20,7 +20,8 @@ MIN_SLEEP_S = 0.01
 """The shortest pause between promotions, so that jobs due close together are promoted in one call."""
 
 SWEEP_TICKS = 5
-"""Ticks between two passes over the waiting parents. A pass checks a page per tick, or more if it finds problems."""
+"""The number of ticks between sweeps of the waiting parents. A sweep checks one page per tick, or more if it finds
+problems."""
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
@@ -28,8 +29,8 @@ log: logging.Logger = logging.getLogger("emq.worker")
 class Maintenance:
     """Reaps and promotes on every tick, and also promotes when the next job is due, however busy the worker is.
 
-    Each promotion reports when the next job or repeat is due. Scheduling a job ahead of that wakes an idle worker,
-    which promotes and learns the new time. If no worker is idle, the next tick finds the job.
+    Each promotion reports when the next job or repeat is due. Scheduling a job before that time wakes an idle worker,
+    which runs a promotion and so learns the new due time. If no worker is idle, the next tick finds the job.
 
     Args:
         queue: the queue, with its repeats.
@@ -102,7 +103,7 @@ class Maintenance:
                 return
 
     async def _sweep(self) -> bool:
-        """Check a page of waiting parents if one is due. Return whether the next page should follow at once."""
+        """Check a page of waiting parents, if a sweep is due. Return whether the next page should follow at once."""
         if not self._sweep_after and time.monotonic() < self._sweep_at:
             return False
         self._sweep_at = time.monotonic() + SWEEP_TICKS * self._tick_s
@@ -129,7 +130,7 @@ class Maintenance:
         return reaped, 0.0
 
     async def _promote(self) -> tuple[int, float]:
-        """Like :meth:`_reap`, for promoting. Also record when the next job or repeat is due."""
+        """Promote due jobs and record the next due time. Return the number promoted and the retry delay in seconds."""
         try:
             promoted, left_ms = await self._jobs.promote_and_look(LIMIT)
             if left_ms == 0 and promoted < LIMIT and not await self._repeats.fire():

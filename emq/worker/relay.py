@@ -50,7 +50,7 @@ class Relay:
                 began = time.monotonic()
                 finished = await self.deliver()
                 if self._results.blocked or self._cancels.blocked:
-                    # Every pass rereads the blocked signals, so a long backlog needs a longer rest.
+                    # Every pass rereads the blocked signals, so pause longer after a pass that took longer.
                     await asyncio.sleep(_RETRY_S + time.monotonic() - began)
                     if not finished:
                         continue
@@ -75,7 +75,7 @@ class Relay:
                 pass
         except Exception as error:  # the worker must survive any failure here
             if isinstance(error, ServerRefused) and not Refused(error.code).transient:
-                # Not an outage: these signals wait for a worker that has the permission.
+                # This is not an outage. The signals stay in the outbox for a worker that is permitted to deliver them.
                 self._outage.succeeded(action)
                 self._refusals.failed(action, error)
                 return True

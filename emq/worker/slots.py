@@ -37,7 +37,7 @@ class Slot:
 
 
 def slot_of(task: asyncio.Task[Any]) -> Slot | None:
-    """Return the slot that a task belongs to. Tasks created by a handler are recognized from Python 3.12."""
+    """Return the slot that a task belongs to. For tasks that a handler creates, this needs Python 3.12 or later."""
     if task not in _by_task and hasattr(task, "get_context"):
         slot: Slot | None = task.get_context().get(_current)
         return slot
@@ -92,7 +92,7 @@ class SlotPool:
 
     @contextlib.contextmanager
     def serving(self) -> Iterator[None]:
-        """Divert the threads of handlers on the running loop to this pool. Leaving does not wait for them."""
+        """Route handlers' ``run_in_executor`` calls to this pool. Exiting the block does not wait for the threads."""
         try:
             with _Router.installed(asyncio.get_running_loop()):
                 yield
@@ -111,7 +111,7 @@ class SlotPool:
 
 
 class _Router:
-    """Stands in for a loop's ``run_in_executor`` while at least one worker runs on that loop."""
+    """Replaces a loop's ``run_in_executor`` while at least one worker runs on that loop."""
 
     def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
         self._loop = loop

@@ -1,4 +1,4 @@
-"""Shared by the child processes of tasks and of `emq work --processes`."""
+"""Helpers for child processes, used by tasks with ``process=True`` and by `emq work --processes`."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import threading
 
 
 def die_with_parent(lifeline: int) -> None:
-    """Kill this process and the group that it leads when the parent dies.
+    """Kill this process and its process group when the parent process dies.
 
     Args:
         lifeline: a socket whose other end only the parent holds, and on which nothing is ever sent.
@@ -22,7 +22,7 @@ def die_with_parent(lifeline: int) -> None:
         os.killpg(0, signal.SIGKILL)
 
     os.set_inheritable(lifeline, False)
-    if sys.platform == "linux":  # the kernel does it, even while a C extension holds the GIL
+    if sys.platform == "linux":  # the kernel sends the signal, even while a C extension holds the GIL
         import fcntl
         import select
 

@@ -130,7 +130,7 @@ class Worker:
         self._dispatcher = Dispatcher(
             work, per_call, self._keeper, self._completer, self._options, self._records, policies
         )
-        # A handler with resources of its own, such as the child processes of tasks, frees them in this attribute.
+        # A handler that owns resources, such as child processes, provides an `on_worker_stop` callback to free them.
         self._handler_cleanup = getattr(handler, "__dict__", {}).get("on_worker_stop")
         self._started = False
         self._uncertain = False
@@ -138,7 +138,7 @@ class Worker:
         self._claiming: asyncio.Task[tuple[list[Claim], int | None]] | None = None
         self._claimed_at: float | None = None
         self._first: First = "lanes"
-        self._free_in_s: float | None = None  # until a rate limit admits the next job
+        self._free_in_s: float | None = None  # seconds until a rate limit allows the next claim
         self._fault: BaseException | None = None
         self._waiting: asyncio.Future[bytes | None] | None = None
         self._grace: asyncio.Timeout | None = None
@@ -272,7 +272,7 @@ class Worker:
             elif await self._claim(capacity) or (woken and await self._promote_due_work()):
                 woken = False
             elif self._free_in_s is not None:
-                if woken:  # by a job that is also rate limited; more such tokens may follow
+                if woken:  # the wake token came from a rate-limited job, and more may follow
                     await self._pause(min(self._free_in_s, SHORT_WAIT_S))
                 woken = await self._wait_for_work(self._free_in_s)
             elif idle and not self._outage.lasts:
@@ -289,7 +289,7 @@ class Worker:
             return False
 
     async def _promote_due_work(self) -> bool:
-        """Follow up a wake token that led to no claim. Return whether any job became ready."""
+        """Promote due jobs after a wake token yielded no job to claim. Return whether any job became ready."""
         self._relay.wake()
         return await self._maintenance.promote_now()
 
@@ -297,7 +297,8 @@ class Worker:
         """Claim up to ``capacity`` jobs and dispatch them. Return false if none were waiting."""
         leased_at = time.monotonic()
         try:
-            # The jobs of a lost reply wait for their leases to expire, so risk only one until a claim succeeds.
+            # If a claim's reply is lost, its jobs are stuck until their leases expire. After a lost reply, therefore,
+            # claim one job at a time until a claim succeeds.
             size = 1 if self._uncertain or self._after_suspect else capacity
             first, self._first = self._first, _OTHER[self._first]
             self._claiming = asyncio.create_task(

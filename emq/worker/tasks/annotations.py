@@ -23,7 +23,7 @@ def resolve(annotation: object, function: Callable[..., object]) -> Any:
     names = getattr(function if inspect.isroutine(function) else type(function).__call__, "__globals__", {})
     holder = SimpleNamespace(__annotations__={"hint": annotation})
     hint = get_type_hints(holder, names, include_extras=True)["hint"]
-    # Metadata is kept for pydantic, but it must not hide a class that has a meaning of its own, such as HeldJob.
+    # Keep Annotated metadata for pydantic, but strip it from emq's own classes, so that HeldJob is still recognized.
     if get_origin(hint) is Annotated and getattr(hint.__origin__, "__module__", "").startswith("emq."):
         return hint.__origin__
     return hint

@@ -21,7 +21,7 @@ from .standard_types import Parameters
 log: logging.Logger = logging.getLogger("emq.worker")
 
 PREFIX = b'{"task":"'
-"""How the payload of every task begins."""
+"""The prefix of every task's payload."""
 
 _parse = json.JSONDecoder().raw_decode
 
@@ -49,7 +49,7 @@ class Arguments:
     """Encodes the arguments of a task's function, and calls the function with the decoded ones.
 
     Attributes:
-        parameters: decodes them.
+        parameters: the decoder for the arguments.
         job_parameters: the names of the parameters that are annotated with `HeldJob`.
 
     Raises:
@@ -131,7 +131,7 @@ class Arguments:
         return self._head + ",".join(members) + "}}"
 
     def _bind(self, args: tuple[object, ...], kwargs: Mapping[str, object]) -> Iterable[tuple[str, object]]:
-        """Pair the arguments with their parameters. `Signature.bind` is slow, so plain complete calls bypass it."""
+        """Pair the arguments with their parameters. `Signature.bind` is slow, so simple calls bypass it."""
         if self._by_keyword:
             if not kwargs and len(args) == len(self._positional) == len(self._codecs):
                 return zip(self._positional, args, strict=True)

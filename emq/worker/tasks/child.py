@@ -1,6 +1,7 @@
 """The main loop of a task's child process; see `emq.worker.tasks.processes`.
 
-For each job it receives a location and confirms the import, then receives the payload and replies with the outcome.
+For each job, the child receives the task's import location and confirms that it has imported the task. It then receives
+the payload and replies with the outcome.
 """
 
 from __future__ import annotations
@@ -70,7 +71,8 @@ def _load_script(path: str) -> ModuleType:
         loader.exec_module(module)
 
     try:
-        # Inside an event loop, a script that lacks the guard fails in asyncio.run() instead of starting another worker.
+        # Import inside an event loop. A script without a `__main__` guard then fails in its own asyncio.run() call
+        # instead of starting another worker.
         asyncio.run(execute())
     except RuntimeError as error:
         raise RuntimeError(
@@ -88,7 +90,7 @@ def _run(task: Task[..., ..., Any], payload: bytes) -> bytes:
     except BaseException as error:
         return encode_raised(error)
     finally:
-        for stream in (sys.stdout, sys.stderr):  # this process ends by SIGKILL
+        for stream in (sys.stdout, sys.stderr):  # flush now, because this process ends by SIGKILL
             with contextlib.suppress(OSError, ValueError):
                 stream.flush()
 

@@ -20,7 +20,7 @@ LENGTH = struct.Struct("!Q")
 
 
 class Location(NamedTuple):
-    """Where a child finds a task. ``script`` is the path of the main script, if that defines it."""
+    """A task's import location. ``script`` is the main script's path, if the task is defined there."""
 
     name: str
     module: str
@@ -100,7 +100,7 @@ def _rebuilt(fields: list[Any], body: bytes) -> Any:
 
 
 def _exception(description: str, module: str, name: str, arguments: str | None) -> Exception:
-    """Rebuild an exception if the worker has its class and the copy reads the same. Otherwise use `RuntimeError`."""
+    """Rebuild an exception if its class is loaded and the copy has the same message. Otherwise use `RuntimeError`."""
     with contextlib.suppress(Exception):
         kind: Any = reduce(getattr, name.split("."), sys.modules[module])
         # The worker must not receive KeyboardInterrupt or SystemExit, and a coroutine cannot raise StopIteration.

@@ -1,4 +1,4 @@
-"""Serializes a value by its annotation, and checks what would arrive."""
+"""Serializes a value according to its type annotation, and checks that the value round-trips."""
 
 from __future__ import annotations
 
@@ -19,13 +19,13 @@ dumps: Callable[[object], str] = json.JSONEncoder(
 
 
 class Codec:
-    """The JSON form of one annotation: the built-in one if it has one, otherwise pydantic's.
+    """Converts values of one annotated type to and from JSON, using pydantic for types without built-in support.
 
     Args:
         annotation: the type of the values.
         subject: what the values are, for error messages.
-        on_change: allows values of the built-in types to arrive converted. It is called with the subject and a
-            description of each change that the annotation does not explain. Without it, values must arrive equal.
+        on_change: if given, values of built-in types may be converted in transit. It receives the subject and a
+            description of each conversion that the annotation does not imply. Without it, values must round-trip.
         lazy: use the built-in form, and examine a dataclass only when a value contains one.
 
     Raises:
@@ -102,10 +102,10 @@ class Codec:
 
 
 def _equal(sent: Any, arrived: Any) -> bool:
-    """Compare by content, because ``==`` alone is wrong both ways.
+    """Compare by content, because ``==`` gives both false positives and false negatives.
 
-    It skips dataclass fields with ``compare=False``. It reports a difference for ``eq=False``, and for two forms of
-    the same moment during the hour that repeats when daylight saving time ends.
+    ``==`` skips dataclass fields with ``compare=False``. It also reports a difference for ``eq=False``, and for two
+    representations of the same instant during the hour that repeats when daylight saving time ends.
     """
     kind = type(arrived)
     if kind in (list, tuple, Items):

@@ -1,4 +1,4 @@
-"""Decides whether an argument that does not arrive equal is converted or corrupted."""
+"""Decides whether an argument that does not round-trip is merely converted, or would be corrupted."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from .standard_types import ANYTHING, JSON_TYPES, KEYS, Reader, to_json
 
 
 def check_conversion(value: object, parsed: object, reader: Reader) -> str | None:
-    """Describe a change of type that the annotation does not explain, or return ``None`` if there is none.
+    """Describe a type conversion that the annotation does not imply, or return ``None`` if there is none.
 
     Messages name types but never values, because they are logged.
 

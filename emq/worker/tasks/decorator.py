@@ -86,7 +86,7 @@ def task(
         backoff: the delay before a retry: a fixed duration, or a function such as `emq.exponential`.
         process: run the task in a child process, which is killed on timeout or cancellation. Use this option for
             CPU-bound work.
-        strict: refuse an argument that would not arrive equal, such as a tuple for a ``list``, instead of
+        strict: reject an argument that would not round-trip, such as a tuple for a ``list``, instead of
             converting it.
 
     ``attempts``, ``timeout`` and ``backoff`` default to the worker's options.

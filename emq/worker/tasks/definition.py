@@ -1,4 +1,4 @@
-"""A task: a function, its options, and the ways to turn a call of it into a job."""
+"""The `Task` class: a function, its options, and the methods that turn a call into a job."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ class Task(Sender[Sent, R], Generic[Called, Sent, R]):
         name: identifies the task in the payloads of its jobs.
         attempts, timeout_ms, backoff: the task's own settings; ``None`` means that the worker's setting applies.
         process: whether a worker runs the task in a child process.
-        strict: whether an argument that would not arrive equal is refused instead of converted.
+        strict: whether an argument that would not round-trip is rejected instead of converted.
     """
 
     def __init__(
@@ -140,8 +140,8 @@ class Task(Sender[Sent, R], Generic[Called, Sent, R]):
 
         Raises:
             TypeError: the function does not accept these arguments, or an argument is not JSON serializable.
-            ValueError: an argument does not match its annotation, or would be corrupted. A strict task also refuses
-                one that would not arrive equal.
+            ValueError: an argument does not match its annotation, or would be corrupted. A strict task also rejects
+                an argument that would not round-trip.
         """
         return self.arguments.encode(args, kwargs)
 
@@ -177,7 +177,7 @@ class Task(Sender[Sent, R], Generic[Called, Sent, R]):
         """The parameters that a caller passes, with their decoders."""
         return self.arguments.parameters
 
-    # These two are built on first use, because an annotation may name a class that is defined later.
+    # `arguments` and `returns` are built on first use, because an annotation may name a class that is defined later.
 
     @cached_property
     def arguments(self) -> Arguments:
@@ -191,7 +191,7 @@ class Task(Sender[Sent, R], Generic[Called, Sent, R]):
 
 
 class SyncTask(Task[Called, Sent, R]):
-    """The task of a plain ``def`` function. It differs only in its type: a direct call is not awaited."""
+    """A task made from a plain ``def`` function. Only its type hints differ: a direct call is not awaited."""
 
     if TYPE_CHECKING:
 

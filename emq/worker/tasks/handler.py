@@ -19,7 +19,7 @@ from .returns import RefusedResult
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
-_MAX_LOGGED = 100  # distinct problems that one handler logs
+_MAX_LOGGED = 100  # the maximum number of distinct problems that one handler logs
 
 
 def tasks(*known: Task[..., ..., Any] | ModuleType) -> EachHandler:
@@ -36,7 +36,7 @@ def tasks(*known: Task[..., ..., Any] | ModuleType) -> EachHandler:
     for one in _flattened(known):
         if by_name.setdefault(one.name, one) is not one:
             raise MalformedArgument(f"two tasks are named {one.name!r}; rename one with @emq.task(name=...)")
-    # Everything that can be wrong with a task shows here, when the worker starts.
+    # Build everything now, so that an invalid task raises an error when the worker starts.
     entries = {
         name: (one, one.parameters, one.returns, locate(one) if one.process else None)
         for name, one in by_name.items()
@@ -64,7 +64,7 @@ def tasks(*known: Task[..., ..., Any] | ModuleType) -> EachHandler:
             raise retry_elsewhere(f"invalid arguments for task {name}: {error}") from error
         if location is not None:
             outcome = await processes.run(location, job.payload, task.timeout_ms)
-        elif task.is_async:  # as `Task.run`, without its coroutine
+        elif task.is_async:  # `Task.run` inlined, to avoid creating another coroutine
             outcome = returns.outcome(await task.arguments.call(job, values))
         else:
             outcome = returns.outcome(await task.run(job, values))
@@ -72,7 +72,7 @@ def tasks(*known: Task[..., ..., Any] | ModuleType) -> EachHandler:
             log_once(f"cannot store a result of task {name}", f"Its job still completes: {outcome.reason}")
         return outcome
 
-    # A function with attributes, not an object: `functools.wraps` copies them to a wrapper.
+    # The handler is a function with attributes, not an object, so that `functools.wraps` copies them to a wrapper.
     vars(handle)["on_worker_stop"] = processes.close
     if policies := {name: policy for name, one in by_name.items() if (policy := _policy(one)) != JobPolicy()}:
         vars(handle)["job_policy"] = _PolicyLookup(by_name, policies).policy_of

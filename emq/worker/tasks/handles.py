@@ -91,5 +91,5 @@ class SyncTaskHandle(_Handle[R]):
 
 
 def _seconds(timeout: Duration | None) -> float | None:
-    """Convert a timeout to seconds. Zero is refused, because the limit includes the round trip."""
+    """Convert a timeout to seconds. Zero is rejected, because the timeout must also cover a server round trip."""
     return None if timeout is None else to_ms(timeout, "timeout", allow_zero=False) / 1_000

@@ -1,7 +1,7 @@
 """Runs tasks in child processes that can be killed.
 
-`ProcessPoolExecutor` does not fit: it cannot stop a running call, and one crash fails all of its calls. Here each child
-runs one job at a time and is reused afterwards. `emq.worker.tasks.child` is the other side.
+`ProcessPoolExecutor` is unsuitable: it cannot stop a running call, and one crash fails all of its calls. Here each
+child runs one job at a time and is reused afterwards. The child's code is in `emq.worker.tasks.child`.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from .definition import Task
 START_WITHIN_S = 60
 """How long a child may take to start and import a task. This does not count towards the task's timeout."""
 
-# The path comes first, so that the child finds the same emq as the worker.
+# Set sys.path before the import, so that the child loads the same emq as the worker.
 _BOOTSTRAP = "import sys; sys.path[:] = sys.argv[3:]; from emq.worker.tasks.child import main; main()"
 
 
@@ -56,7 +56,7 @@ def locate(task: Task[..., ..., Any]) -> Location:
 
 
 class ProcessPool:
-    """Starts children on demand. The worker's concurrency limits their number."""
+    """Starts child processes on demand. The worker's concurrency limits their number."""
 
     def __init__(self) -> None:
         self._idle: list[_Child] = []
@@ -170,7 +170,7 @@ class _Child:
 
 
 def _kill_group(process: subprocess.Popen[bytes]) -> None:
-    if process.returncode is None:  # once the child is reaped, its id may be reused
+    if process.returncode is None:  # once the child is reaped, its PID may be reused
         with contextlib.suppress(ProcessLookupError, PermissionError):
             os.killpg(process.pid, signal.SIGKILL)
 

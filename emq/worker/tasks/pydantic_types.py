@@ -1,4 +1,4 @@
-"""The JSON form of every other type, by way of pydantic. Imported only when an annotation needs it."""
+"""JSON conversion with pydantic, for types that `standard_types` does not support. Imported only when needed."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _CONFIG = ConfigDict(ser_json_bytes="base64", val_json_bytes="base64")  # as in 
 
 
 class PydanticType:
-    """Converts the values of one annotation. It uses field names, because aliases may differ by direction.
+    """Converts values of one annotated type. It uses field names, because input and output aliases can differ.
 
     Raises:
         UnsupportedType: pydantic does not support the annotation either.

@@ -39,7 +39,7 @@ class Returns:
         self._subject = f"the result of task {name}"
         try:
             hint = resolve(inspect.signature(function).return_annotation, function)
-        except NameError:  # imported only for type checking
+        except NameError:  # the annotation uses a name that is imported only for type checking
             hint = Any
         if get_origin(hint) in (abc.Awaitable, abc.Coroutine):
             hint = (get_args(hint) or [Any])[-1]

@@ -114,7 +114,7 @@ class Sender(Generic[Sent, R]):
 
 
 def require_sync(queue: object) -> sync.Queue:
-    """Return ``queue``, which is not an async queue and so must be a blocking one."""
+    """Return ``queue`` if it is a blocking queue, and raise ``MalformedArgument`` otherwise."""
     from ... import sync  # async programs do not need it
 
     if not isinstance(queue, sync.Queue):

@@ -20,7 +20,7 @@ from uuid import UUID
 JSON_TYPES = (str, int, float, bool, type(None), list, dict)
 
 KEYS = None
-"""Selects the keys of a dict in `Reader.part`."""
+"""Pass this to `Reader.part` to get the reader for a dict's keys."""
 
 
 class UnsupportedType(Exception):
@@ -28,7 +28,7 @@ class UnsupportedType(Exception):
 
 
 class Reader(NamedTuple):
-    """Converts parsed JSON to the values of one annotation.
+    """Converts parsed JSON to a value of one annotated type.
 
     Attributes:
         takes: the JSON types that it accepts. A union chooses its member by these.
@@ -50,7 +50,7 @@ class Reader(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Parameters:
-    """The named values of a function call, a dataclass or a TypedDict."""
+    """Decodes the named arguments of a function call, or the fields of a dataclass or TypedDict."""
 
     readers: Mapping[str, Reader]
     required: frozenset[str]
@@ -67,7 +67,7 @@ class Parameters:
                 raise ValueError(f"{name!r:.60} is unexpected")
             takes, read, _ = readers[name]
             try:
-                # This runs for every argument of every job. Calling the reader costs a frame, so only a mismatch does.
+                # This runs for every argument of every job, so skip `Reader.__call__` unless the type is wrong.
                 values[name] = read(value) if type(value) in takes else readers[name](value)
             except Exception as error:
                 raise ValueError(f"{name!r}: {error}") from error
@@ -77,7 +77,7 @@ class Parameters:
 
 
 class Items(list[Any]):
-    """A decoded ``Sequence``: a list that also equals the tuple it may have been sent as."""
+    """A decoded ``Sequence``: a list that also compares equal to a tuple, since the sender may have passed one."""
 
     def __eq__(self, other: object) -> bool:
         return super().__eq__(list(other) if isinstance(other, tuple) else other)
@@ -144,9 +144,10 @@ def reader(annotation: Any, *, lazy: bool = False) -> Reader:
 
 
 def _reader(annotation: Any, records: dict[type, Parameters] | None) -> Reader:
-    """``records`` has the dataclasses and TypedDicts seen so far, because they may contain themselves.
+    """Build the reader for an annotation.
 
-    It is ``None`` for a lazy reader.
+    ``records`` holds the dataclasses and TypedDicts seen so far, because they may be recursive. It is ``None`` for a
+    lazy reader.
     """
     annotation = getattr(annotation, "__supertype__", annotation)  # NewType
     inner = get_args(annotation)
