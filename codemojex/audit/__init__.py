@@ -115,13 +115,13 @@ def audit(
     violations = []
     changes = None if since is None else find_changes(tx, since)
     bound = {**parameters(now, paused), **(changes or {})}
-    for check, query, count in _counted_checks(full=changes is None):
+    for check, query, count in _checks_with_queries(full=changes is None):
         total = tx.execute(count, bound).scalar_one()
         if total:
             ids = sorted(tx.execute(query.limit(MAX_SAMPLES), bound).scalars())
             violations.append(Violation(check.name, check.promise, total, [str(id) for id in ids]))
     violations += [violation(*finding) for finding in check_rules(tx, changes)]
-    counts = _counts(tx, changes)
+    counts = _count_rows(tx, changes)
     if paused:
         counts["waiting_paused"] = _count_unscored(tx, paused)
     return AuditReport(now, counts, violations, since)
@@ -141,7 +141,7 @@ def violation(name: str, promise: str, ids: Sequence[str]) -> Violation:
 @cache
 def checks() -> Sequence[Check]:
     """Return all checks that consist of a single query."""
-    parts = (
+    check_groups = (
         admission_checks,
         scoring_checks,
         settlement_checks,
@@ -152,11 +152,11 @@ def checks() -> Sequence[Check]:
         points_checks,
         daily_checks,
     )
-    return [check for part in parts for check in part()]
+    return [check for check_group in check_groups for check in check_group()]
 
 
 @cache
-def _counted_checks(*, full: bool) -> Sequence[tuple[Check, AnySelect, AnySelect]]:
+def _checks_with_queries(*, full: bool) -> Sequence[tuple[Check, AnySelect, AnySelect]]:
     """Return each check with its id query and its count query.
 
     The result is cached, because building the queries takes longer than running them on a small database.
@@ -178,9 +178,9 @@ def _configure_transaction(tx: Connection) -> None:
         tx.execute(text("SET LOCAL idle_in_transaction_session_timeout = 0"))
 
 
-def _count_unscored(tx: Connection, players_: Collection[int]) -> int:
+def _count_unscored(tx: Connection, player_ids: Collection[int]) -> int:
     """Return how many unscored guesses these players have."""
-    query = select(func.count()).where(guesses.c.scored_at.is_(None), guesses.c.player_id.in_(players_))
+    query = select(func.count()).where(guesses.c.scored_at.is_(None), guesses.c.player_id.in_(player_ids))
     return tx.execute(query).scalar_one()
 
 
@@ -189,7 +189,7 @@ def _id_column(check: Check) -> ColumnElement[Any]:
     return column
 
 
-def _counts(tx: Connection, changes: Mapping[str, Any] | None) -> dict[str, int]:
+def _count_rows(tx: Connection, changes: Mapping[str, Any] | None) -> dict[str, int]:
     found = [tx.execute(query, changes).one()._mapping for query in _count_queries(full=changes is None)]
     return {name: count for row in found for name, count in row.items()}
 

@@ -26,7 +26,7 @@ from codemojex.store.schema import (
 NOT_QUEUED = "not_queued_in_time"
 
 # Retention always keeps rows in `updates` for longer than this.
-_UPDATES_KEPT_SINCE = ago(timedelta(hours=24))
+_UPDATE_RETENTION_CUTOFF = ago(timedelta(hours=24))
 
 
 def admission_checks() -> Iterator[Check]:
@@ -60,7 +60,7 @@ def admission_checks() -> Iterator[Check]:
         "Every guess has a record of the update that delivered it.",
         guesses_where(
             guesses.c.update_id.is_not(None),
-            guesses.c.admitted_at > _UPDATES_KEPT_SINCE,
+            guesses.c.admitted_at > _UPDATE_RETENTION_CUTOFF,
             ~exists().where(updates.c.update_id == guesses.c.update_id),
         ),
     )

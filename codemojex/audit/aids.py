@@ -27,7 +27,7 @@ def aid_checks() -> Iterator[Check]:
     yield Check(
         "pin_impossible",
         "A symbol that a player pinned is valid, has a valid position, and is pinned only once.",
-        _games_of_pins(
+        _games_with_pins(
             or_(
                 ~games.c.keyboard.contains(pins.c.symbol),
                 func.length(pins.c.symbol) != 1,
@@ -52,12 +52,12 @@ def aid_checks() -> Iterator[Check]:
     yield Check(
         "too_many_hints",
         "A player has at most two hints in a game, numbered 1 and 2.",
-        _games_of_hints(~hints.c.number.between(1, MAX_HINTS)),
+        _games_with_hints(~hints.c.number.between(1, MAX_HINTS)),
     )
     yield Check(
         "hint_untrue",
         "A hint is a symbol of the secret that the player has not already been given.",
-        _games_of_hints(
+        _games_with_hints(
             or_(
                 ~games.c.secret.contains(hints.c.symbol),
                 func.length(hints.c.symbol) != 1,
@@ -83,11 +83,11 @@ def aid_checks() -> Iterator[Check]:
     )
 
 
-def _games_of_pins(condition: ColumnElement[bool]) -> AnySelect:
+def _games_with_pins(condition: ColumnElement[bool]) -> AnySelect:
     query = select(pins.c.game_id).join(games, games.c.id == pins.c.game_id).where(condition)
     return query.distinct()
 
 
-def _games_of_hints(condition: ColumnElement[bool]) -> AnySelect:
+def _games_with_hints(condition: ColumnElement[bool]) -> AnySelect:
     query = select(hints.c.game_id).join(games, games.c.id == hints.c.game_id).where(condition)
     return query.distinct()

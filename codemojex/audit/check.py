@@ -69,9 +69,9 @@ SINCE_DAY: BindParameter[str] = bindparam("since_day")
 SINCE_GUESS: BindParameter[str] = bindparam("since_guess")
 """SINCE_DAY is the first day whose puzzle is checked. SINCE_GUESS is the last guess id before the checkpoint."""
 
-_FULL_AUDIT = {"since_day": "", "since_guess": ""}
+_FULL_AUDIT_PARAMETERS = {"since_day": "", "since_guess": ""}
 
-_SPANS: dict[str, timedelta] = {}
+_TIME_OFFSETS: dict[str, timedelta] = {}
 
 
 def ago(span: timedelta) -> BindParameter[datetime]:
@@ -79,8 +79,8 @@ def ago(span: timedelta) -> BindParameter[datetime]:
 
     Call this at import time, so that the parameter is registered before `parameters` runs.
     """
-    name = f"time_{len(_SPANS)}"
-    _SPANS[name] = span
+    name = f"time_{len(_TIME_OFFSETS)}"
+    _TIME_OFFSETS[name] = span
     return bindparam(name)
 
 
@@ -89,9 +89,9 @@ _OVERDUE_BEFORE = ago(GRACE_PERIOD)
 
 def parameters(now: datetime, paused: Collection[int] = ()) -> dict[str, Any]:
     """Return the bind parameters of the checks: times relative to ``now``, and the paused players."""
-    times = {name: now - span for name, span in _SPANS.items()}
+    times = {name: now - span for name, span in _TIME_OFFSETS.items()}
     return {
-        **_FULL_AUDIT,
+        **_FULL_AUDIT_PARAMETERS,
         **times,
         "overdue_day": (now - _MAX_DAY_LENGTH).date().isoformat(),
         "paused": paused,
@@ -103,11 +103,11 @@ def is_overdue(time: ColumnElement[datetime | None]) -> ColumnElement[bool]:
     return time < _OVERDUE_BEFORE
 
 
-def has_duplicate(*same: ColumnElement[object]) -> ColumnElement[bool]:
+def has_duplicate(*columns: ColumnElement[object]) -> ColumnElement[bool]:
     """Return SQL that is true if another guess has the same values in these columns."""
     other = guesses.alias("other")
     return exists().where(
-        other.c.id != guesses.c.id, *(other.c[str(column.key)] == column for column in same)
+        other.c.id != guesses.c.id, *(other.c[str(column.key)] == column for column in columns)
     )
 
 

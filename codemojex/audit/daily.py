@@ -28,7 +28,7 @@ _cracked = func.count().filter(is_crack()) > 0
 # Select the puzzles in a subquery, or SQLite would start by scanning all guesses.
 _puzzles = select(games.c.id).join(rooms, rooms.c.id == games.c.room_id).where(rooms.c.day >= SINCE_DAY)
 # The players who finished each daily, derived from their guesses.
-_finished = (
+_finishers = (
     select(guesses.c.player_id, rooms.c.day, func.min(guesses.c.admitted_at).label("began_at"))
     .add_columns(case((_cracked, func.count()), else_=0).label("guesses"))
     .join(games, games.c.id == guesses.c.game_id)
@@ -47,14 +47,14 @@ def daily_checks() -> Iterator[Check]:
     A forgotten player has no finished days, even after their guesses are restored. While a player is being forgotten,
     their guesses are removed first.
     """
-    same = (days.c.player_id == _finished.c.player_id) & (days.c.day == _finished.c.day)
+    same_player_and_day = (days.c.player_id == _finishers.c.player_id) & (days.c.day == _finishers.c.day)
     yield Check(
         "finished_day_missing",
         "Every finished daily puzzle counts toward the player's streak.",
-        select(_finished.c.player_id)
-        .join(players, players.c.id == _finished.c.player_id)
-        .where(players.c.id > 0, players.c.created_at <= _finished.c.began_at)
-        .where(~exists().where(same, days.c.guesses == _finished.c.guesses)),
+        select(_finishers.c.player_id)
+        .join(players, players.c.id == _finishers.c.player_id)
+        .where(players.c.id > 0, players.c.created_at <= _finishers.c.began_at)
+        .where(~exists().where(same_player_and_day, days.c.guesses == _finishers.c.guesses)),
     )
     being_forgotten = exists().where(
         requests.c.player_id == days.c.player_id, requests.c.kind == RequestKind.FORGET
@@ -63,7 +63,10 @@ def daily_checks() -> Iterator[Check]:
         "day_not_finished",
         "A day counts toward a streak only if its puzzle was finished.",
         select(days.c.player_id).where(
-            days.c.day >= SINCE_DAY, ~exists().where(same), ~being_forgotten, is_day_retained(days.c.day)
+            days.c.day >= SINCE_DAY,
+            ~exists().where(same_player_and_day),
+            ~being_forgotten,
+            is_day_retained(days.c.day),
         ),
     )
     yield Check(
@@ -73,9 +76,9 @@ def daily_checks() -> Iterator[Check]:
             rooms.c.day >= SINCE_DAY,
             is_day_retained(rooms.c.day),
             or_(
-                _tally_sum(tallies.c.players) != _over_finishers(func.count()),
+                _tally_sum(tallies.c.players) != _finisher_aggregate(func.count()),
                 _tally_sum(tallies.c.players * tallies.c.guesses)
-                != _over_finishers(func.coalesce(func.sum(_finished.c.guesses), 0)),
+                != _finisher_aggregate(func.coalesce(func.sum(_finishers.c.guesses), 0)),
             ),
         ),
     )
@@ -88,6 +91,6 @@ def _tally_sum(expression: ColumnElement[int]) -> ColumnElement[int]:
     )
 
 
-def _over_finishers(expression: ColumnElement[int]) -> ColumnElement[int]:
+def _finisher_aggregate(expression: ColumnElement[int]) -> ColumnElement[int]:
     """Return SQL for an aggregate over the players who finished a room's daily."""
-    return select(expression).select_from(_finished).where(_finished.c.day == rooms.c.day).scalar_subquery()
+    return select(expression).select_from(_finishers).where(_finishers.c.day == rooms.c.day).scalar_subquery()

@@ -31,7 +31,7 @@ def room_checks() -> Iterator[Check]:
     yield Check(
         "room_misshapen",
         "A room has one identifier: a join code (link rooms), a date (daily puzzles) or a chat (all others).",
-        select(rooms.c.id).where(~or_(*_valid_shapes())),
+        select(rooms.c.id).where(~or_(*_valid_identifier_conditions())),
     )
     yield Check(
         "in_two_rooms",
@@ -60,21 +60,21 @@ def room_checks() -> Iterator[Check]:
         select(rooms.c.id).join(chats, chats.c.id == rooms.c.chat_id).where(chats.c.moved_to.is_not(None)),
     )
     duel = games.alias("duel")
-    answered = exists().where(
+    follows_ended_challenge = exists().where(
         duel.c.id == games.c.rematch_of, duel.c.state != IS_OPEN, duel.c.challenge_id.is_not(None)
     )
     yield Check(
         "rematch_without_challenge",
         "A rematch follows a challenge that has ended.",
-        games_where(games.c.rematch_of.is_not(None), ~answered),
+        games_where(games.c.rematch_of.is_not(None), ~follows_ended_challenge),
     )
-    marked = exists().where(
+    has_pseudonym = exists().where(
         pseudonyms.c.game_id == guesses.c.game_id, pseudonyms.c.player_id == guesses.c.player_id
     )
     yield Check(
         "forgotten_anew",
         "Deleting a player's data does not reset their guesses in an open multiplayer game.",
-        guesses_of_games_where(games.c.state == IS_OPEN, guesses.c.player_id < LOWEST_CHAT, ~marked),
+        guesses_of_games_where(games.c.state == IS_OPEN, guesses.c.player_id < LOWEST_CHAT, ~has_pseudonym),
     )
     yield Check(
         "marked_too_long",
@@ -103,7 +103,7 @@ def room_checks() -> Iterator[Check]:
     )
 
 
-def _valid_shapes() -> Iterator[ColumnElement[bool]]:
+def _valid_identifier_conditions() -> Iterator[ColumnElement[bool]]:
     chat, code, day = rooms.c.chat_id.is_not(None), rooms.c.code.is_not(None), rooms.c.day.is_not(None)
     yield rooms.c.kind.in_([RoomKind.PRIVATE, RoomKind.GROUP, RoomKind.TOPIC]) & chat & ~code & ~day
     yield (rooms.c.kind == RoomKind.LINK) & ~chat & code & ~day

@@ -26,20 +26,20 @@ from codemojex.store.schema import AnySelect, games, guesses, notices
 
 # Long enough for a notice to outlast its chat's flood wait.
 NOTICE_GRACE_PERIOD = timedelta(hours=1)
-_OVERDUE_SINCE, _FUTURE = ago(NOTICE_GRACE_PERIOD), ago(-GRACE_PERIOD)
+_OVERDUE_CUTOFF, _FUTURE_CUTOFF = ago(NOTICE_GRACE_PERIOD), ago(-GRACE_PERIOD)
 
 _other = notices.alias("other")
 
 
 def notice_checks() -> Iterator[Check]:
-    is_its_notice = notices.c.guess_id == guesses.c.id
+    notice_matches_guess = notices.c.guess_id == guesses.c.id
     yield Check(
         "scored_without_a_notice",
         "Every scored guess has a notice within ten minutes.",
         guesses_where(
             is_waiting(),
             is_overdue(guesses.c.scored_at),
-            ~exists().where(is_its_notice),
+            ~exists().where(notice_matches_guess),
         ),
     )
     yield Check(
@@ -47,7 +47,7 @@ def notice_checks() -> Iterator[Check]:
         "A guess is marked as delivered only if its notice was sent.",
         guesses_where(
             guesses.c.told_at.is_not(None),
-            ~exists().where(is_its_notice, notices.c.sent_at.is_not(None)),
+            ~exists().where(notice_matches_guess, notices.c.sent_at.is_not(None)),
             is_notice_retained(),
         ),
     )
@@ -55,7 +55,7 @@ def notice_checks() -> Iterator[Check]:
         "sent_but_not_told",
         "A guess whose notice was sent is marked as delivered.",
         guesses_where(
-            guesses.c.told_at.is_(None), exists().where(is_its_notice, notices.c.sent_at.is_not(None))
+            guesses.c.told_at.is_(None), exists().where(notice_matches_guess, notices.c.sent_at.is_not(None))
         ),
     )
     yield Check(
@@ -64,7 +64,7 @@ def notice_checks() -> Iterator[Check]:
         guesses_where(
             guesses.c.dropped_at.is_not(None),
             guesses.c.told_at.is_(None),
-            ~exists().where(is_its_notice, notices.c.failure.is_not(None)),
+            ~exists().where(notice_matches_guess, notices.c.failure.is_not(None)),
             is_notice_retained(),
         ),
     )
@@ -86,13 +86,13 @@ def notice_checks() -> Iterator[Check]:
         "Every pending message is sent within an hour.",
         notices_where(
             PENDING,
-            notices.c.created_at < _OVERDUE_SINCE,
+            notices.c.created_at < _OVERDUE_CUTOFF,
         ),
     )
     yield Check(
         "sending_since_the_future",
         "No send attempt has a start time in the future, which would prevent it from timing out.",
-        notices_where(PENDING, notices.c.sending_at > _FUTURE),
+        notices_where(PENDING, notices.c.sending_at > _FUTURE_CUTOFF),
     )
     yield Check(
         "waits_for_nobody",

@@ -15,59 +15,59 @@ from codemojex.store.deployment import HAS_DELETED_GAMES
 from codemojex.store.schema import AnySelect, finishes, games, points, rooms, totals
 
 _RESULTS = finishes.join(games, games.c.id == finishes.c.game_id).join(rooms, rooms.c.id == games.c.room_id)
-_EARNED = case((games.c.closed_reason == EndReason.GAVE_UP, 0), else_=finishes.c.points)
-_ON_BOARDS: dict[str, ColumnElement[Any]] = {
+_EARNED_POINTS = case((games.c.closed_reason == EndReason.GAVE_UP, 0), else_=finishes.c.points)
+_BOARD_AGGREGATES: dict[str, ColumnElement[Any]] = {
     "games": func.count(),
     "wins": func.count().filter(finishes.c.won),
-    "points": func.coalesce(func.sum(_EARNED), 0),
+    "points": func.coalesce(func.sum(_EARNED_POINTS), 0),
 }
-_IN_TOTALS: dict[str, ColumnElement[Any]] = {
-    **_ON_BOARDS,
+_TOTALS_AGGREGATES: dict[str, ColumnElement[Any]] = {
+    **_BOARD_AGGREGATES,
     "cracks": func.count().filter(finishes.c.cracked),
     "guesses": func.coalesce(func.sum(finishes.c.guesses), 0),
-    "best": func.coalesce(func.max(_EARNED), 0),
+    "best": func.coalesce(func.max(_EARNED_POINTS), 0),
 }
 
 
 def points_checks() -> Iterator[Check]:
     """Yield the checks; each selects player ids."""
-    same_on_board = _on_board(
-        totals.c.player_id, GLOBAL_SCOPE, *(points.c[name] == totals.c[name] for name in _ON_BOARDS)
+    matches_global_board = _has_all_time_row(
+        totals.c.player_id, GLOBAL_SCOPE, *(points.c[name] == totals.c[name] for name in _BOARD_AGGREGATES)
     )
     yield Check(
         "totals_wrong",
         "A player's totals match their games and their all-time points.",
-        _players(totals, ~same_on_board | _differs(totals, _IN_TOTALS)),
+        _players_where(totals, ~matches_global_board | _differs(totals, _TOTALS_AGGREGATES)),
     )
     in_scope = or_(points.c.scope == GLOBAL_SCOPE, rooms.c.chat_id == points.c.scope)
     yield Check(
         "points_wrong",
         "A player's all-time points on each leaderboard match their games.",
-        _players(points, points.c.period == ALL_TIME, _differs(points, _ON_BOARDS, in_scope)),
+        _players_where(points, points.c.period == ALL_TIME, _differs(points, _BOARD_AGGREGATES, in_scope)),
     )
     no_totals = ~exists().where(totals.c.player_id == finishes.c.player_id)
-    no_group_row = rooms.c.kind.in_(SHARED) & ~_on_board(finishes.c.player_id, rooms.c.chat_id)
+    no_group_row = rooms.c.kind.in_(SHARED) & ~_has_all_time_row(finishes.c.player_id, rooms.c.chat_id)
     yield Check(
         "points_missing",
         "Every counted result is in its player's totals and on its group's points leaderboard.",
-        _players(finishes, finishes.c.counted, no_totals | no_group_row).select_from(_RESULTS),
+        _players_where(finishes, finishes.c.counted, no_totals | no_group_row).select_from(_RESULTS),
     )
-    signed = case((points.c.period == ALL_TIME, points.c.points), else_=-points.c.points)
+    signed_points = case((points.c.period == ALL_TIME, points.c.points), else_=-points.c.points)
     yield Check(
         "points_months_wrong",
         "Monthly points add up to all-time points.",
-        _players(points, (points.c.period == ALL_TIME) | points.c.period.like("____-__"))
+        _players_where(points, (points.c.period == ALL_TIME) | points.c.period.like("____-__"))
         .group_by(points.c.scope, points.c.player_id)
-        .having(_is_unexplained(func.sum(signed))),
+        .having(_is_unexplained(func.sum(signed_points))),
     )
 
 
-def _players(table: Table, *conditions: ColumnElement[bool]) -> AnySelect:
+def _players_where(table: Table, *conditions: ColumnElement[bool]) -> AnySelect:
     player_id = table.c.player_id
     return select(player_id).where(player_id > 0, ~is_being_forgotten(player_id), *conditions).distinct()
 
 
-def _on_board(
+def _has_all_time_row(
     player_id: ColumnElement[int], scope: ColumnElement[int] | int, *conditions: ColumnElement[bool]
 ) -> ColumnElement[bool]:
     return exists().where(

@@ -70,7 +70,7 @@ def _invalid_guesses(tx: Connection, since: Mapping[str, Any] | None) -> tuple[l
     """Return the sorted ids of malformed guesses, and those of valid guesses with a wrong score."""
     malformed: list[str] = []
     wrong: list[str] = []
-    for row in _every_guess(tx) if since is None else _guesses_of(tx, since["games"]):
+    for row in _all_guesses(tx) if since is None else _guesses_in_games(tx, since["games"]):
         if not _is_well_formed(row.symbols, row):
             malformed.append(row.id)
         elif row.points is not None and not _is_scored_correctly(row):
@@ -78,7 +78,7 @@ def _invalid_guesses(tx: Connection, since: Mapping[str, Any] | None) -> tuple[l
     return sorted(malformed), sorted(wrong)
 
 
-def _every_guess(tx: Connection) -> Iterator[AnyRow]:
+def _all_guesses(tx: Connection) -> Iterator[AnyRow]:
     after = ""
     while rows := tx.execute(
         _GUESSES.where(guesses.c.id > after).order_by(guesses.c.id).limit(_BATCH_SIZE)
@@ -87,7 +87,7 @@ def _every_guess(tx: Connection) -> Iterator[AnyRow]:
         after = rows[-1].id
 
 
-def _guesses_of(tx: Connection, game_ids: Sequence[int]) -> Iterator[AnyRow]:
+def _guesses_in_games(tx: Connection, game_ids: Sequence[int]) -> Iterator[AnyRow]:
     for batch in chunks(game_ids, _BATCH_SIZE // 10):
         yield from tx.execute(_GUESSES.where(in_list(guesses.c.game_id, "games")), {"games": batch})
 

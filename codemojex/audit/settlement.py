@@ -33,7 +33,7 @@ NOT_SCORED = "not_scored_in_time"
 _STARVED_BEFORE = ago(timedelta(minutes=3))
 _RECENT_SINCE = ago(timedelta(minutes=1))
 
-_served = guesses.alias("served")
+_other_guess = guesses.alias("served")
 
 
 def scoring_checks() -> Iterator[Check]:
@@ -60,11 +60,13 @@ def scoring_checks() -> Iterator[Check]:
             guesses.c.scored_at.is_(None),
             guesses.c.admitted_at < _STARVED_BEFORE,
             ~in_list(guesses.c.player_id, "paused"),
-            ~exists().where(_served.c.player_id == guesses.c.player_id, _served.c.scored_at > _RECENT_SINCE),
+            ~exists().where(
+                _other_guess.c.player_id == guesses.c.player_id, _other_guess.c.scored_at > _RECENT_SINCE
+            ),
             exists().where(
-                _served.c.id > SINCE_GUESS,
-                _served.c.admitted_at > _RECENT_SINCE,
-                _served.c.scored_at.is_not(None),
+                _other_guess.c.id > SINCE_GUESS,
+                _other_guess.c.admitted_at > _RECENT_SINCE,
+                _other_guess.c.scored_at.is_not(None),
             ),
         ),
     )
@@ -76,7 +78,7 @@ def scoring_checks() -> Iterator[Check]:
 
 
 def settlement_checks() -> Iterator[Check]:
-    crack, won = guesses.alias("crack"), guesses.alias("won")
+    crack, winning_guess = guesses.alias("crack"), guesses.alias("won")
     cracked = exists().where(crack.c.game_id == games.c.id, is_crack(crack))
     closed = games.c.state == IS_CLOSED
     yield Check(
@@ -97,20 +99,28 @@ def settlement_checks() -> Iterator[Check]:
         games_where(
             or_(games.c.winner_id.is_not(None), games.c.winning_guess_id.is_not(None)),
             ~exists().where(
-                won.c.id == games.c.winning_guess_id,
-                won.c.game_id == games.c.id,
-                won.c.player_id == games.c.winner_id,
-                is_crack(won),
+                winning_guess.c.id == games.c.winning_guess_id,
+                winning_guess.c.game_id == games.c.id,
+                winning_guess.c.player_id == games.c.winner_id,
+                is_crack(winning_guess),
             ),
         ),
     )
-    earlier = crack.c.game_id == won.c.game_id, is_crack(crack), crack.c.ordinal < won.c.ordinal
+    earlier = (
+        crack.c.game_id == winning_guess.c.game_id,
+        is_crack(crack),
+        crack.c.ordinal < winning_guess.c.ordinal,
+    )
     yield Check(
         "won_by_a_later_crack",
         "The earliest admitted correct guess wins.",
-        select(games.c.id).join(won, won.c.id == games.c.winning_guess_id).where(exists().where(*earlier)),
+        select(games.c.id)
+        .join(winning_guess, winning_guess.c.id == games.c.winning_guess_id)
+        .where(exists().where(*earlier)),
     )
-    after_the_winner = exists().where(won.c.id == games.c.winning_guess_id, won.c.ordinal < guesses.c.ordinal)
+    after_the_winner = exists().where(
+        winning_guess.c.id == games.c.winning_guess_id, winning_guess.c.ordinal < guesses.c.ordinal
+    )
     yield Check(
         "late_flag_wrong",
         "A guess is marked late if and only if it was admitted after the winning guess, except in daily puzzles.",

@@ -33,7 +33,7 @@ from codemojex.store.schema import (
     sums,
 )
 
-_counted = (
+_is_counted_guess = (
     (guesses.c.game_id == finishes.c.game_id)
     & (guesses.c.player_id == finishes.c.player_id)
     & guesses.c.late.is_(False)
@@ -45,7 +45,7 @@ def standings_checks() -> Iterator[Check]:
     yield Check(
         "finish_missing",
         "Every player who guessed in a closed game has a result.",
-        _without_a_finish(),
+        _games_missing_results(),
     )
     yield Check(
         "finish_wrong",
@@ -59,22 +59,27 @@ def standings_checks() -> Iterator[Check]:
         "season_not_the_sum",
         "All-time ratings, games and wins match the finished games, including deleted ones.",
         _all_time_players(
-            or_(*(seasons.c[name] != _from_finishes(name) + _from_sums(name) for name in _SUMMED))
+            or_(
+                *(
+                    seasons.c[name] != _from_finishes(name) + _from_sums(name)
+                    for name in _SUMS_COLUMN_BY_SEASON_COLUMN
+                )
+            )
         ),
     )
     yield Check(
         "season_missing",
         "Every rated game counts on the global leaderboard; a group game also counts on its group's leaderboard.",
-        _without_a_season(),
+        _players_missing_season_rows(),
     )
     yield Check(
         "season_not_its_parts",
         "A leaderboard's monthly values add up to its all-time values.",
-        _months_mismatch(),
+        _players_with_month_mismatch(),
     )
 
 
-def _without_a_finish() -> AnySelect:
+def _games_missing_results() -> AnySelect:
     finished = exists().where(
         finishes.c.game_id == guesses.c.game_id, finishes.c.player_id == guesses.c.player_id
     )
@@ -85,7 +90,7 @@ def _without_a_finish() -> AnySelect:
 
 
 def _finish_differs() -> ColumnElement[bool]:
-    number = select(func.count()).select_from(guesses).where(_counted).scalar_subquery()
+    number = select(func.count()).select_from(guesses).where(_is_counted_guess).scalar_subquery()
     # Accept results scored under older rules: 0 for a game given up, and the hidden points of a pegs game.
     given_up = (games.c.closed_reason == EndReason.GAVE_UP) & (finishes.c.points == 0)
     hidden = finishes.c.points == _net_points(guesses.c.points)
@@ -97,14 +102,14 @@ def _finish_differs() -> ColumnElement[bool]:
         finishes.c.guesses != number,
         finishes.c.hints != select(func.count()).select_from(hints).where(*own_hints).scalar_subquery(),
         finishes.c.won != won,
-        finishes.c.cracked != exists().where(_counted, is_crack()),
+        finishes.c.cracked != exists().where(_is_counted_guess, is_crack()),
         (finishes.c.points > 0) != finishes.c.rank.is_not(None),
     )
 
 
 def _net_points(value: ColumnElement[int]) -> ColumnElement[int]:
     """Return SQL for the value of a player's best guess minus the cost of their hints, but at least 0."""
-    best = select(func.coalesce(func.max(value), 0)).where(_counted).scalar_subquery()
+    best = select(func.coalesce(func.max(value), 0)).where(_is_counted_guess).scalar_subquery()
     net = best - HINT_COST * finishes.c.hints
     return case((net > 0, net), else_=0)
 
@@ -142,13 +147,17 @@ def _from_finishes(name: str) -> Any:
 
 
 # Maps each summed column of `seasons` to its counterpart in `sums`.
-_SUMMED = {"rating": "moved", "games": "games", "wins": "wins"}
+_SUMS_COLUMN_BY_SEASON_COLUMN = {"rating": "moved", "games": "games", "wins": "wins"}
 
 
 def _from_sums(name: str) -> Any:
     """Return SQL for the amount that deleted games contribute to a column of `seasons`."""
     same_row = sums.c.scope == seasons.c.scope, sums.c.player_id == seasons.c.player_id
-    return select(func.coalesce(func.sum(sums.c[_SUMMED[name]]), 0)).where(*same_row).scalar_subquery()
+    return (
+        select(func.coalesce(func.sum(sums.c[_SUMS_COLUMN_BY_SEASON_COLUMN[name]]), 0))
+        .where(*same_row)
+        .scalar_subquery()
+    )
 
 
 def _group_scope() -> ColumnElement[Any]:
@@ -156,7 +165,7 @@ def _group_scope() -> ColumnElement[Any]:
     return case((rooms.c.kind.in_(SHARED), rooms.c.chat_id))
 
 
-def _without_a_season() -> AnySelect:
+def _players_missing_season_rows() -> AnySelect:
     """Select the ids of players who have a game result but no row on the leaderboard that should count it."""
 
     def on_board(scope: Any) -> ColumnElement[bool]:
@@ -181,11 +190,11 @@ def _without_a_season() -> AnySelect:
     return query.distinct()
 
 
-def _months_mismatch() -> AnySelect:
+def _players_with_month_mismatch() -> AnySelect:
     """Select the ids of players whose monthly game counts do not add up to their all-time count.
 
     This is one grouped pass. With a correlated subquery, the planner might scan the leaderboard once per player.
     """
-    parts = case((seasons.c.period == ALL_TIME, -seasons.c.games), else_=seasons.c.games)
+    signed_games = case((seasons.c.period == ALL_TIME, -seasons.c.games), else_=seasons.c.games)
     query = select(seasons.c.player_id).group_by(seasons.c.scope, seasons.c.player_id)
-    return query.having(func.sum(parts) != 0).distinct()
+    return query.having(func.sum(signed_games) != 0).distinct()

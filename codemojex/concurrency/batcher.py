@@ -39,7 +39,7 @@ class Batcher(Generic[T, R]):
         self._interval_s = interval_s
         self._started_at = -math.inf
         self._waiting: deque[tuple[T, asyncio.Future[R]]] = deque()
-        self._serving: asyncio.Task[None] | None = None
+        self._serve_task: asyncio.Task[None] | None = None
 
     @property
     def waiting(self) -> int:
@@ -53,8 +53,8 @@ class Batcher(Generic[T, R]):
         """
         future: asyncio.Future[R] = asyncio.get_running_loop().create_future()
         self._waiting.append((item, future))
-        if self._serving is None or self._serving.done():
-            self._serving = asyncio.create_task(self._serve_all(), name="batcher")
+        if self._serve_task is None or self._serve_task.done():
+            self._serve_task = asyncio.create_task(self._serve_all(), name="batcher")
         return await future
 
     async def close(self) -> None:
@@ -62,10 +62,10 @@ class Batcher(Generic[T, R]):
         for _, future in self._waiting:
             future.cancel()
         self._waiting.clear()
-        if self._serving is not None:
-            await asyncio.wait([self._serving], timeout=_CLOSE_TIMEOUT_S)
-            self._serving.cancel()
-            await asyncio.gather(self._serving, return_exceptions=True)
+        if self._serve_task is not None:
+            await asyncio.wait([self._serve_task], timeout=_CLOSE_TIMEOUT_S)
+            self._serve_task.cancel()
+            await asyncio.gather(self._serve_task, return_exceptions=True)
 
     async def _serve_all(self) -> None:
         while self._waiting:

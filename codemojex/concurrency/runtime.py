@@ -14,7 +14,7 @@ T = TypeVar("T")
 
 # Reference counting frees almost everything; cycles are few and small. With more allocations between collections,
 # most of a batch's objects are gone before the collector has to examine them.
-_THRESHOLDS = (20_000, 20, 20)
+_GC_THRESHOLDS = (20_000, 20, 20)
 
 
 @contextlib.contextmanager
@@ -25,13 +25,13 @@ def reduced_gc() -> Iterator[None]:
     """
     before = gc.get_threshold()
     gc.freeze()  # no collection first: imports leave almost no garbage
-    gc.set_threshold(*_THRESHOLDS)
+    gc.set_threshold(*_GC_THRESHOLDS)
     try:
         yield
     finally:
         gc.set_threshold(*before)
         # Equal thresholds mean a nested block. gc.get_freeze_count() would also show that, but visits every object.
-        if before != _THRESHOLDS:
+        if before != _GC_THRESHOLDS:
             gc.unfreeze()
 
 

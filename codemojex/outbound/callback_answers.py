@@ -66,7 +66,7 @@ class CallbackAnswers:
         try:
             while not self._stopping.is_set():
                 self._wakeup.clear()
-                self._start()
+                self._start_sends()
                 await self._wakeup.wait()
         finally:
             if self._running:
@@ -80,7 +80,7 @@ class CallbackAnswers:
         self._stopping.set()
         self._wakeup.set()
 
-    def _start(self) -> None:
+    def _start_sends(self) -> None:
         while self._waiting and len(self._running) < self._parallel:
             task = asyncio.create_task(self._send(self._waiting.popleft()), name="answer to a tap")
             self._running.add(task)
@@ -91,7 +91,7 @@ class CallbackAnswers:
         self._wakeup.set()
 
     async def _send(self, answer: Answer) -> None:
-        method, form = _request(answer)
+        method, form = _build_request(answer)
         timeouts = dict.fromkeys(_TIMEOUT_ARGS, self._timeout_s)
         try:
             async with asyncio.timeout(self._timeout_s):
@@ -107,7 +107,7 @@ class CallbackAnswers:
             self.sent += 1
 
 
-def _request(answer: Answer) -> tuple[str, dict[str, str]]:
+def _build_request(answer: Answer) -> tuple[str, dict[str, str]]:
     """Return the Bot API method and the parameters that send an answer."""
     if isinstance(answer, MessageDeletion):
         return "deleteMessage", {"chat_id": str(answer.chat_id), "message_id": str(answer.message_id)}

@@ -15,9 +15,9 @@ class Canvas:
     """A picture being drawn. Coordinates are in final pixels, and colours are ``#rrggbb`` or ``#rrggbbaa``."""
 
     def __init__(self, width: int, height: int, gradient: tuple[str, str]) -> None:
-        ends = Image.new("RGB", (1, 2))
-        ends.putdata([ImageColor.getrgb(colour) for colour in gradient])
-        self._image = ends.resize(
+        gradient_stops = Image.new("RGB", (1, 2))
+        gradient_stops.putdata([ImageColor.getrgb(colour) for colour in gradient])
+        self._image = gradient_stops.resize(
             (width * _SCALE, height * _SCALE), Image.Resampling.BILINEAR, (0, 0.5, 1, 1.5)
         )
         self._pen = ImageDraw.Draw(self._image, "RGBA")

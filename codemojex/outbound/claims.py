@@ -93,7 +93,7 @@ class Outbox:
         self._tz = options.tz
         self._app_links = options.app_links
         self._timeouts = Timeouts(timedelta(seconds=options.claim_timeout_s), options.budgets)
-        self._send_within_s = options.claim_timeout_s - options.send_timeout_s
+        self._send_window_s = options.claim_timeout_s - options.send_timeout_s
         self._unsettled: dict[int, tuple[Outgoing, SendOutcome]] = {}  # by chat; see `settle_later`
         self._claim_batcher: Batcher[tuple[int, Priority], ClaimedMessage] = Batcher(
             self._claim_all, _BATCH_SIZE, is_general_outage
@@ -179,7 +179,7 @@ class Outbox:
         chat_ids, lowest_priority = [chat_id for chat_id, _ in requests], dict(requests)
 
         def claim(tx: Connection) -> list[ClaimedMessage]:
-            send_by, now = self._send_by(), self._clock.now()
+            send_by, now = self._send_deadline(), self._clock.now()
             chats = addressees.for_chats(tx, chat_ids)
             unreachable = sorted(id for id, chat in chats.items() if not chat.reachable)
             for chat_id in unreachable:
@@ -199,7 +199,7 @@ class Outbox:
                 selection.choose(due)
             render_requested(tx, list(selections.values()), now)
             # Claim after all reads, which on a slow database would use up much of the time allowed for sending.
-            late_send_by, marked_at = self._send_by(), self._clock.now()
+            late_send_by, marked_at = self._send_deadline(), self._clock.now()
             unclaimed = [notice for selection in selections.values() for notice in selection.unclaimed]
             claim_notices(tx, unclaimed, marked_at)
             results = dict.fromkeys(unreachable, ClaimedMessage(None))
@@ -235,9 +235,9 @@ class Outbox:
         await self._store.transact(lambda tx: cards.refresh_all(tx, mint, self._clock.now(), card_ids))
         return [None] * len(card_ids)
 
-    def _send_by(self) -> float:
+    def _send_deadline(self) -> float:
         """Return the monotonic deadline for sending a message that is claimed now."""
-        return self._clock.monotonic() + self._send_within_s
+        return self._clock.monotonic() + self._send_window_s
 
     async def _settle_all(self, outcomes: Sequence[tuple[Outgoing, SendOutcome]]) -> list[None]:
         await self._store.transact(lambda tx: settle(tx, outcomes, self._clock.now(), self._tz))

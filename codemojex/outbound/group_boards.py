@@ -58,8 +58,10 @@ class GroupBoard:
         requests = [notice for notice in pending if cards.asks_to_repost(notice) and self.view.game.open]
         if self.card.message_id is None:
             return self._new_board(pending, requests)
-        unseen = [notice for notice in pending if _is_typed(notice) and not self._is_visible_from(notice)]
-        if self._moves_for_ending(unseen):
+        unseen = [
+            notice for notice in pending if _is_typed(notice) and not self._is_visible_to_guesser(notice)
+        ]
+        if self._should_move_for_ending(unseen):
             return self._board(pending, self._target_thread(requests or unseen))
         if not requests and not unseen:
             return self._board(pending)
@@ -72,7 +74,7 @@ class GroupBoard:
         typed = [notice for notice in pending if _is_typed(notice)]
         return self._board(pending, self._target_thread(requests or typed or pending))
 
-    def _moves_for_ending(self, unseen: Sequence[Notice]) -> bool:
+    def _should_move_for_ending(self, unseen: Sequence[Notice]) -> bool:
         """Return whether the game's end is about to be announced while the board has scrolled out of view."""
         return self.ending and (bool(unseen) or self.view.out_of_sight)
 
@@ -90,14 +92,14 @@ class GroupBoard:
             unseen: the results of typed guesses whose players cannot see the board.
         """
         thread_id, quiet = self._target_thread(requests or unseen), self._is_enabled("quiet")
-        wait_s = self._wait_to_move_s(requested=bool(requests), quiet=quiet)
+        wait_s = self._seconds_until_move(requested=bool(requests), quiet=quiet)
         if wait_s <= 0 and all(notice.thread_id == thread_id for notice in unseen):
             return self._board(pending, thread_id)
         if quiet or not unseen:
             return self._board(pending, catch_up=CatchUp(self.card.id, wait_s, move_to=thread_id))
         return self._reply_or_edit(pending, unseen)
 
-    def _is_visible_from(self, result: Notice) -> bool:
+    def _is_visible_to_guesser(self, result: Notice) -> bool:
         """Return whether the player who typed a guess can probably still see the board."""
         if self.view.out_of_sight or result.thread_id != self.card.topic:
             return False
@@ -107,7 +109,7 @@ class GroupBoard:
         gap = (result.reply_to or 0) - (self.card.message_id or 0)
         return self.card.chat_id <= _FIRST_SUPERGROUP_ID and gap <= OUT_OF_SIGHT
 
-    def _wait_to_move_s(self, *, requested: bool, quiet: bool) -> float:
+    def _seconds_until_move(self, *, requested: bool, quiet: bool) -> float:
         """Return the seconds until the board may move again."""
         if requested and self.card.message_id == board_messages.first_message(self.tx, self.card):
             return 0.0
@@ -135,9 +137,9 @@ class GroupBoard:
         )
 
     def _board(
-        self, shown: Sequence[Notice], new_in: int | None = None, catch_up: CatchUp | None = None
+        self, shown: Sequence[Notice], repost_thread_id: int | None = None, catch_up: CatchUp | None = None
     ) -> Outgoing:
-        """Return the board as an edit, or as a new message in the thread ``new_in``."""
+        """Return the board as an edit, or as a new message in the thread ``repost_thread_id``."""
         results = [notice for notice in shown if notice.card_id is None]
         page_size = PAGE_SIZE if self.view.game.open else MAX_FEED
         page = render_cards.page(shown)
@@ -146,15 +148,17 @@ class GroupBoard:
             guesses=guesses.lines, page=page, pages=max(1, -(-guesses.total // page_size))
         )
         rendered = self.texts.card(view, self.now, sees_all=self.chat.sees_all)
-        reacts = len(results) == 1 and not self._is_enabled("quiet") and not self._is_enabled("clean")
-        housekeeping = self._housekeeping(new=new_in is not None, last=any(map(cards.is_final, shown)))
+        should_react = len(results) == 1 and not self._is_enabled("quiet") and not self._is_enabled("clean")
+        housekeeping = self._housekeeping(
+            new=repost_thread_id is not None, last=any(map(cards.is_final, shown))
+        )
         return self._message(shown, rendered.text)._replace(
-            thread_id=self.card.topic if new_in is None else new_in,
+            thread_id=self.card.topic if repost_thread_id is None else repost_thread_id,
             markup=rendered.keys,
             card_id=self.card.id,
-            edits=self.card.message_id if new_in is None else None,
+            edits=self.card.message_id if repost_thread_id is None else None,
             silent=self.card.message_id is not None,
-            reaction=reaction(results[0]) if reacts else None,
+            reaction=reaction(results[0]) if should_react else None,
             housekeeping=replace(housekeeping, removes=self._guesses_to_delete(results), catch_up=catch_up),
         )
 

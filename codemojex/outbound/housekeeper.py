@@ -33,7 +33,7 @@ A reply to a deleted message arrives as an ordinary message, which privacy mode 
 """
 
 _MAX_ATTEMPTS = 4
-_RETRY_S = 5.0
+_RETRY_DELAY_S = 5.0
 _MAX_CONCURRENT_REACTIONS = 64
 
 _Call = Callable[..., Awaitable[object]]
@@ -60,14 +60,14 @@ class Housekeeper:
         self._reserve, self._catch_up = reserve, catch_up
         self._tasks: set[asyncio.Task[None]] = set()
         self._cancellable: dict[Hashable, asyncio.Task[None]] = {}
-        self._asleep = self._reacting = 0
-        self._no_reactions: set[int] = set()
+        self._idle_count = self._reactions_in_flight = 0
+        self._reactions_paused_chats: set[int] = set()
 
     def react(self, chat_id: int, reaction: Reaction) -> bool:
         """Add a reaction, without retrying. Return False if it is skipped."""
-        if self._reacting >= _MAX_CONCURRENT_REACTIONS or chat_id in self._no_reactions:
+        if self._reactions_in_flight >= _MAX_CONCURRENT_REACTIONS or chat_id in self._reactions_paused_chats:
             return False
-        self._reacting += 1
+        self._reactions_in_flight += 1
         self._start(self._react(chat_id, reaction))
         return True
 
@@ -100,7 +100,7 @@ class Housekeeper:
 
     def in_flight(self) -> int:
         """Return the number of unfinished calls, excluding those that are waiting to run later."""
-        return len(self._tasks) - self._asleep
+        return len(self._tasks) - self._idle_count
 
     async def close(self) -> None:
         """Cancel all unfinished calls."""
@@ -115,13 +115,13 @@ class Housekeeper:
         if key is not None:
             self._cancel(key)
             self._cancellable[key] = task
-        task.add_done_callback(partial(self._forget, key))
+        task.add_done_callback(partial(self._on_task_done, key))
 
     def _cancel(self, key: Hashable) -> None:
         if (task := self._cancellable.pop(key, None)) is not None:
             task.cancel()
 
-    def _forget(self, key: Hashable, task: asyncio.Task[None]) -> None:
+    def _on_task_done(self, key: Hashable, task: asyncio.Task[None]) -> None:
         self._tasks.discard(task)
         if self._cancellable.get(key) is task:
             del self._cancellable[key]
@@ -129,11 +129,11 @@ class Housekeeper:
     async def _react(self, chat_id: int, reaction: Reaction) -> None:
         react = partial(self._bot.set_message_reaction, chat_id, reaction.message_id, reaction.emoji)
         retry_s = await self._attempt("react", chat_id, react)
-        self._reacting -= 1
+        self._reactions_in_flight -= 1
         if retry_s is not None:
-            self._no_reactions.add(chat_id)
+            self._reactions_paused_chats.add(chat_id)
             await self._sleep(retry_s)
-            self._no_reactions.discard(chat_id)
+            self._reactions_paused_chats.discard(chat_id)
 
     async def _delete(self, chat_id: int, message_ids: Sequence[int], after_s: float) -> None:
         await self._sleep(after_s)
@@ -171,7 +171,9 @@ class Housekeeper:
                 await call(read_timeout=self._timeout_s)
         except (TelegramError, TimeoutError) as error:
             temporary = isinstance(error, NetworkError | TimeoutError) and not isinstance(error, BadRequest)
-            retry_s = wait_s(error) if isinstance(error, RetryAfter) else _RETRY_S if temporary else None
+            retry_s = (
+                wait_s(error) if isinstance(error, RetryAfter) else _RETRY_DELAY_S if temporary else None
+            )
             _log_failure(name, chat_id, error, retry_s)
             return retry_s
         return None
@@ -182,11 +184,11 @@ class Housekeeper:
 
     async def _idle(self, wait: Awaitable[None]) -> None:
         """Await ``wait`` without counting as in flight."""
-        self._asleep += 1
+        self._idle_count += 1
         try:
             await wait
         finally:
-            self._asleep -= 1
+            self._idle_count -= 1
 
 
 def _log_failure(call: str, chat_id: int, error: Exception, wait_s: float | None) -> None:

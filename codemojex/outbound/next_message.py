@@ -158,7 +158,7 @@ class ChatSelection:
     more: bool = False
     waits: list[timedelta] = field(default_factory=list)
     _remaining: list[MessageGroup] = field(default_factory=list)
-    _ending: frozenset[int | None] = frozenset()  # games whose ending has not been delivered yet
+    _ending_game_ids: frozenset[int | None] = frozenset()  # games whose ending has not been delivered yet
 
     @property
     def wait_s(self) -> float | None:
@@ -168,7 +168,7 @@ class ChatSelection:
     def choose(self, groups: Sequence[MessageGroup]) -> None:
         """Select the first group that can be sent now. A card is only requested here, and rendered by `show`."""
         self._remaining = list(groups)
-        self._ending = frozenset(
+        self._ending_game_ids = frozenset(
             notice.game_id for group in groups for notice in group.notices if notice.kind == kinds.ENDED.name
         )
         self._select_next()
@@ -186,13 +186,13 @@ class ChatSelection:
                 self.more = True
                 return
             group = self._remaining.pop(0)
-            self._close_exhausted(group)
+            self._mark_exhausted_delivered(group)
             if group.card is None:
                 self._choose_notices(group)
             else:
                 self._choose_card(group, group.card)
 
-    def _close_exhausted(self, group: MessageGroup) -> None:
+    def _mark_exhausted_delivered(self, group: MessageGroup) -> None:
         """Mark notices as delivered if their last allowed attempt got no response."""
         exhausted = [
             notice.id
@@ -203,13 +203,13 @@ class ChatSelection:
             outbox.mark_delivered(self.tx, exhausted, None, self.now, ANSWER_LOST)
 
     def _choose_notices(self, group: MessageGroup) -> None:
-        head: list[Notice] = []
+        sendable: list[Notice] = []
         for notice in group.notices:
             if self.timeouts.in_flight(notice, self.now):
                 break
             if not notice.exhausted:
-                head.append(self._address_to_board_thread(notice))
-        composed = compose(head, self.texts, self.now)
+                sendable.append(self._address_to_board_thread(notice))
+        composed = compose(sendable, self.texts, self.now)
         unreadable.skip(self.tx, composed.unreadable, _RELEASE)
         self.message = composed.message
         if composed.message is None:
@@ -217,7 +217,7 @@ class ChatSelection:
             self.more |= group.full
         else:
             ids = set(composed.message.ids)
-            self.unclaimed = [notice for notice in head if notice.id in ids]
+            self.unclaimed = [notice for notice in sendable if notice.id in ids]
             done = len(composed.message.ids) + len(composed.unreadable)
             self.more |= group.full or done < len(group.notices)
 
@@ -284,7 +284,7 @@ class ChatSelection:
             return None
         if self.app_links is not None:
             view = view._replace(app_link=self.app_links.for_card(card))
-        ending = view.game.id in self._ending
+        ending = view.game.id in self._ending_game_ids
         if card.kind is CardKind.BOARD:
             budgets = self.timeouts.budgets
             board = GroupBoard(self.tx, card, view, self.chat, self.texts, self.now, budgets, ending)

@@ -166,12 +166,18 @@ class Notifier:
         self._options = options
         self._clock = clock = clock or Clock()
         self._schedule = ChatSchedule(options.budgets, options.max_chats, rng=options.rng)
-        self._telegram = Outage("Telegram", options.rng)
-        self._database = Outage("database", options.rng)
+        self._telegram_outage = Outage("Telegram", options.rng)
+        self._database_outage = Outage("database", options.rng)
         self._outbox = Outbox(store, texts_for, clock, options)
         self.throttle = Throttle(self._schedule.overall, clock, shared)
         self._sender = MessageSender(
-            bot, self._outbox, self._telegram, self._database, clock, options.send_timeout_s, self.throttle
+            bot,
+            self._outbox,
+            self._telegram_outage,
+            self._database_outage,
+            clock,
+            options.send_timeout_s,
+            self.throttle,
         )
         self.send_latency, self.answer_latency = self._sender.send_latency, self._sender.answer_latency
         self._housekeeper = Housekeeper(bot, clock, options.send_timeout_s, self._reserve, self._catch_up)
@@ -182,7 +188,7 @@ class Notifier:
         self._poll_at = float("-inf")
         self._poll_cursor: int | None = None
         self._first_poll = True
-        self._fatal: TokenRefused | None = None
+        self._fatal_error: TokenRefused | None = None
 
     def wake(self, chat_ids: Iterable[int], priority: Priority = Priority.REPLY) -> None:
         """Report that these chats have pending messages. Never blocks; chats that do not fit are polled later.
@@ -209,7 +215,7 @@ class Notifier:
 
     def outage_s(self) -> float:
         """Return the seconds for which Telegram has been unavailable, or 0 if it is up or nothing is pending."""
-        since = self._telegram.since
+        since = self._telegram_outage.since
         return 0.0 if since is None or not self.waiting() else self._clock.monotonic() - since
 
     async def run(self) -> None:
@@ -219,15 +225,15 @@ class Notifier:
             TokenRefused: Telegram rejected the bot's token. Pending messages are kept.
         """
         try:
-            while not self._stopping.is_set() and self._fatal is None:
+            while not self._stopping.is_set() and self._fatal_error is None:
                 self._wakeup.clear()
                 await self._poll()
                 self._start_sends()
-                await self._clock.wait(self._wakeup, self._idle_s())
+                await self._clock.wait(self._wakeup, self._idle_timeout_s())
         finally:
             await self._shut_down()
-        if self._fatal is not None:
-            raise self._fatal
+        if self._fatal_error is not None:
+            raise self._fatal_error
 
     def stop(self) -> None:
         """Stop starting sends. `run` returns once those in flight are settled, or after the grace period."""
@@ -238,7 +244,7 @@ class Notifier:
         """Poll for chats that were never woken: at startup, periodically, and when there is room after an overflow."""
         now = self._clock.monotonic()
         has_room = self._schedule.overflowed and self._schedule.waiting() <= self._options.max_chats // 2
-        if now < self._database.retry_at or (now < self._poll_at and not has_room):
+        if now < self._database_outage.retry_at or (now < self._poll_at and not has_room):
             return
         self._poll_at = now + self._options.poll_interval_s
         # Skip recent notices. Their chats get a wake-up, which another notifier may have received.
@@ -247,15 +253,15 @@ class Notifier:
         self._schedule.overflowed = False
         try:
             if self._first_poll and await self._outbox.any_in_doubt():
-                self._telegram.doubt()  # a crashed sender left messages that have only one attempt left
+                self._telegram_outage.doubt()  # a crashed sender left messages that have only one attempt left
             self._first_poll = False
             chats = await self._outbox.pending_chats(self._options.max_chats, self._poll_cursor, min_age_s)
         except StoreDown as error:
             self._schedule.overflowed = True
-            self._database.failed(now, str(error))
-            self._poll_at = self._database.retry_at
+            self._database_outage.failed(now, str(error))
+            self._poll_at = self._database_outage.retry_at
         else:
-            self._database.succeeded()
+            self._database_outage.succeeded()
             for chat_id, priority in chats.items():
                 self._schedule.wake([chat_id], priority)
             # After a full page there are more chats to read. After the last of several pages, chats with lower ids may
@@ -273,20 +279,23 @@ class Notifier:
             task = asyncio.create_task(self._serve_chat(chat_id), name=f"notices: chat {chat_id}")
             self._sends.add(task)
             task.add_done_callback(self._on_send_done)
-            self._probe_task = task if self._telegram.active or self._database.active else None
+            self._probe_task = task if self._telegram_outage.active or self._database_outage.active else None
 
     def _has_room(self, now: float) -> bool:
         """Return whether a send may start. During an outage, only one runs at a time, as a probe after each backoff."""
         if now < self._paused_until() or len(self._sends) >= self._options.parallel:
             return False
-        return not (self._telegram.active or self._database.active) or self._probe_task not in self._sends
+        return (
+            not (self._telegram_outage.active or self._database_outage.active)
+            or self._probe_task not in self._sends
+        )
 
     def _paused_until(self) -> float:
-        return max(self._telegram.retry_at, self._database.retry_at)
+        return max(self._telegram_outage.retry_at, self._database_outage.retry_at)
 
-    def _idle_s(self) -> float:
+    def _idle_timeout_s(self) -> float:
         """Return the seconds until the loop has work to do, unless it is woken earlier."""
-        now, at = self._clock.monotonic(), max(self._poll_at, self._database.retry_at)
+        now, at = self._clock.monotonic(), max(self._poll_at, self._database_outage.retry_at)
         next_at = self._schedule.next_at()
         if next_at is not None and (now < self._paused_until() or self._has_room(now)):
             at = min(at, max(next_at, self._paused_until()))
@@ -313,9 +322,9 @@ class Notifier:
             )
             self._schedule.back_off(chat_id, self._clock.monotonic())
         except StoreDown as error:
-            self._database.failed(self._clock.monotonic(), str(error))
+            self._database_outage.failed(self._clock.monotonic(), str(error))
         except TokenRefused as error:
-            self._fatal = error
+            self._fatal_error = error
         except Exception as error:
             # A bug here must not stop delivery to other chats. The error's text is not logged: it may quote a player.
             log.error(
@@ -337,7 +346,7 @@ class Notifier:
     def _apply_result(self, chat_id: int, result: SendResult) -> None:
         """Update the chat's schedule and the outage state of Telegram and the database from a send's result."""
         now = self._clock.monotonic()
-        self._database.succeeded()
+        self._database_outage.succeeded()
         match result.outcome:
             case None:
                 return
@@ -346,13 +355,13 @@ class Notifier:
             case Delayed(wait_s=wait_s):
                 self._schedule.hold(chat_id, now + wait_s)
             case Unsent(unreachable=True, reason=reason):
-                self._telegram.failed(now, reason)
+                self._telegram_outage.failed(now, reason)
             case Unknown():
                 self._schedule.back_off(chat_id, now)
                 self._schedule.hold(chat_id, now + REPEAT_AFTER_S)
-                self._telegram.doubt()
+                self._telegram_outage.doubt()
             case answer:
-                self._telegram.succeeded()
+                self._telegram_outage.succeeded()
                 self._apply_response(chat_id, answer, now)
         self.counts.record(chat_id, result)
         if isinstance(result.outcome, Sent) and result.message is not None:

@@ -39,16 +39,16 @@ class Outage:
         self.retry_at = float("-inf")
         self._server = server
         self._retry = send_backoff(rng)
-        self._doubted = False
+        self._suspected = False
 
     @property
     def active(self) -> bool:
         """True from the first failure or call to `doubt` until the next success."""
-        return self._doubted or self._retry.failures > 0
+        return self._suspected or self._retry.failures > 0
 
     def doubt(self) -> None:
         """Mark Telegram as possibly unavailable, so that the next send probes it before any other send starts."""
-        self._doubted = True
+        self._suspected = True
 
     def failed(self, now: float, reason: str) -> None:
         """Record a failure and back off further. Failures of calls that were already in flight are ignored."""
@@ -68,6 +68,6 @@ class Outage:
         """Record a success, which ends the outage."""
         if self._retry.failures:
             log.info("sending resumed", event_key="send.server_recovered", server=self._server)
-        self._doubted = False
+        self._suspected = False
         self._retry.succeeded()
         self.since, self.retry_at = None, float("-inf")

@@ -24,9 +24,9 @@ log = structlog.get_logger(__name__)
 
 _WIDTH, _HEIGHT, _MARGIN = 1080, 900, 64
 _CHART_TOP, _CHART_BOTTOM, _MAX_COLUMNS = 350, 810, 14
-_WIN_SKY, _LOSS_SKY = ("#4b36c9", "#171046"), ("#3a4266", "#14172b")
-_WHITE, _SOFT, _DARK, _GLASS = "#ffffff", "#c9c5f5", "#1b1640", "#ffffff1c"
-_GREEN, _ORANGE, _GOLD, _FIRE = "#2fd27a", "#ff9f2e", "#ffd75e", "#ff6a3d"
+_WIN_GRADIENT, _LOSS_GRADIENT = ("#4b36c9", "#171046"), ("#3a4266", "#14172b")
+_WHITE, _LAVENDER, _DARK, _TRANSLUCENT_WHITE = "#ffffff", "#c9c5f5", "#1b1640", "#ffffff1c"
+_GREEN, _ORANGE, _GOLD, _FLAME_RED = "#2fd27a", "#ff9f2e", "#ffd75e", "#ff6a3d"
 _MAX_FILE_IDS = 5_000
 
 
@@ -97,7 +97,7 @@ def draw(card: ResultCard) -> bytes:
     """Return the picture of a result as a PNG file."""
     from codemojex.outbound.canvas import Canvas
 
-    canvas = Canvas(_WIDTH, _HEIGHT, _WIN_SKY if card.cracked else _LOSS_SKY)
+    canvas = Canvas(_WIDTH, _HEIGHT, _WIN_GRADIENT if card.cracked else _LOSS_GRADIENT)
     _draw_header(canvas, card)
     _draw_badges(canvas, card)
     _draw_chart(canvas, card)
@@ -109,17 +109,17 @@ def _draw_header(canvas: Canvas, card: ResultCard) -> None:
     canvas.disc(_MARGIN + 19, 84, 19, _GREEN)
     canvas.diamond(_MARGIN + 64, 84, 22, _ORANGE)
     end = canvas.text(_MARGIN + 102, 102, "Codemojex", 52, _WHITE)
-    canvas.text(end + 18, 102, card.note, 52, _SOFT)
+    canvas.text(end + 18, 102, card.note, 52, _LAVENDER)
     for place in range(card.places):
         x = _WIDTH - _MARGIN - 54 - 62 * place
-        canvas.box(x, 56, 54, 56, 14, _GLASS)
-        canvas.text(x + 27, 84, "?", 36, _SOFT, "mm")
+        canvas.box(x, 56, 54, 56, 14, _TRANSLUCENT_WHITE)
+        canvas.text(x + 27, 84, "?", 36, _LAVENDER, "mm")
     score = str(card.skipped + len(card.rows)) if card.cracked else "X"
     end = canvas.text(_MARGIN - 4, 296, score, 190, _GOLD if card.cracked else _WHITE)
     if card.limit is not None:
-        canvas.text(end + 14, 296, f"/{card.limit}", 96, _SOFT)
+        canvas.text(end + 14, 296, f"/{card.limit}", 96, _LAVENDER)
         return
-    for shift, y, colour in ((140, 206, _SOFT), (76, 212, _WHITE)):  # a two-person icon
+    for shift, y, colour in ((140, 206, _LAVENDER), (76, 212, _WHITE)):  # a two-person icon
         canvas.disc(end + shift, y, 22, colour)
         canvas.box(end + shift - 38, y + 30, 76, 54, 26, colour)
 
@@ -130,16 +130,16 @@ def _draw_badges(canvas: Canvas, card: ResultCard) -> None:
     for count, icon in ((card.streak, _draw_flame), (card.hints, _draw_bulb)):
         if count:
             width = 122 + 35 * len(str(count))
-            canvas.box(right - width, 200, width, 96, 48, _GLASS)
+            canvas.box(right - width, 200, width, 96, 48, _TRANSLUCENT_WHITE)
             icon(canvas, right - width + 54, 248)
             canvas.text(right - width + 92, 248, str(count), 60, _WHITE, "lm")
             right -= width + 16
 
 
 def _draw_flame(canvas: Canvas, x: float, y: float) -> None:
-    canvas.disc(x, y + 9, 23, _FIRE)
+    canvas.disc(x, y + 9, 23, _FLAME_RED)
     canvas.polygon(
-        [(x - 23, y + 6), (x - 17, y - 20), (x - 8, y - 11), (x + 4, y - 35), (x + 22, y + 2)], _FIRE
+        [(x - 23, y + 6), (x - 17, y - 20), (x - 8, y - 11), (x + 4, y - 35), (x + 22, y + 2)], _FLAME_RED
     )
     canvas.disc(x, y + 17, 11, _GOLD)
     canvas.polygon([(x - 10, y + 12), (x + 1, y - 6), (x + 10, y + 12)], _GOLD)
@@ -148,7 +148,7 @@ def _draw_flame(canvas: Canvas, x: float, y: float) -> None:
 def _draw_bulb(canvas: Canvas, x: float, y: float) -> None:
     canvas.disc(x, y - 10, 22, _GOLD)
     canvas.polygon([(x - 18, y + 2), (x + 18, y + 2), (x + 9, y + 19), (x - 9, y + 19)], _GOLD)
-    canvas.box(x - 9, y + 22, 18, 10, 4, _SOFT)
+    canvas.box(x - 9, y + 22, 18, 10, 4, _LAVENDER)
 
 
 def _draw_chart(canvas: Canvas, card: ResultCard) -> None:
@@ -158,10 +158,12 @@ def _draw_chart(canvas: Canvas, card: ResultCard) -> None:
     width = (_WIDTH - 2 * _MARGIN + gap) / columns - gap
     for column in range(columns):
         left = _MARGIN + column * (width + gap)
-        canvas.box(left, _CHART_TOP, width, height, 18, _GLASS)
+        canvas.box(left, _CHART_TOP, width, height, 18, _TRANSLUCENT_WHITE)
         if column < len(card.rows):
             _draw_column(canvas, left, width, card.rows[column], card.places)
-            canvas.text(left + width / 2, _CHART_BOTTOM + 38, str(card.skipped + column + 1), 30, _SOFT, "mm")
+            canvas.text(
+                left + width / 2, _CHART_BOTTOM + 38, str(card.skipped + column + 1), 30, _LAVENDER, "mm"
+            )
 
 
 def _draw_column(canvas: Canvas, left: float, width: float, row: tuple[int, int], places: int) -> None:

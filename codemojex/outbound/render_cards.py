@@ -51,14 +51,14 @@ def render(
         view: read after the refreshes were marked as being sent.
     """
     if card.kind is CardKind.POST:
-        return _post(tx, card, pending, view, texts, now)
+        return _render_post(tx, card, pending, view, texts, now)
     refreshes = [notice for notice in pending if notice.card_id is not None]
     results = [notice for notice in pending if notice.card_id is None]
     topic = (results or refreshes)[-1].thread_id  # where the player has guessed or asked for the card
-    has_news = bool(results) or any(map(card_queries.is_final, refreshes))
+    has_new_content = bool(results) or any(map(card_queries.is_final, refreshes))
     # Only a result or a request moves the card; a tap would move it from under the player's finger.
     requested = view.game.open and any(map(card_queries.asks_to_repost, refreshes))
-    repost = requested or (has_news and (view.out_of_sight or topic != view.topic))
+    repost = requested or (has_new_content and (view.out_of_sight or topic != view.topic))
     repost |= texts.in_words and bool(results)  # a screen reader announces new messages, but not edits
     rendered = texts.card(view, now, screen_reader=texts.in_words)
     return Outgoing(
@@ -92,7 +92,7 @@ def page(pending: Sequence[Notice]) -> int:
     return max(1, int(pages[-1])) if pages else 1
 
 
-def _post(
+def _render_post(
     tx: Connection, card: Card, pending: Sequence[Notice], view: CardView, texts: Texts, now: datetime
 ) -> Outgoing | None:
     """Return the message that updates a group's daily post. It never moves, and is not resent once its day is over."""

@@ -61,15 +61,16 @@ class ChatSchedule:
     rng: Callable[[], float] = random.random
     overflowed: bool = False
     overall: BotBudget = field(init=False)
-    _queued: dict[int, Priority] = field(default_factory=dict)  # each is in a lane or in `_later`
+    _queued: dict[int, Priority] = field(default_factory=dict)  # each is in a lane or in `_delayed_until`
     _lanes: dict[Priority, OrderedDict[int, None]] = field(init=False)
-    _later: dict[int, float] = field(default_factory=dict)
-    _rechecks: set[int] = field(default_factory=set)  # chats in `_later` that any wake-up makes due at once
-    _times: list[tuple[float, int]] = field(default_factory=list)
+    _delayed_until: dict[int, float] = field(default_factory=dict)
+    # Chats in `_delayed_until` that any wake-up makes due at once.
+    _recheck_chats: set[int] = field(default_factory=set)
+    _due_heap: list[tuple[float, int]] = field(default_factory=list)
     _busy: dict[int, Priority] = field(default_factory=dict)
     _woken_while_busy: dict[int, Priority] = field(default_factory=dict)
     _chats: dict[int, _Chat] = field(default_factory=dict)
-    _prune_at: int = _PRUNE_EVERY
+    _prune_threshold: int = _PRUNE_EVERY
 
     def __post_init__(self) -> None:
         self.overall = BotBudget(self.budgets)
@@ -89,7 +90,7 @@ class ChatSchedule:
             if chat_id in self._busy:
                 self._woken_while_busy[chat_id] = min(priority, self._woken_while_busy.get(chat_id, priority))
             elif queued is not None:
-                if priority < queued or chat_id in self._rechecks:
+                if priority < queued or chat_id in self._recheck_chats:
                     self._queue(chat_id, min(priority, queued))
             elif self.waiting() >= room:
                 self.overflowed = True
@@ -126,8 +127,8 @@ class ChatSchedule:
     def next_at(self) -> float | None:
         """Return the earliest time at which `next` may return a chat, or None if no chat is queued."""
         times = [self.overall.ready_at(priority) for priority, lane in self._lanes.items() if lane]
-        if self._times:
-            times.append(self._times[0][0])
+        if self._due_heap:
+            times.append(self._due_heap[0][0])
         return min(times, default=None)
 
     def done(
@@ -158,7 +159,7 @@ class ChatSchedule:
         pending = [each for each in (priority if more else None, woken, deferred) if each is not None]
         if recheck_at is not None and not more and woken is None:
             self._queue(chat_id, Priority.REPLY, recheck_at)
-            self._rechecks.add(chat_id)
+            self._recheck_chats.add(chat_id)
         elif pending:
             self._queue(chat_id, min(pending))
         self._prune(now)
@@ -221,30 +222,30 @@ class ChatSchedule:
         """Move a chat to a lane, now or at ``not_before``."""
         if chat_id in self._queued:
             self._lanes[self._queued[chat_id]].pop(chat_id, None)
-            self._later.pop(chat_id, None)
-            self._rechecks.discard(chat_id)
+            self._delayed_until.pop(chat_id, None)
+            self._recheck_chats.discard(chat_id)
         self._queued[chat_id] = priority
         if not_before is None:
             self._lanes[priority][chat_id] = None
             if chat_id in self._chats and self._chats[chat_id].keeps_place:
                 self._lanes[priority].move_to_end(chat_id, last=False)
         else:
-            self._later[chat_id] = not_before
-            heapq.heappush(self._times, (not_before, chat_id))
+            self._delayed_until[chat_id] = not_before
+            heapq.heappush(self._due_heap, (not_before, chat_id))
 
     def _promote_due(self, now: float) -> None:
-        while self._times and self._times[0][0] <= now:
-            at, chat_id = heapq.heappop(self._times)
-            if self._later.get(chat_id) == at:  # otherwise the chat was rescheduled and this entry is stale
+        while self._due_heap and self._due_heap[0][0] <= now:
+            at, chat_id = heapq.heappop(self._due_heap)
+            if self._delayed_until.get(chat_id) == at:  # skip entries of rescheduled chats
                 self._queue(chat_id, self._queued[chat_id])
 
     def _prune(self, now: float) -> None:
         """Discard the state of idle chats once enough of them have accumulated."""
-        if len(self._chats) < self._prune_at:
+        if len(self._chats) < self._prune_threshold:
             return
         for chat_id in [id for id, chat in self._chats.items() if self._is_idle(id, chat, now)]:
             del self._chats[chat_id]
-        self._prune_at = 2 * len(self._chats) + _PRUNE_EVERY
+        self._prune_threshold = 2 * len(self._chats) + _PRUNE_EVERY
 
     def _is_idle(self, chat_id: int, chat: _Chat, now: float) -> bool:
         return chat_id not in self._busy and not chat.retry.failures and chat.idle_at() <= now

@@ -64,7 +64,8 @@ from emq import parse
 log = structlog.get_logger(__name__)
 
 _NO_PREVIEW = '{"is_disabled":true}'
-_CONFETTI = "5046509860389126442"  # the 🎉 effect; Telegram does not document these ids and may retire them
+# The 🎉 effect; Telegram does not document these ids and may retire them.
+_CONFETTI_EFFECT_ID = "5046509860389126442"
 
 
 class FormData:
@@ -110,7 +111,7 @@ async def request(
         method = "sendMessage"
         form |= _thread_and_reply(message)
         if message.celebrates:
-            form["message_effect_id"] = _CONFETTI
+            form["message_effect_id"] = _CONFETTI_EFFECT_ID
         if message.silent:
             form["disable_notification"] = "true"
     else:
@@ -193,10 +194,10 @@ async def delete_replaced(bot: Bot, message: Outgoing, timeout_s: float) -> NotA
     return None
 
 
-_NO_TOPIC = ("topic_closed", "message thread not found")
-_NO_MEDIA = ("rights to send photos", "send_photos_forbidden", "send_media_forbidden")
-_VANISHED = (
-    *_NO_TOPIC,  # the card is then sent again outside the topic
+_TOPIC_UNAVAILABLE_ERRORS = ("topic_closed", "message thread not found")
+_MEDIA_FORBIDDEN_ERRORS = ("rights to send photos", "send_photos_forbidden", "send_media_forbidden")
+_TARGET_MISSING_ERRORS = (
+    *_TOPIC_UNAVAILABLE_ERRORS,  # the card is then sent again outside the topic
     "message to edit not found",
     "message can't be edited",
     "message_id_invalid",
@@ -252,9 +253,13 @@ async def _deliver(bot: Bot, message: Outgoing, timeout_s: float, uploads: Uploa
                 message = message._replace(markup=remaining)
             elif message.celebrates:  # the error for a rejected effect is undocumented, so retry without it
                 message = message._replace(celebrates=False)
-            elif message.picture is not None and any(phrase in description for phrase in _NO_MEDIA):
+            elif message.picture is not None and any(
+                phrase in description for phrase in _MEDIA_FORBIDDEN_ERRORS
+            ):
                 message = message._replace(picture=None)
-            elif _may_leave_topic(message) and any(phrase in description for phrase in _NO_TOPIC):
+            elif _can_send_outside_topic(message) and any(
+                phrase in description for phrase in _TOPIC_UNAVAILABLE_ERRORS
+            ):
                 message = message._replace(thread_id=0, reply_to=None)
             else:
                 return _classify_bad_request(error, message)
@@ -272,7 +277,7 @@ def _without_app_buttons(markup: Mapping[str, Any] | None) -> dict[str, Any] | N
     return None if kept == rows else {"inline_keyboard": [row for row in kept if row]}
 
 
-def _may_leave_topic(message: Outgoing) -> bool:
+def _can_send_outside_topic(message: Outgoing) -> bool:
     """Return whether a message may be sent to the chat itself if its topic is unavailable."""
     return message.topic is not None and message.edits is None and not message.topic_only
 
@@ -282,7 +287,7 @@ def _classify_bad_request(error: BadRequest, message: Outgoing) -> SendOutcome:
     if "message is not modified" in description:
         return Sent(message.edits)
     if (message.edits is not None or message.topic_only) and any(
-        phrase in description for phrase in _VANISHED
+        phrase in description for phrase in _TARGET_MISSING_ERRORS
     ):
         return Vanished(error.message)
     # For a user who has never started the bot, Telegram answers either this or 403 "bot can't initiate conversation".
@@ -368,12 +373,12 @@ class MessageSender:
         self._bot = bot
         self._outbox = outbox
         self._throttle = throttle
-        self._telegram = telegram
-        self._database = database
+        self._telegram_outage = telegram
+        self._database_outage = database
         self._clock = clock
         self._send_timeout_s = send_timeout_s
         self._uploads = Uploads()
-        self._failing: set[int] = set()  # chats whose last send got a server error
+        self._failing_chats: set[int] = set()  # chats whose last send got a server error
 
     async def send_next(self, chat_id: int, priority: Priority) -> SendResult:
         """Send a chat's next message of at least this priority, if it has one and Telegram is reachable.
@@ -382,7 +387,7 @@ class MessageSender:
             StoreDown: nothing was sent, and no attempt is used up.
             TokenRefused: nothing was sent, and the claim is released.
         """
-        probed = self._telegram.active or chat_id in self._failing
+        probed = self._telegram_outage.active or chat_id in self._failing_chats
         # Before the claim, so that a crash during an outage leaves no message in doubt.
         if (failure := await self._probe(chat_id)) is not None:
             return SendResult(None, failure, more=True, wait_s=None)
@@ -401,20 +406,20 @@ class MessageSender:
             await self._settle(message, Unsent(None, unreachable=False, reason="token refused"))
             raise
         if isinstance(outcome, Unknown) and outcome.server_error:
-            self._failing.add(chat_id)
+            self._failing_chats.add(chat_id)
         await self._settle(message, outcome)
         return SendResult(message, outcome, claimed.more, claimed.wait_s, claimed.deferred)
 
     async def _probe(self, chat_id: int) -> Unsent | None:
         """After a failure, check that Telegram is reachable again, and then that requests for this chat work."""
-        if self._telegram.active:
+        if self._telegram_outage.active:
             if (failure := await self._check_reachable()) is not None:
                 return failure
-            self._telegram.succeeded()
-        if chat_id in self._failing:
+            self._telegram_outage.succeeded()
+        if chat_id in self._failing_chats:
             if (reason := await probe(self._bot, self._send_timeout_s, chat_id)) is not None:
                 return Unsent(None, unreachable=False, reason=reason)
-            self._failing.remove(chat_id)
+            self._failing_chats.remove(chat_id)
         return None
 
     async def _check_reachable(self) -> Unsent | None:
@@ -452,7 +457,9 @@ class MessageSender:
         """Record the outcome, retrying until the database is available, because only this process knows the outcome."""
         try:
             while not await self._try_to_settle(message, outcome):
-                await self._clock.wait(asyncio.Event(), self._database.retry_at - self._clock.monotonic())
+                await self._clock.wait(
+                    asyncio.Event(), self._database_outage.retry_at - self._clock.monotonic()
+                )
         except asyncio.CancelledError:
             self._outbox.settle_later(message, outcome)
             raise
@@ -461,7 +468,7 @@ class MessageSender:
         try:
             await self._outbox.settle(message, outcome)
         except StoreDown as error:
-            self._database.failed(self._clock.monotonic(), str(error))
+            self._database_outage.failed(self._clock.monotonic(), str(error))
             return False
-        self._database.succeeded()
+        self._database_outage.succeeded()
         return True

@@ -80,7 +80,7 @@ class _Buffer:
     overflowed: bool = True  # an earlier run may have left rows, so read the database first
 
 
-_RECENT_REFUSAL_S = 30.0
+_REFUSAL_WINDOW_S = 30.0
 
 
 class Bursts:
@@ -105,12 +105,12 @@ class Bursts:
         self._clock = clock
         self._shard_of = shard_of
         self._buffer = _Buffer()
-        self._arrived = asyncio.Event()
-        self._enqueued = asyncio.Event()
+        self._wakeup = asyncio.Event()
+        self._has_unmarked = asyncio.Event()
         self._stop = asyncio.Event()
         self._failing_since: dict[int, float] = {}
         self._refused_at = float("-inf")
-        self._arrived.set()
+        self._wakeup.set()
 
     def add(self, items: Sequence[GuessJob]) -> None:
         """Buffer guesses whose rows are committed.
@@ -122,7 +122,7 @@ class Bursts:
             self._buffer.overflowed = True
         else:
             self._append(fresh)
-        self._arrived.set()
+        self._wakeup.set()
 
     def reread(self) -> None:
         """Check the database for guesses that were never passed to `add`.
@@ -130,7 +130,7 @@ class Bursts:
         Such guesses can exist if the reply to a commit was lost.
         """
         self._buffer.overflowed = True
-        self._arrived.set()
+        self._wakeup.set()
 
     def held(self) -> int:
         """Return the number of guesses in memory, which never exceeds the limit."""
@@ -142,7 +142,7 @@ class Bursts:
 
     def is_troubled(self) -> bool:
         """Return whether enqueueing is failing or the queue recently refused guesses, so that some may be delayed."""
-        return bool(self._failing_since) or time.monotonic() - self._refused_at < _RECENT_REFUSAL_S
+        return bool(self._failing_since) or time.monotonic() - self._refused_at < _REFUSAL_WINDOW_S
 
     async def run(self) -> None:
         """Flush guesses until `stop` is called, then flush the remaining guesses and return.
@@ -150,37 +150,37 @@ class Bursts:
         This method can be called again after a failure. Guesses that were buffered are then reloaded from the database.
         """
         self._buffer = _Buffer()
-        self._arrived.set()
-        marking = self._start(self._mark_enqueued())
-        flushing: dict[int, asyncio.Task[None]] = {}
+        self._wakeup.set()
+        mark_task = self._start(self._mark_enqueued())
+        flush_tasks: dict[int, asyncio.Task[None]] = {}
         try:
             while not (self._stop.is_set() and not self._buffer.waiting):
-                await self._arrived.wait()
-                self._arrived.clear()
-                for task in (marking, *flushing.values()):
+                await self._wakeup.wait()
+                self._wakeup.clear()
+                for task in (mark_task, *flush_tasks.values()):
                     if task.done():
                         task.result()
                 await self._refill()
                 for shard in self._buffer.waiting:
-                    if shard not in flushing or flushing[shard].done():
-                        flushing[shard] = self._start(self._flush(shard))
-            while self._buffer.enqueued and not marking.done():
-                await asyncio.wait([marking], timeout=0.02)
+                    if shard not in flush_tasks or flush_tasks[shard].done():
+                        flush_tasks[shard] = self._start(self._flush(shard))
+            while self._buffer.enqueued and not mark_task.done():
+                await asyncio.wait([mark_task], timeout=0.02)
         finally:
-            for task in (marking, *flushing.values()):
+            for task in (mark_task, *flush_tasks.values()):
                 task.cancel()
-            await asyncio.gather(marking, *flushing.values(), return_exceptions=True)
+            await asyncio.gather(mark_task, *flush_tasks.values(), return_exceptions=True)
 
     def _start(self, work: Coroutine[None, None, None]) -> asyncio.Task[None]:
         """Start ``work`` as a task that wakes `run` when it ends."""
         task = asyncio.create_task(work, name="bursts")
-        task.add_done_callback(lambda _: self._arrived.set())
+        task.add_done_callback(lambda _: self._wakeup.set())
         return task
 
     def stop(self) -> None:
         """Ask `run` to flush the buffered guesses and return. Guesses that cannot be flushed remain in the database."""
         self._stop.set()
-        self._arrived.set()
+        self._wakeup.set()
 
     def _append(self, items: Sequence[GuessJob]) -> None:
         for item in items:
@@ -205,7 +205,7 @@ class Bursts:
                     error=str(error),
                 )
                 await self._pause(limits.longest_wait_s)
-                self._arrived.set()  # nothing else would trigger the retry
+                self._wakeup.set()  # nothing else would trigger the retry
                 return
             fresh = [row for row in rows if row.id not in buffer.ids]
             buffer.overflowed = buffer.overflowed or len(fresh) > room or len(rows) >= limit
@@ -217,7 +217,7 @@ class Bursts:
         while waiting:
             size = min(len(waiting), self._limits.flush)
             await self._enqueue_burst([waiting.popleft() for _ in range(size)], shard)
-            self._arrived.set()  # there is room for more rows
+            self._wakeup.set()  # there is room for more rows
         del self._buffer.waiting[shard]
 
     async def _enqueue_burst(self, burst: list[GuessJob], shard: int) -> None:
@@ -281,7 +281,7 @@ class Bursts:
         if refused:
             self._refused_at = time.monotonic()
         self._discard(refused)
-        self._enqueued.set()
+        self._has_unmarked.set()
         return to_resend
 
     def _discard(self, ids: Sequence[str]) -> None:
@@ -291,9 +291,9 @@ class Bursts:
         """Set `enqueued_at` on enqueued guesses that are still unscored after a delay. Scoring also sets it."""
         retry = Retry(self._limits.first_wait_s, self._limits.longest_wait_s)
         while True:
-            await self._enqueued.wait()
+            await self._has_unmarked.wait()
             await self._pause(self._limits.mark_after_s)
-            self._enqueued.clear()
+            self._has_unmarked.clear()
             ids = self._buffer.enqueued
             while ids:
                 chunk = ids[: self._limits.flush]
@@ -308,7 +308,7 @@ class Bursts:
                 retry.succeeded()
                 del ids[: len(chunk)]
                 self._discard(chunk)
-            self._arrived.set()
+            self._wakeup.set()
 
     async def _pause(self, seconds: float) -> None:
         """Wait, but return early if `stop` is called."""

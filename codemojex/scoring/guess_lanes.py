@@ -28,7 +28,7 @@ log = structlog.get_logger(__name__)
 _PLAYER_NAMESPACE = "PLR"
 _POLL_INTERVAL_S = 1.0
 _UNUSED_S = 600.0  # longer than any clock skew or process restart
-_SLOTS = 16_384
+_CLUSTER_SLOTS = 16_384
 
 
 class GuessLanes:
@@ -45,11 +45,11 @@ class GuessLanes:
 
     def __init__(self, conn: emq.Connector, queue: str, shards: int = 1) -> None:
         self._conn = conn
-        self._own = [conn.queue(name) for name in shard_names(queue, shards)]
-        self._lanes = [shard.lanes for shard in self._own]
-        self._key = f"codemojex:{{{queue}}}:shards"
+        self._own_shards = [conn.queue(name) for name in shard_names(queue, shards)]
+        self._lanes = [shard.lanes for shard in self._own_shards]
+        self._registry_key = f"codemojex:{{{queue}}}:shards"
         self._stop = asyncio.Event()
-        self.queues: Sequence[emq.Queue] = self._own
+        self.queues: Sequence[emq.Queue] = self._own_shards
 
     @classmethod
     async def of(cls, conn: emq.Connector, settings: Settings) -> GuessLanes:
@@ -111,7 +111,7 @@ class GuessLanes:
         Raises:
             EmqError: the queue is unavailable or refused the call.
         """
-        groups = await self._own[0].lanes.parked()
+        groups = await self._own_shards[0].lanes.parked()
         return sorted(group_number(group) for group in groups if group.startswith(_PLAYER_NAMESPACE))
 
     async def discover_shards(self) -> None:
@@ -120,10 +120,10 @@ class GuessLanes:
         Raises:
             EmqError: the queue is unavailable or refused the call.
         """
-        own = {queue.name for queue in self._own}
-        registered = await self._conn.command("ZRANGE", self._key, 0, -1)
+        own = {queue.name for queue in self._own_shards}
+        registered = await self._conn.command("ZRANGE", self._registry_key, 0, -1)
         others = sorted({name.decode() for name in registered} - own)
-        self.queues = [*self._own, *map(self._conn.queue, others)]
+        self.queues = [*self._own_shards, *map(self._conn.queue, others)]
 
     async def register_shards(self) -> None:
         """Register this process's shards for the other processes. A single shard needs no registration.
@@ -131,15 +131,15 @@ class GuessLanes:
         Raises:
             EmqError: the queue is unavailable or refused the call.
         """
-        if len(self._own) == 1:
+        if len(self._own_shards) == 1:
             return
-        known = await self._conn.command("ZRANGE", self._key, 0, -1)
-        for queue in self._own:
+        known = await self._conn.command("ZRANGE", self._registry_key, 0, -1)
+        for queue in self._own_shards:
             if queue.name.encode() not in known:
                 await self._copy_pauses(queue)
         now = round(time.time())
-        args = [arg for queue in self._own for arg in (now, queue.name)]
-        await self._conn.command("ZADD", self._key, *args)
+        args = [arg for queue in self._own_shards for arg in (now, queue.name)]
+        await self._conn.command("ZADD", self._registry_key, *args)
 
     async def drop_unused(self) -> None:
         """Unregister the shards that are empty and that no process has registered recently.
@@ -148,10 +148,10 @@ class GuessLanes:
             EmqError: the queue is unavailable or refused the call.
         """
         before = round(time.time() - _UNUSED_S)
-        for name in await self._conn.command("ZRANGEBYSCORE", self._key, "-inf", before):
+        for name in await self._conn.command("ZRANGEBYSCORE", self._registry_key, "-inf", before):
             counts = await self._conn.queue(name.decode()).counts()
             if not counts.waiting + counts.active + counts.scheduled + counts.dead:
-                await self._conn.command("ZREM", self._key, name)
+                await self._conn.command("ZREM", self._registry_key, name)
 
     async def run(self) -> None:
         """Register this process's shards and discover others until `stop` is called. Outages do not end the loop."""
@@ -173,7 +173,7 @@ class GuessLanes:
 
     async def _copy_pauses(self, queue: emq.Queue) -> None:
         """Pause exactly the same lanes as in the first shard, resuming any that are paused from an earlier use."""
-        wanted, current = set(await self._own[0].lanes.parked()), set(await queue.lanes.parked())
+        wanted, current = set(await self._own_shards[0].lanes.parked()), set(await queue.lanes.parked())
         for group in wanted - current:
             await queue.lanes.pause(group)
         for group in current - wanted:
@@ -188,7 +188,7 @@ def shard_names(queue: str, count: int) -> tuple[str, ...]:
     names: dict[int, str] = {}
     numbered = (f"{queue}.{number}" for number in itertools.count(1))
     for name in itertools.chain([queue], numbered):
-        names.setdefault(slot(Keyspace(name).base) * count // _SLOTS, name)
+        names.setdefault(slot(Keyspace(name).base) * count // _CLUSTER_SLOTS, name)
         if len(names) == count:
             break
     return tuple(names.values())

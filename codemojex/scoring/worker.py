@@ -121,14 +121,14 @@ class ScoreWorker:
     async def run(self) -> None:
         """Score guesses until `stop` is called. The worker keeps running through queue and database outages."""
         self._workers.clear()
-        async with asyncio.TaskGroup() as running:
+        async with asyncio.TaskGroup() as task_group:
             while not self._stop.is_set():
                 queues = {queue.name: queue for queue in self._lanes.queues}
                 for name in self._workers.keys() - queues.keys():
                     self._workers.pop(name).stop()
                 for name in queues.keys() - self._workers.keys():
                     self._workers[name] = self._make(queues[name])
-                    running.create_task(self._workers[name].run(), name=f"score {name}")
+                    task_group.create_task(self._workers[name].run(), name=f"score {name}")
                 await sleep_unless_stopped(self._stop, _POLL_INTERVAL_S)
 
     def stop(self) -> None:

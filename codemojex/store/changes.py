@@ -16,7 +16,7 @@ Topic = NewType("Topic", str)
 Listener = Callable[[Collection[Topic]], None]
 """Receives the topics of one transaction. It must not block or raise."""
 
-_TOPICS = "codemojex_changes"
+_TOPICS_KEY = "codemojex_changes"
 
 
 def player(player_id: int) -> Topic:
@@ -36,9 +36,9 @@ def room(room_id: int) -> Topic:
 
 def note(tx: Connection, *topics: Topic) -> None:
     """Record that this transaction changes ``topics``. It runs no statement."""
-    tx.info.get(_TOPICS, set()).update(topics)
+    tx.info.get(_TOPICS_KEY, set()).update(topics)
 
 
 def collect(tx: Connection, topics: set[Topic]) -> None:
     """Make `note` add to ``topics`` for the transaction that has just begun."""
-    tx.info[_TOPICS] = topics
+    tx.info[_TOPICS_KEY] = topics

@@ -21,11 +21,11 @@ from codemojex.store.steady_time import MAX_STEP, SteadyTime
 
 log = structlog.get_logger(__name__)
 
-_SYNC_S, _SYNC_IN_DOUBT_S = 10.0, 1.0
+_SYNC_INTERVAL_S, _JUMP_SYNC_INTERVAL_S = 10.0, 1.0
 _MAX_SKEW = timedelta(seconds=2)  # far more than the error under NTP
 _MAX_DOWNTIME = timedelta(days=1)  # longer downtime is indistinguishable from a clock jump
 # macOS has no CLOCK_BOOTTIME; its CLOCK_MONOTONIC keeps running while the machine sleeps.
-_UPTIME: int | None = getattr(time, "CLOCK_BOOTTIME", getattr(time, "CLOCK_MONOTONIC", None))
+_UPTIME_CLOCK_ID: int | None = getattr(time, "CLOCK_BOOTTIME", getattr(time, "CLOCK_MONOTONIC", None))
 _LAST_UPDATE_AT = select(updates.c.seen_at).order_by(updates.c.update_id.desc()).limit(1)
 
 
@@ -36,7 +36,7 @@ def machine_time() -> datetime:
 
 def uptime_s() -> float:
     """Return seconds on a monotonic clock that includes suspension, so that waking a laptop is not a jump."""
-    return time.monotonic() if _UPTIME is None else time.clock_gettime(_UPTIME)
+    return time.monotonic() if _UPTIME_CLOCK_ID is None else time.clock_gettime(_UPTIME_CLOCK_ID)
 
 
 def database_time(tx: Connection) -> datetime:
@@ -99,7 +99,7 @@ class SharedClock:
             StoreDown: the database is unavailable. The clock keeps running.
         """
         if self._store.kind != "SQLite":
-            self._note_skew(await self._store.read(_skew))
+            self._record_skew(await self._store.read(_skew))
         now = self._system_time()
         (self._time or self._start_at(now)).follow(now)
 
@@ -110,7 +110,7 @@ class SharedClock:
             StoreError: the database is unavailable. The clock keeps running.
         """
         await self.refresh()
-        if self._in_doubt and (recorded := await self._store.read(self._recorded_time)):
+        if self._has_unconfirmed_jump and (recorded := await self._store.read(self._recorded_time)):
             self.confirm(recorded)
         await self._store.transact(lambda tx: prove_writable(tx, self()), durable=False)
 
@@ -119,14 +119,16 @@ class SharedClock:
         while not self._stop.is_set():
             with contextlib.suppress(StoreError):
                 await self.sync()
-            await sleep_unless_stopped(self._stop, _SYNC_IN_DOUBT_S if self._in_doubt else _SYNC_S)
+            await sleep_unless_stopped(
+                self._stop, _JUMP_SYNC_INTERVAL_S if self._has_unconfirmed_jump else _SYNC_INTERVAL_S
+            )
 
     def stop(self) -> None:
         """Make `run` return."""
         self._stop.set()
 
     @property
-    def _in_doubt(self) -> bool:
+    def _has_unconfirmed_jump(self) -> bool:
         return self._time is not None and self._time.in_doubt
 
     def _start_at(self, start: datetime) -> SteadyTime:
@@ -144,7 +146,7 @@ class SharedClock:
         updated: datetime | None = tx.scalar(_LAST_UPDATE_AT)
         return updated if recorded and updated and recorded < updated <= self._system_time() else recorded
 
-    def _note_skew(self, skew: timedelta) -> None:
+    def _record_skew(self, skew: timedelta) -> None:
         """Remember the skew, and warn when it appears. It affects the log's timestamps, but not the game."""
         if abs(skew) > _MAX_SKEW >= abs(self._skew):
             seconds = round(skew.total_seconds(), 1)

@@ -107,10 +107,10 @@ def _set_column(tx: Connection, column: str, value: datetime | None) -> None:
 
 def size(tx: Connection) -> int:
     """Return the size of the database on disk, in bytes."""
-    return int(tx.execute(_SIZE[tx.dialect.name]).scalar_one())
+    return int(tx.execute(_SIZE_QUERIES[tx.dialect.name]).scalar_one())
 
 
-_SIZE = {
+_SIZE_QUERIES = {
     "sqlite": text("SELECT page_count * page_size FROM pragma_page_count(), pragma_page_size()"),
     "postgresql": text("SELECT pg_database_size(current_database())"),
 }

@@ -36,7 +36,7 @@ class _Outage(NamedTuple):
 
 
 # Keyed by SQLSTATE, or by its class (the first two characters).
-_POSTGRES = {
+_POSTGRES_OUTAGES = {
     "25006": _Outage(
         "is a standby or is read-only",
         "Point DATABASE_URL at the primary, or turn off default_transaction_read_only",
@@ -96,7 +96,7 @@ _INVALID_OPTION = re.compile(
 RESTORE_ADVICE = "Stop codemojex and run `codemojex restore --replace FILE` with a backup"
 
 # Keyed by SQLite's primary result code.
-_SQLITE = {
+_SQLITE_OUTAGES = {
     sqlite3.SQLITE_BUSY: _Outage(
         "is locked by another program", "Find it with `fuser {database}`, and end its transaction"
     ),
@@ -118,7 +118,9 @@ _SQLITE = {
 _SQLITE_UNAVAILABLE = _Outage(
     "cannot be read or written", "Check its disk, or set DATABASE_URL to another file"
 )
-_OUT_OF_FILES = _Outage("cannot be used while this process is out of files", "Raise its limit (`ulimit -n`)")
+_OUT_OF_DESCRIPTORS = _Outage(
+    "cannot be used while this process is out of files", "Raise its limit (`ulimit -n`)"
+)
 
 _CONFLICT_STATES = {
     "40001",  # serialization failure
@@ -158,10 +160,10 @@ def fault_of(error: DBAPIError) -> Fault:
     """Classify ``error`` by its cause."""
     cause = error.orig
     if isinstance(cause, sqlite3.Error):
-        return _of_sqlite(cause)
+        return _classify_sqlite(cause)
     if error.connection_invalidated:
         return Fault.OUTAGE
-    return _of_postgres(cause)
+    return _classify_postgres(cause)
 
 
 def is_out_of_files(error: BaseException) -> bool:
@@ -179,15 +181,15 @@ def describe_outage(error: DBAPIError | OSError, url: URL) -> str:
     """Describe the problem with the database at ``url``, the fix, and the driver's message."""
     reason = reason_of(error) if isinstance(error, DBAPIError) else str(error)
     if is_out_of_files(error):
-        found = _OUT_OF_FILES
+        outage = _OUT_OF_DESCRIPTORS
     elif url.get_backend_name() == "sqlite":
-        found = _SQLITE.get(_primary_code(getattr(error, "orig", None)), _SQLITE_UNAVAILABLE)
+        outage = _SQLITE_OUTAGES.get(_primary_code(getattr(error, "orig", None)), _SQLITE_UNAVAILABLE)
     else:
         state = getattr(getattr(error, "orig", None), "sqlstate", None) or _infer_sqlstate(reason)
         fallback = _POSTGRES_SERVER_ERROR if state else _POSTGRES_UNAVAILABLE
-        found = _POSTGRES.get(state) or _POSTGRES.get(state[:2]) or fallback
-    fix = found.fix.replace("{database}", url.database or "")
-    return f"The database at {display_url(url)} {found.problem}. {fix} ({reason})."
+        outage = _POSTGRES_OUTAGES.get(state) or _POSTGRES_OUTAGES.get(state[:2]) or fallback
+    fix = outage.fix.replace("{database}", url.database or "")
+    return f"The database at {display_url(url)} {outage.problem}. {fix} ({reason})."
 
 
 def _infer_sqlstate(reason: str) -> str:
@@ -198,7 +200,7 @@ def _primary_code(cause: object) -> int:
     return int(getattr(cause, "sqlite_errorcode", 0)) & 0xFF
 
 
-def _of_sqlite(cause: sqlite3.Error) -> Fault:
+def _classify_sqlite(cause: sqlite3.Error) -> Fault:
     code = _primary_code(cause)
     if code in _SQLITE_CONFLICT_CODES:
         return Fault.CONFLICT  # SQLite has a single lock for all writers
@@ -208,7 +210,7 @@ def _of_sqlite(cause: sqlite3.Error) -> Fault:
     return Fault.OUTAGE
 
 
-def _of_postgres(cause: BaseException | None) -> Fault:
+def _classify_postgres(cause: BaseException | None) -> Fault:
     import psycopg  # already loaded if it raised this error
 
     if not isinstance(cause, psycopg.Error):

@@ -150,12 +150,12 @@ class Store:
         self.url = url
         self.counts = StoreCounts()
         self.listeners: list[changes.Listener] = []
-        self._sqlite = url.get_backend_name() == "sqlite"
+        self._is_sqlite = url.get_backend_name() == "sqlite"
         # This process's SQLite writers queue here in order. The file lock, which arbitrates between processes, is not
         # fair.
-        self._write_lock: asyncio.Lock | None = asyncio.Lock() if self._sqlite else None
+        self._write_lock: asyncio.Lock | None = asyncio.Lock() if self._is_sqlite else None
         self._engine = _engine(url, connections)
-        self._files = OpenFiles(url.database or "") if self._sqlite else None
+        self._files = OpenFiles(url.database or "") if self._is_sqlite else None
         self._log = WriteAheadLog(self.file, self._write_lock) if self.file and self._write_lock else None
         if self._files:
             event.listen(self._engine, "connect", self._files.opened)
@@ -163,7 +163,7 @@ class Store:
     @property
     def file(self) -> Path | None:
         """The path of the SQLite file, or None for PostgreSQL."""
-        return Path(self.url.database or "").absolute() if self._sqlite else None
+        return Path(self.url.database or "").absolute() if self._is_sqlite else None
 
     @property
     def name(self) -> str:
@@ -173,7 +173,7 @@ class Store:
     @property
     def kind(self) -> str:
         """The name of the database product: "SQLite" or "PostgreSQL"."""
-        return "SQLite" if self._sqlite else "PostgreSQL"
+        return "SQLite" if self._is_sqlite else "PostgreSQL"
 
     async def transact(
         self, fn: Work[T], *, attempts: int = 8, long: bool = False, durable: bool = True
@@ -239,7 +239,7 @@ class Store:
             requested_at = time.monotonic()
             try:
                 async with lock or nullcontext():
-                    with nullcontext() if self._sqlite else postgres.response_timeout(long=mode.long):
+                    with nullcontext() if self._is_sqlite else postgres.response_timeout(long=mode.long):
                         return await greenlet_spawn(self._attempt, fn, mode, requested_at)
             except StoreDown:
                 self.counts.down += 1
@@ -285,7 +285,7 @@ class Store:
     def _send_begin(self, tx: Connection, mode: _Mode) -> Transaction:
         # This avoids SQLAlchemy's "begin" event: once it has a listener, every statement pays for event dispatch.
         transaction = tx.begin()
-        if self._sqlite:
+        if self._is_sqlite:
             begin(tx, writes=mode.writes)
         else:
             postgres.begin(tx, writes=mode.writes, long=mode.long, durable=mode.durable)
@@ -297,7 +297,7 @@ class Store:
             self.counts.waited_s += time.monotonic() - requested_at
             if mode.changed is not None:
                 changes.collect(tx, mode.changed)
-            result = in_thread(fn, tx) if mode.long and self._sqlite else fn(tx)
+            result = in_thread(fn, tx) if mode.long and self._is_sqlite else fn(tx)
             if isinstance(result, CoroutineType):
                 result = run_async(fn, tx, result)
             if mode.writes:

@@ -47,7 +47,9 @@ def missing_indexes(tx: Connection) -> dict[str, bool]:
     """Map the name of each missing index to whether it is unique."""
     existing = set(tx.execute(_EXISTING_INDEXES[tx.dialect.name]).scalars())
     return {
-        name: _is_unique(part) for name, part in _declared_indexes(tx.dialect.name) if name not in existing
+        name: _is_unique(index_or_constraint)
+        for name, index_or_constraint in _declared_indexes(tx.dialect.name)
+        if name not in existing
     }
 
 
@@ -60,17 +62,17 @@ def repair_indexes(connection: Connection) -> list[str]:
     dialect = connection.dialect.name
     existing = set(connection.execute(_EXISTING_INDEXES[dialect]).scalars())
     created = []
-    for name, part in _declared_indexes(dialect):
+    for name, index_or_constraint in _declared_indexes(dialect):
         if name in existing:
             continue
         try:
             connection.execute(
                 DropIndex(Index(name), if_exists=True)
             )  # a failed build leaves an invalid index
-            if isinstance(part, Index):
-                part.create(connection)
+            if isinstance(index_or_constraint, Index):
+                index_or_constraint.create(connection)
             else:
-                connection.execute(AddConstraint(part, isolate_from_table=False))
+                connection.execute(AddConstraint(index_or_constraint, isolate_from_table=False))
         except IntegrityError as error:
             raise SchemaError(
                 f"Cannot recreate the index {name}, because duplicate rows were written without it. Remove the "
@@ -107,5 +109,5 @@ def _name(constraint: Constraint) -> str:
     return str(constraint.name)
 
 
-def _is_unique(part: Index | Constraint) -> bool:
-    return not isinstance(part, Index) or part.unique
+def _is_unique(index_or_constraint: Index | Constraint) -> bool:
+    return not isinstance(index_or_constraint, Index) or index_or_constraint.unique

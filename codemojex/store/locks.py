@@ -33,7 +33,7 @@ def lock_game(tx: Connection, game_id: int, now: datetime) -> GameFacts:
 
 def lock_games(tx: Connection, game_ids: Collection[int], now: datetime) -> dict[int, GameFacts]:
     """Lock the rows of several games in id order, and return the state of each at ``now``."""
-    found = tx.execute(_GAMES, {"games": game_ids}).all()
+    found = tx.execute(_LOCK_GAMES, {"games": game_ids}).all()
     return {
         id: GameFacts(open_ and (closes_at is None or now < closes_at), day, Mode(mode), guess_limit)
         for id, open_, closes_at, day, mode, guess_limit in found
@@ -46,12 +46,12 @@ def lock_guess_ids(tx: Connection, ids: Collection[str]) -> None:
     This does nothing on SQLite, where a writer locks the whole file.
     """
     if len(ids) > 1 and tx.dialect.name == "postgresql":
-        tx.execute(_GUESSES, {"ids": ids})
+        tx.execute(_LOCK_GUESSES, {"ids": ids})
 
 
 def lock_player(tx: Connection, player_id: int) -> None:
     """Lock a player's row, which serializes their concurrent actions across processes."""
-    tx.execute(_PLAYER, {"player": player_id})
+    tx.execute(_LOCK_PLAYER, {"player": player_id})
 
 
 def locked_players(tx: Connection, ids: Collection[int]) -> set[int]:
@@ -71,11 +71,11 @@ def lock_finishers(tx: Connection, player_ids: Collection[int]) -> None:
     advisory lock that only scoring takes, so it never waits for a player's own actions.
     """
     if tx.dialect.name == "postgresql":
-        tx.execute(_FINISHERS, {"players": sorted(player_ids)})
+        tx.execute(_LOCK_FINISHERS, {"players": sorted(player_ids)})
 
 
 # These hot statements are built once, because on SQLite building one takes longer than running it.
-_GAMES = (
+_LOCK_GAMES = (
     select(games.c.id, (games.c.state == IS_OPEN).label("open"), games.c.closes_at)
     .add_columns(rooms.c.day, games.c.mode, games.c.guess_limit)
     .join(rooms, rooms.c.id == games.c.room_id)
@@ -84,15 +84,15 @@ _GAMES = (
     .with_for_update(of=games, key_share=True)
 )
 
-_GUESSES = (
+_LOCK_GUESSES = (
     select(guesses.c.id)
     .where(in_list(guesses.c.id, "ids"))
     .order_by(guesses.c.id)
     .with_for_update(key_share=True)
 )
 
-_PLAYER = select(players.c.id).where(players.c.id == bindparam("player")).with_for_update(key_share=True)
+_LOCK_PLAYER = select(players.c.id).where(players.c.id == bindparam("player")).with_for_update(key_share=True)
 
 # unnest returns rows in array order, so all transactions take the locks in the same order.
-_IDS = func.unnest(cast(bindparam("players"), ARRAY(TelegramId))).column_valued("id")
-_FINISHERS = select(cast(func.pg_advisory_xact_lock(_IDS), Text))
+_PLAYER_IDS = func.unnest(cast(bindparam("players"), ARRAY(TelegramId))).column_valued("id")
+_LOCK_FINISHERS = select(cast(func.pg_advisory_xact_lock(_PLAYER_IDS), Text))

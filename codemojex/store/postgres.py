@@ -62,21 +62,21 @@ _LOCAL_SETTINGS = _SETTINGS.format(local="true")
 
 # An ordinary transaction reads a few recent rows by their keys, so one plan suits every call. Left to itself,
 # PostgreSQL plans a small batch again on each call, which takes longer than running it, and scans small tables.
-_PLANNER = {
+_PLANNER_SETTINGS = {
     "plan_cache_mode": "force_generic_plan",
     "enable_seqscan": "off",
     "random_page_cost": "1.1",  # recent rows are in memory
     "jit": "off",  # an unavoidable scan would now look expensive enough to compile
 }
-_USE_PLANNER = "; ".join(f"SET {name} = {value}" for name, value in _PLANNER.items())
-_DEFAULT_PLANNER = "; ".join(f"SET LOCAL {name} TO DEFAULT" for name in _PLANNER)
+_SET_PLANNER_SQL = "; ".join(f"SET {name} = {value}" for name, value in _PLANNER_SETTINGS.items())
+_RESET_PLANNER_SQL = "; ".join(f"SET LOCAL {name} TO DEFAULT" for name in _PLANNER_SETTINGS)
 
 PLAN_MAX_AGE_S = 5.0
 """How long a cached plan is used. PostgreSQL would keep it until the next ANALYZE, however much the tables grow."""
 
-_PREPARED_STATEMENTS = 200  # per connection
+_MAX_PREPARED_STATEMENTS = 200  # per connection
 
-_POOLED, _PLANNED_AT = "codemojex_pooled", "codemojex_planned_at"
+_POOLED_KEY, _PLANNED_AT_KEY = "codemojex_pooled", "codemojex_planned_at"
 
 
 def prepare(connection: Any, record: Any) -> None:
@@ -90,12 +90,12 @@ def prepare(connection: Any, record: Any) -> None:
     try:
         cursor.execute("SELECT pg_backend_pid()")
         if cursor.fetchone()[0] == driver.info.backend_pid:
-            cursor.execute(f"{_SETTINGS.format(local='false')}; {_USE_PLANNER}")
-            driver.prepare_threshold, driver.prepared_max = 1, _PREPARED_STATEMENTS
-            record.info[_PLANNED_AT] = time.monotonic()
+            cursor.execute(f"{_SETTINGS.format(local='false')}; {_SET_PLANNER_SQL}")
+            driver.prepare_threshold, driver.prepared_max = 1, _MAX_PREPARED_STATEMENTS
+            record.info[_PLANNED_AT_KEY] = time.monotonic()
         else:
             driver.prepare_threshold = None
-            record.info[_POOLED] = True
+            record.info[_POOLED_KEY] = True
     except BaseException:
         connection.close()  # the pool does not close a connection that could not be set up
         raise
@@ -111,13 +111,13 @@ def begin(connection: Connection, *, writes: bool, long: bool, durable: bool) ->
         durable: its commit waits for the disk.
     """
     info, now = connection.info, time.monotonic()
-    pooled = _POOLED in info
-    replan = not pooled and not long and now - info[_PLANNED_AT] >= PLAN_MAX_AGE_S
+    pooled = _POOLED_KEY in info
+    replan = not pooled and not long and now - info[_PLANNED_AT_KEY] >= PLAN_MAX_AGE_S
     if replan:
-        info[_PLANNED_AT] = now
+        info[_PLANNED_AT_KEY] = now
     connection.exec_driver_sql(
         ("BEGIN" if writes else "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY")
-        + (f"; {_LOCAL_SETTINGS}" if pooled else f"; {_DEFAULT_PLANNER}" if long else "")
+        + (f"; {_LOCAL_SETTINGS}" if pooled else f"; {_RESET_PLANNER_SQL}" if long else "")
         + ("; DISCARD PLANS" if replan else "")
         + ("" if durable else "; SET LOCAL synchronous_commit = off")
     )

@@ -19,7 +19,7 @@ from codemojex.store import postgres
 
 T = TypeVar("T")
 
-_CANCEL_S = 2.0
+_CANCEL_TIMEOUT_S = 2.0
 
 
 async def connect(engine: Engine) -> psycopg.AsyncConnection[Any]:
@@ -57,19 +57,19 @@ async def _with_deadline(connection: psycopg.AsyncConnection[Any], request: Awai
         psycopg.OperationalError: No answer came in time. The server may or may not have carried out the request.
     """
     seconds = postgres.response_timeout_s()
-    aborting: list[asyncio.Task[None]] = []
+    abort_tasks: list[asyncio.Task[None]] = []
     loop = asyncio.get_running_loop()
-    timer = loop.call_later(seconds, lambda: aborting.append(loop.create_task(_abort(connection))))
+    timer = loop.call_later(seconds, lambda: abort_tasks.append(loop.create_task(_abort(connection))))
     try:
         result = await request
-        if not aborting:
+        if not abort_tasks:
             return result
     except psycopg.Error:
-        if not aborting:
+        if not abort_tasks:
             raise
     finally:
         timer.cancel()
-    await aborting[0]
+    await abort_tasks[0]
     await connection.close()
     raise psycopg.OperationalError(f"no answer within {seconds:g} s")
 
@@ -77,6 +77,6 @@ async def _with_deadline(connection: psycopg.AsyncConnection[Any], request: Awai
 async def _abort(connection: psycopg.AsyncConnection[Any]) -> None:
     """Cancel the statement so that it releases its locks, then wake its caller by shutting down the socket."""
     with suppress(psycopg.Error):
-        await connection.cancel_safe(timeout=_CANCEL_S)
+        await connection.cancel_safe(timeout=_CANCEL_TIMEOUT_S)
     with suppress(psycopg.Error, OSError), socket.socket(fileno=os.dup(connection.fileno())) as duplicate:
         duplicate.shutdown(socket.SHUT_RDWR)

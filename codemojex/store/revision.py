@@ -65,10 +65,10 @@ _HEAD = "0031"
 
 RELEASE_REVISIONS = {"0.1.0": "0024", "0.2.0": "0030"}
 """The versions that `downgrade` can return to, with their revisions."""
-_FIRST_WITH_POINTS = "0025"
+_FIRST_REVISION_WITH_POINTS = "0025"
 
 _UPGRADE_ADVICE = "Run `codemojex db upgrade`"
-_CREATE_OR_RESTORE = (
+_CREATE_OR_RESTORE_ADVICE = (
     f"{_UPGRADE_ADVICE} for a new installation, "
     "or `codemojex restore FILE` to recover lost data from a backup"
 )
@@ -104,11 +104,11 @@ async def check(store: Store) -> None:
     if is_missing(store.url):
         raise SchemaMissing(
             f"The database at {store.name} does not exist yet. To use another, set DATABASE_URL or run "
-            f"`codemojex --env-file FILE ...`. {_CREATE_OR_RESTORE}."
+            f"`codemojex --env-file FILE ...`. {_CREATE_OR_RESTORE_ADVICE}."
         )
     stamp, wanted = await store.read(version_table.read), head()
     if stamp is None:
-        raise SchemaMissing(f"The database at {store.name} has no tables yet. {_CREATE_OR_RESTORE}.")
+        raise SchemaMissing(f"The database at {store.name} has no tables yet. {_CREATE_OR_RESTORE_ADVICE}.")
     found = stamp.revision
     if found == wanted or _is_newer_but_compatible(stamp):
         return
@@ -177,15 +177,15 @@ _DIFFERENCE_TEXTS = {"add": "is missing", "remove": "is unexpected", "modify": "
 def _describe_difference(difference: tuple[Any, ...]) -> str:
     """Describe one difference from Alembic's comparison."""
     operation, *details = difference
-    verb, _, what = operation.partition("_")
-    if what in ("table", "index", "constraint", "fk"):
+    verb, _, object_type = operation.partition("_")
+    if object_type in ("table", "index", "constraint", "fk"):
         (part,) = details
         name = part.name or ", ".join(column.name for column in part.columns)
-        where = "" if what == "table" else f" of {part.table.name}"
+        where = "" if object_type == "table" else f" of {part.table.name}"
     else:  # a column or one of its attributes
         _, where, column, *_ = details
         name, where = getattr(column, "name", column), f" of {where}"
-    return f"{what.replace('fk', 'foreign key')} {name}{where} {_DIFFERENCE_TEXTS[verb]}"
+    return f"{object_type.replace('fk', 'foreign key')} {name}{where} {_DIFFERENCE_TEXTS[verb]}"
 
 
 def is_missing(url: URL) -> bool:
@@ -198,7 +198,7 @@ def is_missing(url: URL) -> bool:
 def revision_at(url: str) -> str | None:
     """Return the revision of the database at ``url``, or None if it has none. Blocks, and raises as `upgrade` does."""
     target = database_url(url)
-    return None if is_missing(target) else _exclusively(target, read_revision)
+    return None if is_missing(target) else _with_migration_lock(target, read_revision)
 
 
 def is_new(url: str) -> bool:
@@ -224,7 +224,7 @@ def upgrade(url: str, tz: str = "UTC") -> str:
         SchemaAhead: a newer version has migrated it to a revision that this one cannot use.
     """
     target = database_url(url)
-    return _exclusively(target, lambda connection: _upgrade(connection, target, tz))
+    return _with_migration_lock(target, lambda connection: _upgrade(connection, target, tz))
 
 
 def downgrade(url: str, *, to: str = "0024", force: bool = False) -> str:
@@ -241,7 +241,7 @@ def downgrade(url: str, *, to: str = "0024", force: bool = False) -> str:
     target = database_url(url)
     if is_missing(target):
         raise SchemaMissing(f"The database at {display_url(target)} does not exist. Check DATABASE_URL.")
-    return _exclusively(target, lambda connection: _downgrade(connection, target, to, force))
+    return _with_migration_lock(target, lambda connection: _downgrade(connection, target, to, force))
 
 
 def _downgrade(connection: Connection, target: URL, to: str, force: bool) -> str:
@@ -255,7 +255,7 @@ def _downgrade(connection: Connection, target: URL, to: str, force: bool) -> str
             f"The database at {display_url(target)} must be at a revision from {to} to {head()} to downgrade, "
             f"found {found or 'no tables'}."
         )
-    if to < _FIRST_WITH_POINTS and not force and has_deleted_games(connection):
+    if to < _FIRST_REVISION_WITH_POINTS and not force and has_deleted_games(connection):
         raise SchemaError(
             "Downgrading drops points and totals. Retention has deleted games, so a later upgrade could only estimate "
             "them. Run `codemojex backup FILE`, then add --force."
@@ -266,7 +266,7 @@ def _downgrade(connection: Connection, target: URL, to: str, force: bool) -> str
     return f"The database at {display_url(target)} went from {found} to revision {to}.{copy_note}"
 
 
-def _exclusively(target: URL, work: Callable[[Connection], T]) -> T:
+def _with_migration_lock(target: URL, work: Callable[[Connection], T]) -> T:
     """Run ``work`` in one transaction under the migration lock, retrying on lock conflicts."""
     engine = _engine(target)
     deadline = time.monotonic() + _MAX_WAIT_MS / 1_000

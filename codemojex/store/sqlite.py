@@ -30,7 +30,7 @@ T = TypeVar("T")
 BUSY_MS = 1_000  # after this wait, `Store` counts a conflict and retries the transaction
 WAL_BYTES = 8 * 1024 * 1024  # a larger write-ahead log is checkpointed
 
-_BUSY = frozenset({sqlite3.SQLITE_BUSY, sqlite3.SQLITE_BUSY_RECOVERY})
+_BUSY_CODES = frozenset({sqlite3.SQLITE_BUSY, sqlite3.SQLITE_BUSY_RECOVERY})
 _POLL_INTERVAL_S = 0.001
 
 
@@ -52,7 +52,7 @@ def retry_while_busy(statement: Callable[[], T], wait_ms: int) -> T:
             return statement()
         except sqlite3.OperationalError as error:
             # Retrying would never clear SQLITE_BUSY_SNAPSHOT.
-            if error.sqlite_errorcode not in _BUSY or time.monotonic() >= deadline:
+            if error.sqlite_errorcode not in _BUSY_CODES or time.monotonic() >= deadline:
                 raise
         if in_greenlet():
             await_(asyncio.sleep(_POLL_INTERVAL_S))
@@ -133,14 +133,14 @@ class OpenFiles:
 
     def __init__(self, path: str) -> None:
         self._path = path
-        self._log = f"{os.path.realpath(path)}-wal"
-        self._file = 0
+        self._wal_path = f"{os.path.realpath(path)}-wal"
+        self._file_inode = 0
         self._changed = False
 
     def opened(self, _connection: Any, record: Any) -> None:
         """Record the inodes that a new connection has open; a listener for SQLAlchemy's "connect"."""
-        self._file = self._file or _inode(self._path)
-        record.info[_FILE], record.info[_LOG] = self._file, _inode(self._log)
+        self._file_inode = self._file_inode or _inode(self._path)
+        record.info[_FILE_INODE_KEY], record.info[_WAL_INODE_KEY] = self._file_inode, _inode(self._wal_path)
 
     def are_unchanged(self, info: dict[Any, Any]) -> bool:
         """Return whether the files are unchanged. After one mismatch, return False until `closed` is called.
@@ -151,17 +151,20 @@ class OpenFiles:
             info: the connection's info dictionary. The connection may have outlived `closed`; while it is open, SQLite
                 never deletes the write-ahead log.
         """
-        log = _inode(self._log)
-        info[_LOG] = info.get(_LOG) or log  # there is none before the first write
-        self._changed = self._changed or (info[_FILE], info[_LOG]) != (_inode(self._path), log)
+        wal_inode = _inode(self._wal_path)
+        info[_WAL_INODE_KEY] = info.get(_WAL_INODE_KEY) or wal_inode  # there is none before the first write
+        self._changed = self._changed or (info[_FILE_INODE_KEY], info[_WAL_INODE_KEY]) != (
+            _inode(self._path),
+            wal_inode,
+        )
         return not self._changed
 
     def closed(self) -> None:
         """Reset the state after all connections have been closed."""
-        self._file, self._changed = 0, False
+        self._file_inode, self._changed = 0, False
 
 
-_FILE, _LOG = "codemojex_file", "codemojex_log"
+_FILE_INODE_KEY, _WAL_INODE_KEY = "codemojex_file", "codemojex_log"
 
 
 def _inode(path: str) -> int:

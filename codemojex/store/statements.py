@@ -34,7 +34,7 @@ from sqlalchemy.types import TypeDecorator, TypeEngine
 
 def in_list(column: ColumnElement[Any], name: str) -> ColumnElement[bool]:
     """Return SQL that is true if ``column`` is in the list bound to the parameter ``name``."""
-    return _InList(column, bindparam(name, type_=_Members(column.type)))
+    return _InList(column, bindparam(name, type_=_ValueList(column.type)))
 
 
 def pair_in_list(first: ColumnElement[int], second: ColumnElement[int], name: str) -> ColumnElement[bool]:
@@ -52,7 +52,7 @@ def pair_in_list_by_index(first: Column[int], second: Column[int], name: str) ->
     return _PairByIndex(first, second, bindparam(name, type_=_Pairs()), key)
 
 
-class _Members(TypeDecorator[Collection[Any]]):
+class _ValueList(TypeDecorator[Collection[Any]]):
     """The bind type for a list of values of one type."""
 
     impl = Text

@@ -2,7 +2,7 @@
 
 A jump can be a mistake or a correction, and the clock alone cannot tell which. Following a mistake would end games
 and delete history, so the time keeps advancing with the machine's uptime until the jump is reverted, confirmed by an
-independent clock, or has lasted for `PROBATION`.
+independent clock, or has lasted for `JUMP_ACCEPTANCE_DELAY`.
 """
 
 from __future__ import annotations
@@ -17,12 +17,12 @@ log = structlog.get_logger(__name__)
 
 MAX_STEP = timedelta(minutes=1)
 """A larger change of the system clock is a jump."""
-PROBATION = timedelta(hours=1)
+JUMP_ACCEPTANCE_DELAY = timedelta(hours=1)
 """How long an unconfirmed jump must last to be accepted."""
 
 
 class _Jump(NamedTuple):
-    by: timedelta
+    offset: timedelta
     seen_at: datetime
 
 
@@ -51,13 +51,13 @@ class SteadyTime:
     def follow(self, system_time: datetime) -> None:
         """Adopt the system clock's current time, unless that would be an unconfirmed jump."""
         now, jump = self.now(), self._jump
-        by = system_time - now
-        if abs(by) <= MAX_STEP:
+        offset = system_time - now
+        if abs(offset) <= MAX_STEP:
             if jump is not None:
                 log.info("the system clock is back to normal", event_key="clock.jump_reverted")
-            self._move(by)
-        elif jump is None or abs(by - jump.by) > MAX_STEP:
-            self._jump = _Jump(by, now)
+            self._shift(offset)
+        elif jump is None or abs(offset - jump.offset) > MAX_STEP:
+            self._jump = _Jump(offset, now)
             log.warning(
                 "the system clock jumped, or the bot was stopped for over a day; games and retention keep "
                 "the previous time until a player's message confirms the new one, or for an hour",
@@ -65,27 +65,27 @@ class SteadyTime:
                 game_time=now.isoformat(timespec="seconds"),
                 system_time=system_time.isoformat(timespec="seconds"),
             )
-        elif now - jump.seen_at >= PROBATION:
-            self._accept(by, "it has lasted for an hour")
+        elif now - jump.seen_at >= JUMP_ACCEPTANCE_DELAY:
+            self._accept(offset, "it has lasted for an hour")
 
     def confirm(self, system_time: datetime, past_event: datetime) -> None:
         """Accept a jump of the system clock if ``past_event``, a timestamp from another clock, agrees with it."""
         now = self.now()
-        by = system_time - now
+        offset = system_time - now
         # The event may be hours old. That explains a date before `now`, but not one after it.
-        tolerance = by / 2 if by > timedelta(0) else MAX_STEP
-        if abs(by) > MAX_STEP and abs(system_time - past_event) <= tolerance:
-            self._accept(by, "another clock agrees")
+        tolerance = offset / 2 if offset > timedelta(0) else MAX_STEP
+        if abs(offset) > MAX_STEP and abs(system_time - past_event) <= tolerance:
+            self._accept(offset, "another clock agrees")
 
-    def _accept(self, by: timedelta, reason: str) -> None:
+    def _accept(self, offset: timedelta, reason: str) -> None:
         log.warning(
             "accepted the system clock's new time",
             event_key="clock.jump_accepted",
-            seconds=round(by.total_seconds()),
+            seconds=round(offset.total_seconds()),
             reason=reason,
         )
-        self._move(by)
+        self._shift(offset)
 
-    def _move(self, by: timedelta) -> None:
-        self._booted_at += by
+    def _shift(self, offset: timedelta) -> None:
+        self._booted_at += offset
         self._jump = None

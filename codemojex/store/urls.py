@@ -10,12 +10,12 @@ from sqlalchemy.exc import ArgumentError
 from codemojex.config.support import version_problem
 from codemojex.store.errors import MalformedDatabaseUrl, StoreError
 
-_FORMS = "sqlite:///path/to/file or postgresql+psycopg://user:password@host/database"
+_URL_FORMATS = "sqlite:///path/to/file or postgresql+psycopg://user:password@host/database"
 _POSTGRES_NAMES = {"postgres", "postgresql"}
 # Arguments of the driver's connect function, whose values cannot be written in a URL.
 _PYTHON_ONLY_OPTIONS = {"autocommit", "context", "cursor_factory", "prepare_threshold", "row_factory"}
 # Hosting providers add these for the connection pools of other drivers. Poolers are detected on connect.
-_FOR_OTHER_DRIVERS = ("pgbouncer", "connection_limit", "pool_timeout", "statement_cache_size", "supa")
+_OTHER_DRIVERS_OPTIONS = ("pgbouncer", "connection_limit", "pool_timeout", "statement_cache_size", "supa")
 
 
 def database_url(text: str) -> URL:
@@ -36,14 +36,14 @@ def database_url(text: str) -> URL:
     try:
         url = make_url(text.strip())
     except (ArgumentError, ValueError):
-        raise MalformedDatabaseUrl(f"DATABASE_URL is not a valid URL. Write it as {_FORMS}.") from None
+        raise MalformedDatabaseUrl(f"DATABASE_URL is not a valid URL. Write it as {_URL_FORMATS}.") from None
     backend = url.drivername.split("+")[0]
     if backend == "sqlite":
-        return _with_options(_sqlite(url))
+        return _validate_options(_normalize_sqlite(url))
     if backend in _POSTGRES_NAMES:
-        return _with_options(_postgres(url))
+        return _validate_options(_normalize_postgres(url))
     raise MalformedDatabaseUrl(
-        f"DATABASE_URL uses {backend!r}, which is not supported. Write it as {_FORMS}."
+        f"DATABASE_URL uses {backend!r}, which is not supported. Write it as {_URL_FORMATS}."
     )
 
 
@@ -54,7 +54,7 @@ def display_url(url: URL) -> str:
     return url.set(query={}).render_as_string(hide_password=True)
 
 
-def _with_options(url: URL) -> URL:
+def _validate_options(url: URL) -> URL:
     """Return ``url`` if its options are valid."""
     try:
         url.get_dialect()().create_connect_args(url)
@@ -65,7 +65,7 @@ def _with_options(url: URL) -> URL:
     return url
 
 
-def _sqlite(url: URL) -> URL:
+def _normalize_sqlite(url: URL) -> URL:
     if problem := version_problem("SQLite", sqlite3.sqlite_version):
         raise StoreError(f"{problem}: use a Python built with a newer SQLite, or a PostgreSQL database.")
     if url.host:
@@ -82,7 +82,7 @@ def _sqlite(url: URL) -> URL:
     return url.set(drivername="sqlite")
 
 
-def _postgres(url: URL) -> URL:
+def _normalize_postgres(url: URL) -> URL:
     if not url.database:
         raise MalformedDatabaseUrl(
             "DATABASE_URL has no database name. Add it after the host, "
@@ -93,12 +93,12 @@ def _postgres(url: URL) -> URL:
             f"DATABASE_URL has the option {unsupported[0]}, which cannot be set in a URL. Remove it; "
             "prepared statements are disabled automatically behind a connection pooler."
         )
-    return _for_libpq(url).set(drivername="postgresql+psycopg")
+    return _adapt_options_for_libpq(url).set(drivername="postgresql+psycopg")
 
 
-def _for_libpq(url: URL) -> URL:
+def _adapt_options_for_libpq(url: URL) -> URL:
     """Drop or translate options meant for other drivers, where that cannot change the data or weaken TLS."""
-    options = {name: value for name, value in url.query.items() if name not in _FOR_OTHER_DRIVERS}
+    options = {name: value for name, value in url.query.items() if name not in _OTHER_DRIVERS_OPTIONS}
     if options.get("schema") == "public":
         del options["schema"]
     if options.get("ssl") in ("true", "require"):

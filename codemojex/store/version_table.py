@@ -21,7 +21,7 @@ OLDEST_COMPATIBLE = "0030"
 A migration that removes or restricts something must set this to its own revision.
 """
 
-_LAST_WITH_ONE_COLUMN = "0030"
+_LAST_SINGLE_COLUMN_REVISION = "0030"
 _TABLE = table(NAME, column("version_num"), column("latest_num"))
 
 
@@ -35,7 +35,7 @@ class Stamp(NamedTuple):
     def from_row(cls, version_num: str, latest_num: str | None = None) -> Stamp:
         """Interpret the table's only row."""
         # The `db downgrade` of version 0.2.0 lowers the first column and leaves the second.
-        if latest_num is None or version_num < _LAST_WITH_ONE_COLUMN:
+        if latest_num is None or version_num < _LAST_SINGLE_COLUMN_REVISION:
             return cls(version_num, version_num)
         return cls(max(version_num, latest_num), version_num)
 
@@ -75,6 +75,6 @@ def as_alembic_expects(tx: Connection) -> Iterator[None]:
 
 
 def _row(revision: str) -> dict[str, str]:
-    if revision <= _LAST_WITH_ONE_COLUMN:
+    if revision <= _LAST_SINGLE_COLUMN_REVISION:
         return {"version_num": revision}
     return {"version_num": min(revision, OLDEST_COMPATIBLE), "latest_num": revision}

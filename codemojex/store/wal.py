@@ -31,7 +31,7 @@ from codemojex.store.sqlite import BUSY_MS, WAL_BYTES, retry_while_busy
 
 log = structlog.get_logger(__name__)
 
-_RETRY_BYTES = 1024 * 1024  # how much the log must grow before a checkpoint is attempted again
+_CHECKPOINT_RETRY_BYTES = 1024 * 1024  # how much the log must grow before a checkpoint is attempted again
 _READER_WAIT_S = 0.1
 _READER_POLL_S = 0.002
 _THREADS = 4
@@ -53,19 +53,19 @@ class _LogFile:
     """
 
     def __init__(self, path: str) -> None:
-        self._idle: SimpleQueue[int] = SimpleQueue()
+        self._idle_descriptors: SimpleQueue[int] = SimpleQueue()
         for _ in range(_THREADS):
             descriptor = os.open(path, os.O_RDWR)
             weakref.finalize(self, os.close, descriptor)
-            self._idle.put(descriptor)
+            self._idle_descriptors.put(descriptor)
         self.stat = os.fstat(descriptor)
 
     def sync(self) -> None:
-        descriptor = self._idle.get()
+        descriptor = self._idle_descriptors.get()
         try:
             _fsync(descriptor)
         finally:
-            self._idle.put(descriptor)
+            self._idle_descriptors.put(descriptor)
 
 
 class WriteAheadLog:
@@ -79,11 +79,11 @@ class WriteAheadLog:
     def __init__(self, database: Path, writers: asyncio.Lock) -> None:
         self._database = Path(os.path.realpath(database))  # SQLite keeps the log beside a symlink's target
         self._path = f"{self._database}-wal"
-        self._writers = writers
+        self._write_lock = writers
         self._threads = _thread_pool()
         self._file: _LogFile | None = None
         self._sync_error: OSError | None = None
-        self._attempted_size = 0
+        self._size_at_last_attempt = 0
         self._blocked_frame: int | None = None
 
     async def committed(self, *, durable: bool) -> None:
@@ -95,7 +95,7 @@ class WriteAheadLog:
         if durable:
             await self.sync()
         if self._checkpoint_is_due():
-            async with self._writers:
+            async with self._write_lock:
                 await asyncio.get_running_loop().run_in_executor(self._threads, self._checkpoint)
 
     async def sync(self) -> None:
@@ -145,11 +145,11 @@ class WriteAheadLog:
         with suppress(OSError):
             size = os.stat(self._path).st_size
         if size <= WAL_BYTES:
-            self._attempted_size = 0
+            self._size_at_last_attempt = 0
             return False
-        if 0 <= size - self._attempted_size < _RETRY_BYTES:
+        if 0 <= size - self._size_at_last_attempt < _CHECKPOINT_RETRY_BYTES:
             return False
-        self._attempted_size = size
+        self._size_at_last_attempt = size
         return True
 
     def _checkpoint(self) -> None:

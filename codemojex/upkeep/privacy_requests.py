@@ -67,7 +67,7 @@ class PrivacyWorker:
         self._clock = clock
         self._stop = asyncio.Event()
         self._wakeup = asyncio.Event()
-        self._failed: dict[tuple[int, str], float] = {}
+        self._failed_at: dict[tuple[int, str], float] = {}
 
     def wake(self) -> None:
         """Signal that a new request has been committed."""
@@ -97,7 +97,7 @@ class PrivacyWorker:
         """Process requests until each is finished or waiting for a file to be sent. Return whether any remain."""
         while not self._stop.is_set():
             pending = await self._store.read(partial(requests.pending, limit=_BATCH_SIZE))
-            due = [request for request in pending if not self._has_failed(request)]
+            due = [request for request in pending if not self._failed_recently(request)]
             for request in due:
                 if not self._stop.is_set():
                     await self._process(request)
@@ -105,8 +105,8 @@ class PrivacyWorker:
                 break
         return await self._store.read(requests.any_unfinished)
 
-    def _has_failed(self, request: Request) -> bool:
-        failed_at = self._failed.get((request.player_id, request.kind))
+    def _failed_recently(self, request: Request) -> bool:
+        failed_at = self._failed_at.get((request.player_id, request.kind))
         return failed_at is not None and time.monotonic() - failed_at < _RETRY_FAILED_AFTER_S
 
     async def _process(self, request: Request) -> None:
@@ -117,7 +117,7 @@ class PrivacyWorker:
         except StoreDown:
             raise
         except Exception as error:
-            self._failed[request.player_id, request.kind] = time.monotonic()
+            self._failed_at[request.player_id, request.kind] = time.monotonic()
             log.error(
                 "privacy request failed",
                 event_key="privacy.request_failed",
@@ -144,10 +144,10 @@ class PrivacyWorker:
         packed = await asyncio.to_thread(_pack, rows_by_subject)
         now = self._clock()
 
-        def hand_over(tx: Connection) -> list[NoticeRef]:
+        def write_file_notice(tx: Connection) -> list[NoticeRef]:
             return requests.send_export_file(tx, request, packed, rows, after, now, mint)
 
-        self._announce(await self._store.transact(hand_over))
+        self._announce(await self._store.transact(write_file_notice))
 
     async def _forget(self, request: Request) -> None:
         """Delete the next page of a player's data, or finish the deletion if little remains."""

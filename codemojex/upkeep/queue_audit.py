@@ -103,17 +103,17 @@ async def _check_overdue_guesses(
 ) -> None:
     """Look up the jobs of overdue guesses, and record those that are lost, orphaned or unmarked."""
     unmarked = set(await store.read(lambda tx: violating_ids(tx, NOT_QUEUED, now, paused), long=True))
-    late = sorted(
+    overdue_ids = sorted(
         unmarked.union(await store.read(lambda tx: violating_ids(tx, NOT_SCORED, now, paused), long=True))
     )
-    states = dict.fromkeys(late, State.ABSENT)
+    states = dict.fromkeys(overdue_ids, State.ABSENT)
     for queue in lanes.queues:
-        for chunk in chunks(late, _PAGE_SIZE):
+        for chunk in chunks(overdue_ids, _PAGE_SIZE):
             pairs = zip(chunk, await queue.admin.states(chunk), strict=True)
             states.update({id: state for id, state in pairs if state is not State.ABSENT})
     # A guess that was scored in the meantime correctly has no job.
-    scored = await _read_scored(store, late)
-    waiting = [id for id in late if scored.get(id) is False]
+    scored = await _read_scored(store, overdue_ids)
+    waiting = [id for id in overdue_ids if scored.get(id) is False]
     differences.failed[LOST] = [id for id in waiting if states[id] is State.ABSENT]
     differences.failed[ORPHANED] = [id for id in waiting if states[id] is State.UNKNOWN]
     without_job = {*differences.failed[LOST], *differences.failed[ORPHANED]}

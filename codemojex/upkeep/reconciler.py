@@ -72,7 +72,7 @@ class Reconciler:
             event_key="sweep.messages_given_up",
             count=given_up,
         )
-        self._announce(await self._overdue(now))
+        self._announce(await self._overdue_notices(now))
 
     async def repair_jobs(self, now: datetime) -> None:
         """Ensure that every unscored guess has a claimable job, and that every overdue chat has a wake-up.
@@ -87,9 +87,9 @@ class Reconciler:
         await self._requeue_dead_letters()
         await self._lanes.drop_unused()
         await self._replace_orphans(now)
-        if late := await self._overdue(now):
+        if overdue := await self._overdue_notices(now):
             # Enqueueing a dead-lettered wake-up again would return `duplicate`, so it must be requeued.
-            await self._wakeups.dead_letters.requeue_many([ref.id for ref in late])
+            await self._wakeups.dead_letters.requeue_many([ref.id for ref in overdue])
 
     async def remove_orphans(self, jobs: Sequence[GuessJob]) -> list[GuessJob]:
         """Remove and return the orphaned jobs among these: those that have a row but are in none of the queue's sets.
@@ -107,7 +107,7 @@ class Reconciler:
             removed += orphans
         return removed
 
-    async def _overdue(self, now: datetime) -> list[NoticeRef]:
+    async def _overdue_notices(self, now: datetime) -> list[NoticeRef]:
         return await self._store.read(lambda tx: sweep.overdue_notices(tx, _BATCH_SIZE, now))
 
     async def _requeue_dead_letters(self) -> None:
@@ -129,12 +129,12 @@ class Reconciler:
     async def _replace_orphans(self, now: datetime) -> None:
         """Enqueue overdue guesses again if their jobs are orphaned, scanning the whole backlog."""
         after, replaced = "", 0
-        while late := await self._store.read(
+        while overdue := await self._store.read(
             lambda tx, after=after: sweep.unscored_guesses(tx, now - GRACE_PERIOD, _BATCH_SIZE, after)  # type: ignore[misc]
         ):
-            if orphans := await self.remove_orphans(late):
+            if orphans := await self.remove_orphans(overdue):
                 await self._lanes.enqueue_many(orphans)
-            after, replaced = late[-1].id, replaced + len(orphans)
+            after, replaced = overdue[-1].id, replaced + len(orphans)
         _warn_if_any(
             "enqueued guesses again whose jobs were orphaned",
             event_key="sweep.orphans_enqueued",

@@ -17,7 +17,7 @@ from codemojex.upkeep.reconciler import Reconciler
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
 
 # The action that repairs each audit check.
-_IN_DATABASE = {
+_DATABASE_REPAIRS = {
     "not_settled_in_time": "end the game",
     "day_not_closed_in_time": "end the game",
     "scored_without_a_notice": "create the result message",
@@ -26,7 +26,7 @@ _IN_DATABASE = {
     "sending_since_the_future": "send the message again",
     "not_told_in_time": "wake the notifier",
 }
-_IN_QUEUE = {
+_QUEUE_REPAIRS = {
     queue_audit.LOST: "enqueue the guess again",
     queue_audit.ORPHANED: "enqueue the guess again",
     queue_audit.DEAD_LETTERED: "requeue the dead job",
@@ -61,7 +61,7 @@ async def repair(
         StoreDown, emq.EmqError: a server is unavailable; repairs made until then are kept.
     """
     lanes, wakeups = await GuessLanes.of(conn, settings), conn.queue(settings.notify_queue)
-    needed = remaining = await _find(store, lanes, wakeups, now)
+    needed = remaining = await _find_repairs(store, lanes, wakeups, now)
 
     pending: list[NoticeRef] = []
     reconciler = Reconciler(store, lanes, wakeups, pending.extend)
@@ -71,20 +71,20 @@ async def repair(
         await sweeper.repair()
         await announce(wakeups.lanes, pending)
         pending.clear()
-        before, remaining = remaining, await _find(store, lanes, wakeups, now)
+        before, remaining = remaining, await _find_repairs(store, lanes, wakeups, now)
         if remaining == before:  # the rest needs a running notifier
             break
     return needed
 
 
-async def _find(store: Store, lanes: GuessLanes, wakeups: emq.Queue, now: datetime) -> list[Repair]:
+async def _find_repairs(store: Store, lanes: GuessLanes, wakeups: emq.Queue, now: datetime) -> list[Repair]:
     ids_by_check = await store.read(
-        lambda tx: {check: violating_ids(tx, check, now) for check in _IN_DATABASE}, long=True
+        lambda tx: {check: violating_ids(tx, check, now) for check in _DATABASE_REPAIRS}, long=True
     )
     differences = await queue_audit.compare(store, lanes, wakeups, now, await lanes.paused())
     ids_by_check |= differences.failed | {NOT_QUEUED: differences.unmarked}
     return [
         Repair(check, action, [str(id) for id in sorted(ids_by_check[check])])
-        for check, action in (_IN_DATABASE | _IN_QUEUE).items()
+        for check, action in (_DATABASE_REPAIRS | _QUEUE_REPAIRS).items()
         if ids_by_check.get(check)
     ]

@@ -19,7 +19,7 @@ from codemojex.upkeep.queries.retention import Key, Step
 log = structlog.get_logger(__name__)
 
 # Telegram redelivers an update for at most a day, so older deduplication records are never read.
-_UPDATES_KEPT = timedelta(hours=72)
+_UPDATE_RETENTION = timedelta(hours=72)
 # One step takes milliseconds; this many steps per sweep keep up with hundreds of guesses a second.
 _ROW_BATCH_SIZE, _GAME_BATCH_SIZE, _MAX_STEPS = 200, 25, 20
 # How often a scan restarts, to revisit rows that were still in use.
@@ -57,7 +57,7 @@ class Retention:
             StoreDown: the database is unavailable; earlier steps stay committed.
         """
         delete_updates = partial(
-            retention.delete_old_updates, older_than=now - _UPDATES_KEPT, limit=_ROW_BATCH_SIZE
+            retention.delete_old_updates, older_than=now - _UPDATE_RETENTION, limit=_ROW_BATCH_SIZE
         )
         for _ in range(_MAX_STEPS):
             if await self._store.transact(delete_updates, durable=False) < _ROW_BATCH_SIZE:
@@ -88,22 +88,22 @@ class _Scan(Generic[Key]):
         self._store = store
         self._table = table
         self._step: Callable[[Connection, datetime, int, Key], Step[Key]] = step
-        self._first: Key = first
-        self._after: Key = first
-        self._rows = rows
+        self._first_key: Key = first
+        self._cursor: Key = first
+        self._batch_size = rows
         self._started_at: datetime | None = None
 
     async def advance(self, now: datetime, before: datetime) -> None:
         """Delete the next rows that are older than ``before``."""
         if self._started_at is None or abs(now - self._started_at) > _RESCAN_INTERVAL:
-            self._started_at, self._after = now, self._first
+            self._started_at, self._cursor = now, self._first_key
         rows = guesses = 0
         try:
             for _ in range(_MAX_STEPS):
                 step = await self._store.transact(
-                    lambda tx: self._step(tx, before, self._rows, self._after), durable=False
+                    lambda tx: self._step(tx, before, self._batch_size, self._cursor), durable=False
                 )
-                self._after, rows, guesses = step.after, rows + step.deleted, guesses + step.guesses
+                self._cursor, rows, guesses = step.after, rows + step.deleted, guesses + step.guesses
                 if not step.more:
                     break
         finally:

@@ -105,10 +105,10 @@ class Sweeper:
         self._reconciler = reconciler
         self._intervals = intervals
         self._clock = clock
-        self._opening = opening or AutoStartConfig()
+        self._auto_start = opening or AutoStartConfig()
         self._retention = Retention(store, intervals.kept)
         self._stop = asyncio.Event()
-        self._sweeping = asyncio.Lock()
+        self._sweep_lock = asyncio.Lock()
         # Steps that need the queue come late, so that games still end and players are notified in a queue outage.
         self._steps: list[tuple[SweepStep, timedelta | None]] = [
             (self._reschedule, _SLOW_INTERVAL),
@@ -120,8 +120,8 @@ class Sweeper:
             (self._broadcast, None),
             (reconciler.repair_notices, _SLOW_INTERVAL),
             (self._forget_unregistered, _SLOW_INTERVAL),
-            (self._count_points, None),
-            (self._move_points, _SLOW_INTERVAL),
+            (self._add_uncounted_points, None),
+            (self._move_stranded_points, _SLOW_INTERVAL),
             (self._requeue, None),
             (reconciler.repair_jobs, _SLOW_INTERVAL),
             (self._retention.delete_expired, None),
@@ -151,7 +151,7 @@ class Sweeper:
 
     async def once(self) -> None:
         """Run each step that is due, after any sweep in progress has ended."""
-        async with self._sweeping:
+        async with self._sweep_lock:
             now = self._clock()
 
             async def run_step(step: SweepStep) -> None:
@@ -238,12 +238,12 @@ class Sweeper:
             forget = partial(sweep.forget_unregistered, limit=_BATCH_SIZE, after=after)
             after = (await self._store.transact(forget, long=True)).last_id
 
-    async def _count_points(self, now: datetime) -> None:
+    async def _add_uncounted_points(self, now: datetime) -> None:
         """Add the results that version 0.1.0 wrote during a rolling upgrade to the points and totals."""
         if await self._store.read(points.is_behind):
             await self._store.transact(lambda tx: points.catch_up(tx, self._intervals.tz, _BATCH_SIZE))
 
-    async def _move_points(self, now: datetime) -> None:
+    async def _move_stranded_points(self, now: datetime) -> None:
         await self._store.transact(migration.move_stranded_points)
 
     async def _requeue(self, now: datetime) -> None:
@@ -300,7 +300,7 @@ class Sweeper:
         async def start(scheduled: Scheduled) -> None:
             refs = await self._store.transact(
                 lambda tx: schedules.run_scheduled(
-                    tx, scheduled, now, mint, self._opening, self._intervals.tz
+                    tx, scheduled, now, mint, self._auto_start, self._intervals.tz
                 )
             )
             self._announce(refs)

@@ -18,7 +18,7 @@ SAFE_RATE = 25.0
 RECOVERY_S = 60.0
 """The time from the end of a flood wait until the limit is lifted."""
 
-_MARGIN = 0.9  # the fraction of the accepted rate to back off to
+_BACKOFF_FACTOR = 0.9  # the fraction of the accepted rate to back off to
 # A bot-wide flood is detected when at least this many chats, and this share of messages, get a 429 within the window.
 _FLOOD_CHATS, _FLOOD_SHARE, _FLOOD_WINDOW_S = 3, 0.01, 5.0
 _MIN_WAIT_S, _MAX_WAIT_S = 1.0, 60.0
@@ -30,15 +30,15 @@ class Meter:
     """Events per second, as an exponential moving average with a time constant of one second."""
 
     _value: float = 0.0
-    _at: float = -math.inf
+    _updated_at: float = -math.inf
 
     def read(self, now: float) -> float:
         """Return the current rate."""
-        return self._value * math.exp(self._at - now)
+        return self._value * math.exp(self._updated_at - now)
 
     def set(self, value: float, now: float) -> None:
         """Replace the current rate."""
-        self._value, self._at = value, now
+        self._value, self._updated_at = value, now
 
     def add(self, now: float) -> None:
         """Count one event."""
@@ -79,8 +79,8 @@ class AdaptiveRate:
 
     throughput: Meter = field(default_factory=Meter)
     backoff: Backoff = Backoff(SAFE_RATE, -math.inf)
-    _recent: OrderedDict[int, tuple[float, float]] = field(default_factory=OrderedDict)  # chat: time, wait
-    _still_refused: OrderedDict[int, None] = field(default_factory=OrderedDict)
+    _refusals: OrderedDict[int, tuple[float, float]] = field(default_factory=OrderedDict)  # chat: time, wait
+    _refused_chats: OrderedDict[int, None] = field(default_factory=OrderedDict)
 
     def limit(self, now: float) -> float:
         """Return the limit in messages per second; infinity if there is none."""
@@ -89,37 +89,37 @@ class AdaptiveRate:
     def accepted(self, chat_id: int, now: float) -> None:
         """Record that Telegram accepted a message."""
         self.throughput.add(now)
-        self._still_refused.pop(chat_id, None)
+        self._refused_chats.pop(chat_id, None)
 
     def refused(self, chat_id: int, wait_s: float, now: float) -> bool:
         """Record a 429 response with its ``retry_after``, and return whether it caused a backoff."""
         # Ignore a chat's second 429 in a row, which indicates a per-chat limit, and any 429 during the flood wait.
         if not self._is_first_refusal(chat_id) or now < self.backoff.until:
             return False
-        self._recent.pop(chat_id, None)
-        self._recent[chat_id] = now, wait_s
-        while next(iter(self._recent.values()))[0] < now - _FLOOD_WINDOW_S:
-            self._recent.popitem(last=False)
+        self._refusals.pop(chat_id, None)
+        self._refusals[chat_id] = now, wait_s
+        while next(iter(self._refusals.values()))[0] < now - _FLOOD_WINDOW_S:
+            self._refusals.popitem(last=False)
         accepted = min(self.throughput.read(now), self.limit(now))
-        if len(self._recent) < max(_FLOOD_CHATS, _FLOOD_SHARE * accepted * _FLOOD_WINDOW_S):
+        if len(self._refusals) < max(_FLOOD_CHATS, _FLOOD_SHARE * accepted * _FLOOD_WINDOW_S):
             return False
         # Use the shortest wait, because longer ones may come from per-chat limits.
-        shortest_s = min(wait for _, wait in self._recent.values())
+        shortest_s = min(wait for _, wait in self._refusals.values())
         until = now + min(max(shortest_s, _MIN_WAIT_S), _MAX_WAIT_S)
-        self.adopt(Backoff(max(SAFE_RATE, _MARGIN * accepted), until))
+        self.adopt(Backoff(max(SAFE_RATE, _BACKOFF_FACTOR * accepted), until))
         return True
 
     def adopt(self, backoff: Backoff) -> None:
         """Apply a backoff, possibly from another process, unless the current backoff ends later."""
         if backoff.until > self.backoff.until:
             self.backoff = backoff
-            for chat_id in [id for id, (at, _) in self._recent.items() if at < backoff.until]:
-                del self._recent[chat_id]
+            for chat_id in [id for id, (at, _) in self._refusals.items() if at < backoff.until]:
+                del self._refusals[chat_id]
 
     def _is_first_refusal(self, chat_id: int) -> bool:
-        if chat_id in self._still_refused:
+        if chat_id in self._refused_chats:
             return False
-        self._still_refused[chat_id] = None
-        if len(self._still_refused) > _MAX_REFUSED_CHATS:
-            self._still_refused.popitem(last=False)
+        self._refused_chats[chat_id] = None
+        if len(self._refused_chats) > _MAX_REFUSED_CHATS:
+            self._refused_chats.popitem(last=False)
         return True

@@ -88,28 +88,28 @@ class TokenBucket:
     """A token bucket that enforces one rate. Times are the caller's monotonic seconds."""
 
     rate: SendRate
-    _due: float = field(default=float("-inf"))
+    _next_due_at: float = field(default=float("-inf"))
 
     def ready_at(self, reserve: int = 0) -> float:
         """Return the earliest time at which a message is within the rate and leaves room for ``reserve`` more."""
-        return self._due - (self.rate.burst - 1 - reserve) / self.rate.per_second
+        return self._next_due_at - (self.rate.burst - 1 - reserve) / self.rate.per_second
 
     def spend(self, now: float) -> None:
         """Count one message sent at ``now``."""
-        self._due = max(self._due, now) + 1 / self.rate.per_second
+        self._next_due_at = max(self._next_due_at, now) + 1 / self.rate.per_second
 
     def refund(self) -> None:
         """Undo a `spend` for which nothing was sent."""
-        self._due -= 1 / self.rate.per_second
+        self._next_due_at -= 1 / self.rate.per_second
 
     def used(self, now: float) -> float:
         """Return how many tokens have been spent and not yet refilled; 0 if the bucket is full."""
-        return max(0.0, (self._due - now) * self.rate.per_second)
+        return max(0.0, (self._next_due_at - now) * self.rate.per_second)
 
     def merge(self, other: TokenBucket) -> None:
         """Adopt the backlog of ``other``, if it is longer than this bucket's."""
-        self._due = max(self._due, other._due)
+        self._next_due_at = max(self._next_due_at, other._next_due_at)
 
     def idle_at(self) -> float:
         """Return the time at which the bucket is full again and can be discarded."""
-        return self._due
+        return self._next_due_at

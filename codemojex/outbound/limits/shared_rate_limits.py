@@ -25,10 +25,10 @@ from emq.keys import Script
 log = structlog.get_logger(__name__)
 
 
-_PERMITS = Script.of("permits", Path(__file__).with_name("permits.lua").read_text("utf-8"))
+_PERMITS_SCRIPT = Script.of("permits", Path(__file__).with_name("permits.lua").read_text("utf-8"))
 _TIMEOUT_S = 1.0
 # A permit is refused if its wait would exceed this. Drafts and bulk messages get less, so they give way to replies.
-_HORIZON_MS = {Priority.REPLY: 1_000, Priority.DRAFT: 150, Priority.BULK: 150}
+_MAX_PERMIT_WAIT_MS = {Priority.REPLY: 1_000, Priority.DRAFT: 150, Priority.BULK: 150}
 _FIRST_PAUSE_S, _LONGEST_PAUSE_S = 1.0, 15.0
 
 
@@ -100,11 +100,11 @@ class SharedBudgets:
         for chat_id, priority in messages:
             args += [
                 *_interval_and_burst_ms(self._budgets.of(chat_id)),
-                _HORIZON_MS[priority],
+                _MAX_PERMIT_WAIT_MS[priority],
                 int(priority is Priority.BULK),
             ]
         keys = [f"{self._prefix}{name}" for name in names]
-        reply = await self._await_reply(self._conn.run(_PERMITS, keys, [str(arg) for arg in args]))
+        reply = await self._await_reply(self._conn.run(_PERMITS_SCRIPT, keys, [str(arg) for arg in args]))
         if reply is None:
             return None
         throughput, backoff_rate, lifted_in_ms, *verdicts = reply

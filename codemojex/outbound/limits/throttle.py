@@ -38,8 +38,10 @@ class Throttle:
         self._budget, self._adaptive = budget, budget.adaptive
         self._clock = clock
         self._shared = shared
-        self._unreported = Meter()
-        self._requests: Batcher[tuple[int, Priority], Permit] = Batcher(self._request_all, _PERMIT_BATCH_SIZE)
+        self._unreported_rate = Meter()
+        self._permit_batcher: Batcher[tuple[int, Priority], Permit] = Batcher(
+            self._request_all, _PERMIT_BATCH_SIZE
+        )
 
     def rate(self) -> float:
         """Return the messages per second that Telegram currently accepts, from all processes."""
@@ -52,7 +54,7 @@ class Throttle:
 
     async def permit(self, chat_id: int, priority: Priority) -> Delayed | None:
         """Wait until a claimed message may be sent. Return `Delayed` if it must be released instead."""
-        permit = Permit() if self._shared is None else await self._requests.submit((chat_id, priority))
+        permit = Permit() if self._shared is None else await self._permit_batcher.submit((chat_id, priority))
         now = self._clock.monotonic()
         if not permit.granted and not permit.bot_wide:
             return Delayed(permit.wait_s)
@@ -69,7 +71,7 @@ class Throttle:
         """Record that Telegram accepted a message."""
         now = self._clock.monotonic()
         self._adaptive.accepted(chat_id, now)
-        self._unreported.add(now)
+        self._unreported_rate.add(now)
 
     def refused(self, chat_id: int, wait_s: float) -> None:
         """Record a 429 response to a message, and back off if it is part of a flood."""
@@ -89,19 +91,19 @@ class Throttle:
 
     async def close(self) -> None:
         """Wait briefly for outstanding calls to the queue server."""
-        await self._requests.close()
+        await self._permit_batcher.close()
         if self._shared is not None:
             await self._shared.close()
 
     async def _request_all(self, messages: Sequence[tuple[int, Priority]]) -> Sequence[Permit]:
         assert self._shared is not None  # noqa: S101  checked by the caller
         now = self._clock.monotonic()
-        accepted, self._unreported = self._unreported.read(now), Meter()
+        accepted, self._unreported_rate = self._unreported_rate.read(now), Meter()
         grant = await self._shared.request(messages, self._budget.limit(now), accepted)
         if grant is None:
             return [Permit()] * len(messages)
         now = self._clock.monotonic()
-        self._adaptive.throughput.set(grant.throughput + self._unreported.read(now), now)
+        self._adaptive.throughput.set(grant.throughput + self._unreported_rate.read(now), now)
         if grant.lifted_in_s > 0:
             self._adaptive.adopt(Backoff(grant.backoff_rate, now + grant.lifted_in_s - RECOVERY_S))
         return grant.permits

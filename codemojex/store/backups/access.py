@@ -27,13 +27,13 @@ from codemojex.store.urls import database_url, display_url
 # How long to wait for a disconnecting client to release the database.
 DISCONNECT_S = 2.0
 
-_SETTINGS = """
+_DISABLE_TIMEOUTS_SQL = """
 SET LOCAL statement_timeout = 0;
 SET LOCAL idle_in_transaction_session_timeout = 0;
 SET LOCAL lock_timeout = '30s'
 """
 # PostgreSQL hides the backend_type of other roles' connections, but not their application_name.
-_OTHER_CLIENTS = """
+_COUNT_OTHER_CLIENTS_SQL = """
 SELECT count(*) FROM pg_stat_activity
 WHERE datname = current_database() AND pid <> pg_backend_pid()
   AND (backend_type = 'client backend' OR application_name = 'codemojex')
@@ -89,7 +89,7 @@ def transaction(url: URL, *, exclusive: bool = False) -> Iterator[Connection]:
     with store_errors(url), engine.begin() as tx:
         if tx.dialect.name == "postgresql":
             tx.exec_driver_sql("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ")
-            tx.exec_driver_sql(_SETTINGS)
+            tx.exec_driver_sql(_DISABLE_TIMEOUTS_SQL)
         elif exclusive:
             lock_file(driver_of(tx), url)
         else:
@@ -123,7 +123,7 @@ def require_no_clients(tx: Connection) -> None:
     if tx.dialect.name != "postgresql":
         return
     deadline = time.monotonic() + DISCONNECT_S
-    while others := tx.exec_driver_sql(_OTHER_CLIENTS).scalar_one():
+    while others := tx.exec_driver_sql(_COUNT_OTHER_CLIENTS_SQL).scalar_one():
         if time.monotonic() >= deadline:
             hint = "; restart the pooler to close its idle ones" if is_pooled(tx) else ""
             raise InUse(tx.engine.url, f"other connections: {others}{hint}")

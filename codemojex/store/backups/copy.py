@@ -31,7 +31,7 @@ Audit: TypeAlias = Callable[[Connection], dict[str, int]]
 """Returns the number of violations of each audit check that fails."""
 
 # These tables get rows as soon as the bot starts, so they do not count as data.
-_BOOKKEEPING = {tables.VERSION, tables.HEARTBEATS, deployment.name}
+_BOOKKEEPING_TABLES = {tables.VERSION, tables.HEARTBEATS, deployment.name}
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,7 +59,7 @@ def copy_database(
         StoreError: a database is unavailable or in use, the target has data, or verification failed.
     """
     origin = database_url(source_url)
-    with _naming_the_argument():
+    with _target_url_in_errors():
         destination = database_url(target_url)
     path = sqlite_path(destination)
     if origin == destination or (path and path == sqlite_path(origin)):
@@ -70,8 +70,8 @@ def copy_database(
         require_folder(path)
 
     with (
-        _frozen(origin) as source,
-        _naming_the_argument(),
+        _open_locked_source(origin) as source,
+        _target_url_in_errors(),
         transaction(destination, exclusive=True) as target,
     ):
         if not replace:
@@ -92,7 +92,7 @@ def copy_database(
 
 
 @contextmanager
-def _naming_the_argument() -> Iterator[None]:
+def _target_url_in_errors() -> Iterator[None]:
     """Rewrite store error messages to refer to TARGET_URL rather than to the DATABASE_URL setting."""
     try:
         yield
@@ -102,7 +102,7 @@ def _naming_the_argument() -> Iterator[None]:
 
 
 @contextmanager
-def _frozen(url: URL) -> Iterator[Connection]:
+def _open_locked_source(url: URL) -> Iterator[Connection]:
     """Open the source and block writes to it, which the copy would miss."""
     if revision.is_missing(url):
         raise SchemaMissing(f"There is no database to copy at {display_url(url)}.")
@@ -128,5 +128,7 @@ def _require_empty(target: Connection) -> None:
     if found is not None:
         revision.require_known(target.engine.url, found)
     # Without a revision, the tables belong to another application.
-    if (names and found is None) or any(tables.count_rows(target, name) for name in names - _BOOKKEEPING):
+    if (names and found is None) or any(
+        tables.count_rows(target, name) for name in names - _BOOKKEEPING_TABLES
+    ):
         raise NotEmpty(target.engine.url)

@@ -48,7 +48,7 @@ def back_up(url: str, file: Path, *, replace: bool = False) -> Backup:
     if file.exists() and not replace:
         raise BadBackup(f"{file} already exists; choose another file or add --replace.")
 
-    with staged(file) as part:
+    with staged(file) as temp_file:
         with access.transaction(source) as tx:
             found, names = read_revision(tx), tables.existing(tx)
             if found is None:
@@ -61,19 +61,19 @@ def back_up(url: str, file: Path, *, replace: bool = False) -> Backup:
             players = tables.count_rows(tx, "players")
             needs_pg_dump = not path and not access.is_pooled(tx)
             if path:
-                sqlite.copy(str(path), str(part))
+                sqlite.copy(str(path), str(temp_file))
             elif not needs_pg_dump:
-                with access.transaction(access.sqlite_url(part)) as target:
+                with access.transaction(access.sqlite_url(temp_file)) as target:
                     transfer(tx, target, found)
         if needs_pg_dump:
-            pg_archives.dump(source, names, part)
-            pg_archives.validate(part)
-        elif damage := sqlite_files.find_damage(part):
+            pg_archives.dump(source, names, temp_file)
+            pg_archives.validate(temp_file)
+        elif damage := sqlite_files.find_damage(temp_file):
             raise BadBackup(
                 f"No backup was written: the database at {display_url(source)} is damaged ({damage})."
             )
         else:
-            checksum.append(part)
+            checksum.append(temp_file)
     return Backup("pg_dump" if needs_pg_dump else "sqlite", found, players, file.stat().st_size)
 
 

@@ -27,7 +27,7 @@ _COPY = re.compile(rb"COPY \S+ .*FROM stdin;\n")
 _COPY_REVISION = re.compile(rb"COPY \S*\balembic_version .*FROM stdin;\n")
 _NULL = "\\N"
 _END_OF_COPY = b"\\.\n"
-_SKIPPED = (
+_SKIPPED_PREFIXES = (
     b"\\restrict ",  # commands for psql
     b"\\unrestrict ",
     b"SET transaction_timeout ",  # pg_restore 17 writes it, and older servers reject it
@@ -48,15 +48,15 @@ def dump(url: URL, names: Iterable[str], file: Path) -> None:
     if password := parameters.pop("password", None):
         environment["PGPASSWORD"] = password  # arguments are visible in the process list
     command = [
-        _program("pg_dump"),
+        _find_program("pg_dump"),
         *("--no-password", "--format=custom", "--no-owner", "--no-privileges"),
         *(f"--table={name}" for name in names),
         f"--dbname={make_conninfo(**parameters)}",
         f"--file={file}",
     ]
-    done = subprocess.run(command, env=environment, capture_output=True, check=False)
-    if done.returncode:
-        reason = _reason(done.stderr, done.returncode)
+    result = subprocess.run(command, env=environment, capture_output=True, check=False)
+    if result.returncode:
+        reason = _failure_reason(result.stderr, result.returncode)
         fix = " Install client programs as new as the server." if "version mismatch" in reason else ""
         raise BadBackup(f"The backup failed ({reason}).{fix}")
 
@@ -64,7 +64,7 @@ def dump(url: URL, names: Iterable[str], file: Path) -> None:
 def validate(file: Path) -> str | None:
     """Decompress a whole archive and return its schema revision, if any. Raises `DamagedBackup` unless it is intact."""
     found = None
-    with closing(_script(file)) as lines:
+    with closing(_script_lines(file)) as lines:
         for line in lines:
             if _COPY_REVISION.fullmatch(line) and (row := next(lines)) != _END_OF_COPY:
                 values = row.decode(errors="replace").split()[:2]
@@ -75,7 +75,7 @@ def validate(file: Path) -> str | None:
 def load(file: Path, connection: psycopg.Connection) -> None:
     """Create and fill an archive's tables inside the connection's transaction."""
     statements = bytearray()
-    with closing(_script(file)) as lines, connection.cursor() as cursor:
+    with closing(_script_lines(file)) as lines, connection.cursor() as cursor:
         for line in lines:
             if _COPY.fullmatch(line):
                 cursor.execute(bytes(statements))
@@ -83,28 +83,28 @@ def load(file: Path, connection: psycopg.Connection) -> None:
                 with cursor.copy(line) as copy:
                     for row in takewhile(lambda row: row != _END_OF_COPY, lines):
                         copy.write(row)
-            elif not line.startswith(_SKIPPED):
+            elif not line.startswith(_SKIPPED_PREFIXES):
                 statements += line
         cursor.execute(bytes(statements))
         cursor.execute("RESET ALL")  # a pooler would pass the script's settings on to its next client
 
 
-def _script(file: Path) -> Generator[bytes]:
+def _script_lines(file: Path) -> Generator[bytes]:
     """Yield the lines of an archive's SQL script, and raise at the end if it is incomplete."""
     options = ("--clean", "--if-exists", "--no-owner", "--no-privileges", "--file=-")
-    command = [_program("pg_restore"), *options, str(file.absolute())]
+    command = [_find_program("pg_restore"), *options, str(file.absolute())]
     with TemporaryFile() as errors:
         with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=errors) as process:
             yield from process.stdout or ()
         if process.returncode:
             errors.seek(0)
-            reason = _reason(errors.read(), process.returncode)
+            reason = _failure_reason(errors.read(), process.returncode)
             if "unsupported version" in reason:
                 raise BadBackup(f"{file} needs a newer pg_restore ({reason}).")
             raise DamagedBackup(file, reason)
 
 
-def _program(name: str) -> str:
+def _find_program(name: str) -> str:
     if program := shutil.which(name):
         return program
     raise BadBackup(
@@ -112,5 +112,5 @@ def _program(name: str) -> str:
     )
 
 
-def _reason(stderr: bytes, code: int) -> str:
+def _failure_reason(stderr: bytes, code: int) -> str:
     return " ".join(stderr.decode(errors="replace").split())[:500] or f"exit code {code}"

@@ -53,7 +53,7 @@ def restore(url: str, file: Path, *, replace: bool = False) -> Restored:
         if path.exists() and path.samefile(file):
             raise BadBackup(f"{file} is the database itself, not a backup of it.")
 
-    header = _header(file)
+    header = _read_header(file)
     if header == sqlite_files.MAGIC:
         return _restore_sqlite_file(target, file, replace)
     if header.startswith(b"\x1f\x8b"):
@@ -67,7 +67,7 @@ def restore(url: str, file: Path, *, replace: bool = False) -> Restored:
     return _restore_archive(target, file, replace)
 
 
-def _header(file: Path) -> bytes:
+def _read_header(file: Path) -> bytes:
     try:
         with file.open("rb") as opened:
             return opened.read(len(sqlite_files.MAGIC))
@@ -83,14 +83,14 @@ def _restore_sqlite_file(target: URL, file: Path, replace: bool) -> Restored:
         if path := access.sqlite_path(target):
             replaced = sqlite_files.restore(access.driver_of(backup), path, replace=replace)
             return Restored(found, players, replaced.damaged_files, replaced.players, maintenance)
-        with _emptied(target, replace) as (tx, replaced_players):
+        with _transaction_with_tables_dropped(target, replace) as (tx, replaced_players):
             transfer(backup, tx, found)
         return Restored(found, players, replaced_players=replaced_players, maintenance=maintenance)
 
 
 def _restore_archive(target: URL, file: Path, replace: bool) -> Restored:
     found = _known_revision(target, file, pg_archives.validate(file))
-    with _emptied(target, replace) as (tx, replaced_players):
+    with _transaction_with_tables_dropped(target, replace) as (tx, replaced_players):
         pg_archives.load(file, access.driver_of(tx))
         _require_complete(tx, file, found)
         if tables.HEARTBEATS in tables.existing(tx):
@@ -101,17 +101,17 @@ def _restore_archive(target: URL, file: Path, replace: bool) -> Restored:
 
 
 @contextmanager
-def _emptied(target: URL, replace: bool) -> Iterator[tuple[Connection, int | None]]:
+def _transaction_with_tables_dropped(target: URL, replace: bool) -> Iterator[tuple[Connection, int | None]]:
     """Drop the game's tables in a PostgreSQL transaction. Yield the transaction and the previous player count."""
     with access.transaction(target) as tx:
         if not replace and tables.existing(tx):
             raise NotEmpty(target)
-        players = _previous_players(tx)
+        players = _count_existing_players(tx)
         tables.drop_all(tx)
         yield tx, players
 
 
-def _previous_players(tx: Connection) -> int | None:
+def _count_existing_players(tx: Connection) -> int | None:
     if "players" not in tables.existing(tx):
         return None
     access.require_no_clients(tx)  # fail now instead of waiting for other clients' locks

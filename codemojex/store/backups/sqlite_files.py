@@ -37,7 +37,7 @@ def files_of(path: Path) -> list[Path]:
 def find_damage(file: Path) -> str | None:
     """Check every page and index of a backup, and describe the first problem."""
     try:
-        with closing(_read_only(file)) as backup:
+        with closing(_connect_read_only(file)) as backup:
             ((page_size,),) = backup.execute("PRAGMA page_size")
             if file.stat().st_size % page_size:  # SQLite would pad the page with zeros
                 return "its last page is truncated"
@@ -52,7 +52,7 @@ def find_damage(file: Path) -> str | None:
 def is_foreign(file: Path) -> bool:
     """Return whether a SQLite file may be another application's working database."""
     try:
-        with closing(_read_only(file)) as database:
+        with closing(_connect_read_only(file)) as database:
             names = _table_names(database)
     except sqlite3.DatabaseError as error:
         return not error.sqlite_errorname.startswith(_DAMAGE_ERRORS)
@@ -72,12 +72,14 @@ def open_backup(file: Path) -> Iterator[Connection]:
         raise DamagedBackup(file, damage)
     if checksum.is_wrong(file):
         raise DamagedBackup(file, "checksum mismatch")
-    engine = create_engine(access.sqlite_url(file), creator=lambda: _read_only(file), poolclass=NullPool)
+    engine = create_engine(
+        access.sqlite_url(file), creator=lambda: _connect_read_only(file), poolclass=NullPool
+    )
     with access.store_errors(engine.url), engine.connect() as backup:
         yield backup
 
 
-def _read_only(file: Path) -> sqlite3.Connection:
+def _connect_read_only(file: Path) -> sqlite3.Connection:
     # `immutable` works on read-only media, but would ignore the commits in a log that was copied along with the file.
     file = file.resolve()
     mode = "mode=ro" if Path(f"{file}-wal").exists() else "immutable=1"
@@ -125,18 +127,18 @@ def _lock_and_check(target: sqlite3.Connection, path: Path) -> bool:
 
 def _replace_damaged(backup: sqlite3.Connection, path: Path) -> Path:
     before = path.stat()
-    with path.open("r+b") as damaged, staged(path) as part:
+    with path.open("r+b") as damaged, staged(path) as temp_file:
         try:
             fcntl.lockf(
                 damaged, fcntl.LOCK_EX | fcntl.LOCK_NB
             )  # SQLite cannot lock a file without a valid header
         except (BlockingIOError, PermissionError):
             raise InUse(access.sqlite_url(path), "another process has it open") from None
-        with closing(sqlite3.connect(part)) as restored:
+        with closing(sqlite3.connect(temp_file)) as restored:
             _overwrite(restored, backup)
         with suppress(PermissionError):  # after a restore by root, the bot must still own its database
-            part.chmod(before.st_mode)
-            os.chown(part, before.st_uid, before.st_gid)
+            temp_file.chmod(before.st_mode)
+            os.chown(temp_file, before.st_uid, before.st_gid)
         folder = Path(mkdtemp(prefix=f"{path.name}.damaged-{datetime.now(UTC):%Y%m%d}-", dir=path.parent))
         for file in files_of(path):
             with suppress(FileNotFoundError):

@@ -17,11 +17,11 @@ def staged(file: Path) -> Iterator[Path]:
     try:
         # A folder, because SQLite writes journals beside its file.
         with TemporaryDirectory(prefix=f".{file.name[:50]}.", suffix=".part", dir=file.parent) as folder:
-            part = Path(folder, "data").absolute()
-            part.touch(mode=0o600)
-            yield part
-            _sync(part)
-            part.replace(file)
+            temp_file = Path(folder, "data").absolute()
+            temp_file.touch(mode=0o600)
+            yield temp_file
+            _sync(temp_file)
+            temp_file.replace(file)
     except OSError as error:
         raise BadBackup(f"Cannot write {file}: {error.strerror}.") from None
     with suppress(OSError):  # some network file systems cannot sync a folder

@@ -48,13 +48,13 @@ def transfer(
     done, total = 0, sum(counts.values())
     with _bulk_load(target, names):
         for name in filter(counts.get, names):
-            described = _describe(target, name)
-            with closing(_batches(source, described)) as batches:
+            table_clause = _reflect_table(target, name)
+            with closing(_batches(source, table_clause)) as batches:
                 for batch in batches:
-                    _insert(target, described, batch)
+                    _insert(target, table_clause, batch)
                     done += len(batch)
                     progress(f"Copying {name}", done, total)
-            _advance_sequence(target, described)
+            _advance_sequence(target, table_clause)
         progress("Checking references", done, total)
 
     for name, count in counts.items():
@@ -65,7 +65,7 @@ def transfer(
     return counts
 
 
-def _describe(tx: Connection, name: str) -> TableClause:
+def _reflect_table(tx: Connection, name: str) -> TableClause:
     """Reflect a table with portable column types. `schema` cannot be used: it has only the latest revision."""
     types = {each["name"]: each["type"].as_generic() for each in inspect(tx).get_columns(name)}
     return table(
@@ -74,35 +74,35 @@ def _describe(tx: Connection, name: str) -> TableClause:
     )
 
 
-def _batches(source: Connection, described: TableClause) -> Generator[Sequence[AnyRow]]:
-    query = select(described).execution_options(yield_per=BATCH_ROWS)
+def _batches(source: Connection, table_clause: TableClause) -> Generator[Sequence[AnyRow]]:
+    query = select(table_clause).execution_options(yield_per=BATCH_ROWS)
     try:
         with store_errors(source.engine.url), source.execute(query) as rows:
             yield from rows.partitions()
     except (TypeError, ValueError) as error:  # SQLite does not enforce column types
-        raise _unfit_value(described, error) from None
+        raise _invalid_value_error(table_clause, error) from None
 
 
-def _insert(target: Connection, described: TableClause, rows: Iterable[AnyRow]) -> None:
-    keys = described.c.keys()
+def _insert(target: Connection, table_clause: TableClause, rows: Iterable[AnyRow]) -> None:
+    keys = table_clause.c.keys()
     if target.dialect.name == "sqlite":
-        target.execute(described.insert(), [dict(zip(keys, row, strict=True)) for row in rows])
+        target.execute(table_clause.insert(), [dict(zip(keys, row, strict=True)) for row in rows])
         return
     statement = sql.SQL("COPY {} ({}) FROM STDIN").format(
-        sql.Identifier(described.name), tables.identifiers(keys)
+        sql.Identifier(table_clause.name), tables.identifiers(keys)
     )
     try:
         with driver_of(target).cursor() as cursor, cursor.copy(statement) as copy:
             for row in rows:
                 copy.write_row(tuple(row))
     except psycopg.DataError as error:
-        raise _unfit_value(described, error) from None
+        raise _invalid_value_error(table_clause, error) from None
 
 
-def _unfit_value(described: TableClause, error: Exception) -> BadBackup:
+def _invalid_value_error(table_clause: TableClause, error: Exception) -> BadBackup:
     reason = str(error).partition("\n")[0]  # later lines quote the row, which may hold an open game's secret
     return BadBackup(
-        f"Table {described.name} has a value that cannot be copied ({reason}); correct it and retry."
+        f"Table {table_clause.name} has a value that cannot be copied ({reason}); correct it and retry."
     )
 
 
@@ -123,9 +123,9 @@ def _bulk_load(target: Connection, names: list[str]) -> Iterator[None]:
         target.execute(AddConstraint(key))
 
 
-def _advance_sequence(target: Connection, described: TableClause) -> None:
+def _advance_sequence(target: Connection, table_clause: TableClause) -> None:
     """Advance the PostgreSQL id sequence past the copied rows. SQLite does this automatically."""
-    if target.dialect.name == "sqlite" or "id" not in described.c:
+    if target.dialect.name == "sqlite" or "id" not in table_clause.c:
         return
-    if sequence := target.scalar(select(func.pg_get_serial_sequence(described.name, "id"))):
-        target.execute(select(func.setval(sequence, func.greatest(func.max(described.c.id), 1))))
+    if sequence := target.scalar(select(func.pg_get_serial_sequence(table_clause.name, "id"))):
+        target.execute(select(func.setval(sequence, func.greatest(func.max(table_clause.c.id), 1))))

@@ -20,7 +20,7 @@ from codemojex.play.people.languages import language_for
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store.schema import AnyRow, broadcasts, notices, players, rooms, updates
 
-SETTING = "news"
+OPT_OUT_SETTING = "news"
 """The setting with which a player opts out."""
 _NO_LIMIT = 1 << 40
 
@@ -99,17 +99,17 @@ def count_unqueued(tx: Connection) -> int:
 
 def count_recipients(tx: Connection, after: int = 0) -> dict[str, int]:
     """Count the recipients with ids above ``after``, by language."""
-    recipients = tx.execute(_REACHABLE, {"after": after, "limit": _NO_LIMIT})
+    recipients = tx.execute(_REACHABLE_PLAYERS, {"after": after, "limit": _NO_LIMIT})
     return dict(Counter(_language(player) for player in recipients if _wants_news(player)))
 
 
 def queue_batch(tx: Connection, mint: Mint, now: datetime) -> list[NoticeRef]:
     """Queue the running broadcast for as many more players as the outbox has room for."""
-    row = tx.execute(_NEXT).one_or_none()
+    row = tx.execute(_LOCK_RUNNING_BROADCAST).one_or_none()
     if row is None or not (limit := outbox.bulk_capacity(tx)):
         return []
     texts: dict[str, str] = json.loads(row.words)
-    recipients = tx.execute(_REACHABLE, {"after": row.after, "limit": limit}).all()
+    recipients = tx.execute(_REACHABLE_PLAYERS, {"after": row.after, "limit": limit}).all()
     drafts = [
         kinds.TEXT.to(
             player.id, {"text": texts[_language(player)]}, priority=Priority.BULK, broadcast_id=row.id
@@ -128,11 +128,11 @@ def _language(player: AnyRow) -> str:
 
 
 def _wants_news(player: AnyRow) -> bool:
-    return player.settings is None or json.loads(player.settings).get(SETTING) != "off"
+    return player.settings is None or json.loads(player.settings).get(OPT_OUT_SETTING) != "off"
 
 
 _IS_RUNNING = broadcasts.c.ended_at.is_(None)
-_NEXT = (
+_LOCK_RUNNING_BROADCAST = (
     select(broadcasts).where(_IS_RUNNING).order_by(broadcasts.c.id).limit(1).with_for_update(skip_locked=True)
 )
 # A bot can message only users who have sent it a private message. The private chat's id is the user's id. The chat has
@@ -140,7 +140,7 @@ _NEXT = (
 _HAS_PRIVATE_CHAT = exists().where(
     rooms.c.chat_id == players.c.id, rooms.c.kind == RoomKind.PRIVATE
 ) | exists().where(updates.c.chat_id == players.c.id)
-_REACHABLE = (
+_REACHABLE_PLAYERS = (
     select(players.c.id, players.c.locale, players.c.language, players.c.settings)
     .where(players.c.id > bindparam("after"), _HAS_PRIVATE_CHAT)
     .where(players.c.unreachable_at.is_(None), players.c.banned_at.is_(None))

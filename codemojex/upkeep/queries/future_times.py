@@ -16,7 +16,7 @@ from codemojex.store.predicates import IS_OPEN, is_waiting
 from codemojex.store.schema import games, guesses, notices, reminders, schedules
 from codemojex.store.steady_time import MAX_STEP
 
-_NEXT_DAY = timedelta(days=2)  # reminders and daily posts are due by tomorrow, in any time zone
+_MAX_LEAD_TIME = timedelta(days=2)  # reminders and daily posts are due by tomorrow, in any time zone
 
 
 def reschedule(tx: Connection, now: datetime, tz: str, limit: int) -> int:
@@ -25,11 +25,11 @@ def reschedule(tx: Connection, now: datetime, tz: str, limit: int) -> int:
     future = max(now, database_time(tx)) + MAX_STEP
     return (
         _restart_timers(tx, now, future, limit)
-        + _redate_guesses(tx, now, future, limit)
-        + _redate_notices(tx, now, future, limit)
+        + _reset_guess_times(tx, now, future, limit)
+        + _reset_notice_times(tx, now, future, limit)
         + _recheck_reminders(tx, now, future, limit)
-        + _start_rounds(tx, now, future, limit)
-        + _replan_posts(tx, now, future, limit, tz)
+        + _reschedule_rounds(tx, now, future, limit)
+        + _reschedule_posts(tx, now, future, limit, tz)
     )
 
 
@@ -44,7 +44,7 @@ def _restart_timers(tx: Connection, now: datetime, future: datetime, limit: int)
     return len(timed_games)
 
 
-def _redate_guesses(tx: Connection, now: datetime, future: datetime, limit: int) -> int:
+def _reset_guess_times(tx: Connection, now: datetime, future: datetime, limit: int) -> int:
     """Reset future-dated guesses to ``now``, so that the sweep can detect if the queue has lost them."""
     since = func.coalesce(guesses.c.enqueued_at, guesses.c.admitted_at)
     query = select(guesses.c.id).where(is_waiting(), guesses.c.scored_at.is_(None), since > future)
@@ -53,7 +53,7 @@ def _redate_guesses(tx: Connection, now: datetime, future: datetime, limit: int)
     return len(ids)
 
 
-def _redate_notices(tx: Connection, now: datetime, future: datetime, limit: int) -> int:
+def _reset_notice_times(tx: Connection, now: datetime, future: datetime, limit: int) -> int:
     """Reset future-dated notices to ``now``, so that the notifier's poll finds them if their wake-up was lost."""
     query = select(notices.c.id).where(PENDING, notices.c.created_at > future).limit(limit)
     selected = notices.c.id.in_(query.with_for_update(skip_locked=True, key_share=True).correlate(None))
@@ -62,14 +62,14 @@ def _redate_notices(tx: Connection, now: datetime, future: datetime, limit: int)
 
 def _recheck_reminders(tx: Connection, now: datetime, future: datetime, limit: int) -> int:
     """Make future-dated reminders due now, so that the next check recomputes their time."""
-    query = select(reminders.c.player_id).where(reminders.c.due_at > future + _NEXT_DAY).limit(limit)
+    query = select(reminders.c.player_id).where(reminders.c.due_at > future + _MAX_LEAD_TIME).limit(limit)
     selected = reminders.c.player_id.in_(
         query.with_for_update(skip_locked=True, key_share=True).correlate(None)
     )
     return tx.execute(update(reminders).where(selected).values(due_at=now)).rowcount
 
 
-def _start_rounds(tx: Connection, now: datetime, future: datetime, limit: int) -> int:
+def _reschedule_rounds(tx: Connection, now: datetime, future: datetime, limit: int) -> int:
     too_far_ahead = schedules.c.kind == ScheduleKind.ROUND, schedules.c.due_at > future + ROUND_PAUSE
     selected = schedules.c.room_id.in_(
         select(schedules.c.room_id).where(*too_far_ahead).limit(limit).correlate(None)
@@ -77,8 +77,8 @@ def _start_rounds(tx: Connection, now: datetime, future: datetime, limit: int) -
     return tx.execute(update(schedules).where(*too_far_ahead, selected).values(due_at=now)).rowcount
 
 
-def _replan_posts(tx: Connection, now: datetime, future: datetime, limit: int, tz: str) -> int:
-    too_far_ahead = schedules.c.kind == ScheduleKind.DAILY, schedules.c.due_at > future + _NEXT_DAY
+def _reschedule_posts(tx: Connection, now: datetime, future: datetime, limit: int, tz: str) -> int:
+    too_far_ahead = schedules.c.kind == ScheduleKind.DAILY, schedules.c.due_at > future + _MAX_LEAD_TIME
     room_ids = sorted(tx.scalars(select(schedules.c.room_id).where(*too_far_ahead).limit(limit)))
     for room_id in room_ids:
         if room := rooms.room(tx, room_id):

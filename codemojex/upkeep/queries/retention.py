@@ -89,7 +89,7 @@ def delete_old_updates(tx: Connection, older_than: datetime, limit: int) -> int:
 
     The records detect duplicates, and Telegram redelivers an update for 24 hours.
     """
-    return tx.execute(_UPDATES, {"before": older_than, "limit": limit}).rowcount
+    return tx.execute(_DELETE_UPDATES, {"before": older_than, "limit": limit}).rowcount
 
 
 def delete_old_poison(tx: Connection, older_than: datetime) -> int:
@@ -109,7 +109,7 @@ def delete_old_notices(tx: Connection, older_than: datetime, limit: int, after: 
 
     The notices of an open game are kept, because its cards depend on them.
     """
-    rows = tx.execute(_NOTICES, {"after": after, "limit": limit}).all()
+    rows = tx.execute(_NOTICES_PAGE, {"after": after, "limit": limit}).all()
     old = [row for row in rows if row.created_at < older_than]
     ids = [row.id for row in old if row.settled]
     if ids:
@@ -123,19 +123,19 @@ def fold_games(tx: Connection, older_than: datetime, limit: int, after: int = 0)
 
     For a game with many players, only some players are folded, and the next step starts at the same game.
     """
-    rows = tx.execute(_GAMES, {"after": after, "limit": limit, "before": older_than}).all()
+    rows = tx.execute(_GAMES_PAGE, {"after": after, "limit": limit, "before": older_than}).all()
     old = [row for row in rows if row.opened_at < older_than]
     # Skip games that another process is folding.
-    ready = list(tx.execute(_LOCK, {"games": [row.id for row in old if row.ready]}).all())
+    ready = list(tx.execute(_LOCK_GAMES, {"games": [row.id for row in old if row.ready]}).all())
     game_ids, guesses_deleted = [], 0
-    crowded: int | None = None
+    partly_folded_id: int | None = None
     for game in ready:
         player_ids = (
             tx.execute(_NEXT_PLAYERS, {"game": game.id, "winner": game.winner_id or 0}).scalars().all()
         )
         if len(player_ids) == _PLAYERS_PER_STEP:
             guesses_deleted += _fold(tx, older_than, [game.id], player_ids)
-            crowded = game.id
+            partly_folded_id = game.id
             break
         game_ids.append(game.id)
     if game_ids:
@@ -143,8 +143,8 @@ def fold_games(tx: Connection, older_than: datetime, limit: int, after: int = 0)
     if ready:
         days_since = (older_than + _ONE_DAY).date().isoformat()  # a day's margin covers every time zone
         record_deletions(tx, days_since=days_since, games=len(game_ids), guesses=guesses_deleted)
-    if crowded is not None:
-        return Step(len(game_ids), crowded - 1, more=True, guesses=guesses_deleted)
+    if partly_folded_id is not None:
+        return Step(len(game_ids), partly_folded_id - 1, more=True, guesses=guesses_deleted)
     return Step(len(game_ids), old[-1].id if old else after, len(old) == limit, guesses_deleted)
 
 
@@ -169,19 +169,19 @@ def _fold(
     return sum(rows for table, rows in counts if table is guesses)
 
 
-def _settled() -> ColumnElement[bool]:
+def _can_delete_notice() -> ColumnElement[bool]:
     is_open = exists().where(games.c.id == notices.c.game_id, games.c.state == IS_OPEN)
     return and_(~PENDING, ~is_open)
 
 
-_NOTICES = (
-    select(notices.c.id, notices.c.created_at, _settled().label("settled"))
+_NOTICES_PAGE = (
+    select(notices.c.id, notices.c.created_at, _can_delete_notice().label("settled"))
     .where(notices.c.id > bindparam("after"))
     .order_by(notices.c.id)
     .limit(bindparam("limit"))
 )
 _DELETE_NOTICES = delete(notices).where(in_list(notices.c.id, "ids"))
-_UPDATES = delete(updates).where(
+_DELETE_UPDATES = delete(updates).where(
     updates.c.update_id.in_(
         select(updates.c.update_id)
         .where(updates.c.seen_at < bindparam("before"))
@@ -198,7 +198,7 @@ def _can_fold() -> ColumnElement[bool]:
     def was_played(game: FromClause) -> ColumnElement[bool]:
         return exists().where(finishes.c.game_id == game.c.id).correlate_except(finishes)
 
-    followed = exists().where(
+    has_later_game = exists().where(
         later.c.room_id == games.c.room_id,
         later.c.id > games.c.id,
         later.c.state == IS_CLOSED,
@@ -208,7 +208,7 @@ def _can_fold() -> ColumnElement[bool]:
     return and_(
         games.c.state == IS_CLOSED,
         games.c.closed_at < bindparam("before"),
-        or_(followed, exists().where(rooms.c.id == games.c.room_id, rooms.c.day.is_not(None))),
+        or_(has_later_game, exists().where(rooms.c.id == games.c.room_id, rooms.c.day.is_not(None))),
         games.c.challenge_id.is_(None),
         ~exists().where(challenges.c.game_id == games.c.id),
         ~exists().where(notices.c.game_id == games.c.id, PENDING),
@@ -217,13 +217,13 @@ def _can_fold() -> ColumnElement[bool]:
     )
 
 
-_GAMES = (
+_GAMES_PAGE = (
     select(games.c.id, games.c.opened_at, _can_fold().label("ready"))
     .where(games.c.id > bindparam("after"))
     .order_by(games.c.id)
     .limit(bindparam("limit"))
 )
-_LOCK = (
+_LOCK_GAMES = (
     select(games.c.id, games.c.winner_id)
     .where(in_list(games.c.id, "games"))
     .order_by(games.c.id)
@@ -241,8 +241,8 @@ _NEXT_PLAYERS = (
 
 def _in_games(table: Table, *, by_player: bool) -> ColumnElement[bool]:
     """Build the condition for the rows of the given games, optionally restricted to the given players."""
-    of_games = in_list(table.c.game_id, "games")
-    return and_(of_games, in_list(table.c.player_id, "players")) if by_player else of_games
+    in_games = in_list(table.c.game_id, "games")
+    return and_(in_games, in_list(table.c.player_id, "players")) if by_player else in_games
 
 
 @cache
@@ -271,7 +271,7 @@ def _sum_upsert(
     scope: ColumnElement[Any],
     won: ColumnElement[bool],
     condition: ColumnElement[bool],
-    *by: ColumnElement[Any],
+    *group_columns: ColumnElement[Any],
 ) -> Any:
     guesses_taken = case((finishes.c.cracked, finishes.c.guesses), else_=literal_column("0"))
     key = (finishes.c.player_id, games.c.level, guesses_taken)
@@ -286,8 +286,8 @@ def _sum_upsert(
         .join(games, games.c.id == finishes.c.game_id)
         .join(rooms, rooms.c.id == games.c.room_id)
         .where(condition)
-        .group_by(*by, *key)
-        .order_by(*by, *key)
+        .group_by(*group_columns, *key)
+        .order_by(*group_columns, *key)
     )
     insert = upsert(dialect, sums).from_select([column.name for column in sums.c], rows)
     increments = {name: sums.c[name] + insert.excluded[name] for name in ("games", "wins", "moved")}

@@ -124,7 +124,7 @@ def _select_unsettled() -> AnySelect:
     def in_room(*conditions: ColumnElement[bool]) -> ColumnElement[bool]:
         return exists().where(rooms.c.id == games.c.room_id, *conditions)
 
-    def guessed(condition: ColumnElement[bool]) -> ColumnElement[bool]:
+    def has_guess(condition: ColumnElement[bool]) -> ColumnElement[bool]:
         return exists().where(guesses.c.game_id == games.c.id, condition)
 
     reason = or_(
@@ -133,7 +133,7 @@ def _select_unsettled() -> AnySelect:
         # A crack is not delivered until its game is settled, so it is still among the pending guesses.
         in_room(rooms.c.kind != RoomKind.DAILY)
         & games.c.id.in_(select(guesses.c.game_id).where(is_waiting(), is_crack())),
-        in_room(rooms.c.kind == RoomKind.PRIVATE) & guessed(guesses.c.number >= games.c.guess_limit),
+        in_room(rooms.c.kind == RoomKind.PRIVATE) & has_guess(guesses.c.number >= games.c.guess_limit),
     )
     return select(games.c.id).where(games.c.state == IS_OPEN, reason)
 
@@ -163,8 +163,8 @@ def write_missing_notices(tx: Connection, limit: int, now: datetime, mint: Mint)
     In an open game, the first crack and all later guesses are left for the settlement.
     """
     other = guesses.alias("other")
-    ends_by_a_crack = (games.c.state == IS_OPEN) & (rooms.c.kind != RoomKind.DAILY)
-    awaits_settlement = ends_by_a_crack & exists().where(
+    ends_on_crack = (games.c.state == IS_OPEN) & (rooms.c.kind != RoomKind.DAILY)
+    awaits_settlement = ends_on_crack & exists().where(
         other.c.game_id == guesses.c.game_id,
         is_crack(other),
         other.c.ordinal <= guesses.c.ordinal,
