@@ -15,8 +15,8 @@ from bench.records import ROOT, Raw, Record
 from codemojex.concurrency import runtime
 from codemojex.config.errors import CommandError
 
-DEFAULT = ("load", "scenarios", "miniapp", "profile", "release", "queues")
-LONG = ("soak", "groups")
+DEFAULT_SECTIONS = ("load", "scenarios", "miniapp", "profile", "release", "queues")
+LONG_SECTIONS = ("soak", "groups")
 
 
 def main() -> int:
@@ -46,14 +46,16 @@ def main() -> int:
 
 def _section(name: str, options: argparse.Namespace, results: Path) -> Callable[[], Raw]:
     plan = game.SMOKE if options.smoke else game.Plan()
-    lineup = comparing.Choice(jobs=1_000, rounds=1) if options.smoke else comparing.Choice()
+    comparison = comparing.Choice(jobs=1_000, rounds=1) if options.smoke else comparing.Choice()
     return {
         "load": lambda: game.load(plan),
         "scenarios": lambda: game.scenarios(plan),
         "miniapp": lambda: game.miniapp(plan),
         "profile": lambda: game.cpu_profile(plan),
         "release": lambda: game.release(plan, options.release),
-        "queues": lambda: runtime.run(lambda: comparing.compare(lineup, "make bench", results / "peers.md")),
+        "queues": lambda: runtime.run(
+            lambda: comparing.compare(comparison, "make bench", results / "peers.md")
+        ),
         "soak": lambda: game.soak(plan),
         "groups": lambda: game.groups(plan),
     }[name]
@@ -65,14 +67,16 @@ def _options() -> argparse.Namespace:
         "sections",
         nargs="*",
         metavar="SECTION",
-        help=f"any of {', '.join(DEFAULT)} (the default), or the long ones: {', '.join(LONG)}",
+        help=f"any of {', '.join(DEFAULT_SECTIONS)} (the default), or the long ones: {', '.join(LONG_SECTIONS)}",
     )
     parser.add_argument("--release", metavar="PYTHON", help="the interpreter of a release to compare with")
     parser.add_argument("--smoke", action="store_true", help="run briefly and write to build/bench-smoke")
     parser.add_argument("--render", action="store_true", help="only write the page from the saved results")
     options = parser.parse_args()
-    if unknown := [name for name in options.sections if name not in (*DEFAULT, *LONG)]:
-        parser.error(f"a section must be one of {', '.join((*DEFAULT, *LONG))}, not {unknown[0]}")
+    if unknown := [name for name in options.sections if name not in (*DEFAULT_SECTIONS, *LONG_SECTIONS)]:
+        parser.error(
+            f"a section must be one of {', '.join((*DEFAULT_SECTIONS, *LONG_SECTIONS))}, not {unknown[0]}"
+        )
     if options.render and options.sections:
         parser.error("--render measures nothing, so it takes no sections")
     if "release" in options.sections and not options.release:
@@ -84,7 +88,7 @@ def _options() -> argparse.Namespace:
         if not Path(options.release).is_file():
             parser.error(f"--release must be a Python executable, not {options.release}")
     if not options.sections and not options.render:
-        options.sections = [name for name in DEFAULT if name != "release" or options.release]
+        options.sections = [name for name in DEFAULT_SECTIONS if name != "release" or options.release]
     return options
 
 

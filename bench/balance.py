@@ -80,60 +80,60 @@ class Crowd:
             self.rng.shuffle(self.codes)
         else:
             self.codes = [tuple(self.rng.sample(symbols, puzzle.places)) for _ in range(self.SAMPLED_CODES)]
-        self.table, self.each = table_of(self.codes, puzzle.symbols), count / len(self.codes)
+        self.table, self.codes_per_sample = table_of(self.codes, puzzle.symbols), count / len(self.codes)
 
     def draw(self, history: Sequence[tuple[Code, Answer]], secret: Code) -> Code:
         """Return a random code that is consistent with these answers. It may be the secret."""
-        left = self.table.all_codes
+        candidates = self.table.all_codes
         for guess, answer in history:
-            left = matching(self.table, left, guess, answer)
-        if self.each > 1:
-            count = left.bit_count()
+            candidates = matching(self.table, candidates, guess, answer)
+        if self.codes_per_sample > 1:
+            count = candidates.bit_count()
             if count < self.MIN_MATCHES:
-                return _exact(self.puzzle, history).sample(1, self.rng)[0]
-            if self.rng.random() * count * self.each < 1:
+                return _exact_candidates(self.puzzle, history).sample(1, self.rng)[0]
+            if self.rng.random() * count * self.codes_per_sample < 1:
                 return secret
-        bits = f"{left:b}"[::-1]
+        bits = f"{candidates:b}"[::-1]
         index = bits.find("1", self.rng.randrange(len(bits)))
         return self.codes[index if index >= 0 else bits.find("1")]
 
 
-def _exact(puzzle: Puzzle, history: Sequence[tuple[Code, Answer]]) -> Candidates:
-    left = all_codes(puzzle.symbols, puzzle.places)
+def _exact_candidates(puzzle: Puzzle, history: Sequence[tuple[Code, Answer]]) -> Candidates:
+    candidates = all_codes(puzzle.symbols, puzzle.places)
     for guess, answer in history:
-        left = left.after(guess, answer)
-    return left
+        candidates = candidates.after(guess, answer)
+    return candidates
 
 
-def play(player: Player, crowd: Crowd, limit: int = MAX_GUESSES) -> int | None:
+def play(player: Player, pool: Crowd, limit: int = MAX_GUESSES) -> int | None:
     """Play one game and return the number of guesses needed, or None if that exceeds ``limit``."""
-    puzzle, rng = crowd.puzzle, crowd.rng
+    puzzle, rng = pool.puzzle, pool.rng
     secret = tuple(rng.sample(range(puzzle.symbols), puzzle.places))
     history: dict[Code, Answer] = {}
-    left = all_codes(puzzle.symbols, puzzle.places)
+    candidates = all_codes(puzzle.symbols, puzzle.places)
     for number in range(1, limit + 1):
         guess = None
         while guess is None or guess in history:
             if player.memory is None:
-                guess = left.sample(1, rng)[0]
+                guess = candidates.sample(1, rng)[0]
             else:
-                guess = crowd.draw([*history.items()][-player.memory :], secret)
+                guess = pool.draw([*history.items()][-player.memory :], secret)
         if guess == secret:
             return number
         history[guess] = puzzle.answer(secret, guess)
         if player.memory is None:
-            left = left.after(guess, history[guess])
+            candidates = candidates.after(guess, history[guess])
     return None
 
 
-def cracked(player: Player, crowd: Crowd, games: int, limit: int = MAX_GUESSES) -> list[int]:
+def cracked(player: Player, pool: Crowd, games: int, limit: int = MAX_GUESSES) -> list[int]:
     """Play ``games`` games and count those won on the first guess, the second, and so on up to ``limit``."""
-    needed = [play(player, crowd, limit) for _ in range(games)]
+    needed = [play(player, pool, limit) for _ in range(games)]
     return [needed.count(number) for number in range(1, limit + 1)]
 
 
 @dataclass(frozen=True, slots=True)
-class Measured:
+class PuzzleResults:
     """The results for one puzzle: by player, the games won on the first guess, the second, and so on."""
 
     puzzle: Puzzle
@@ -145,15 +145,15 @@ class Measured:
         return sum(self.needed[player.name][:guesses]) / self.games
 
 
-def measure(puzzle: Puzzle, games: int) -> Measured:
+def measure(puzzle: Puzzle, games: int) -> PuzzleResults:
     """Simulate ``games`` games for each player."""
-    crowd = Crowd(puzzle)
-    return Measured(puzzle, games, {player.name: cracked(player, crowd, games) for player in PLAYERS})
+    pool = Crowd(puzzle)
+    return PuzzleResults(puzzle, games, {player.name: cracked(player, pool, games) for player in PLAYERS})
 
 
-OF = 1_000
+SAMPLE_SIZE = 1_000
 # Games to simulate, by keyboard size. Large keyboards are slow, and need no more precision than this.
-_GAMES = {6: 4_000, 8: 2_000, 12: 300, 18: 150}
+_GAMES_BY_KEYBOARD_SIZE = {6: 4_000, 8: 2_000, 12: 300, 18: 150}
 _TITLES = {Mode.PEGS: "Marks", Mode.CLASSIC: "Points"}
 _ROOT = Path(__file__).parents[1]
 _PAGE = """# Game balance
@@ -203,7 +203,7 @@ The first row is for a careful player, who remembers the last three results. The
 '''
 
 
-def _table(mode: Mode, measured: Mapping[Puzzle, Measured]) -> Iterator[str]:
+def _table(mode: Mode, measured: Mapping[Puzzle, PuzzleResults]) -> Iterator[str]:
     """Yield the lines of the page's table of win rates for one mode."""
     yield f"## {_TITLES[mode]} mode"
     yield ""
@@ -212,18 +212,18 @@ def _table(mode: Mode, measured: Mapping[Puzzle, Measured]) -> Iterator[str]:
     for level in Level:
         found = measured[Puzzle(level.places, level.size, mode)]
         shares = " | ".join(f"{found.won(player, level.guesses):.0%}" for player in PLAYERS)
-        half = next(
+        median_guesses = next(
             (n for n in range(1, MAX_GUESSES + 1) if found.won(CAREFUL, n) >= 0.5), f"over {MAX_GUESSES}"
         )
-        yield f"| `{level}` | {level.places} of {level.size} | {level.guesses} | {shares} | {half} |"
+        yield f"| `{level}` | {level.places} of {level.size} | {level.guesses} | {shares} | {median_guesses} |"
     yield ""
 
 
-def _row(found: Measured) -> str:
+def _row(found: PuzzleResults) -> str:
     """Return a puzzle's entry in the generated module."""
     puzzle = found.puzzle
     careful, perfect = (
-        tuple(round(OF * number / found.games) for number in found.needed[player.name])
+        tuple(round(SAMPLE_SIZE * number / found.games) for number in found.needed[player.name])
         for player in (CAREFUL, PERFECT)
     )
     return f"({puzzle.places}, {puzzle.symbols}, Mode.{puzzle.mode.name}): ({careful}, {perfect}),"
@@ -235,13 +235,13 @@ def main() -> None:
     for mode in ANSWER_TYPES:
         for level in Level:
             puzzle = Puzzle(level.places, level.size, mode)
-            measured[puzzle] = measure(puzzle, _GAMES[level.size])
+            measured[puzzle] = measure(puzzle, _GAMES_BY_KEYBOARD_SIZE[level.size])
             print(_row(measured[puzzle]), flush=True)
     tables = "\n".join(line for mode in ANSWER_TYPES for line in _table(mode, measured)).rstrip()
     (_ROOT / "docs/contributing/balance.md").write_text(_PAGE.format(tables=tables), encoding="utf-8")
     rows = "\n".join(map(_row, measured.values()))
     module = _ROOT / "codemojex/game/difficulty.py"
-    module.write_text(_MODULE.format(of=OF, rows=rows), encoding="utf-8")
+    module.write_text(_MODULE.format(of=SAMPLE_SIZE, rows=rows), encoding="utf-8")
     subprocess.run(["ruff", "format", str(module)], check=True)
 
 

@@ -28,7 +28,7 @@ def empty(kind: str) -> Iterator[str]:
     with _connect() as connection:
         connection.execute(sql.SQL("CREATE DATABASE {}").format(sql.Identifier(name)))
         try:
-            yield f"{_server().rpartition('/')[0]}/{name}"
+            yield f"{_server_url().rpartition('/')[0]}/{name}"
         finally:
             connection.execute(sql.SQL("DROP DATABASE {} WITH (FORCE)").format(sql.Identifier(name)))
 
@@ -53,9 +53,9 @@ def databases() -> Iterator[dict[str, str]]:
         yield found
 
 
-def _server() -> str:
+def _server_url() -> str:
     return os.environ.get("CODEMOJEX_TEST_POSTGRES", "postgresql://postgres@127.0.0.1:5432/postgres")
 
 
 def _connect() -> psycopg.Connection:
-    return psycopg.connect(_server(), autocommit=True, connect_timeout=3)
+    return psycopg.connect(_server_url(), autocommit=True, connect_timeout=3)

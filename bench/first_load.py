@@ -12,12 +12,12 @@ def measure() -> dict[str, int]:
 
     This is an upper bound, because the page need not load every asset at once. Telegram's script is not included.
     """
-    sizes = {path: _compressed(file) for path, file in Site("https://miniapp.invalid/").files.items()}
+    sizes = {path: _compressed_size(file) for path, file in Site("https://miniapp.invalid/").files.items()}
     texts = [size for path, size in sizes.items() if path.startswith("texts/")]
     loaded = [max(texts), *(size for path, size in sizes.items() if not path.startswith("texts/"))]
     return {"files": len(loaded), "bytes": sum(loaded)}
 
 
-def _compressed(file: File) -> int:
+def _compressed_size(file: File) -> int:
     response = file.response(make_mocked_request("GET", "/", {"Accept-Encoding": "gzip"}))
     return response.content_length or 0

@@ -68,36 +68,40 @@ class BareConnection:
 def enqueue_rate(url: str, queue: str, jobs: int, payload: bytes) -> float:
     """Return the jobs enqueued per second, using the same batch size as ``enqueue_many``."""
     with BareConnection(url) as server:
-        return _rate(server, _enqueues(server, Keyspace(queue), emq.mint_many("JOB", jobs), payload), jobs)
+        return _measure_rate(
+            server, _pack_enqueues(server, Keyspace(queue), emq.mint_many("JOB", jobs), payload), jobs
+        )
 
 
 def drain_rate(url: str, queue: str, jobs: int, payload: bytes) -> float:
     """Return the jobs claimed and completed per second, in the batch sizes that a worker uses."""
     keys, ids, size = Keyspace(queue), emq.mint_many("JOB", jobs), CLAIM_SLICE["pending"]
     with BareConnection(url) as server:
-        server.exchange(_enqueues(server, keys, ids, payload))
+        server.exchange(_pack_enqueues(server, keys, ids, payload))
         claim_keys = (keys.pending, keys.ring, keys.active, keys.base)
         claim = pack_script(server.load("claim"), claim_keys, (_LEASE_MS, size, "pending", 0))
         complete, calls = server.load("complete"), []
         # Jobs are claimed in id order and get token 1, so their completions can be packed in advance too.
         for at in range(0, jobs, size):
             held = [(id, 1) for id in ids[at : at + size]]
-            calls += [claim, *_chunked(complete, (keys.active, keys.base), held, _REMEMBER_MS)]
-        return _rate(server, calls, jobs)
+            calls += [claim, *_pack_in_chunks(complete, (keys.active, keys.base), held, _REMEMBER_MS)]
+        return _measure_rate(server, calls, jobs)
 
 
-def _enqueues(server: BareConnection, keys: Keyspace, ids: Sequence[str], payload: bytes) -> list[bytes]:
-    return _chunked(server.load("enqueue"), (keys.pending, keys.base), [(id, payload) for id in ids])
+def _pack_enqueues(server: BareConnection, keys: Keyspace, ids: Sequence[str], payload: bytes) -> list[bytes]:
+    return _pack_in_chunks(server.load("enqueue"), (keys.pending, keys.base), [(id, payload) for id in ids])
 
 
-def _chunked(sha: str, keys: Sequence[str], items: Sequence[Sequence[Word]], *first: Word) -> list[bytes]:
+def _pack_in_chunks(
+    sha: str, keys: Sequence[str], items: Sequence[Sequence[Word]], *leading_args: Word
+) -> list[bytes]:
     return [
-        pack_script(sha, keys, (*first, *(word for item in items[at : at + CHUNK] for word in item)))
+        pack_script(sha, keys, (*leading_args, *(word for item in items[at : at + CHUNK] for word in item)))
         for at in range(0, len(items), CHUNK)
     ]
 
 
-def _rate(server: BareConnection, calls: Sequence[bytes], jobs: int) -> float:
+def _measure_rate(server: BareConnection, calls: Sequence[bytes], jobs: int) -> float:
     began = time.perf_counter()
     replies = server.exchange(calls)
     took = time.perf_counter() - began

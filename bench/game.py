@@ -22,8 +22,8 @@ GLOBAL_LIMIT = 30
 PLAYERS_PER_RATE = 4
 """The ratio of players to guesses per second: on average, each player guesses every four seconds."""
 
-_PRODUCTION: Raw = {"limits": True, "latency-ms": LATENCY_MS, "daily": 0}
-_PRIVATE: Raw = _PRODUCTION | {"groups": 0}
+_PRODUCTION_OPTIONS: Raw = {"limits": True, "latency-ms": LATENCY_MS, "daily": 0}
+_PRIVATE_CHAT_OPTIONS: Raw = _PRODUCTION_OPTIONS | {"groups": 0}
 
 
 class Failed(Exception):
@@ -94,10 +94,10 @@ def swarm(options: Raw, database: str = SQLITE, python: str | None = None) -> Ra
     Raises:
         Failed: the swarm could not run. A run that loses guesses or fails its audit still has a report.
     """
-    words = [f"--{name}" if value is True else f"--{name}={value}" for name, value in options.items()]
-    print(f"  {database}{', release' if python else ''}: codemojex swarm {' '.join(words)}", flush=True)
+    flags = [f"--{name}" if value is True else f"--{name}={value}" for name, value in options.items()]
+    print(f"  {database}{', release' if python else ''}: codemojex swarm {' '.join(flags)}", flush=True)
     with empty(database) as url:
-        command = [sys.executable, "-m", "codemojex", "swarm", "--json", f"--database={url}", *words]
+        command = [sys.executable, "-m", "codemojex", "swarm", "--json", f"--database={url}", *flags]
         command += [f"--python={python}"] if python else []
         done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
     if not done.stdout.strip():
@@ -118,16 +118,24 @@ def swarm(options: Raw, database: str = SQLITE, python: str | None = None) -> Ra
 def load(plan: Plan) -> Raw:
     """Measure latency at each load, with production defaults."""
     available = kinds()
-    runs = [swarm(_typing(rate, plan.load_s), database) for rate in plan.rates for database in available]
+    runs = [
+        swarm(_typed_guess_options(rate, plan.load_s), database)
+        for rate in plan.rates
+        for database in available
+    ]
     return {"target": plan.target, "runs": runs}
 
 
 def scenarios(plan: Plan) -> Raw:
     """Measure a bot-wide rate limit with one sender and with three, and players who guess with the buttons."""
     timing = {"seconds": plan.scenario_s, "settle": plan.settle_s}
-    capped = _PRIVATE | timing | {"global-limit": GLOBAL_LIMIT, "rate": 2 * GLOBAL_LIMIT, "players": 100}
+    capped = (
+        _PRIVATE_CHAT_OPTIONS
+        | timing
+        | {"global-limit": GLOBAL_LIMIT, "rate": 2 * GLOBAL_LIMIT, "players": 100}
+    )
     capped["seconds"] = plan.capped_s
-    tapping = _PRIVATE | timing | {"taps": True, "players": plan.tappers}
+    tapping = _PRIVATE_CHAT_OPTIONS | timing | {"taps": True, "players": plan.tappers}
     variants = (capped, capped | {"notifiers": 3}, tapping, tapping | {"broadcast": plan.audience})
     return {"runs": [swarm(options) for options in variants]}
 
@@ -140,17 +148,17 @@ def miniapp(plan: Plan) -> Raw:
 
 def soak(plan: Plan) -> Raw:
     """Run a soak test at the target rate for ten minutes."""
-    return {"runs": [swarm(_typing(plan.target, plan.soak_s))]}
+    return {"runs": [swarm(_typed_guess_options(plan.target, plan.soak_s))]}
 
 
 def groups(plan: Plan) -> Raw:
     """Simulate a busy group for five minutes, with privacy mode on and off. The runs are light, so run them at once."""
-    lively = _PRODUCTION | {"private": 0, "players": 12, "members": 12, "rate": 0.3, "chatter": 1}
-    lively |= {"seconds": plan.group_s}
+    options = _PRODUCTION_OPTIONS | {"private": 0, "players": 12, "members": 12, "rate": 0.3, "chatter": 1}
+    options |= {"seconds": plan.group_s}
     variants = (
-        lively | {"privacy": True},
-        lively | {"privacy": True, "supergroups": True},
-        lively | {"admin": True, "supergroups": True},
+        options | {"privacy": True},
+        options | {"privacy": True, "supergroups": True},
+        options | {"admin": True, "supergroups": True},
     )
     with ThreadPoolExecutor(len(variants)) as pool:
         return {"runs": list(pool.map(swarm, variants))}
@@ -182,8 +190,8 @@ def cpu_profile(plan: Plan) -> Raw:
     }
 
 
-def _typing(rate: int, seconds: int) -> Raw:
-    return _PRIVATE | {"rate": rate, "players": PLAYERS_PER_RATE * rate, "seconds": seconds}
+def _typed_guess_options(rate: int, seconds: int) -> Raw:
+    return _PRIVATE_CHAT_OPTIONS | {"rate": rate, "players": PLAYERS_PER_RATE * rate, "seconds": seconds}
 
 
 def _rounded(costs: Mapping[str, float]) -> dict[str, float]:

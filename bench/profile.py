@@ -30,10 +30,15 @@ ROOT = Path(__file__).parents[1]
 _INTERVAL_S = 0.005
 _ROLES = ("bot", "worker", "notifier")
 _MIN_SHARE = 0.02  # smaller shares of a process are merged into one row
-_TRANSACTIONS = ("codemojex/store/engine.py", "codemojex/store/sqlite.py", "codemojex/store/postgres")
+_TRANSACTION_PATHS = ("codemojex/store/engine.py", "codemojex/store/sqlite.py", "codemojex/store/postgres")
 # Infrastructure code calls everything else, so samples are never attributed to it as a step.
-_INFRASTRUCTURE = (*_TRANSACTIONS, "codemojex/concurrency", "codemojex/process/", "codemojex/swarm/")
-_DRIVER = ("do_execute", "do_executemany", "do_commit", "fetchone", "fetchall", "fetchmany")
+_INFRASTRUCTURE_PATHS = (
+    *_TRANSACTION_PATHS,
+    "codemojex/concurrency",
+    "codemojex/process/",
+    "codemojex/swarm/",
+)
+_DRIVER_FUNCTIONS = ("do_execute", "do_executemany", "do_commit", "fetchone", "fetchall", "fetchmany")
 
 Stack = tuple[str, ...]
 
@@ -47,7 +52,7 @@ class Sampler:
 
     def __init__(self) -> None:
         self.spent: Counter[tuple[int, tuple[CodeType, ...]]] = Counter()
-        self._until = time.process_time()
+        self._last_sample_at = time.process_time()
 
     def __enter__(self) -> Sampler:
         signal.signal(signal.SIGPROF, self._sample)
@@ -63,34 +68,37 @@ class Sampler:
             codes.append(frame.f_code)
             frame = frame.f_back
         now = time.process_time()
-        self.spent[int(time.monotonic()), tuple(reversed(codes))] += now - self._until  # type: ignore[assignment]
-        self._until = now
+        self.spent[int(time.monotonic()), tuple(reversed(codes))] += now - self._last_sample_at  # type: ignore[assignment]
+        self._last_sample_at = now
 
     def stacks(self) -> list[tuple[int, float, Stack]]:
         """Return the samples with function names, as in ``codemojex/bot/intake.py::Intake.handle``."""
-        return [(second, spent, tuple(map(_name, codes))) for (second, codes), spent in self.spent.items()]
+        return [
+            (second, spent, tuple(map(_function_name, codes)))
+            for (second, codes), spent in self.spent.items()
+        ]
 
 
-def _name(code: CodeType) -> str:
+def _function_name(code: CodeType) -> str:
     path = code.co_filename.removeprefix(f"{ROOT}/").rpartition("site-packages/")[2]
     return f"{path}::{code.co_qualname.partition('.<locals>')[0]}"
 
 
-def part_of(stack: Stack) -> str:
+def step_name(stack: Stack) -> str:
     """Return the step that a stack belongs to: its outermost project function that is not infrastructure."""
-    ours = (
+    project_frames = (
         each
         for each in stack
-        if each.startswith(("emq/", "codemojex/")) and not each.startswith(_INFRASTRUCTURE)
+        if each.startswith(("emq/", "codemojex/")) and not each.startswith(_INFRASTRUCTURE_PATHS)
     )
-    framed = any(each.startswith(_TRANSACTIONS) for each in stack)
-    return next(ours, "begin and commit" if framed else "the event loop")
+    in_transaction = any(each.startswith(_TRANSACTION_PATHS) for each in stack)
+    return next(project_frames, "begin and commit" if in_transaction else "the event loop")
 
 
-def code_of(stack: Stack) -> str:
+def package_name(stack: Stack) -> str:
     """Return the owner of the innermost function: a package of this project, a library, or Python."""
     path, _, function = (stack or ("/::",))[-1].partition("::")
-    if path.startswith("sqlalchemy/") and function.rpartition(".")[2] in _DRIVER:
+    if path.startswith("sqlalchemy/") and function.rpartition(".")[2] in _DRIVER_FUNCTIONS:
         return "the database, or its driver"
     if path.startswith(("emq/", "codemojex/")):
         return "/".join(path.split("/")[:2])
@@ -114,8 +122,8 @@ class Costs(NamedTuple):
         parts: Counter[str] = Counter()
         codes: Counter[str] = Counter()
         for spent, stack in stacks:
-            parts[part_of(stack)] += 1e6 * spent / guesses  # type: ignore[assignment]
-            codes[code_of(stack)] += 1e6 * spent / guesses  # type: ignore[assignment]
+            parts[step_name(stack)] += 1e6 * spent / guesses  # type: ignore[assignment]
+            codes[package_name(stack)] += 1e6 * spent / guesses  # type: ignore[assignment]
         return cls(parts, codes)
 
 
@@ -160,10 +168,10 @@ async def play(options: SwarmOptions) -> tuple[Report, dict[str, Costs]]:
 async def profile(options: SwarmOptions) -> str:
     """Run a swarm and return the Markdown section with its profile."""
     report, costs = await play(options)
-    base = "SQLite" if options.database is None else "PostgreSQL"
+    database = "SQLite" if options.database is None else "PostgreSQL"
     return "\n".join(
         [
-            f"## CPU profile, {base}",
+            f"## CPU profile, {database}",
             "",
             f"CPU time per guess, from `python -m bench.profile` at {report.rate_answered:,.0f} guesses/s on "
             f"{os.cpu_count()} cores.",
@@ -186,7 +194,9 @@ def markdown(report: Report, costs: Mapping[str, Costs]) -> str:
             lines += ["| *the same time, by package* | | |"] if kind is each.parts else []
     name, busiest = max(costs.items(), key=lambda item: item[1].total)
     part, spent = max(busiest.parts.items(), key=lambda item: item[1])
-    others = ", ".join(f"{who} {us:,.0f}" for who, us in report.processor_us.items() if who not in costs)
+    others = ", ".join(
+        f"{process} {us:,.0f}" for process, us in report.processor_us.items() if process not in costs
+    )
     return "\n".join(
         [
             *lines,

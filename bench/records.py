@@ -14,8 +14,8 @@ ROOT = Path(__file__).parents[1]
 
 # The paths whose changes invalidate results. Each game run records its own options, so the code that chooses the
 # options is not listed. Neither is the code that renders the page.
-_PRODUCT = ("codemojex", "emq", "lua", "native", "alembic", "requirements.txt")
-_MEASURED = (*_PRODUCT, "bench/peers", "bench/floor.py", "bench/profile.py", "bench/rig.py")
+_PRODUCT_PATHS = ("codemojex", "emq", "lua", "native", "alembic", "requirements.txt")
+_MEASURED_PATHS = (*_PRODUCT_PATHS, "bench/peers", "bench/floor.py", "bench/profile.py", "bench/rig.py")
 
 Raw = dict[str, Any]
 
@@ -49,9 +49,11 @@ def load(folder: Path) -> dict[str, Record]:
 
 def commit() -> str:
     """Return the last commit that changed the measured code. Commits of results or docs are ignored."""
-    last = git(ROOT, "log", "-1", "--format=%h", "--", *_MEASURED) or "unknown"
+    last = git(ROOT, "log", "-1", "--format=%h", "--", *_MEASURED_PATHS) or "unknown"
     return (
-        f"{last} with uncommitted changes" if git(ROOT, "status", "--porcelain", "--", *_MEASURED) else last
+        f"{last} with uncommitted changes"
+        if git(ROOT, "status", "--porcelain", "--", *_MEASURED_PATHS)
+        else last
     )
 
 
@@ -60,10 +62,10 @@ def machine() -> str:
     return f"{platform.system()} {platform.machine()}, {os.cpu_count()} cores, Python {platform.python_version()}"
 
 
-def git(folder: Path, *words: str) -> str:
+def git(folder: Path, *args: str) -> str:
     """Return the output of a Git command, or an empty string outside a checkout."""
     try:
-        done = subprocess.run(["git", *words], cwd=folder, capture_output=True, text=True, check=False)
+        done = subprocess.run(["git", *args], cwd=folder, capture_output=True, text=True, check=False)
     except OSError:
         return ""
     return done.stdout.strip()

@@ -42,7 +42,7 @@ async def measure(options: SwarmOptions, rounds: int) -> dict[str, list[Cost]]:
     """Return each role's cost in each round."""
     async with start(options) as system:
         crowd = Players(OwnSetup(system.telegram), options)
-        following = asyncio.create_task(crowd.follow(), name="bench: follow")
+        follow_task = asyncio.create_task(crowd.follow(), name="bench: follow")
         await crowd.gather()
         while crowd.closed:
             await crowd.open(100)
@@ -51,14 +51,14 @@ async def measure(options: SwarmOptions, rounds: int) -> dict[str, list[Cost]]:
         for _ in range(rounds):
             while crowd.waiting or not await system.monitor.at_rest():  # noqa: ASYNC110  # there is no event to await
                 await asyncio.sleep(_POLL_INTERVAL_S)
-            for role, cost in (await _round(system, crowd)).items():
+            for role, cost in (await _measure_round(system, crowd)).items():
                 found[role].append(cost)
-        following.cancel()
-        await asyncio.gather(following, return_exceptions=True)
+        follow_task.cancel()
+        await asyncio.gather(follow_task, return_exceptions=True)
         return found
 
 
-async def _round(system: System, crowd: Players) -> dict[str, Cost]:
+async def _measure_round(system: System, crowd: Players) -> dict[str, Cost]:
     pids = {member.role: member.process.pid for member in system.members}
     await system.monitor.begin()
     for role in ("worker", "notifier"):

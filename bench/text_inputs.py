@@ -17,8 +17,14 @@ from codemojex.play.outbox.buttons import MAX_CALLBACK_BYTES, ButtonAction
 from tests.bot.harness import ADA, BOT_ID, BOT_NAME, FRUIT, IntakeHarness, Raw, chat_of, person
 
 # Telegram's limits, in code points.
-MESSAGE, CAPTION, INLINE_QUERY, TITLE, NAME = 4_096, 1_024, 256, 128, 64
-ENTITIES = 100
+MESSAGE, MAX_CAPTION_CHARS, MAX_INLINE_QUERY_CHARS, MAX_TITLE_CHARS, MAX_NAME_CHARS = (
+    4_096,
+    1_024,
+    256,
+    128,
+    64,
+)
+MAX_ENTITIES = 100
 
 FILLERS: dict[str, Callable[[int], str]] = {
     "separators": lambda _: ", ;/|",
@@ -48,7 +54,7 @@ FILLERS: dict[str, Callable[[int], str]] = {
 
 ORDINARY = "easy"
 
-_ARGUMENTS = (
+_ARGUMENT_PREFIXES = (
     "daily remind 8",
     "giveup yes",
     "invite out",
@@ -95,7 +101,7 @@ def entries() -> Iterator[Entry]:
         name = f"/{command.name}"
         yield Entry(f"{name} in a group", partial(_message, f"{name} ", chat=FRUIT))
         yield Entry(f"{name} on a button", partial(_button, f"{name} "))
-    for start in _command_starts():
+    for start in _command_prefixes():
         yield Entry(start.strip(), partial(_message, start))
     for key in (0, *ButtonAction):
         yield Entry(f"button {key}", partial(_button, f"g:1:{key}:"))
@@ -103,17 +109,17 @@ def entries() -> Iterator[Entry]:
         yield Entry(f"button {key}, largest game", partial(_fixed_button, f"g:{2**63 - 1}:{key}:-"))
     for start in ("", "g:", "g:1:", *sorted({data.rpartition(":")[0] + ":" for data in OLD_BUTTONS})):
         yield Entry(f"button data {start}".strip(), partial(_button, start))
-    yield from _OTHERS
+    yield from _OTHER_ENTRIES
 
 
-def _command_starts() -> list[str]:
+def _command_prefixes() -> list[str]:
     table = command_table()
-    typed = {command.name for command in table} | set(_ARGUMENTS) | table.completions().keys()
+    prefixes = {command.name for command in table} | set(_ARGUMENT_PREFIXES) | table.completions().keys()
     for command in table:
-        typed |= {f"{command.name} {word}" for words in command.completions.get("", ()) for word in words}
+        prefixes |= {f"{command.name} {word}" for words in command.completions.get("", ()) for word in words}
     # After an option of /new or /top, the next word goes to the same parser.
-    typed = {start for start in typed if " " not in start or start.split()[0] not in ("new", "top")}
-    return [f"/{start}" if start.endswith("_") else f"/{start} " for start in sorted(typed)]
+    prefixes = {start for start in prefixes if " " not in start or start.split()[0] not in ("new", "top")}
+    return [f"/{start}" if start.endswith("_") else f"/{start} " for start in sorted(prefixes)]
 
 
 def _message(
@@ -144,7 +150,7 @@ def _reply(harness: IntakeHarness, fill: Fill, *, length: int = MESSAGE) -> Raw:
 
 def _caption(harness: IntakeHarness, fill: Fill) -> Raw:
     photo = {"file_id": "1", "file_unique_id": "1", "width": 1, "height": 1}
-    raw = harness.message(ADA, "", photo=[photo], caption=fill(CAPTION))
+    raw = harness.message(ADA, "", photo=[photo], caption=fill(MAX_CAPTION_CHARS))
     del raw["message"]["text"]
     return raw
 
@@ -152,37 +158,41 @@ def _caption(harness: IntakeHarness, fill: Fill) -> Raw:
 def _entities(harness: IntakeHarness, fill: Fill) -> Raw:
     raw = _message("/guess ", harness, fill)
     link = {"type": "text_link", "length": 1, "url": "https://example.org/"}
-    raw["message"]["entities"] += [link | {"offset": 7 + n} for n in range(ENTITIES - 1)]
+    raw["message"]["entities"] += [link | {"offset": 7 + n} for n in range(MAX_ENTITIES - 1)]
     return raw
 
 
 def _inline_query(harness: IntakeHarness, fill: Fill) -> Raw:
     number = next(harness.numbers)
-    query = {"id": str(number), "from": person(ADA), "query": fill(INLINE_QUERY), "offset": ""}
+    query = {"id": str(number), "from": person(ADA), "query": fill(MAX_INLINE_QUERY_CHARS), "offset": ""}
     return {"update_id": number, "inline_query": query}
 
 
 def _name(text: str, chat: int, harness: IntakeHarness, fill: Fill) -> Raw:
-    sender = person(ADA) | {"first_name": fill(NAME), "last_name": fill(NAME), "language_code": fill(NAME)}
+    sender = person(ADA) | {
+        "first_name": fill(MAX_NAME_CHARS),
+        "last_name": fill(MAX_NAME_CHARS),
+        "language_code": fill(MAX_NAME_CHARS),
+    }
     return harness.message(ADA, text, chat, **{"from": sender})
 
 
 def _title(harness: IntakeHarness, fill: Fill) -> Raw:
     raw = harness.message(ADA, "/top", FRUIT)
-    raw["message"]["chat"] = chat_of(FRUIT) | {"title": fill(TITLE)}
+    raw["message"]["chat"] = chat_of(FRUIT) | {"title": fill(MAX_TITLE_CHARS)}
     return raw
 
 
-_GUESS = 256  # longer text is not parsed as a guess, so this length can cost more than the maximum
-_OTHERS = (
+_MAX_GUESS_CHARS = 256  # longer text is not parsed as a guess, so this length can cost more than the maximum
+_OTHER_ENTRIES = (
     Entry("text", partial(_message, "")),
-    Entry("short text", partial(_message, "", length=_GUESS)),
+    Entry("short text", partial(_message, "", length=_MAX_GUESS_CHARS)),
     Entry("a few words", partial(_message, "", length=60)),
-    Entry("short /guess", partial(_message, "/guess ", length=_GUESS)),
+    Entry("short /guess", partial(_message, "/guess ", length=_MAX_GUESS_CHARS)),
     Entry("text in a group", partial(_message, "", chat=FRUIT)),
-    Entry("short text in a group", partial(_message, "", chat=FRUIT, length=_GUESS)),
+    Entry("short text in a group", partial(_message, "", chat=FRUIT, length=_MAX_GUESS_CHARS)),
     Entry("reply in a group", _reply),
-    Entry("short reply in a group", partial(_reply, length=_GUESS)),
+    Entry("short reply in a group", partial(_reply, length=_MAX_GUESS_CHARS)),
     Entry("a few words in a reply", partial(_reply, length=60)),
     Entry("anonymous text", partial(_message, "", chat=FRUIT, sender_chat=chat_of(FRUIT))),
     Entry("unknown command", partial(_message, "/")),

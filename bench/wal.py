@@ -10,7 +10,7 @@ import time
 from contextlib import ExitStack, suppress
 from pathlib import Path
 
-_SAMPLE_S = 0.02
+_SAMPLE_INTERVAL_S = 0.02
 
 
 def main() -> int:
@@ -33,7 +33,7 @@ def main() -> int:
         while swarm.poll() is None:
             with suppress(FileNotFoundError):
                 peak = max(peak, Path(f"{database}-wal").stat().st_size)
-            time.sleep(_SAMPLE_S)
+            time.sleep(_SAMPLE_INTERVAL_S)
     print(f"Peak size of the write-ahead log: {peak / 2**20:.1f} MiB")
     return swarm.returncode
 

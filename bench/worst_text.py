@@ -55,14 +55,14 @@ def _parsers() -> dict[str, Callable[[str], object]]:
     }
 
 
-async def _parse(parser: Callable[[str], object], fill: Fill) -> float:
+async def _time_parser(parser: Callable[[str], object], fill: Fill) -> float:
     text = fill(MESSAGE)
     began = time.process_time()
     parser(text)
     return time.process_time() - began
 
 
-async def _handle(harness: IntakeHarness, entry: Entry, fill: Fill) -> float:
+async def _time_update(harness: IntakeHarness, entry: Entry, fill: Fill) -> float:
     update = entry.update(harness, fill)
     began = time.process_time()
     await harness.take(update)
@@ -83,15 +83,15 @@ async def _report(name: str, run: Run) -> float:
 
 async def _measure(database_url: str) -> float:
     print(f"{'':<36}{'worst':>11} {'ordinary':>9}  filler")
-    found = [await _report(name, partial(_parse, parser)) for name, parser in _parsers().items()]
+    timings_ms = [await _report(name, partial(_time_parser, parser)) for name, parser in _parsers().items()]
     harness = IntakeHarness(open_store(database_url))
     try:
         for entry in entries():
             await harness.take(*opening(harness))
-            found.append(await _report(entry.name, partial(_handle, harness, entry)))
+            timings_ms.append(await _report(entry.name, partial(_time_update, harness, entry)))
     finally:
         await harness.store.aclose()
-    return max(found)
+    return max(timings_ms)
 
 
 def main() -> int:

@@ -40,16 +40,16 @@ from codemojex.store.schema import UtcDateTime
 
 Sql: TypeAlias = ColumnElement[Any]
 
-GUESSES_EACH = 10  # per game
-GAMES_EACH = 10  # per player
+GUESSES_PER_GAME = 10  # per game
+GAMES_PER_PLAYER = 10  # per player
 FIRST_PLAYER = 6_000_000_000
 
 _SECRET, _NONCE = "🍎🍌🍇🍓🍒🍍", "00112233445566778899aabbccddeeff"
 _GUESSES = ("🥝🍑🍋🍉🍈🍐", "🍍🍒🍓🍇🍌🍎", "🍌🍎🍇🍓🍒🍍")
 _PLAYED_AT = datetime.now(UTC) - timedelta(hours=2)
 # Generated ids count down from here. The database's own ids continue above the highest (SQLite) or start far below.
-_TOP = 1_000_000_000
-LAST_MESSAGE = 2 * _TOP  # an upper bound on the generated message ids
+_MAX_GENERATED_ID = 1_000_000_000
+LAST_MESSAGE = 2 * _MAX_GENERATED_ID  # an upper bound on the generated message ids
 # A typical result notice's data, so that rows have a realistic size.
 _RESULT_DATA = (
     '{"name": "Player", "player_id": 6000000000, "symbols": ["🍍", "🍒", "🍓", "🍇", "🍌", "🍎"], "total": 240, '
@@ -64,14 +64,14 @@ async def fill(store: Store, before: int, after: int, owner: int | None = None) 
         owner: the index of a single new player to whom all the games belong. No update records are generated, as
             if the games were played over years and the records had expired. With None, each player has 100 guesses.
     """
-    people = (before // 100, after // 100) if owner is None else (owner, owner + 1)
+    player_range = (before // 100, after // 100) if owner is None else (owner, owner + 1)
 
     def insert_all(tx: Connection) -> None:
-        _insert_players(tx, *people)
-        _insert_games(tx, before // GUESSES_EACH, after // GUESSES_EACH, owner)
+        _insert_players(tx, *player_range)
+        _insert_games(tx, before // GUESSES_PER_GAME, after // GUESSES_PER_GAME, owner)
         _insert_guesses(tx, before, after, owner)
-        _insert_seasons(tx, *people)
-        _insert_points(tx, *people)
+        _insert_seasons(tx, *player_range)
+        _insert_points(tx, *player_range)
         if store.kind == "PostgreSQL":
             tx.execute(text("ANALYZE"))  # autovacuum would do this within minutes
 
@@ -87,21 +87,23 @@ def _insert_players(tx: Connection, first: int, end: int) -> None:
     n = _numbers(first, end)
     name = "Player " + cast(n, String)
     player_row = {"id": n + FIRST_PLAYER, "first_name": name, "language": literal("en")}
-    _insert(tx, schema.players, **player_row, created_at=_at(_PLAYED_AT), seen_at=_at(_PLAYED_AT))
+    _insert(
+        tx, schema.players, **player_row, created_at=_timestamp(_PLAYED_AT), seen_at=_timestamp(_PLAYED_AT)
+    )
     room = {
-        "id": _TOP - n,
+        "id": _MAX_GENERATED_ID - n,
         "kind": literal(RoomKind.PRIVATE.value),
         "chat_id": n + FIRST_PLAYER,
         "title": name,
     }
-    _insert(tx, schema.rooms, **room, created_at=_at(_PLAYED_AT))
+    _insert(tx, schema.rooms, **room, created_at=_timestamp(_PLAYED_AT))
 
 
 def _insert_games(tx: Connection, first: int, end: int, owner: int | None) -> None:
     n = _numbers(first, end)
     index = _player_index(n, owner)
-    game, player, closed_at = _TOP - n, index + FIRST_PLAYER, _closed_at(tx, n)
-    chosen = {
+    game, player, closed_at = _MAX_GENERATED_ID - n, index + FIRST_PLAYER, _closed_at(tx, n)
+    constants = {
         "mode": Mode.CLASSIC.value,
         "level": Level.HARD.value,
         "theme": DEFAULT_THEME,
@@ -115,15 +117,15 @@ def _insert_games(tx: Connection, first: int, end: int, owner: int | None) -> No
     _insert(
         tx,
         schema.games,
-        **{name: literal(value) for name, value in chosen.items()},
+        **{name: literal(value) for name, value in constants.items()},
         id=game,
-        room_id=_TOP - index,
-        guess_limit=literal(GUESSES_EACH),
+        room_id=_MAX_GENERATED_ID - index,
+        guess_limit=literal(GUESSES_PER_GAME),
         opened_by=player,
-        opened_at=_at(_PLAYED_AT),
+        opened_at=_timestamp(_PLAYED_AT),
         closed_at=closed_at,
     )
-    points = _by_game(n, "total")
+    points = _score_field(n, "total")
     _insert(
         tx,
         schema.finishes,
@@ -131,11 +133,11 @@ def _insert_games(tx: Connection, first: int, end: int, owner: int | None) -> No
         player_id=player,
         points=points,
         rank=case((points > 0, 1), else_=null()),
-        guesses=literal(GUESSES_EACH),
+        guesses=literal(GUESSES_PER_GAME),
         hints=literal(0),
         won=literal(False),
         cracked=literal(False),
-        moved=n // GAMES_EACH % 41 - 20,
+        moved=n // GAMES_PER_PLAYER % 41 - 20,
         counted=true(),
         closed_at=closed_at,
     )
@@ -145,14 +147,19 @@ def _insert_games(tx: Connection, first: int, end: int, owner: int | None) -> No
 
 def _insert_guesses(tx: Connection, first: int, end: int, owner: int | None) -> None:
     n = _numbers(first, end)
-    of_game = n // GUESSES_EACH
-    index = _player_index(of_game, owner)
-    game, player, number = _TOP - of_game, index + FIRST_PLAYER, n % GUESSES_EACH + 1
+    game_index = n // GUESSES_PER_GAME
+    index = _player_index(game_index, owner)
+    game, player, number = _MAX_GENERATED_ID - game_index, index + FIRST_PLAYER, n % GUESSES_PER_GAME + 1
     blocked = index % 10 == 9  # one player in ten has blocked the bot
-    then, scored = _at(_PLAYED_AT), _at(_PLAYED_AT + timedelta(seconds=1))
+    played_at, scored = _timestamp(_PLAYED_AT), _timestamp(_PLAYED_AT + timedelta(seconds=1))
     if owner is None:
-        mark = {"update_id": n + _TOP, "kind": literal("message"), "chat_id": player, "message_id": n + 1}
-        _insert(tx, schema.updates, **mark, outcome=literal("handled"), seen_at=then)
+        update_row = {
+            "update_id": n + _MAX_GENERATED_ID,
+            "kind": literal("message"),
+            "chat_id": player,
+            "message_id": n + 1,
+        }
+        _insert(tx, schema.updates, **update_row, outcome=literal("handled"), seen_at=played_at)
     _insert(
         tx,
         schema.guesses,
@@ -161,15 +168,15 @@ def _insert_guesses(tx: Connection, first: int, end: int, owner: int | None) -> 
         player_id=player,
         chat_id=player,
         message_id=n + 1,
-        update_id=n + _TOP if owner is None else null(),
+        update_id=n + _MAX_GENERATED_ID if owner is None else null(),
         ordinal=number,
         number=number,
-        symbols=case(*((of_game % 3 == kind, code) for kind, code in enumerate(_GUESSES))),
-        points=_by_game(of_game, "total"),
-        exact=_by_game(of_game, "exact"),
-        misplaced=_by_game(of_game, "misplaced"),
-        admitted_at=then,
-        enqueued_at=then,
+        symbols=case(*((game_index % 3 == kind, code) for kind, code in enumerate(_GUESSES))),
+        points=_score_field(game_index, "total"),
+        exact=_score_field(game_index, "exact"),
+        misplaced=_score_field(game_index, "misplaced"),
+        admitted_at=played_at,
+        enqueued_at=played_at,
         scored_at=scored,
         told_at=case((~blocked, scored), else_=null()),
         dropped_at=case((blocked, scored), else_=null()),
@@ -177,7 +184,7 @@ def _insert_guesses(tx: Connection, first: int, end: int, owner: int | None) -> 
     _insert(
         tx,
         schema.notices,
-        id=_job_id(n + _TOP),
+        id=_job_id(n + _MAX_GENERATED_ID),
         chat_id=player,
         kind=literal("result"),
         player_id=player,
@@ -188,25 +195,29 @@ def _insert_guesses(tx: Connection, first: int, end: int, owner: int | None) -> 
         created_at=scored,
         sends=literal(1),
         sent_at=case((~blocked, scored), else_=null()),
-        message_id=case((~blocked, n + _TOP), else_=null()),
+        message_id=case((~blocked, n + _MAX_GENERATED_ID), else_=null()),
         failure=case((blocked, "blocked"), else_=null()),
         failed_at=case((blocked, scored), else_=null()),
     )
 
 
 def _insert_seasons(tx: Connection, first: int, end: int) -> None:
-    sums = schema.finishes
-    theirs = sums.c.player_id.between(first + FIRST_PLAYER, end - 1 + FIRST_PLAYER)
+    finishes = schema.finishes
+    in_player_range = finishes.c.player_id.between(first + FIRST_PLAYER, end - 1 + FIRST_PLAYER)
     for key in (month_of(local_day(_PLAYED_AT, "UTC")), ALL_TIME):
         row = (
             literal(GLOBAL_SCOPE, BigInteger),
             literal(key),
-            sums.c.player_id,
-            INITIAL_RATING + func.sum(sums.c.moved),
+            finishes.c.player_id,
+            INITIAL_RATING + func.sum(finishes.c.moved),
         )
-        counted = select(*row, true(), func.count(), literal(0)).where(theirs).group_by(sums.c.player_id)
+        query = (
+            select(*row, true(), func.count(), literal(0))
+            .where(in_player_range)
+            .group_by(finishes.c.player_id)
+        )
         names = ["scope", "period", "player_id", "rating", "ranked", "games", "wins"]
-        tx.execute(insert(schema.seasons).from_select(names, counted))
+        tx.execute(insert(schema.seasons).from_select(names, query))
 
 
 def _insert_points(tx: Connection, first: int, end: int) -> None:
@@ -244,7 +255,7 @@ def _numbers(first: int, end: int) -> Sql:
 
 def _player_index(game: Sql, owner: int | None) -> Sql:
     """Return the index of a game's player."""
-    return game // GAMES_EACH if owner is None else literal(owner, BigInteger)
+    return game // GAMES_PER_PLAYER if owner is None else literal(owner, BigInteger)
 
 
 def _job_id(number: Sql) -> Sql:
@@ -253,7 +264,7 @@ def _job_id(number: Sql) -> Sql:
     return "JOB" + func.substr("00000000000" + digits, func.length(digits) + 1)
 
 
-def _by_game(game: Sql, part: str) -> Sql:
+def _score_field(game: Sql, part: str) -> Sql:
     """Return one field of the score, which is the same for every guess of a game."""
     parts = [getattr(score(_SECRET, code), part) for code in _GUESSES]
     return case(*((game % 3 == kind, value) for kind, value in enumerate(parts)))
@@ -263,11 +274,11 @@ def _closed_at(tx: Connection, game: Sql) -> Sql:
     """Return a game's closing time. Games close one millisecond apart."""
     first = _PLAYED_AT + timedelta(minutes=10)
     if tx.dialect.name == "postgresql":
-        return _at(first) + game * literal(timedelta(milliseconds=1))
+        return _timestamp(first) + game * literal(timedelta(milliseconds=1))
     after = func.printf("+%d.%03d seconds", game // 1_000, game % 1_000)
     # The format of `UtcDateTime`, with microseconds.
     return func.strftime("%Y-%m-%d %H:%M:%f000", first.strftime("%Y-%m-%d %H:%M:%S"), after)
 
 
-def _at(time: datetime) -> Sql:
+def _timestamp(time: datetime) -> Sql:
     return literal(time, UtcDateTime)

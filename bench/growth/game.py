@@ -49,7 +49,7 @@ class Workload:
     def __init__(self, store: Store) -> None:
         self.store = store
         self._players = Players(store)
-        self._leaving = itertools.count(2)
+        self._indexes_to_forget = itertools.count(2)
         self._outbox = Outbox(store, texts_in, Clock(), NotifierOptions(tz="UTC"))
 
     def steps(self) -> list[Work]:
@@ -105,7 +105,7 @@ class Workload:
 
     async def forget(self) -> Timings:
         """Time the deletion of a player with 100 guesses. Each call deletes a different player."""
-        index, now = next(self._leaving), datetime.now(UTC)
+        index, now = next(self._indexes_to_forget), datetime.now(UTC)
         player = Player(player_id_at(index), f"Player {index}", None, None, "en", now, now)
         return {
             "/privacy, forgetting": await self._write(
@@ -141,8 +141,8 @@ class Workload:
 
     async def _deliver(self) -> int:
         chats = await self._outbox.pending_chats(1_000, None)
-        taken = await asyncio.gather(*map(self._outbox.claim, chats))
-        messages = [each.message for each in taken if each.message is not None]
+        claims = await asyncio.gather(*map(self._outbox.claim, chats))
+        messages = [each.message for each in claims if each.message is not None]
         await asyncio.gather(*(self._outbox.settle(message, Sent(1)) for message in messages))
         return len(messages)
 
@@ -174,8 +174,8 @@ async def stored(urls: Mapping[int, str], rounds: int) -> dict[int, Timings]:
             workloads[size] = Workload(store)
             await workloads[size].open_games()
         found = await alternate({size: workload.steps() for size, workload in workloads.items()}, rounds)
-        whole = await alternate({size: [workload.audit] for size, workload in workloads.items()}, 1)
-        return {size: found[size] | whole[size] for size in urls}
+        audit_timings = await alternate({size: [workload.audit] for size, workload in workloads.items()}, 1)
+        return {size: found[size] | audit_timings[size] for size in urls}
 
 
 async def batches(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Timings]:
@@ -185,12 +185,12 @@ async def batches(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Timi
         workload = Workload(store)
         await workload.open_games()
 
-        async def in_fresh_games(size: int) -> Timings:
+        async def run_round(size: int) -> Timings:
             took = await workload.guess(size)
             await workload.end_games(size)
             return took
 
-        return await alternate({size: [partial(in_fresh_games, size)] for size in sizes}, rounds)
+        return await alternate({size: [partial(run_round, size)] for size in sizes}, rounds)
     finally:
         await store.aclose()
 

@@ -18,14 +18,14 @@ _CALL_BATCH_SIZE = 500
 _FILL_BATCH_SIZE = 1_000
 _JOBS_PER_LANE = 10
 
-Pairs = list[tuple[str, int]]
+HeldLeases = list[tuple[str, int]]
 
 
-class Pending:
+class PendingQueue:
     """A queue of pending jobs. Each round removes as many as it adds, so the depth is constant."""
 
     def __init__(self, conn: emq.Connector, queue: str) -> None:
-        self._jobs = conn.queue(queue)
+        self._queue = conn.queue(queue)
         self._depth = 0
 
     async def fill_to(self, depth: int) -> None:
@@ -39,48 +39,48 @@ class Pending:
         took = {"enqueue": 0.0, "claim": 0.0, "complete": 0.0}
         for _ in range(0, JOBS, _CALL_BATCH_SIZE):
             took["enqueue"] += await _timed(lambda: self._enqueue(_CALL_BATCH_SIZE))
-        held: Pairs = []
-        took["claim"] = await _timed(lambda: _claim(self._jobs, JOBS, 100, held))
-        took["extend"] = await _timed(lambda: self._jobs.extend_locks(held[:1_000], LEASE_MS))
+        held: HeldLeases = []
+        took["claim"] = await _timed(lambda: _claim(self._queue, JOBS, 100, held))
+        took["extend"] = await _timed(lambda: self._queue.extend_locks(held[:1_000], LEASE_MS))
         for at in range(0, JOBS, _CALL_BATCH_SIZE):
             took["complete"] += await _timed(
-                lambda at=at: self._jobs.complete_many(held[at : at + _CALL_BATCH_SIZE])
+                lambda at=at: self._queue.complete_many(held[at : at + _CALL_BATCH_SIZE])
             )  # type: ignore[misc]
-        took["stats"] = await _timed(self._jobs.counts)
+        took["stats"] = await _timed(self._queue.counts)
         return {f"{name}, others waiting": seconds for name, seconds in took.items()}
 
     async def _enqueue(self, count: int) -> None:
-        await self._jobs.enqueue_many([(emq.mint("JOB"), _PAYLOAD) for _ in range(count)])
+        await self._queue.enqueue_many([(emq.mint("JOB"), _PAYLOAD) for _ in range(count)])
 
 
-class Active(Pending):
+class ActiveQueue(PendingQueue):
     """A queue of claimed jobs."""
 
     async def fill_to(self, depth: int) -> None:
         """Enqueue and claim jobs until ``depth`` are active."""
         more = depth - self._depth
         await super().fill_to(depth)
-        await _claim(self._jobs, more, _FILL_BATCH_SIZE, [])
+        await _claim(self._queue, more, _FILL_BATCH_SIZE, [])
 
     async def run_round(self) -> Timings:
         """Time claiming, extending and completing more jobs, and a reap that finds no expired lease."""
         for _ in range(0, JOBS, _CALL_BATCH_SIZE):
             await self._enqueue(_CALL_BATCH_SIZE)
-        held: Pairs = []
-        took = {"claim": await _timed(lambda: _claim(self._jobs, JOBS, 100, held))}
-        took["extend"] = await _timed(lambda: self._jobs.extend_locks(held[:1_000], LEASE_MS))
-        took["complete"] = await _timed(lambda: self._jobs.complete_many(held))
-        took["reap"] = await _timed(lambda: self._jobs.reap(1_000))
+        held: HeldLeases = []
+        took = {"claim": await _timed(lambda: _claim(self._queue, JOBS, 100, held))}
+        took["extend"] = await _timed(lambda: self._queue.extend_locks(held[:1_000], LEASE_MS))
+        took["complete"] = await _timed(lambda: self._queue.complete_many(held))
+        took["reap"] = await _timed(lambda: self._queue.reap(1_000))
         return {f"{name}, others active": seconds for name, seconds in took.items()}
 
 
-class InLanes:
+class LanedQueue:
     """A queue with ten pending jobs in each lane."""
 
     def __init__(self, conn: emq.Connector, queue: str) -> None:
         self._lanes = conn.queue(queue).lanes
         self._depth = 0
-        self._next = 0
+        self._lane_offset = 0
 
     async def fill_to(self, depth: int) -> None:
         """Enqueue jobs until ``depth`` are pending."""
@@ -95,10 +95,10 @@ class InLanes:
         took = {"enqueue": 0.0}
         for at in range(0, JOBS, _CALL_BATCH_SIZE):
             took["enqueue"] += await _timed(
-                lambda at=at: self._enqueue(_CALL_BATCH_SIZE, lanes, self._next + at)
+                lambda at=at: self._enqueue(_CALL_BATCH_SIZE, lanes, self._lane_offset + at)
             )  # type: ignore[misc]
-        self._next += JOBS
-        held: Pairs = []
+        self._lane_offset += JOBS
+        held: HeldLeases = []
         took["claim"] = await _timed(lambda: _claim(self._lanes, JOBS, 100, held))
         took["complete"] = await _timed(lambda: self._lanes.complete_many(held))
         return {f"{name}, others in lanes": seconds for name, seconds in took.items()}
@@ -115,7 +115,7 @@ async def depths(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Timin
         works: dict[int, list[Work]] = {}
         for size in sizes:
             began = time.perf_counter()
-            kinds = ("p", Pending), ("a", Active), ("l", InLanes)
+            kinds = ("p", PendingQueue), ("a", ActiveQueue), ("l", LanedQueue)
             queues = [kind(conn, f"growth.{letter}.{size}") for letter, kind in kinds]
             for queue in queues:
                 await queue.fill_to(size)
@@ -131,13 +131,13 @@ async def batches(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Timi
     async with emq.connect(url) as conn:
         jobs = conn.queue("growth.b")
 
-        async def one(size: int) -> Timings:
+        async def run_round(size: int) -> Timings:
             pairs = [(emq.mint("JOB"), _PAYLOAD) for _ in range(size)]
             verdicts: list[emq.Verdict] = []
             took = {"`enqueue_many`": await _timed(lambda: _enqueue(jobs, pairs, verdicts))}
             if refused := {str(verdict) for verdict in verdicts} - {"enqueued"}:
                 raise RuntimeError(f"some jobs were not enqueued: {', '.join(sorted(refused))}")
-            held: Pairs = []
+            held: HeldLeases = []
             took["`claim_batch`"] = await _timed(lambda: _claim(jobs, size, size, held))
             took["`extend_locks`"] = await _timed(lambda: jobs.extend_locks(held, LEASE_MS))
             took["`complete_many`"] = await _timed(lambda: jobs.complete_many(held))
@@ -145,7 +145,8 @@ async def batches(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Timi
 
         # Small batches are repeated more often, because they are more sensitive to noise.
         return {
-            size: await measure([lambda size=size: one(size)], _repetitions(size, rounds)) for size in sizes
+            size: await measure([lambda size=size: run_round(size)], _repetitions(size, rounds))
+            for size in sizes
         }  # type: ignore[misc]
 
 
@@ -157,10 +158,10 @@ async def _enqueue(jobs: emq.Queue, pairs: list[tuple[str, bytes]], verdicts: li
     verdicts += await jobs.enqueue_many(pairs)
 
 
-async def _claim(jobs: emq.Queue | emq.Lanes, count: int, call: int, held: Pairs) -> None:
+async def _claim(jobs: emq.Queue | emq.Lanes, count: int, batch_size: int, held: HeldLeases) -> None:
     while len(held) < count:
         # An error after a partial claim is not raised. If it persists, the next call raises it.
-        claims = await jobs.claim_batch(min(call, count - len(held)), lease_ms=LEASE_MS)
+        claims = await jobs.claim_batch(min(batch_size, count - len(held)), lease_ms=LEASE_MS)
         if not claims:
             raise RuntimeError(f"the queue ran out after {len(held)} of {count} claims")
         held += [(claim.id, claim.token) for claim in claims]

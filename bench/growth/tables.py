@@ -19,12 +19,12 @@ async def measure(works: Sequence[Work], rounds: int) -> Timings:
 async def alternate(works: Mapping[int, Sequence[Work]], rounds: int) -> dict[int, Timings]:
     """Return the median times for each size. Sizes are interleaved, so that noise affects all of them alike."""
     found: dict[int, dict[str, list[float]]] = {size: {} for size in works}
-    for turn in range(rounds + 1):
+    for round_number in range(rounds + 1):
         for size, each in works.items():
             for work in each:
                 for name, seconds in (await work()).items():
                     found[size].setdefault(name, [])
-                    if turn:
+                    if round_number:
                         found[size][name].append(seconds)
     return {
         size: {name: statistics.median(seconds) for name, seconds in steps.items()}
@@ -32,11 +32,11 @@ async def alternate(works: Mapping[int, Sequence[Work]], rounds: int) -> dict[in
     }
 
 
-def by_depth(what: str, found: Mapping[int, Timings]) -> str:
+def by_depth(label: str, found: Mapping[int, Timings]) -> str:
     """Return a table of each step's milliseconds by stored size, and their ratio to the smallest size."""
     sizes = sorted(found)
     head = [f"{size:,}" for size in sizes] + [f"{size // sizes[0]}x" for size in sizes[1:]]
-    lines = [f"| ms, {what} | {' | '.join(head)} |", "|---|" + "---:|" * len(head)]
+    lines = [f"| ms, {label} | {' | '.join(head)} |", "|---|" + "---:|" * len(head)]
     for name in found[sizes[0]]:
         ms = [found[size][name] * 1000 for size in sizes]
         cells = [_format(each) for each in ms] + [f"{each / ms[0]:.2f}" for each in ms[1:]]

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 _WIDTH, _HEIGHT = 640, 300
 _LEFT, _RIGHT, _TOP, _BOTTOM = 62, 620, 40, 252
-_INK = "#7d8590"
+_TEXT_COLOUR = "#7d8590"
 _COLOURS = ("#2f81f7", "#d9730d")
 _DASHED = ' stroke-dasharray="5 4"'
 
@@ -35,7 +35,7 @@ def svg(series: Mapping[str, Sequence[Point]]) -> str:
 
     parts = [_text(0, 16, "Latency, ms", "start")]
     for ms in ticks:
-        parts.append(f'<path d="M{_LEFT} {y(ms)}H{_RIGHT}" stroke="{_INK}" opacity="0.3"/>')
+        parts.append(f'<path d="M{_LEFT} {y(ms)}H{_RIGHT}" stroke="{_TEXT_COLOUR}" opacity="0.3"/>')
         parts.append(_text(_LEFT - 8, y(ms) + 4, f"{ms:,g}", "end"))
     parts += [_text(x(rate), _BOTTOM + 18, f"{rate:,g}") for rate in (0, *rates)]
     parts.append(_text((_LEFT + _RIGHT) / 2, _HEIGHT - 8, "Guesses offered per second"))
@@ -69,4 +69,4 @@ def _ticks(lowest: float, highest: float) -> list[float]:
 
 
 def _text(x: float, y: float, text: str, anchor: str = "middle") -> str:
-    return f'<text x="{x:g}" y="{y:g}" text-anchor="{anchor}" fill="{_INK}">{text}</text>'
+    return f'<text x="{x:g}" y="{y:g}" text-anchor="{anchor}" fill="{_TEXT_COLOUR}">{text}</text>'

@@ -20,12 +20,12 @@ def section(data: Mapping[str, Raw]) -> str:
         data[name]["runs"] if name in data else [] for name in ("load", "soak", "scenarios", "groups")
     )
     headline = [run for run in load if run["options"]["rate"] == data["load"]["target"]]
-    shown, every = [*soak, *headline, *scenarios], [*soak, *load, *scenarios, *groups]
+    shown, all_runs = [*soak, *headline, *scenarios], [*soak, *load, *scenarios, *groups]
     return blocks(
         "## The game with production defaults",
         _setup(shown) if shown else "",
         table(_COLUMNS, map(_row, shown)) if shown else "",
-        _checks(every) if every else "",
+        _checks(all_runs) if all_runs else "",
         _scenarios(scenarios)
         if scenarios
         else missing("Play with buttons or under a bot-wide limit", "scenarios"),
@@ -131,13 +131,13 @@ def _memory(report: Raw) -> str:
 
 
 def _groups(runs: Sequence[Raw]) -> str:
-    options, seen = runs[0]["options"], [run["report"]["groups"] for run in runs]
+    options, reports = runs[0]["options"], [run["report"]["groups"] for run in runs]
     sent, lost = (sum(run["report"][key] for run in runs) for key in ("sent", "lost"))
     return (
         f"**A lively group.** {options['members']} members chat and guess for {options['seconds']} s, "
         f"in {len(runs)} runs that cover privacy mode on and off. Of {sent:,} guesses, {lost} were lost.\n"
-        f"At most {max(each['distance_max'] or 0 for each in seen)} messages separated a guess from its result, "
-        f"and the bot sent, edited or pinned at most {max(each['most_per_minute'] for each in seen)} "
+        f"At most {max(each['distance_max'] or 0 for each in reports)} messages separated a guess from its result, "
+        f"and the bot sent, edited or pinned at most {max(each['most_per_minute'] for each in reports)} "
         "messages in any minute."
     )
 

@@ -22,15 +22,15 @@ def section(data: Raw | None) -> str:
     """Render this section from the "queues" benchmark's results."""
     if data is None:
         return blocks(_TITLE, missing("This", "queues"), _REPORT)
-    done = {
+    results = {
         operation: {name: runs for name, runs in found.items() if "times_s" in runs}
         for operation, found in data["operations"].items()
     }
     enqueue, drain = (
-        {name: runs["jobs"] / median(runs["times_s"]) for name, runs in done[operation].items()}
+        {name: runs["jobs"] / median(runs["times_s"]) for name, runs in results[operation].items()}
         for operation in ("enqueue", "drain")
     )
-    extend = {name: 1_000 * median(runs["times_s"]) for name, runs in done["extend"].items()}
+    extend = {name: 1_000 * median(runs["times_s"]) for name, runs in results["extend"].items()}
     names = sorted(
         enqueue.keys() & drain.keys(), key=lambda name: (name in _TASK_FRAMEWORKS, -drain[name], name)
     )
@@ -40,7 +40,7 @@ def section(data: Raw | None) -> str:
             "tasks" if name in _TASK_FRAMEWORKS else "payloads",
             rounded(enqueue[name]),
             rounded(drain[name]),
-            f"{max(0, median(done['drain'][name]['bytes_left'])) / done['drain'][name]['jobs']:.0f}",
+            f"{max(0, median(results['drain'][name]['bytes_left'])) / results['drain'][name]['jobs']:.0f}",
             f"{extend[lease]:.1f}" if (lease := SCRIPT if name == RAW else name) in extend else "",
         ]
         for name in names
@@ -60,7 +60,7 @@ def section(data: Raw | None) -> str:
         "so that a repeated enqueue is recognized as a duplicate.\n"
         "Budget for that many bytes times the jobs completed in that period.",
         _leases(data["leases"], extend),
-        *_absent(data),
+        *_absence_notes(data),
         _REPORT,
     )
 
@@ -69,21 +69,21 @@ def _ratios(names: Sequence[str], enqueue: Mapping[str, float], drain: Mapping[s
     peers = [name for name in names if name not in (BASELINE, RAW, TASKS)]
     frameworks = [name for name in peers if name in _TASK_FRAMEWORKS]
 
-    def lead(ours: str, others: Sequence[str], rates: Mapping[str, float]) -> str:
+    def speedup(ours: str, others: Sequence[str], rates: Mapping[str, float]) -> str:
         fastest = max(others, key=rates.__getitem__)
         return f"{rates[ours] / rates[fastest]:.2f}× as fast as {fastest}"
 
     lines = []
     if RAW in names and peers:
         lines.append(
-            f"- Against the fastest peer of any kind, emq with raw payloads enqueues {lead(RAW, peers, enqueue)} "
-            f"and drains {lead(RAW, peers, drain)}."
+            f"- Against the fastest peer of any kind, emq with raw payloads enqueues {speedup(RAW, peers, enqueue)} "
+            f"and drains {speedup(RAW, peers, drain)}."
         )
     if TASKS in names and frameworks:
         lines.append(
             "- Task frameworks also encode arguments and dispatch by name. Against the fastest of them, "
             "emq's typed tasks "
-            f"enqueue {lead(TASKS, frameworks, enqueue)} and drain {lead(TASKS, frameworks, drain)}."
+            f"enqueue {speedup(TASKS, frameworks, enqueue)} and drain {speedup(TASKS, frameworks, drain)}."
         )
     if RAW in names:
         lines.append(
@@ -113,7 +113,7 @@ def _leases(count: int, extend: Mapping[str, float]) -> str:
     )
 
 
-def _absent(data: Raw) -> list[str]:
+def _absence_notes(data: Raw) -> list[str]:
     reasons = dict(data["absent"])
     for found in data["operations"].values():
         reasons |= {name: runs["error"] for name, runs in found.items() if "error" in runs}

@@ -22,8 +22,10 @@ from emq.cli.native import NoNative, compile_module
 from tests.emq.core.topologies import free_ports
 from tests.servers import Kind, ServerProcess
 
-_LEASE_ROUNDS = 3  # a multiplier for the number of rounds, because an extension takes only milliseconds
-_RATES = (
+_LEASE_ROUNDS_FACTOR = (
+    3  # a multiplier for the number of rounds, because an extension takes only milliseconds
+)
+_RATE_SECTIONS = (
     ("enqueue", "Enqueue", page.ENQUEUE),
     ("drain", "Drain", page.DRAIN),
     ("flows", "Enqueue flows", page.FLOWS),
@@ -58,11 +60,11 @@ async def compare(choice: Choice, command: str, report: Path | None) -> Raw:
     with _server(choice.server) as url:
         setup = f"Python {interpreter().version} and {await server_name(url)} on loopback TCP"
         async with emq.connect(url) as conn, started(conn, choice.peers) as lineup:
-            for operation, title, text in () if choice.leases_only else _RATES:
+            for operation, title, text in () if choice.leases_only else _RATE_SECTIONS:
                 operations[operation] = await lineup.compare(operation, choice.jobs, choice.rounds)
                 parts.append(page.rates(title, text, operations[operation], memory=operation == "drain"))
                 print(parts[-1], "\n", flush=True)
-            rounds = choice.rounds * _LEASE_ROUNDS
+            rounds = choice.rounds * _LEASE_ROUNDS_FACTOR
             operations["extend"] = await lineup.compare("extend", LEASES, rounds)
             parts.append(page.leases(operations["extend"], rounds))
             print(parts[-1], "\n", flush=True)

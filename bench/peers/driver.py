@@ -18,7 +18,7 @@ from bench.peers.installing import Program
 ANSWER_TIMEOUT_S = 120.0
 
 # Nothing else is inherited: some libraries prefer a variable such as CELERY_BROKER_URL to the address they are given.
-_INHERITED = ("PATH", "HOME", "LANG", "LC_ALL", "TMPDIR")
+_INHERITED_ENV_VARS = ("PATH", "HOME", "LANG", "LC_ALL", "TMPDIR")
 
 
 class Missing(Exception):
@@ -42,11 +42,11 @@ class Driver:
         self._url = url
         self._log = log
         self._process: asyncio.subprocess.Process | None = None
-        self._timed_out = ""
+        self._timeout_message = ""
 
     async def __aenter__(self) -> Driver:
         pipe = asyncio.subprocess.PIPE
-        inherited = {name: os.environ[name] for name in _INHERITED if name in os.environ}
+        inherited = {name: os.environ[name] for name in _INHERITED_ENV_VARS if name in os.environ}
         with self._log.open("wb") as log:
             self._process = await asyncio.create_subprocess_exec(
                 *self._program.words,
@@ -77,16 +77,16 @@ class Driver:
         process = self._process
         if process is None or process.stdin is None or process.stdout is None:
             raise Broken("the driver was not started")
-        if self._timed_out:
-            raise Broken(self._timed_out)
+        if self._timeout_message:
+            raise Broken(self._timeout_message)
         try:
             process.stdin.write(json.dumps({"do": operation, "jobs": jobs}).encode() + b"\n")
             await process.stdin.drain()
             line = await asyncio.wait_for(process.stdout.readline(), ANSWER_TIMEOUT_S)
         except TimeoutError as error:
             process.kill()
-            self._timed_out = f"no answer to `{operation}` in {ANSWER_TIMEOUT_S:.0f} s"
-            raise Broken(self._timed_out) from error
+            self._timeout_message = f"no answer to `{operation}` in {ANSWER_TIMEOUT_S:.0f} s"
+            raise Broken(self._timeout_message) from error
         except (OSError, RuntimeError) as error:  # uvloop raises RuntimeError
             raise Broken(self._exit_message()) from error
         if not line:

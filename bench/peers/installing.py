@@ -18,7 +18,7 @@ from bench.records import ROOT
 
 DRIVERS = Path(__file__).with_name("drivers")
 HOME = ROOT / "bench" / ".peers"
-PYTHON = "PEERS_PYTHON"
+PYTHON_ENV_VAR = "PEERS_PYTHON"
 """The environment variable that selects the interpreter of every Python driver."""
 
 _INSTALL_TIMEOUT_S = 600
@@ -61,13 +61,13 @@ def interpreter() -> Interpreter:
     Raises:
         NotInstalled: that interpreter cannot create virtual environments.
     """
-    if PYTHON not in os.environ:
+    if PYTHON_ENV_VAR not in os.environ:
         for found in map(_probe, _candidates()):
             if found is not None and found.release >= (3, 12):
                 return found
-    program = os.environ.get(PYTHON, sys.executable)
+    program = os.environ.get(PYTHON_ENV_VAR, sys.executable)
     if (found := _probe(program)) is None:
-        raise NotInstalled(f"{PYTHON} must be a Python with venv and ensurepip, not {program!r}")
+        raise NotInstalled(f"{PYTHON_ENV_VAR} must be a Python with venv and ensurepip, not {program!r}")
     return found
 
 
@@ -80,8 +80,8 @@ def install(peer: Peer) -> Program:
     pins = _pins()[peer.pins]
     folder = HOME / peer.pins
     if "npm" in pins:
-        return _node(peer, folder, pins["npm"])
-    return _python(peer, folder, pins["pypi"], tuple(pins.get("python", (3, 11))))
+        return _install_node_peer(peer, folder, pins["npm"])
+    return _install_python_peer(peer, folder, pins["pypi"], tuple(pins.get("python", (3, 11))))
 
 
 def version(peer: Peer) -> str:
@@ -96,10 +96,14 @@ def _pins() -> dict[str, Any]:
     return tomllib.loads(Path(__file__).with_name("pins.toml").read_text(encoding="utf-8"))
 
 
-def _python(peer: Peer, folder: Path, packages: list[str], oldest: tuple[int, ...]) -> Program:
+def _install_python_peer(
+    peer: Peer, folder: Path, packages: list[str], min_version: tuple[int, ...]
+) -> Program:
     python = interpreter()
-    if python.release < oldest:
-        raise NotInstalled(f"it needs Python {oldest[0]}.{oldest[1]} or later; set {PYTHON} to one")
+    if python.release < min_version:
+        raise NotInstalled(
+            f"it needs Python {min_version[0]}.{min_version[1]} or later; set {PYTHON_ENV_VAR} to one"
+        )
     program, contents = folder / "bin" / "python", [python.version, *packages]
     if not _is_installed(folder, contents):
         shutil.rmtree(folder, ignore_errors=True)
@@ -112,7 +116,7 @@ def _python(peer: Peer, folder: Path, packages: list[str], oldest: tuple[int, ..
     )
 
 
-def _node(peer: Peer, folder: Path, packages: list[str]) -> Program:
+def _install_node_peer(peer: Peer, folder: Path, packages: list[str]) -> Program:
     if not (shutil.which("node") and shutil.which("npm")):
         raise NotInstalled("Node.js with npm is not installed")
     if not _is_installed(folder, packages):
@@ -125,8 +129,8 @@ def _node(peer: Peer, folder: Path, packages: list[str]) -> Program:
 
 
 def _is_installed(folder: Path, packages: list[str]) -> bool:
-    mark = folder / "installed"
-    return mark.exists() and mark.read_text() == "\n".join(packages)
+    marker = folder / "installed"
+    return marker.exists() and marker.read_text() == "\n".join(packages)
 
 
 def _mark_installed(folder: Path, packages: list[str]) -> None:
@@ -152,9 +156,9 @@ def _probe(program: str) -> Interpreter | None:
     return Interpreter(program, done.stdout.strip())
 
 
-def _run(*words: str) -> None:
+def _run(*argv: str) -> None:
     try:
-        done = subprocess.run(words, capture_output=True, text=True, timeout=_INSTALL_TIMEOUT_S, check=False)
+        done = subprocess.run(argv, capture_output=True, text=True, timeout=_INSTALL_TIMEOUT_S, check=False)
     except subprocess.TimeoutExpired as error:
         raise NotInstalled(f"installing took more than {_INSTALL_TIMEOUT_S} s") from error
     if done.returncode:

@@ -128,7 +128,10 @@ class Lineup:
         )
         for library, driver in self.drivers.items():
             variants = _VARIANTS[operation] if library == EMQ.name else {library: operation}
-            contenders += [Contender(name, partial(driver.seconds, one)) for name, one in variants.items()]
+            contenders += [
+                Contender(name, partial(driver.seconds, driver_operation))
+                for name, driver_operation in variants.items()
+            ]
         return contenders
 
     async def _baseline(self, operation: str, jobs: int) -> float:

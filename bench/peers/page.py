@@ -50,19 +50,22 @@ def head(machine: str, command: str, rounds: int) -> str:
 
 def rates(title: str, text: str, contenders: Sequence[Contender], *, memory: bool = False) -> str:
     """Return a table of jobs per second, fastest first, with the ratio of emq's rates to each contender's."""
-    measured = sorted((one for one in contenders if one.error is None), key=lambda one: -one.rate)
-    ours = [one for name in (RAW, TASKS) for one in measured if one.name == name]
-    columns = ["Jobs per run", "Jobs/s", "Range", *(f"{one.name} ÷ this" for one in ours)]
+    measured = sorted(
+        (contender for contender in contenders if contender.error is None),
+        key=lambda contender: -contender.rate,
+    )
+    ours = [contender for name in (RAW, TASKS) for contender in measured if contender.name == name]
+    columns = ["Jobs per run", "Jobs/s", "Range", *(f"{contender.name} ÷ this" for contender in ours)]
     rows = [
         [
-            one.name,
-            f"{one.jobs:,}",
-            rounded(one.rate),
-            f"{rounded(one.jobs / max(one.times_s))} to {rounded(one.jobs / min(one.times_s))}",
-            *("" if our is one else f"{our.rate / one.rate:.2f}" for our in ours),
-            *([f"{one.bytes_per_job:.0f}"] if memory else []),
+            contender.name,
+            f"{contender.jobs:,}",
+            rounded(contender.rate),
+            f"{rounded(contender.jobs / max(contender.times_s))} to {rounded(contender.jobs / min(contender.times_s))}",
+            *("" if our is contender else f"{our.rate / contender.rate:.2f}" for our in ours),
+            *([f"{contender.bytes_per_job:.0f}"] if memory else []),
         ]
-        for one in measured
+        for contender in measured
     ]
     listing = _table([*columns, *(["Bytes left per job"] if memory else [])], rows)
     return _section(title, text, listing, *_failures(contenders))
@@ -70,16 +73,21 @@ def rates(title: str, text: str, contenders: Sequence[Contender], *, memory: boo
 
 def leases(contenders: Sequence[Contender], rounds: int) -> str:
     """Return a table of the time to extend many leases, in milliseconds."""
-    measured = sorted((one for one in contenders if one.error is None), key=lambda one: one.seconds)
+    measured = sorted(
+        (contender for contender in contenders if contender.error is None),
+        key=lambda contender: contender.seconds,
+    )
     text = (
         f"The time to extend {LEASES:,} leases through the library's own call, as the median of {rounds} runs.\n"
         "[Native commands](../../docs/contributing/emq/native.md) need a server module. "
         "Their first extension writes to each job.\n"
         "pydocket does not check that the worker still owns the jobs."
     )
-    listing = _table(["ms"], [[one.name, f"{one.seconds * 1000:.2f}"] for one in measured])
-    without = ", ".join(one.name for one in contenders if isinstance(one.error, Missing))
-    notes = [f"These have no such call: {without}."] if without else []
+    listing = _table(["ms"], [[contender.name, f"{contender.seconds * 1000:.2f}"] for contender in measured])
+    unsupported = ", ".join(
+        contender.name for contender in contenders if isinstance(contender.error, Missing)
+    )
+    notes = [f"These have no such call: {unsupported}."] if unsupported else []
     return _section("Lease extension", text, listing, *notes, *_failures(contenders))
 
 
@@ -102,7 +110,11 @@ def guarantees() -> str:
 
 
 def _failures(contenders: Iterable[Contender]) -> list[str]:
-    return [f"{one.name} failed: {one.error}" for one in contenders if isinstance(one.error, Broken)]
+    return [
+        f"{contender.name} failed: {contender.error}"
+        for contender in contenders
+        if isinstance(contender.error, Broken)
+    ]
 
 
 def _table(columns: Sequence[str], rows: Iterable[Sequence[str]], labels: int = 1) -> str:

@@ -43,8 +43,8 @@ class Peer:
     tasks: bool = True
 
 
-_BULLMQ = Guarantees("no", "ignored silently", "a lock with a TTL per job", "by lock token")
-_IDLE = "idle time of a stream entry"
+_BULLMQ_GUARANTEES = Guarantees("no", "ignored silently", "a lock with a TTL per job", "by lock token")
+_STREAM_IDLE_TIME = "idle time of a stream entry"
 
 EMQ = Peer(
     "emq",
@@ -62,7 +62,7 @@ PEERS = (
         "drive_ardiq.py",
         "`enqueue_many`, 1,000 per call",
         "concurrency 500, prefetch 1,000",
-        Guarantees("no", "ignored", _IDLE),
+        Guarantees("no", "ignored", _STREAM_IDLE_TIME),
     ),
     Peer(
         "BullMQ for Node",
@@ -70,7 +70,7 @@ PEERS = (
         "drive_bullmq.cjs",
         "`addBulk`, 1,000 per call",
         "concurrency 100",
-        _BULLMQ,
+        _BULLMQ_GUARANTEES,
         tasks=False,
     ),
     Peer(
@@ -79,7 +79,7 @@ PEERS = (
         "drive_bullmq.py",
         "`addBulk`, 1,000 per call",
         "concurrency 100",
-        _BULLMQ,
+        _BULLMQ_GUARANTEES,
         tasks=False,
     ),
     Peer(
@@ -88,7 +88,7 @@ PEERS = (
         "drive_blitzq.py",
         "`enqueue_many`, 1,000 per call",
         "reliable mode, concurrency 500",
-        Guarantees("no", "not detected", f"{_IDLE}, renewed by its owner"),
+        Guarantees("no", "not detected", f"{_STREAM_IDLE_TIME}, renewed by its owner"),
     ),
     Peer(
         "bee-queue",
@@ -105,7 +105,7 @@ PEERS = (
         "drive_pydocket.py",
         "`add_many`, 1,000 per pipeline",
         "concurrency 100",
-        Guarantees("yes", "ignored and reported", f"{_IDLE}, renewed"),
+        Guarantees("yes", "ignored and reported", f"{_STREAM_IDLE_TIME}, renewed"),
     ),
     Peer(
         "streaq",
@@ -113,7 +113,7 @@ PEERS = (
         "drive_streaq.py",
         "`enqueue_many`, 1,000 per call",
         "concurrency 100",
-        Guarantees("no", "ignored silently", f"{_IDLE}, renewed"),
+        Guarantees("no", "ignored silently", f"{_STREAM_IDLE_TIME}, renewed"),
     ),
     Peer(
         "rq",
@@ -149,7 +149,7 @@ PEERS = (
         "drive_taskiq.py",
         "100 concurrent `kiq` calls",
         "concurrency 100",
-        Guarantees("no bulk call", "not detected", f"{_IDLE}, not renewed"),
+        Guarantees("no bulk call", "not detected", f"{_STREAM_IDLE_TIME}, not renewed"),
     ),
     Peer(
         "dramatiq",

@@ -21,7 +21,7 @@ from codemojex.testing.setup import Servers, Setup, running_game
 
 TARGET_MS = 20.0
 
-_NOTABLE_MS = TARGET_MS / 2
+_RERUN_THRESHOLD_MS = TARGET_MS / 2
 _RUNS = 5
 
 
@@ -40,7 +40,7 @@ async def cpu_ms(request: Request) -> tuple[float, int]:
         began = time.process_time()
         status = await status_of(request.port, data)
         best = min(best, (time.process_time() - began) * 1_000)
-        if best < _NOTABLE_MS:
+        if best < _RERUN_THRESHOLD_MS:
             break
     return best, status
 

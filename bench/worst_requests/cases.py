@@ -55,7 +55,7 @@ _HEADERS = (
 )
 _HEADER_LIMITS = {"Authorization": auth.MAX_BYTES, "Cookie": HEAD_BYTES - 2_000}
 _JSON_ITEMS = ("[],", "{},", '"",', '"🍎",', "null,", "1e-300,", "9" * 4_000 + ",")
-_SLACK = 200  # bytes reserved for the rest of the line or the body
+_RESERVED_BYTES = 200  # bytes reserved for the rest of the line or the body
 
 
 @dataclass(frozen=True, slots=True)
@@ -104,9 +104,9 @@ def variants(request: Request) -> Iterator[tuple[str, Request]]:
     for fill in FILLS:
         for start in _HEADERS:
             name, _, prefix = start.partition(": ")
-            value = prefix + _repeated(fill, _HEADER_LIMITS.get(name, HEADER_BYTES))
+            value = prefix + _repeat_to_limit(fill, _HEADER_LIMITS.get(name, HEADER_BYTES))
             yield f"{start}{fill}", replace(request, headers={**request.headers, name: value})
-        in_url = _repeated(fill.strip(), URL_BYTES)
+        in_url = _repeat_to_limit(fill.strip(), URL_BYTES)
         for name in request.segments:
             yield f"path {name} {fill}", replace(request, segments={**request.segments, name: in_url})
         for name in (*request.query, "other"):
@@ -124,19 +124,19 @@ def _bodies(request: Request, fields: Mapping[str, object]) -> Iterator[tuple[st
     # Also try a smaller body, which can get past an early check that rejects the largest one.
     for size in sorted({request.body_bytes, min(request.body_bytes, 48_000)}):
         for fill in FILLS:
-            yield f"body {fill}", _repeated(fill, size)
+            yield f"body {fill}", _repeat_to_limit(fill, size)
         for name in (*fields, "other"):
             others = {key: value for key, value in fields.items() if key != name}
             if request.is_form:
                 for fill in FILLS:
-                    yield f"field {name} {fill}", f"{urlencode(others)}&{name}={_repeated(fill, size)}"
+                    yield f"field {name} {fill}", f"{urlencode(others)}&{name}={_repeat_to_limit(fill, size)}"
                 continue
-            values = {fill: f'"{_repeated(json.dumps(fill)[1:-1], size)}"' for fill in FILLS}
-            values |= {item[:8]: f"[{_repeated(item, size)}0]" for item in _JSON_ITEMS}
-            values |= {"digits": _repeated("9", size), "nested": "[" * (size // 3) + "]" * (size // 3)}
+            values = {fill: f'"{_repeat_to_limit(json.dumps(fill)[1:-1], size)}"' for fill in FILLS}
+            values |= {item[:8]: f"[{_repeat_to_limit(item, size)}0]" for item in _JSON_ITEMS}
+            values |= {"digits": _repeat_to_limit("9", size), "nested": "[" * (size // 3) + "]" * (size // 3)}
             for fill, value in values.items():
                 yield f"field {name} {fill}", json.dumps({**others, name: "?"}).replace('"?"', value)
 
 
-def _repeated(fill: str, limit: int) -> str:
-    return fill * ((limit - _SLACK) // len(fill.encode(errors="surrogateescape")))
+def _repeat_to_limit(fill: str, limit: int) -> str:
+    return fill * ((limit - _RESERVED_BYTES) // len(fill.encode(errors="surrogateescape")))

@@ -61,15 +61,15 @@ async def ordinary_requests(game: Game) -> AsyncIterator[list[Request]]:
     """Yield a typical request for every route of every listener. ``game`` must serve the Mini App."""
     async with contextlib.AsyncExitStack() as stack:
         yield [
-            *await _mini_app(game),
-            await _webhook(stack, game),
-            *await _metrics(stack, game),
-            *await _consoles(stack, game),
-            *await _local_servers(stack, game),
+            *await _mini_app_requests(game),
+            await _webhook_request(stack, game),
+            *await _metrics_requests(stack, game),
+            *await _console_requests(stack, game),
+            *await _local_server_requests(stack, game),
         ]
 
 
-async def _mini_app(game: Game) -> list[Request]:
+async def _mini_app_requests(game: Game) -> list[Request]:
     player = await game.person("Ada")
     await player.says("/new")
     port = game.app.watched.miniapp.address[1]
@@ -94,11 +94,11 @@ async def _mini_app(game: Game) -> list[Request]:
     return requests
 
 
-async def _webhook(stack: contextlib.AsyncExitStack, game: Game) -> Request:
+async def _webhook_request(stack: contextlib.AsyncExitStack, game: Game) -> Request:
     """Start a webhook and return a request for it. The game polls, so the webhook is unregistered and drops updates."""
     listening = asyncio.Event()
 
-    class Unregistered(Bot):
+    class UnregisteredBot(Bot):
         async def set_webhook(self, *_: object, **__: object) -> bool:
             listening.set()
             return True
@@ -108,7 +108,7 @@ async def _webhook(stack: contextlib.AsyncExitStack, game: Game) -> Request:
 
     port = int(free_address().rpartition(":")[2])
     address = WebhookAddress("https://bot.invalid/hook", "127.0.0.1", port, "secret")
-    webhook = Webhook(Unregistered(game.telegram.token), discard, address)
+    webhook = Webhook(UnregisteredBot(game.telegram.token), discard, address)
     running = asyncio.create_task(webhook.run())
     stack.push_async_callback(asyncio.wait, [running])
     stack.callback(webhook.stop)
@@ -117,19 +117,19 @@ async def _webhook(stack: contextlib.AsyncExitStack, game: Game) -> Request:
     return Request("webhook", port, "POST", "/hook", headers, fields=fields, body_bytes=raw_updates.MAX_BYTES)
 
 
-async def _metrics(stack: contextlib.AsyncExitStack, game: Game) -> list[Request]:
+async def _metrics_requests(stack: contextlib.AsyncExitStack, game: Game) -> list[Request]:
     listener = Listener(asyncio.Event())
     await stack.enter_async_context(listener.watch(game.app.watched))
     server = HttpListener(listener.app(), Budget(64), 1.0)
     _, port = await server.listen("127.0.0.1", 0, "LISTEN")
     stack.push_async_callback(server.close)
-    of_queue = partial(metrics.of_queue, game.app.queue.queue(game.app.settings.guess_queue))
-    emq_port = await stack.enter_async_context(prometheus.serving(0, of_queue))
+    collect_metrics = partial(metrics.of_queue, game.app.queue.queue(game.app.settings.guess_queue))
+    emq_port = await stack.enter_async_context(prometheus.serving(0, collect_metrics))
     requests = [Request("metrics", port, "GET", path) for path in ("/live", "/ready", "/metrics")]
     return [*requests, Request("emq metrics", emq_port, "GET", "/metrics", query={"name[]": "emq_jobs"})]
 
 
-async def _consoles(stack: contextlib.AsyncExitStack, game: Game) -> list[Request]:
+async def _console_requests(stack: contextlib.AsyncExitStack, game: Game) -> list[Request]:
     queue = game.app.settings.guess_queue
     site = console.Site(game.app.queue, [queue])
     pages = GamePages(site.known, game.app.store, game.app.settings).sections()
@@ -153,7 +153,7 @@ async def _consoles(stack: contextlib.AsyncExitStack, game: Game) -> list[Reques
     ]
 
 
-async def _local_servers(stack: contextlib.AsyncExitStack, game: Game) -> list[Request]:
+async def _local_server_requests(stack: contextlib.AsyncExitStack, game: Game) -> list[Request]:
     site = web.Site(web.People(game.telegram), web.Symbols({}, ()))
     await site.start()
     stack.push_async_callback(site.stop)

@@ -25,7 +25,7 @@ Listen = Annotated[
     str, typer.Option(metavar="[HOST:]PORT", help="Address to listen on. The default host is 127.0.0.1.")
 ]
 
-_CONNECT_FIRST_S = 2.0
+_INITIAL_CONNECT_WAIT_S = 2.0
 
 _console_log: logging.Logger = logging.getLogger("emq.console")
 
@@ -57,24 +57,26 @@ async def serve(site: Site, url: str, listen: str, token: str, as_json: bool) ->
     from ..console.server import serving
 
     host, port = host_and_port(listen, "--listen")
-    stopping, shown = asyncio.Event(), parse_url(url).shown
-    for number in (signal.SIGINT, signal.SIGTERM):
-        asyncio.get_running_loop().add_signal_handler(number, stopping.set)
-    opening = functools.partial(open_connector, url, 4, check_eviction=True)
+    stopping, display_url = asyncio.Event(), parse_url(url).shown
+    for signum in (signal.SIGINT, signal.SIGTERM):
+        asyncio.get_running_loop().add_signal_handler(signum, stopping.set)
+    connect = functools.partial(open_connector, url, 4, check_eviction=True)
     async with serving(site, port, host=host, token=token) as address:
-        reaching = asyncio.create_task(
-            until_reached(opening, f"the queue server at {shown}", _console_log, None)
+        connect_task = asyncio.create_task(
+            until_reached(connect, f"the queue server at {display_url}", _console_log, None)
         )
-        waiting = asyncio.create_task(stopping.wait())
+        stop_task = asyncio.create_task(stopping.wait())
         # Connect first if that is quick, so that the first page does not report a false outage.
-        await asyncio.wait((reaching, waiting), timeout=_CONNECT_FIRST_S, return_when=asyncio.FIRST_COMPLETED)
-        if reaching.done():
-            site.known.conn = reaching.result()
+        await asyncio.wait(
+            (connect_task, stop_task), timeout=_INITIAL_CONNECT_WAIT_S, return_when=asyncio.FIRST_COMPLETED
+        )
+        if connect_task.done():
+            site.known.conn = connect_task.result()
         print_result(
             as_json, f"the console is at {address} (press Ctrl-C to stop)", {"url": address}, "serving"
         )
-        await asyncio.wait((reaching, waiting), return_when=asyncio.FIRST_COMPLETED)
-        if reaching.done():
-            async with reaching.result() as site.known.conn:  # raises if the password is wrong
-                await waiting
-        reaching.cancel()
+        await asyncio.wait((connect_task, stop_task), return_when=asyncio.FIRST_COMPLETED)
+        if connect_task.done():
+            async with connect_task.result() as site.known.conn:  # raises if the password is wrong
+                await stop_task
+        connect_task.cancel()

@@ -112,15 +112,15 @@ def peek(
     async def read(conn: Connector) -> list[dict[str, object]]:
         keys = Keyspace(queue)
         if lane:
-            ids = await _heads(conn, [keys.lane(lane)], number)
+            ids = await _peek_ids(conn, [keys.lane(lane)], number)
         else:
             groups = await conn.command("LRANGE", keys.ring, 0, number - 1)
-            lanes = await _heads(
+            lanes = await _peek_ids(
                 conn, [keys.lane(group.decode(errors="replace")) for group in groups], number
             )
-            ids = _interleave([lanes, await _heads(conn, [keys.pending], number)])[:number]
-        named = [id.decode() for id in ids if is_valid(id.decode(errors="replace"))]
-        return [_job(row) async for row in Previews(conn.queue(queue)).jobs(dict.fromkeys(named))]
+            ids = _interleave([lanes, await _peek_ids(conn, [keys.pending], number)])[:number]
+        valid_ids = [id.decode() for id in ids if is_valid(id.decode(errors="replace"))]
+        return [_job_summary(row) async for row in Previews(conn.queue(queue)).jobs(dict.fromkeys(valid_ids))]
 
     found = read_from(url, read)
     if as_json:
@@ -136,7 +136,7 @@ def peek(
         echo(f"emq: there may be more: raise --number, or page with `emq browse {queue}`", err=True)
 
 
-async def _heads(conn: Connector, keys: Sequence[str], number: int) -> list[bytes]:
+async def _peek_ids(conn: Connector, keys: Sequence[str], number: int) -> list[bytes]:
     """Return up to ``number`` IDs from the front of these sorted sets, in round-robin order."""
     if not keys:
         return []
@@ -147,7 +147,7 @@ async def _heads(conn: Connector, keys: Sequence[str], number: int) -> list[byte
 
 def _interleave(rows: Sequence[Sequence[bytes]]) -> list[bytes]:
     """Interleave the rows: the first item of each, then the second of each, and so on."""
-    return [one for turn in zip_longest(*rows) for one in turn if one is not None]
+    return [item for turn in zip_longest(*rows) for item in turn if item is not None]
 
 
 def job(
@@ -179,7 +179,7 @@ def job(
     if as_json:
         print_json(found)
     elif found["state"] != State.ABSENT:
-        rows = [(name.removesuffix("_ms"), _plain(name, value)) for name, value in found.items()]
+        rows = [(name.removesuffix("_ms"), _format_field(name, value)) for name, value in found.items()]
         show(f"{queue} {id}", ("field", "value"), rows)
         if "remembered_ms" in found:
             echo(
@@ -271,7 +271,7 @@ def repeats(queue: Queue, url: Url = DEFAULT_URL, as_json: Json = False) -> None
     read_from(url, read)
 
 
-def _job(row: JobRow) -> dict[str, object]:
+def _job_summary(row: JobRow) -> dict[str, object]:
     return {
         "id": row.id,
         "minted": moment(row.minted_ms),
@@ -281,7 +281,7 @@ def _job(row: JobRow) -> dict[str, object]:
     }
 
 
-def _plain(name: str, value: object) -> str:
+def _format_field(name: str, value: object) -> str:
     """Format a job field for display."""
     match name:
         case "group":
@@ -291,35 +291,37 @@ def _plain(name: str, value: object) -> str:
         case "remembered_ms":
             return f"{age(int(str(value)))} more"
         case "history":
-            return _FAILURE.sub(lambda one: f"{moment(int(one[1]))}, claim {one[2]}:", str(value))
+            return _FAILURE_PREFIX.sub(
+                lambda failure: f"{moment(int(failure[1]))}, claim {failure[2]}:", str(value)
+            )
     return "\n".join(map(str, value)) if isinstance(value, list) else str(value)
 
 
-_FAILURE = re.compile(r"^([0-9]{1,20}) ([0-9]+)", re.MULTILINE)
+_FAILURE_PREFIX = re.compile(r"^([0-9]{1,20}) ([0-9]+)", re.MULTILINE)
 
 
-SHOWN_LANES = 10
+MAX_LANES_SHOWN = 10
 
 
-class QueueSnapshot:
+class QueueSampler:
     """Samples a queue, and computes its rates since the previous sample."""
 
     def __init__(self, conn: Connector, queue: str) -> None:
         self._admin = Admin(conn, queue)
         self._lanes = Lanes(conn, queue)
         self._queue = queue
-        self._before: tuple[float, Counts] | None = None
+        self._previous: tuple[float, Counts] | None = None
 
     async def take(self) -> dict[str, object]:
         """Take the next sample."""
         now = asyncio.get_running_loop().time()
         counts, ages = await self._admin.counts(), await self._admin.ages()
         rates = {"completed_per_s": 0.0, "failed_per_s": 0.0}
-        if self._before is not None and now > self._before[0]:
-            took, old = now - self._before[0], self._before[1]
+        if self._previous is not None and now > self._previous[0]:
+            took, old = now - self._previous[0], self._previous[1]
             rates["completed_per_s"] = round((counts.completed - old.completed) / took, 1)
             rates["failed_per_s"] = round((counts.failed - old.failed) / took, 1)
-        self._before = (now, counts)
+        self._previous = (now, counts)
         depths = sorted((await self._lanes.depths()).items(), key=lambda lane: (-lane[1], lane[0]))
         return {
             "queue": self._queue,
@@ -327,7 +329,7 @@ class QueueSnapshot:
             **asdict(counts),
             **rates,
             "oldest_ms": asdict(ages),
-            "lanes": dict(depths[:SHOWN_LANES]),
+            "lanes": dict(depths[:MAX_LANES_SHOWN]),
         }
 
 
@@ -341,7 +343,7 @@ def watch(
     """Show a queue's depth, throughput and largest lanes in real time."""
 
     async def follow(conn: Connector) -> None:
-        sampler, taken = QueueSnapshot(conn, queue), 0
+        sampler, taken = QueueSampler(conn, queue), 0
         with contextlib.ExitStack() as screen:
             live = None if as_json else screen.enter_context(Live(console=_console(), auto_refresh=False))
             while True:
@@ -350,7 +352,7 @@ def watch(
                 if live is None:
                     print_json(sample)
                 else:
-                    live.update(_frame(sample), refresh=True)
+                    live.update(_render_sample(sample), refresh=True)
                 if taken == looks:
                     return
                 await asyncio.sleep(every)
@@ -365,20 +367,20 @@ def _console() -> Console:
     return Console(highlight=False, markup=False)
 
 
-def _frame(sample: dict[str, object]) -> Group:
+def _render_sample(sample: dict[str, object]) -> Group:
     oldest = dict(sample["oldest_ms"])  # type: ignore[call-overload]
     states = [
         (name, sample[name], age(oldest.get(name)))
         for name in ("pending", "in_lanes", "active", "scheduled", "dead", "parents")
     ]
     title = f"{sample['queue']}{' (paused)' if sample['paused'] else ''}"
-    flow = [
+    throughput = [
         (f"{sample['completed_per_s']:,.1f}", f"{sample['failed_per_s']:,.1f}", age(oldest.get("overdue")))
     ]
     lanes = [(lane_name(group), depth) for group, depth in dict(sample["lanes"]).items()]  # type: ignore[call-overload]
     return Group(
         table(title, ("state", "jobs", "oldest"), states),
-        table("throughput", ("completed/s", "failed/s", "overdue"), flow),
+        table("throughput", ("completed/s", "failed/s", "overdue"), throughput),
         *([table("deepest lanes", ("lane", "waiting"), lanes)] if lanes else []),
     )
 
@@ -386,7 +388,7 @@ def _frame(sample: dict[str, object]) -> Group:
 _COUNT_BATCH_SIZE = 100  # queues counted concurrently
 
 
-class Shown(StrEnum):
+class BrowsableState(StrEnum):
     """The states whose jobs can be browsed."""
 
     PENDING = "pending"
@@ -418,18 +420,18 @@ def queues(
             found += await asyncio.gather(
                 *(_count_jobs(conn, name) for name in names[start : start + _COUNT_BATCH_SIZE])
             )
-        return sorted(found, key=lambda one: (-int(str(one.get("waiting", 0))), str(one["queue"])))
+        return sorted(found, key=lambda row: (-int(str(row.get("waiting", 0))), str(row["queue"])))
 
     found = read_from(url, read)
     if as_json:
-        for one in found:
-            print_json(one)
+        for row in found:
+            print_json(row)
     elif found:
         columns = ("queue", "waiting", "active", "scheduled", "dead", "completed", "paused")
-        show("queues", columns, [[one.get(name, "-") for name in columns] for one in found])
-        for one in found:
-            if "trouble" in one:
-                echo(f"Cannot count the jobs in {one['queue']}: {one['trouble']}")
+        show("queues", columns, [[row.get(name, "-") for name in columns] for row in found])
+        for row in found:
+            if "trouble" in row:
+                echo(f"Cannot count the jobs in {row['queue']}: {row['trouble']}")
     else:
         echo("No queues found.")
     if not complete:
@@ -450,7 +452,7 @@ async def _count_jobs(conn: Connector, name: str) -> dict[str, object]:
 
 def browse(
     queue: Queue,
-    state: Annotated[Shown, typer.Argument(help="The state to list.")] = Shown.PENDING,
+    state: Annotated[BrowsableState, typer.Argument(help="The state to list.")] = BrowsableState.PENDING,
     url: Url = DEFAULT_URL,
     as_json: Json = False,
     number: Annotated[int, typer.Option("--number", "-n", min=1, max=1_000, help="Jobs per page.")] = 20,
@@ -462,16 +464,16 @@ def browse(
 
     Scheduled jobs are sorted by due time and active jobs by lease expiry, latest first.
     """
-    last = {"active": "lease until", "scheduled": "due", "dead": "reason"}.get(state, "claims")
+    detail_column = {"active": "lease until", "scheduled": "due", "dead": "reason"}.get(state, "claims")
 
     def cells(job: JobRow) -> Sequence[object]:
         due = "-" if job.due_ms is None else moment(job.due_ms)
-        detail = {"claims": job.claims, "reason": text(job.reason, _REASON_CHARS)}.get(last, due)
+        detail = {"claims": job.claims, "reason": text(job.reason, _REASON_CHARS)}.get(detail_column, due)
         return job.id, lane_name(job.group), moment(job.minted_ms), detail, text(job.payload)
 
     async def read(conn: Connector) -> list[str]:
         found = await Admin(conn, queue).browse_ids(state.value, number, before=before)
-        columns = ("id", "lane", "created", last, "payload")
+        columns = ("id", "lane", "created", detail_column, "payload")
         await _print_rows(
             Previews(conn.queue(queue)).jobs(found), as_json, f"{queue}: {state}", columns, cells
         )

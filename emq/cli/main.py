@@ -47,8 +47,8 @@ for _section, _functions in _SECTIONS.items():
 app.add_typer(native.app, name="native", rich_help_panel="Maintain")
 
 
-def _show_version(asked: bool) -> None:
-    if asked:
+def _show_version(requested: bool) -> None:
+    if requested:
         echo(f"emq {__version__}, wire protocol {VERSION}")
         raise typer.Exit
 

@@ -27,7 +27,7 @@ from ..errors import NoNative
 from ..scripts import NATIVE_COMMANDS
 from .shell import Json, echo, print_json
 
-FLAGS = (
+COMPILER_FLAGS = (
     "-std=c99", "-O2", "-shared", "-fPIC", "-fvisibility=hidden",
     # The module calls only the server's API, so one file works with any libc.
     "-ffreestanding", "-nostdlib", "-fno-stack-protector",
@@ -46,14 +46,14 @@ The file must be on the server's machine, readable by the server's user and exec
 def module_source() -> Path:
     """Return the path of the C source, in an installed package or a checkout."""
     here = Path(__file__).resolve().parents[1]
-    inside = here / "emq.c"
-    return inside if inside.is_file() else here.parent / "native" / "emq.c"
+    packaged = here / "emq.c"
+    return packaged if packaged.is_file() else here.parent / "native" / "emq.c"
 
 
 def built_path() -> Path:
     """Return the path of this version's built module, under ``$XDG_CACHE_HOME`` or ``~/.cache``."""
     home = os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache")
-    inputs = module_source().read_bytes() + " ".join(FLAGS).encode()
+    inputs = module_source().read_bytes() + " ".join(COMPILER_FLAGS).encode()
     version = hashlib.sha256(inputs).hexdigest()[:12]
     return Path(home) / "emq" / f"emq-{version}-{platform.machine() or 'any'}.so"
 
@@ -65,14 +65,14 @@ def find_compiler() -> list[str]:
         NoNative: no compiler was found.
     """
     try:
-        named = shlex.split(os.environ.get("CC", ""))
+        command = shlex.split(os.environ.get("CC", ""))
     except ValueError as error:
         raise NoNative(f"CC must be a command line ({error}): correct it or unset it") from error
-    if named:
-        if shutil.which(named[0]):
-            return named
+    if command:
+        if shutil.which(command[0]):
+            return command
         raise NoNative(
-            f"CC is set to {named[0]!r}, which is not on PATH: set it to a C compiler, or unset it"
+            f"CC is set to {command[0]!r}, which is not on PATH: set it to a C compiler, or unset it"
         )
     for name in COMPILERS:
         if shutil.which(name):
@@ -83,7 +83,7 @@ def find_compiler() -> list[str]:
     )
 
 
-def compile_module(target: Path, flags: Sequence[str] = FLAGS) -> None:
+def compile_module(target: Path, flags: Sequence[str] = COMPILER_FLAGS) -> None:
     """Compile the module and replace ``target`` atomically.
 
     Raises:
@@ -92,17 +92,17 @@ def compile_module(target: Path, flags: Sequence[str] = FLAGS) -> None:
     compiler = find_compiler()
     try:
         target.parent.mkdir(mode=0o755, parents=True, exist_ok=True)
-        number, name = tempfile.mkstemp(dir=target.parent, suffix=".so")
-        os.close(number)
+        fd, name = tempfile.mkstemp(dir=target.parent, suffix=".so")
+        os.close(fd)
     except OSError as error:
         raise NoNative(
             f"cannot write to {target.parent} ({error}): set XDG_CACHE_HOME to a writable folder"
         ) from error
     try:
-        call = [*compiler, *flags, "-o", name, str(module_source())]
-        done = subprocess.run(call, capture_output=True, text=True, check=False)
+        command = [*compiler, *flags, "-o", name, str(module_source())]
+        done = subprocess.run(command, capture_output=True, text=True, check=False)
         if done.returncode:
-            raise NoNative(f"the compiler failed: {shlex.join(call)}\n{done.stderr.strip()}")
+            raise NoNative(f"the compiler failed: {shlex.join(command)}\n{done.stderr.strip()}")
         os.chmod(name, 0o755)  # noqa: S103 - the server loads only executable files
         os.replace(name, target)
     finally:
@@ -122,7 +122,7 @@ def build_module(*, rebuild: bool = False) -> Path:
 
 
 @dataclass(frozen=True, slots=True)
-class Primary:
+class PrimaryStatus:
     """The module's status on one primary.
 
     Attributes:
@@ -136,14 +136,14 @@ class Primary:
     error: str = ""
 
 
-async def native_status(conn: Connector) -> list[Primary]:
+async def native_status(conn: Connector) -> list[PrimaryStatus]:
     """Return whether each primary has the native commands.
 
     Raises:
         NotSent, Uncertain: a primary did not respond.
     """
     return [
-        Primary(
+        PrimaryStatus(
             shown,
             has_native_commands(reply),
             f"status unknown ({reply.code})" if isinstance(reply, ServerError) else "",
@@ -152,7 +152,7 @@ async def native_status(conn: Connector) -> list[Primary]:
     ]
 
 
-async def load_module(conn: Connector, path: Path) -> list[Primary]:
+async def load_module(conn: Connector, path: Path) -> list[PrimaryStatus]:
     """Load the module into each primary that lacks it. ``path`` refers to the servers' file systems.
 
     Raises:
@@ -163,14 +163,14 @@ async def load_module(conn: Connector, path: Path) -> list[Primary]:
         return before
     replies = dict(await conn.on_each_primary("MODULE", "LOAD", str(path)))
     return [
-        primary if primary.loaded else _loaded(primary.shown, replies[primary.shown], path)
+        primary if primary.loaded else _status_after_load(primary.shown, replies[primary.shown], path)
         for primary in before
     ]
 
 
-def _loaded(shown: str, reply: object, path: Path) -> Primary:
+def _status_after_load(shown: str, reply: object, path: Path) -> PrimaryStatus:
     if not isinstance(reply, ServerError):
-        return Primary(shown, loaded=True)
+        return PrimaryStatus(shown, loaded=True)
     message = reply.message.lower()
     if "not allowed" in message:
         fix = (
@@ -180,7 +180,7 @@ def _loaded(shown: str, reply: object, path: Path) -> Primary:
         fix = "this server or user cannot load modules; emq will use its Lua scripts"
     else:
         fix = f"the server must be Redis 7.0, Valkey 8 or later and able to read {path}; see its log"
-    return Primary(shown, loaded=False, error=f"{reply.code} {reply.message.rstrip('.')}: {fix}")
+    return PrimaryStatus(shown, loaded=False, error=f"{reply.code} {reply.message.rstrip('.')}: {fix}")
 
 
 app: typer.Typer = typer.Typer(
@@ -211,7 +211,7 @@ def path(as_json: Json = False) -> None:
 def load(url: Url = DEFAULT_URL, as_json: Json = False) -> None:
     """Load the native module into every primary. It stays loaded until the server restarts."""
     built = build_module()
-    primaries = asyncio.run(_on(url, lambda conn: load_module(conn, built)))
+    primaries = asyncio.run(_run_connected(url, lambda conn: load_module(conn, built)))
     _print_status(primaries, as_json)
     if not as_json:
         echo(f"To keep it after a restart, add this to each server's configuration:\n    loadmodule {built}")
@@ -221,7 +221,7 @@ def load(url: Url = DEFAULT_URL, as_json: Json = False) -> None:
 @app.command()
 def check(url: Url = DEFAULT_URL, as_json: Json = False) -> None:
     """Check that every primary has the native module; exit with 1 if any does not."""
-    primaries = asyncio.run(_on(url, native_status))
+    primaries = asyncio.run(_run_connected(url, native_status))
     _print_status(primaries, as_json)
     all_loaded = all(primary.loaded for primary in primaries)
     if not as_json:
@@ -229,7 +229,9 @@ def check(url: Url = DEFAULT_URL, as_json: Json = False) -> None:
     _exit_if_missing(primaries)
 
 
-async def _on(url: str, work: Callable[[Connector], Awaitable[list[Primary]]]) -> list[Primary]:
+async def _run_connected(
+    url: str, work: Callable[[Connector], Awaitable[list[PrimaryStatus]]]
+) -> list[PrimaryStatus]:
     async with await open_connector(url, wire=4) as conn:
         return await work(conn)
 
@@ -241,7 +243,7 @@ def _print_path(path: Path, as_json: bool) -> None:
         echo(path)
 
 
-def _print_status(primaries: list[Primary], as_json: bool) -> None:
+def _print_status(primaries: list[PrimaryStatus], as_json: bool) -> None:
     for primary in primaries:
         if as_json:
             print_json({"server": primary.shown, "loaded": primary.loaded, "trouble": primary.error or None})
@@ -250,6 +252,6 @@ def _print_status(primaries: list[Primary], as_json: bool) -> None:
         echo(f"{primary.shown}: {found}{': ' if primary.error else ''}{primary.error}")
 
 
-def _exit_if_missing(primaries: list[Primary]) -> None:
+def _exit_if_missing(primaries: list[PrimaryStatus]) -> None:
     if not all(primary.loaded for primary in primaries):
         raise typer.Exit(1)

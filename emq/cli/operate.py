@@ -23,8 +23,8 @@ Lane = Annotated[
     str, typer.Option(parser=lane_of, metavar="LANE", help="Apply only to this lane, like CUS:7.")
 ]
 
-_UNITS = {"s": 1, "m": 60, "h": 3_600, "d": 86_400}
-_PAGE = 500
+_SECONDS_PER_UNIT = {"s": 1, "m": 60, "h": 3_600, "d": 86_400}
+_REQUEUE_BATCH_SIZE = 500
 _MAX_LISTED = 10  # failures listed in one error message
 
 
@@ -40,16 +40,18 @@ def requeue(
         raise typer.BadParameter("give either job IDs or --all")
 
     if ids:
-        named = ids
-        outcomes = on(url, lambda conn: DeadLetters(conn, queue).requeue_many(named))
-        _raise_if_failed(_report_requeued(named, outcomes, as_json))
+        job_ids = ids
+        outcomes = on(url, lambda conn: DeadLetters(conn, queue).requeue_many(job_ids))
+        _raise_if_failed(_report_requeued(job_ids, outcomes, as_json))
         return
 
-    async def move(conn: Connector) -> list[str]:
+    async def requeue_all(conn: Connector) -> list[str]:
         letters, failed, examined = DeadLetters(conn, queue), [], 0
         total, after = await letters.count(), ""
         with counting("dead letters requeued", quiet=as_json) as progress:
-            while examined < total and (page := await letters.ids(min(_PAGE, total - examined), after=after)):
+            while examined < total and (
+                page := await letters.ids(min(_REQUEUE_BATCH_SIZE, total - examined), after=after)
+            ):
                 outcomes = await letters.requeue_many(page)
                 failed += _report_requeued(page, outcomes, as_json, every=False)
                 examined, after = examined + len(page), page[-1]
@@ -58,7 +60,7 @@ def requeue(
             echo(f"Requeued {number_of(examined - len(failed), 'dead letter')} in {queue}.")
         return failed
 
-    _raise_if_failed(on(url, move))
+    _raise_if_failed(on(url, requeue_all))
 
 
 def remove(
@@ -73,7 +75,7 @@ def remove(
     A worker that is running one of them can no longer complete it.
     """
     confirm(f"Permanently delete {number_of(len(ids), 'job')} from {queue}?", yes)
-    _raise_if_failed(on(url, lambda conn: _each(ids, Admin(conn, queue).remove, "removed", as_json)))
+    _raise_if_failed(on(url, lambda conn: _apply_to_jobs(ids, Admin(conn, queue).remove, "removed", as_json)))
 
 
 def cancel(
@@ -85,7 +87,9 @@ def cancel(
 ) -> None:
     """Cancel jobs, including any running handlers."""
     confirm(f"Cancel {number_of(len(ids), 'job')} in {queue}?", yes)
-    _raise_if_failed(on(url, lambda conn: _each(ids, conn.queue(queue).cancel, "cancelled", as_json)))
+    _raise_if_failed(
+        on(url, lambda conn: _apply_to_jobs(ids, conn.queue(queue).cancel, "cancelled", as_json))
+    )
 
 
 def purge(
@@ -98,15 +102,15 @@ def purge(
     as_json: Json = False,
 ) -> None:
     """Delete old dead letters permanently."""
-    span_s = _seconds(older, "--older")
+    min_age_s = _parse_duration_s(older, "--older")
     confirm(f"Permanently delete the dead letters in {queue} older than {older}?", yes)
-    before = datetime.fromtimestamp(max(0, time.time() - span_s), UTC)
+    before = datetime.fromtimestamp(max(0, time.time() - min_age_s), UTC)
 
-    async def clean(conn: Connector) -> int:
+    async def purge_dead_letters(conn: Connector) -> int:
         with counting("dead letters deleted", quiet=as_json) as progress:
             return await DeadLetters(conn, queue).purge(before=before, progress=progress)
 
-    removed = on(url, clean)
+    removed = on(url, purge_dead_letters)
     print_result(
         as_json,
         f"Deleted {number_of(removed, 'dead letter')} from {queue}.",
@@ -122,7 +126,7 @@ def pause(queue: Queue, url: Url = DEFAULT_URL, lane: Lane = "", as_json: Json =
         on(url, lambda conn: Lanes(conn, queue).pause(lane))
     else:
         on(url, lambda conn: Admin(conn, queue).pause())
-    print_result(as_json, f"Paused {_name(queue, lane)}.", _target_fields(queue, lane), "paused")
+    print_result(as_json, f"Paused {_target_name(queue, lane)}.", _target_fields(queue, lane), "paused")
 
 
 def resume(queue: Queue, url: Url = DEFAULT_URL, lane: Lane = "", as_json: Json = False) -> None:
@@ -131,7 +135,7 @@ def resume(queue: Queue, url: Url = DEFAULT_URL, lane: Lane = "", as_json: Json 
         on(url, lambda conn: Lanes(conn, queue).resume(lane))
     else:
         on(url, lambda conn: Admin(conn, queue).resume())
-    print_result(as_json, f"Resumed {_name(queue, lane)}.", _target_fields(queue, lane), "served")
+    print_result(as_json, f"Resumed {_target_name(queue, lane)}.", _target_fields(queue, lane), "served")
 
 
 def limit(
@@ -177,7 +181,7 @@ def rate(
     as_json: Json = False,
 ) -> None:
     """Set the rate limit of a queue or a lane."""
-    per_ms = 1_000 * _seconds(per, "--per")
+    per_ms = 1_000 * _parse_duration_s(per, "--per")
 
     async def apply(conn: Connector) -> None:
         if lane:
@@ -187,7 +191,7 @@ def rate(
 
     on(url, apply)
     allowed, outcome = (f"{number_of(jobs, 'job')} per {per}", "rated") if jobs else ("none", "unrated")
-    message = f"Rate limit of {_name(queue, lane)}: {allowed}."
+    message = f"Rate limit of {_target_name(queue, lane)}: {allowed}."
     print_result(
         as_json,
         message,
@@ -216,18 +220,18 @@ def drain(
     as_json: Json = False,
 ) -> None:
     """Delete waiting jobs permanently. Active jobs and dead letters are kept."""
-    confirm(f"Permanently delete the waiting jobs in {_name(queue, lane)}?", yes)
+    confirm(f"Permanently delete the waiting jobs in {_target_name(queue, lane)}?", yes)
 
-    async def empty(conn: Connector) -> int:
+    async def delete_waiting(conn: Connector) -> int:
         with counting("jobs deleted", quiet=as_json) as progress:
             if lane:
                 return await Lanes(conn, queue).drain(lane, progress=progress)
             return await Admin(conn, queue).drain(scheduled=scheduled, lanes=lanes, progress=progress)
 
-    removed = on(url, empty)
+    removed = on(url, delete_waiting)
     print_result(
         as_json,
-        f"Deleted {number_of(removed, 'job')} from {_name(queue, lane)}.",
+        f"Deleted {number_of(removed, 'job')} from {_target_name(queue, lane)}.",
         _target_fields(queue, lane),
         "removed",
         jobs=removed,
@@ -246,25 +250,25 @@ def obliterate(
     """Delete a paused queue with all its jobs, lanes and counters."""
     confirm(f"Permanently delete the queue {queue} and everything in it?", yes, always=True)
 
-    async def clean(conn: Connector) -> None:
+    async def delete_queue(conn: Connector) -> None:
         with counting("keys deleted", quiet=as_json) as progress:
             await Admin(conn, queue).obliterate(force=force, progress=progress)
 
-    on(url, clean)
+    on(url, delete_queue)
     print_result(as_json, f"Deleted the queue {queue}.", _target_fields(queue), "gone")
 
 
-def _seconds(span: str, option: str) -> int:
+def _parse_duration_s(span: str, option: str) -> int:
     """Parse a duration like ``7d`` into seconds."""
     parts = re.fullmatch(r"([0-9]{1,9})([smhd])", span)
     if parts is None:
         raise typer.BadParameter(
             f"must be a number followed by s, m, h or d, like 7d, not {span!r:.60}", param_hint=option
         )
-    return int(parts[1]) * _UNITS[parts[2]]
+    return int(parts[1]) * _SECONDS_PER_UNIT[parts[2]]
 
 
-def _name(queue: str, lane: str) -> str:
+def _target_name(queue: str, lane: str) -> str:
     return lane_name(lane) if lane else queue
 
 
@@ -284,11 +288,11 @@ def _report_requeued(
             if every or as_json:
                 print_result(as_json, line, {"id": id}, str(outcome))
         else:
-            failed.append(_failed(as_json, line, id, str(outcome)))
+            failed.append(_report_failure(as_json, line, id, str(outcome)))
     return failed
 
 
-async def _each(
+async def _apply_to_jobs(
     ids: Sequence[str], end: Callable[[str], Awaitable[None]], outcome: str, as_json: bool
 ) -> list[str]:
     """Call ``end`` for each job and return a message for each failure."""
@@ -298,12 +302,12 @@ async def _each(
             await end(id)
             print_result(as_json, f"{id} {outcome}", {"id": id}, outcome)
         except (Gone, WrongState) as error:
-            why = "gone" if isinstance(error, Gone) else "dead"
-            failed.append(_failed(as_json, str(error), id, why))
+            failure_outcome = "gone" if isinstance(error, Gone) else "dead"
+            failed.append(_report_failure(as_json, str(error), id, failure_outcome))
     return failed
 
 
-def _failed(as_json: bool, message: str, id: str, outcome: str) -> str:
+def _report_failure(as_json: bool, message: str, id: str, outcome: str) -> str:
     """Return the message for a failed job, after printing its JSON line if JSON was requested."""
     if as_json:
         print_result(as_json, message, {"id": id}, outcome)

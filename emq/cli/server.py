@@ -14,7 +14,7 @@ from ..embedded.server import EmbeddedServer
 from ..errors import NoServer
 from .shell import Json, print_result
 
-CHECK_EVERY_S = 1.0
+HEALTH_CHECK_INTERVAL_S = 1.0
 
 
 def server(
@@ -33,20 +33,20 @@ def server(
 
 
 async def _serve(port: int, folder: Path, as_json: bool) -> None:
-    running = await EmbeddedServer.start(folder, port=port)
+    embedded = await EmbeddedServer.start(folder, port=port)
     try:
-        if not running.owned:
-            raise NoServer(f"process {running.pid} is already serving {folder}; choose another --dir")
+        if not embedded.owned:
+            raise NoServer(f"process {embedded.pid} is already serving {folder}; choose another --dir")
         stopping = asyncio.Event()
-        for number in (signal.SIGINT, signal.SIGTERM):
-            asyncio.get_running_loop().add_signal_handler(number, stopping.set)
+        for signum in (signal.SIGINT, signal.SIGTERM):
+            asyncio.get_running_loop().add_signal_handler(signum, stopping.set)
         url = f"redis://127.0.0.1:{port}"
         message = f"serving {url} with data in {folder}; press Ctrl-C to stop"
         print_result(as_json, message, {"url": url, "folder": str(folder)}, "serving")
         while not stopping.is_set():
-            await running.ensure()  # restart it if it was killed
+            await embedded.ensure()  # restart it if it was killed
             with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(CHECK_EVERY_S):
+                async with asyncio.timeout(HEALTH_CHECK_INTERVAL_S):
                     await stopping.wait()
     finally:
-        await running.stop()
+        await embedded.stop()

@@ -35,12 +35,12 @@ Url = Annotated[str, typer.Option("--url", envvar="REDIS_URL", help="URL of the 
 Json = Annotated[bool, typer.Option("--json", help="Print one JSON object per line.")]
 
 
-def lane_of(named: str) -> str:
+def lane_of(value: str) -> str:
     """Parse a lane: ``CUS:7`` means ``emq.group("CUS", 7)``. ``CUS:any text`` and group IDs also work."""
-    namespace, colon, of = named.partition(":")
+    namespace, colon, key = value.partition(":")
     with contextlib.suppress(EmqError):
-        return group(namespace, of) if colon else named and gate(named)
-    raise typer.BadParameter(f"a lane must be NAMESPACE:KEY (like CUS:7) or a group ID, not {named!r:.60}")
+        return group(namespace, key) if colon else value and gate(value)
+    raise typer.BadParameter(f"a lane must be NAMESPACE:KEY (like CUS:7) or a group ID, not {value!r:.60}")
 
 
 Yes = Annotated[bool, typer.Option("--yes", "-y", help="Skip the confirmation prompt.")]
@@ -49,14 +49,14 @@ Yes = Annotated[bool, typer.Option("--yes", "-y", help="Skip the confirmation pr
 def on(url: str, work: Callable[[Connector], Awaitable[T]]) -> T:
     """Run ``work`` on a connection to ``url``. The server's address and any warnings go to stderr."""
 
-    async def ask() -> T:
+    async def run() -> T:
         async with await open_connector(url, wire=4, check_eviction=True) as conn:
-            found = await work(conn)
+            result = await work(conn)
             echo(f"emq: on {parse_url(url).shown}", err=True)
-            return found
+            return result
 
     start_logging(logging.WARNING, "emq: %(message)s")
-    return asyncio.run(ask())
+    return asyncio.run(run())
 
 
 def read_from(url: str, work: Callable[[Connector], Awaitable[T]]) -> T:
@@ -111,20 +111,20 @@ def print_result(
 
 
 @contextlib.contextmanager
-def counting(what: str, *, quiet: bool = False) -> Iterator[Progress]:
+def counting(label: str, *, quiet: bool = False) -> Iterator[Progress]:
     """Show the progress of a long operation, and report how far it got if it is interrupted.
 
     Args:
-        what: the label shown after the count, such as ``jobs deleted``.
+        label: the label shown after the count, such as ``jobs deleted``.
         quiet: hide the progress line. It is also hidden if stderr is not a terminal.
     """
     done, shown_at, width = 0, time.monotonic(), 0
 
-    def note(so_far: int) -> None:
+    def record_progress(count: int) -> None:
         nonlocal done, shown_at, width
-        done = so_far
+        done = count
         if not quiet and sys.stderr.isatty() and time.monotonic() > shown_at + 0.2:
-            line = f"{done:,} {what}"
+            line = f"{done:,} {label}"
             sys.stderr.write("\r" + line)
             sys.stderr.flush()
             shown_at, width = time.monotonic(), len(line)
@@ -137,12 +137,12 @@ def counting(what: str, *, quiet: bool = False) -> Iterator[Progress]:
 
     partial_message = "{}; {:,} {} so far. Run the command again to continue"
     try:
-        yield note
+        yield record_progress
     except EmqError as error:
-        raise EmqError(partial_message.format(error, done, what)) if done else error from None
+        raise EmqError(partial_message.format(error, done, label)) if done else error from None
     except asyncio.CancelledError:  # by Ctrl-C
         clear()
-        echo("emq: " + partial_message.format("interrupted", done, what), err=True)
+        echo("emq: " + partial_message.format("interrupted", done, label), err=True)
         raise
     finally:
         clear()
@@ -150,16 +150,16 @@ def counting(what: str, *, quiet: bool = False) -> Iterator[Progress]:
 
 def table(title: str, columns: Sequence[str], rows: Sequence[Sequence[object]]) -> Table:
     """Build a table with right-aligned numeric columns."""
-    made = Table(title=printable(title), title_justify="left", header_style="bold")
+    result = Table(title=printable(title), title_justify="left", header_style="bold")
     for index, column in enumerate(columns):
         numeric = bool(rows) and all(type(row[index]) in (int, float) or row[index] == "-" for row in rows)
-        made.add_column(column, justify="right" if numeric else "left", overflow="fold")
+        result.add_column(column, justify="right" if numeric else "left", overflow="fold")
     for row in rows:
-        made.add_row(*map(_cell, row))
-    return made
+        result.add_row(*map(_format_cell, row))
+    return result
 
 
-def _cell(value: object) -> str:
+def _format_cell(value: object) -> str:
     if isinstance(value, bool):
         return "yes" if value else "no"
     return f"{value:,}" if isinstance(value, int) else printable(str(value))

@@ -33,7 +33,7 @@ class LogLevel(StrEnum):
     ERROR = "error"
 
 
-def _in_range(value: float | None) -> float | None:
+def _reject_overflow(value: float | None) -> float | None:
     """Reject a number that would overflow. Typer's ``max`` would clutter the help with the bound."""
     largest = MAX_DELAY_MS // 1_000
     if value is not None and (value > largest or math.isnan(value)):
@@ -78,7 +78,7 @@ def work(
     ] = None,
     batch: Annotated[
         int | None,
-        typer.Option(min=1, callback=_in_range, help="Call the handler with a list of up to N jobs."),
+        typer.Option(min=1, callback=_reject_overflow, help="Call the handler with a list of up to N jobs."),
     ] = None,
     prefetch: Annotated[
         int | None,
@@ -90,20 +90,22 @@ def work(
     ] = None,
     lease: Annotated[
         float,
-        typer.Option(min=0.1, callback=_in_range, help="Seconds until a crashed worker's jobs are requeued."),
+        typer.Option(
+            min=0.1, callback=_reject_overflow, help="Seconds until a crashed worker's jobs are requeued."
+        ),
     ] = 30,
     timeout: Annotated[
         float | None,
         typer.Option(
             min=0.001,
-            callback=_in_range,
+            callback=_reject_overflow,
             help="Seconds after which a handler call is cancelled and counts as failed.",
         ),
     ] = None,
     grace: Annotated[
         float,
         typer.Option(
-            min=0, callback=_in_range, help="Seconds that running jobs may continue during a shutdown."
+            min=0, callback=_reject_overflow, help="Seconds that running jobs may continue during a shutdown."
         ),
     ] = 7,
     attempts: Annotated[
@@ -173,7 +175,7 @@ def work(
         timeout_ms=None if timeout is None else round(timeout * 1_000),
         grace_ms=round(grace * 1_000),
         attempts=attempts,
-        backoff_ms=_backoff_ms(backoff),
+        backoff_ms=_parse_backoff_ms(backoff),
         middleware=tuple(middleware or ()),
         lifespan=lifespan,
         metrics=_metrics_address(metrics, processes or 1) if metrics else None,
@@ -207,7 +209,7 @@ def _supervise(config: Config, processes: int) -> tuple[Totals, bool]:
     return supervisor.totals, supervisor.failed
 
 
-def _backoff_ms(text: str) -> tuple[int, int | None]:
+def _parse_backoff_ms(text: str) -> tuple[int, int | None]:
     """Parse ``FIRST[:MOST]``, in seconds."""
     first, colon, maximum = text.partition(":")
     try:

@@ -21,10 +21,10 @@ def accepts_connector(function: Callable[..., T]) -> Callable[..., T]:
     def call(*args: Any, **kwargs: Any) -> T:
         if "conn" in kwargs:
             args = (*args, kwargs.pop("conn"))
-        at = next((at for at, given in enumerate(args) if isinstance(given, Connector)), None)
-        if at is not None:
-            name, *rest = args[at + 1 :] or [kwargs.pop("queue", None)]
-            args = (*args[:at], args[at].queue(name), *rest)
+        index = next((index for index, arg in enumerate(args) if isinstance(arg, Connector)), None)
+        if index is not None:
+            name, *rest = args[index + 1 :] or [kwargs.pop("queue", None)]
+            args = (*args[:index], args[index].queue(name), *rest)
         return function(*args, **kwargs)
 
     vars(call)["accepts_connector"] = True

@@ -20,7 +20,7 @@ from ..scripts import script
 if TYPE_CHECKING:
     from ..connection.connector import Connector
 
-_RENEW_EVERY_S = 60.0
+_RENEW_INTERVAL_S = 60.0
 _RELEASE_TIMEOUT_S = 1.0
 _REUSE_AFTER_S = 2.0  # longer than the expected clock skew between machines
 
@@ -53,9 +53,9 @@ class NodeLease:
         self._conn = conn
         self._ttl_s = ttl_s
         self._minter = minter
-        self._kept_by_connector = minter is process_minter()
+        self._managed_by_connector = minter is process_minter()
         self._owner = secrets.token_hex(16)
-        self._renewing: asyncio.Task[None] | None = None
+        self._renewal_task: asyncio.Task[None] | None = None
 
     def __repr__(self) -> str:
         return f"<NodeLease of node {self.number}>"
@@ -73,7 +73,7 @@ class NodeLease:
 
     async def take(self) -> None:
         """Lease the minter's node id, or another if it is in use. Raises ``NoNode`` if all node ids are in use."""
-        if self._kept_by_connector:
+        if self._managed_by_connector:
             return
         until = now() + self._ttl_s
         number = await self._lease([self.number, *random.sample(NODES, len(NODES))], self._ttl_s)
@@ -84,19 +84,19 @@ class NodeLease:
 
     def keep(self) -> None:
         """Renew the lease in the background until it is released."""
-        if not self._kept_by_connector and self._renewing is None:
-            self._renewing = asyncio.create_task(self._renew(), name="emq-node")
+        if not self._managed_by_connector and self._renewal_task is None:
+            self._renewal_task = asyncio.create_task(self._renew(), name="emq-node")
 
     async def release(self) -> None:
         """Release the node id.
 
         This method is idempotent. If the server is unavailable, the lease expires on its own.
         """
-        renewing, self._renewing = self._renewing, None
-        if renewing is None:
+        task, self._renewal_task = self._renewal_task, None
+        if task is None:
             return
-        renewing.cancel()
-        await asyncio.gather(renewing, return_exceptions=True)
+        task.cancel()
+        await asyncio.gather(task, return_exceptions=True)
         self._minter.set_node(self.number, until=now())
         with contextlib.suppress(EmqError, TimeoutError):
             async with asyncio.timeout(_RELEASE_TIMEOUT_S):
@@ -104,7 +104,7 @@ class NodeLease:
 
     async def _renew(self) -> None:
         while True:
-            await asyncio.sleep(min(_RENEW_EVERY_S, self._ttl_s / 3))
+            await asyncio.sleep(min(_RENEW_INTERVAL_S, self._ttl_s / 3))
             try:
                 await self.take()
             except Closed:

@@ -21,8 +21,8 @@ SAMPLE_INTERVAL_S = 2.0
 MAX_SAMPLES = 900
 MAX_QUEUES = 200
 _SCAN_PAUSE_FACTOR = 20  # pause between queue scans, as a multiple of the last scan's duration
-_MEAN_OVER = 30  # the number of samples in the latency's moving average
-_GAP_S = 30.0
+_LATENCY_WINDOW_SAMPLES = 30  # the number of samples in the latency's moving average
+_GAP_THRESHOLD_S = 30.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,12 +62,12 @@ class History:
         self.broken: dict[str, str] = {}
         self.error = "" if conn else "not connected yet"
         self.more: int = 0
-        self._discovers = not queues
-        self._discover_at = 0.0
+        self._auto_discover = not queues
+        self._next_discovery_at = 0.0
 
     def includes(self, name: str) -> bool:
         """Return whether the console may show and change this queue."""
-        return self._discovers or name in self.samples
+        return self._auto_discover or name in self.samples
 
     async def run(self) -> None:
         """Take samples until cancelled."""
@@ -82,12 +82,12 @@ class History:
         if self.conn is None:
             return
         try:
-            if self._discovers and time.monotonic() >= self._discover_at:
+            if self._auto_discover and time.monotonic() >= self._next_discovery_at:
                 await self._discover(self.conn)
             names = [*self.samples]
-            for name, seen in zip(names, await asyncio.gather(*map(self.sample, names)), strict=True):
-                if seen is not None:
-                    self.samples[name].append(seen)
+            for name, snapshot in zip(names, await asyncio.gather(*map(self.sample, names)), strict=True):
+                if snapshot is not None:
+                    self.samples[name].append(snapshot)
             self.error = ""
         except (EmqError, OSError) as error:
             self.error = reason_of(error)
@@ -103,13 +103,13 @@ class History:
         try:
             with migration_wait(INSPECTION_WAIT_S):
                 counts, ages = await admin.counts(), await admin.ages()
-                steering, lanes = await admin.steering(), self.conn.queue(name).lanes
+                controls, lanes = await admin.steering(), self.conn.queue(name).lanes
                 held = sum((await lanes.depths(await lanes.parked())).values()) if counts.in_lanes else 0
         except ServerRefused as error:  # a migrating slot, a key of the wrong type, or a missing permission
             self.broken[name] = str(error)
             return None
         self.broken.pop(name, None)
-        return Snapshot(time.time(), counts, ages, *steering, held)
+        return Snapshot(time.time(), counts, ages, *controls, held)
 
     # `Site.known` is public, so the earlier names of its members keep working.
     look, look_at_all = sample, sample_all
@@ -118,7 +118,7 @@ class History:
     async def _discover(self, conn: Connector) -> None:
         began = time.monotonic()
         found = [name async for name in conn.queues()]
-        self._discover_at = time.monotonic() + _SCAN_PAUSE_FACTOR * (time.monotonic() - began)
+        self._next_discovery_at = time.monotonic() + _SCAN_PAUSE_FACTOR * (time.monotonic() - began)
         kept = sorted(found)[:MAX_QUEUES]
         self.more = len(found) - len(kept)
         self.samples = {name: self.samples.get(name) or deque(maxlen=MAX_SAMPLES) for name in kept}
@@ -148,20 +148,24 @@ def latencies(samples: Sequence[Snapshot]) -> Points:
     Little's law gives this from queue length and throughput, so workers need not report anything.
     Scheduled jobs and paused lanes are excluded.
     """
-    found: list[tuple[float, float | None]] = []
-    for at in range(1, len(samples)):
-        window = samples[max(0, at - _MEAN_OVER) : at + 1]
-        backlog = sum(one.counts.waiting - one.held + one.counts.active for one in window) / len(window)
+    points: list[tuple[float, float | None]] = []
+    for index in range(1, len(samples)):
+        window = samples[max(0, index - _LATENCY_WINDOW_SAMPLES) : index + 1]
+        backlog = sum(sample.counts.waiting - sample.held + sample.counts.active for sample in window) / len(
+            window
+        )
         done = window[-1].counts.completed - window[0].counts.completed
-        took = window[-1].at - window[0].at
-        found.append((samples[at].at, backlog * took / done if done > 0 else None if backlog else 0.0))
-    return _with_gaps(found)
+        elapsed_s = window[-1].at - window[0].at
+        points.append(
+            (samples[index].at, backlog * elapsed_s / done if done > 0 else None if backlog else 0.0)
+        )
+    return _with_gaps(points)
 
 
 def _with_gaps(points: Sequence[tuple[float, float | None]]) -> Points:
     found: list[tuple[float, float | None]] = []
     for at, value in points:
-        if found and at - found[-1][0] > _GAP_S:
+        if found and at - found[-1][0] > _GAP_THRESHOLD_S:
             found.append((at, None))
         found.append((at, value))
     return found

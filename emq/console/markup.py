@@ -48,10 +48,10 @@ def join(inner: Inner) -> Html:
     return Html("".join(map(join, inner)))
 
 
-def table(columns: Sequence[str], rows: Sequence[Sequence[Inner]], nothing: str = "") -> Html:
-    """Build a table, whose rows become cards on a phone. ``nothing`` is shown if there are no rows."""
+def table(columns: Sequence[str], rows: Sequence[Sequence[Inner]], empty_message: str = "") -> Html:
+    """Build a table, whose rows become cards on a phone. ``empty_message`` is shown if there are no rows."""
     if not rows:
-        return tag("p", nothing, class_="empty")
+        return tag("p", empty_message, class_="empty")
     return tag(
         "table",
         tag("thead", tag("tr", [tag("th", column, scope="col") for column in columns])),
@@ -169,8 +169,8 @@ def spark(line: Points) -> Html:
 
 
 def _svg(inner: Inner, label: str) -> Html:
-    how = {"role": "img", "aria_label": label} if label else {"aria_hidden": "true"}
-    return tag("svg", inner, viewBox=f"0 0 {_WIDTH} {_HEIGHT}", preserveAspectRatio="none", **how)
+    aria_attributes = {"role": "img", "aria_label": label} if label else {"aria_hidden": "true"}
+    return tag("svg", inner, viewBox=f"0 0 {_WIDTH} {_HEIGHT}", preserveAspectRatio="none", **aria_attributes)
 
 
 def _downsample(line: Points) -> Points:
@@ -207,5 +207,5 @@ def _round_up(value: float) -> float:
     """Round ``value`` up to the next number in the series … 0.5, 1, 2, 5, 10, 20 …"""
     if value <= 0:
         return 1.0
-    size = 10.0 ** math.floor(math.log10(value))
-    return next(step * size for step in (1, 2, 5, 10) if step * size >= value)
+    magnitude = 10.0 ** math.floor(math.log10(value))
+    return next(step * magnitude for step in (1, 2, 5, 10) if step * magnitude >= value)

@@ -20,7 +20,7 @@ from .markup import Html, Inner, Points, ago, button, chart, join, spark, table,
 
 PAGE = 25
 """The number of jobs per page."""
-_BRIEF, _WHOLE = 300, 20_000
+_PREVIEW_CHARS, _DETAIL_CHARS = 300, 20_000
 
 TABS = {
     "": "Overview",
@@ -48,11 +48,14 @@ def live(part: str, /, *inner: Inner, element: str = "div", **attributes: str | 
 
 def queues(known: History) -> Html:
     """Render all queues, stalled ones first."""
-    seen = {name: looks[-1] for name, looks in known.samples.items() if looks and name not in known.broken}
+    latest = {
+        name: samples[-1] for name, samples in known.samples.items() if samples and name not in known.broken
+    }
     cards = [
-        tag("li", _card(name, seen[name], known.samples[name]))
+        tag("li", _card(name, latest[name], known.samples[name]))
         for name in sorted(
-            seen, key=lambda name: (not _stuck(name, seen[name]), -seen[name].counts.waiting, name)
+            latest,
+            key=lambda name: (not _no_worker_hints(name, latest[name]), -latest[name].counts.waiting, name),
         )
     ]
     cards += [
@@ -61,17 +64,17 @@ def queues(known: History) -> Html:
             tag(
                 "div",
                 tag("h2", name),
-                tag("p", f"Cannot count its jobs: {why}", class_="note"),
+                tag("p", f"Cannot count its jobs: {reason}", class_="note"),
                 class_="card",
             ),
         )
-        for name, why in sorted(known.broken.items())
+        for name, reason in sorted(known.broken.items())
     ]
     more = f"{known.more:,} more queues are not shown. To see them, start the console with their names."
-    none = "No queues yet. A queue appears here when it gets its first job."
+    empty_message = "No queues yet. A queue appears here when it gets its first job."
     return live(
         "queues",
-        tag("ul", cards, class_="cards") if cards else tag("p", none, class_="empty"),
+        tag("ul", cards, class_="cards") if cards else tag("p", empty_message, class_="empty"),
         tag("p", more, class_="note") if known.more else None,
     )
 
@@ -90,13 +93,16 @@ def _card(name: str, sample: Snapshot, samples: Sequence[Snapshot]) -> Html:
             tag("span", f"{throughput[-1] if throughput else 0:,.3g} completed/s"),
             tag("span", counts.dead, " dead", class_="bad") if counts.dead else None,
         ),
-        [tag("p", re.sub(r" \(`.*`\)", "", note), class_="note") for note in _stuck(name, sample)[:1]],
+        [
+            tag("p", re.sub(r" \(`.*`\)", "", note), class_="note")
+            for note in _no_worker_hints(name, sample)[:1]
+        ],
         href=f"/queue/{name}",
         class_="card",
     )
 
 
-def _stuck(name: str, sample: Snapshot) -> list[str]:
+def _no_worker_hints(name: str, sample: Snapshot) -> list[str]:
     """Return only the hints about a missing worker. The counts on a queue's card make the other hints redundant."""
     return [note for note in _hints(name, sample) if NO_WORKER in note]
 
@@ -109,7 +115,7 @@ def _hints(name: str, sample: Snapshot) -> list[str]:
 _COMMAND = re.compile(r"`emq (\w+) [\w.-]+`")
 
 
-def _linked(name: str, note: str) -> list[Inner]:
+def _link_commands(name: str, note: str) -> list[Inner]:
     before, *found = _COMMAND.split(note)
     if not found:
         return [before]
@@ -141,7 +147,9 @@ def head(name: str, tab: str, sample: Snapshot) -> Html:
         for path, label in TABS.items()
     ]
     pause_button = button("Resume", "resume", class_="good") if sample.paused else button("Pause", "pause")
-    job = tag("input", name="id", placeholder="JOB…", aria_label="Find a job by ID", required=True, size=16)
+    job_id_input = tag(
+        "input", name="id", placeholder="JOB…", aria_label="Find a job by ID", required=True, size=16
+    )
     return join(
         [
             tag(
@@ -149,7 +157,7 @@ def head(name: str, tab: str, sample: Snapshot) -> Html:
                 tag("p", tag("a", "Queues", href="/"), " /"),
                 tag("h1", name),
                 live("paused", tag("em", "paused") if sample.paused else None, element="span"),
-                tag("form", job, tag("button", "Find"), action=f"/queue/{name}/job", class_="find"),
+                tag("form", job_id_input, tag("button", "Find"), action=f"/queue/{name}/job", class_="find"),
                 live("steer", pause_button, element="form", method="post", action=f"/queue/{name}"),
                 class_="title",
             ),
@@ -166,22 +174,27 @@ def overview(name: str, samples: Sequence[Snapshot], lanes: Sequence[LaneRow]) -
         rates(samples, lambda counts: counts.completed),
         rates(samples, lambda counts: counts.failed),
     )
-    waits = max(ages.pending or 0, ages.in_lanes or 0)
-    took = latencies(samples)
+    oldest_waiting_ms = max(ages.pending or 0, ages.in_lanes or 0)
+    latency = latencies(samples)
     charts = [
         chart("Waiting", f"{counts.waiting:,}", [series(samples, lambda sample: sample.counts.waiting)]),
-        chart("Oldest waiting job", age(waits), [series(samples, _oldest_s)], _span),
+        chart(
+            "Oldest waiting job",
+            age(oldest_waiting_ms),
+            [series(samples, _oldest_waiting_s)],
+            _format_seconds,
+        ),
         chart(
             "Completed per second",
-            _newest(done, "{:,.3g}".format),
+            _format_latest(done, "{:,.3g}".format),
             [done, failed],
             about="Red: permanent failures.",
         ),
         chart(
             "Latency",
-            _newest(took, _span),
-            [took],
-            _span,
+            _format_latest(latency, _format_seconds),
+            [latency],
+            _format_seconds,
             "Time from claimable to completed, averaged over the last minute.",
         ),
     ]
@@ -195,15 +208,15 @@ def overview(name: str, samples: Sequence[Snapshot], lanes: Sequence[LaneRow]) -
         ("Total completed", counts.completed, None),
         ("Total failed", counts.failed, None),
     ]
-    deepest = [(_lane(lane), lane.depth, lane.in_flight) for lane in lanes]
+    deepest = [(_lane_label(lane), lane.depth, lane.in_flight) for lane in lanes]
     return live(
         "overview",
-        [tag("p", _linked(name, note), class_="note") for note in _hints(name, sample)],
+        [tag("p", _link_commands(name, note), class_="note") for note in _hints(name, sample)],
         tag("p", f"Rate limit: {format_rate(sample.rate)}.", class_="note calm") if sample.rate else None,
         tag("div", charts, class_="charts"),
         definition_list(
-            (what, [f"{jobs:,}", tag("small", f" oldest {age(old)}") if old else None])
-            for what, jobs, old in facts
+            (label, [f"{jobs:,}", tag("small", f" oldest {age(oldest_ms)}") if oldest_ms else None])
+            for label, jobs, oldest_ms in facts
         ),
         tag("p", f"Waiting in paused lanes: {sample.held:,}.", class_="empty") if sample.held else None,
         tag("section", tag("h2", "Deepest lanes"), table(("Lane", "Waiting", "Active"), deepest))
@@ -217,31 +230,31 @@ def definition_list(facts: Iterable[tuple[str, Inner]]) -> Html:
     return tag("dl", [tag("div", tag("dt", fact), tag("dd", value)) for fact, value in facts if value])
 
 
-def _span(seconds: float) -> str:
+def _format_seconds(seconds: float) -> str:
     return f"{seconds:,.0f} s" if 100 <= seconds <= 1_000 else age(round(seconds * 1_000))
 
 
-def _oldest_s(sample: Snapshot) -> float:
+def _oldest_waiting_s(sample: Snapshot) -> float:
     return max(sample.ages.pending or 0, sample.ages.in_lanes or 0) / 1_000
 
 
-def _newest(line: Points, format_value: Callable[[float], str]) -> str:
+def _format_latest(line: Points, format_value: Callable[[float], str]) -> str:
     value = line[-1][1] if line else None
     return "-" if value is None else format_value(value)
 
 
 def jobs(name: str, state: str, found: Sequence[JobRow]) -> Html:
     """Render one page of the jobs in a state."""
-    timed = {"active": "Lease expires", "scheduled": "Due"}.get(state)
-    columns = ("Job", "Lane", "Enqueued", *([timed] if timed else []), "Claims", "Payload")
+    time_column = {"active": "Lease expires", "scheduled": "Due"}.get(state)
+    columns = ("Job", "Lane", "Enqueued", *([time_column] if time_column else []), "Claims", "Payload")
     rows: list[Sequence[Inner]] = [
         (
             job_link(name, job.id),
             job.group and lane_name(job.group),
             ago(job.minted_ms),
-            *([ago(job.due_ms)] if timed else []),
+            *([ago(job.due_ms)] if time_column else []),
             job.claims,
-            tag("code", text(job.payload, _BRIEF)),
+            tag("code", text(job.payload, _PREVIEW_CHARS)),
         )
         for job in found
     ]
@@ -264,12 +277,12 @@ def dead(name: str, letters: Sequence[DeadLetter], count: int) -> Html:
     """Render dead letters with their errors, and buttons to requeue or remove them."""
     if not letters:
         return tag("p", "No dead letters.", class_="empty")
-    every = tag("label", tag("input", type="checkbox", data_every=True), f" Select all {len(letters)}")
+    select_all = tag("label", tag("input", type="checkbox", data_every=True), f" Select all {len(letters)}")
     return tag(
         "form",
         tag(
             "div",
-            every,
+            select_all,
             button("Requeue", "requeue", class_="good"),
             button("Remove", "remove", confirm="Permanently remove the selected jobs?", class_="bad"),
             button(f"Requeue all {count:,}", "requeue-all", confirm=f"Requeue all {count:,} dead letters?")
@@ -277,13 +290,13 @@ def dead(name: str, letters: Sequence[DeadLetter], count: int) -> Html:
             else None,
             class_="bar",
         ),
-        tag("ul", [tag("li", _letter(name, letter)) for letter in letters], class_="letters"),
+        tag("ul", [tag("li", _dead_letter_card(name, letter)) for letter in letters], class_="letters"),
         _next_page_link(letters, "after"),
         method="post",
     )
 
 
-def _letter(name: str, letter: DeadLetter) -> Html:
+def _dead_letter_card(name: str, letter: DeadLetter) -> Html:
     facts = [
         f"lane {lane_name(letter.group)}" if letter.group else None,
         number_of(letter.claims, "claim"),
@@ -301,8 +314,8 @@ def _letter(name: str, letter: DeadLetter) -> Html:
                     tag("span", "failed ", ago(letter.died_ms)) if letter.died_ms else None,
                     [tag("span", fact) for fact in facts if fact],
                 ),
-                tag("code", text(letter.payload, _BRIEF)) if letter.payload else None,
-                failures(letter.history, text(letter.traceback, _WHOLE)),
+                tag("code", text(letter.payload, _PREVIEW_CHARS)) if letter.payload else None,
+                failures(letter.history, text(letter.traceback, _DETAIL_CHARS)),
             ),
         ]
     )
@@ -325,7 +338,7 @@ def failures(attempts: Sequence[Failure], traceback: str) -> Html:
     )
 
 
-def _lane(lane: LaneRow) -> Html:
+def _lane_label(lane: LaneRow) -> Html:
     return tag("span", lane_name(lane.group), tag("em", "paused") if lane.paused else None, title=lane.group)
 
 
@@ -333,7 +346,7 @@ def lanes(found: Sequence[LaneRow]) -> Html:
     """Render the lanes that have jobs or restrictions, with pause and resume buttons."""
     rows = [
         (
-            _lane(lane),
+            _lane_label(lane),
             lane.depth,
             lane.in_flight,
             lane.limit,
@@ -356,11 +369,11 @@ def repeats(found: Sequence[Repeat]) -> Html:
     """Return a table of repeats, each with a button to cancel it."""
     rows = [
         (
-            text(each.name, _BRIEF),
-            text(each.cron, _BRIEF) or f"every {age(each.every_ms)}",
+            text(each.name, _PREVIEW_CHARS),
+            text(each.cron, _PREVIEW_CHARS) or f"every {age(each.every_ms)}",
             ago(each.next_ms),
             each.group and lane_name(each.group),
-            tag("code", text(each.payload, _BRIEF)),
+            tag("code", text(each.payload, _PREVIEW_CHARS)),
             tag(
                 "form",
                 # Percent-encode the name, so that control characters survive the round trip through the form.
@@ -381,9 +394,9 @@ def repeats(found: Sequence[Repeat]) -> Html:
 def job(name: str, id: str, state: State, row: Mapping[str, Excerpt]) -> Html:
     """Return a job's fields and the buttons that act on it."""
     if state is State.ABSENT:
-        ended = f"No job {id} in {name}. It may have finished or been removed."
-        return tag("p", ended, class_="empty")
-    shown = {field: text(value, _BRIEF) for field, value in row.items()}
+        message = f"No job {id} in {name}. It may have finished or been removed."
+        return tag("p", message, class_="empty")
+    shown = {field: text(value, _PREVIEW_CHARS) for field, value in row.items()}
     payload = row.get("payload")
     facts: list[tuple[str, Inner]] = [
         ("State", str(state).replace("_", " ")),
@@ -391,7 +404,7 @@ def job(name: str, id: str, state: State, row: Mapping[str, Excerpt]) -> Html:
         ("Enqueued", ago(parse(id).unix_ms)),
         ("Claims", shown.get("attempts", "0")),
         ("Deduplication key", shown.get("dedup")),
-        ("Parent", _parent(name, shown)),
+        ("Parent", _parent_link(name, shown)),
         ("Checkpoint", shown.get("checkpoint")),
         ("Progress", shown.get("progress")),
         ("Result", shown.get("result")),
@@ -402,7 +415,7 @@ def job(name: str, id: str, state: State, row: Mapping[str, Excerpt]) -> Html:
             tag("p", shown["last_error"], class_="bad") if shown.get("last_error") else None,
             tag("form", _action_buttons(state), method="post", class_="bar") if payload is not None else None,
             definition_list(facts),
-            failures(history(row.get("history", b"")), text(row.get("traceback"), _WHOLE)),
+            failures(history(row.get("history", b"")), text(row.get("traceback"), _DETAIL_CHARS)),
             _payload(payload)
             if payload is not None
             else tag("p", "The payload is deleted; the ID is kept for deduplication.", class_="empty"),
@@ -411,19 +424,21 @@ def job(name: str, id: str, state: State, row: Mapping[str, Excerpt]) -> Html:
 
 
 def _action_buttons(state: State) -> Html:
-    gone = button(
+    remove_button = button(
         "Remove",
         "remove",
         confirm="Permanently remove this job? A worker that is running it can no longer complete it.",
         class_="bad",
     )
     if state is State.DEAD:
-        return join([button("Requeue", "requeue", class_="good"), gone])
-    stop = button("Cancel", "cancel", confirm="Cancel this job? If it is running, its handler is stopped.")
-    return join([stop, gone])
+        return join([button("Requeue", "requeue", class_="good"), remove_button])
+    cancel_button = button(
+        "Cancel", "cancel", confirm="Cancel this job? If it is running, its handler is stopped."
+    )
+    return join([cancel_button, remove_button])
 
 
-def _parent(name: str, row: Mapping[str, str]) -> Html | None:
+def _parent_link(name: str, row: Mapping[str, str]) -> Html | None:
     return job_link(row.get("parent_queue") or name, row["parent"]) if row.get("parent") else None
 
 
@@ -433,14 +448,14 @@ def _payload(payload: Excerpt) -> Html:
     try:
         shown = payload.decode()
     except UnicodeDecodeError:
-        shown, size = text(payload, _WHOLE), f"{size}, binary"
-    if shown[:1] in ("{", "[") and len(shown) <= _WHOLE and len(payload) == payload.size:
+        shown, size = text(payload, _DETAIL_CHARS), f"{size}, binary"
+    if shown[:1] in ("{", "[") and len(shown) <= _DETAIL_CHARS and len(payload) == payload.size:
         try:
             shown = json.dumps(json.loads(shown), indent=2, ensure_ascii=False)
         except (ValueError, RecursionError):
             size = f"{size}, invalid JSON"
-    if len(shown) > _WHOLE:
-        shown, size = shown[:_WHOLE] + "…", f"{size}, truncated"
+    if len(shown) > _DETAIL_CHARS:
+        shown, size = shown[:_DETAIL_CHARS] + "…", f"{size}, truncated"
     return tag("section", tag("h2", "Payload ", tag("small", size)), tag("pre", shown))
 
 
@@ -454,11 +469,12 @@ def children(name: str, finished: Children) -> Html | None:
     if not finished.results and not finished.failures:
         return None
     rows = [
-        (job_link(name, id), "done", tag("code", text(result, _BRIEF)))
+        (job_link(name, id), "done", tag("code", text(result, _PREVIEW_CHARS)))
         for id, result in finished.results.items()
     ]
     rows += [
-        (job_link(name, id), "dead", tag("code", text(why, _BRIEF))) for id, why in finished.failures.items()
+        (job_link(name, id), "dead", tag("code", text(reason, _PREVIEW_CHARS)))
+        for id, reason in finished.failures.items()
     ]
     return tag(
         "section",

@@ -11,7 +11,7 @@ from .markup import Html, tag
 
 ROWS = 100
 
-_OFFSET_DIGITS = 12
+_MAX_OFFSET_DIGITS = 12
 
 T = TypeVar("T")
 
@@ -32,7 +32,7 @@ class Pager:
     def offset(self) -> int:
         """The number of rows to skip; 0 if the parameter is missing or malformed."""
         value = self.query.get(self.parameter, "")
-        return int(value) if value.isdecimal() and len(value) <= _OFFSET_DIGITS else 0
+        return int(value) if value.isdecimal() and len(value) <= _MAX_OFFSET_DIGITS else 0
 
     @property
     def end(self) -> int:

@@ -32,7 +32,7 @@ MAX_CONNECTIONS = 100
 _REFRESH_INTERVAL_S = 2.0
 _REQUEST_TIMEOUT_S = 60.0
 _MIN_TOKEN_CHARS = 16
-_MONTH_S = 30 * 86_400
+_COOKIE_MAX_AGE_S = 30 * 86_400
 _FILES = {
     "/console.css": "text/css; charset=utf-8",
     "/console.js": "text/javascript; charset=utf-8",
@@ -84,8 +84,8 @@ async def serving(
     async with server.serving(_Console(site, token).handle, host, port, budget, _HEADERS) as bound_port:
         sampling = asyncio.create_task(site.known.run())
         try:
-            shown = f"[{host}]" if ":" in host else host
-            yield f"http://{shown}:{bound_port}/" + (
+            url_host = f"[{host}]" if ":" in host else host
+            yield f"http://{url_host}:{bound_port}/" + (
                 f"?{urlencode({'token': generated})}" if generated else ""
             )
         finally:
@@ -113,7 +113,7 @@ class _Console:
             await exchange.send(500, b"Internal error. See the console's log.\n", PLAIN_TEXT)
 
     async def _answer(self, exchange: Exchange) -> None:
-        self._check(exchange)
+        self._validate_request(exchange)
         url, headers = exchange.url, exchange.headers
         if url.path in _FILES:
             file = Path(__file__).with_name(url.path[1:])
@@ -131,9 +131,9 @@ class _Console:
         if exchange.method == "GET" and "text/event-stream" in headers.get("accept", ""):
             await self._stream(exchange, request)
         else:
-            await self._show(exchange, request)
+            await self._respond_with_page(exchange, request)
 
-    async def _show(self, exchange: Exchange, request: Request) -> None:
+    async def _respond_with_page(self, exchange: Exchange, request: Request) -> None:
         try:
             async with asyncio.timeout(_REQUEST_TIMEOUT_S):
                 page = await self._site.answer(request)
@@ -151,16 +151,16 @@ class _Console:
     async def _stream(self, exchange: Exchange, request: Request) -> None:
         """Send the page again whenever it has changed, until the browser disconnects."""
         await exchange.begin({"Content-Type": "text/event-stream"})
-        before = None
+        previous_page = None
         while True:
             page = await self._site.answer(request)
             event = json.dumps({"status": page.status, "body": page.body})
-            await exchange.write(b":\n\n" if page == before else f"data: {event}\n\n".encode())
-            before = page
+            await exchange.write(b":\n\n" if page == previous_page else f"data: {event}\n\n".encode())
+            previous_page = page
             request = replace(request, refresh=page.status == HTTPStatus.OK)
             await asyncio.sleep(_REFRESH_INTERVAL_S)
 
-    def _check(self, exchange: Exchange) -> None:
+    def _validate_request(self, exchange: Exchange) -> None:
         """Reject malformed and cross-site requests, and host names that could be used for DNS rebinding.
 
         Raises:
@@ -179,12 +179,12 @@ class _Console:
             raise Refusal(
                 HTTPStatus.FORBIDDEN, "This console accepts only local requests. Open it at 127.0.0.1."
             )
-        foreign = origin is not None and origin_host != host
+        cross_origin = origin is not None and origin_host != host
         cross_site = headers.get("sec-fetch-site", "same-origin") != "same-origin"
-        if exchange.method == "POST" and (foreign or cross_site):
+        if exchange.method == "POST" and (cross_origin or cross_site):
             raise Refusal(HTTPStatus.FORBIDDEN, "Forms can be submitted only from the console's own pages.")
 
-    def _cookie(self, headers: Mapping[str, str]) -> str:
+    def _cookie_name(self, headers: Mapping[str, str]) -> str:
         """Return the cookie's name, which is unique per port because browsers share cookies across ports."""
         return "emq-console-" + "".join(filter(str.isdigit, headers.get("host", "").rpartition(":")[2]))
 
@@ -194,23 +194,23 @@ class _Console:
         Browsers also send the cookies of other applications on this host. ``http.cookies`` discards the whole header
         if one of those is malformed, so the pairs are compared without being parsed.
         """
-        expected = f"{self._cookie(headers)}={self._cookie_value}".encode()
+        expected = f"{self._cookie_name(headers)}={self._cookie_value}".encode()
         cookies = [each for each in headers.get("cookie", "").split(";") if "emq-console-" in each]
         return any(hmac.compare_digest(cookie.strip().encode(), expected) for cookie in cookies)
 
-    async def _log_in(self, exchange: Exchange, given: str) -> None:
+    async def _log_in(self, exchange: Exchange, submitted_token: str) -> None:
         """Set the login cookie and redirect if the token is correct; otherwise show the login form."""
         headers = exchange.headers
-        if hmac.compare_digest(given.encode(), self._token.encode()):
+        if hmac.compare_digest(submitted_token.encode(), self._token.encode()):
             secure = "; Secure" if headers.get("x-forwarded-proto", "").partition(",")[0] == "https" else ""
-            attributes = f"Path=/; HttpOnly; SameSite=Lax; Max-Age={_MONTH_S}{secure}"
-            cookie = f"{self._cookie(headers)}={self._cookie_value}; {attributes}"
+            attributes = f"Path=/; HttpOnly; SameSite=Lax; Max-Age={_COOKIE_MAX_AGE_S}{secure}"
+            cookie = f"{self._cookie_name(headers)}={self._cookie_value}; {attributes}"
             await exchange.send(303, b"", {"Location": "/", "Set-Cookie": cookie})
             return
         form = tag(
             "form",
             tag("h1", self._site.name, tag("small", " console")),
-            tag("p", "Incorrect token.", class_="note") if given else None,
+            tag("p", "Incorrect token.", class_="note") if submitted_token else None,
             tag(
                 "label",
                 "Token",

@@ -94,7 +94,7 @@ class Site:
     def __init__(self, conn: Connector | None, queues: Sequence[str] = (), *, name: str = "emq") -> None:
         self.known: History = History(conn, queues)
         self.name = name
-        self._sections = {"queue": Section("queue", "Queues", self._of_queue)}
+        self._sections = {"queue": Section("queue", "Queues", self._handle_queue_request)}
         self._messages: dict[str, str] = {}
 
     def add(self, *sections: Section) -> None:
@@ -109,16 +109,23 @@ class Site:
             return _not_found("Page not found.")
         try:
             with migration_wait(INSPECTION_WAIT_S if request.form is None else _ACTION_WAIT_S):
-                found = await section.answer(replace(request, path=path[1:]))
+                response = await section.answer(replace(request, path=path[1:]))
         except EmqError as error:
-            found = _failed(error) if request.form is None else f"The action failed: {reason_of(error)}."
-        return Page("", Html(self._store_message(found)), 303) if isinstance(found, str) else found
+            response = (
+                _error_page(error) if request.form is None else f"The action failed: {reason_of(error)}."
+            )
+        return Page("", Html(self._store_message(response)), 303) if isinstance(response, str) else response
 
     def document(self, request: Request, page: Page) -> Html:
         """Wrap a page with the menu and the result of the last action."""
-        chosen = request.path[0] if request.path else next(iter(self._sections))
+        current_path = request.path[0] if request.path else next(iter(self._sections))
         menu = [
-            tag("a", each.title, href=f"/{each.path}", aria_current="true" if each.path == chosen else None)
+            tag(
+                "a",
+                each.title,
+                href=f"/{each.path}",
+                aria_current="true" if each.path == current_path else None,
+            )
             for each in self._sections.values()
         ]
         message = self._messages.get(request.query.get("said", ""))
@@ -144,25 +151,25 @@ class Site:
         """Store a message for the next page and return its key."""
         while len(self._messages) >= _MAX_MESSAGES:
             del self._messages[next(iter(self._messages))]
-        name = secrets.token_urlsafe(6)
-        self._messages[name] = message
-        return name
+        key = secrets.token_urlsafe(6)
+        self._messages[key] = message
+        return key
 
     # -- queues ------------------------------------------------------------------------------------
 
-    async def _of_queue(self, request: Request) -> Answer:
+    async def _handle_queue_request(self, request: Request) -> Answer:
         if request.path and not self.known.includes(request.path[0]):
             return _not_found("This console does not serve that queue. Name it when you start the console.")
         if not request.path and not any(self.known.samples.values()):
             await self.known.sample_all()
         if self.known.conn is None or (self.known.error and not request.path):
-            return unavailable_page(_UNAVAILABLE, self.known.error)
+            return unavailable_page(_UNAVAILABLE_HEADING, self.known.error)
         if not request.path:
             return Page("Queues", pages.queues(self.known))
         name, tab = request.path[0], "/".join(request.path[1:])
         queue = self.known.conn.queue(name)
         if request.form is not None:
-            return await self._do(queue, tab, request)
+            return await self._run_action(queue, tab, request)
         sample = await self.known.sample(name)
         if sample is None:
             return Page(
@@ -170,14 +177,14 @@ class Site:
                 tag("p", f"Cannot count the jobs in {name}: {self.known.broken[name]}", class_="note"),
                 502,
             )
-        body = Html() if request.refresh and tab else await self._tab(queue, tab, request, sample)
+        body = Html() if request.refresh and tab else await self._render_tab(queue, tab, request, sample)
         return (
             _not_found("Page not found.")
             if body is None
             else Page(name, Html(pages.head(name, tab, sample) + body))
         )
 
-    async def _tab(self, queue: Queue, tab: str, request: Request, sample: Snapshot) -> Html | None:
+    async def _render_tab(self, queue: Queue, tab: str, request: Request, sample: Snapshot) -> Html | None:
         name, previews, pager = queue.name, Previews(queue), Pager(request.query)
         match tab:
             case "":
@@ -205,10 +212,10 @@ class Site:
                 return await _job_page(queue, request.query)
         return None
 
-    async def _do(self, queue: Queue, tab: str, request: Request) -> str:
+    async def _run_action(self, queue: Queue, tab: str, request: Request) -> str:
         """Perform a button's action and return a message with the result."""
-        do, ids, admin = request.one("do"), (request.form or {}).get("id", ()), queue.admin
-        match tab, do:
+        action, ids, admin = request.one("do"), (request.form or {}).get("id", ()), queue.admin
+        match tab, action:
             case "", "pause":
                 await admin.pause()
                 return f"Paused {queue.name}. Active jobs continue."
@@ -234,15 +241,15 @@ class Site:
             case "dead", _ if not ids:
                 return "No jobs were selected."
             case "dead", "requeue":
-                return _requeued(await queue.dead_letters.requeue_many(ids))
+                return _requeue_summary(await queue.dead_letters.requeue_many(ids))
             case "dead", "remove":
-                return await _remove(queue, ids)
+                return await _remove_dead_letters(queue, ids)
             case "job", _:
-                return await self._do_to_one(queue, request.query.get("id", ""), do)
+                return await self._run_job_action(queue, request.query.get("id", ""), action)
         return "Unknown action."
 
-    async def _do_to_one(self, queue: Queue, id: str, do: str) -> str:
-        match do:
+    async def _run_job_action(self, queue: Queue, id: str, action: str) -> str:
+        match action:
             case "requeue":
                 await queue.dead_letters.requeue(id)
                 return "Requeued the job."
@@ -263,7 +270,7 @@ class Site:
         ):
             outcomes += await letters.requeue_many(page)
             after = page[-1]
-        return _requeued(outcomes)
+        return _requeue_summary(outcomes)
 
 
 async def _job_page(queue: Queue, query: Mapping[str, str]) -> Html:
@@ -284,15 +291,15 @@ async def _job_page(queue: Queue, query: Mapping[str, str]) -> Html:
     )
 
 
-def _requeued(outcomes: Iterable[object]) -> str:
+def _requeue_summary(outcomes: Iterable[object]) -> str:
     results = [*map(str, outcomes)]
-    again = results.count(str(Requeued.REQUEUED))
+    requeued = results.count(str(Requeued.REQUEUED))
     others = sorted({word for word in results if word != str(Requeued.REQUEUED)})
-    message = f"Requeued {number_of(again, 'job')}."
-    return f"{message} Skipped {len(results) - again:,}: {', '.join(others)}." if others else message
+    message = f"Requeued {number_of(requeued, 'job')}."
+    return f"{message} Skipped {len(results) - requeued:,}: {', '.join(others)}." if others else message
 
 
-async def _remove(queue: Queue, ids: Sequence[str]) -> str:
+async def _remove_dead_letters(queue: Queue, ids: Sequence[str]) -> str:
     removed = 0
     for id in ids:
         try:
@@ -300,24 +307,24 @@ async def _remove(queue: Queue, ids: Sequence[str]) -> str:
             removed += 1
         except (Gone, WrongState):  # already removed or requeued
             continue
-    left = (
+    skipped_note = (
         f" Skipped {number_of(len(ids) - removed, 'job')} no longer in the dead letters."
         if removed < len(ids)
         else ""
     )
-    return f"Removed {number_of(removed, 'job')}.{left}"
+    return f"Removed {number_of(removed, 'job')}.{skipped_note}"
 
 
-def _failed(error: EmqError) -> Page:
+def _error_page(error: EmqError) -> Page:
     """Return the error page for ``error``."""
     if isinstance(error, MalformedId | MalformedQueue | Gone):
         return _not_found(str(error))
     if isinstance(error, NotSent | Uncertain):
-        return unavailable_page(_UNAVAILABLE, reason_of(error))
+        return unavailable_page(_UNAVAILABLE_HEADING, reason_of(error))
     return Page("Error", tag("p", f"The queue server returned an error: {error}", class_="note"), 502)
 
 
-_UNAVAILABLE = "The queue server is unavailable"
+_UNAVAILABLE_HEADING = "The queue server is unavailable"
 
 
 def unavailable_page(heading: str, reason: str) -> Page:
@@ -336,7 +343,7 @@ def _not_found(message: str) -> Page:
 
 def frame(title: str, *body: Inner) -> Html:
     """Build an HTML document with the console's stylesheet and script."""
-    inside = tag(
+    root = tag(
         "html",
         tag(
             "head",
@@ -351,4 +358,4 @@ def frame(title: str, *body: Inner) -> Html:
         tag("body", *body),
         lang="en",
     )
-    return Html(f"<!doctype html>{inside}")
+    return Html(f"<!doctype html>{root}")

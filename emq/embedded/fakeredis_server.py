@@ -19,10 +19,10 @@ class _Connection(socket.socket):
 
     def sendall(self, data: Any, flags: int = 0) -> None:
         """Send all of ``data``, waiting for the client to read."""
-        left = memoryview(data)
-        while left:
+        remaining = memoryview(data)
+        while remaining:
             try:
-                left = left[self.send(left, flags) :]
+                remaining = remaining[self.send(remaining, flags) :]
             except BlockingIOError:
                 select.select([], [self], [])
 

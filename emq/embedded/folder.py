@@ -18,9 +18,9 @@ from urllib.parse import quote
 from ..errors import NoServer
 
 # The limit is 107 bytes on Linux and 103 on macOS.
-SOCKET_PATH_BYTES = 103
-LOG_BYTES = 1_000_000
-_PAGE_BYTES = 65_536
+MAX_SOCKET_PATH_BYTES = 103
+MAX_LOG_BYTES = 1_000_000
+_READ_CHUNK_BYTES = 65_536
 OWNER_LOCK = "owner.lock"
 SERVER_LOCK = "server.lock"
 
@@ -37,7 +37,7 @@ class ServerFolder:
         self.data: Path = self.path / "appendonlydir"
         self.make()
         self.log_path: Path = self.path / "server.log"
-        self._address = self.path / "server.address"
+        self._address_file = self.path / "server.address"
 
     def make(self) -> None:
         """Create the folder and its lock file if they are missing."""
@@ -49,7 +49,7 @@ class ServerFolder:
                 f"cannot create the queue's folder {self.path}: {error.strerror}; choose a writable "
                 "folder, or set REDIS_URL to a running server"
             ) from error
-        self.socket: Path = self._short_socket()
+        self.socket: Path = self._choose_socket_path()
 
     @property
     def socket_url(self) -> str:
@@ -71,7 +71,7 @@ class ServerFolder:
                 f"the file system of {self.path} does not support locks ({error.strerror}): "
                 "choose a folder on a local disk"
             ) from error
-        _locks.add(file)
+        _held_locks.add(file)
         return file
 
     def has(self, name: str, lock: int) -> bool:
@@ -83,21 +83,21 @@ class ServerFolder:
 
     def publish(self, url: str, pid: int) -> None:
         """Atomically write the server's address for other processes."""
-        draft = self._address.with_suffix(".draft")
-        draft.write_text(f"{url}\n{pid}\n")
-        os.replace(draft, self._address)
+        temp_file = self._address_file.with_suffix(".draft")
+        temp_file.write_text(f"{url}\n{pid}\n")
+        os.replace(temp_file, self._address_file)
 
     def published(self) -> tuple[str, int] | None:
         """Return the published URL and pid, if any."""
         try:
-            url, pid = self._address.read_text().split()
+            url, pid = self._address_file.read_text().split()
             return url, int(pid)
         except (FileNotFoundError, ValueError):
             return None
 
     def withdraw_address(self) -> None:
         """Remove the published address, so that no process joins this server."""
-        self._address.unlink(missing_ok=True)
+        self._address_file.unlink(missing_ok=True)
 
     def withdraw(self) -> None:
         """Remove the address and the socket. The caller must hold the server lock."""
@@ -115,7 +115,7 @@ class ServerFolder:
         A power failure leaves them where space was allocated but not yet written. Every command ends with a line feed,
         so no complete command is lost, and the server discards a partial one.
         """
-        return sum(_cut_zeros(file) for file in self.data.glob("*.aof"))
+        return sum(_truncate_zeros(file) for file in self.data.glob("*.aof"))
 
     def quarantine_data(self) -> Path | None:
         """Rename the data folder so that the server starts empty. Return its new path, or None if it is missing."""
@@ -132,7 +132,7 @@ class ServerFolder:
 
     def open_log(self) -> int:
         """Open the log for appending. A large log is rotated first, keeping one old file."""
-        if self.log_path.exists() and self.log_path.stat().st_size > LOG_BYTES:
+        if self.log_path.exists() and self.log_path.stat().st_size > MAX_LOG_BYTES:
             os.replace(self.log_path, self.log_path.with_suffix(".log.1"))
         return os.open(self.log_path, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o600)
 
@@ -144,14 +144,14 @@ class ServerFolder:
         nonempty = [line.strip() for line in lines if line.strip()]
         return nonempty[-1] if nonempty else "no output"
 
-    def _short_socket(self) -> Path:
-        beside = self.path / "emq.sock"
-        if len(os.fsencode(beside)) <= SOCKET_PATH_BYTES:
-            return beside
+    def _choose_socket_path(self) -> Path:
+        default_path = self.path / "emq.sock"
+        if len(os.fsencode(default_path)) <= MAX_SOCKET_PATH_BYTES:
+            return default_path
         name = hashlib.sha256(os.fsencode(self.path.resolve())).hexdigest()[:16] + ".sock"
         for folder in filter(None, (os.environ.get("XDG_RUNTIME_DIR"), tempfile.gettempdir(), "/tmp")):  # noqa: S108
             private = Path(folder) / f"emq-{os.getuid()}"
-            if len(os.fsencode(private / name)) <= SOCKET_PATH_BYTES and _make_private(private):
+            if len(os.fsencode(private / name)) <= MAX_SOCKET_PATH_BYTES and _make_private(private):
                 return private / name
         raise NoServer(
             f"{self.path} is too long for a socket path, and no shorter folder was found: "
@@ -159,34 +159,34 @@ class ServerFolder:
         )
 
 
-_locks: set[int] = set()
+_held_locks: set[int] = set()
 
 
 def release_lock(lock: int) -> None:
     """Release a lock that this process took. A lock inherited through a fork is ignored."""
-    if lock in _locks:
-        _locks.discard(lock)
+    if lock in _held_locks:
+        _held_locks.discard(lock)
         os.close(lock)
 
 
 def _after_fork() -> None:
     # A lock lasts until its last copy is closed, and a child may outlive the process that holds it.
-    for lock in _locks:
+    for lock in _held_locks:
         with contextlib.suppress(OSError):
             os.close(lock)
-    _locks.clear()
+    _held_locks.clear()
 
 
 if hasattr(os, "register_at_fork"):
     os.register_at_fork(after_in_child=_after_fork)
 
 
-def _cut_zeros(path: Path) -> int:
+def _truncate_zeros(path: Path) -> int:
     with path.open("r+b") as file:
         size = end = file.seek(0, os.SEEK_END)
         written = b""
         while end and not written:
-            start = max(0, end - _PAGE_BYTES)
+            start = max(0, end - _READ_CHUNK_BYTES)
             file.seek(start)
             written = file.read(end - start).rstrip(b"\0")
             end = start + len(written)
@@ -199,12 +199,12 @@ def _make_private(folder: Path) -> bool:
     """Create ``folder`` if needed, and return whether only this user can access it."""
     try:
         folder.mkdir(mode=0o700, exist_ok=True)
-        found = folder.lstat()
+        status = folder.lstat()
     except OSError:
         return False
     return (
         folder.is_dir()
         and not folder.is_symlink()
-        and found.st_uid == os.getuid()
-        and not found.st_mode & 0o077
+        and status.st_uid == os.getuid()
+        and not status.st_mode & 0o077
     )

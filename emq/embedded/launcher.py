@@ -22,8 +22,8 @@ def main(mode: str, parent: int, program: list[str]) -> None:
     """Run ``program`` for as long as ``parent`` lives."""
     # An inherited signal mask or ignored SIGTERM would keep the server from stopping.
     signal.pthread_sigmask(signal.SIG_SETMASK, set())
-    for number in (signal.SIGTERM, signal.SIGINT, signal.SIGPIPE):
-        signal.signal(number, signal.SIG_DFL)
+    for signum in (signal.SIGTERM, signal.SIGINT, signal.SIGPIPE):
+        signal.signal(signum, signal.SIG_DFL)
     os.umask(0o077)
     if mode == "kernel":
         _set_death_signal()
@@ -60,8 +60,8 @@ def _watch_parent(parent: int, program: list[str]) -> int:
         _exec(program)
     signal.signal(signal.SIGTERM, lambda *_: os.kill(child, signal.SIGTERM))
     while True:
-        ended, status = os.waitpid(child, os.WNOHANG)
-        if ended:
+        exited_pid, status = os.waitpid(child, os.WNOHANG)
+        if exited_pid:
             return os.waitstatus_to_exitcode(status) % 256
         if os.getppid() != parent:
             os.kill(child, signal.SIGTERM)

@@ -27,18 +27,18 @@ from .programs import (
 )
 
 START_WITHIN_S = 15.0
-LOADING_WITHIN_S = 300.0
-STOP_WITHIN_S = 10.0
+LOADING_TIMEOUT_S = 300.0
+STOP_TIMEOUT_S = 10.0
 POLL_INTERVAL_S = 0.01
 MIN_SERVER_VERSION = (7, 0)
-_CANNOT_RUN = (126, 127)
-_DAMAGED = re.compile(r"Bad file format.* (\S+\.incr\.aof)")
+_EXEC_FAILURE_EXIT_CODES = (126, 127)
+_CORRUPT_AOF_PATTERN = re.compile(r"Bad file format.* (\S+\.incr\.aof)")
 
 log: logging.Logger = logging.getLogger("emq.embedded")
 
 
 @dataclass(frozen=True, slots=True)
-class Running:
+class RunningServer:
     """A server that this process started and that has responded."""
 
     child: Child
@@ -49,26 +49,26 @@ class Running:
         return self.child.poll() is None
 
 
-class ServerEnded(NoServer):
+class ServerExited(NoServer):
     """The server exited before it became ready."""
 
 
-async def start_one(
+async def start_first_usable(
     folder: ServerFolder, programs: list[Program], *, lock: int, persist: bool, port: int = 0
-) -> Running:
+) -> RunningServer:
     """Start the first of ``programs`` that runs on this machine. The server inherits the descriptor ``lock``.
 
     Raises:
-        ServerEnded, NoServer: no server became ready. The message quotes the log of the last attempt.
+        ServerExited, NoServer: no server became ready. The message quotes the log of the last attempt.
     """
     for program in programs:
-        attempt = _Attempt(folder, program)
+        attempt = _StartAttempt(folder, program)
         child = attempt.spawn(lock, persist, port)
         try:
-            return Running(child, await attempt.wait_until_ready(child))
+            return RunningServer(child, await attempt.wait_until_ready(child))
         except BaseException:
-            unusable = child.poll() in _CANNOT_RUN and program is not programs[-1]
-            await end(child)
+            unusable = child.poll() in _EXEC_FAILURE_EXIT_CODES and program is not programs[-1]
+            await terminate(child)
             if not unusable:
                 raise
             log.warning(
@@ -80,46 +80,46 @@ async def start_one(
     raise NoServer("no program to start")
 
 
-async def wait_until_responsive(child: Child, url: str, who: str) -> None:
+async def wait_until_responsive(child: Child, url: str, description: str) -> None:
     """Wait until the server has started and loaded its data, or has exited.
 
     Raises:
-        NoServer: it is running but does not respond. The message begins with ``who``.
+        NoServer: it is running but does not respond. The message begins with ``description``.
     """
-    last = time.monotonic() + LOADING_WITHIN_S
+    loading_deadline = time.monotonic() + LOADING_TIMEOUT_S
     deadline = time.monotonic() + START_WITHIN_S
     while child.poll() is None:
-        found = await ping(url)
-        if found is ServerStatus.READY:
+        status = await ping(url)
+        if status is ServerStatus.READY:
             return
-        if found is ServerStatus.LOADING:
-            deadline = min(last, time.monotonic() + START_WITHIN_S)
+        if status is ServerStatus.LOADING:
+            deadline = min(loading_deadline, time.monotonic() + START_WITHIN_S)
         if time.monotonic() > deadline:
             raise NoServer(
-                f"{who} (pid {child.pid}) has not responded for {START_WITHIN_S:g} s: "
+                f"{description} (pid {child.pid}) has not responded for {START_WITHIN_S:g} s: "
                 "stop it, or choose another server with EMQ_SERVER"
             )
         await asyncio.sleep(POLL_INTERVAL_S)
 
 
-async def end(child: Child) -> None:
+async def terminate(child: Child) -> None:
     """Send SIGTERM, then SIGKILL after a timeout, and wait for the process to exit."""
     if child.poll() is None:
         child.send_signal(signal.SIGTERM)
-    deadline = time.monotonic() + STOP_WITHIN_S
+    deadline = time.monotonic() + STOP_TIMEOUT_S
     while child.poll() is None:
         if time.monotonic() > deadline:
             child.kill()
         await asyncio.sleep(POLL_INTERVAL_S)
 
 
-class _Attempt:
+class _StartAttempt:
     """One attempt to start a server program."""
 
     def __init__(self, folder: ServerFolder, program: Program) -> None:
         self._folder = folder
         self._program = program
-        self._who = f"{program.path} ({program.origin})"
+        self._description = f"{program.path} ({program.origin})"
         self._log_offset = 0
 
     def spawn(self, lock: int, persist: bool, port: int) -> Child:
@@ -133,17 +133,17 @@ class _Attempt:
 
     async def wait_until_ready(self, child: Child) -> str:
         url = self._folder.socket_url
-        await wait_until_responsive(child, url, self._who)
+        await wait_until_responsive(child, url, self._description)
         if child.poll() is not None:
-            raise ServerEnded(self._exit_message(child))
+            raise ServerExited(self._exit_message(child))
         if self._program.fake:
             log.warning(
                 "no Valkey or Redis found; using fakeredis, so queued jobs are lost on exit",
                 extra={"event_key": "emq.embedded.in_memory"},
             )
-        elif (found := await server_version(url)) is not None and found < MIN_SERVER_VERSION:
+        elif (version := await server_version(url)) is not None and version < MIN_SERVER_VERSION:
             raise NoServer(
-                f"{self._who} is version {found[0]}.{found[1]}, and the queue "
+                f"{self._description} is version {version[0]}.{version[1]}, and the queue "
                 "needs Redis 7.0 or Valkey 7.2 or newer: install one, or set EMQ_SERVER to one"
             )
         return url
@@ -156,11 +156,11 @@ class _Attempt:
         elif "append only" in last_line.lower() or "aof" in last_line.lower():
             data = self._folder.data
             fix = f"move {data} away to start empty"
-            if damaged := _DAMAGED.search(last_line):
+            if damaged := _CORRUPT_AOF_PATTERN.search(last_line):
                 command = repair_command(self._program, data / damaged[1])
                 fix += f", or keep the data before the damage: {command}"
         return (
-            f"{self._who} exited with code {child.returncode} during startup: {last_line}; "
+            f"{self._description} exited with code {child.returncode} during startup: {last_line}; "
             f"{fix} (log: {self._folder.log_path})"
         )
 
@@ -213,7 +213,7 @@ class EmbeddedServer:
         self._port = port
         self._mutex = asyncio.Lock()
         self._owner_lock: int | None = None
-        self._running: Running | None = None
+        self._running: RunningServer | None = None
         self.url: str = ""
         self.pid: int = 0
 
@@ -274,11 +274,11 @@ class EmbeddedServer:
             NoServer: no server responds, and none could be started.
         """
         async with self._mutex:
-            await self._leave_removed_folder()
+            await self._stop_if_folder_deleted()
             if self.url and await ping(self.url) is ServerStatus.READY:
                 return
             if self._running is not None and self._running.alive and self._socket_deleted:
-                await end(self._running.child)
+                await terminate(self._running.child)
             if self._running is not None and self._running.alive:
                 await wait_until_responsive(self._running.child, self.url, "the queue server")
             if self._running is not None and self._running.alive:
@@ -300,12 +300,12 @@ class EmbeddedServer:
         """
         async with self._mutex:
             if self._running is not None:
-                await end(self._running.child)
+                await terminate(self._running.child)
                 self._running = None
                 self._folder.withdraw()
-            self._disown()
+            self._release_ownership()
 
-    async def _leave_removed_folder(self) -> None:
+    async def _stop_if_folder_deleted(self) -> None:
         """Stop a server whose folder was deleted: other processes cannot find it, and its writes are lost."""
         if self._owner_lock is None or self._folder.has(OWNER_LOCK, self._owner_lock):
             return
@@ -316,9 +316,9 @@ class EmbeddedServer:
         )
         if self._running is not None:
             self._running.child.kill()  # on SIGTERM it would delete the next server's socket
-            await end(self._running.child)
+            await terminate(self._running.child)
             self._running = None
-        self._disown()
+        self._release_ownership()
 
     async def _own_or_join(self, deadline: float) -> None:
         while True:
@@ -347,33 +347,35 @@ class EmbeddedServer:
 
     async def _launch(self, deadline: float) -> None:
         try:
-            lock = await self._server_lock(deadline)
+            lock = await self._acquire_server_lock(deadline)
             try:
                 running = await self._start(lock)
             finally:
                 release_lock(lock)  # the server inherited a copy, so the lock is held until it exits
         except BaseException:
-            self._disown()
+            self._release_ownership()
             raise
         self.url, self.pid, self._running = running.url, running.child.pid, running
         self._folder.publish(self.url, self.pid)
 
-    async def _start(self, lock: int) -> Running:
+    async def _start(self, lock: int) -> RunningServer:
         """Start a server with the existing data. If that fails and ``may_start_empty`` is set, start it empty."""
-        if cut := self._folder.truncate_trailing_zeros():
+        if truncated_bytes := self._folder.truncate_trailing_zeros():
             log.warning(
                 "truncated %d unwritten bytes in %s, probably left by a power failure",
-                cut,
+                truncated_bytes,
                 self._folder.data,
                 extra={"event_key": "emq.embedded.aof_truncated"},
             )
-        programs = [one for one in find_programs(self._binary) if not (one.fake and self._port)]
+        programs = [program for program in find_programs(self._binary) if not (program.fake and self._port)]
         if not programs:
             raise NoServer("fakeredis cannot listen on a port: install valkey or redis")
-        start = partial(start_one, self._folder, programs, lock=lock, persist=self._persist, port=self._port)
+        start = partial(
+            start_first_usable, self._folder, programs, lock=lock, persist=self._persist, port=self._port
+        )
         try:
             return await start()
-        except ServerEnded:
+        except ServerExited:
             quarantined = self._folder.quarantine_data() if self._may_start_empty else None
             if quarantined is None:
                 raise
@@ -390,7 +392,7 @@ class EmbeddedServer:
             )
             return running
 
-    async def _server_lock(self, deadline: float) -> int:
+    async def _acquire_server_lock(self, deadline: float) -> int:
         """Wait for the previous server to exit. After its owner is killed, it may still be writing its data."""
         self._folder.withdraw_address()
         while (lock := self._folder.lock(SERVER_LOCK)) is None:
@@ -402,7 +404,7 @@ class EmbeddedServer:
             await asyncio.sleep(POLL_INTERVAL_S)
         return lock
 
-    def _disown(self) -> None:
+    def _release_ownership(self) -> None:
         if self._owner_lock is not None:
             release_lock(self._owner_lock)
             self._owner_lock = None

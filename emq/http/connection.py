@@ -30,9 +30,9 @@ from .budget import (
 
 _END_OF_HEAD = re.compile(rb"\n\r?\n")
 # Only for counting the body's bytes. The parser rejects a request whose framing is ambiguous.
-_FRAMING = re.compile(rb"\n(?:content-length:[ \t]*0*(\d{1,19})|transfer-encoding:)", re.IGNORECASE)
+_FRAMING_HEADER = re.compile(rb"\n(?:content-length:[ \t]*0*(\d{1,19})|transfer-encoding:)", re.IGNORECASE)
 _CHUNK_FRAMING_BYTES = 8
-_CLOSE_S = 1.0
+_CLOSE_TIMEOUT_S = 1.0
 
 
 def too_many_connections() -> Refusal:
@@ -80,20 +80,22 @@ class Connection(asyncio.Protocol):
         self._state = _State.HEAD
         self._deadline: asyncio.TimerHandle | None = None
         self._buffer = bytearray()  # the start of the next request
-        self._body_left = 0
+        self._body_bytes_left = 0
         self._chunk_lines_left: int | None = None  # None unless the body is chunked
         self._reusable = True
 
     @property
     def awaits_body(self) -> bool:
         """Whether part of a body with a declared length has yet to arrive."""
-        return self._state is _State.REQUEST and self._body_left > 0 and self._chunk_lines_left is None
+        return self._state is _State.REQUEST and self._body_bytes_left > 0 and self._chunk_lines_left is None
 
     def finish(self, *, keep_alive: bool) -> bool:
         """End the current request. Return False if the server must close the connection after the response."""
         if self._state is _State.CLOSING or self._transport.is_closing():
             return False
-        reusable = keep_alive and self._reusable and not self._body_left and self._state is _State.REQUEST
+        reusable = (
+            keep_alive and self._reusable and not self._body_bytes_left and self._state is _State.REQUEST
+        )
         self._state = _State.IDLE if reusable else _State.CLOSING
         self._wait_for_client(IDLE_S)
         if reusable and self._buffer:
@@ -150,17 +152,17 @@ class Connection(asyncio.Protocol):
         if not self._buffer[:1].isalpha():
             raise Refusal(HTTPStatus.BAD_REQUEST, "the request must be plain HTTP")
         end = _END_OF_HEAD.search(self._buffer, max(0, searched - 2), HEAD_BYTES)
-        self._check_size(end.end() if end else len(self._buffer))
+        self._check_head_size(end.end() if end else len(self._buffer))
         if end:
             head, rest = bytes(self._buffer[: end.end()]), bytes(self._buffer[end.end() :])
             self._buffer.clear()
-            self._begin(head)
+            self._begin_request(head)
             self._parser.data_received(head + self._take_body(rest))
         elif self._state is _State.IDLE:
             self._state = _State.HEAD
             self._set_deadline(HEAD_S)
 
-    def _check_size(self, head_bytes: int) -> None:
+    def _check_head_size(self, head_bytes: int) -> None:
         if head_bytes > HEAD_BYTES:
             raise Refusal(
                 HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE,
@@ -173,26 +175,26 @@ class Connection(asyncio.Protocol):
             large.add(self)
             self._reusable = False  # the parser keeps a request's headers until the next request
 
-    def _begin(self, head: bytes) -> None:
+    def _begin_request(self, head: bytes) -> None:
         _check_headers(head)
         self._state = _State.REQUEST
         self._set_deadline(None)
-        self._body_left = 0
-        if framing := _FRAMING.search(head):
+        self._body_bytes_left = 0
+        if framing := _FRAMING_HEADER.search(head):
             limit = self._connections.budget.body_bytes
             if framing[1] is None:
-                self._body_left = limit + (MAX_CHUNKS + 1) * _CHUNK_FRAMING_BYTES
+                self._body_bytes_left = limit + (MAX_CHUNKS + 1) * _CHUNK_FRAMING_BYTES
                 self._chunk_lines_left = 2 * (MAX_CHUNKS + 1)
             else:
                 # Pass on one byte over the limit, so that the server detects an oversized body.
-                self._body_left = min(int(framing[1]), limit + 1)
-            if framing[1] is None or self._body_left > limit:
+                self._body_bytes_left = min(int(framing[1]), limit + 1)
+            if framing[1] is None or self._body_bytes_left > limit:
                 self._reusable = False  # the end of this request is not tracked
 
     def _take_body(self, data: bytes) -> bytes:
         """Return the part of ``data`` that belongs to the current request, and keep the rest for later."""
-        body, rest = data[: self._body_left], data[self._body_left :]
-        self._body_left -= len(body)
+        body, rest = data[: self._body_bytes_left], data[self._body_bytes_left :]
+        self._body_bytes_left -= len(body)
         if self._chunk_lines_left is not None:
             self._chunk_lines_left -= body.count(b"\r\n")
             if self._chunk_lines_left < 0 or rest:
@@ -201,7 +203,7 @@ class Connection(asyncio.Protocol):
                     f"the body must be at most {self._connections.budget.body_bytes:,} bytes, "
                     f"in at most {MAX_CHUNKS:,} chunks",
                 )
-        if not self._body_left:
+        if not self._body_bytes_left:
             self._connections.waiting.pop(self, None)
         if len(self._buffer) + len(rest) > LARGE_HEAD_BYTES:
             self._reusable = False  # a client that pipelines requests must resend the unanswered ones
@@ -221,8 +223,10 @@ class Connection(asyncio.Protocol):
 
     def _expire(self) -> None:
         # Browsers and proxies open connections in advance, and would mistake a 408 for their next request's response.
-        late = Refusal(HTTPStatus.REQUEST_TIMEOUT, f"the headers must arrive within {HEAD_S:g} seconds")
-        self._close(late if self._state is _State.HEAD and self._buffer else None)
+        timeout_error = Refusal(
+            HTTPStatus.REQUEST_TIMEOUT, f"the headers must arrive within {HEAD_S:g} seconds"
+        )
+        self._close(timeout_error if self._state is _State.HEAD and self._buffer else None)
 
     def _close(self, refusal: Refusal | None) -> None:
         self._state = _State.CLOSING
@@ -232,7 +236,7 @@ class Connection(asyncio.Protocol):
             return
         self._transport.write(self._connections.render(refusal))
         self._transport.close()
-        self._set_deadline(_CLOSE_S)  # close() would wait forever if the client never reads
+        self._set_deadline(_CLOSE_TIMEOUT_S)  # close() would wait forever if the client never reads
 
 
 def _check_headers(head: bytes) -> None:

@@ -23,8 +23,8 @@ from .connection import Connection, Connections, too_many_connections
 log: logging.Logger = logging.getLogger("emq.http")
 
 _BACKLOG = 2_048  # after a restart, every client reconnects at once
-_BATCH_SIZE = 32
-_POLL_S = 0.05
+_ACCEPT_BATCH_SIZE = 32
+_POLL_INTERVAL_S = 0.05
 
 
 async def bind(host: str, port: int) -> list[socket.socket]:
@@ -33,24 +33,24 @@ async def bind(host: str, port: int) -> list[socket.socket]:
     Raises:
         OSError: the address is unavailable. ``strerror`` gives the cause, without the address.
     """
-    found = await asyncio.get_running_loop().getaddrinfo(
+    addresses = await asyncio.get_running_loop().getaddrinfo(
         host or None, port, type=socket.SOCK_STREAM, flags=socket.AI_PASSIVE
     )
-    sockets, code = [], 0
-    for family, _, _, _, address in dict.fromkeys(found):
+    sockets, error_code = [], 0
+    for family, _, _, _, address in dict.fromkeys(addresses):
         try:
             sockets.append(socket.create_server(address, family=family, backlog=_BACKLOG))
         except OSError as error:
-            code = error.errno or errno.EINVAL
+            error_code = error.errno or errno.EINVAL
             # "localhost" may resolve to an IPv6 address on a machine without IPv6.
-            if code not in (errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT):
+            if error_code not in (errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT):
                 break
     else:
         if sockets:
             return sockets
     for each in sockets:
         each.close()
-    raise OSError(code, os.strerror(code))
+    raise OSError(error_code, os.strerror(error_code))
 
 
 class Listener:
@@ -79,7 +79,7 @@ class Listener:
         self._sockets = sockets
         self._parser = parser
         self._loop = asyncio.get_running_loop()
-        self._opening: set[asyncio.Task[None]] = set()
+        self._opening_tasks: set[asyncio.Task[None]] = set()
         self._times_full = 0
         self._polling = False
         for each in sockets:
@@ -93,7 +93,7 @@ class Listener:
             if not self._polling:
                 self._loop.remove_reader(each.fileno())
             each.close()
-        await asyncio.gather(*self._opening)
+        await asyncio.gather(*self._opening_tasks)
         for connection in [each for each in self.connections.waiting if each.awaits_body]:
             connection.evict(Refusal(HTTPStatus.SERVICE_UNAVAILABLE, "the server is shutting down"))
 
@@ -104,36 +104,36 @@ class Listener:
             connection.abort()
         await asyncio.sleep(0)  # transports close in the next iteration
 
-    def _watch(self, listening: socket.socket) -> None:
-        if listening not in self._sockets:
+    def _watch(self, server_socket: socket.socket) -> None:
+        if server_socket not in self._sockets:
             return
         try:
-            self._loop.add_reader(listening.fileno(), self._accept, listening)
+            self._loop.add_reader(server_socket.fileno(), self._accept, server_socket)
         except NotImplementedError:  # the default event loop on Windows can only poll
             self._polling = True
-            self._accept(listening)
-            self._loop.call_later(_POLL_S, self._watch, listening)
+            self._accept(server_socket)
+            self._loop.call_later(_POLL_INTERVAL_S, self._watch, server_socket)
 
-    def _accept(self, listening: socket.socket) -> None:
+    def _accept(self, server_socket: socket.socket) -> None:
         limit = self.connections.budget.connections
-        room = limit - len(self.connections.open)
-        if not room and (self.connections.waiting or self._opening):
+        free_slots = limit - len(self.connections.open)
+        if not free_slots and (self.connections.waiting or self._opening_tasks):
             self._log_full()
-            for connection in list(islice(self.connections.waiting, min(limit // 8 + 1, _BATCH_SIZE))):
+            for connection in list(islice(self.connections.waiting, min(limit // 8 + 1, _ACCEPT_BATCH_SIZE))):
                 connection.evict(too_many_connections())
             return  # their file descriptors are released before the next call
-        for _ in range(min(room, _BATCH_SIZE) or _BATCH_SIZE):
+        for _ in range(min(free_slots, _ACCEPT_BATCH_SIZE) or _ACCEPT_BATCH_SIZE):
             try:
-                client, _ = listening.accept()
+                client, _ = server_socket.accept()
             except (BlockingIOError, ConnectionError):
                 return
             except OSError:  # such as running out of file descriptors; the client waits in the backlog
                 if not self._polling:
-                    self._loop.remove_reader(listening.fileno())
-                    self._loop.call_later(_POLL_S, self._watch, listening)
+                    self._loop.remove_reader(server_socket.fileno())
+                    self._loop.call_later(_POLL_INTERVAL_S, self._watch, server_socket)
                 return
             client.setblocking(False)
-            if room:
+            if free_slots:
                 self._admit(client)
             else:
                 self._refuse(client)
@@ -142,8 +142,8 @@ class Listener:
         connection = Connection(self._parser(), self.connections)
         self.connections.open.add(connection)
         task = self._loop.create_task(self._open(connection, client))
-        self._opening.add(task)
-        task.add_done_callback(self._opening.discard)
+        self._opening_tasks.add(task)
+        task.add_done_callback(self._opening_tasks.discard)
 
     async def _open(self, connection: Connection, client: socket.socket) -> None:
         try:

@@ -15,7 +15,7 @@ from .budget import HEAD_BYTES, PLAIN_TEXT, Budget, Refusal, last_response, resp
 from .connection import Connection
 from .listener import Listener, bind
 
-WRITE_S = 30.0
+WRITE_TIMEOUT_S = 30.0
 """How long a client may leave its socket's buffers full before it is disconnected."""
 
 
@@ -83,7 +83,7 @@ class Exchange:
             raise ConnectionResetError
         self._writer.write(data)
         try:
-            async with asyncio.timeout(WRITE_S):
+            async with asyncio.timeout(WRITE_TIMEOUT_S):
                 await self._writer.drain()
         except TimeoutError:
             self._writer.transport.abort()
@@ -130,12 +130,12 @@ class _Server:
         self._handle = handle
 
     def protocol(self) -> asyncio.Protocol:
-        return asyncio.StreamReaderProtocol(asyncio.StreamReader(HEAD_BYTES), self._connected)
+        return asyncio.StreamReaderProtocol(asyncio.StreamReader(HEAD_BYTES), self._on_connected)
 
     def render(self, refusal: Refusal) -> bytes:
         return last_response(refusal.status, f"{refusal}\n".encode(), {**self.headers, **PLAIN_TEXT})
 
-    def _connected(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    def _on_connected(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         task = asyncio.create_task(self._serve(reader, writer))
         self.tasks.add(task)
         task.add_done_callback(self.tasks.discard)
@@ -165,8 +165,8 @@ async def _read_head(reader: asyncio.StreamReader) -> tuple[str, SplitResult, di
         lines.append(line.decode("latin-1"))
     headers: dict[str, str] = {}
     try:
-        first, *fields = lines
-        method, target, _ = first.split(" ")
+        request_line, *fields = lines
+        method, target, _ = request_line.split(" ")
         for field in fields:
             name, value = field.split(":", 1)
             name, value = name.lower(), value.strip(" \t")

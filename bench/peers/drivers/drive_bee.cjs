@@ -4,8 +4,8 @@
 const Queue = require("bee-queue");
 const { PAYLOAD, URL, counting, serve, timed } = require("./protocol.cjs");
 
-const CALL = 1000;
-const AT_ONCE = 100;
+const BATCH_SIZE = 1000;
+const CONCURRENCY = 100;
 
 const open = (isWorker) =>
   new Queue("bench", {
@@ -20,9 +20,9 @@ const open = (isWorker) =>
 const fill = async (jobs) => {
   const queue = await open(false).ready();
   const took = await timed(async () => {
-    for (let at = 0; at < jobs; at += CALL) {
-      const some = Math.min(CALL, jobs - at);
-      await queue.saveAll(Array.from({ length: some }, () => queue.createJob(PAYLOAD)));
+    for (let at = 0; at < jobs; at += BATCH_SIZE) {
+      const count = Math.min(BATCH_SIZE, jobs - at);
+      await queue.saveAll(Array.from({ length: count }, () => queue.createJob(PAYLOAD)));
     }
   });
   await queue.close();
@@ -33,7 +33,7 @@ const drain = async (jobs) => {
   await fill(jobs);
   const { one, all } = counting(jobs);
   const queue = await open(true).ready();
-  queue.process(AT_ONCE, one);
+  queue.process(CONCURRENCY, one);
   const took = await all;
   await queue.close();
   return took;

@@ -5,20 +5,20 @@ const { FlowProducer, Queue, Worker } = require("bullmq");
 const Redis = require("ioredis");
 const { PAYLOAD, URL, counting, serve, timed } = require("./protocol.cjs");
 
-const CALL = 1000;
-const AT_ONCE = 100;
+const BATCH_SIZE = 1000;
+const CONCURRENCY = 100;
 const CHILDREN = 10;
 
-const dial = () => new Redis(URL, { maxRetriesPerRequest: null });
+const connect = () => new Redis(URL, { maxRetriesPerRequest: null });
 
 const fill = async (jobs) => {
-  const connection = dial();
+  const connection = connect();
   const queue = new Queue("bench", { connection, defaultJobOptions: { removeOnComplete: true } });
   await queue.waitUntilReady();
   const took = await timed(async () => {
-    for (let at = 0; at < jobs; at += CALL) {
-      const some = Math.min(CALL, jobs - at);
-      await queue.addBulk(Array.from({ length: some }, () => ({ name: "noop", data: PAYLOAD })));
+    for (let at = 0; at < jobs; at += BATCH_SIZE) {
+      const count = Math.min(BATCH_SIZE, jobs - at);
+      await queue.addBulk(Array.from({ length: count }, () => ({ name: "noop", data: PAYLOAD })));
     }
   });
   await queue.close();
@@ -26,15 +26,15 @@ const fill = async (jobs) => {
   return took;
 };
 
-const grow = async (jobs) => {
-  const connection = dial();
+const fillFlows = async (jobs) => {
+  const connection = connect();
   const producer = new FlowProducer({ connection });
   const job = { name: "noop", queueName: "bench", data: PAYLOAD, opts: { removeOnComplete: true } };
   const flow = { ...job, children: Array.from({ length: CHILDREN }, () => job) };
   const flows = Math.floor(jobs / (CHILDREN + 1));
   const took = await timed(async () => {
-    for (let at = 0; at < flows; at += CALL / 10) {
-      await producer.addBulk(Array.from({ length: Math.min(CALL / 10, flows - at) }, () => flow));
+    for (let at = 0; at < flows; at += BATCH_SIZE / 10) {
+      await producer.addBulk(Array.from({ length: Math.min(BATCH_SIZE / 10, flows - at) }, () => flow));
     }
   });
   await producer.close();
@@ -44,8 +44,8 @@ const grow = async (jobs) => {
 
 const work = async (jobs) => {
   const { one, all } = counting(jobs);
-  const connection = dial();
-  const worker = new Worker("bench", one, { connection, concurrency: AT_ONCE });
+  const connection = connect();
+  const worker = new Worker("bench", one, { connection, concurrency: CONCURRENCY });
   const took = await all;
   await worker.close();
   connection.disconnect();
@@ -57,14 +57,14 @@ const drain = async (jobs) => {
   return work(jobs);
 };
 
-const finish = async (jobs) => {
-  await grow(jobs);
+const drainFlows = async (jobs) => {
+  await fillFlows(jobs);
   return work(Math.floor(jobs / (CHILDREN + 1)) * (CHILDREN + 1));
 };
 
 const extend = async (jobs) => {
   await fill(jobs);
-  const connection = dial();
+  const connection = connect();
   const worker = new Worker("bench", null, { connection });
   await worker.waitUntilReady();
   const ids = [];
@@ -82,4 +82,4 @@ const extend = async (jobs) => {
   return took;
 };
 
-serve({ enqueue: fill, drain, extend, flows: grow, drain_flows: finish });
+serve({ enqueue: fill, drain, extend, flows: fillFlows, drain_flows: drainFlows });

@@ -14,7 +14,7 @@ import emq
 BATCH_SIZE = 1_000
 CHILDREN = 10
 FLOWS_PER_CALL = 100
-RAW = PAYLOAD.encode()
+RAW_PAYLOAD = PAYLOAD.encode()
 
 Fill = Callable[[emq.Queue, int], Awaitable[None]]
 
@@ -24,18 +24,20 @@ async def noop(payload: str) -> None:
     handled.one()
 
 
-async def each(job: emq.HeldJob) -> None:
+async def handle_job(job: emq.HeldJob) -> None:
     handled.one()
 
 
-async def batch(jobs: Sequence[emq.HeldJob]) -> None:
+async def handle_batch(jobs: Sequence[emq.HeldJob]) -> None:
     for _ in jobs:
         handled.one()
 
 
 async def _fill_raw(queue: emq.Queue, jobs: int) -> None:
     for at in range(0, jobs, BATCH_SIZE):
-        await queue.enqueue_many([(id, RAW) for id in emq.mint_many("JOB", min(BATCH_SIZE, jobs - at))])
+        await queue.enqueue_many(
+            [(id, RAW_PAYLOAD) for id in emq.mint_many("JOB", min(BATCH_SIZE, jobs - at))]
+        )
 
 
 async def _fill_tasks(queue: emq.Queue, jobs: int) -> None:
@@ -45,7 +47,7 @@ async def _fill_tasks(queue: emq.Queue, jobs: int) -> None:
 
 async def _fill_flows(queue: emq.Queue, jobs: int) -> None:
     def flow() -> emq.Flow:
-        parent, *children = [(id, RAW) for id in emq.mint_many("JOB", CHILDREN + 1)]
+        parent, *children = [(id, RAW_PAYLOAD) for id in emq.mint_many("JOB", CHILDREN + 1)]
         return emq.Flow(parent, children)
 
     count = jobs // (CHILDREN + 1)
@@ -100,7 +102,7 @@ async def enqueue_tasks(jobs: int) -> float:
 
 
 async def drain(jobs: int) -> float:
-    return await _drain(_fill_raw, jobs, handler=each)
+    return await _drain(_fill_raw, jobs, handler=handle_job)
 
 
 async def drain_tasks(jobs: int) -> float:
@@ -108,7 +110,7 @@ async def drain_tasks(jobs: int) -> float:
 
 
 async def drain_batches(jobs: int) -> float:
-    return await _drain(_fill_raw, jobs, batch=batch)
+    return await _drain(_fill_raw, jobs, batch=handle_batch)
 
 
 async def flows(jobs: int) -> float:
@@ -116,7 +118,7 @@ async def flows(jobs: int) -> float:
 
 
 async def drain_flows(jobs: int) -> float:
-    return await _drain(_fill_flows, jobs - jobs % (CHILDREN + 1), handler=each)
+    return await _drain(_fill_flows, jobs - jobs % (CHILDREN + 1), handler=handle_job)
 
 
 async def extend(jobs: int) -> float:

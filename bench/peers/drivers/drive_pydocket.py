@@ -36,8 +36,8 @@ async def drain(jobs: int) -> float:
     async with _docket() as docket:
         await _fill(docket, jobs)
         handled.expect(jobs)
-        short = timedelta(milliseconds=1)
-        async with Worker(docket, concurrency=100, minimum_check_interval=short) as worker:
+        check_interval = timedelta(milliseconds=1)
+        async with Worker(docket, concurrency=100, minimum_check_interval=check_interval) as worker:
             running = asyncio.create_task(worker.run_forever())
             took = await handled.wait_async()
             running.cancel()

@@ -18,8 +18,8 @@ def _fill(jobs: int) -> float:
     queue = Queue(connection=Redis.from_url(URL))
     began = time.perf_counter()
     for _ in range(0, jobs, BATCH_SIZE):
-        made = [Queue.prepare_data(NOOP, (PAYLOAD,), result_ttl=0) for _ in range(min(BATCH_SIZE, jobs))]
-        queue.enqueue_many(made)
+        batch = [Queue.prepare_data(NOOP, (PAYLOAD,), result_ttl=0) for _ in range(min(BATCH_SIZE, jobs))]
+        queue.enqueue_many(batch)
     return time.perf_counter() - began
 
 

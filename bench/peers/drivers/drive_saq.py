@@ -16,15 +16,15 @@ async def noop(_: Any, *, payload: str) -> None:
 
 
 async def _fill(queue: Queue, jobs: int) -> list[Job]:
-    made: list[Job] = []
+    enqueued: list[Job] = []
 
-    async def one() -> None:
+    async def enqueue_one() -> None:
         job = await queue.enqueue("noop", payload=PAYLOAD, ttl=-1)
         if job is not None:
-            made.append(job)
+            enqueued.append(job)
 
-    await many(jobs, one)
-    return made
+    await many(jobs, enqueue_one)
+    return enqueued
 
 
 def _queue() -> Queue:

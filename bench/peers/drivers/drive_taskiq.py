@@ -11,12 +11,12 @@ from protocol import CONCURRENCY, PAYLOAD, URL, handled, many, serve
 from taskiq.receiver import Receiver
 from taskiq_redis import RedisStreamBroker
 
-_names = itertools.count()
+_queue_numbers = itertools.count()
 
 
 def _broker() -> RedisStreamBroker:
     # Each run gets its own queue, because a stopped receiver may still read a few messages.
-    name = f"bench.{next(_names)}"
+    name = f"bench.{next(_queue_numbers)}"
     broker = RedisStreamBroker(URL, queue_name=name, xread_count=CONCURRENCY, xread_block=50)
 
     @broker.task(task_name="noop")

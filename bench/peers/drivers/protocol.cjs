@@ -10,14 +10,14 @@ exports.PAYLOAD = "x".repeat(100);
 exports.counting = (jobs) => {
   let done = 0;
   let began;
-  let tell;
+  let resolveAll;
   const all = new Promise((resolve) => {
-    tell = resolve;
+    resolveAll = resolve;
   });
   const one = async () => {
     done += 1;
     if (done === 1) began = performance.now();
-    if (done === jobs) tell((performance.now() - began) / 1000);
+    if (done === jobs) resolveAll((performance.now() - began) / 1000);
   };
   return { one, all };
 };
@@ -32,13 +32,13 @@ exports.timed = async (work) => {
 /** Answer requests until stdin closes. Each operation takes a number of jobs and resolves to seconds. */
 exports.serve = async (operations) => {
   for await (const line of readline.createInterface({ input: process.stdin })) {
-    const asked = JSON.parse(line);
+    const request = JSON.parse(line);
     let answer;
-    if (!(asked.do in operations)) {
+    if (!(request.do in operations)) {
       answer = { missing: "unsupported operation" };
     } else {
       try {
-        answer = { seconds: await operations[asked.do](asked.jobs) };
+        answer = { seconds: await operations[request.do](request.jobs) };
       } catch (error) {
         console.error(error);
         answer = { error: String(error) };

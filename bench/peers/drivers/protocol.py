@@ -22,7 +22,7 @@ PAYLOAD = "x" * 100
 Operation = Callable[[int], "float | Awaitable[float]"]
 
 
-class Handled:
+class JobCounter:
     """Counts handled jobs, and times them from the first to the last. Thread-safe."""
 
     def __init__(self) -> None:
@@ -32,7 +32,7 @@ class Handled:
         """Reset the count."""
         self._jobs, self._done, self._began, self._ended = jobs, 0, 0.0, 0.0
         self._lock = threading.Lock()
-        self._all = threading.Event()
+        self._all_handled = threading.Event()
 
     def one(self, *_: object) -> None:
         """Count one job."""
@@ -42,12 +42,12 @@ class Handled:
                 self._began = time.perf_counter()
             if self._done == self._jobs:
                 self._ended = time.perf_counter()
-                self._all.set()
+                self._all_handled.set()
 
     @property
     def all(self) -> bool:
         """Whether all expected jobs were handled."""
-        return self._all.is_set()
+        return self._all_handled.is_set()
 
     @property
     def seconds(self) -> float:
@@ -56,7 +56,7 @@ class Handled:
 
     def wait(self) -> float:
         """Block until the last job has been handled, and return `seconds`."""
-        while not self._all.wait(0.5):
+        while not self._all_handled.wait(0.5):
             pass
         return self.seconds
 
@@ -67,7 +67,7 @@ class Handled:
         return self.seconds
 
 
-handled = Handled()
+handled = JobCounter()
 
 
 CONCURRENCY = 100
@@ -76,33 +76,33 @@ CONCURRENCY = 100
 async def many(jobs: int, one: Callable[[], Awaitable[object]]) -> None:
     """Make ``jobs`` calls to ``one``, 100 at a time. This is for libraries without a bulk call."""
 
-    async def some(count: int) -> None:
+    async def call_repeatedly(count: int) -> None:
         for _ in range(count):
             await one()
 
-    await asyncio.gather(*(some(jobs // CONCURRENCY) for _ in range(CONCURRENCY)))
+    await asyncio.gather(*(call_repeatedly(jobs // CONCURRENCY) for _ in range(CONCURRENCY)))
 
 
 def serve(*operations: Operation, use_uvloop: bool = True) -> None:
     """Answer requests until stdin closes. The library's own output is redirected to stderr."""
     answers = os.fdopen(os.dup(1), "w", buffering=1)
     os.dup2(2, 1)
-    known = {operation.__name__: operation for operation in operations}
+    operations_by_name = {operation.__name__: operation for operation in operations}
 
     async def answer() -> None:
         for line in sys.stdin:
             request = json.loads(line)
-            print(json.dumps(await _reply(known, request["do"], request["jobs"])), file=answers)
+            print(json.dumps(await _reply(operations_by_name, request["do"], request["jobs"])), file=answers)
 
     _runner(use_uvloop)(answer())
 
 
-async def _reply(known: dict[str, Operation], operation: str, jobs: int) -> dict[str, object]:
-    if operation not in known:
+async def _reply(operations_by_name: dict[str, Operation], operation: str, jobs: int) -> dict[str, object]:
+    if operation not in operations_by_name:
         return {"missing": "unsupported operation"}
     try:
-        found = known[operation](jobs)
-        return {"seconds": await found if inspect.isawaitable(found) else found}
+        result = operations_by_name[operation](jobs)
+        return {"seconds": await result if inspect.isawaitable(result) else result}
     except (Exception, asyncio.CancelledError) as error:
         traceback.print_exc()
         return {"error": f"{type(error).__name__}: {error}"}

@@ -9,10 +9,10 @@ from ...backoff import exponential, fixed
 from ...worker.options import WorkerOptions
 from ..shell import start_logging
 
-CLEANUP_S = 2.0
+CLEANUP_TIMEOUT_S = 2.0
 """The time after the grace period in which handlers are cancelled and their jobs released."""
 
-LIFESPAN_S = 5.0
+LIFESPAN_TIMEOUT_S = 5.0
 """The additional time for a lifespan's shutdown code."""
 
 
@@ -42,7 +42,7 @@ class Config:
     @property
     def shutdown_s(self) -> float:
         """The longest time from a stop signal until the process exits."""
-        return self.grace_ms / 1_000 + CLEANUP_S + (LIFESPAN_S if self.lifespan else 0)
+        return self.grace_ms / 1_000 + CLEANUP_TIMEOUT_S + (LIFESPAN_TIMEOUT_S if self.lifespan else 0)
 
     def options(self) -> WorkerOptions:
         """Return the options of each queue's worker, without middleware and lifespan."""

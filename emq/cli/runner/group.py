@@ -13,9 +13,9 @@ from ...queue.jobs import Queue
 from ...queue.metrics import Metric, of_queue, of_worker
 from ...worker.worker import Worker
 
-COUNTED = ("claimed", "completed", "retried", "dead")
+COUNTED_STATS = ("claimed", "completed", "retried", "dead")
 
-RECHECK_S = 0.25
+RECHECK_INTERVAL_S = 0.25
 """How often a drained queue is checked for new jobs while another queue is busy."""
 
 Totals: TypeAlias = dict[str, Counter[str]]
@@ -44,9 +44,9 @@ class WorkerGroup:
             return
         # A job can add work to a queue that has been drained, so repeat until a pass claims no jobs.
         while True:
-            before = self._claimed()
+            before = self._total_claimed()
             await self._for_each_queue(self._drain)
-            if self._claimed() == before:
+            if self._total_claimed() == before:
                 return
 
     def stop(self) -> None:
@@ -63,7 +63,7 @@ class WorkerGroup:
                 found += await of_queue(queue)
         return found
 
-    def _claimed(self) -> int:
+    def _total_claimed(self) -> int:
         return sum(counts["claimed"] for counts in self.totals.values())
 
     async def _for_each_queue(self, work: Callable[[Queue], Coroutine[Any, Any, None]]) -> None:
@@ -78,7 +78,7 @@ class WorkerGroup:
         """Drain a queue, and keep draining it while other queues are busy: their jobs may wait for jobs in this one."""
         await self._run_worker(queue, until_empty=True)
         while self._busy:
-            await asyncio.sleep(RECHECK_S)
+            await asyncio.sleep(RECHECK_INTERVAL_S)
             if self._busy and not self._stopping and await _has_jobs(queue):
                 await self._run_worker(queue, until_empty=True)
 
@@ -91,7 +91,7 @@ class WorkerGroup:
             await worker.run(until_empty=until_empty)
         finally:
             self._busy.discard(queue.name)
-            self.totals[queue.name].update({name: getattr(worker.stats, name) for name in COUNTED})
+            self.totals[queue.name].update({name: getattr(worker.stats, name) for name in COUNTED_STATS})
 
 
 async def _has_jobs(queue: Queue) -> bool:

@@ -83,7 +83,7 @@ async def _serve(
     shutdown.on_signal(stop)
     async with connect(config.url, within_s=None) as conn:
         group = WorkerGroup([conn.queue(name) for name in config.queues], make_worker)
-        async with _metrics_server(config.metrics, group), _entered(options.lifespan) as state:
+        async with _metrics_server(config.metrics, group), _enter_lifespan(options.lifespan) as state:
             started = True
             on_ready()
             queues, server = ", ".join(config.queues), parse_url(config.url).shown
@@ -101,7 +101,7 @@ async def _serve(
 
 
 @contextlib.asynccontextmanager
-async def _entered(lifespan: Lifespan | None) -> AsyncIterator[object]:
+async def _enter_lifespan(lifespan: Lifespan | None) -> AsyncIterator[object]:
     """Enter the lifespan. Its shutdown code always runs, and its exceptions are reported as lifespan failures."""
     stack, state = contextlib.AsyncExitStack(), None
     if lifespan is not None:

@@ -40,12 +40,12 @@ class Shutdown:
         """Call ``stop`` on the running event loop when a signal arrives."""
         loop = asyncio.get_running_loop()
 
-        def handle(number: int, frame: FrameType | None) -> None:
+        def handle(signum: int, frame: FrameType | None) -> None:
             forked = os.getpid() != self._pid  # a child forked by a job handler holds no jobs
             if forked or self._escalate:
                 restore_default_signals()
             if forked:
-                os.kill(os.getpid(), number)
+                os.kill(os.getpid(), signum)
                 return
             self.start_deadline()
             with contextlib.suppress(RuntimeError):  # the loop is closed
@@ -76,5 +76,5 @@ def restore_default_signals() -> None:
 
 def _set_handlers(handler: Callable[[int, FrameType | None], None] | signal.Handlers) -> None:
     with contextlib.suppress(ValueError):  # only the main thread can handle signals
-        for number in STOP_SIGNALS:
-            signal.signal(number, handler)
+        for signum in STOP_SIGNALS:
+            signal.signal(signum, handler)

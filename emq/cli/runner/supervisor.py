@@ -25,7 +25,7 @@ from .shutdown import STOP_SIGNALS
 
 RESTART_DELAY_MS = doubling(250, 30_000)
 
-STABLE_S = 10.0
+STABLE_UPTIME_S = 10.0
 """A process that crashes after running for at least this long is restarted with the shortest delay."""
 
 KILL_AFTER_S = 1.0
@@ -39,7 +39,7 @@ log: logging.Logger = logging.getLogger("emq.supervisor")
 
 
 @dataclass(slots=True)
-class _Run:
+class _ProcessRun:
     """The status and results of one worker process."""
 
     pid: int = 0
@@ -79,15 +79,15 @@ class Supervisor:
         Raises:
             EmqError: a process could not start. The others have been shut down.
         """
-        for number in STOP_SIGNALS:
-            asyncio.get_running_loop().add_signal_handler(number, self._on_signal)
+        for signum in STOP_SIGNALS:
+            asyncio.get_running_loop().add_signal_handler(signum, self._on_signal)
         await asyncio.gather(*map(self._keep_running, range(self._size)))
         if self._startup_error is not None:
             raise self._startup_error
 
     def _on_signal(self) -> None:
-        for number in STOP_SIGNALS:  # a second signal kills the supervisor, and the workers exit with it
-            signal.signal(number, signal.SIG_DFL)
+        for signum in STOP_SIGNALS:  # a second signal kills the supervisor, and the workers exit with it
+            signal.signal(signum, signal.SIG_DFL)
         self._stop()
 
     def _stop(self) -> None:
@@ -98,57 +98,57 @@ class Supervisor:
             limit_s = self._config.shutdown_s + KILL_AFTER_S
             asyncio.get_running_loop().call_later(limit_s, self._signal_all, signal.SIGKILL)
 
-    def _signal_all(self, number: int) -> None:
+    def _signal_all(self, signum: int) -> None:
         for process in self._processes:
             if process.returncode is None:
                 # Not process.send_signal, which can reap the process before asyncio reads its exit code.
                 with contextlib.suppress(ProcessLookupError):
-                    os.kill(process.pid, number)
+                    os.kill(process.pid, signum)
 
     async def _keep_running(self, index: int) -> None:
         if index:  # the first process starts alone, so that an application error is reported only once
             await self._first_started.wait()
-        until_empty, has_worked, crashes = self._config.until_empty, False, 0
+        until_empty, has_started, crashes = self._config.until_empty, False, 0
         while not self._stopping.is_set():
             run = await self._run_process(index)
             for queue, counts in (run.totals or {}).items():
                 self.totals[queue].update(counts)
             if self._stopping.is_set():
-                self._note_shutdown(run)
+                self._record_shutdown(run)
                 return
-            if run.ready_at is None and (until_empty or not has_worked):
+            if run.ready_at is None and (until_empty or not has_started):
                 message = run.error if run.pid and run.error else f"startup failed: {run}"
-                usage = run.error is not None and run.code == USAGE_ERROR
-                self._startup_error = LoadError(message) if usage else EmqError(message)
+                is_usage_error = run.error is not None and run.code == USAGE_ERROR
+                self._startup_error = LoadError(message) if is_usage_error else EmqError(message)
                 self._stop()
                 return
             if until_empty and run.totals is not None:
                 return
-            has_worked, self.failed = True, self.failed or until_empty
-            stable = run.ready_at is not None and time.monotonic() - run.ready_at >= STABLE_S
+            has_started, self.failed = True, self.failed or until_empty
+            stable = run.ready_at is not None and time.monotonic() - run.ready_at >= STABLE_UPTIME_S
             crashes = 1 if stable else crashes + 1
             await self._wait_to_restart(run, RESTART_DELAY_MS(crashes) / 1_000)
 
-    def _note_shutdown(self, run: _Run) -> None:
+    def _record_shutdown(self, run: _ProcessRun) -> None:
         # A process that is still importing has no signal handler yet, and holds no jobs.
         if run.code and run.ready_at is not None:
             self.failed = True
             log.error("shutdown failed: %s", run, extra={"event_key": "emq.work.shutdown_failed"})
 
-    async def _wait_to_restart(self, run: _Run, delay_s: float) -> None:
+    async def _wait_to_restart(self, run: _ProcessRun, delay_s: float) -> None:
         log.error("%s; restarting in %g s", run, delay_s, extra={"event_key": "emq.work.restarting"})
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(delay_s):
                 await self._stopping.wait()
 
-    async def _run_process(self, index: int) -> _Run:
+    async def _run_process(self, index: int) -> _ProcessRun:
         """Start a worker process and wait until it exits."""
-        run = _Run()
+        run = _ProcessRun()
         with contextlib.ExitStack() as sockets:
             try:
-                channel, their_channel = map(sockets.enter_context, socket.socketpair())
-                _lifeline, their_lifeline = map(sockets.enter_context, socket.socketpair())
-                fds = (their_channel.fileno(), their_lifeline.fileno())
+                channel, child_channel = map(sockets.enter_context, socket.socketpair())
+                _lifeline, child_lifeline = map(sockets.enter_context, socket.socketpair())
+                fds = (child_channel.fileno(), child_lifeline.fileno())
                 process = await asyncio.create_subprocess_exec(
                     *(sys.executable, "-c", _BOOTSTRAP, *map(str, fds), *sys.path),
                     stdin=asyncio.subprocess.DEVNULL,
@@ -156,14 +156,14 @@ class Supervisor:
                     start_new_session=True,
                 )
             except OSError as error:  # possibly transient, such as running out of memory
-                return _Run(code=1, error=str(error))
-            their_channel.close()
-            their_lifeline.close()
+                return _ProcessRun(code=1, error=str(error))
+            child_channel.close()
+            child_lifeline.close()
             run.pid = process.pid
             self._processes.add(process)
             if self._stopping.is_set():
                 self._signal_all(signal.SIGTERM)
-            listening = asyncio.create_task(self._listen(channel, self._config_of(index), run))
+            listening = asyncio.create_task(self._listen(channel, self._config_for_process(index), run))
             run.code = await process.wait()
             self._processes.discard(process)
             # Use a timeout, because a subprocess forked by a job handler can keep the channel open.
@@ -171,7 +171,7 @@ class Supervisor:
                 await asyncio.wait_for(listening, 1)
         return run
 
-    async def _listen(self, channel: socket.socket, config: Config, run: _Run) -> None:
+    async def _listen(self, channel: socket.socket, config: Config, run: _ProcessRun) -> None:
         """Send a process its settings, and record its reports in ``run``."""
         reader, writer = await asyncio.open_connection(sock=channel, limit=sys.maxsize)
         with contextlib.closing(writer), contextlib.suppress(ConnectionError):
@@ -183,7 +183,7 @@ class Supervisor:
                     run.ready_at = time.monotonic()
                     self._first_started.set()
 
-    def _config_of(self, index: int) -> Config:
+    def _config_for_process(self, index: int) -> Config:
         """Give each process its own metrics port, which stays the same across restarts."""
         if self._config.metrics is None:
             return self._config
