@@ -1,6 +1,5 @@
 --[[
-dead_remove: delete a dead letter. If it has a parent, the parent is signalled as for a lost child, according to
-on_death.
+dead_remove: delete a dead letter. Its parent, if any, is signalled as for a lost child, according to on_death.
 
 KEYS   1 dead       zset    dead jobs, all at score 0
        2 row        hash    the job

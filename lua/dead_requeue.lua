@@ -1,6 +1,5 @@
 --[[
-dead_requeue: return a dead job to its lane or to pending, with its full number of attempts restored. Its history is
-kept.
+dead_requeue: return a dead job to its lane or to pending, with all attempts available again. Its history is kept.
 
 A parent with unfinished children waits for them again, so the dead ones must be requeued too.
 

@@ -1,6 +1,7 @@
 /**
- * Per-player `localStorage`. Telegram Web runs the page in an iframe, so storage may be blocked; the game works without
- * it.
+ * Per-player `localStorage`.
+ *
+ * Telegram Web runs the page in an iframe, so storage may be blocked. The game works without it.
  */
 
 let prefix = "codemojex";
