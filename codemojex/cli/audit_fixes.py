@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-_REPAIR = "Run `codemojex repair --apply`, or let a running bot or worker repair it."
-_EDITED = "Rows may have been edited by hand. If not, report a bug."
-_BUG = "Report a bug."
-_INDEX = "A unique index is missing; `codemojex db check` names it."
+_RUN_REPAIR_ADVICE = "Run `codemojex repair --apply`, or let a running bot or worker repair it."
+_MANUAL_EDIT_ADVICE = "Rows may have been edited by hand. If not, report a bug."
+_REPORT_BUG_ADVICE = "Report a bug."
+_MISSING_INDEX_ADVICE = "A unique index is missing; `codemojex db check` names it."
 
 _CHECKS_BY_FIX = {
-    f"{_INDEX} Remove the duplicate row, then run `codemojex db upgrade`.": (
+    f"{_MISSING_INDEX_ADVICE} Remove the duplicate row, then run `codemojex db upgrade`.": (
         "message_admitted_twice", "number_given_twice", "order_unclear", "told_by_two_notices",
     ),
-    f"{_INDEX} Close one of the games, then run `codemojex db upgrade`.": ("two_games_in_a_room",),
+    f"{_MISSING_INDEX_ADVICE} Close one of the games, then run `codemojex db upgrade`.": ("two_games_in_a_room",),
     "The machines' clocks differ. Run NTP.": ("admitted_after_the_end",),
-    f"A clock was wrong; run NTP. {_REPAIR}": ("sending_since_the_future",),
+    f"A clock was wrong; run NTP. {_RUN_REPAIR_ADVICE}": ("sending_since_the_future",),
     "Rows were deleted from `updates`. No action is needed if the result was delivered.": ("guess_without_its_update",),
     "Rows were deleted from `poison`, so the update's content is lost.": ("poison_not_recorded",),
     "Check that a bot is running. Its sweep enqueues the guess.": ("not_queued_in_time",),
@@ -24,7 +24,7 @@ _CHECKS_BY_FIX = {
     "Run `codemojex queue lanes cm` to find a limited or broken lane. Check whether `WORKER_LEASE_MS` is too high.": (
         "passed_over",
     ),
-    _REPAIR: (
+    _RUN_REPAIR_ADVICE: (
         "lost_by_the_queue", "astray_in_the_queue", "not_settled_in_time", "day_not_closed_in_time",
         "scored_without_a_notice", "sent_but_not_told", "waits_for_nobody",
     ),
@@ -38,14 +38,14 @@ _CHECKS_BY_FIX = {
     "After a rolling upgrade, wait ten minutes for the sweep. Otherwise, report a bug.": (
         "totals_wrong", "points_wrong", "points_missing", "points_months_wrong",
     ),
-    _EDITED: (
+    _MANUAL_EDIT_ADVICE: (
         "crack_without_a_winner", "winner_without_a_crack", "won_by_a_later_crack", "late_flag_wrong", "half_closed",
         "room_misshapen", "in_two_rooms", "member_of_no_link_room", "left_behind",
         "finished_day_missing", "day_not_finished", "tally_wrong", "streak_wrong", "finish_missing", "finish_wrong",
         "season_not_the_sum", "season_missing", "season_not_its_parts",
         "secret_does_not_match", "malformed_guess", "scored_wrongly",
     ),
-    _BUG: (
+    _REPORT_BUG_ADVICE: (
         "over_the_limit", "told_without_a_message", "sent_too_often", "guessed_on_after_solving", "forgotten_anew",
         "marked_too_long", "pin_impossible", "too_many_hints", "hint_untrue", "coached_gain",
         "rematch_without_challenge", "notes_invalid",

@@ -18,7 +18,7 @@ from codemojex.config.errors import CommandError
 MAX_LENGTH = 4_000
 
 # Maps a command to the words that an operator might mistake for a subcommand when they mean that command.
-_MISTAKEN_WORDS = {
+_SUBCOMMAND_LIKE_WORDS = {
     "broadcast --stop": "stop cancel abort end halt kill quit pause off clear delete remove drop undo стоп отмена",
     "broadcast": "status state progress list ls show info stats last history log check json статус",
     "broadcast --dry-run TEXT": "dry-run dryrun dry preview test count",
@@ -52,7 +52,7 @@ def broadcast(
         raise CommandError("The message must not be empty. Usage: codemojex broadcast TEXT")
     else:
         if not yes and not dry_run:
-            _reject_subcommand(text)
+            _reject_subcommand_like_text(text)
         _send(_render(text, ru), dry_run=dry_run, yes=yes, as_json=as_json)
 
 
@@ -91,9 +91,9 @@ def _show_progress(as_json: bool) -> None:
     )
 
 
-def _reject_subcommand(text: str) -> None:
+def _reject_subcommand_like_text(text: str) -> None:
     word = text.strip().lstrip("/-\N{EN DASH}\N{EM DASH}").casefold()
-    for command, words in _MISTAKEN_WORDS.items():
+    for command, words in _SUBCOMMAND_LIKE_WORDS.items():
         if word in words.split():
             raise CommandError(
                 f"{text!r} looks like a subcommand, so nothing was sent: run `codemojex {command}`, "

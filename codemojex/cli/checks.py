@@ -59,7 +59,7 @@ def audit(
     """
     settings = load_admin_settings()
 
-    async def examine() -> Any:
+    async def audit_database() -> Any:
         from codemojex.process.connections import open_database
         from codemojex.process.connections import run_audit as audit_all
         from codemojex.store.clock import SharedClock
@@ -70,7 +70,7 @@ def audit(
 
     from emq.cli.shell import print_json
 
-    report = runtime.run(examine)
+    report = runtime.run(audit_database)
     if as_json:
         print_json(report.as_dict())
     else:
@@ -114,14 +114,14 @@ def repair(
 
     settings = load_admin_settings()
 
-    async def find() -> list[repairs.Repair]:
-        own = await with_own_folder(settings)
-        async with open_connections(own) as opened:
-            await require_own_queues(own)
+    async def find_repairs() -> list[repairs.Repair]:
+        own_settings = await with_own_folder(settings)
+        async with open_connections(own_settings) as opened:
+            await require_own_queues(own_settings)
             now = (await SharedClock.resume(opened.store))()
-            return await repairs.repair(opened.store, opened.queue, own, now, apply=apply)
+            return await repairs.repair(opened.store, opened.queue, own_settings, now, apply=apply)
 
-    found = runtime.run(find)
+    found = runtime.run(find_repairs)
     if as_json:
         print_json({"applied": apply, "repairs": [asdict(each) for each in found]})
         return

@@ -24,13 +24,13 @@ def load_settings(**overrides: object) -> Settings:
 
     settings = read_settings(**overrides)
     start_logs(settings)
-    for unread in unknown_names():
-        if unread.meant is not None:
+    for unknown in unknown_names():
+        if unknown.meant is not None:
             log.warning(
                 "unknown setting in the settings file",
                 event_key="settings.unknown_in_file",
-                name=unread.name,
-                meant=unread.meant,
+                name=unknown.name,
+                meant=unknown.meant,
             )
     for misspelt in misspelt_names():
         log.warning(
@@ -45,7 +45,7 @@ def load_settings(**overrides: object) -> Settings:
             event_key="settings.database_overlooked",
             folder=str(folder),
         )
-    _warn_about_ineffective_lines(settings)
+    _warn_about_ignored_file_entries(settings)
     return settings
 
 
@@ -71,15 +71,15 @@ def warn_once(message: str) -> None:
 
 def _warn_about_default_database(settings: Settings) -> None:
     """Warn if no setting selects the database, for example because cron ran the command in the wrong folder."""
-    chosen = settings.database_url or "codemojex_home" in settings.model_fields_set
-    if not chosen and settings_file() is None:
+    is_configured = settings.database_url or "codemojex_home" in settings.model_fields_set
+    if not is_configured and settings_file() is None:
         warn_once(
             f"no settings file in {Path.cwd()}, so the default database {settings.store_url} is used. "
             "To choose another, run `codemojex --env-file FILE ...`."
         )
 
 
-def _warn_about_ineffective_lines(settings: Settings) -> None:
+def _warn_about_ignored_file_entries(settings: Settings) -> None:
     file = current_file()
     if file is None:
         return

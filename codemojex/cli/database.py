@@ -33,7 +33,7 @@ def db_upgrade(as_json: Json = False) -> None:
     if settings.database_url is None:
         settings.make_home()
     message = revision.upgrade(settings.store_url, settings.daily_tz)
-    _report(settings, as_json, [message], {"revision": revision.revision_at(settings.store_url)})
+    _print_result(settings, as_json, [message], {"revision": revision.revision_at(settings.store_url)})
 
 
 @db.command("downgrade")
@@ -64,7 +64,7 @@ def db_downgrade(
             "run its `codemojex db upgrade`, which rebuilds the points.",
             "Version 0.1.0 deletes old data by default. To keep it, set NOTICES_KEPT_DAYS=0 and GAMES_KEPT_DAYS=0.",
         ]
-    _report(settings, as_json, lines, {"revision": wanted})
+    _print_result(settings, as_json, lines, {"revision": wanted})
 
 
 @db.command("check")
@@ -87,11 +87,11 @@ def db_check(as_json: Json = False) -> None:
         found = runtime.run(check)
     except (revision.SchemaError, StoreDown) as error:
         if as_json:
-            _report(settings, as_json, [str(error)], {"ok": False})
+            _print_result(settings, as_json, [str(error)], {"ok": False})
         raise
     verdict = "as this version expects" if found == revision.head() else "which is newer but compatible"
-    message = f"The schema of {_name(settings.store_url)} is {found}, {verdict}."
-    _report(settings, as_json, [message], {"ok": True, "revision": found})
+    message = f"The schema of {_display_name(settings.store_url)} is {found}, {verdict}."
+    _print_result(settings, as_json, [message], {"ok": True, "revision": found})
 
 
 # Accept extra arguments: Typer's error for a second URL would print that URL, including its password.
@@ -125,17 +125,17 @@ def db_copy(
             replace=replace,
             progress=progress,
         )
-    target = _name(target_url)
+    target = _display_name(target_url)
     counts = ", ".join(f"{name}: {copied.rows[name]:,}" for name in ("players", "games", "guesses"))
     verdict = "The audit is clean."
     if copied.violations:
         verdict = f"Source and copy have the same audit violations: {', '.join(copied.violations)}."
     lines = [
-        f"Copied {_name(settings.store_url)} to {target} ({counts}).",
+        f"Copied {_display_name(settings.store_url)} to {target} ({counts}).",
         f"Row counts match in all {len(copied.rows)} tables. {verdict}",
         "To use the copy, set DATABASE_URL to the target and start the bot.",
     ]
-    _report(settings, as_json, lines, {"target": target, "revision": revision.head(), **asdict(copied)})
+    _print_result(settings, as_json, lines, {"target": target, "revision": revision.head(), **asdict(copied)})
 
 
 def backup(
@@ -152,7 +152,7 @@ def backup(
     from codemojex.store import backups
 
     result = backups.back_up(settings.store_url, file, replace=replace)
-    source = _name(settings.store_url)
+    source = _display_name(settings.store_url)
     details = f"{decimal(result.size_bytes)}, schema {result.revision}, players: {result.players:,}"
     lines = [f"Backed up {source} to {file} ({details})."]
     if result.format == "sqlite" and not source.startswith("sqlite"):
@@ -160,7 +160,7 @@ def backup(
             "pg_dump is unsafe through a connection pooler, so this backup is a SQLite file. "
             "`codemojex restore` loads it into PostgreSQL."
         )
-    _report(settings, as_json, lines, {"file": file.absolute(), **asdict(result)})
+    _print_result(settings, as_json, lines, {"file": file.absolute(), **asdict(result)})
 
 
 def restore(
@@ -181,7 +181,8 @@ def restore(
         settings.make_home()
     result = backups.restore(settings.store_url, file, replace=replace)
     lines = [
-        f"Restored {file} to {_name(settings.store_url)} (schema {result.revision}, players: {result.players:,})."
+        f"Restored {file} to {_display_name(settings.store_url)} "
+        f"(schema {result.revision}, players: {result.players:,})."
     ]
     if result.replaced_players is not None:
         lines.append(f"Replaced the previous data (players: {result.replaced_players:,}).")
@@ -198,12 +199,12 @@ def restore(
         lines.append(
             f"GAMES_KEPT_DAYS={days}: older games will be deleted at the next start. Set it to 0 to keep them."
         )
-    _report(
+    _print_result(
         settings, as_json, lines, {"file": file.absolute(), "needs_upgrade": needs_upgrade, **asdict(result)}
     )
 
 
-def _name(url: str) -> str:
+def _display_name(url: str) -> str:
     """Return a database URL for display: without a password, and with an absolute path for SQLite."""
     from codemojex.store.urls import database_url, display_url
 
@@ -213,7 +214,7 @@ def _name(url: str) -> str:
     return display_url(parsed)
 
 
-def _report(settings: Settings, as_json: bool, lines: list[str], fields: Mapping[str, object]) -> None:
+def _print_result(settings: Settings, as_json: bool, lines: list[str], fields: Mapping[str, object]) -> None:
     """Print a command's result and the settings file it used."""
     from emq.cli.shell import print_json
 
@@ -221,7 +222,7 @@ def _report(settings: Settings, as_json: bool, lines: list[str], fields: Mapping
     if as_json:
         print_json(
             {
-                "database": _name(settings.store_url),
+                "database": _display_name(settings.store_url),
                 "settings_file": file,
                 **fields,
                 "message": " ".join(lines),

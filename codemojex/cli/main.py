@@ -48,7 +48,7 @@ def run(app: typer.Typer) -> None:
     """
     with contextlib.ExitStack() as resources:  # --env-file stays in effect while an error is explained
         try:
-            code = _command(app)(standalone_mode=False, prog_name="codemojex", obj=resources)
+            code = _cached_command(app)(standalone_mode=False, prog_name="codemojex", obj=resources)
         except typer.Abort:
             raise SystemExit(130) from None
         except TyperException as error:
@@ -63,7 +63,7 @@ def run(app: typer.Typer) -> None:
 
 
 # Cached because it inspects every signature, which is slow if one process runs many commands.
-_command = cache(get_command)
+_cached_command = cache(get_command)
 
 
 def _report_usage_error(error: TyperException) -> NoReturn:
@@ -89,7 +89,7 @@ def _error_message(error: Exception) -> str | None:
         # The library's own text quotes the token.
         return "TELEGRAM_TOKEN: Telegram rejects this token. Ask @BotFather for the current one."
     if isinstance(error, CommandError | EnvFileError | emq.EmqError | StoreError):
-        return f"{error}{_url_location(str(error))}"
+        return f"{error}{_setting_location_suffix(str(error))}"
     if isinstance(error, UnicodeEncodeError):
         return f"A path or setting cannot be encoded as {error.encoding}; use UTF-8 text and a UTF-8 locale."
     if isinstance(error, OSError) and error.errno is not None:
@@ -97,7 +97,7 @@ def _error_message(error: Exception) -> str | None:
     return None
 
 
-def _url_location(message: str) -> str:
+def _setting_location_suffix(message: str) -> str:
     """Return a suffix that says where the settings file sets the URL that ``message`` is about, or "".
 
     DATABASE_URL and REDIS_URL are validated on first use, so their errors do not include a location.
@@ -319,7 +319,7 @@ def play(
 
 
 # Pass the arguments after `queue` to emq unchanged.
-_PASS_THROUGH = {
+_PASS_THROUGH_SETTINGS = {
     "allow_extra_args": True,
     "allow_interspersed_args": False,
     "ignore_unknown_options": True,
@@ -331,7 +331,7 @@ def _complete_queue_commands(context: typer.Context, incomplete: str) -> list[tu
     """Return shell completions for the subcommands of `queue`."""
     from emq.cli.main import app
 
-    commands = {} if context.params.get("words") else getattr(_command(app), "commands", {})
+    commands = {} if context.params.get("words") else getattr(_cached_command(app), "commands", {})
     return [
         (name, subcommand.get_short_help_str())
         for name, subcommand in commands.items()
@@ -339,7 +339,7 @@ def _complete_queue_commands(context: typer.Context, incomplete: str) -> list[tu
     ]
 
 
-@app.command("queue", context_settings=_PASS_THROUGH)
+@app.command("queue", context_settings=_PASS_THROUGH_SETTINGS)
 def queue(
     context: typer.Context,
     words: Annotated[list[str] | None, typer.Argument(autocompletion=_complete_queue_commands)] = None,
@@ -379,9 +379,9 @@ def console(
     from codemojex.process.console import serve_console
 
     async def serve() -> None:
-        own = await with_own_folder(settings)
-        await require_own_queues(own)  # the console's buttons change jobs
-        await serve_console(own, listen, as_json)
+        own_settings = await with_own_folder(settings)
+        await require_own_queues(own_settings)  # the console's buttons change jobs
+        await serve_console(own_settings, listen, as_json)
 
     runtime.run(serve)
 

@@ -46,13 +46,13 @@ def show_list(fetch: Callable[[int], Sequence[Any]], limit: int, as_json: bool, 
 
 def show_table(rows: Sequence[Mapping[str, object]]) -> None:
     """Print rows in aligned columns, with their keys as the header."""
-    table = [list(rows[0]), *([_cell(value) for value in row.values()] for row in rows)]
+    table = [list(rows[0]), *([_format_cell(value) for value in row.values()] for row in rows)]
     widths = [max(map(cell_len, column)) for column in zip(*table, strict=True)]
     for line in table:
         echo("  ".join(map(set_cell_size, line, widths)).rstrip())
 
 
-def _cell(value: object) -> str:
+def _format_cell(value: object) -> str:
     """Format a value on one line, so that a player's name cannot forge a row."""
     from emq.display import printable
 

@@ -50,7 +50,7 @@ def trace(name: Name, limit: Limit = 20, as_json: JsonLines = False) -> None:
     """
     from codemojex.monitoring.queries.reports import player_guesses
 
-    player = read(lambda tx, _: _identify(tx, name))
+    player = read(lambda tx, _: _resolve_player_id(tx, name))
     show_list(
         lambda rows: read(lambda tx, _: player_guesses(tx, player, rows)),
         limit,
@@ -59,7 +59,7 @@ def trace(name: Name, limit: Limit = 20, as_json: JsonLines = False) -> None:
     )
 
 
-def _identify(tx: Connection, name: str) -> int:
+def _resolve_player_id(tx: Connection, name: str) -> int:
     from codemojex.monitoring.queries.player_lookup import find_players
     from codemojex.play.people.players import is_known
 
@@ -87,12 +87,12 @@ def pause(player: PlayerId, as_json: Json = False) -> None:
         return await lanes.waiting(player)
 
     waiting = _with_lanes(change)
-    _show_lane(player, True, waiting, as_json)
+    _show_pause_status(player, True, waiting, as_json)
     if asyncio.run(_is_known(player)) is False:
-        _warn_unknown(player, "resume")
+        _warn_unknown_player(player, "resume")
 
 
-def _warn_unknown(player: int, undo: str) -> None:
+def _warn_unknown_player(player: int, undo: str) -> None:
     echo(
         f"codemojex: Player {player} has not written to this bot. "
         f"To undo: codemojex player {undo} {'-- ' if player < 0 else ''}{player}",
@@ -109,7 +109,7 @@ def resume(player: PlayerId, as_json: Json = False) -> None:
         await lanes.resume(player)
         return await lanes.waiting(player)
 
-    _show_lane(player, False, _with_lanes(change), as_json)
+    _show_pause_status(player, False, _with_lanes(change), as_json)
 
 
 @app.command()
@@ -122,7 +122,7 @@ def paused(as_json: JsonLines = False) -> None:
 
     found = _with_lanes(list_paused)
     for player, waiting in found:
-        _show_lane(player, True, waiting, as_json)
+        _show_pause_status(player, True, waiting, as_json)
     if not found and not as_json:
         echo("No players are paused.")
 
@@ -182,7 +182,7 @@ def ban(player: PlayerId, as_json: Json = False) -> None:
     message = f"Banned player {player}." if new else f"Player {player} is already banned."
     show_result(as_json, message, player=player, banned=True, changed=new)
     if not known:
-        _warn_unknown(player, "unban")
+        _warn_unknown_player(player, "unban")
 
 
 @app.command()
@@ -221,10 +221,10 @@ def _with_lanes(work: Callable[..., Awaitable[T]]) -> T:
         from codemojex.process.connections import open_queue_server, with_own_folder
         from codemojex.scoring.guess_lanes import GuessLanes
 
-        own = await with_own_folder(settings)
-        async with open_queue_server(own) as (queue, _):
-            await require_own_queues(own)
-            return await work(await GuessLanes.of(queue, own))
+        own_settings = await with_own_folder(settings)
+        async with open_queue_server(own_settings) as (queue, _):
+            await require_own_queues(own_settings)
+            return await work(await GuessLanes.of(queue, own_settings))
 
     return asyncio.run(ask())
 
@@ -242,6 +242,6 @@ async def _is_known(player: int) -> bool | None:
         return None
 
 
-def _show_lane(player: int, is_paused: bool, waiting: int, as_json: bool) -> None:
+def _show_pause_status(player: int, is_paused: bool, waiting: int, as_json: bool) -> None:
     message = f"Player {player} is {'paused' if is_paused else 'active'}; pending guesses: {waiting}."
     show_result(as_json, message, player=player, paused=is_paused, waiting=waiting)

@@ -6,9 +6,9 @@ import re
 
 HIDDEN = "***"
 
-_HOST = r"(?:\[[0-9A-Fa-f:.]+\]|[\w.%-]*)(?::[0-9]{1,5})?"
-_URL = re.compile(
-    rf"(?P<scheme>[\w+]+://)(?:(?P<user>[^:/?#@]*:)?(?P<password>[^?]*)@)?(?P<hosts>{_HOST}(?:,{_HOST})*)"
+_HOST_PATTERN = r"(?:\[[0-9A-Fa-f:.]+\]|[\w.%-]*)(?::[0-9]{1,5})?"
+_URL_PATTERN = re.compile(
+    rf"(?P<scheme>[\w+]+://)(?:(?P<user>[^:/?#@]*:)?(?P<password>[^?]*)@)?(?P<hosts>{_HOST_PATTERN}(?:,{_HOST_PATTERN})*)"
     r"(?P<path>/[^?#@=]*)?(?:\?(?P<query>[^@]*))?"
 )
 _PUBLIC_OPTION = re.compile(r"(?:db|host|port|ssl|sslmode|ssl_cert_reqs|pgbouncer|\w*timeout)=[\w./,-]*")
@@ -18,7 +18,7 @@ def redact_url(url: str, *, secret_path: bool = False) -> str:
     """Return only the parts of ``url`` that are known to be public. A malformed URL is hidden entirely."""
     if url.startswith("sqlite:///") and "?" not in url:
         return url
-    parts = _URL.fullmatch(url)
+    parts = _URL_PATTERN.fullmatch(url)
     if parts is None:
         return HIDDEN
     login = "" if parts["password"] is None else f"{parts['user'] or ''}{HIDDEN}@"

@@ -31,8 +31,8 @@ if TYPE_CHECKING:
 
 MAX_TOKEN_LENGTH = 1_024
 
-_TOKEN = re.compile(r"[0-9]+:[A-Za-z0-9_-]+")
-_RETENTION = {"NOTICES_KEPT_DAYS": "14", "GAMES_KEPT_DAYS": "90", "POISON_KEPT_DAYS": "14"}
+_TOKEN_PATTERN = re.compile(r"[0-9]+:[A-Za-z0-9_-]+")
+_DEFAULT_RETENTION_DAYS = {"NOTICES_KEPT_DAYS": "14", "GAMES_KEPT_DAYS": "90", "POISON_KEPT_DAYS": "14"}
 
 _FILE_HEADER = """\
 # Settings for codemojex. Run `codemojex settings` for the full list.
@@ -64,32 +64,32 @@ def init(
     from codemojex.cli.doctor.checks import print_findings, run_checks
     from codemojex.cli.doctor.findings import Level
 
-    file = _open_file()
+    file = _open_settings_file()
     saved = {name: entry.value for name, entry in file.entries.items() if entry.value}
     username = _save_settings(file, saved, token, replace)
     progress = partial(echo, err=as_json)
     progress(f"Saved the settings for @{username} in {file.path}")
-    if folder := runtime.run(lambda: _separate_home(read_settings())):
-        _open_file().update({"CODEMOJEX_HOME": str(folder)})
+    if folder := runtime.run(lambda: _make_separate_home_if_needed(read_settings())):
+        _open_settings_file().update({"CODEMOJEX_HOME": str(folder)})
         progress(
             f"Another bot uses the default data folder: wrote CODEMOJEX_HOME={folder} to {file.path.name}."
         )
-    left_behind = _prepare_database(saved, progress)
+    previous_url = _prepare_database(saved, progress)
     findings = runtime.run(lambda: run_checks(read_settings()))
     ok = all(finding.level is not Level.FAILED for finding in findings)
     if as_json:
         checks = [asdict(finding) for finding in findings]
         show_json(
-            {"ok": ok, "bot": username, "file": file.path, "data_left_in": left_behind, "findings": checks}
+            {"ok": ok, "bot": username, "file": file.path, "data_left_in": previous_url, "findings": checks}
         )
     else:
         print_findings(findings)
         option = "" if file.path == Path(".env").absolute() else f" --env-file {shlex.quote(str(file.path))}"
-        if left_behind:
+        if previous_url:
             echo(
-                f"\nThis database is empty. No players or games were copied from {left_behind}.\n"
+                f"\nThis database is empty. No players or games were copied from {previous_url}.\n"
                 "To copy them, stop the bot and run this with the new DATABASE_URL as TARGET_URL:\n"
-                f"  DATABASE_URL={shlex.quote(left_behind)} codemojex{option} db copy TARGET_URL"
+                f"  DATABASE_URL={shlex.quote(previous_url)} codemojex{option} db copy TARGET_URL"
             )
         if ok:
             echo(f"\nNext, in this folder: codemojex{option} up")
@@ -97,7 +97,7 @@ def init(
         raise SystemExit(1)
 
 
-def _open_file() -> EnvFile:
+def _open_settings_file() -> EnvFile:
     """Return the settings file, or a new one that is not written yet."""
     path = settings_file() or Path(".env")
     if not path.parent.is_dir():
@@ -114,7 +114,7 @@ def _save_settings(file: EnvFile, saved: Mapping[str, str], token: str, replace:
         telegram_token=token.strip() or saved.get("TELEGRAM_TOKEN"),
     )
     token, username = (
-        _verify(settings, settings.token()) if settings.telegram_token else _ask_for_token(settings)
+        _verify_token(settings, settings.token()) if settings.telegram_token else _ask_for_token(settings)
     )
     wanted = {name: value for name in NAMES if (value := os.environ.get(name, "").strip("\r\n"))} | {
         "TELEGRAM_TOKEN": token
@@ -133,20 +133,22 @@ def _ask_for_token(settings: Settings) -> tuple[str, str]:
     """Read a token from standard input and verify it. On a terminal, ask until one is valid."""
     if not sys.stdin.isatty():
         line = sys.stdin.buffer.readline(MAX_TOKEN_LENGTH + 1)
-        return _verify(settings, line.decode("utf-8-sig", "replace").strip())
+        return _verify_token(settings, line.decode("utf-8-sig", "replace").strip())
     echo("To create a bot and get its token, send /newbot to @BotFather in Telegram.", err=True)
     while True:
         try:
-            return _verify(settings, typer.prompt("Token (stays hidden)", hide_input=True, err=True).strip())
+            return _verify_token(
+                settings, typer.prompt("Token (stays hidden)", hide_input=True, err=True).strip()
+            )
         except CommandError as error:
             echo(error, err=True)
 
 
-def _verify(settings: Settings, token: str) -> tuple[str, str]:
+def _verify_token(settings: Settings, token: str) -> tuple[str, str]:
     """Check the token with Telegram, and return it with the bot's username."""
     if len(token) > MAX_TOKEN_LENGTH:
         raise BadSettings(f"TELEGRAM_TOKEN must be at most {MAX_TOKEN_LENGTH:,} characters long.")
-    if token and not _TOKEN.fullmatch(token):
+    if token and not _TOKEN_PATTERN.fullmatch(token):
         raise BadSettings("TELEGRAM_TOKEN must look like 123456789:AAHdqTcvCH1vGWJxfSeofSAs0K5PA")
 
     async def username(bot: Bot) -> str:
@@ -155,14 +157,14 @@ def _verify(settings: Settings, token: str) -> tuple[str, str]:
     return token, call_telegram(settings.model_copy(update={"telegram_token": SecretStr(token)}), username)
 
 
-async def _separate_home(settings: Settings) -> Path | None:
+async def _make_separate_home_if_needed(settings: Settings) -> Path | None:
     """Create and return a separate data folder if another bot already uses the default one. Otherwise return None."""
     from codemojex.process import data_folder
     from codemojex.process.connections import claimant_of
 
     # An exported variable overrides the file, even if it is empty.
-    is_chosen = "codemojex_home" in settings.model_fields_set or "CODEMOJEX_HOME" in os.environ
-    if is_chosen or settings.database_url is not None or settings.bot_id is None:
+    is_configured = "codemojex_home" in settings.model_fields_set or "CODEMOJEX_HOME" in os.environ
+    if is_configured or settings.database_url is not None or settings.bot_id is None:
         return None
     home, claimant = settings.make_home(), await claimant_of(settings)
     if claimant.bot_id == settings.bot_id and (
@@ -183,14 +185,14 @@ def _prepare_database(saved: Mapping[str, str], progress: Callable[[str], None])
         settings.make_home()
     is_new = revision.is_new(settings.store_url)
     progress(revision.upgrade(settings.store_url, settings.daily_tz))
-    if previous := runtime.run(lambda: _previous_database(settings, saved)):
+    if previous := runtime.run(lambda: _find_previous_database_url(settings, saved)):
         return redact_url(previous)  # retention stays off: it would delete the copied history
     if is_new:
         _enable_retention(progress)
     return None
 
 
-async def _previous_database(settings: Settings, saved: Mapping[str, str]) -> str | None:
+async def _find_previous_database_url(settings: Settings, saved: Mapping[str, str]) -> str | None:
     """If the database has no players, return the URL of the replaced or default database that may have some."""
     from codemojex.process.connections import usage_of
     from codemojex.store.errors import MalformedDatabaseUrl, StoreError
@@ -213,9 +215,11 @@ async def _previous_database(settings: Settings, saved: Mapping[str, str]) -> st
 
 def _enable_retention(progress: Callable[[str], None]) -> None:
     """Write a retention period for each retention setting that is absent. An empty value counts as present."""
-    file = _open_file()
-    sources = find_sources(_RETENTION, file)
-    if new := {name: days for name, days in _RETENTION.items() if sources[name].kind == "default"}:
+    file = _open_settings_file()
+    sources = find_sources(_DEFAULT_RETENTION_DAYS, file)
+    if new := {
+        name: days for name, days in _DEFAULT_RETENTION_DAYS.items() if sources[name].kind == "default"
+    }:
         file.update(new)
         progress(
             f"New database: wrote {', '.join(f'{name}={days}' for name, days in new.items())} to {file.path.name}."

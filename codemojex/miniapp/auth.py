@@ -28,10 +28,10 @@ CLOCK_SKEW = timedelta(minutes=10)
 MAX_BYTES = 8 * 1024
 """The maximum size of the ``Authorization`` header. Real headers are shorter than 4 KiB."""
 
-_MAX_REMEMBERED = 10_000  # without the cache, verification took a twelfth of the bot's CPU time
+_MAX_CACHED_LAUNCHES = 10_000  # without the cache, verification took a twelfth of the bot's CPU time
 _MAX_ID = 2**53 - 1  # Telegram's ids have at most 52 bits
 _UNIX_TIME = re.compile("[0-9]{1,11}")
-_UNSTORABLE = re.compile("[\0\ud800-\udfff]")
+_UNSTORABLE_CHARS = re.compile("[\0\ud800-\udfff]")
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,46 +80,46 @@ class Authenticator:
         scheme, _, raw = (header or "").partition(" ")
         if scheme.lower() != "tma" or not raw.strip():
             raise ApiError("auth_missing", "send the header Authorization: tma INIT_DATA")
-        launch = self._launch(raw.strip())
+        launch = self._verify_launch(raw.strip())
         if launch.expires_at < self._clock():
             raise ApiError("auth_expired")
         return launch
 
-    def _launch(self, raw: str) -> Launch:
+    def _verify_launch(self, raw: str) -> Launch:
         """Verify launch data, except for its expiry. The result is cached, because every request repeats the data."""
         digest = hashlib.sha256(raw.encode(errors="surrogatepass")).digest()
         if digest not in self._launches:
             fields = verified_fields(raw, self._key)
             if fields is None:
                 raise ApiError("auth_invalid", "initData is malformed, or was not signed for this bot")
-            issued_at = _date(fields.get("auth_date", ""))
+            issued_at = _parse_auth_date(fields.get("auth_date", ""))
             self._confirm_time(issued_at)
             if issued_at > self._clock() + CLOCK_SKEW:
                 raise ApiError("auth_invalid", "auth_date is in the future; check the server's clock")
-            if len(self._launches) >= _MAX_REMEMBERED:
+            if len(self._launches) >= _MAX_CACHED_LAUNCHES:
                 self._launches.clear()
-            self._launches[digest] = _launch_of(fields, issued_at)
+            self._launches[digest] = _parse_launch(fields, issued_at)
         return self._launches[digest]
 
 
-def _launch_of(fields: Mapping[str, str], issued_at: datetime) -> Launch:
-    user = _object(fields.get("user", ""))
+def _parse_launch(fields: Mapping[str, str], issued_at: datetime) -> Launch:
+    user = _parse_json_object(fields.get("user", ""))
     id, first_name = user.get("id"), user.get("first_name")
     if type(id) is not int or not 0 < id <= _MAX_ID or not isinstance(first_name, str) or user.get("is_bot"):
         raise ApiError("auth_invalid", "initData must name a user who is not a bot")
-    optional = (_text(user.get(name)) for name in ("last_name", "username", "language_code"))
-    person = Person(id, _text(first_name) or "", *optional)
+    optional = (_storable_text(user.get(name)) for name in ("last_name", "username", "language_code"))
+    person = Person(id, _storable_text(first_name) or "", *optional)
     reachable = user.get("allows_write_to_pm") is True
     return Launch(person, fields.get("start_param", ""), reachable, issued_at + LIFETIME)
 
 
-def _date(text: str) -> datetime:
+def _parse_auth_date(text: str) -> datetime:
     if not _UNIX_TIME.fullmatch(text):
         raise ApiError("auth_invalid", "auth_date must be a Unix time")
     return datetime.fromtimestamp(int(text), UTC)
 
 
-def _object(text: str) -> dict[str, Any]:
+def _parse_json_object(text: str) -> dict[str, Any]:
     """Parse ``text`` as a JSON object. Return an empty dict if it is not one."""
     with contextlib.suppress(ValueError, RecursionError):
         if isinstance(value := json.loads(text), dict):
@@ -127,6 +127,6 @@ def _object(text: str) -> dict[str, Any]:
     return {}
 
 
-def _text(value: object) -> str | None:
+def _storable_text(value: object) -> str | None:
     """Return an optional field as text that the database can store. Telegram sends an unset field as ""."""
-    return _UNSTORABLE.sub("\ufffd", value) if isinstance(value, str) and value else None
+    return _UNSTORABLE_CHARS.sub("\ufffd", value) if isinstance(value, str) and value else None

@@ -26,7 +26,7 @@ _R = TypeVar("_R")
 _B = TypeVar("_B", bound=Body)
 
 _MAX_ID = 2**63 - 1
-_CODE = re.compile(r"[A-Za-z0-9]{1,32}")
+_CODE_PATTERN = re.compile(r"[A-Za-z0-9]{1,32}")
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,7 +73,7 @@ class Call:
         Raises:
             ApiError: the code is malformed.
         """
-        if _CODE.fullmatch(self.params["code"]):
+        if _CODE_PATTERN.fullmatch(self.params["code"]):
             return self.params["code"]
         raise ApiError("bad_request", "code must be 1 to 32 letters or digits")
 

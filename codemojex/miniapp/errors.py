@@ -32,7 +32,7 @@ class ApiError(Exception):
 
 Rejection = ApiError | GuessRefused | GameRefused
 
-_REASONS = {
+_REASONS_BY_STATUS = {
     400: ("bad_request",),
     401: ("auth_missing", "auth_invalid", "auth_expired"),
     403: (
@@ -69,7 +69,7 @@ _REASONS = {
 }
 
 STATUSES: Mapping[str, int] = MappingProxyType(
-    {reason: status for status, reasons in _REASONS.items() for reason in reasons}
+    {reason: status for status, reasons in _REASONS_BY_STATUS.items() for reason in reasons}
 )
 """The status for each reason. Any other refusal conflicts with the state of a game, and gets 409."""
 

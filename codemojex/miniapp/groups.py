@@ -28,12 +28,17 @@ REFUSAL_TTL = timedelta(seconds=5)
 """How long a refusal is cached, even if the user joins meanwhile. This limits the lookups that one user can cause."""
 
 _LOOKUP_TIMEOUT_S = 3.0
-_MAX_CACHED = 20_000
-_ADMINS = (ChatMember.OWNER, ChatMember.ADMINISTRATOR)
+_MAX_CACHED_MEMBERSHIPS = 20_000
+_ADMIN_STATUSES = (ChatMember.OWNER, ChatMember.ADMINISTRATOR)
 # Telegram does not document its error texts. Any other error also denies access, but as a temporary failure.
-_UNKNOWN_USER = ("user not found", "member not found", "participant_id_invalid", "user_not_participant")
+_UNKNOWN_USER_ERRORS = (
+    "user not found",
+    "member not found",
+    "participant_id_invalid",
+    "user_not_participant",
+)
 
-_Key = tuple[str, int]
+_CacheKey = tuple[str, int]
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,8 +57,8 @@ class Groups:
         self._runner = runner
         self._bot = bot
         self._clock = runner.rules.clock
-        self._cache: dict[_Key, tuple[datetime, _Membership]] = {}
-        self._lookups: dict[_Key, asyncio.Task[_Membership]] = {}
+        self._cache: dict[_CacheKey, tuple[datetime, _Membership]] = {}
+        self._lookups: dict[_CacheKey, asyncio.Task[_Membership]] = {}
         self._failures = 0
 
     async def actor(self, launch: Launch) -> Actor:
@@ -86,17 +91,17 @@ class Groups:
             return cached[1]
         if key not in self._lookups:
             self._lookups[key] = asyncio.create_task(self._look_up(token, player))
-            self._lookups[key].add_done_callback(lambda lookup: self._remember(key, lookup))
+            self._lookups[key].add_done_callback(lambda lookup: self._cache_result(key, lookup))
         return await asyncio.shield(self._lookups[key])  # other requests may be waiting for it too
 
-    def _remember(self, key: _Key, lookup: asyncio.Task[_Membership]) -> None:
+    def _cache_result(self, key: _CacheKey, lookup: asyncio.Task[_Membership]) -> None:
         del self._lookups[key]
         if lookup.cancelled() or lookup.exception() is not None:
             return
         found = lookup.result()
         self._cache.pop(key, None)
         self._cache[key] = self._clock() + (REFUSAL_TTL if found.refusal else MEMBER_TTL), found
-        if len(self._cache) > _MAX_CACHED:
+        if len(self._cache) > _MAX_CACHED_MEMBERSHIPS:
             del self._cache[next(iter(self._cache))]
 
     async def _look_up(self, token: str, player: Actor) -> _Membership:
@@ -107,15 +112,15 @@ class Groups:
             async with asyncio.timeout(_LOOKUP_TIMEOUT_S):
                 member = await self._bot.get_chat_member(group.id, player.id)
         except (TelegramError, TimeoutError) as error:
-            return _Membership(self._refusal_after(error, group))
+            return _Membership(self._refusal_for_error(error, group))
         self._failures = 0
-        return _Membership(_refusal_of(member), group, member.status in _ADMINS)
+        return _Membership(_refusal_for_member(member), group, member.status in _ADMIN_STATUSES)
 
-    def _refusal_after(self, error: Exception, group: ChatRef) -> str:
+    def _refusal_for_error(self, error: Exception, group: ChatRef) -> str:
         text = error.message.lower() if isinstance(error, BadRequest) else ""
         if isinstance(error, Forbidden) or "chat not found" in text:  # the bot is no longer in the group
             return "no_such_group"
-        if any(phrase in text for phrase in _UNKNOWN_USER):
+        if any(phrase in text for phrase in _UNKNOWN_USER_ERRORS):
             return "not_a_member"
         self._failures += 1
         if should_log(self._failures):
@@ -128,9 +133,9 @@ class Groups:
         return "membership_unknown"
 
 
-def _refusal_of(member: ChatMember) -> str | None:
+def _refusal_for_member(member: ChatMember) -> str | None:
     if isinstance(member, ChatMemberRestricted):  # a user stays restricted after leaving the group
         if not member.is_member:
             return "not_a_member"
         return None if member.can_send_messages else "muted"
-    return None if member.status in (*_ADMINS, ChatMember.MEMBER) else "not_a_member"
+    return None if member.status in (*_ADMIN_STATUSES, ChatMember.MEMBER) else "not_a_member"

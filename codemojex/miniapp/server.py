@@ -35,7 +35,7 @@ TIMEOUT_S = 8.0
 """After this long, for example if the database hangs, the client is asked to retry. The handler keeps running."""
 
 _STOP_TIMEOUT_S = 2.0
-_REFUSALS = {
+_REASON_BY_STATUS = {
     400: "bad_request",
     408: "request_timeout",
     413: "too_large",
@@ -66,7 +66,7 @@ class MiniAppServer:
         self._authenticator = authenticator
         self._router = Router(ROUTES)
         self._budget = Budget(connections, bodies.MAX_BYTES, bodies.TIMEOUT_S)
-        self._http = HttpListener(self._respond, self._budget, _STOP_TIMEOUT_S / 2, self._refuse)
+        self._http = HttpListener(self._respond, self._budget, _STOP_TIMEOUT_S / 2, self._respond_to_refusal)
         self._in_flight: set[asyncio.Task[web.StreamResponse]] = set()
         self._outages = 0
         self._stop = asyncio.Event()
@@ -102,22 +102,28 @@ class MiniAppServer:
         await asyncio.gather(*self._in_flight, return_exceptions=True)
 
     async def _respond(self, request: web.BaseRequest) -> web.StreamResponse:
-        path = self._relative(request.path)
+        path = self._relative_path(request.path)
         route, response = (
-            await self._api(request, path) if path.startswith("api/") else self._file(request, path)
+            await self._serve_api(request, path)
+            if path.startswith("api/")
+            else self._serve_file(request, path)
         )
         self.stats.responses[route, response.status] += 1
         return response
 
-    def _file(self, request: web.BaseRequest, path: str) -> tuple[str, web.Response]:
+    def _serve_file(self, request: web.BaseRequest, path: str) -> tuple[str, web.Response]:
         """Return the route's name for metrics, and the response."""
         if path not in self.site.files:
-            return NO_ROUTE, self._reject(ApiError("not_found", "no file has this path"), _language(request))
+            return NO_ROUTE, self._error_response(
+                ApiError("not_found", "no file has this path"), _response_language(request)
+            )
         if request.method not in ("GET", "HEAD"):
-            return STATIC_ROUTE, self._reject(method_not_allowed(["GET", "HEAD"]), _language(request))
+            return STATIC_ROUTE, self._error_response(
+                method_not_allowed(["GET", "HEAD"]), _response_language(request)
+            )
         return STATIC_ROUTE, self.site.files[path].response(request)
 
-    def _relative(self, path: str) -> str:
+    def _relative_path(self, path: str) -> str:
         """Return ``path`` relative to MINIAPP_URL, whether or not the proxy has stripped the URL's own path."""
         path, prefix = path.removeprefix("/"), self.site.prefix
         # If the prefix is /api or /static, a path can start with it even after the proxy has stripped it.
@@ -125,7 +131,7 @@ class MiniAppServer:
             return path
         return path if path in self.site.files or self._router.knows(path) else path[len(prefix) + 1 :]
 
-    async def _api(self, request: web.BaseRequest, path: str) -> tuple[str, web.StreamResponse]:
+    async def _serve_api(self, request: web.BaseRequest, path: str) -> tuple[str, web.StreamResponse]:
         """Return the route's name for metrics, and the response."""
         began, launch, route = time.monotonic(), None, None
         try:
@@ -138,8 +144,10 @@ class MiniAppServer:
             if len(self._in_flight) >= MAX_IN_FLIGHT:
                 raise ApiError("unavailable", "too many concurrent requests")
         except (ApiError, GameRefused, Refusal) as error:
-            return NO_ROUTE if route is None else route.name, self._reject(error, _language(request, launch))
-        response_language = _language(request, launch)
+            return NO_ROUTE if route is None else route.name, self._error_response(
+                error, _response_language(request, launch)
+            )
+        response_language = _response_language(request, launch)
 
         async def handle() -> web.StreamResponse:
             actor = await self.services.groups.actor(launch)
@@ -148,28 +156,30 @@ class MiniAppServer:
             )
 
         if route.streams:
-            response = await self._guarded(handle, response_language)
+            response = await self._call_with_error_handling(handle, response_language)
             if not response.prepared and request.writer.output_size and request.transport is not None:
                 request.transport.close()  # the stream has begun, so it is too late for an error response
             return route.name, response
         # Run the handler in its own task, so that neither a disconnection nor the timeout interrupts an action.
-        task = asyncio.create_task(self._guarded(handle, response_language))
+        task = asyncio.create_task(self._call_with_error_handling(handle, response_language))
         self._in_flight.add(task)
         task.add_done_callback(self._in_flight.discard)
         await asyncio.wait([task], timeout=TIMEOUT_S)
         self.stats.latency.add(time.monotonic() - began)
         if task.done():
             return route.name, task.result()
-        return route.name, self._reject(ApiError("unavailable", "the request timed out"), response_language)
+        return route.name, self._error_response(
+            ApiError("unavailable", "the request timed out"), response_language
+        )
 
-    async def _guarded(
+    async def _call_with_error_handling(
         self, handle: Callable[[], Awaitable[web.StreamResponse]], response_language: Language
     ) -> web.StreamResponse:
         """Call ``handle``, and turn whatever it raises into an error response."""
         try:
             response = await handle()
         except (ApiError, GuessRefused, GameRefused) as error:
-            return self._reject(error, response_language)
+            return self._error_response(error, response_language)
         except StoreDown as error:
             self._outages += 1
             if should_log(self._outages):
@@ -179,26 +189,28 @@ class MiniAppServer:
                     error=str(error),
                     requests=self._outages,
                 )
-            return self._reject(ApiError("unavailable", "the database is unavailable"), response_language)
+            return self._error_response(
+                ApiError("unavailable", "the database is unavailable"), response_language
+            )
         except Exception:
             log.exception("Mini App request failed", event_key="miniapp.request_failed")
-            return self._reject(ApiError("internal_error"), response_language)
+            return self._error_response(ApiError("internal_error"), response_language)
         self._outages = 0
         return response
 
-    def _reject(self, error: Rejection | Refusal, response_language: Language) -> web.Response:
+    def _error_response(self, error: Rejection | Refusal, response_language: Language) -> web.Response:
         if isinstance(error, Refusal):
-            error = ApiError(_REFUSALS[error.status], str(error))
+            error = ApiError(_REASON_BY_STATUS[error.status], str(error))
         self.stats.errors[error.reason] += 1
         return error_response(error, response_language)
 
-    def _refuse(self, refusal: Refusal) -> web.Response:
-        response = self._reject(refusal, language(DEFAULT))
+    def _respond_to_refusal(self, refusal: Refusal) -> web.Response:
+        response = self._error_response(refusal, language(DEFAULT))
         self.stats.responses[NO_ROUTE, response.status] += 1
         return response
 
 
-def _language(request: web.BaseRequest, launch: Launch | None = None) -> Language:
+def _response_language(request: web.BaseRequest, launch: Launch | None = None) -> Language:
     """Return the language of the response. This does not read the database, which may be unavailable.
 
     The page sends the session's language in ``Accept-Language``. If the header is the browser's default list instead,

@@ -24,11 +24,11 @@ TELEGRAM_WEB = "https://web.telegram.org"
 
 # In an iframe, Telegram's script adds an empty <style> element, which this hash allows. The scrollbar styles that
 # Telegram Web later puts in that element stay blocked.
-_EMPTY_STYLE = f"'sha256-{base64.b64encode(hashlib.sha256(b'').digest()).decode()}'"
+_EMPTY_STYLE_HASH = f"'sha256-{base64.b64encode(hashlib.sha256(b'').digest()).decode()}'"
 
 # Only these file types are served. The system's MIME table varies between machines, and with nosniff, browsers reject a
 # file that has the wrong type.
-_TYPES = {
+_CONTENT_TYPES = {
     ".css": "text/css; charset=utf-8",
     ".js": "text/javascript; charset=utf-8",
     ".png": "image/png",
@@ -43,17 +43,17 @@ class File:
     def __init__(self, content: bytes, content_type: str, headers: Mapping[str, str] | None = None) -> None:
         self._content = content
         self._compressed = gzip.compress(content, mtime=0)
-        self._tag = hashlib.sha256(content).hexdigest()[:20]
-        self._type = content_type
-        caching = {"Cache-Control": "no-cache", "ETag": f'W/"{self._tag}"', "Vary": "Accept-Encoding"}
+        self._etag = hashlib.sha256(content).hexdigest()[:20]
+        self._content_type = content_type
+        caching = {"Cache-Control": "no-cache", "ETag": f'W/"{self._etag}"', "Vary": "Accept-Encoding"}
         self._headers = {**HEADERS, **caching, **(headers or {})}
 
     def response(self, request: web.BaseRequest) -> web.Response:
         """Return the file, compressed if the client accepts that, or 304 if the client's copy is current."""
         cached = request.headers.get("If-None-Match", "")
-        if cached == "*" or f'"{self._tag}"' in cached:
+        if cached == "*" or f'"{self._etag}"' in cached:
             return web.Response(status=304, headers=self._headers)
-        headers = {**self._headers, "Content-Type": self._type}
+        headers = {**self._headers, "Content-Type": self._content_type}
         if _ACCEPTS_GZIP.search(request.headers.get("Accept-Encoding", "")):
             return web.Response(body=self._compressed, headers={**headers, "Content-Encoding": "gzip"})
         return web.Response(body=self._content, headers=headers)
@@ -75,16 +75,18 @@ class Site:
         path = urlsplit(url).path.strip("/")
         self.prefix = unquote(path)
         self.files = {
-            f"static/{file.relative_to(STATIC).as_posix()}": File(file.read_bytes(), _TYPES[file.suffix])
+            f"static/{file.relative_to(STATIC).as_posix()}": File(
+                file.read_bytes(), _CONTENT_TYPES[file.suffix]
+            )
             for file in STATIC.rglob("*")
-            if file.suffix in _TYPES and file.is_file()
+            if file.suffix in _CONTENT_TYPES and file.is_file()
         }
         for code in LANGUAGES:
             self.files[f"texts/{code}.json"] = File(dumps(strings(code)), "application/json")
-        self.files[""] = _page(f"/{path}/" if path else "/", host)
+        self.files[""] = _build_page(f"/{path}/" if path else "/", host)
 
 
-def _page(base: str, host: str | None) -> File:
+def _build_page(base: str, host: str | None) -> File:
     script = TELEGRAM_SCRIPT if host is None else f"{host}/js/telegram-web-app.js"
     page = (STATIC / "index.html").read_text("utf-8").replace("{{telegram_script}}", html.escape(script))
     # Relative URLs must also resolve when the page is opened without its trailing slash. A redirect cannot do that:
@@ -93,7 +95,7 @@ def _page(base: str, host: str | None) -> File:
     policy = {
         "default-src": "'none'",
         "script-src": f"'self' {script}",
-        "style-src": f"'self' {_EMPTY_STYLE}",
+        "style-src": f"'self' {_EMPTY_STYLE_HASH}",
         "img-src": "'self' data:",
         "connect-src": "'self'",
         "base-uri": "'self'",

@@ -42,10 +42,12 @@ _MIN_CHART_SPAN_S = 120.0
 _CHART_BUCKETS = 60
 _MAX_ROWS = 50
 _FETCH_LIMIT = _MAX_ROWS + 1  # the extra row reveals whether a list was truncated
-_MAX_BURSTS = 5
+_MAX_BATCHES_SHOWN = 5
 _PROBE_TIMEOUT_S = 2.0
-_VERDICT = re.compile(r'^codemojex_guesses_enqueued_total\{verdict="(\w+)"\} (\S+)', re.MULTILINE)
-_SLOW_MS = 10_000
+_VERDICT_METRIC_PATTERN = re.compile(
+    r'^codemojex_guesses_enqueued_total\{verdict="(\w+)"\} (\S+)', re.MULTILINE
+)
+_SLOW_CHAT_THRESHOLD_MS = 10_000
 
 PageHandler = Callable[[Request], Awaitable[Answer]]
 
@@ -93,7 +95,7 @@ async def ask_process(host: str, port: int) -> ProcessReport:
             async with http.get(f"{address}/ready") as response:
                 parts = (await response.json())["parts"]
             async with http.get(f"{address}/metrics") as response:
-                verdicts = _VERDICT.findall(await response.text())
+                verdicts = _VERDICT_METRIC_PATTERN.findall(await response.text())
     except (aiohttp.ClientError, TimeoutError, ValueError, KeyError):
         return ProcessReport((), ())
     return ProcessReport(
@@ -129,9 +131,9 @@ class GamePages:
             return await self._health_action(request)
         snapshot = await self._store.read(Snapshot.read)
         process = await ask_process(*self._settings.ops_address) if self._settings.ops_address else None
-        return Page("Health", health(snapshot, self._history, self._depths(), process))
+        return Page("Health", health(snapshot, self._history, self._queue_depths(), process))
 
-    def _depths(self) -> Points:
+    def _queue_depths(self) -> Points:
         """Return the guess queue's depth over time, summed across shards."""
         names = shard_names(self._settings.guess_queue, self._settings.guess_shards)
         series = [found for name in names if (found := self._history.samples.get(name))]
@@ -227,11 +229,13 @@ def health(snapshot: Snapshot, queues: History, depths: Points, process: Process
                 processes(snapshot.health.roles),
                 tag("div", charts(snapshot.guesses, depths, now), class_="charts"),
                 definition_list(facts),
-                _process(process) if process else None,
-                _bursts(snapshot.guesses),
+                _process_section(process) if process else None,
+                _scoring_batches_section(snapshot.guesses),
             ),
-            _chats([chat for chat in snapshot.chats if (_age_ms(chat.since, now) or 0) > _SLOW_MS]),
-            _failed_updates(snapshot.failed_updates),
+            _pending_chats_section(
+                [chat for chat in snapshot.chats if (_age_ms(chat.since, now) or 0) > _SLOW_CHAT_THRESHOLD_MS]
+            ),
+            _failed_updates_section(snapshot.failed_updates),
         ]
     )
 
@@ -254,7 +258,7 @@ def charts(newest: Sequence[GuessTimes], depths: Points, now: datetime) -> list[
         chart("Guesses per minute", f"{rate[-1][1] or 0:,.0f}", [rate]),
         chart("Queue depth", f"{depths[-1][1] or 0:,.0f}" if depths else "-", [depths]),
     ]
-    for title, stage, relevant in (("Scoring", "scored_at", list), ("Reply", "told_at", _in_chat)):
+    for title, stage, relevant in (("Scoring", "scored_at", list), ("Reply", "told_at", _chat_guesses)):
         line = [
             (when, latency)
             for when, bucket in zip(at, buckets, strict=True)
@@ -273,7 +277,7 @@ def charts(newest: Sequence[GuessTimes], depths: Points, now: datetime) -> list[
     return rendered
 
 
-def _in_chat(times: Sequence[GuessTimes]) -> list[GuessTimes]:
+def _chat_guesses(times: Sequence[GuessTimes]) -> list[GuessTimes]:
     """Leave out Mini App guesses, which get no reply and would hide slow replies in chats."""
     return [guess for guess in times if not guess.in_app]
 
@@ -305,7 +309,7 @@ def _capped_table(columns: Sequence[str], rows: Sequence[Sequence[Inner]], empty
     return join([table(columns, rows[:_MAX_ROWS], empty), more])
 
 
-def _chats(waiting: Sequence[WaitingChat]) -> Html | None:
+def _pending_chats_section(waiting: Sequence[WaitingChat]) -> Html | None:
     rows = [
         (
             f"{chat.chat_id}",
@@ -329,7 +333,7 @@ def _chats(waiting: Sequence[WaitingChat]) -> Html | None:
     )
 
 
-def _failed_updates(found: Sequence[PoisonedUpdate]) -> Html | None:
+def _failed_updates_section(found: Sequence[PoisonedUpdate]) -> Html | None:
     rows = [
         (f"{each.update_id}", ago(_unix_ms(each.at)), str(each.player_id or ""), tag("code", each.error))
         for each in found
@@ -396,7 +400,7 @@ def _game_link(number: int) -> Html:
     return tag("a", f"{number}", href=f"/games?id={number}")
 
 
-def _delay(guess: GuessTimes, at: datetime | None) -> Inner:
+def _latency_cell(guess: GuessTimes, at: datetime | None) -> Inner:
     return tag("em", "pending") if at is None else age(_age_ms(guess.admitted_at, at))
 
 
@@ -408,8 +412,8 @@ def _guess_table(times: Sequence[GuessTimes]) -> Html:
             f"{guess.player_id}",
             _game_link(guess.game_id),
             ago(_unix_ms(guess.admitted_at)),
-            _delay(guess, guess.scored_at),
-            tag("em", "in the app") if guess.in_app else _delay(guess, guess.told_at),
+            _latency_cell(guess, guess.scored_at),
+            tag("em", "in the app") if guess.in_app else _latency_cell(guess, guess.told_at),
         )
         for guess in times
     ]
@@ -428,7 +432,7 @@ def guesses(newest: Sequence[GuessTimes]) -> Html:
     )
 
 
-def _process(found: ProcessReport) -> Html:
+def _process_section(found: ProcessReport) -> Html:
     rows = [
         (name, tag("span", state, class_=None if ready else "bad"), reason)
         for name, state, reason, ready in found.parts
@@ -442,12 +446,12 @@ def _process(found: ProcessReport) -> Html:
     )
 
 
-def _bursts(newest: Sequence[GuessTimes]) -> Html | None:
+def _scoring_batches_section(newest: Sequence[GuessTimes]) -> Html | None:
     """Render the latest scoring transactions."""
     scored = sorted(
         ((guess.scored_at, guess.admitted_at) for guess in newest if guess.scored_at), reverse=True
     )
-    bursts = [(at, [*batch]) for at, batch in groupby(scored, lambda times: times[0])][:_MAX_BURSTS]
+    bursts = [(at, [*batch]) for at, batch in groupby(scored, lambda times: times[0])][:_MAX_BATCHES_SHOWN]
     rows = [
         (ago(_unix_ms(at)), len(batch), age(max(_age_ms(since, at) or 0 for _, since in batch)))
         for at, batch in bursts

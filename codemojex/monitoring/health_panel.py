@@ -12,7 +12,7 @@ from emq.console.history import History
 from emq.console.markup import Html, Inner, table, tag
 from emq.display import age
 
-_OVERDUE = timedelta(minutes=1)
+_OVERDUE_AFTER = timedelta(minutes=1)
 _RECENT_MINUTES = 15
 _ENDED_PROCESSES_SHOWN = 3
 
@@ -41,9 +41,9 @@ def _failures(health: Health, queues: History) -> Iterator[str]:
         yield f"Queue {name} cannot be read: {error}"
     if health.missing_indexes:
         yield f"Database indexes are missing: {', '.join(health.missing_indexes)}. Run `codemojex db upgrade`."
-    if waited := _overdue(health.backlog.unscored_since, health.now):
+    if waited := _age_if_overdue(health.backlog.unscored_since, health.now):
         yield f"A guess has waited for its score for {waited}. Check the workers, and for a paused player or queue."
-    if waited := _overdue(health.backlog.pending_since, health.now):
+    if waited := _age_if_overdue(health.backlog.pending_since, health.now):
         yield f"A message has been pending for {waited}. Check the notifier and its connection to Telegram."
 
 
@@ -66,8 +66,8 @@ def _warnings(health: Health, queues: History, failed: Sequence[PoisonedUpdate])
         yield f"An update failed in the last {_RECENT_MINUTES} minutes. See Failed updates below."
 
 
-def _overdue(since: datetime | None, now: datetime) -> str | None:
-    return age((now - since) // timedelta(milliseconds=1)) if since and now - since > _OVERDUE else None
+def _age_if_overdue(since: datetime | None, now: datetime) -> str | None:
+    return age((now - since) // timedelta(milliseconds=1)) if since and now - since > _OVERDUE_AFTER else None
 
 
 def processes(roles: Sequence[RoleStatus]) -> Html:

@@ -30,7 +30,7 @@ log = structlog.get_logger(__name__)
 INTERVAL_S = 10.0
 _CHECK_S = 1.0
 _SHUTDOWN_S = 1.0
-_NOT_READY = {"starting": ProcessState.STARTING, "standing by": ProcessState.STANDBY}
+_NOT_READY_STATES = {"starting": ProcessState.STARTING, "standing by": ProcessState.STANDBY}
 
 _Reports = Mapping[Role, tuple[ProcessState, str]]
 
@@ -87,7 +87,7 @@ class HeartbeatWriter:
     def _report(self, part: PartState) -> tuple[ProcessState, str]:
         if part.ready:
             return ProcessState.RUNNING, ""
-        return _NOT_READY.get(part.state, ProcessState.STALLED), redacted(part.reason, self._secrets)
+        return _NOT_READY_STATES.get(part.state, ProcessState.STALLED), redacted(part.reason, self._secrets)
 
     async def _write(self, reports: _Reports) -> bool:
         with self._outages:

@@ -43,7 +43,7 @@ _FAILED_SEND_OUTCOMES = ("unknown", "unsent", "rejected", "blocked", "moved", "v
 def of_process(parts: Parts, states: Sequence[PartState]) -> Iterator[Metric]:
     """Yield this process's own metrics, without contacting any server."""
     yield _metric("codemojex_build_info", {emq.__version__: 1})
-    yield _metric("codemojex_ready", _ready(states))
+    yield _metric("codemojex_ready", _readiness_by_part(states))
     restarts = dict(parts.restarts)
     yield _metric("codemojex_part_restarts", restarts)
     yield from _store_metrics(parts)
@@ -51,10 +51,10 @@ def of_process(parts: Parts, states: Sequence[PartState]) -> Iterator[Metric]:
     free = dict(_free_disk_bytes(parts.folders))
     yield _metric("codemojex_disk_free_bytes", free)
     if parts.bot is not None:
-        yield from _entry_metrics(parts.bot, parts.clock())
+        yield from _update_source_metrics(parts.bot, parts.clock())
         yield from _intake_metrics(parts.bot, parts.miniapp)
-        yield from _bursts_metrics(parts)
-        yield from _answers_metrics(parts.bot)
+        yield from _burst_metrics(parts)
+        yield from _tap_and_outage_metrics(parts.bot)
     if parts.miniapp is not None:
         yield from _miniapp_metrics(parts.miniapp)
     if parts.outbound is not None:
@@ -71,7 +71,7 @@ def of_process(parts: Parts, states: Sequence[PartState]) -> Iterator[Metric]:
 def of_database(health: Health, now: datetime) -> Iterator[Metric]:
     """Yield the deployment-wide metrics, which are the same from every process."""
     found, missing = health.backlog, health.missing_indexes
-    yield from _roles_metrics(health.roles)
+    yield from _role_metrics(health.roles)
     yield _metric("codemojex_maintenance", float(bool(health.maintenance_at)))
     yield _metric("codemojex_indexes_missing", len(missing))
     yield _metric("codemojex_games_open", found.games_open)
@@ -82,7 +82,7 @@ def of_database(health: Health, now: datetime) -> Iterator[Metric]:
     yield _metric("codemojex_oldest_untold_notice_seconds", _age_s(found.pending_since, now))
 
 
-def _roles_metrics(roles: Sequence[RoleStatus]) -> Iterator[Metric]:
+def _role_metrics(roles: Sequence[RoleStatus]) -> Iterator[Metric]:
     down = {each.role.value: float(each.failed) for each in roles}
     yield _metric("codemojex_role_down", down)
     live = {each.role.value: len(each.live) for each in roles}
@@ -115,7 +115,7 @@ def _free_disk_bytes(folders: Mapping[str, Path]) -> Iterator[tuple[str, float]]
             yield part, shutil.disk_usage(folder).free
 
 
-def _entry_metrics(bot: BotParts, now: datetime) -> Iterator[Metric]:
+def _update_source_metrics(bot: BotParts, now: datetime) -> Iterator[Metric]:
     """Yield the intake metrics that apply to polling or to the webhook, whichever is in use."""
     from codemojex.bot.polling import Poller  # deferred, so that workers need not load the bot
 
@@ -139,7 +139,7 @@ def _intake_metrics(bot: BotParts, miniapp: MiniAppServer | None) -> Iterator[Me
     yield _metric("codemojex_guesses_admitted", bot.intake.admitted + in_app)
 
 
-def _bursts_metrics(parts: Parts) -> Iterator[Metric]:
+def _burst_metrics(parts: Parts) -> Iterator[Metric]:
     bursts = parts.bursts
     counts = bursts.counts
     verdicts = {"enqueued": counts.enqueued, "duplicate": counts.duplicate, "refused": counts.refused}
@@ -150,7 +150,7 @@ def _bursts_metrics(parts: Parts) -> Iterator[Metric]:
     yield _metric("codemojex_burst_failing_seconds", bursts.failing_s())
 
 
-def _answers_metrics(bot: BotParts) -> Iterator[Metric]:
+def _tap_and_outage_metrics(bot: BotParts) -> Iterator[Metric]:
     answers = bot.answers
     taps = {"sent": answers.sent, "dropped": answers.dropped, "failed": answers.failed}
     yield _metric("codemojex_taps", taps)
@@ -161,7 +161,7 @@ def _miniapp_metrics(server: MiniAppServer) -> Iterator[Metric]:
     """Yield the Mini App's metrics. Routes and reasons are fixed in the code, so clients cannot add series."""
     stats = server.stats
     responses = {(route, str(status)): count for (route, status), count in stats.responses.items()}
-    yield _labelled("codemojex_miniapp_responses", responses)
+    yield _labelled_metric("codemojex_miniapp_responses", responses)
     yield _metric("codemojex_miniapp_errors", dict.fromkeys(_MINIAPP_ERRORS, 0) | stats.errors)
     yield _metric("codemojex_miniapp_streams", stats.streams)
     yield _metric("codemojex_miniapp_streams_limit", server.services.hub.capacity)
@@ -170,7 +170,7 @@ def _miniapp_metrics(server: MiniAppServer) -> Iterator[Metric]:
 
 def _notifier_metrics(notifier: Notifier) -> Iterator[Metric]:
     counts = notifier.counts
-    yield _metric("codemojex_messages", _sends(counts))
+    yield _metric("codemojex_messages", _sends_by_outcome(counts))
     yield _metric("codemojex_messages_repeated", counts.repeated)
     yield _metric("codemojex_flood_waits", counts.flood_waits)
     yield _metric("codemojex_send_rate", notifier.throttle.rate())
@@ -189,12 +189,12 @@ def _scoring_metrics(parts: Parts) -> Iterator[Metric]:
     yield _metric("codemojex_games_settled", counts.settled)
 
 
-def _sends(counts: NoticeCounts) -> dict[str, float]:
+def _sends_by_outcome(counts: NoticeCounts) -> dict[str, float]:
     delivered = {"sent": counts.messages - counts.edits, "edited": counts.edits}
     return {**delivered, **{outcome: getattr(counts, outcome) for outcome in _FAILED_SEND_OUTCOMES}}
 
 
-def _ready(states: Sequence[PartState]) -> dict[str, float]:
+def _readiness_by_part(states: Sequence[PartState]) -> dict[str, float]:
     return {state.name: float(state.ready) for state in states}
 
 
@@ -206,10 +206,10 @@ def _metric(name: str, values: float | Mapping[str, float]) -> Metric:
     """Build a counter or gauge in `DEFINITIONS` from one value, or from a mapping of label value to value."""
     by_label = values if isinstance(values, Mapping) else {"": values}
     labels = len(DEFINITIONS[name].labels)
-    return _labelled(name, {(key,)[:labels]: value for key, value in by_label.items()})
+    return _labelled_metric(name, {(key,)[:labels]: value for key, value in by_label.items()})
 
 
-def _labelled(name: str, samples: Mapping[Any, float]) -> Metric:
+def _labelled_metric(name: str, samples: Mapping[Any, float]) -> Metric:
     """Build a counter or gauge in `DEFINITIONS` from samples that are keyed by tuples of label values."""
     definition = DEFINITIONS[name]
     kind: MetricKind = "counter" if definition.kind == "counter" else "gauge"
@@ -230,20 +230,20 @@ class Durations(Collector):
         bot, outbound, worker = self._parts.bot, self._parts.outbound, self._parts.worker
         miniapp = self._parts.miniapp
         if bot is not None:
-            yield _family("codemojex_message_age_seconds", bot.intake.message_age)
+            yield _histogram_family("codemojex_message_age_seconds", bot.intake.message_age)
             in_app = [] if miniapp is None else [miniapp.stats.admission]
-            yield _family("codemojex_admission_seconds", bot.intake.admission, *in_app)
+            yield _histogram_family("codemojex_admission_seconds", bot.intake.admission, *in_app)
         if miniapp is not None:
-            yield _family("codemojex_miniapp_request_seconds", miniapp.stats.latency)
+            yield _histogram_family("codemojex_miniapp_request_seconds", miniapp.stats.latency)
         if outbound is not None:
-            yield _family("codemojex_send_seconds", outbound.notifier.send_latency)
-            yield _family("codemojex_answer_seconds", outbound.notifier.answer_latency)
+            yield _histogram_family("codemojex_send_seconds", outbound.notifier.send_latency)
+            yield _histogram_family("codemojex_answer_seconds", outbound.notifier.answer_latency)
         if worker is not None:
-            yield _family("codemojex_queue_wait_seconds", worker.queue_wait)
-            yield _family("codemojex_scoring_seconds", worker.scoring)
+            yield _histogram_family("codemojex_queue_wait_seconds", worker.queue_wait)
+            yield _histogram_family("codemojex_scoring_seconds", worker.scoring)
 
 
-def _family(name: str, *histograms: Histogram) -> HistogramMetricFamily:
+def _histogram_family(name: str, *histograms: Histogram) -> HistogramMetricFamily:
     """Build a histogram in `DEFINITIONS` from the sum of ``histograms``."""
     counts = map(sum, zip(*(each.counts for each in histograms), strict=True))
     buckets = zip(_BUCKET_LABELS, map(float, accumulate(counts)), strict=True)

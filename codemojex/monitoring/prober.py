@@ -95,7 +95,7 @@ class Prober:
         """Return the current state of each part."""
         await asyncio.gather(self._database.refresh(), self._queue.refresh())
         parts, now = self._parts, time.monotonic()
-        states = [self._of_database(), self._of_queue()]
+        states = [self._of_database(), self._queue_state()]
         if parts.bot is not None:
             states.insert(0, readiness.of_updates(parts.bot.entry, now))
         elif parts.outbound is not None:
@@ -136,7 +136,7 @@ class Prober:
             server, self._database.result.missing_indexes if self._database.result else {}
         )
 
-    def _of_queue(self) -> PartState:
+    def _queue_state(self) -> PartState:
         server = readiness.of_server("queue", self._queue.error, self._queue.good_at)
         paused = [
             queue.name

@@ -63,10 +63,10 @@ def of_updates(entry: Poller | Webhook, now: float) -> PartState:
 
     if problem := entry.commits.problem(now):
         return PartState("updates", False, "blocked", problem, entry.last_good_at)
-    return _of_webhook(entry, now) if isinstance(entry, Webhook) else _of_poller(entry, now)
+    return _webhook_readiness(entry, now) if isinstance(entry, Webhook) else _poller_readiness(entry, now)
 
 
-def _of_poller(poller: Poller, now: float) -> PartState:
+def _poller_readiness(poller: Poller, now: float) -> PartState:
     good_at = poller.last_good_at
     if poller.standby:
         return PartState("updates", False, "standing by", STANDING_BY, good_at)
@@ -81,7 +81,7 @@ def _of_poller(poller: Poller, now: float) -> PartState:
     return PartState("updates", True, "polling", reason, good_at)
 
 
-def _of_webhook(webhook: Webhook, now: float) -> PartState:
+def _webhook_readiness(webhook: Webhook, now: float) -> PartState:
     if not webhook.is_set:
         detail = f" ({webhook.last_error})" if webhook.last_error else ""
         reason = f"Telegram has not accepted the webhook yet{detail}"

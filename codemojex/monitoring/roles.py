@@ -15,7 +15,7 @@ from codemojex.store.heartbeats import Heartbeat, ProcessState, Role, is_recent
 from codemojex.store.schema import guesses, notices, updates
 from emq.display import age, number_of
 
-_HAS_WORKED = {
+_PAST_ACTIVITY_BY_ROLE = {
     Role.BOT: exists().select_from(updates),
     Role.WORKER: exists().where(guesses.c.scored_at.is_not(None)),
     Role.NOTIFIER: exists().where(notices.c.sent_at.is_not(None)),
@@ -111,8 +111,8 @@ def read_roles(tx: Connection) -> list[RoleStatus]:
     for role in Role:
         processes = [each for each in recent if each.role == role]
         if processes:
-            state = _state(processes, now)
-        elif tx.scalar(select(_HAS_WORKED[role])):
+            state = _role_state(processes, now)
+        elif tx.scalar(select(_PAST_ACTIVITY_BY_ROLE[role])):
             # Earlier releases and programs that embed `ScoreWorker` work without sending heartbeats.
             state = RoleState.UNKNOWN
         else:
@@ -121,7 +121,7 @@ def read_roles(tx: Connection) -> list[RoleStatus]:
     return statuses
 
 
-def _state(processes: Sequence[Heartbeat], now: datetime) -> RoleState:
+def _role_state(processes: Sequence[Heartbeat], now: datetime) -> RoleState:
     live = {process.state for process in processes if process.is_live(now)}
     for state in (RoleState.RUNNING, RoleState.STALLED, RoleState.STANDBY):
         if state in live:

@@ -153,8 +153,8 @@ def _bot_parts(app: App, bot: Bot, source: UpdateSource | None) -> tuple[Runner,
         privacy_worker.wake()
         coach_requests.wake()
 
-    after = AfterCommit(app.bursts.add, app.announce, answers.answer, reread, wake)
-    runner = Runner(app.store, rules, after)
+    after_commit = AfterCommit(app.bursts.add, app.announce, answers.answer, reread, wake)
+    runner = Runner(app.store, rules, after_commit)
     intake = Intake(runner, bot)
     entry: Poller | Webhook
     if source is None:

@@ -27,7 +27,7 @@ NO_SUBSCRIBER_PAUSE_S = 1.0
 """The time between messages while no other process is subscribed, or the server is unavailable."""
 
 _MAX_TOPICS = 5_000  # per message; subscribers find any further changes by polling
-_FIRST_WAIT_S, _LONGEST_WAIT_S = 0.1, 5.0
+_INITIAL_BACKOFF_S, _MAX_BACKOFF_S = 0.1, 5.0
 
 
 class ChangeRelay:
@@ -42,7 +42,7 @@ class ChangeRelay:
         self._conn = conn
         # An ACL that allows the queue's channels allows this one. Unlike keys, channels span all database numbers.
         self._channel = f"emq:{{{guess_queue}}}:codemojex.changes.{parse_url(conn.url).options.get('db', 0)}"
-        self._sender = secrets.token_hex(4)
+        self._sender_id = secrets.token_hex(4)
         self._pending: set[Topic] = set()
         self._receive: Callable[[], Coroutine[None, None, None]] | None = None
         self._changed = asyncio.Event()
@@ -79,7 +79,7 @@ class ChangeRelay:
         self._changed.set()
 
     async def _listen(self, changed: Listener, missed: Callable[[], None]) -> None:
-        retry = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S)
+        retry = Retry(_INITIAL_BACKOFF_S, _MAX_BACKOFF_S)
         while True:
             try:
                 async with aclosing(await self._conn.listen(self._channel)) as subscription:
@@ -88,7 +88,7 @@ class ChangeRelay:
                     missed()
                     while (message := await subscription.next()) is not None:
                         sender, *topics = message.decode("ascii", "replace").split(" ")
-                        if sender != self._sender:
+                        if sender != self._sender_id:
                             changed([Topic(topic) for topic in topics])
             except emq.EmqError as error:
                 if should_log(retry.failures + 1):
@@ -103,7 +103,7 @@ class ChangeRelay:
 
     async def _send(self) -> bool:
         """Publish the pending topics, and return whether another process received them."""
-        message = " ".join([self._sender, *self._pending])
+        message = " ".join([self._sender_id, *self._pending])
         self._pending.clear()
         try:
             receivers: int = await self._conn.command("PUBLISH", self._channel, message)

@@ -38,6 +38,6 @@ def read_claimant(tx: Connection, token_bot_id: int | None) -> Claimant:
     is_new = usage == Usage()
     # The bot role claims no jobs, and its heartbeat looks alive for a while after a failed start.
     is_running = any(status.live for status in roles if status.role is not Role.BOT)
-    workers_report = any(status.role is Role.WORKER and status.processes for status in roles)
-    is_stopped = not is_running and (is_new or workers_report)
+    has_worker_heartbeats = any(status.role is Role.WORKER and status.processes for status in roles)
+    is_stopped = not is_running and (is_new or has_worker_heartbeats)
     return Claimant(usage.bot_id or token_bot_id, has_database=True, is_new=is_new, is_stopped=is_stopped)

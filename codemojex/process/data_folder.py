@@ -13,19 +13,19 @@ from pathlib import Path
 
 from codemojex.process.claimant import Claimant
 
-_OWNER = "owner"
-_CONTENTS = ("queue", "webhook.secret")
+_OWNER_FILE = "owner"
+_DATA_ENTRIES = ("queue", "webhook.secret")
 
 
 def locate(home: Path, claimant: Claimant) -> Path | None:
     """Return the claimant's folder, without changing anything. Return None if that depends on an unknown bot id."""
-    own = None if claimant.bot_id is None else _subfolder(home, claimant.bot_id)
-    if own is not None and own.is_dir():
-        return own
+    subfolder = None if claimant.bot_id is None else _subfolder(home, claimant.bot_id)
+    if subfolder is not None and subfolder.is_dir():
+        return subfolder
     if _is_from_earlier_release(home):
-        return own if claimant.is_new and claimant.is_stopped else home
-    owner = _parse((home / _OWNER).read_bytes()) if (home / _OWNER).exists() else None
-    return home if owner in (None, claimant.bot_id) else own
+        return subfolder if claimant.is_new and claimant.is_stopped else home
+    owner = _parse_bot_id((home / _OWNER_FILE).read_bytes()) if (home / _OWNER_FILE).exists() else None
+    return home if owner in (None, claimant.bot_id) else subfolder
 
 
 def reserve(home: Path, claimant: Claimant) -> Path:
@@ -50,7 +50,7 @@ def _subfolder(home: Path, bot_id: int) -> Path:
 
 def _is_from_earlier_release(home: Path) -> bool:
     # Another process may be creating the owner file and then the contents, so look for them in the opposite order.
-    return any((home / name).exists() for name in _CONTENTS) and not (home / _OWNER).exists()
+    return any((home / name).exists() for name in _DATA_ENTRIES) and not (home / _OWNER_FILE).exists()
 
 
 def _claim(home: Path, bot_id: int | None) -> None:
@@ -59,14 +59,14 @@ def _claim(home: Path, bot_id: int | None) -> None:
     If the bot is unknown, the file is left empty. That distinguishes an unowned folder from one that an earlier release
     created.
     """
-    with os.fdopen(os.open(home / _OWNER, os.O_RDWR | os.O_CREAT, 0o600), "r+b") as file:
+    with os.fdopen(os.open(home / _OWNER_FILE, os.O_RDWR | os.O_CREAT, 0o600), "r+b") as file:
         fcntl.flock(file, fcntl.LOCK_EX)
-        if bot_id is not None and _parse(file.read()) is None:
+        if bot_id is not None and _parse_bot_id(file.read()) is None:
             file.seek(0)
             file.truncate()
             file.write(b"%d\n" % bot_id)
 
 
-def _parse(contents: bytes) -> int | None:
+def _parse_bot_id(contents: bytes) -> int | None:
     digits = contents.strip()[:20]
     return int(digits) if digits.isdigit() else None

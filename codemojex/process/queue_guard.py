@@ -26,7 +26,7 @@ from codemojex.store.errors import StoreError
 
 log = structlog.get_logger(__name__)
 
-_POLL_S = 0.5
+_POLL_INTERVAL_S = 0.5
 _RECHECK_DELAY_S = 2.0
 
 
@@ -75,17 +75,21 @@ async def _wait_for_bot(settings: Settings) -> None:
     if settings.telegram_token is not None:
         return
     claimant = await claimant_of(settings)
-    if claimant.bot_id is not None or not claimant.has_database or await _is_free(settings, claimant):
+    if (
+        claimant.bot_id is not None
+        or not claimant.has_database
+        or await _is_queue_unclaimed(settings, claimant)
+    ):
         return
     log.warning(
         "the queue may belong to another deployment; waiting for a bot to start on this database",
         event_key="startup.waiting_for_bot",
     )
     while (await claimant_of(settings)).bot_id is None:  # noqa: ASYNC110 - another process writes it
-        await asyncio.sleep(_POLL_S)
+        await asyncio.sleep(_POLL_INTERVAL_S)
 
 
-async def _is_free(settings: Settings, claimant: Claimant) -> bool:
+async def _is_queue_unclaimed(settings: Settings, claimant: Claimant) -> bool:
     if settings.redis_url is None:
         return data_folder.locate(settings.home, claimant) is not None
     try:
@@ -120,7 +124,7 @@ class QueueGuard:
 
     async def check(self) -> None:
         """Check the queues before the process uses them, and before its bot claims the database."""
-        with self._tolerating_outages():
+        with self._suppress_server_errors():
             try:
                 await self._owners.check(await self._claimant())
             except ForeignQueue as error:
@@ -132,7 +136,7 @@ class QueueGuard:
 
     async def claim(self) -> None:
         """Claim the queues for the database's bot, if it has one."""
-        with self._tolerating_outages():
+        with self._suppress_server_errors():
             if self._bot_id is None and not self._simulated:
                 self._bot_id = await self._store.read(deployment.known_owner)
             if self._bot_id is None:
@@ -166,7 +170,7 @@ class QueueGuard:
                 raise
 
     @contextlib.contextmanager
-    def _tolerating_outages(self) -> Iterator[None]:
+    def _suppress_server_errors(self) -> Iterator[None]:
         """Suppress server errors, because the next renewal tries again. Other components report outages."""
         try:
             yield

@@ -19,7 +19,7 @@ from emq.keys import Keyspace, Script
 
 # Claims a queue that has no owner, or that was claimed later than `since`. Returns the owner, the time of the owner's
 # claim, and whether this call wrote the record.
-_CLAIM = Script.of(
+_CLAIM_SCRIPT = Script.of(
     "claim_queue",
     """
 local key, bot, since = KEYS[1], ARGV[1], tonumber(ARGV[2])
@@ -76,9 +76,9 @@ class QueueOwners:
             ForeignQueue: a queue has another owner, or has none but is evidently in use by another deployment.
         """
         for name in self.names if names is None else names:
-            owner = await self._conn.command("HGET", _key(name), "bot")
+            owner = await self._conn.command("HGET", _owner_key(name), "bot")
             if owner is not None:
-                self._require(name, int(owner), claimant.bot_id)
+                self._require_owner(name, int(owner), claimant.bot_id)
             elif name in self.names:
                 await self._check_unowned(name, claimant)
 
@@ -95,17 +95,17 @@ class QueueOwners:
         try:
             for name in self.names:
                 args = (bot_id, self._owned_since_ms.get(name, ""))
-                owner, since_ms, was_written = await self._conn.run(_CLAIM, [_key(name)], args)
-                self._require(name, int(owner), bot_id)
+                owner, since_ms, was_written = await self._conn.run(_CLAIM_SCRIPT, [_owner_key(name)], args)
+                self._require_owner(name, int(owner), bot_id)
                 self._owned_since_ms[name] = int(since_ms)
                 if was_written:
                     claimed.append(name)
         except ForeignQueue:
             for name in claimed:
-                await self._conn.command("DEL", _key(name))
+                await self._conn.command("DEL", _owner_key(name))
             raise
 
-    def _require(self, name: str, owner: int, bot_id: int | None) -> None:
+    def _require_owner(self, name: str, owner: int, bot_id: int | None) -> None:
         if owner != bot_id:
             ours = "no bot has used this database" if bot_id is None else f"this is bot {bot_id}"
             raise ForeignQueue(self._settings, f"{name} belongs to bot {owner}, but {ours}", owner)
@@ -124,11 +124,9 @@ class QueueOwners:
     async def _has_idle_worker(self, name: str) -> bool:
         """Push a wake token and try to remove it again. If it is already gone, an idle worker has consumed it."""
         key, token = Keyspace(name).own_wake, secrets.token_hex(8)
-        _, taken_back = map(
-            checked, await self._conn.pipeline([("LPUSH", key, token), ("LREM", key, 1, token)])
-        )
-        return not taken_back
+        _, removed = map(checked, await self._conn.pipeline([("LPUSH", key, token), ("LREM", key, 1, token)]))
+        return not removed
 
 
-def _key(queue: str) -> str:
+def _owner_key(queue: str) -> str:
     return f"{Keyspace(queue).base}codemojex.owner"

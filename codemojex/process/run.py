@@ -91,7 +91,7 @@ async def run(
                 event_key="startup.schema_checked",
                 found=await asyncio.to_thread(revision.upgrade, settings.store_url, settings.daily_tz),
             )
-        opening = asyncio.create_task(_open_own_parts(stack, settings, roles, overrides or Overrides()))
+        opening = asyncio.create_task(_open_guarded_parts(stack, settings, roles, overrides or Overrides()))
         if not await _wait_unless_stopped(opening, stopping):
             return
         app, parts = opening.result()
@@ -112,7 +112,7 @@ async def run(
         log.info("stopped", event_key="process.stopped")
 
 
-async def _open_own_parts(
+async def _open_guarded_parts(
     stack: contextlib.AsyncExitStack, settings: Settings, roles: Roles, overrides: Overrides
 ) -> tuple[App, list[Part]]:
     """Like `open_parts`, but in the bot's own data folder, and only on queues that no other deployment uses."""

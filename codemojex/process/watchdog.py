@@ -18,13 +18,13 @@ _PINGS_PER_TIMEOUT = 3  # systemd restarts a process that sends no ping for a wh
 async def systemd_watchdog() -> AsyncIterator[None]:
     """Report readiness to systemd, and send watchdog pings while the block runs."""
     _notify("READY=1")
-    pinging = asyncio.create_task(
+    ping_task = asyncio.create_task(
         _send_pings(int(os.environ.get("WATCHDOG_USEC") or 0) / 1e6), name="watchdog"
     )
     try:
         yield
     finally:
-        pinging.cancel()
+        ping_task.cancel()
         _notify("STOPPING=1")
 
 

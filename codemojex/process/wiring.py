@@ -158,9 +158,9 @@ class App:
         intervals = SweepIntervals(
             settings.sweep_seconds, settings.sweep_after_seconds, retention, tz=settings.daily_tz
         )
-        opening = AutoStartConfig(self.overrides.defaults, self.limits, self.overrides.rng)
+        auto_start = AutoStartConfig(self.overrides.defaults, self.limits, self.overrides.rng)
         self.sweeper = Sweeper(
-            self.store, self.guess_lanes, self.announce, intervals, reconciler, self.clock, opening
+            self.store, self.guess_lanes, self.announce, intervals, reconciler, self.clock, auto_start
         )
         self.watched.sweeper = self.sweeper
         parts = [

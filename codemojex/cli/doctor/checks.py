@@ -49,13 +49,13 @@ async def run_checks(settings: Settings) -> list[Finding]:
     findings: list[Finding] = []
     checks: list[Callable[[Settings], Awaitable[list[Finding]]]] = [
         check_support,
-        _env_file,
-        _database,
+        _check_env_file,
+        _check_database,
         check_previous_database,
-        _queue,
-        _telegram,
+        _check_queues,
+        _check_telegram,
         check_miniapp,
-        _calendar,
+        _check_daily_date,
     ]
     for check in checks:
         findings += await check(settings)
@@ -72,7 +72,7 @@ def print_findings(findings: Sequence[Finding]) -> bool:
     return all(finding.level is not Level.FAILED for finding in findings)
 
 
-async def _database(settings: Settings) -> list[Finding]:
+async def _check_database(settings: Settings) -> list[Finding]:
     try:
         async with connections.open_database(settings) as store:
             await check_integrity(store, quick=True)
@@ -128,7 +128,7 @@ def connections_finding(free: int) -> Finding:
     return Finding("connections", Level.NOTE, detail, fix)
 
 
-async def _queue(settings: Settings) -> list[Finding]:
+async def _check_queues(settings: Settings) -> list[Finding]:
     settings = await connections.with_own_folder(settings, create=False)
     if settings.redis_url is None and not (settings.home / "queue").exists():
         try:
@@ -148,8 +148,8 @@ async def _queue(settings: Settings) -> list[Finding]:
             lanes = await GuessLanes.of(conn, settings)
             others = map(conn.queue, (settings.notify_queue, settings.coach_queue))
             findings += [await _queue_finding(queue) for queue in (*lanes.queues, *others)]
-            findings += await _paused_players(lanes)
-            findings += await _eviction(conn)
+            findings += await _check_paused_players(lanes)
+            findings += await _check_eviction_policy(conn)
             return findings
     except (BadSettings, emq.EmqError) as error:
         return [Finding("queue", Level.FAILED, str(error))]
@@ -166,22 +166,22 @@ async def _queue_finding(queue: emq.Queue) -> Finding:
     return Finding(what, Level.OK, detail)
 
 
-async def _paused_players(lanes: GuessLanes) -> list[Finding]:
+async def _check_paused_players(lanes: GuessLanes) -> list[Finding]:
     """Report the players that an operator has paused."""
     paused = await lanes.paused()
     if not paused:
         return []
     waiting = sum([await lanes.waiting(player) for player in paused[:_MAX_LISTED_PLAYERS]])
-    named = ", ".join(map(str, paused[:_MAX_LISTED_PLAYERS])) + (
+    listed = ", ".join(map(str, paused[:_MAX_LISTED_PLAYERS])) + (
         " and more" if len(paused) > _MAX_LISTED_PLAYERS else ""
     )
-    detail = f"{len(paused)} ({named}); waiting guesses: {waiting}"
+    detail = f"{len(paused)} ({listed}); waiting guesses: {waiting}"
     return [
         Finding("paused players", Level.NOTE, detail, "run `codemojex player resume ID` when you are done")
     ]
 
 
-async def _eviction(conn: emq.Connector) -> list[Finding]:
+async def _check_eviction_policy(conn: emq.Connector) -> list[Finding]:
     """Check the eviction policy: a server that evicts keys loses jobs."""
     try:
         reply = await conn.command("CONFIG", "GET", "maxmemory-policy")
@@ -203,7 +203,7 @@ def _flatten(reply: object) -> list[object]:
     return list(reply) if isinstance(reply, (list, tuple)) else []
 
 
-async def _telegram(settings: Settings) -> list[Finding]:
+async def _check_telegram(settings: Settings) -> list[Finding]:
     try:
         settings.token()
     except BadSettings as error:
@@ -277,16 +277,16 @@ def webhook_finding(settings: Settings, info: WebhookInfo) -> Finding:
     return Finding("updates", Level.OK, f"webhook at WEBHOOK_URL; {waiting}")
 
 
-async def _env_file(_: Settings) -> list[Finding]:
+async def _check_env_file(_: Settings) -> list[Finding]:
     """Check the settings file's permissions, and report unknown setting names."""
     return [
-        *_readable_by_others(settings_file()),
-        *_unknown_settings(".env", unknown_names()),
-        *_unknown_settings("environment", misspelt_names()),
+        *_file_permission_findings(settings_file()),
+        *_unknown_setting_findings(".env", unknown_names()),
+        *_unknown_setting_findings("environment", misspelt_names()),
     ]
 
 
-def _readable_by_others(file: Path | None) -> list[Finding]:
+def _file_permission_findings(file: Path | None) -> list[Finding]:
     if file is None or not file.exists() or not file.stat().st_mode & stat.S_IROTH:
         return []
     return [
@@ -299,14 +299,14 @@ def _readable_by_others(file: Path | None) -> list[Finding]:
     ]
 
 
-def _unknown_settings(where: str, found: Sequence[UnknownName]) -> list[Finding]:
+def _unknown_setting_findings(where: str, found: Sequence[UnknownName]) -> list[Finding]:
     if not found:
         return []
-    named = ", ".join(f"{each.name} (for {each.meant}?)" if each.meant else each.name for each in found)
+    listed = ", ".join(f"{each.name} (for {each.meant}?)" if each.meant else each.name for each in found)
     fix = "check the spelling against `codemojex settings`, unless another program uses the name"
-    return [Finding(where, Level.NOTE, f"unknown settings: {named}", fix)]
+    return [Finding(where, Level.NOTE, f"unknown settings: {listed}", fix)]
 
 
-async def _calendar(settings: Settings) -> list[Finding]:
+async def _check_daily_date(settings: Settings) -> list[Finding]:
     day = local_day(datetime.now(UTC), settings.daily_tz)
     return [Finding("daily", Level.OK, f"today is {day} in {settings.daily_tz} (DAILY_TZ)")]

@@ -21,9 +21,9 @@ from codemojex.store.heartbeats import Role
 PAGE_TIMEOUT_S = STREAM_TIMEOUT_S = 5.0
 
 _CHECK_NAME = "mini app"
-_GUIDE = "see docs/operating/miniapp.md"
-_BOTFATHER = "in @BotFather, under /mybots > your bot > Bot Settings > Configure Mini App"
-_UPSTREAM_DOWN = (HTTPStatus.BAD_GATEWAY, HTTPStatus.SERVICE_UNAVAILABLE, HTTPStatus.GATEWAY_TIMEOUT)
+_SEE_GUIDE = "see docs/operating/miniapp.md"
+_BOTFATHER_LOCATION = "in @BotFather, under /mybots > your bot > Bot Settings > Configure Mini App"
+_UPSTREAM_DOWN_STATUSES = (HTTPStatus.BAD_GATEWAY, HTTPStatus.SERVICE_UNAVAILABLE, HTTPStatus.GATEWAY_TIMEOUT)
 _PROBE_LIFETIME = timedelta(minutes=15)
 
 
@@ -32,12 +32,16 @@ def main_app_findings(settings: Settings, registered: bool | None) -> list[Findi
     what = "main mini app"
     if settings.miniapp_url is None:
         detail = "enabled at Telegram, but MINIAPP_URL is not set"
-        fix = f"unless another server hosts it, disable it {_BOTFATHER}"
+        fix = f"unless another server hosts it, disable it {_BOTFATHER_LOCATION}"
         return [Finding(what, Level.NOTE, detail, fix)] if registered else []
     if registered:
         return [Finding(what, Level.OK, "enabled; its URL in @BotFather must be MINIAPP_URL")]
     detail = "not enabled, so groups and links cannot open the app"
-    return [Finding(what, Level.NOTE, detail, f"enable it {_BOTFATHER}, then restart any separate notifiers")]
+    return [
+        Finding(
+            what, Level.NOTE, detail, f"enable it {_BOTFATHER_LOCATION}, then restart any separate notifiers"
+        )
+    ]
 
 
 async def check_miniapp(settings: Settings) -> list[Finding]:
@@ -83,24 +87,28 @@ async def _check_page(http: aiohttp.ClientSession, url: str, settings: Settings)
             if isinstance(error, TimeoutError)
             else "the connection failed"
         )
-        return await _unreachable(
+        return await _unreachable_finding(
             settings,
             f"{url}: {cause}",
             "check that the proxy is running and that no firewall blocks its port",
         )
-    if status in _UPSTREAM_DOWN:
+    if status in _UPSTREAM_DOWN_STATUSES:
         fix = f"make the proxy forward to MINIAPP_LISTEN ({settings.miniapp_listen}), and restart the bot if needed"
-        return await _unreachable(settings, f"{url}: the proxy cannot reach the bot (HTTP {status})", fix)
+        return await _unreachable_finding(
+            settings, f"{url}: the proxy cannot reach the bot (HTTP {status})", fix
+        )
     if "Location" in headers:
         detail = f"{url} redirects to {headers['Location'][:200]}"
         return Finding(_CHECK_NAME, Level.FAILED, detail, "set MINIAPP_URL to the final address")
-    framing = [each for each in headers.getall("Content-Security-Policy", ()) if "frame-ancestors" in each]
-    if status != HTTPStatus.OK or not any(TELEGRAM_WEB in each for each in framing):
-        fix = f"make the proxy forward to MINIAPP_LISTEN, and leave the response headers unchanged; {_GUIDE}"
+    frame_policies = [
+        each for each in headers.getall("Content-Security-Policy", ()) if "frame-ancestors" in each
+    ]
+    if status != HTTPStatus.OK or not any(TELEGRAM_WEB in each for each in frame_policies):
+        fix = f"make the proxy forward to MINIAPP_LISTEN, and leave the response headers unchanged; {_SEE_GUIDE}"
         if urlsplit(url).path and not url.endswith("/"):
             fix = f"if the proxy forwards only {url}/, add that final slash to MINIAPP_URL; otherwise {fix}"
         return Finding(_CHECK_NAME, Level.FAILED, f"{url} is not the Mini App's page (HTTP {status})", fix)
-    if not all(TELEGRAM_WEB in each for each in framing):
+    if not all(TELEGRAM_WEB in each for each in frame_policies):
         detail = "the proxy adds a Content-Security-Policy that stops Telegram Web from showing the app"
         return Finding(_CHECK_NAME, Level.FAILED, detail, "remove that header; the app sends its own")
     return None
@@ -127,7 +135,7 @@ async def _check_stream(http: aiohttp.ClientSession, url: str, settings: Setting
     except ApiError as error:
         return _refusal_finding(error.status, error.reason)
     except (aiohttp.ClientError, TimeoutError, StopAsyncIteration):
-        fix = f"turn off response buffering and compression in the proxy; {_GUIDE}"
+        fix = f"turn off response buffering and compression in the proxy; {_SEE_GUIDE}"
         return Finding(
             _CHECK_NAME, Level.FAILED, "the page loads, but its event stream delivers nothing", fix
         )
@@ -141,7 +149,9 @@ def _refusal_finding(status: int, reason: str) -> Finding:
         "auth_missing": "make the proxy forward the Authorization header",
         "auth_invalid": "check the clocks, and that the URL leads to a bot with this TELEGRAM_TOKEN",
         "auth_expired": "check the clocks of this machine and the database",
-    }.get(reason, f"check the bot's log, and that the proxy forwards every path below MINIAPP_URL; {_GUIDE}")
+    }.get(
+        reason, f"check the bot's log, and that the proxy forwards every path below MINIAPP_URL; {_SEE_GUIDE}"
+    )
     detail = f"the page loads, but the API answers HTTP {status} {reason}".rstrip()
     return Finding(_CHECK_NAME, Level.FAILED, detail, fix)
 
@@ -157,7 +167,7 @@ def _probe_init_data(token: str) -> str:
     return sign(token, user, auth_date=time.time() - (LIFETIME - _PROBE_LIFETIME).total_seconds())
 
 
-async def _unreachable(settings: Settings, detail: str, fix: str) -> Finding:
+async def _unreachable_finding(settings: Settings, detail: str, fix: str) -> Finding:
     """Report an unreachable URL: as a failure if a bot is running, and otherwise as a note."""
     if await _bot_is_running(settings):
         return Finding(_CHECK_NAME, Level.FAILED, detail, fix)

@@ -25,11 +25,15 @@ async def check_roles(settings: Settings) -> tuple[list[Finding], dict[str, Any]
             skipped = await store.read(unreadable.count_pending)
     except StoreError as error:
         return [Finding("database", Level.FAILED, str(error))], {}
-    findings = [*map(_finding, statuses), *_mixed_versions(statuses), *_skipped_notices(skipped)]
+    findings = [
+        *map(_role_finding, statuses),
+        *_version_findings(statuses),
+        *_skipped_notice_findings(skipped),
+    ]
     return findings, {status.role: _as_json(status) for status in statuses}
 
 
-def _mixed_versions(statuses: Sequence[RoleStatus]) -> Iterator[Finding]:
+def _version_findings(statuses: Sequence[RoleStatus]) -> Iterator[Finding]:
     """Yield a note if any running process has a different version than this command."""
     roles_by_version: dict[str, Counter[str]] = defaultdict(Counter)
     for process in (process for status in statuses for process in status.live):
@@ -48,7 +52,7 @@ def _mixed_versions(statuses: Sequence[RoleStatus]) -> Iterator[Finding]:
         yield Finding("versions", Level.NOTE, f"mixed; {detail}", fix)
 
 
-def _skipped_notices(count: int) -> Iterator[Finding]:
+def _skipped_notice_findings(count: int) -> Iterator[Finding]:
     if count:
         detail = (
             f"{number_of(count, 'pending message')} that a notifier could not render; other messages are sent"
@@ -60,7 +64,7 @@ def _skipped_notices(count: int) -> Iterator[Finding]:
         yield Finding("messages", Level.NOTE, detail, fix)
 
 
-def _finding(status: RoleStatus) -> Finding:
+def _role_finding(status: RoleStatus) -> Finding:
     if status.failed:
         return Finding(status.role, Level.FAILED, status.summary, status.fix)
     return Finding(status.role, Level.OK if status.state is RoleState.RUNNING else Level.NOTE, status.summary)

@@ -14,20 +14,21 @@ from codemojex.store import deployment
 from codemojex.store.errors import StoreError
 from codemojex.store.schema import guesses
 
-_WINDOW = timedelta(days=30)
+_GROWTH_WINDOW = timedelta(days=30)
 # With fewer guesses, the size is mostly that of the empty tables and says nothing about growth.
 _MIN_GUESSES = 1_000
 
 
 def storage_findings(tx: Connection, settings: Settings, now: datetime) -> list[Finding]:
     """Report the database's size, its recent growth, and what retention deletes."""
-    counts = select(func.count(), func.count().filter(guesses.c.admitted_at > now - _WINDOW))
+    counts = select(func.count(), func.count().filter(guesses.c.admitted_at > now - _GROWTH_WINDOW))
     return [size_finding(deployment.size(tx), *tx.execute(counts).one()), _retention_finding(settings)]
 
 
 def size_finding(size_bytes: int, stored: int, recent: int) -> Finding:
     """Describe the database's size and growth. Growth is estimated from the ratio of recent to stored guesses."""
-    detail = f"{size_bytes / 1e6:,.1f} MB; guesses: {stored:,}, of which {recent:,} in the last {_WINDOW.days} days"
+    days = _GROWTH_WINDOW.days
+    detail = f"{size_bytes / 1e6:,.1f} MB; guesses: {stored:,}, of which {recent:,} in the last {days} days"
     if stored >= _MIN_GUESSES:
         detail += f" (about {size_bytes * recent / stored / 1e6:,.1f} MB of growth)"
     return Finding("storage", Level.OK, detail)

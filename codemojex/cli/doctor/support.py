@@ -15,7 +15,7 @@ from codemojex.store.errors import StoreError
 
 async def check_support(settings: Settings) -> list[Finding]:
     """Check the operating system, the installed distributions and the database version."""
-    return [_system(), *_standalone_emq(), *await _database_version(settings)]
+    return [_system_finding(), *_standalone_emq_findings(), *await _check_database_version(settings)]
 
 
 async def check_queue_version(conn: emq.Connector, *, embedded: bool) -> Finding:
@@ -29,10 +29,12 @@ async def check_queue_version(conn: emq.Connector, *, embedded: bool) -> Finding
     fields = dict(line.split(":", 1) for line in text.splitlines() if ":" in line)
     # Valkey also reports a redis_version, which stays at 7.2.4.
     product = "Valkey" if "valkey_version" in fields else "Redis"
-    return _version("queue", product, fields.get(f"{product.lower()}_version", "(version unknown)"), prefix)
+    return _version_finding(
+        "queue", product, fields.get(f"{product.lower()}_version", "(version unknown)"), prefix
+    )
 
 
-def _system() -> Finding:
+def _system_finding() -> Finding:
     system = platform.system()
     detail = f"{SYSTEMS.get(system, system)} {platform.machine()}, Python {platform.python_version()}"
     if system in SYSTEMS:
@@ -40,7 +42,7 @@ def _system() -> Finding:
     return Finding("system", Level.NOTE, detail, f"only {' and '.join(SYSTEMS.values())} are supported")
 
 
-def _standalone_emq() -> list[Finding]:
+def _standalone_emq_findings() -> list[Finding]:
     version = installed_version("emq")
     if version is None:
         return []
@@ -48,7 +50,7 @@ def _standalone_emq() -> list[Finding]:
     return [Finding("installation", Level.NOTE, detail, f"if you change or uninstall it, {REINSTALL}")]
 
 
-async def _database_version(settings: Settings) -> list[Finding]:
+async def _check_database_version(settings: Settings) -> list[Finding]:
     try:
         async with open_database(settings, any_revision=True) as store:
             if store.file is not None and not store.file.exists():
@@ -56,10 +58,10 @@ async def _database_version(settings: Settings) -> list[Finding]:
             numbers = await store.read(lambda tx: tx.dialect.server_version_info or ())
     except StoreError:
         return []  # the database check reports the error
-    return [_version("database version", store.kind, ".".join(map(str, numbers)))]
+    return [_version_finding("database version", store.kind, ".".join(map(str, numbers)))]
 
 
-def _version(what: str, product: str, version: str, prefix: str = "") -> Finding:
+def _version_finding(what: str, product: str, version: str, prefix: str = "") -> Finding:
     if problem := version_problem(product, version):
         return Finding(what, Level.FAILED, problem, f"upgrade {product}; see docs/operating/install.md")
     return Finding(what, Level.OK, f"{prefix}{product} {version}")

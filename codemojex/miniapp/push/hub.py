@@ -30,7 +30,7 @@ CROWD = 10
 """If a change wakes more streams than this, they are read at low priority, so that players' own results go first."""
 
 _TICK_S = 0.5
-_INTERVAL_S = 0.025
+_BATCH_INTERVAL_S = 0.025
 # On SQLite, the event loop waits for each batch.
 _SNAPSHOT_BATCH_SIZE, _OUTLINE_BATCH_SIZE = 50, 200
 
@@ -48,8 +48,12 @@ class Hub:
         self._stats = stats
         self._streams: set[Stream] = set()
         self._by_topic: dict[Topic, set[Stream]] = {}
-        self._urgent = Batcher(self._snapshots, _SNAPSHOT_BATCH_SIZE, _is_outage, _INTERVAL_S)
-        self._background = Batcher(self._snapshots, _SNAPSHOT_BATCH_SIZE, _is_outage, _INTERVAL_S)
+        self._urgent_reads = Batcher(
+            self._read_snapshots, _SNAPSHOT_BATCH_SIZE, _is_outage, _BATCH_INTERVAL_S
+        )
+        self._background_reads = Batcher(
+            self._read_snapshots, _SNAPSHOT_BATCH_SIZE, _is_outage, _BATCH_INTERVAL_S
+        )
         self._stop = asyncio.Event()
 
     @contextlib.contextmanager
@@ -59,7 +63,7 @@ class Hub:
         Raises:
             ApiError: the player or the process has too many streams, or the process is stopping.
         """
-        self._make_room(watch.actor.id)
+        self._ensure_capacity(watch.actor.id)
         stream = Stream(watch, expires_at)
         self._streams.add(stream)
         self._stats.streams += 1
@@ -91,7 +95,7 @@ class Hub:
             GameRefused, ApiError: the player has no access to the game, or their data was deleted.
             StoreDown: the database is unavailable. The next successful poll wakes the stream.
         """
-        batcher = self._urgent if stream.begin_read() else self._background
+        batcher = self._urgent_reads if stream.begin_read() else self._background_reads
         try:
             snapshot = await batcher.submit(stream.watch)
         except StoreDown:
@@ -123,8 +127,8 @@ class Hub:
 
     async def close(self) -> None:
         """Cancel the reads that are still waiting."""
-        await self._urgent.close()
-        await self._background.close()
+        await self._urgent_reads.close()
+        await self._background_reads.close()
 
     async def _poll(self) -> None:
         """Wake the idle streams that are out of date or must end."""
@@ -140,17 +144,19 @@ class Hub:
                     stream.wake(urgent=False)
             await asyncio.sleep(0)
 
-    async def _snapshots(self, watches: Sequence[Watch]) -> Sequence[Snapshot | GameRefused]:
+    async def _read_snapshots(self, watches: Sequence[Watch]) -> Sequence[Snapshot | GameRefused]:
         return await self._runner.read(partial(reads.snapshots, watches=watches), durable=True)
 
-    def _make_room(self, player_id: int) -> None:
-        theirs = [each for each in self._by_topic.get(changes.player(player_id), ()) if not each.closed]
+    def _ensure_capacity(self, player_id: int) -> None:
+        player_streams = [
+            each for each in self._by_topic.get(changes.player(player_id), ()) if not each.closed
+        ]
         if self._stop.is_set():
             raise ApiError("unavailable", "the server is shutting down")
         if len(self._streams) >= self.capacity:
             raise ApiError("server_full", f"this process serves at most {self.capacity} event streams")
-        if len(theirs) >= STREAMS_PER_PLAYER:
-            oldest = min(theirs, key=lambda stream: stream.opened_at)
+        if len(player_streams) >= STREAMS_PER_PLAYER:
+            oldest = min(player_streams, key=lambda stream: stream.opened_at)
             if time.monotonic() - oldest.opened_at < REPLACEABLE_AFTER_S:
                 raise ApiError("too_many_streams", f"a player can have {STREAMS_PER_PLAYER} event streams")
             oldest.close()

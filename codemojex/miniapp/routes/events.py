@@ -64,29 +64,34 @@ class _Sender:
         try:
             while data:
                 await _write(response, data)
-                data = await self._next()
+                data = await self._next_chunk()
         except (ApiError, GameRefused) as error:
             self._call.services.stats.errors[error.reason] += 1
-            await _write(response, _event("error", error_object(error, self._call.language)))
+            await _write(response, _encode_event("error", error_object(error, self._call.language)))
 
     async def changes(self) -> bytes:
         """Read the snapshots, and return the events for those that differ from the last ones sent."""
         call = self._call
         snapshot = await call.services.hub.read(self._stream)
         room = snapshot.outline.room
-        current = {"room": _event("room", room and serializers.room(room, call.language, call.services.bot))}
+        current = {
+            "room": _encode_event("room", room and serializers.room(room, call.language, call.services.bot))
+        }
         if snapshot.game is not None:
-            current = {"game": _event("game", serializers.game(snapshot.game, call.language)), **current}
+            current = {
+                "game": _encode_event("game", serializers.game(snapshot.game, call.language)),
+                **current,
+            }
         changed = [event for name, event in current.items() if event != self._sent.get(name)]
         self._sent = current
         call.services.stats.events += len(changed)
         return b"".join(changed)
 
-    async def _next(self) -> bytes:
+    async def _next_chunk(self) -> bytes:
         """Wait for the next events or ping. Return empty bytes once the stream is closed."""
         ping_at = time.monotonic() + PING_S
-        while (left_s := ping_at - time.monotonic()) > 0:
-            woken = await self._stream.wait(left_s)
+        while (remaining_s := ping_at - time.monotonic()) > 0:
+            woken = await self._stream.wait(remaining_s)
             if self._stream.closed:
                 return b""
             await self._check_launch()
@@ -105,7 +110,7 @@ class _Sender:
         await services.groups.actor(launch)
 
 
-def _event(name: str, data: object) -> bytes:
+def _encode_event(name: str, data: object) -> bytes:
     """Encode an event. JSON escapes line breaks, so a player's name cannot terminate the event."""
     return b"event: %b\ndata: %b\n\n" % (name.encode(), dumps(data))
 

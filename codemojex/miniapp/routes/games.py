@@ -20,7 +20,7 @@ from codemojex.play.actions.miniapp import games, guesses, views
 from codemojex.play.actions.miniapp.types import Entered, GameSnapshot, Notes
 from codemojex.play.actions.types import RequestedOptions
 
-_IDEMPOTENCY_KEY = re.compile(r"[A-Za-z0-9_-]{8,64}")
+_IDEMPOTENCY_KEY_PATTERN = re.compile(r"[A-Za-z0-9_-]{8,64}")
 
 _Symbol = Annotated[str, Field(max_length=16)]
 
@@ -63,12 +63,12 @@ async def start_daily(call: Call) -> web.Response:
 
 async def accept_challenge(call: Call) -> web.Response:
     """Start or resume a friend's challenge."""
-    return _entered(call, await call.run(games.accept, call.code()))
+    return _challenge_response(call, await call.run(games.accept, call.code()))
 
 
 async def rematch(call: Call) -> web.Response:
     """Start a rematch after a finished challenge. Either of its two players may request it."""
-    return _entered(call, await call.run(games.rematch, call.number("id")))
+    return _challenge_response(call, await call.run(games.rematch, call.number("id")))
 
 
 async def get_game(call: Call) -> web.Response:
@@ -79,7 +79,7 @@ async def get_game(call: Call) -> web.Response:
 async def submit_guess(call: Call) -> web.Response:
     """Admit a guess, and respond once it is committed. Its result arrives on the event stream."""
     key = call.request.headers.get("Idempotency-Key", "")
-    if not _IDEMPOTENCY_KEY.fullmatch(key):
+    if not _IDEMPOTENCY_KEY_PATTERN.fullmatch(key):
         raise ApiError(
             "bad_request", "Idempotency-Key must be 8 to 64 letters, digits, hyphens or underscores"
         )
@@ -114,6 +114,6 @@ def game_response(call: Call, game: GameSnapshot) -> web.Response:
     return json_response({"game": serializers.game(game, call.language)})
 
 
-def _entered(call: Call, entered: Entered) -> web.Response:
+def _challenge_response(call: Call, entered: Entered) -> web.Response:
     game = entered.game and serializers.game(entered.game, call.language)
     return json_response({"game": game, "status": entered.status})

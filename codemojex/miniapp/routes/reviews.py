@@ -12,14 +12,14 @@ from codemojex.miniapp.responses import json_response
 from codemojex.play.actions.miniapp import reviews
 
 # The sum must be less than the grace period that requests get at shutdown.
-_PAUSES_S = (0.05, 0.1, 0.2, 0.4, 1.0)
+_POLL_DELAYS_S = (0.05, 0.1, 0.2, 0.4, 1.0)
 
 
 async def get_review(call: Call) -> web.Response:
     """Request a review and wait briefly for it. Status 202 tells the client to ask again."""
     game_id = call.number("id")
     data = await call.run(reviews.request, game_id)
-    for pause_s in _PAUSES_S:
+    for pause_s in _POLL_DELAYS_S:
         if data is not None:
             break
         await asyncio.sleep(pause_s)

@@ -23,12 +23,12 @@ class NewRoomGame(Body):
 
 async def enter_room(call: Call) -> web.Response:
     """Return the player's room, creating it if necessary."""
-    return _room(call, await call.run(rooms.enter))
+    return _room_response(call, await call.run(rooms.enter))
 
 
 async def join_room(call: Call) -> web.Response:
     """Join a friend's room by its code."""
-    return _room(call, await call.run(rooms.join, call.code()))
+    return _room_response(call, await call.run(rooms.join, call.code()))
 
 
 async def leave_room(call: Call) -> web.Response:
@@ -42,5 +42,5 @@ async def start_room_game(call: Call) -> web.Response:
     return game_response(call, await call.run(rooms.start, RequestedOptions(call.body(NewRoomGame).level)))
 
 
-def _room(call: Call, room: RoomSnapshot) -> web.Response:
+def _room_response(call: Call, room: RoomSnapshot) -> web.Response:
     return json_response({"room": serializers.room(room, call.language, call.services.bot)})

@@ -44,7 +44,7 @@ async def get_session(call: Call) -> web.Response:
             "modes": list(Mode),
             "level": session.level,
             "mode": session.mode,
-            "launch": _launch(call.launch.start_param),
+            "launch": _launch_target(call.launch.start_param),
         }
     )
 
@@ -70,7 +70,7 @@ async def set_reminder(call: Call) -> web.Response:
     return json_response({"enabled": await call.run(games.set_reminder, body.enabled, body.time_zone)})
 
 
-def _launch(start_param: str) -> serializers.Json | None:
+def _launch_target(start_param: str) -> serializers.Json | None:
     if (code := deep_links.challenge_in(start_param)) is not None:
         return {"kind": "challenge", "code": code}
     if (code := deep_links.code_in(start_param)) is not None:

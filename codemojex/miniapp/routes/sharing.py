@@ -33,12 +33,14 @@ async def share(call: Call) -> web.Response:
             "text": plain(texts.shared(card, challenge=challenge)),
             "link": link,
             "challenge": challenge,
-            "prepared_id": await _prepare(call, texts.offer_result(card, link, challenge=challenge)),
+            "prepared_id": await _prepare_inline_message(
+                call, texts.offer_result(card, link, challenge=challenge)
+            ),
         }
     )
 
 
-async def _prepare(call: Call, result: Json) -> str | None:
+async def _prepare_inline_message(call: Call, result: Json) -> str | None:
     """Store an inline result at Telegram and return its id, or None if that fails."""
     try:
         async with asyncio.timeout(_PREPARE_TIMEOUT_S):

@@ -29,7 +29,7 @@ class FoundPlayer:
 
     def is_named(self, name: str) -> bool:
         """Return whether ``name`` is this player's whole name or username."""
-        return _fold(name) in (_fold(self.name), _fold(self.username or ""))
+        return _normalize(name) in (_normalize(self.name), _normalize(self.username or ""))
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,18 +48,18 @@ def find_players(tx: Connection, query: str, limit: int) -> list[FoundPlayer]:
     An id or an ``@username`` must match exactly. Names are compared in Python, because SQLite folds only ASCII and
     PostgreSQL's folding depends on its locale.
     """
-    wanted = _fold(query)
+    wanted = _normalize(query)
 
     def matches() -> Iterator[tuple[bool, datetime, AnyRow]]:
         for row in _all_players(tx):
-            name, username = _fold(_name(row)), _fold(row.username or "")
+            name, username = _normalize(_full_name(row)), _normalize(row.username or "")
             if wanted == str(row.id) or (username and wanted == f"@{username}"):
                 yield True, row.seen_at, row
             elif not wanted.startswith("@") and (wanted in name or wanted in username):
                 yield wanted in (name, username), row.seen_at, row
 
     return [
-        FoundPlayer(row.id, _name(row), row.username, row.seen_at, row.banned_at)
+        FoundPlayer(row.id, _full_name(row), row.username, row.seen_at, row.banned_at)
         for _, _, row in heapq.nlargest(limit, matches())
     ]
 
@@ -71,7 +71,7 @@ def list_bans(tx: Connection, key: bytes | None, limit: int) -> list[Ban]:
     for row in _all_players(tx):
         marked_at = marks.pop(mark_of(row.id, key), None) if key and marks else None
         if banned_at := marked_at or row.banned_at:
-            found.append(Ban(row.id, _name(row), row.username, banned_at))
+            found.append(Ban(row.id, _full_name(row), row.username, banned_at))
             ban_times.add(row.banned_at)
     # A hash made with an earlier bot token matches no id. Skip it if a player listed above has the same ban time.
     found += [Ban(None, None, None, at) for at in marks.values() if at not in ban_times]
@@ -85,11 +85,11 @@ def _all_players(tx: Connection) -> Iterator[AnyRow]:
         after = page[-1].id
 
 
-def _name(row: AnyRow) -> str:
+def _full_name(row: AnyRow) -> str:
     return " ".join(filter(None, (row.first_name, row.last_name)))
 
 
-def _fold(text: str) -> str:
+def _normalize(text: str) -> str:
     """Normalize case, accents and whitespace for comparison."""
     if not text.isascii():
         text = "".join(

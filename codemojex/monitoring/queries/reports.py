@@ -9,7 +9,7 @@ from sqlalchemy import Connection, func, select
 
 from codemojex.play.admission.updates import HELD
 from codemojex.play.outbox.outbox import DROPPED, PENDING
-from codemojex.play.people.pseudonyms import LOWEST_CHAT
+from codemojex.play.player_counts.pseudonyms import LOWEST_CHAT
 from codemojex.store.deployment import size
 from codemojex.store.predicates import IS_OPEN
 from codemojex.store.schema import deployment, games, guesses, notices, players, poison, rooms, updates
@@ -108,25 +108,25 @@ class Step:
 def totals(tx: Connection, now: datetime) -> dict[str, int]:
     """Return usage totals and recent activity. Games and guesses that retention has deleted are included."""
     hour, day, month = (now - timedelta(days=days) for days in (1 / 24, 1, 30))
-    known = players.c.id > 0
-    people = select(
+    is_not_forgotten = players.c.id > 0
+    player_counts = select(
         func.count(),
         func.count().filter(players.c.seen_at > day),
         func.count().filter(players.c.seen_at > month),
         func.count().filter(players.c.unreachable_at.is_not(None)),
         func.count(players.c.banned_at),
-    ).where(known)
-    played = select(
+    ).where(is_not_forgotten)
+    game_counts = select(
         func.count(),
         func.count().filter(games.c.state == IS_OPEN),
         func.count().filter(games.c.opened_at > day),
     )
-    guessed = select(
+    guess_counts = select(
         func.count(),
         func.count().filter(guesses.c.admitted_at > hour),
         func.count().filter(guesses.c.admitted_at > day),
     )
-    folded = select(
+    deleted_counts = select(
         func.coalesce(func.max(deployment.c.games_folded), 0),
         func.coalesce(func.max(deployment.c.guesses_folded), 0),
     )
@@ -137,10 +137,10 @@ def totals(tx: Connection, now: datetime) -> dict[str, int]:
     )
     found = {
         name: int(value)
-        for part, query in zip(names, (people, played, guessed), strict=True)
+        for part, query in zip(names, (player_counts, game_counts, guess_counts), strict=True)
         for name, value in zip(part, tx.execute(query).one(), strict=True)
     }
-    deleted = tx.execute(folded).one()
+    deleted = tx.execute(deleted_counts).one()
     found["games"] += deleted[0]
     found["guesses"] += deleted[1]
     return found | {"database_bytes": size(tx)}

@@ -77,12 +77,12 @@ def addressees(tx: Connection, ids: Collection[int]) -> dict[int, Addressee]:
     result: dict[int, Addressee] = {}
     people, groups = [id for id in ids if id > 0], [id for id in ids if id < 0]
     if people:
-        for person in fetch(tx, _PEOPLE, {"ids": people}):
+        for person in fetch(tx, _SELECT_PLAYERS, {"ids": people}):
             language = person.locale or language_for(person.language)
             language += SCREEN_READER_SUFFIX if _uses_screen_reader(person.settings) else ""
             result[person.id] = Addressee(language, person.unreachable_at is None)
     if groups:
-        for group in fetch(tx, _GROUPS, {"ids": groups}):
+        for group in fetch(tx, _SELECT_GROUPS, {"ids": groups}):
             reachable = group.unreachable_at is None
             result[group.id] = Addressee(
                 group.locale or DEFAULT, reachable, bool(group.sees_all), group.settings
@@ -95,9 +95,9 @@ def _uses_screen_reader(settings: str | None) -> bool:
     return settings is not None and json.loads(settings).get("reader") == "on"
 
 
-_PEOPLE = select(
+_SELECT_PLAYERS = select(
     players.c.id, players.c.locale, players.c.language, players.c.settings, players.c.unreachable_at
 ).where(in_list(players.c.id, "ids"))
-_GROUPS = select(
+_SELECT_GROUPS = select(
     chats.c.id, chats.c.locale, chats.c.unreachable_at, chats.c.sees_all, chats.c.settings
 ).where(in_list(chats.c.id, "ids"))

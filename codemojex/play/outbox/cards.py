@@ -120,7 +120,7 @@ def send_composer(
         topic: the topic in that chat, or 0 for none.
         fresh: True if this transaction opened the game, so the card cannot have a pending notice.
     """
-    card = _composer(tx, game_id, player_id, topic)
+    card = _get_or_create_composer(tx, game_id, player_id, topic)
     refs = (_write_notices if fresh else _repost)(tx, mint, now, [card], REPOST)
     return refs[0] if refs else None
 
@@ -131,7 +131,7 @@ def reserve(tx: Connection, game_id: int, player_id: int) -> None:
     The card is sent when the player's first guess in the chat is scored, or by `send_composer`. Until then it is not
     refreshed.
     """
-    _composer(tx, game_id, player_id, 0)
+    _get_or_create_composer(tx, game_id, player_id, 0)
 
 
 def refresh_composer(
@@ -144,7 +144,9 @@ def refresh_composer(
     priority: Priority = Priority.REPLY,
 ) -> NoticeRef | None:
     """Request an in-place update of a player's composer. If its message is gone, it is sent to ``topic``."""
-    refs = _write_notices(tx, mint, now, [_composer(tx, game_id, player_id, topic)], priority=priority)
+    refs = _write_notices(
+        tx, mint, now, [_get_or_create_composer(tx, game_id, player_id, topic)], priority=priority
+    )
     return refs[0] if refs else None
 
 
@@ -161,7 +163,7 @@ def refresh(
     Args:
         thread_id: where to send the card if it has no message yet; by default, its room's topic.
     """
-    refs = _write_notices(tx, mint, now, _by_id(tx, card_id, thread_id), priority=priority)
+    refs = _write_notices(tx, mint, now, _cards_by_id(tx, card_id, thread_id), priority=priority)
     return refs[0] if refs else None
 
 
@@ -169,7 +171,7 @@ def repost(
     tx: Connection, mint: Mint, now: datetime, card_id: int, thread_id: int | None = None
 ) -> NoticeRef | None:
     """Request that a card be sent as a new message, in ``thread_id`` or else in its room's topic."""
-    refs = _repost(tx, mint, now, _by_id(tx, card_id, thread_id))
+    refs = _repost(tx, mint, now, _cards_by_id(tx, card_id, thread_id))
     return refs[0] if refs else None
 
 
@@ -183,7 +185,7 @@ def refresh_games(
     """Request an update of the cards of these games, except the composers of the (game, player) pairs in ``skip``."""
     if not game_ids:
         return []
-    targets = [card for card in _of_games(tx, game_ids) if (card.game_id, card.player_id) not in skip]
+    targets = [card for card in _cards_for_games(tx, game_ids) if (card.game_id, card.player_id) not in skip]
     return _write_notices(tx, mint, now, targets)
 
 
@@ -191,13 +193,13 @@ def refresh_composers(
     tx: Connection, mint: Mint, now: datetime, seats: Collection[tuple[int, int]]
 ) -> list[NoticeRef]:
     """Request a composer update for each (player, game) pair, skipping unsent composers created by `reserve`."""
-    rows = fetch(tx, _OF_SEATS, {"seats": seats}) if seats else ()
-    return _write_notices(tx, mint, now, [_in_its_topic(as_card(row)) for row in rows])
+    rows = fetch(tx, _SELECT_BY_PLAYER_AND_GAME, {"seats": seats}) if seats else ()
+    return _write_notices(tx, mint, now, [_with_current_topic(as_card(row)) for row in rows])
 
 
 def refresh_all(tx: Connection, mint: Mint, now: datetime, card_ids: Collection[int]) -> list[NoticeRef]:
     """Request an update of these cards."""
-    targets = [as_card(row) for row in tx.execute(_OF_IDS, {"ids": card_ids})]
+    targets = [as_card(row) for row in tx.execute(_SELECT_BY_IDS, {"ids": card_ids})]
     return _write_notices(tx, mint, now, targets)
 
 
@@ -208,8 +210,8 @@ def show_page(
 
     Page 1 has the newest guesses.
     """
-    here = [card for card in _of_games(tx, [game_id]) if card.chat_id == chat_id]
-    return _write_notices(tx, mint, now, here, {"page": page})
+    chat_cards = [card for card in _cards_for_games(tx, [game_id]) if card.chat_id == chat_id]
+    return _write_notices(tx, mint, now, chat_cards, {"page": page})
 
 
 def retire(tx: Connection, mint: Mint, now: datetime, game_ids: Collection[int]) -> list[NoticeRef]:
@@ -218,17 +220,17 @@ def retire(tx: Connection, mint: Mint, now: datetime, game_ids: Collection[int])
     A card that was never shown is still sent, because it has the commitment that players check the secret against. An
     ordinary refresh also removes the buttons of a player who has no guesses left.
     """
-    targets = [_in_its_topic(card) for card in _of_games(tx, game_ids)]
+    targets = [_with_current_topic(card) for card in _cards_for_games(tx, game_ids)]
     _withdraw(tx, [card for card in targets if card.shown_at is not None])
     return _write_notices(tx, mint, now, targets, FINAL)
 
 
-def _in_its_topic(card: Card) -> Card:
+def _with_current_topic(card: Card) -> Card:
     """Set a composer's ``thread_id`` to its current topic. A notice for another topic would repost the card."""
     return card._replace(thread_id=card.topic) if card.kind is CardKind.COMPOSER else card
 
 
-def _composer(tx: Connection, game_id: int, player_id: int, topic: int) -> Card:
+def _get_or_create_composer(tx: Connection, game_id: int, player_id: int, topic: int) -> Card:
     """Return a player's only composer for a game, creating it if necessary, addressed to ``topic``."""
     # The id of a private chat equals its user's id.
     card = _get_or_create(tx, CardKind.COMPOSER, player_id, 0, game_id, player_id)
@@ -252,13 +254,13 @@ def find(tx: Connection, condition: ColumnElement[bool]) -> list[Card]:
     return [as_card(row) for row in tx.execute(query)]
 
 
-def _by_id(tx: Connection, card_id: int, thread_id: int | None) -> list[Card]:
-    targets = [as_card(row) for row in tx.execute(_BY_ID, {"card": card_id})]
+def _cards_by_id(tx: Connection, card_id: int, thread_id: int | None) -> list[Card]:
+    targets = [as_card(row) for row in tx.execute(_SELECT_BY_ID, {"card": card_id})]
     return targets if thread_id is None else [card._replace(thread_id=thread_id) for card in targets]
 
 
-def _of_games(tx: Connection, game_ids: Collection[int]) -> list[Card]:
-    return [as_card(row) for row in fetch(tx, _OF_GAMES, {"games": game_ids})]
+def _cards_for_games(tx: Connection, game_ids: Collection[int]) -> list[Card]:
+    return [as_card(row) for row in fetch(tx, _SELECT_BY_GAMES, {"games": game_ids})]
 
 
 def as_card(row: AnyRow) -> Card:
@@ -322,10 +324,10 @@ def _notice_row(card: Card, id: str, now: datetime, data: CardUpdate) -> dict[st
     }
 
 
-_BY_ID = select(cards).where(cards.c.id == bindparam("card"))
+_SELECT_BY_ID = select(cards).where(cards.c.id == bindparam("card"))
 # Matches composers that `reserve` created and that were never sent. A player who has guessed in the chat is excluded,
 # because their card may be in flight with the result and not yet marked as shown.
-_RESERVED = (
+_IS_RESERVED = (
     (cards.c.kind == CardKind.COMPOSER)
     & cards.c.shown_at.is_(None)
     & ~any_row(notices.c.id, notices.c.card_id == cards.c.id)
@@ -336,15 +338,17 @@ _RESERVED = (
         ~guesses.c.in_app,
     )
 )
-_OF_GAMES = (
-    select(cards).where(in_list(cards.c.game_id, "games"), ~_RESERVED).order_by(cards.c.chat_id, cards.c.id)
-)
-_OF_SEATS = (
+_SELECT_BY_GAMES = (
     select(cards)
-    .where(pair_in_list_by_index(cards.c.player_id, cards.c.game_id, "seats"), ~_RESERVED)
+    .where(in_list(cards.c.game_id, "games"), ~_IS_RESERVED)
     .order_by(cards.c.chat_id, cards.c.id)
 )
-_OF_IDS = select(cards).where(in_list(cards.c.id, "ids")).order_by(cards.c.chat_id, cards.c.id)
+_SELECT_BY_PLAYER_AND_GAME = (
+    select(cards)
+    .where(pair_in_list_by_index(cards.c.player_id, cards.c.game_id, "seats"), ~_IS_RESERVED)
+    .order_by(cards.c.chat_id, cards.c.id)
+)
+_SELECT_BY_IDS = select(cards).where(in_list(cards.c.id, "ids")).order_by(cards.c.chat_id, cards.c.id)
 _WITHDRAW = delete(notices).where(in_list(notices.c.card_id, "cards"), text(_NEVER_SENT))
 
 
@@ -423,9 +427,13 @@ def shown_by(card: Card) -> ColumnElement[bool]:
 
 def not_shown_by(targets: Collection[Card]) -> ColumnElement[bool]:
     """Build the condition for the notices that none of these cards displays."""
-    of_card = notices.c.card_id.in_([card.id for card in targets])
-    of_game = notices.c.kind.in_(SHOWN_ON_CARD) & notices.c.game_id.in_([card.game_id for card in targets])
-    return func.coalesce(of_card, false()).is_(False) & func.coalesce(of_game, false()).is_(False)
+    is_card_refresh = notices.c.card_id.in_([card.id for card in targets])
+    is_game_result = notices.c.kind.in_(SHOWN_ON_CARD) & notices.c.game_id.in_(
+        [card.game_id for card in targets]
+    )
+    return func.coalesce(is_card_refresh, false()).is_(False) & func.coalesce(is_game_result, false()).is_(
+        False
+    )
 
 
 def _select_pending_by_chat() -> AnySelect:
@@ -460,11 +468,11 @@ def is_gone(tx: Connection, card: Card) -> bool:
     """
     if card.message_id is not None:
         return False
-    return tx.execute(_SHOWN_ONCE, {"game": card.game_id, "card": card.id}).first() is not None
+    return tx.execute(_SELECT_SENT_NOTICE, {"game": card.game_id, "card": card.id}).first() is not None
 
 
-_OF_CARD = (notices.c.game_id == bindparam("game")) & (notices.c.card_id == bindparam("card"))
-_SHOWN_ONCE = select(notices.c.id).where(_OF_CARD, notices.c.sent_at.is_not(None)).limit(1)
+_NOTICE_IS_FOR_CARD = (notices.c.game_id == bindparam("game")) & (notices.c.card_id == bindparam("card"))
+_SELECT_SENT_NOTICE = select(notices.c.id).where(_NOTICE_IS_FOR_CARD, notices.c.sent_at.is_not(None)).limit(1)
 
 
 def claim(tx: Connection, seen: Collection[Card], now: datetime) -> dict[int, Card]:
@@ -481,7 +489,7 @@ def claim(tx: Connection, seen: Collection[Card], now: datetime) -> dict[int, Ca
 
 
 # Always lock cards in chat order, to avoid deadlocks.
-_LOCK = _OF_IDS.with_for_update(key_share=True)
+_LOCK = _SELECT_BY_IDS.with_for_update(key_share=True)
 _CLAIM = update(cards).where(in_list(cards.c.id, "ids")).values(shown_at=bindparam("now"))
 
 
@@ -528,18 +536,20 @@ def release(tx: Connection, ids: Sequence[str], attempt: int, claimed_at: dateti
     Args:
         attempt, claimed_at: identify the claim, as for `outbox.release`.
     """
-    taken = tx.execute(_TAKE_UNSENT, {"ids": ids, "attempt": attempt, "claimed_at": claimed_at})
-    _reinsert(tx, taken, {"sends": attempt - 1, "sending_at": None})
+    deleted = tx.execute(_DELETE_CLAIMED, {"ids": ids, "attempt": attempt, "claimed_at": claimed_at})
+    _reinsert(tx, deleted, {"sends": attempt - 1, "sending_at": None})
 
 
 def retry(tx: Connection, ids: Sequence[str]) -> None:
     """Make dropped card notices pending again. If a card has a newer pending notice, they are merged."""
-    _reinsert(tx, tx.execute(_TAKE_DROPPED, {"ids": ids}), {"failure": None, "failed_at": None})
+    _reinsert(tx, tx.execute(_DELETE_DROPPED, {"ids": ids}), {"failure": None, "failed_at": None})
 
 
-_TAKE = delete(notices).where(in_list(notices.c.id, "ids"), notices.c.card_id.is_not(None)).returning(notices)
-_TAKE_UNSENT = _TAKE.where(CLAIMED)
-_TAKE_DROPPED = _TAKE.where(DROPPED)
+_DELETE_RETURNING = (
+    delete(notices).where(in_list(notices.c.id, "ids"), notices.c.card_id.is_not(None)).returning(notices)
+)
+_DELETE_CLAIMED = _DELETE_RETURNING.where(CLAIMED)
+_DELETE_DROPPED = _DELETE_RETURNING.where(DROPPED)
 
 
 def _reinsert(tx: Connection, deleted: Result[*tuple[Any, ...]], changes: dict[str, Any]) -> None:

@@ -15,10 +15,10 @@ def is_menu(tx: Connection, chat_id: int, message_id: int) -> bool:
     A card is not a menu. A message whose notices were deleted is not a menu either. Notices are deleted after their
     retention period, or within ten minutes if the recipient is not a registered player.
     """
-    found = set(tx.execute(_KINDS, {"chat": chat_id, "message": message_id}).scalars())
+    found = set(tx.execute(_SELECT_MESSAGE_KINDS, {"chat": chat_id, "message": message_id}).scalars())
     return bool(found) and found.issubset(kinds.having(Trait.MENU))
 
 
-_KINDS = select(notices.c.kind).where(
+_SELECT_MESSAGE_KINDS = select(notices.c.kind).where(
     notices.c.chat_id == bindparam("chat"), notices.c.message_id == bindparam("message"), STANDALONE_MESSAGES
 )

@@ -13,7 +13,7 @@ from codemojex.store.predicates import is_waiting
 from codemojex.store.schema import guesses
 from codemojex.store.schema import told_once as recorded
 
-_SUBJECT = "safe:"
+_SUBJECT_PREFIX = "safe:"
 
 
 def notify_outage(
@@ -37,10 +37,10 @@ def notify_outage(
         .subquery()
     )
     notified = exists().where(
-        recorded.c.chat_id == delayed.c.chat_id, recorded.c.subject == _SUBJECT + delayed.c.oldest
+        recorded.c.chat_id == delayed.c.chat_id, recorded.c.subject == _SUBJECT_PREFIX + delayed.c.oldest
     )
     drafts = []
     for row in tx.execute(select(delayed).where(~notified).order_by(delayed.c.oldest).limit(limit)):
-        if record_if_new(tx, row.chat_id, f"{_SUBJECT}{row.oldest}", now):
+        if record_if_new(tx, row.chat_id, f"{_SUBJECT_PREFIX}{row.oldest}", now):
             drafts.append(kinds.SAFE.to(row.chat_id, {"guesses": row.guesses}, thread_id=row.thread_id))
     return outbox.write_many(tx, mint, now, drafts)

@@ -118,10 +118,12 @@ def write_many(tx: Connection, mint: Mint, now: datetime, drafts: Sequence[NewNo
         return []
     written = set(tx.execute(_insert_notices(tx.dialect.name), {"notices": rows, "now": now}).scalars().all())
     pairs = zip(rows, drafts, strict=True)
-    if newer := [row["id"] for row, draft in pairs if not version_0_2.can_read(draft.kind, draft.data)]:
-        _hide_from_version_0_2(tx, newer, now)
-    if shown := [row["id"] for row in rows if row["sent_at"] and row["guess_id"]]:
-        tx.execute(_update_guesses_delivered(tx.dialect.name), {"ids": shown, "now": now})
+    if incompatible_ids := [
+        row["id"] for row, draft in pairs if not version_0_2.can_read(draft.kind, draft.data)
+    ]:
+        _hide_from_version_0_2(tx, incompatible_ids, now)
+    if delivered_ids := [row["id"] for row in rows if row["sent_at"] and row["guess_id"]]:
+        tx.execute(_update_guesses_delivered(tx.dialect.name), {"ids": delivered_ids, "now": now})
     return [
         NoticeRef(row["id"], row["chat_id"], Priority(row["priority"]))
         for row in rows
@@ -345,10 +347,10 @@ def drop_chat(
     Args:
         written_by: keep notices that were written after this time. None drops them all.
     """
-    here = notices.c.chat_id == chat_id
+    in_chat = notices.c.chat_id == chat_id
     if written_by is not None:
-        here &= notices.c.created_at <= written_by
-    return _drop(tx, here, failure, now)
+        in_chat &= notices.c.created_at <= written_by
+    return _drop(tx, in_chat, failure, now)
 
 
 def retry(tx: Connection, ids: Sequence[str]) -> None:
@@ -421,10 +423,12 @@ def _update_claimed(dialect: str) -> Any:
 
 @cache
 def _update_guesses_delivered(dialect: str) -> Any:
-    of_notices = guesses.c.id.in_(select(notices.c.guess_id).where(_IN_IDS, notices.c.guess_id.is_not(None)))
+    is_linked_guess = guesses.c.id.in_(
+        select(notices.c.guess_id).where(_IN_IDS, notices.c.guess_id.is_not(None))
+    )
     return (
         update(guesses)
-        .where(_with_lock_order(dialect, of_notices, guesses.c.id), guesses.c.told_at.is_(None))
+        .where(_with_lock_order(dialect, is_linked_guess, guesses.c.id), guesses.c.told_at.is_(None))
         .values(told_at=bindparam("now"))
     )
 
