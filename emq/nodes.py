@@ -145,9 +145,7 @@ class NodeKeeper:
         with contextlib.suppress(EmqError, TimeoutError):
             async with asyncio.timeout(RELEASE_TIMEOUT_S):
                 await self._lease([number], REUSE_AFTER_MS)
-                if (
-                    self._process.leases
-                ):  # a connector was opened in the meantime and may be using the node id
+                if self._process.leases:  # a connector that has just opened may be using the node id
                     await self._lease([number], TTL_MS)
 
     def _start_renewal(self) -> None:
