@@ -22,7 +22,7 @@ Backoff: TypeAlias = Callable[[int], int]
 _MAX_DOUBLINGS = 40
 
 
-class _Named:
+class _NamedBackoff:
     """A backoff function with a readable repr, so that the options that contain it print legibly."""
 
     def __init__(self, name: str, delay_ms: Backoff) -> None:
@@ -45,7 +45,7 @@ def fixed(ms: int | timedelta) -> Backoff:
     delay_ms = as_ms(ms, "a backoff")
     if delay_ms < 0:
         raise ValueError(f"a backoff must be at least 0 ms, not {ms}")
-    return _Named(f"fixed({delay_ms})", lambda _attempts: delay_ms)
+    return _NamedBackoff(f"fixed({delay_ms})", lambda _attempts: delay_ms)
 
 
 def full_jitter(inner: Backoff, *, dice: Callable[[], float] = random.random) -> Backoff:
@@ -55,7 +55,7 @@ def full_jitter(inner: Backoff, *, dice: Callable[[], float] = random.random) ->
         inner: the backoff that sets the maximum delay after each attempt.
         dice: a function that returns a random number from 0 to 1.
     """
-    return _Named(f"full_jitter({inner!r})", lambda attempts: round(inner(attempts) * dice()))
+    return _NamedBackoff(f"full_jitter({inner!r})", lambda attempts: round(inner(attempts) * dice()))
 
 
 def doubling(first_ms: int | timedelta, cap_ms: int | timedelta) -> Backoff:
@@ -65,7 +65,7 @@ def doubling(first_ms: int | timedelta, cap_ms: int | timedelta) -> Backoff:
         ValueError: ``first_ms`` is negative or greater than ``cap_ms``.
     """
     first_ms, cap_ms = as_ms(first_ms, "first_ms"), as_ms(cap_ms, "cap_ms")
-    return _Named(f"doubling({first_ms}, {cap_ms})", exponential(first_ms, cap_ms, dice=lambda: 1.0))
+    return _NamedBackoff(f"doubling({first_ms}, {cap_ms})", exponential(first_ms, cap_ms, dice=lambda: 1.0))
 
 
 def exponential(
@@ -92,11 +92,11 @@ def exponential(
         longest = min(cap_ms, first_ms << min(max(attempts, 1) - 1, _MAX_DOUBLINGS))
         return round(longest * (0.5 + dice() / 2))
 
-    return _Named(f"exponential({first_ms}, {cap_ms})", delay_ms)
+    return _NamedBackoff(f"exponential({first_ms}, {cap_ms})", delay_ms)
 
 
-FIRST_MS = 100
-CAP_MS = 2_000
+OUTAGE_FIRST_DELAY_MS = 100
+OUTAGE_MAX_DELAY_MS = 2_000
 
 
 class Outage:
@@ -111,7 +111,7 @@ class Outage:
         self._who = who
         self._log = log
         self._failures: dict[str, int] = {}
-        self._backoff = exponential(FIRST_MS, CAP_MS)
+        self._backoff = exponential(OUTAGE_FIRST_DELAY_MS, OUTAGE_MAX_DELAY_MS)
 
     @property
     def lasts(self) -> bool:
@@ -122,13 +122,13 @@ class Outage:
         """Record that the operation ``verb`` failed, and return the seconds to wait before retrying."""
         if not self._failures:
             # An unexpected error is a bug, so log its traceback.
-            fault = not isinstance(error, EmqError | OSError)
+            is_unexpected = not isinstance(error, EmqError | OSError)
             self._log.warning(
                 "%s: %s failed; retrying: %s",
                 self._who,
                 verb,
                 reason_of(error),
-                exc_info=fault,
+                exc_info=is_unexpected,
                 extra={"event_key": "emq.server.unavailable"},
             )
         self._failures[verb] = self._failures.get(verb, 0) + 1
@@ -150,17 +150,17 @@ async def until_reached(
     Args:
         within_s: seconds after which the last error is raised. Pass 0 to try only once, or ``None`` to retry forever.
     """
-    ends = None if within_s is None else time.monotonic() + within_s
+    deadline = None if within_s is None else time.monotonic() + within_s
     outage = Outage(who, log)
     while True:
         try:
-            reached = await connect()
+            connection = await connect()
         except (Unreachable, Uncertain) as error:
-            refused = isinstance(error, HandshakeRefused) and not Refused(error.code).transient
-            left_s = 3600.0 if ends is None else ends - time.monotonic()
-            if refused or left_s <= 0:
+            is_permanent = isinstance(error, HandshakeRefused) and not Refused(error.code).transient
+            remaining_s = 3600.0 if deadline is None else deadline - time.monotonic()
+            if is_permanent or remaining_s <= 0:
                 raise
-            await asyncio.sleep(min(outage.failed("connecting", error), left_s))
+            await asyncio.sleep(min(outage.failed("connecting", error), remaining_s))
         else:
             outage.succeeded("connecting")
-            return reached
+            return connection

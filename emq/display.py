@@ -17,12 +17,12 @@ def number_of(count: int, what: str) -> str:
 
 def lane_name(group: object) -> str:
     """Format a numeric group as ``CUS:7``. A group made from text is a hash, so its ID is shown instead."""
-    if not isinstance(group, str) or not is_valid(group) or abs(group_number(group)) >= _SMALL:
+    if not isinstance(group, str) or not is_valid(group) or abs(group_number(group)) >= _NUMERIC_GROUP_LIMIT:
         return str(group or "-")
     return f"{group[:3]}:{group_number(group)}"
 
 
-_SMALL = 2**53
+_NUMERIC_GROUP_LIMIT = 2**53
 """Groups made from a number are below this limit; groups made from hashed text or generated IDs are not."""
 
 
@@ -64,22 +64,22 @@ def format_rate(rate: Rate | None) -> str:
 NO_WORKER = "Is a worker running?"
 
 _STUCK_PARENT_MS = 3_600_000
-_IDLE_MS = 5_000
+_NO_WORKER_AFTER_MS = 5_000
 """A running worker reacts within two seconds, so a longer delay suggests that there is none."""
 
 
 def notes(queue: str, counts: Counts, ages: Ages, *, paused: bool, rated: bool) -> list[str]:
     """Return hints about why a queue is stalled or needs attention."""
-    waited = max(ages.pending or 0, ages.in_lanes or 0)
+    longest_wait_ms = max(ages.pending or 0, ages.in_lanes or 0)
     notes = []
     if paused:
         notes.append(f"The queue is paused. To resume it, use `emq resume {queue}`.")
-    elif counts.waiting and not counts.active and waited > _IDLE_MS and not rated:
-        held = "" if counts.pending else f" Are the lanes paused or limited (`emq lanes {queue}`)?"
-        notes.append(f"Jobs are waiting, but none is active. {NO_WORKER}{held}")
-    if (ages.overdue or 0) > _IDLE_MS:
+    elif counts.waiting and not counts.active and longest_wait_ms > _NO_WORKER_AFTER_MS and not rated:
+        lane_hint = "" if counts.pending else f" Are the lanes paused or limited (`emq lanes {queue}`)?"
+        notes.append(f"Jobs are waiting, but none is active. {NO_WORKER}{lane_hint}")
+    if (ages.overdue or 0) > _NO_WORKER_AFTER_MS:
         notes.append(f"A scheduled job was due {age(ages.overdue)} ago. {NO_WORKER}")
-    if (ages.lapsed or 0) > _IDLE_MS:
+    if (ages.lapsed or 0) > _NO_WORKER_AFTER_MS:
         notes.append(f"A lease expired {age(ages.lapsed)} ago and its job was not reclaimed. {NO_WORKER}")
     if (ages.parents or 0) > _STUCK_PARENT_MS and not (counts.waiting or counts.active or counts.scheduled):
         notes.append(

@@ -78,7 +78,7 @@ class Unreachable(NotSent):
     """The server could not be reached, so nothing was sent."""
 
 
-_SEND_AGAIN = (
+_RETRY_ADVICE = (
     "An enqueue is safe to retry with the same ids; jobs from a lost claim return when their leases expire."
 )
 
@@ -113,7 +113,7 @@ class Uncertain(EmqError):
         self.reason: str = reason or (
             f"{cause}; {known} of {len(outcomes)} outcomes are known" if len(outcomes) > 1 else cause
         )
-        super().__init__(f"{self.reason}. {_SEND_AGAIN}" if outcomes and not reason else cause)
+        super().__init__(f"{self.reason}. {_RETRY_ADVICE}" if outcomes and not reason else cause)
 
 
 class ServerRefused(EmqError):

@@ -9,12 +9,14 @@ RECORD_CHARS = 100_000
 """The maximum length of a log record's message, and of its traceback."""
 
 # Control characters except tab and newline, text direction controls, and surrogates, which cannot be encoded.
-_UNSAFE = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ud800-\udfff]")
+_UNSAFE_CHARS = re.compile(
+    "[\x00-\x08\x0b-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ud800-\udfff]"
+)
 
 
 def printable(text: str) -> str:
     r"""Return ``text`` with control characters escaped, as in ``\u001b[2J``. JSON text stays equivalent."""
-    return _UNSAFE.sub(lambda found: f"\\u{ord(found[0]):04x}", text)
+    return _UNSAFE_CHARS.sub(lambda found: f"\\u{ord(found[0]):04x}", text)
 
 
 class SafeFormatter(logging.Formatter):
@@ -32,16 +34,16 @@ def sanitize_record(record: logging.LogRecord) -> bool:
     formatters print instead.
     """
     message = record.getMessage()
-    if (safe := _sanitized(message)) != message:
+    if (safe := _sanitize(message)) != message:
         record.msg, record.args = safe, ()
     if record.exc_info:
         traceback = logging.Formatter().formatException(record.exc_info)
-        if (safe := _sanitized(traceback)) != traceback:
+        if (safe := _sanitize(traceback)) != traceback:
             record.exc_text = safe
     return True
 
 
-def _sanitized(text: str) -> str:
+def _sanitize(text: str) -> str:
     if len(text) > RECORD_CHARS:
         half = RECORD_CHARS // 2
         text = f"{text[:half]}… [{len(text) - RECORD_CHARS:,} characters truncated] …{text[-half:]}"

@@ -44,17 +44,17 @@ MAX_SEQ = 4095
 MAX_SNOWFLAKE = 2**63 - 1
 
 _DIGITS = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
-_VALUE = {digit: value for value, digit in enumerate(_DIGITS)}
-_PAIRS = tuple(high + low for high in _DIGITS for low in _DIGITS)
-_HIGHEST = "AzL8n0Y58m7"
+_DIGIT_VALUES = {digit: value for value, digit in enumerate(_DIGITS)}
+_DIGIT_PAIRS = tuple(high + low for high in _DIGITS for low in _DIGITS)
+_MAX_SNOWFLAKE_DIGITS = "AzL8n0Y58m7"
 
-_LAST_FOUR = 62**4
+_FOUR_DIGIT_MODULUS = 62**4
 _CHECK_BATCH_SIZE = 1_000
 
-_well_formed = re.compile(r"[A-Z]{3}[0-9A][0-9A-Za-z]{10}").fullmatch
-_all_well_formed = re.compile(r"(?:[A-Z]{3}[0-9][0-9A-Za-z]{10}\n)*+").fullmatch
-_all_jobs = re.compile(r"(?:JOB[0-9][0-9A-Za-z]{10}\n)*+").fullmatch
-_namespace = re.compile(r"[A-Z]{3}").fullmatch
+_match_id = re.compile(r"[A-Z]{3}[0-9A][0-9A-Za-z]{10}").fullmatch
+_match_id_lines = re.compile(r"(?:[A-Z]{3}[0-9][0-9A-Za-z]{10}\n)*+").fullmatch
+_match_job_id_lines = re.compile(r"(?:JOB[0-9][0-9A-Za-z]{10}\n)*+").fullmatch
+_match_namespace = re.compile(r"[A-Z]{3}").fullmatch
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,8 +75,8 @@ def is_valid(id: object, namespace: str | None = None) -> bool:
     """Return whether ``id`` is well formed and, if ``namespace`` is given, belongs to it."""
     return (
         isinstance(id, str)
-        and _well_formed(id) is not None
-        and id[3:] <= _HIGHEST
+        and _match_id(id) is not None
+        and id[3:] <= _MAX_SNOWFLAKE_DIGITS
         and (namespace is None or id[:3] == namespace)
     )
 
@@ -86,9 +86,9 @@ def surely_valid(ids: Sequence[str], namespace: Literal["JOB"] | None = None) ->
 
     A false result is inconclusive: valid ids minted in 2087 or later fail this check, so use :func:`is_valid` then.
     """
-    matches = _all_jobs if namespace else _all_well_formed
-    for at in range(0, len(ids), _CHECK_BATCH_SIZE):
-        batch = ids[at : at + _CHECK_BATCH_SIZE]
+    matches = _match_job_id_lines if namespace else _match_id_lines
+    for start in range(0, len(ids), _CHECK_BATCH_SIZE):
+        batch = ids[start : start + _CHECK_BATCH_SIZE]
         try:
             text = "\n".join(batch) + "\n"
         except TypeError:
@@ -109,7 +109,7 @@ def gate(id: str) -> str:
         return id
     raise MalformedId(
         f"{id!r:.60} is not a valid id: it must be three capital letters and 11 characters from 0-9A-Za-z "
-        f"(at most {_HIGHEST}). Create one with emq.mint('JOB')"
+        f"(at most {_MAX_SNOWFLAKE_DIGITS}). Create one with emq.mint('JOB')"
     )
 
 
@@ -132,8 +132,8 @@ def encode(namespace: str, snowflake: int) -> str:
     """
     if not 0 <= snowflake <= MAX_SNOWFLAKE:
         raise MalformedId(f"a snowflake must be from 0 to 2**63 - 1, not {quoted(snowflake)}")
-    first, last = divmod(snowflake, _LAST_FOUR)
-    return _first_ten(namespace, first) + _PAIRS[last // 3844] + _PAIRS[last % 3844]
+    first, last = divmod(snowflake, _FOUR_DIGIT_MODULUS)
+    return _id_prefix(namespace, first) + _DIGIT_PAIRS[last // 3844] + _DIGIT_PAIRS[last % 3844]
 
 
 def encode_run(namespace: str, first: int, count: int) -> list[str]:
@@ -144,23 +144,23 @@ def encode_run(namespace: str, first: int, count: int) -> list[str]:
     """
     ids: list[str] = []
     while count > 0:
-        at = first % len(_PAIRS)
-        head = encode(namespace, first)[:-2]
-        batch = _PAIRS[at : at + count]
-        ids += [head + pair for pair in batch]
+        offset = first % len(_DIGIT_PAIRS)
+        prefix = encode(namespace, first)[:-2]
+        batch = _DIGIT_PAIRS[offset : offset + count]
+        ids += [prefix + pair for pair in batch]
         first, count = first + len(batch), count - len(batch)
     return ids
 
 
 @functools.lru_cache(maxsize=64)
-def _first_ten(namespace: str, rest: int) -> str:
+def _id_prefix(namespace: str, rest: int) -> str:
     """Return all but the last four digits of an id. This prefix changes about every three milliseconds."""
-    if not _namespace(namespace):
+    if not _match_namespace(namespace):
         raise MalformedId(f"a namespace must be three capital letters, not {namespace!r:.60}")
     rest, c = divmod(rest, 3844)
     rest, b = divmod(rest, 3844)
     first, a = divmod(rest, 3844)
-    return f"{namespace}{_DIGITS[first]}{_PAIRS[a]}{_PAIRS[b]}{_PAIRS[c]}"
+    return f"{namespace}{_DIGITS[first]}{_DIGIT_PAIRS[a]}{_DIGIT_PAIRS[b]}{_DIGIT_PAIRS[c]}"
 
 
 def parse(id: str) -> BrandedId:
@@ -172,7 +172,7 @@ def parse(id: str) -> BrandedId:
     gate(id)
     snowflake = 0
     for digit in id[3:]:
-        snowflake = snowflake * 62 + _VALUE[digit]
+        snowflake = snowflake * 62 + _DIGIT_VALUES[digit]
     return BrandedId(
         namespace=id[:3],
         snowflake=snowflake,
@@ -182,8 +182,8 @@ def parse(id: str) -> BrandedId:
     )
 
 
-_BOUND = 2**62
-_whole_number = re.compile(r"0|-?[1-9][0-9]{0,18}").fullmatch
+_GROUP_NUMBER_LIMIT = 2**62
+_match_integer = re.compile(r"0|-?[1-9][0-9]{0,18}").fullmatch
 
 
 @argument_aliases(number="of")
@@ -205,8 +205,8 @@ def group(namespace: str, of: int | str) -> str:
         MalformedId: the namespace is not three capital letters.
         MalformedArgument: ``of`` is out of range, empty or of another type.
     """
-    number = _numbered(of) if isinstance(of, str) and of else of
-    if type(number) is not int or not -_BOUND <= number < _BOUND:
+    number = _text_to_number(of) if isinstance(of, str) and of else of
+    if type(number) is not int or not -_GROUP_NUMBER_LIMIT <= number < _GROUP_NUMBER_LIMIT:
         raise MalformedArgument(
             f"a group key must be an integer of at most 62 bits or a non-empty string, not {quoted(of)}; "
             "convert other values with str()"
@@ -214,8 +214,8 @@ def group(namespace: str, of: int | str) -> str:
     return encode(namespace, 2 * number if number >= 0 else -2 * number - 1)
 
 
-def _numbered(text: str) -> int:
-    if _whole_number(text) and -_BOUND <= int(text) < _BOUND:
+def _text_to_number(text: str) -> int:
+    if _match_integer(text) and -_GROUP_NUMBER_LIMIT <= int(text) < _GROUP_NUMBER_LIMIT:
         return int(text)
     digest = hashlib.blake2b(text.encode(errors="surrogatepass"), digest_size=8).digest()
     return int.from_bytes(digest) >> 2
@@ -227,8 +227,8 @@ def group_number(group: str) -> int:
     Raises:
         MalformedId: ``group`` is not well formed.
     """
-    folded = parse(group).snowflake
-    return folded >> 1 if folded % 2 == 0 else -(folded >> 1) - 1
+    zigzag = parse(group).snowflake
+    return zigzag >> 1 if zigzag % 2 == 0 else -(zigzag >> 1) - 1
 
 
 ECHOMQ_NODE = 68
@@ -239,10 +239,10 @@ NODES = tuple(node for node in range(MAX_NODE + 1) if node != ECHOMQ_NODE)
 MAX_MINT_COUNT = 100_000
 """The maximum count for one :func:`mint_many` call. Every 4,096 ids put the timestamp 1 ms ahead of the clock."""
 
-_UPPER_HALF = (MAX_SEQ + 1) // 2
+_MIN_SHARED_SEQ = (MAX_SEQ + 1) // 2
 """The lowest starting sequence number on a shared node id. An exclusive owner starts lower and rarely reaches it."""
 
-_EPOCH = EPOCH_MS << 12
+_EPOCH_COUNTER = EPOCH_MS << 12
 _NEVER = 1 << 80
 
 
@@ -251,7 +251,7 @@ def unix_ms() -> int:
     return time.time_ns() // 1_000_000
 
 
-def _checked(node: int) -> int:
+def _require_valid_node(node: int) -> int:
     if not 0 <= node <= MAX_NODE:
         raise EmqError(f"a node id must be from 0 to {MAX_NODE}, not {quoted(node)}")
     return node
@@ -272,14 +272,14 @@ class Minter:
         self._last = -1
         self._expires_at = math.inf
         self._lock = threading.RLock()
-        self._node = secrets.choice(NODES) if node is None else _checked(node)
-        self._used = {self._node}
+        self._node = secrets.choice(NODES) if node is None else _require_valid_node(node)
+        self._used_nodes = {self._node}
         self.chosen: bool = node is not None
         """Whether the node id was set explicitly, in which case none is leased."""
         if node is None:
-            self._share()
+            self._use_shared_node()
         else:
-            self._own(_NEVER)
+            self._use_exclusive_node(_NEVER)
         _minters.add(self)
 
     def __repr__(self) -> str:
@@ -296,30 +296,37 @@ class Minter:
         Ids keep increasing across the change: the first id with the new node id has a later timestamp. Once
         `emq.clock.now` reaches ``until`` (in seconds), minting raises ``NodeLapsed``.
         """
-        _checked(node)
+        _require_valid_node(node)
         with self._lock:
             self.chosen = True
-            self._move(node)
+            self._switch_node(node)
             self._expires_at = until
-            self._own(_NEVER if until == math.inf else -_NEVER)  # -_NEVER: check the expiry for every id
+            self._use_exclusive_node(
+                _NEVER if until == math.inf else -_NEVER
+            )  # -_NEVER: check the expiry for every id
 
     def lease(self, node: int, until_ms: int) -> None:
         """Use the node id ``node``, which is leased until ``until_ms`` (Unix milliseconds)."""
         with self._lock:
             if not self.chosen:
-                self._move(node)
-                self._own((until_ms << 12) - _EPOCH, first=secrets.randbelow(_UPPER_HALF // 2))
+                self._switch_node(node)
+                self._use_exclusive_node(
+                    (until_ms << 12) - _EPOCH_COUNTER, first=secrets.randbelow(_MIN_SHARED_SEQ // 2)
+                )
 
     def share(self) -> None:
         """Assume from now on that other processes may use the same node id."""
         with self._lock:
             if not self.chosen:
-                self._share()
+                self._use_shared_node()
 
     @property
     def is_alone(self) -> bool:
         """Whether this minter is known to be the only user of its node id."""
-        return self._start > _EPOCH - _UPPER_HALF and (self._clock() << 12) - _EPOCH < self._exclusive_until
+        return (
+            self._counter_offset > _EPOCH_COUNTER - _MIN_SHARED_SEQ
+            and (self._clock() << 12) - _EPOCH_COUNTER < self._exclusive_until
+        )
 
     def snowflake(self) -> int:
         """Return the next snowflake."""
@@ -365,39 +372,39 @@ class Minter:
         no call between the read of ``_last`` here and the write in the caller.
         """
         now = self._clock() << 12
-        counter = now - self._start
+        counter = now - self._counter_offset
         if counter >= self._exclusive_until:
             if not self.chosen:
-                self._share()
-                counter = now - self._start
+                self._use_shared_node()
+                counter = now - self._counter_offset
             elif monotonic() >= self._expires_at:
                 raise NodeLapsed(
                     f"the lease of node id {self._node} has expired; lease or set a node id again"
                 )
         return counter if counter > self._last else self._last + 1
 
-    def _own(self, until: int, first: int = 0) -> None:
+    def _use_exclusive_node(self, until: int, first: int = 0) -> None:
         """Assume sole use of the node id until ``until``, and start each millisecond at sequence number ``first``."""
-        self._start, self._exclusive_until = _EPOCH - first, until
+        self._counter_offset, self._exclusive_until = _EPOCH_COUNTER - first, until
 
-    def _share(self) -> None:
+    def _use_shared_node(self) -> None:
         """Assume a shared node id, and start each millisecond at a random sequence number in the upper half."""
-        first = _UPPER_HALF + secrets.randbelow(_UPPER_HALF)
-        self._start, self._exclusive_until = _EPOCH - first, _NEVER
+        first = _MIN_SHARED_SEQ + secrets.randbelow(_MIN_SHARED_SEQ)
+        self._counter_offset, self._exclusive_until = _EPOCH_COUNTER - first, _NEVER
 
-    def _move(self, node: int) -> None:
+    def _switch_node(self, node: int) -> None:
         if node != self._node:
             self._last |= MAX_SEQ  # leaves the initial -1 unchanged
             self._node = node
-            self._used.add(node)
+            self._used_nodes.add(node)
 
     def _forked(self) -> None:
         # The lock may have been held by a thread that does not exist in the child.
         self._lock = threading.RLock()
-        free = [node for node in NODES if node not in self._used]
-        self._move(secrets.choice(free or NODES))
+        free = [node for node in NODES if node not in self._used_nodes]
+        self._switch_node(secrets.choice(free or NODES))
         self.chosen = False
-        self._share()
+        self._use_shared_node()
 
 
 _minters: weakref.WeakSet[Minter] = weakref.WeakSet()
@@ -422,8 +429,8 @@ def process_minter() -> Minter:
     if _process_minter is None:
         with _process_lock:
             if _process_minter is None:
-                made = Minter(_configured_node())
-                _process_minter = _process_minter or made
+                minter = Minter(_configured_node())
+                _process_minter = _process_minter or minter
     return _process_minter
 
 

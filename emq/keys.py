@@ -25,11 +25,11 @@ NODE_KEYS = (SHARED_BASE + "node:", SHARED_BASE)
 
 VERSION_KEY = SHARED_BASE + "version"
 VERSION = "echomq:3.0.0"
-LANE_END = ":pending"
+LANE_SUFFIX = ":pending"
 
 _QUEUE_NAME = f"[A-Za-z0-9._-]{{1,{QUEUE_CHARS}}}"
 _is_queue_name = re.compile(_QUEUE_NAME).fullmatch
-_queue_key = re.compile(rb"emq:\{(%b)\}:" % _QUEUE_NAME.encode()).match
+_match_queue_key = re.compile(rb"emq:\{(%b)\}:" % _QUEUE_NAME.encode()).match
 
 QUEUE_KEYS_PATTERN = "emq:{*}:[^j]*"
 """Matches the keys of all queues, except the per-job keys, which are too numerous to return."""
@@ -60,7 +60,7 @@ class Keyspace:
         base = f"emq:{{{queue}}}:"
         self.base: str = base
         self.row: str = base + "job:"  # a prefix; append an id that `gate` has validated
-        self.lanes: str = base + "g:"  # a prefix; append a validated group and LANE_END
+        self.lanes: str = base + "g:"  # a prefix; append a validated group and LANE_SUFFIX
         self.pending: str = base + "pending"
         self.active: str = base + "active"
         self.schedule: str = base + "schedule"
@@ -95,7 +95,7 @@ class Keyspace:
 
     def lane(self, group: str) -> str:
         """Return the key of a lane's waiting jobs."""
-        return f"{self.lanes}{gate_group(group)}{LANE_END}"
+        return f"{self.lanes}{gate_group(group)}{LANE_SUFFIX}"
 
     def logs(self, id: str) -> str:
         """Return the key of a job's log."""
@@ -120,7 +120,7 @@ class Keyspace:
 
 def queue_of(key: bytes) -> str | None:
     """Return the name of the queue that a key belongs to, or ``None``."""
-    found = _queue_key(key)
+    found = _match_queue_key(key)
     return None if found is None or found[1] == b"emq" else found[1].decode()
 
 

@@ -27,8 +27,8 @@ REPEAT_CHARS = 10_000
 FLOW_DEPTH = 5_000
 FLOW_JOBS = 1_000_000
 
-_LONGEST_CHARACTER = 4  # bytes of UTF-8
-_MARKER = re.compile(rb"\[truncated from (\d[\d,]{0,25}) bytes\]\Z")
+_MAX_CHAR_BYTES = 4  # bytes of UTF-8
+_TRUNCATION_MARKER = re.compile(rb"\[truncated from (\d[\d,]{0,25}) bytes\]\Z")
 
 
 def require_length(text: str, limit: int, what: str) -> None:
@@ -58,7 +58,7 @@ def truncated(value: bytes, limit: int, size: int | None = None) -> bytes:
         return value
     marker = f"… [truncated from {size:,} bytes]".encode()
     end = limit - len(marker)
-    for _ in range(_LONGEST_CHARACTER - 1):
+    for _ in range(_MAX_CHAR_BYTES - 1):
         if value[end] & 0xC0 == 0x80:  # inside a UTF-8 sequence
             end -= 1
     return value[:end] + marker
@@ -66,7 +66,7 @@ def truncated(value: bytes, limit: int, size: int | None = None) -> bytes:
 
 def original_size(size: int, tail: bytes) -> int:
     """Return a value's length before :func:`note` truncated it, given its stored length and its last bytes."""
-    if 0 <= NOTE_BYTES - size < _LONGEST_CHARACTER and (marker := _MARKER.search(tail)):
+    if 0 <= NOTE_BYTES - size < _MAX_CHAR_BYTES and (marker := _TRUNCATION_MARKER.search(tail)):
         return max(size, int(marker[1].replace(b",", b"")))
     return size
 

@@ -41,7 +41,7 @@ RELEASE_TIMEOUT_S = 0.5
 FIRST_CANDIDATES = 8
 """The number of alternative node ids in the first lease request. One is free unless hundreds of processes run."""
 
-Run: TypeAlias = Callable[[Script, Sequence[str], Sequence[Word]], Awaitable[Reply]]
+RunScript: TypeAlias = Callable[[Script, Sequence[str], Sequence[Word]], Awaitable[Reply]]
 
 log: logging.Logger = logging.getLogger("emq.nodes")
 
@@ -61,10 +61,10 @@ class _Process:
         self.warned = False
         self._lock = threading.Lock()
 
-    def count(self, more: int) -> int:
-        """Add ``more`` to the number of connectors and return the total."""
+    def count(self, delta: int) -> int:
+        """Add ``delta`` to the number of connectors and return the total."""
         with self._lock:
-            self.leases += more
+            self.leases += delta
             return self.leases
 
 
@@ -85,7 +85,7 @@ class NodeKeeper:
         run: runs a script on that server.
     """
 
-    def __init__(self, run: Run) -> None:
+    def __init__(self, run: RunScript) -> None:
         self._run = run
         self._process = _this_process()
         self._minter = process_minter()

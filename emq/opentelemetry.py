@@ -20,7 +20,7 @@ from .queue.validation import encoded
 from .results import Again, Dead, Later
 from .worker.handlers import HeldJob
 
-_MARK = b"emq:trace "
+_ENVELOPE_PREFIX = b"emq:trace "
 
 
 def enveloped(payload: str | bytes) -> bytes:
@@ -33,7 +33,7 @@ def enveloped(payload: str | bytes) -> bytes:
     """
     carrier: dict[str, str] = {}
     propagate.inject(carrier)
-    return (_MARK + json.dumps(carrier).encode() + b"\n" if carrier else b"") + encoded(payload)
+    return (_ENVELOPE_PREFIX + json.dumps(carrier).encode() + b"\n" if carrier else b"") + encoded(payload)
 
 
 async def trace_jobs(given: Any, call_next: Callable[[Any], Awaitable[object]]) -> object:
@@ -44,26 +44,34 @@ async def trace_jobs(given: Any, call_next: Callable[[Any], Awaitable[object]]) 
     status; postponing a job does not.
     """
     jobs = [given] if isinstance(given, HeldJob) else list(given)
-    contexts, opened = zip(*map(_open, jobs), strict=True)
-    first, many = jobs[0], len(jobs) > 1
-    sent = [trace.get_current_span(context).get_span_context() for context in contexts]
+    contexts, unwrapped_jobs = zip(*map(_open_envelope, jobs), strict=True)
+    first, is_batch = jobs[0], len(jobs) > 1
+    producer_spans = [trace.get_current_span(context).get_span_context() for context in contexts]
     with trace.get_tracer("emq").start_as_current_span(
         f"process {first.queue}",
-        context=Context() if many else contexts[0],
+        context=Context() if is_batch else contexts[0],
         kind=trace.SpanKind.CONSUMER,
-        links=[trace.Link(one) for one in sent if many and one.is_valid],
+        links=[
+            trace.Link(producer_span)
+            for producer_span in producer_spans
+            if is_batch and producer_span.is_valid
+        ],
         start_time=min(parse(first.id).unix_ms * 1_000_000, time.time_ns()),
         attributes={
             "messaging.system": "emq",
             "messaging.operation.type": "process",
             "messaging.destination.name": first.queue,
-            **({"messaging.batch.message_count": len(jobs)} if many else {"messaging.message.id": first.id}),
+            **(
+                {"messaging.batch.message_count": len(jobs)}
+                if is_batch
+                else {"messaging.message.id": first.id}
+            ),
             "emq.attempt": first.attempt,
         },
     ) as span:
         span.add_event("claimed")
         try:
-            answer = await call_next(opened[0] if isinstance(given, HeldJob) else opened)
+            answer = await call_next(unwrapped_jobs[0] if isinstance(given, HeldJob) else unwrapped_jobs)
         except Later as later:
             answer = later
         except asyncio.CancelledError:
@@ -75,9 +83,11 @@ async def trace_jobs(given: Any, call_next: Callable[[Any], Awaitable[object]]) 
         return answer
 
 
-def _open(job: HeldJob) -> tuple[Context, HeldJob]:
+def _open_envelope(job: HeldJob) -> tuple[Context, HeldJob]:
     """Return a job's trace context, and the job with its original payload."""
-    if not job.payload.startswith(_MARK):
+    if not job.payload.startswith(_ENVELOPE_PREFIX):
         return Context(), job
     line, _, payload = job.payload.partition(b"\n")
-    return propagate.extract(json.loads(line.removeprefix(_MARK)), Context()), job._replace(payload=payload)
+    return propagate.extract(json.loads(line.removeprefix(_ENVELOPE_PREFIX)), Context()), job._replace(
+        payload=payload
+    )

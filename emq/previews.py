@@ -30,8 +30,8 @@ PAGE_LOG_BYTES = 256 * KIB
 JSON_LOG_BYTES = 8 * MIB
 """The size budgets for a page of log lines: the first for display, the second for JSON output."""
 
-_BATCH = 100  # rows per flush, and values per script call
-_UNANSWERED = 4  # calls in flight; the server may run all of them before it serves another client
+_BATCH_SIZE = 100  # rows per flush, and values per script call
+_MAX_CALLS_IN_FLIGHT = 4  # calls in flight; the server may run all of them before it serves another client
 
 
 class Excerpt(bytes):
@@ -70,20 +70,20 @@ class Previews:
     async def jobs(self, due_ms: Mapping[str, int | None]) -> AsyncIterator[JobRow]:
         """Yield a summary of each job, given its id and due time."""
         ids = list(due_ms)
-        async for at, values in self._rows([self._keys.job(id) for id in ids], FIELDS):
-            yield job_row(ids[at], values, due_ms[ids[at]])
+        async for index, values in self._rows([self._keys.job(id) for id in ids], FIELDS):
+            yield job_row(ids[index], values, due_ms[ids[index]])
 
     async def dead_letters(self, ids: Sequence[str]) -> AsyncIterator[DeadLetter]:
         """Yield the dead letters with these ids."""
-        async for at, values in self._rows([self._keys.job(id) for id in ids], DEAD_FIELDS):
-            yield dead_letter(ids[at], _by_name(DEAD_FIELDS, values))
+        async for index, values in self._rows([self._keys.job(id) for id in ids], DEAD_FIELDS):
+            yield dead_letter(ids[index], _by_name(DEAD_FIELDS, values))
 
     async def repeats(self, schedule: Sequence[tuple[bytes, int]]) -> AsyncIterator[Repeat]:
         """Yield the repeats for a slice of ``Repeats.schedule()``, skipping cancelled and unreadable ones."""
         keys = [self._keys.record(name.decode(errors="replace")) for name, _ in schedule]
-        async for at, record in self._rows(keys, REPEAT_FIELDS, skip_wrong_type=True):
+        async for index, record in self._rows(keys, REPEAT_FIELDS, skip_wrong_type=True):
             if any(record):
-                yield read_repeat(*schedule[at], record)
+                yield read_repeat(*schedule[index], record)
 
     async def log(self, id: str, offset: int, limit: int, budget: int) -> LogPage:
         """Return up to ``limit`` lines, skipping the newest ``offset``.
@@ -115,9 +115,9 @@ class Previews:
         Source: lua/preview.lua
         """
         found: list[Excerpt | None] = []
-        while (at := len(found)) < len(items):
-            args = (kind, width, *items[at : at + _BATCH])
-            found += _excerpts(await self._conn.run(script("preview"), (key, self._keys.base), args))
+        while (start := len(found)) < len(items):
+            args = (kind, width, *items[start : start + _BATCH_SIZE])
+            found += _read_excerpts(await self._conn.run(script("preview"), (key, self._keys.base), args))
         return found
 
     async def _fields(self, key: str, names: Sequence[bytes]) -> dict[str, Excerpt]:
@@ -130,16 +130,18 @@ class Previews:
     ) -> AsyncIterator[tuple[int, list[Excerpt | None]]]:
         """Yield the index of each hash and the excerpts of its ``fields``."""
         args: Sequence[Word] = ("hash", PREVIEW_BYTES, *fields)
-        for start in range(0, len(keys), _BATCH):
-            calls = [((key, self._keys.base), args) for key in keys[start : start + _BATCH]]
-            for at, reply in enumerate(await self._conn.flush(script("preview"), calls, _UNANSWERED), start):
+        for start in range(0, len(keys), _BATCH_SIZE):
+            calls = [((key, self._keys.base), args) for key in keys[start : start + _BATCH_SIZE]]
+            for index, reply in enumerate(
+                await self._conn.flush(script("preview"), calls, _MAX_CALLS_IN_FLIGHT), start
+            ):
                 if skip_wrong_type and isinstance(reply, ServerError) and reply.code == "WRONGTYPE":
                     continue
-                found = _excerpts(reply)
-                yield at, found + await self.values(keys[at], "hash", fields[len(found) :])
+                found = _read_excerpts(reply)
+                yield index, found + await self.values(keys[index], "hash", fields[len(found) :])
 
 
-def _excerpts(reply: Reply) -> list[Excerpt | None]:
+def _read_excerpts(reply: Reply) -> list[Excerpt | None]:
     return [Excerpt.of(*value) if value else None for value in checked(reply)]
 
 

@@ -18,11 +18,11 @@ from .http import server
 from .http.budget import Budget, Refusal
 from .queue.metrics import Metric
 
-ANSWER_WITHIN_S = 5.0
+SCRAPE_TIMEOUT_S = 5.0
 MAX_CONNECTIONS = 32
 
-_ACCEPT_CHARS = 1_000
-_IRREGULAR_VERSION = re.compile(r"version=(?![0-9]+(\.[0-9]+)*\s*([;,]|$))")
+_MAX_ACCEPT_CHARS = 1_000
+_INVALID_VERSION = re.compile(r"version=(?![0-9]+(\.[0-9]+)*\s*([;,]|$))")
 
 log: logging.Logger = logging.getLogger("emq.prometheus")
 
@@ -44,7 +44,7 @@ async def serving(
 
     async def handle(exchange: server.Exchange) -> None:
         try:
-            async with asyncio.timeout(ANSWER_WITHIN_S):
+            async with asyncio.timeout(SCRAPE_TIMEOUT_S):
                 metrics = list(await figures())
         except Exception as error:
             log.warning("cannot collect metrics: %r", error, extra={"event_key": "emq.metrics.scrape_failed"})
@@ -57,7 +57,7 @@ async def serving(
 
 def _response(exchange: server.Exchange, metrics: CollectorRegistry) -> tuple[int, bytes, dict[str, str]]:
     """Return the status, body and headers from prometheus-client's WSGI app, which negotiates the format."""
-    started: list[tuple[int, dict[str, str]]] = []
+    responses: list[tuple[int, dict[str, str]]] = []
     environ = {
         "REQUEST_METHOD": exchange.method,
         "PATH_INFO": exchange.url.path,
@@ -66,9 +66,9 @@ def _response(exchange: server.Exchange, metrics: CollectorRegistry) -> tuple[in
         "HTTP_ACCEPT_ENCODING": exchange.headers.get("accept-encoding", ""),
     }
     chunks = make_wsgi_app(metrics)(
-        environ, lambda line, headers: started.append((int(line[:3]), dict(headers)))
+        environ, lambda line, headers: responses.append((int(line[:3]), dict(headers)))
     )
-    [(status, headers)] = started
+    [(status, headers)] = responses
     return status, b"".join(chunks), headers
 
 
@@ -77,16 +77,16 @@ def usable_accept(header: str) -> str:
 
     The library raises an error for a version that is not a number, and copies the version into the response's headers.
     """
-    usable = len(header) <= _ACCEPT_CHARS and not _IRREGULAR_VERSION.search(header)
+    usable = len(header) <= _MAX_ACCEPT_CHARS and not _INVALID_VERSION.search(header)
     return header if usable else ""
 
 
 def registry(ask: Callable[[], Iterable[Metric]]) -> CollectorRegistry:
     """Return a registry with the metrics from ``ask`` and this process's memory and CPU time."""
-    made = CollectorRegistry()
-    ProcessCollector(registry=made)
-    made.register(_CallbackCollector(ask))
-    return made
+    collector_registry = CollectorRegistry()
+    ProcessCollector(registry=collector_registry)
+    collector_registry.register(_CallbackCollector(ask))
+    return collector_registry
 
 
 class _CallbackCollector(Collector):
@@ -97,12 +97,12 @@ class _CallbackCollector(Collector):
 
     def collect(self) -> Iterator[CounterMetricFamily | GaugeMetricFamily]:
         """Yield one family per name, merging the samples of all queues and workers."""
-        found: dict[str, CounterMetricFamily | GaugeMetricFamily] = {}
+        families: dict[str, CounterMetricFamily | GaugeMetricFamily] = {}
         for metric in self._collect():
-            family = found.get(metric.name)
+            family = families.get(metric.name)
             if family is None:
-                made = CounterMetricFamily if metric.kind == "counter" else GaugeMetricFamily
-                family = found[metric.name] = made(metric.name, metric.help, labels=metric.labels)
+                family_class = CounterMetricFamily if metric.kind == "counter" else GaugeMetricFamily
+                family = families[metric.name] = family_class(metric.name, metric.help, labels=metric.labels)
             for labels, value in metric.samples.items():
                 family.add_metric(labels, value)
-        yield from found.values()
+        yield from families.values()

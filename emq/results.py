@@ -17,7 +17,7 @@ from .errors import MalformedPayload, Picklable
 from .limits import VALUE_BYTES, ellipsized
 
 # Errors that a retry may fix: the server is full, starting, failing over or busy.
-_TRANSIENT = frozenset(
+_TRANSIENT_CODES = frozenset(
     [
         "OOM",
         "LOADING",
@@ -36,7 +36,7 @@ _TRANSIENT = frozenset(
 )
 
 
-_BRIEF = 60
+_REPR_BYTES = 60
 
 
 class Admission(Enum):
@@ -79,8 +79,8 @@ def brief(payload: bytes) -> str:
     """Return the repr of a payload, truncated to 60 bytes."""
     return (
         repr(payload)
-        if len(payload) <= _BRIEF
-        else f"{payload[:_BRIEF]!r} and {len(payload) - _BRIEF:,} more bytes"
+        if len(payload) <= _REPR_BYTES
+        else f"{payload[:_REPR_BYTES]!r} and {len(payload) - _REPR_BYTES:,} more bytes"
     )
 
 
@@ -190,7 +190,7 @@ class Refused:
     @property
     def transient(self) -> bool:
         """Whether retrying the same item may succeed."""
-        return self.code in _TRANSIENT
+        return self.code in _TRANSIENT_CODES
 
     def __str__(self) -> str:
         return f"refused:{self.code}"
@@ -262,7 +262,7 @@ class Result:
         return f"<Result {brief(self.value)}>"
 
 
-def _checked(delay_ms: int | timedelta) -> int:
+def _require_valid_delay(delay_ms: int | timedelta) -> int:
     """Validate ``delay_ms`` early: a value that the server rejects would leave the job unsettled."""
     delay_ms = as_ms(delay_ms, "delay_ms")
     if type(delay_ms) is not int or not 0 <= delay_ms < 10**15:
@@ -290,7 +290,7 @@ class Again(Picklable):
         traceback: str = "",
     ) -> None:
         super().__init__(error)
-        self.delay_ms: int | None = None if delay_ms is None else _checked(delay_ms)
+        self.delay_ms: int | None = None if delay_ms is None else _require_valid_delay(delay_ms)
         self.error = error
         self.traceback = traceback
 
@@ -308,7 +308,7 @@ class Later(Picklable):
     def __init__(self, delay_ms: int | timedelta) -> None:
         delay_ms = as_ms(delay_ms, "delay_ms")
         super().__init__(f"asked to wait {delay_ms} ms")
-        self.delay_ms: int = _checked(delay_ms)
+        self.delay_ms: int = _require_valid_delay(delay_ms)
 
 
 class Dead(Picklable):

@@ -14,7 +14,7 @@ from pathlib import Path
 NATIVE_COMMANDS = {"extend_lock": "EMQ.EXTEND", "extend_locks": "EMQ.EXTENDS"}
 """Maps scripts to their equivalents in native/emq.c, which have the same keys, arguments and replies."""
 
-_include = re.compile(r"^ *-- include: ([a-z_]+)$", re.MULTILINE)
+_INCLUDE_LINE = re.compile(r"^ *-- include: ([a-z_]+)$", re.MULTILINE)
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,4 +52,4 @@ def script(name: str) -> Script:
 
 def _expand_includes(path: Path) -> str:
     text = path.read_text(encoding="utf-8").rstrip("\n")
-    return _include.sub(lambda line: _expand_includes(folder() / "shared" / f"{line[1]}.lua"), text)
+    return _INCLUDE_LINE.sub(lambda line: _expand_includes(folder() / "shared" / f"{line[1]}.lua"), text)

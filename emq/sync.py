@@ -74,9 +74,9 @@ class Producer:
     def close(self) -> None:
         """Close the connection permanently. Closing again has no effect."""
         with self._lock:
-            self._closed, line, self._thread = True, self._thread, None
-        if line is not None:
-            line.close()
+            self._closed, thread, self._thread = True, self._thread, None
+        if thread is not None:
+            thread.close()
 
     async def reached(self, line: LoopThread) -> Connector:
         """Return the background thread's connector, retrying the connection for up to ``within_s``."""
@@ -112,12 +112,12 @@ class _Blocking(Generic[Target]):
 
     def call(self, operation: Callable[[Target], Awaitable[T]]) -> T:
         """Run any async operation and return its result: ``mail.call(lambda queue: queue.admin.pause())``."""
-        line = self._producer.line()
+        thread = self._producer.line()
 
         async def run() -> T:
-            return await operation(self._resolve(await self._producer.reached(line)))
+            return await operation(self._resolve(await self._producer.reached(thread)))
 
-        return line.run(run())
+        return thread.run(run())
 
 
 class _BlockingEnqueuer(_Blocking[Side], Generic[Side, Item]):
@@ -125,12 +125,12 @@ class _BlockingEnqueuer(_Blocking[Side], Generic[Side, Item]):
 
     def send_until_landed(self, items: Iterable[Item], *, within_s: float | None = None) -> list[Verdict]:
         """Enqueue a batch with `emq.send_until_landed`. The initial connection is also retried."""
-        line = self._producer.line()
-        queue: Enqueues[Item] = _Connecting(line, self._resolve)
-        return line.run(send_until_landed(queue, list(items), within_s=within_s))
+        thread = self._producer.line()
+        queue: Enqueues[Item] = _ConnectingQueue(thread, self._resolve)
+        return thread.run(send_until_landed(queue, list(items), within_s=within_s))
 
 
-class _Connecting:
+class _ConnectingQueue:
     """A queue proxy that connects, if necessary, on each enqueue attempt, so that connecting is retried too."""
 
     def __init__(self, line: LoopThread, side: Callable[[Connector], Enqueues[Any]]) -> None:
@@ -148,14 +148,14 @@ def _blocking(
 
     @functools.wraps(method)
     def call(self: _Blocking[Target], /, *args: P.args, **kwargs: P.kwargs) -> T:
-        given: Any = [_consumed(value) for value in args]
-        named: Any = {name: _consumed(value) for name, value in kwargs.items()}
-        return self.call(lambda target: method(target, *given, **named))
+        call_args: Any = [_materialize(value) for value in args]
+        call_kwargs: Any = {name: _materialize(value) for name, value in kwargs.items()}
+        return self.call(lambda target: method(target, *call_args, **call_kwargs))
 
     return call
 
 
-def _consumed(value: object) -> object:
+def _materialize(value: object) -> object:
     """Read a lazy iterable in the caller's thread. A generator over a QuerySet must not run on the event loop."""
     return list(value) if isinstance(value, Iterable) and not isinstance(value, Sequence | Mapping) else value
 

@@ -112,7 +112,7 @@ async def run_until_empty(
             worker = Worker(queue, handler, batch=batch, options=options)
             await worker.run(until_empty=True)
             stats = worker.stats
-            total = _added(total, stats)
+            total = _sum_stats(total, stats)
             if not left_ms or (skipped_ms := await _skip_to_next_job(queue, left_ms)) is None:
                 return total
             left_ms -= skipped_ms
@@ -134,18 +134,18 @@ async def _skip_to_next_job(queue: Queue, max_ms: float) -> int | None:
     if not due:
         return None
     step_ms = int(min(max_ms, max(0, min(due.values()) - await queue.conn.clock(keys.base))))
-    moved = [word for id, at_ms in due.items() for word in (at_ms - step_ms, id)]
-    await queue.conn.command("ZADD", keys.schedule, "XX", *moved)
+    zadd_args = [word for id, at_ms in due.items() for word in (at_ms - step_ms, id)]
+    await queue.conn.command("ZADD", keys.schedule, "XX", *zadd_args)
     return step_ms
 
 
-def _added(earlier: Stats, later: Stats) -> Stats:
+def _sum_stats(earlier: Stats, later: Stats) -> Stats:
     """Return the later stats with the earlier counters added."""
     sums: dict[str, Any] = {}
     for field in fields(later):
         before, after = getattr(earlier, field.name), getattr(later, field.name)
         if isinstance(after, LeaseStats):
-            sums[field.name] = _added(before, after)
+            sums[field.name] = _sum_stats(before, after)
         elif type(after) is int:
             sums[field.name] = before + after
     return replace(later, **sums)

@@ -87,7 +87,7 @@ class Connecting(Coroutine[Any, Any, "Connector"]):
         self._opening.close()
 
 
-def _awaited_or_entered(connect: Callable[P, Coroutine[Any, Any, Connector]]) -> Callable[P, Connecting]:
+def _returns_connecting(connect: Callable[P, Coroutine[Any, Any, Connector]]) -> Callable[P, Connecting]:
     @functools.wraps(connect)
     def begin(*args: P.args, **kwargs: P.kwargs) -> Connecting:
         return Connecting(connect(*args, **kwargs))
@@ -95,7 +95,7 @@ def _awaited_or_entered(connect: Callable[P, Coroutine[Any, Any, Connector]]) ->
     return begin
 
 
-@_awaited_or_entered
+@_returns_connecting
 async def connect(
     url: str,
     wire: Wire = "auto",
@@ -135,7 +135,7 @@ async def connect(
     opening = functools.partial(open_connector, url, wire, remember_ms, check_eviction=True)
     conn = await until_reached(opening, f"the queue server at {parse_url(url).shown}", log, within_s)
     try:
-        await conn._keep_node()
+        await conn._keep_node_leased()
     except BaseException:
         await conn.close()
         raise
@@ -231,7 +231,7 @@ class Connector:
         Raises:
             ServerRefused, NotSent, Uncertain: the server returned an error, or the connection failed.
         """
-        self._check()
+        self._check_usable()
         if self._topology.clustered:
             await self._topology.refresh()  # SCAN is never redirected, so it would miss a new primary
         seen: set[str] = set()
@@ -271,14 +271,14 @@ class Connector:
             NotSent, Uncertain: the connection failed.
         """
         frames = [pack(words) for words in commands]
-        return await self._delivery(frames, _slot_of(commands), None).run()
+        return await self._delivery(frames, _first_key_slot(commands), None).run()
 
     async def look_for_native(self) -> bool:
         """Check now, rather than at the first lease extension, whether native commands will be used.
 
         Returns False, without raising, if a primary does not respond.
         """
-        self._check()
+        self._check_usable()
         return await self._executors.native()
 
     async def clock(self, key: str) -> int:
@@ -297,7 +297,7 @@ class Connector:
         Raises:
             NotSent, Uncertain: a connection failed. If several fail, the first error is raised.
         """
-        self._check()
+        self._check_usable()
         return await on_each_primary(self._topology, pack(words), self._timeout_s)
 
     async def run(
@@ -376,7 +376,7 @@ class Connector:
         """
         if script.twin is None or not calls:
             return await self._flush_scripts(script, calls, unanswered)
-        self._check()
+        self._check_usable()
         if not await self._executors.native():
             self._executors.last = "scripts"
             return await self._flush_scripts(script, calls, unanswered)
@@ -428,7 +428,7 @@ class Connector:
             ServerRefused: the server returned an error.
             NotSent, Uncertain: the connection failed. With ``Uncertain``, an element may be lost.
         """
-        self._check()
+        self._check_usable()
         frame = pack(("BLPOP", key, *more, f"{max(timeout_s, 0.01):.3f}"))
         read_timeout_s = timeout_s + max(_BLOCK_MARGIN_S, self._timeout_s)
         (reply,) = await Delivery(self._topology, slot(key), [frame], None, read_timeout_s, timeout_s).run()
@@ -443,10 +443,10 @@ class Connector:
         Raises:
             ServerRefused, NotSent: the server returned an error, or could not be reached.
         """
-        self._check()
+        self._check_usable()
         return await subscribe(self._topology, channel, self._timeout_s)
 
-    async def _keep_node(self) -> None:
+    async def _keep_node_leased(self) -> None:
         """Keep this process's node id leased until :meth:`close`."""
         if self._node is None:
             self._node = NodeKeeper(self._run_unlimited)
@@ -484,7 +484,7 @@ class Connector:
     ) -> Delivery:
         if not frames:
             raise EmptyPipeline("there is nothing to send")
-        self._check()
+        self._check_usable()
         load = _load_command(script) if script else None
         wait_s = min(migration_timeout_s, self._migration_timeout_s, longest_wait_s.get())
         return Delivery(self._topology, slot, frames, load, self._timeout_s, wait_s, self._connection_slot)
@@ -493,10 +493,10 @@ class Connector:
     async def _connection_slot(self) -> AsyncIterator[None]:
         """Reserve one of the ``max_connections`` connections for the duration of an exchange."""
         async with self._connection_slots:
-            self._check()  # the connector may have been closed during the wait
+            self._check_usable()  # the connector may have been closed during the wait
             yield
 
-    def _check(self) -> None:
+    def _check_usable(self) -> None:
         if self._closed:
             raise Closed("this connector is closed; open another with emq.connect")
         self._check_loop()
@@ -515,7 +515,7 @@ def _load_command(script: Script) -> bytes:
     return pack(("SCRIPT", "LOAD", script.text))
 
 
-def _slot_of(commands: Sequence[Sequence[Word]]) -> int:
+def _first_key_slot(commands: Sequence[Sequence[Word]]) -> int:
     if not commands or len(commands[0]) < 2:
         return 0
     key = commands[0][1]

@@ -26,8 +26,8 @@ T = TypeVar("T")
 
 Frames: TypeAlias = Sequence[bytes]
 
-_FIRST_CHUNK = 125
-_GROWTH = 4
+_FIRST_CHUNK_FRAMES = 125
+_MAX_CHUNK_GROWTH = 4
 
 
 class OnDemand(Sequence[T], Generic[T]):
@@ -71,10 +71,10 @@ def in_parts(frames: Frames) -> Iterator[bytes]:
     if max_unanswered(frames):
         yield from frames
         return
-    at, size = 0, _FIRST_CHUNK
-    while at < len(frames):
-        yield b"".join(frames[at : at + size])
-        at, size = at + size, min(2 * size, _GROWTH * _FIRST_CHUNK)
+    start, size = 0, _FIRST_CHUNK_FRAMES
+    while start < len(frames):
+        yield b"".join(frames[start : start + size])
+        start, size = start + size, min(2 * size, _MAX_CHUNK_GROWTH * _FIRST_CHUNK_FRAMES)
 
 
 _ASKING = pack(("ASKING",))
@@ -83,7 +83,7 @@ _IMMEDIATE_RESENDS = 4  # further resends pause first, to let the nodes agree on
 _UNAVAILABLE_WAIT_S = 2.0  # how long to wait for a slot that no node serves
 _PAUSE_S = 0.02
 _MAX_PAUSE_S = 0.2
-_UNAVAILABLE = ("TRYAGAIN", "CLUSTERDOWN")
+_UNAVAILABLE_CODES = ("TRYAGAIN", "CLUSTERDOWN")
 
 
 @dataclass(frozen=True, slots=True)
@@ -153,41 +153,43 @@ class Delivery:
         attempts, pause_s = deque([_Attempt(range(len(self._frames)))]), 0.0
         while attempts:
             attempt = attempts.popleft()
-            if attempt.cause in _UNAVAILABLE or attempt.resends > _IMMEDIATE_RESENDS:
+            if attempt.cause in _UNAVAILABLE_CODES or attempt.resends > _IMMEDIATE_RESENDS:
                 pause_s = min(pause_s + _PAUSE_S, _MAX_PAUSE_S)
-                await asyncio.sleep(pause_s if attempt.cause in _UNAVAILABLE else _PAUSE_S)
+                await asyncio.sleep(pause_s if attempt.cause in _UNAVAILABLE_CODES else _PAUSE_S)
             try:
                 async with self._gate():
                     attempts.extend(await self._send(attempt))
             except NotSent as error:
                 if not self._sent:
                     raise
-                raise self._uncertain(error) from error
+                raise self._uncertain_error(error) from error
         return self._replies
 
     async def _send(self, attempt: _Attempt) -> list[_Attempt]:
-        server, wire = await self._connected(attempt.server or await self._topology.server(self._slot))
+        server, wire = await self._take_connection(attempt.server or await self._topology.server(self._slot))
         self.server, self._sent = server, True
         try:
-            parts, expected = self._packed(attempt)
+            parts, expected = self._pack_attempt(attempt)
             replies = await wire.exchange(parts, expected, self._timeout_s, max_unanswered(self._frames))
         except Broken as error:
-            self._store(attempt, error.replies)
+            self._store_replies(attempt, error.replies)
             # Whatever broke this connection, such as a firewall timeout, may have broken the idle ones.
             await server.close_idle()
-            raise self._uncertain(error) from error
+            raise self._uncertain_error(error) from error
         finally:
             await server.give_back(wire)
-        to_resend = self._store(attempt, replies)
+        to_resend = self._store_replies(attempt, replies)
         if self._demoted:
             # Behind Sentinel, a proxy or DNS, a new connection may reach the new primary.
             with contextlib.suppress(NotSent):
                 await self._topology.refresh()
         if attempt.held and not to_resend:
             return [_Attempt(attempt.held, cause="held")]
-        return [await self._next(attempt, server, error, indexes) for error, indexes in to_resend.items()]
+        return [
+            await self._next_attempt(attempt, server, error, indexes) for error, indexes in to_resend.items()
+        ]
 
-    async def _connected(self, server: Server) -> tuple[Server, Wire]:
+    async def _take_connection(self, server: Server) -> tuple[Server, Wire]:
         try:
             return server, await server.take()
         except Unreachable:
@@ -198,7 +200,7 @@ class Delivery:
         server = await self._topology.server(self._slot)
         return server, await server.take()
 
-    def _packed(self, attempt: _Attempt) -> tuple[Iterable[bytes], int]:
+    def _pack_attempt(self, attempt: _Attempt) -> tuple[Iterable[bytes], int]:
         if not attempt.cause:
             return in_parts(self._frames), len(self._frames)
         commands = [self._frames[index] for index in attempt.indexes]
@@ -208,7 +210,7 @@ class Delivery:
             commands = [self._load, *commands]
         return commands if max_unanswered(self._frames) else [b"".join(commands)], len(commands)
 
-    def _store(self, attempt: _Attempt, replies: list[Reply]) -> dict[ServerError, list[int]]:
+    def _store_replies(self, attempt: _Attempt, replies: list[Reply]) -> dict[ServerError, list[int]]:
         """Store the final replies, and return the indexes to resend, grouped by error."""
         if attempt.cause == "ASK":
             replies = replies[1::2]
@@ -225,10 +227,10 @@ class Delivery:
             if type(reply) is ServerError and attempt.resends < _MAX_RESENDS and self._is_retryable(reply):
                 to_resend.setdefault(reply, []).append(index)
             else:
-                self._replies[index] = self._explained(reply) if type(reply) is ServerError else reply
+                self._replies[index] = self._with_advice(reply) if type(reply) is ServerError else reply
         return to_resend
 
-    def _explained(self, error: ServerError) -> ServerError:
+    def _with_advice(self, error: ServerError) -> ServerError:
         """Add the cause and the fix to a cluster error that reaches the caller."""
         if error.code == "TRYAGAIN":
             return ServerError(
@@ -253,15 +255,15 @@ class Delivery:
             return time.monotonic() < self._started_at + _UNAVAILABLE_WAIT_S
         return self._topology.clustered and error.code in ("MOVED", "ASK")
 
-    async def _next(
-        self, attempt: _Attempt, asked: Server, error: ServerError, indexes: list[int]
+    async def _next_attempt(
+        self, attempt: _Attempt, redirecting_server: Server, error: ServerError, indexes: list[int]
     ) -> _Attempt:
         if error.code == "TRYAGAIN":
             # Retry at the slot's owner, because the migration may finish or be cancelled in the meantime.
             return _Attempt(indexes[:1], cause=error.code, held=attempt.held or indexes[1:])
-        server = asked
+        server = redirecting_server
         if error.code in ("MOVED", "ASK"):
-            server = self._topology.at(error.message.split()[1], asked)
+            server = self._topology.at(error.message.split()[1], redirecting_server)
             if error.code == "MOVED":
                 self._topology.moved(self._slot, server)
         elif error.code == "CLUSTERDOWN":
@@ -270,7 +272,7 @@ class Delivery:
                 server = await self._topology.server(self._slot)
         return _Attempt(indexes, attempt.resends + 1, error.code, server, attempt.held)
 
-    def _uncertain(self, error: Exception) -> Uncertain:
+    def _uncertain_error(self, error: Exception) -> Uncertain:
         return Uncertain(f"the connection failed after the command was sent: {error}", replies=self._replies)
 
 

@@ -26,14 +26,14 @@ _warned: set[tuple[str, str]] = set()
 
 async def warn_of_eviction(topology: Topology) -> None:
     """Log a warning for each primary whose policy is not ``noeviction``, once per process."""
-    await asyncio.gather(*map(_check, await topology.primaries()))
+    await asyncio.gather(*map(_check_server, await topology.primaries()))
 
 
-async def _check(server: Server) -> None:
+async def _check_server(server: Server) -> None:
     policy = None
     with contextlib.suppress(EmqError, TimeoutError):
         async with asyncio.timeout(TIMEOUT_S):
-            policy = await _policy(server)
+            policy = await _read_policy(server)
     if not policy or policy == "noeviction" or (server.shown, policy) in _warned:
         return
     _warned.add((server.shown, policy))
@@ -48,7 +48,7 @@ async def _check(server: Server) -> None:
     )
 
 
-async def _policy(server: Server) -> str | None:
+async def _read_policy(server: Server) -> str | None:
     """Return the eviction policy, if this user may read it. Managed services often allow INFO but not CONFIG."""
     info = await exchange(server, pack(("INFO", "memory")), TIMEOUT_S)
     if isinstance(info, bytes) and (found := re.search(rb"\bmaxmemory_policy:([\w-]+)", info)):

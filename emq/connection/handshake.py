@@ -8,8 +8,8 @@ from ..errors import HandshakeRefused, VersionMismatch
 from ..keys import VERSION, VERSION_KEY
 from .resp import Reply, ServerError, pack
 
-_READ = pack(("GET", VERSION_KEY))
-_CLAIM = pack(("SET", VERSION_KEY, VERSION, "NX"))
+_GET_VERSION = pack(("GET", VERSION_KEY))
+_SET_VERSION_IF_MISSING = pack(("SET", VERSION_KEY, VERSION, "NX"))
 
 
 async def check_version(send: Callable[[Sequence[bytes]], Awaitable[list[Reply]]], address: str) -> None:
@@ -23,12 +23,19 @@ async def check_version(send: Callable[[Sequence[bytes]], Awaitable[list[Reply]]
         HandshakeRefused: the server replied with an error.
         VersionMismatch: the key holds another version.
     """
-    (got,) = await send([_READ])
-    if got is None:
-        claimed, got = await send([_CLAIM, _READ])
-        got = claimed if isinstance(claimed, ServerError) else got
-    if isinstance(got, ServerError):
-        if got.code not in ("MOVED", "ASK"):
-            raise HandshakeRefused(got.code, f"{got.message} (reading {VERSION_KEY} at {address})")
-    elif got != VERSION.encode():
-        raise VersionMismatch(got.decode(errors="replace") if isinstance(got, bytes) else repr(got), VERSION)
+    (stored_version,) = await send([_GET_VERSION])
+    if stored_version is None:
+        set_reply, stored_version = await send([_SET_VERSION_IF_MISSING, _GET_VERSION])
+        stored_version = set_reply if isinstance(set_reply, ServerError) else stored_version
+    if isinstance(stored_version, ServerError):
+        if stored_version.code not in ("MOVED", "ASK"):
+            raise HandshakeRefused(
+                stored_version.code, f"{stored_version.message} (reading {VERSION_KEY} at {address})"
+            )
+    elif stored_version != VERSION.encode():
+        raise VersionMismatch(
+            stored_version.decode(errors="replace")
+            if isinstance(stored_version, bytes)
+            else repr(stored_version),
+            VERSION,
+        )

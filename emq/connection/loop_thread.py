@@ -41,12 +41,12 @@ class LoopThread:
 
     def __init__(self, connect: Callable[[], Coroutine[Any, Any, Connector]]) -> None:
         self._connect = connect
-        self._opening = asyncio.Lock()
+        self._connect_lock = asyncio.Lock()
         self._conn: Connector | None = None
         self._lock = RLock()
-        self._left = False
-        self._leaving = asyncio.Event()
-        self._closers: list[greenlets.Signal] | None = []  # None once the thread has ended
+        self._closing = False
+        self._close_requested = asyncio.Event()
+        self._close_waiters: list[greenlets.Signal] | None = []  # None once the thread has ended
         self._loop: asyncio.AbstractEventLoop
         # gevent ties a socket to the thread that created it, so the loop is created in its own thread.
         created, errors = greenlets.original("_thread", "allocate_lock")(), list[Exception]()
@@ -58,7 +58,7 @@ class LoopThread:
 
     async def conn(self) -> Connector:
         """Return the connector, opening it if necessary."""
-        async with self._opening:
+        async with self._connect_lock:
             self._conn = self._conn or await self._connect()
             return self._conn
 
@@ -91,25 +91,25 @@ class LoopThread:
     def leave(self) -> None:
         """Start closing without waiting. The garbage collector may call this on any thread, including this one."""
         with self._lock:
-            self._call_soon(self._leaving.set)
-            self._left = True
+            self._call_soon(self._close_requested.set)
+            self._closing = True
 
     def close(self) -> None:
         """Cancel the running calls, close the connector, and wait until the loop has stopped."""
         self.leave()
         ended = greenlets.new_signal()
         with self._lock:
-            if self._closers is None:
+            if self._close_waiters is None:
                 return
-            self._closers.append(ended)
+            self._close_waiters.append(ended)
         ended.wait()
 
     def _call_soon(self, callback: Callable[[], object]) -> bool:
         """Schedule a callback and return true. Once closing has begun, return false, because it might never run."""
         with self._lock:
-            if not self._left:
+            if not self._closing:
                 self._loop.call_soon_threadsafe(callback)
-            return not self._left
+            return not self._closing
 
     def _main(self, created: threading.Lock, errors: list[Exception]) -> None:
         try:
@@ -127,12 +127,12 @@ class LoopThread:
             greenlets.destroy_hub()
             _running.discard(self)
             with self._lock:
-                closers, self._closers = self._closers or [], None
+                closers, self._close_waiters = self._close_waiters or [], None
             for ended in closers:
                 ended.set()
 
     async def _serve(self) -> None:
-        await self._leaving.wait()
+        await self._close_requested.wait()
         others = asyncio.all_tasks() - {asyncio.current_task()}
         for task in others:
             task.cancel()

@@ -21,12 +21,12 @@ if TYPE_CHECKING:
 Wire: TypeAlias = Literal[4, 6, "auto"]
 Executor: TypeAlias = Literal["native", "scripts"]
 
-_PROBE = pack(("COMMAND", "INFO", *NATIVE_COMMANDS.values()))
-_SCAN_STEP = 1_000
+_PROBE_COMMAND = pack(("COMMAND", "INFO", *NATIVE_COMMANDS.values()))
+_SCAN_COUNT = 1_000
 _PROBE_TIMEOUT_S = 1.0
 _PROBE_RETRY_S = 5.0  # the delay before probing again, after a primary did not respond
 
-_MISSING = (
+_MISSING_MESSAGE = (
     "wire=6 requires native commands, and {shown} does not have them: load the module there "
     "(see `emq native load`), or use wire=4 (scripts) or wire='auto'"
 )
@@ -55,7 +55,7 @@ class NativeSupport:
         self._timeout_s = timeout_s
         self._native = wire == 6
         self._probed: list[tuple[Server, int]] = []
-        self._not_before = -math.inf
+        self._next_probe_at = -math.inf
         self._lock = asyncio.Lock()
         self.wire: Wire = wire
         self.last: Executor = "native" if wire == 6 else "scripts"
@@ -69,23 +69,23 @@ class NativeSupport:
         """
         if self.wire != 6:
             return
-        for shown, reply in await on_each_primary(self._topology, _PROBE, self._timeout_s):
+        for shown, reply in await on_each_primary(self._topology, _PROBE_COMMAND, self._timeout_s):
             if not has_native_commands(reply):
-                raise NoNative(_MISSING.format(shown=shown))
+                raise NoNative(_MISSING_MESSAGE.format(shown=shown))
 
     async def native(self) -> bool:
         """Return whether to use native commands now, checking the primaries if that is not known."""
         if self.wire != "auto":
             return self._native
         async with self._lock:
-            if time.monotonic() >= self._not_before:
+            if time.monotonic() >= self._next_probe_at:
                 try:
                     async with asyncio.timeout(_PROBE_TIMEOUT_S):
                         await self._probe()
                 except (EmqError, OSError):
                     # A primary could not be checked, but the command itself may go to one that works.
                     self._native, self._probed = False, []
-                    self._not_before = time.monotonic() + _PROBE_RETRY_S
+                    self._next_probe_at = time.monotonic() + _PROBE_RETRY_S
             return self._native
 
     def fall_back_to_scripts(self) -> None:
@@ -95,7 +95,7 @@ class NativeSupport:
             NoNative: ``wire=6`` does not allow a fallback.
         """
         if self.wire == 6:
-            raise NoNative(_MISSING.format(shown="a primary"))
+            raise NoNative(_MISSING_MESSAGE.format(shown="a primary"))
         if self._native:
             log.warning(
                 "native commands are unavailable on a server; using Lua scripts",
@@ -107,7 +107,7 @@ class NativeSupport:
         primaries = await self._topology.primaries()
         if [(server, server.lost) for server in primaries] == self._probed:
             return
-        replies = await on_each_primary(self._topology, _PROBE, self._timeout_s)
+        replies = await on_each_primary(self._topology, _PROBE_COMMAND, self._timeout_s)
         self._native = all(has_native_commands(reply) for _, reply in replies)
         # Read `lost` after the replies, because the probe itself may have found and replaced a dead connection.
         self._probed = [(server, server.lost) for server in primaries]
@@ -123,16 +123,16 @@ async def fill(
         Uncertain: ``.replies`` has the known replies of the whole batch.
     """
     try:
-        got = await send()
+        new_replies = await send()
     except (NotSent, Uncertain) as error:
         if isinstance(error, NotSent) and len(indexes) == len(replies):
             raise
-        got = error.replies if isinstance(error, Uncertain) else [None] * len(indexes)
-        for index, reply in zip(indexes, got, strict=True):
+        new_replies = error.replies if isinstance(error, Uncertain) else [None] * len(indexes)
+        for index, reply in zip(indexes, new_replies, strict=True):
             replies[index] = reply
         cause = error.cause if isinstance(error, Uncertain) else str(error)
         raise Uncertain(cause, replies=replies) from error
-    for index, reply in zip(indexes, got, strict=True):
+    for index, reply in zip(indexes, new_replies, strict=True):
         replies[index] = reply
 
 
@@ -175,7 +175,7 @@ async def scan(topology: Topology, pattern: str, timeout_s: float) -> AsyncItera
     for server in await topology.primaries():
         cursor = b"0"
         while True:
-            step = pack(("SCAN", cursor, "MATCH", pattern, "COUNT", _SCAN_STEP))
+            step = pack(("SCAN", cursor, "MATCH", pattern, "COUNT", _SCAN_COUNT))
             cursor, keys = checked(await exchange(server, step, timeout_s))
             yield keys
             if cursor == b"0":

@@ -25,10 +25,10 @@ Call: TypeAlias = (
 _pack: Callable[[tuple[Word, ...]], bytes] = cast(Any, hiredis.pack_command)
 
 # fakeredis' server puts ERR in front of an error that a script raised or returned.
-_RAISED_IN_SCRIPTS = ("EMQ", "WRONGTYPE ")
+_SCRIPT_ERROR_PREFIXES = ("EMQ", "WRONGTYPE ")
 
 # ACL errors inside a script lack the NOPERM code. Redis 7 uses the first prefix, and other servers use the second.
-_DENIED_IN_SCRIPTS = ("The user executing the script", "ACL failure in script")
+_SCRIPT_ACL_ERROR_PREFIXES = ("The user executing the script", "ACL failure in script")
 
 MORE = object()
 """Returned by a reader when the next reply is incomplete."""
@@ -50,9 +50,9 @@ class ServerError:
     def read(cls, text: str) -> ServerError:
         """Parse an error reply."""
         code, _, message = text.partition(" ")
-        if code == "ERR" and message.startswith(_RAISED_IN_SCRIPTS) and not message.startswith("EMQ."):
+        if code == "ERR" and message.startswith(_SCRIPT_ERROR_PREFIXES) and not message.startswith("EMQ."):
             code, _, message = message.partition(" ")
-        elif code == "ERR" and message.startswith(_DENIED_IN_SCRIPTS):
+        elif code == "ERR" and message.startswith(_SCRIPT_ACL_ERROR_PREFIXES):
             code = "NOPERM"
         return cls(code, message)
 
@@ -89,35 +89,35 @@ def pack_items(
     count, width = len(columns[0]) if columns else 0, 2 * len(columns)
     if count < 2:
         return _pack((*verb, len(keys), *keys, *first, *(column[0] for column in columns)))
-    text = all(isinstance(column[0], str) for column in columns)
-    size, end = ("$%d", "\r\n") if text else (b"$%d", b"\r\n")
+    is_text = all(isinstance(column[0], str) for column in columns)
+    length_format, end = ("$%d", "\r\n") if is_text else (b"$%d", b"\r\n")
     words: list[Any] = [end[:0]] * (count * width + 1)  # the extra element adds the final line break
-    for at, column in enumerate(columns):
-        packed = column if text else _in_bytes(column)
-        words[2 * at : -1 : width] = _sizes(packed, size)
-        words[1 + 2 * at : -1 : width] = packed
+    for index, column in enumerate(columns):
+        packed = column if is_text else _encode_column(column)
+        words[2 * index : -1 : width] = _length_prefixes(packed, length_format)
+        words[1 + 2 * index : -1 : width] = packed
     items: str | bytes = cast(Any, end).join(words)
-    head = packed_text(*verb, len(keys), *keys, *first)
+    head = pack_words(*verb, len(keys), *keys, *first)
     total = len(verb) + 1 + len(keys) + len(first) + count * len(columns)
     return f"*{total}\r\n{head}".encode() + (items.encode() if isinstance(items, str) else items)
 
 
-def _in_bytes(words: Column) -> Sequence[bytes]:
+def _encode_column(words: Column) -> Sequence[bytes]:
     if isinstance(words[0], bytes):
         return cast("Sequence[bytes]", words)
     return [word.encode() for word in cast("Sequence[str]", words)]
 
 
-def _sizes(words: Column, size: Any) -> list[Any]:
+def _length_prefixes(words: Column, length_format: Any) -> list[Any]:
     """Return the length prefix of each word."""
     lengths = list(map(len, words))
     if lengths.count(lengths[0]) == len(lengths):
-        return [size % lengths[0]] * len(lengths)
-    sizes = {length: size % length for length in set(lengths)}
+        return [length_format % lengths[0]] * len(lengths)
+    sizes = {length: length_format % length for length in set(lengths)}
     return list(map(sizes.__getitem__, lengths))
 
 
-def packed_text(*words: str | int) -> str:
+def pack_words(*words: str | int) -> str:
     """Encode ASCII words without a command header, for concatenation with others."""
     return "".join(f"${len(str(word))}\r\n{word}\r\n" for word in words)
 

@@ -101,12 +101,12 @@ class Server:
         try:
             await self._pool.ensure_connection(connection)
         except (redis_errors.RedisError, OSError, ValueError) as error:
-            raise self._unreachable(error) from error
+            raise self._connect_error(error) from error
         if task and task.cancelling() > cancels:
             # Python 3.11's wait_for, which redis-py sends its handshake with, may swallow a cancellation.
             raise asyncio.CancelledError
 
-    def _unreachable(self, error: BaseException) -> NotSent:
+    def _connect_error(self, error: BaseException) -> NotSent:
         for cause in _causes(error):
             if reply := getattr(cause, "reply", None):
                 code, _, message = reply.partition(" ")
@@ -172,7 +172,7 @@ class SentinelServer(Server):
             sentinel_kwargs={
                 **timeouts,
                 **endpoint.sentinel,
-                **_tls(endpoint),
+                **_tls_options(endpoint),
                 "retry": Retry(NoBackoff(), 0),
             },
         )
@@ -189,7 +189,7 @@ class SentinelServer(Server):
         await asyncio.gather(*(sentinel.aclose() for sentinel in self._sentinels.sentinels))
 
 
-def _tls(endpoint: Endpoint) -> dict[str, Any]:
+def _tls_options(endpoint: Endpoint) -> dict[str, Any]:
     if not endpoint.tls:
         return {}
     return {

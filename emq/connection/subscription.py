@@ -46,8 +46,8 @@ class Subscription(asyncio.Protocol):
         ping_interval_s: float = PING_INTERVAL_S,
         moved: Callable[[], Awaitable[bool]] | None = None,
     ) -> None:
-        self._moved = moved
-        self._check_at = self._now() + OWNER_CHECK_S
+        self._slot_has_moved = moved
+        self._next_owner_check_at = self._now() + OWNER_CHECK_S
         self._server = server
         self._wire = wire
         writer = wire.connection._writer
@@ -85,17 +85,17 @@ class Subscription(asyncio.Protocol):
                 return None
             self._wakeup.clear()
             with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout_at(self._check_at if self._moved else None):
+                async with asyncio.timeout_at(self._next_owner_check_at if self._slot_has_moved else None):
                     await self._wakeup.wait()
-            if self._moved and self._now() >= self._check_at:
-                self._check_at = self._now() + OWNER_CHECK_S
-                if await self._moved():
-                    self._break("the slot moved to another node")
+            if self._slot_has_moved and self._now() >= self._next_owner_check_at:
+                self._next_owner_check_at = self._now() + OWNER_CHECK_S
+                if await self._slot_has_moved():
+                    self._mark_broken("the slot moved to another node")
         return self._messages.popleft()
 
     async def aclose(self) -> None:
         """Close the subscription."""
-        self._break("closed")
+        self._mark_broken("closed")
         await self._server.give_back(self._wire)
 
     def data_received(self, data: bytes) -> None:
@@ -104,20 +104,20 @@ class Subscription(asyncio.Protocol):
         try:
             self._reader.feed(data)
             while (reply := self._reader.gets()) is not MORE:
-                self._take(reply)
+                self._handle_reply(reply)
         except hiredis.ProtocolError as error:
-            self._break(f"the server sent something that is not RESP ({error})")
+            self._mark_broken(f"the server sent something that is not RESP ({error})")
 
     def eof_received(self) -> None:
         """Called by the transport when the server closes its side."""
-        self._break("the server closed the connection")
+        self._mark_broken("the server closed the connection")
 
     def connection_lost(self, exc: Exception | None) -> None:
         """Called by the transport when the connection is lost."""
         self._wire.connection_lost(exc)
-        self._break(f"the connection was lost ({exc or 'closed'})")
+        self._mark_broken(f"the connection was lost ({exc or 'closed'})")
 
-    def _take(self, reply: Any) -> None:
+    def _handle_reply(self, reply: Any) -> None:
         if isinstance(reply, ServerError):
             if not self._subscribed.done():
                 self._subscribed.set_exception(refusal(reply))
@@ -133,12 +133,12 @@ class Subscription(asyncio.Protocol):
 
     def _ping(self) -> None:
         if self._now() - self._received_at > 2 * self._ping_interval_s:
-            self._break(f"no reply to pings within {2 * self._ping_interval_s:g} s")
+            self._mark_broken(f"no reply to pings within {2 * self._ping_interval_s:g} s")
             return
         self._transport.write(pack(("PING",)))
         self._timer = asyncio.get_running_loop().call_later(self._ping_interval_s, self._ping)
 
-    def _break(self, reason: str) -> None:
+    def _mark_broken(self, reason: str) -> None:
         if self._timer is not None:
             self._timer.cancel()
         if not self._subscribed.done():

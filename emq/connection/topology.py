@@ -17,7 +17,7 @@ from .server import SentinelServer, Server, at_address, one_server
 from .urls import Endpoint, Kind
 from .wire import Broken
 
-_ASK_SLOTS = pack(("CLUSTER", "SLOTS"))
+_CLUSTER_SLOTS = pack(("CLUSTER", "SLOTS"))
 
 
 class Topology(Protocol):
@@ -77,7 +77,7 @@ class Single:
 
 
 @dataclass(frozen=True, slots=True)
-class _Owner:
+class _SlotRange:
     first: int
     last: int
     server: Server
@@ -92,7 +92,7 @@ class Cluster:
         self._endpoint = endpoint
         self._servers: dict[tuple[str, int], Server] = {}
         self._addresses: dict[Server, tuple[str, int]] = {}
-        self._owners: list[_Owner] = []
+        self._owners: list[_SlotRange] = []
         self._moved: dict[int, Server] = {}
         self._lock = asyncio.Lock()
 
@@ -141,12 +141,12 @@ class Cluster:
             failure: Exception | None = None
             for address in dict.fromkeys([*self._servers, *self._endpoint.hosts]):
                 try:
-                    reply = await self._ask(self._server_at(*address))
+                    reply = await self._fetch_slot_map(self._server_at(*address))
                 except (NotSent, Broken) as error:
                     failure = error
                     continue
                 if isinstance(reply, list) and reply:
-                    self._learn(reply, address[0])
+                    self._update_slot_map(reply, address[0])
                     return
                 if isinstance(reply, ServerError):
                     failure = Unreachable(f"{address[0]}:{address[1]} answered {reply.code} {reply.message}")
@@ -159,10 +159,10 @@ class Cluster:
         """Close the connections to all nodes."""
         await asyncio.gather(*(server.close() for server in self._servers.values()))
 
-    async def _ask(self, server: Server) -> Reply:
+    async def _fetch_slot_map(self, server: Server) -> Reply:
         wire = await server.take()
         try:
-            (reply,) = await wire.exchange([_ASK_SLOTS], 1, self._endpoint.socket_timeout_s)
+            (reply,) = await wire.exchange([_CLUSTER_SLOTS], 1, self._endpoint.socket_timeout_s)
             return reply
         finally:
             await server.give_back(wire)
@@ -172,21 +172,21 @@ class Cluster:
         owner = self._owners[index] if index >= 0 else None
         return owner.server if owner and slot <= owner.last else None
 
-    def _learn(self, ranges: list[Any], asked_host: str) -> None:
+    def _update_slot_map(self, ranges: list[Any], asked_host: str) -> None:
         owners = []
         for first, last, primary, *_replicas in ranges:
             # An empty host or "?" means the node that was asked.
             host = primary[0].decode() if primary[0] not in (None, b"", b"?") else asked_host
-            owners.append(_Owner(first, last, self._server_at(host, primary[1])))
+            owners.append(_SlotRange(first, last, self._server_at(host, primary[1])))
         self._owners = sorted(owners, key=lambda owner: owner.first)
         self._moved.clear()
 
     def _server_at(self, host: str, port: int) -> Server:
-        known = self._servers.get((host, port))
-        if known is None:
-            known = self._servers[host, port] = at_address(self._endpoint, host, port)
-            self._addresses[known] = (host, port)
-        return known
+        server = self._servers.get((host, port))
+        if server is None:
+            server = self._servers[host, port] = at_address(self._endpoint, host, port)
+            self._addresses[server] = (host, port)
+        return server
 
 
 async def discover(endpoint: Endpoint) -> Topology:
@@ -228,10 +228,10 @@ def _check_tls_files(endpoint: Endpoint) -> None:
 
 async def _check_cluster_version(topology: Topology, endpoint: Endpoint) -> None:
     """Check the version key, following redirections: during a migration, the slot's owner may no longer have it."""
-    where, timeout_s = slot(VERSION_KEY), endpoint.socket_timeout_s
+    version_slot, timeout_s = slot(VERSION_KEY), endpoint.socket_timeout_s
     try:
         await check_version(
-            lambda frames: Delivery(topology, where, frames, None, timeout_s).run(), endpoint.shown
+            lambda frames: Delivery(topology, version_slot, frames, None, timeout_s).run(), endpoint.shown
         )
     except Uncertain as error:
         raise Unreachable(f"cannot read {VERSION_KEY} at {endpoint.shown}: {error.cause}") from error

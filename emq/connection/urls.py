@@ -30,7 +30,7 @@ CONNECT_TIMEOUT_S = 3.0
 MIGRATION_TIMEOUT_S = 60.0
 MAX_CONNECTIONS = 32
 
-_FORMS = (
+_SCHEMES_HINT = (
     "redis://, rediss://, unix://, redis+cluster://, rediss+cluster://, redis+sentinel:// or rediss+sentinel://, "
     "or the same with valkey in place of redis"
 )
@@ -73,45 +73,45 @@ class Endpoint:
         return float(self.options["socket_timeout"])
 
 
-def _flag(text: str) -> bool:
+def _parse_bool(text: str) -> bool:
     words = {"1": True, "true": True, "yes": True, "0": False, "false": False, "no": False}
     return words[text.lower()]
 
 
-def _positive(text: str) -> float:
+def _parse_seconds(text: str) -> float:
     number = float(text)
     if not 0 < number < 86_400:
         raise ValueError
     return number
 
 
-def _count(text: str) -> int:
+def _parse_count(text: str) -> int:
     if not (count := read_number(text)):
         raise ValueError
     return count
 
 
-def _db(text: str) -> int:
+def _parse_db(text: str) -> int:
     if (db := read_number(text)) is None:
         raise ValueError
     return db
 
 
-def _protocol(text: str) -> int:
+def _parse_protocol(text: str) -> int:
     return {"2": 2, "3": 3}[text]
 
 
-def _cert_reqs(text: str) -> str:
+def _parse_cert_reqs(text: str) -> str:
     return {word: word for word in ("none", "optional", "required")}[text]
 
 
 _OPTIONS: Mapping[str, tuple[Callable[[str], Any], str]] = {
-    "db": (_db, "a database number"),
-    "protocol": (_protocol, "2 or 3"),
-    "socket_timeout": (_positive, "a positive number of seconds, below 86400"),
-    "socket_connect_timeout": (_positive, "a positive number of seconds, below 86400"),
-    "migration_timeout": (_positive, "a positive number of seconds, below 86400"),
-    "max_connections": (_count, "a positive integer"),
+    "db": (_parse_db, "a database number"),
+    "protocol": (_parse_protocol, "2 or 3"),
+    "socket_timeout": (_parse_seconds, "a positive number of seconds, below 86400"),
+    "socket_connect_timeout": (_parse_seconds, "a positive number of seconds, below 86400"),
+    "migration_timeout": (_parse_seconds, "a positive number of seconds, below 86400"),
+    "max_connections": (_parse_count, "a positive integer"),
     "client_name": (str, "a name"),
     "username": (str, "a name"),
     "password": (str, "a password"),
@@ -120,8 +120,8 @@ _OPTIONS: Mapping[str, tuple[Callable[[str], Any], str]] = {
     "ssl_ca_certs": (str, "a file"),
     "ssl_certfile": (str, "a file"),
     "ssl_keyfile": (str, "a file"),
-    "ssl_cert_reqs": (_cert_reqs, "none, optional or required"),
-    "ssl_check_hostname": (_flag, "true or false"),
+    "ssl_cert_reqs": (_parse_cert_reqs, "none, optional or required"),
+    "ssl_check_hostname": (_parse_bool, "true or false"),
 }
 
 _SCHEMES: dict[str, tuple[Kind, bool]] = {
@@ -146,11 +146,11 @@ def parse_url(url: str) -> Endpoint:
         MalformedUrl: the URL is invalid. The message explains how to fix the URL and never includes a password.
     """
     if not isinstance(url, str) or "://" not in url:
-        raise MalformedUrl(f"a server URL must start with {_FORMS}")
+        raise MalformedUrl(f"a server URL must start with {_SCHEMES_HINT}")
     scheme, rest = url.split("://", 1)
     kind, tls = _SCHEMES.get(scheme.lower(), (None, False))
     if kind is None:
-        raise MalformedUrl(f"unknown URL scheme: use {_FORMS}")
+        raise MalformedUrl(f"unknown URL scheme: use {_SCHEMES_HINT}")
     try:
         parts = urlsplit("x://" + rest)
     except ValueError:
@@ -168,8 +168,10 @@ def parse_url(url: str) -> Endpoint:
         options["password"] = unquote(password)
     shown = f"{scheme.lower()}://{authority}{parts.path}"
     if kind is Kind.UNIX:
-        return _unix(shown, parts.path, authority, options)
-    return _networked(kind, tls, shown, authority, [part for part in parts.path.split("/") if part], options)
+        return _unix_endpoint(shown, parts.path, authority, options)
+    return _tcp_endpoint(
+        kind, tls, shown, authority, [part for part in parts.path.split("/") if part], options
+    )
 
 
 def _read_options(query: str) -> dict[str, Any]:
@@ -178,29 +180,29 @@ def _read_options(query: str) -> dict[str, Any]:
         if name not in _OPTIONS:
             # Keep the name out of the message: a stray ? in a password makes the rest look like an option.
             raise MalformedUrl(f"the URL has an unknown option; the valid ones are {', '.join(_OPTIONS)}")
-        read, meaning = _OPTIONS[name]
+        read, expected = _OPTIONS[name]
         try:
             options[name] = read(text)
         except (ValueError, KeyError):
-            raise MalformedUrl(f"the URL option {name!r} must be {meaning}") from None
+            raise MalformedUrl(f"the URL option {name!r} must be {expected}") from None
     return options
 
 
-def _unix(shown: str, path: str, authority: str, options: dict[str, Any]) -> Endpoint:
+def _unix_endpoint(shown: str, path: str, authority: str, options: dict[str, Any]) -> Endpoint:
     if authority or not path.startswith("/") or path == "/":
         raise MalformedUrl(
             "a unix URL must have three slashes and an absolute path: unix:///run/valkey.sock?db=0"
         )
     if not hasattr(asyncio, "open_unix_connection"):
         raise MalformedUrl("asyncio has no unix sockets on this system: use redis://host:port")
-    return _endpoint(Kind.UNIX, shown, options | {"path": unquote(path)})
+    return _build_endpoint(Kind.UNIX, shown, options | {"path": unquote(path)})
 
 
-def _networked(
+def _tcp_endpoint(
     kind: Kind, tls: bool, shown: str, authority: str, path: list[str], options: dict[str, Any]
 ) -> Endpoint:
     default_port = 26379 if kind is Kind.SENTINEL else 6379
-    hosts = tuple(_host(text, default_port) for text in authority.split(","))
+    hosts = tuple(_parse_host(text, default_port) for text in authority.split(","))
     if kind is Kind.TCP and len(hosts) > 1:
         raise MalformedUrl(f"{shown} has several hosts: use redis+cluster:// or redis+sentinel://")
     service = ""
@@ -214,10 +216,10 @@ def _networked(
         options.setdefault("db", db)
     if kind is Kind.CLUSTER and options.pop("db", 0):
         raise MalformedUrl(f"{shown} is a cluster, which has only database 0: remove the number")
-    return _endpoint(kind, shown, options, tls=tls, hosts=hosts, service=unquote(service))
+    return _build_endpoint(kind, shown, options, tls=tls, hosts=hosts, service=unquote(service))
 
 
-def _host(text: str, default_port: int) -> tuple[str, int]:
+def _parse_host(text: str, default_port: int) -> tuple[str, int]:
     host, port = text, ""
     if text.startswith("["):
         host, _, port = text[1:].partition("]")
@@ -231,7 +233,7 @@ def _host(text: str, default_port: int) -> tuple[str, int]:
     return unquote(host), number
 
 
-def _endpoint(
+def _build_endpoint(
     kind: Kind,
     shown: str,
     options: dict[str, Any],

@@ -19,8 +19,12 @@ if TYPE_CHECKING:
     from redis.asyncio.connection import AbstractConnection
 
 
-_SLICE = 1 << 20  # bytes per write; the transport copies whatever the kernel does not accept at once
-_HUNG_UP = getattr(select, "POLLRDHUP", 0) | getattr(select, "POLLHUP", 0) | getattr(select, "POLLERR", 0)
+_MAX_WRITE_BYTES = (
+    1 << 20
+)  # bytes per write; the transport copies whatever the kernel does not accept at once
+_HANGUP_EVENTS = (
+    getattr(select, "POLLRDHUP", 0) | getattr(select, "POLLHUP", 0) | getattr(select, "POLLERR", 0)
+)
 
 
 class Broken(Exception):
@@ -44,21 +48,21 @@ class Wire(asyncio.Protocol):
         self.connection = connection
         self._loop = asyncio.get_running_loop()
         self._transport: Any = writer.transport
-        self._streams = self._transport.get_protocol()
+        self._stream_protocol = self._transport.get_protocol()
         self._reader = reader()
         self._replies: list[Reply] = []
         self._expected = 0
         self._done: asyncio.Future[list[Reply]] | None = None
         self._timer: asyncio.TimerHandle | None = None
-        self._active_at = 0.0
-        self._rest = memoryview(b"")
+        self._last_activity_at = 0.0
+        self._unwritten = memoryview(b"")
         self._parts: Iterator[bytes] = iter(())
         self._unanswered: int | None = None
         self._parts_started = 0
         self._bytes_written = self._bytes_sent = 0
-        self._full = False
+        self._write_paused = False
         self._lost = False
-        self._hung_up = _hang_up_watch(self._transport)
+        self._hangup_poller = _create_hangup_poller(self._transport)
         self._transport.set_protocol(self)
 
     @property
@@ -66,7 +70,7 @@ class Wire(asyncio.Protocol):
         """Whether the connection is unusable. This polls the socket, since the event loop notices a close later."""
         if self._lost or self._transport.is_closing():
             return True
-        return self._hung_up is not None and bool(self._hung_up.poll(0))
+        return self._hangup_poller is not None and bool(self._hangup_poller.poll(0))
 
     async def exchange(
         self, parts: Iterable[bytes], expected: int, timeout: float, unanswered: int | None = None
@@ -82,7 +86,7 @@ class Wire(asyncio.Protocol):
         Raises:
             Broken: the connection failed or timed out; the wire is closed.
         """
-        self._replies, self._expected, self._active_at = [], expected, self._loop.time()
+        self._replies, self._expected, self._last_activity_at = [], expected, self._loop.time()
         self._done = done = self._loop.create_future()
         self._parts, self._unanswered, self._parts_started = iter(parts), unanswered, 0
         try:
@@ -91,7 +95,7 @@ class Wire(asyncio.Protocol):
             self._bytes_sent = self._bytes_accepted()
             self._timer = self._loop.call_later(timeout / 4, self._check_timeout, timeout)
             replies: list[Reply] = await done
-            if self._rest or next(self._parts, None) is not None:
+            if self._unwritten or next(self._parts, None) is not None:
                 raise Broken("the server sent more replies than expected", replies)
             return replies
         except BaseException:
@@ -105,21 +109,21 @@ class Wire(asyncio.Protocol):
     def abort(self) -> None:
         """Close the connection immediately, discarding unsent data."""
         self._lost = True
-        self._rest, self._parts = memoryview(b""), iter(())
+        self._unwritten, self._parts = memoryview(b""), iter(())
         self._transport.abort()
 
     def pause_writing(self) -> None:
         """Called by the transport when its write buffer is full."""
-        self._full = True
+        self._write_paused = True
 
     def resume_writing(self) -> None:
         """Called by the transport when its write buffer has drained."""
-        self._full = False
+        self._write_paused = False
         self._write()
 
     def data_received(self, data: bytes) -> None:
         """Collect replies; called by the transport."""
-        self._active_at = self._loop.time()
+        self._last_activity_at = self._loop.time()
         gets, collect = self._reader.gets, self._replies.append
         try:
             self._reader.feed(data)
@@ -129,7 +133,7 @@ class Wire(asyncio.Protocol):
         except hiredis.ProtocolError as error:
             self._fail(f"the server sent something that is not RESP ({error})")
             return
-        if self._rest and self._unanswered is not None:
+        if self._unwritten and self._unanswered is not None:
             self._write()
         if self._done is None:
             if self._replies:
@@ -147,20 +151,20 @@ class Wire(asyncio.Protocol):
     def connection_lost(self, exc: Exception | None) -> None:
         """Called by the transport when the connection is lost. redis-py's streams wait for this when they close."""
         self._lost = True
-        self._streams.connection_lost(exc)
+        self._stream_protocol.connection_lost(exc)
         self._fail(f"the connection was lost ({exc or 'closed'})")
 
     def _write(self) -> None:
-        while not self._full and not self._lost:
-            if not self._rest:
+        while not self._write_paused and not self._lost:
+            if not self._unwritten:
                 part = next(self._parts, None)
                 if part is None:
                     return
-                self._rest = memoryview(part)
+                self._unwritten = memoryview(part)
                 self._parts_started += 1
             if self._unanswered is not None and self._parts_started > len(self._replies) + self._unanswered:
                 return  # hold back this part until another reply arrives
-            chunk, self._rest = self._rest[:_SLICE], self._rest[_SLICE:]
+            chunk, self._unwritten = self._unwritten[:_MAX_WRITE_BYTES], self._unwritten[_MAX_WRITE_BYTES:]
             self._bytes_written += len(chunk)
             self._transport.write(chunk)
 
@@ -171,9 +175,9 @@ class Wire(asyncio.Protocol):
     def _check_timeout(self, timeout: float) -> None:
         accepted = self._bytes_accepted()
         if accepted > self._bytes_sent:  # progress in sending also resets the timeout
-            self._active_at = self._loop.time()
+            self._last_activity_at = self._loop.time()
         self._bytes_sent = accepted
-        idle_s = self._loop.time() - self._active_at
+        idle_s = self._loop.time() - self._last_activity_at
         if idle_s >= timeout:
             self._fail(f"no reply within {timeout:g} s")
         else:
@@ -188,11 +192,11 @@ class Wire(asyncio.Protocol):
             self.abort()
 
 
-def _hang_up_watch(transport: Any) -> select.poll | None:
+def _create_hangup_poller(transport: Any) -> select.poll | None:
     """Return a poll object that detects a connection closed by the peer before the event loop reports it."""
     sock = transport.get_extra_info("socket")
     if sock is None or not hasattr(select, "poll"):
         return None
     watch = select.poll()
-    watch.register(sock.fileno(), _HUNG_UP)
+    watch.register(sock.fileno(), _HANGUP_EVENTS)
     return watch

@@ -29,7 +29,7 @@ LOG_KEEP = 1_000
 
 MAX_PAGE_SIZE = 1_000
 
-SAMPLE = 1_000
+SAMPLE_SIZE = 1_000
 """The maximum number of lanes, active jobs or scheduled jobs that one call examines."""
 
 _MAX_SCORE = 2**53  # the largest integer that a score represents exactly
@@ -106,7 +106,7 @@ class Admin:
         """
         k = self._keys
         keys = (k.pending, k.active, k.schedule, k.dead, k.base)
-        values = [int(value) for value in await self._conn.run(script("counts"), keys, (SAMPLE,))]
+        values = [int(value) for value in await self._conn.run(script("counts"), keys, (SAMPLE_SIZE,))]
         *_, in_lanes, _ = values
         if in_lanes < 0:
             values[-2] = sum((await self._lanes.depths()).values())
@@ -116,12 +116,17 @@ class Admin:
         """Return the age of the oldest job in each state."""
         k = self._keys
         pending, dead, active, due, time, ring, resting, parents = await self._pipeline(
-            ("ZRANGE", k.pending, 0, 0), ("ZRANGE", k.dead, 0, 0), ("ZRANGE", k.active, 0, SAMPLE - 1, "WITHSCORES"),
-            ("ZRANGE", k.schedule, 0, SAMPLE - 1, "WITHSCORES"), ("TIME",), ("LRANGE", k.ring, 0, SAMPLE - 1),
-            ("ZRANGE", k.resting, 0, SAMPLE - 1), ("ZRANGE", k.parents, 0, 0),
-        )  # fmt: skip
+            ("ZRANGE", k.pending, 0, 0),
+            ("ZRANGE", k.dead, 0, 0),
+            ("ZRANGE", k.active, 0, SAMPLE_SIZE - 1, "WITHSCORES"),
+            ("ZRANGE", k.schedule, 0, SAMPLE_SIZE - 1, "WITHSCORES"),
+            ("TIME",),
+            ("LRANGE", k.ring, 0, SAMPLE_SIZE - 1),
+            ("ZRANGE", k.resting, 0, SAMPLE_SIZE - 1),
+            ("ZRANGE", k.parents, 0, 0),
+        )
         now = int(time[0]) * 1_000 + int(time[1]) // 1_000
-        held, scheduled = with_scores(active), with_scores(due)
+        lease_deadlines, scheduled = with_scores(active), with_scores(due)
         ring = [*ring, *resting]
         heads: list[bytes] = []
         for start in range(0, len(ring), LANES_SLICE):
@@ -132,14 +137,14 @@ class Admin:
                 for id in batch
             ]
         return Ages(
-            pending=_oldest(pending, now),
-            in_lanes=_oldest(heads, now),
-            active=_oldest(list(held), now),
-            scheduled=_oldest(list(scheduled), now),
-            dead=_oldest(dead, now),
-            overdue=_since(scheduled.values(), now),
-            lapsed=_since(held.values(), now),
-            parents=_oldest(parents, now),
+            pending=_oldest_age_ms(pending, now),
+            in_lanes=_oldest_age_ms(heads, now),
+            active=_oldest_age_ms(list(lease_deadlines), now),
+            scheduled=_oldest_age_ms(list(scheduled), now),
+            dead=_oldest_age_ms(dead, now),
+            overdue=_ms_since_earliest(scheduled.values(), now),
+            lapsed=_ms_since_earliest(lease_deadlines.values(), now),
+            parents=_oldest_age_ms(parents, now),
         )
 
     async def browse(
@@ -187,7 +192,7 @@ class Admin:
             due = await self._page_by_score(k.active if state == "active" else k.schedule, limit, before)
             found = list(due)
         elif state != "pending":
-            (found,) = await self._newest([k.dead if state == "dead" else k.parents], limit, start)
+            (found,) = await self._newest_ids([k.dead if state == "dead" else k.parents], limit, start)
         else:
             found = await self._newest_pending(limit, start)
         return {id.decode(): due.get(id) for id in found if is_valid(id.decode(errors="replace"))}
@@ -196,18 +201,18 @@ class Admin:
         """Return the lanes that have jobs, have a limit or are paused, largest backlog first."""
         k = self._keys
         depths = await self._lanes.depths()
-        paused_groups, ordered, rates, *numbers = await self._pipeline(
+        paused_groups, ordered, rates, *numeric_hashes = await self._pipeline(
             ("SMEMBERS", k.paused),
             ("HKEYS", k.gordered),
             *(("HGETALL", key) for key in (k.grate, k.glimit, k.gactive, k.gweight)),
         )
-        in_order = {group.decode() for group in ordered}
-        held, rate = {group.decode() for group in paused_groups}, pairs(rates)
+        ordered_groups = {group.decode() for group in ordered}
+        paused, rate = {group.decode() for group in paused_groups}, pairs(rates)
         limits, in_flight, weights = (
-            {group: int(n) for group, n in pairs(batch).items()} for batch in numbers
+            {group: int(n) for group, n in pairs(batch).items()} for batch in numeric_hashes
         )
         groups = sorted(
-            {*depths, *held, *limits, *in_flight}, key=lambda group: (-depths.get(group, 0), group)
+            {*depths, *paused, *limits, *in_flight}, key=lambda group: (-depths.get(group, 0), group)
         )
         return [
             LaneRow(
@@ -217,8 +222,8 @@ class Admin:
                 limits.get(group),
                 rate_of(rate.get(group)),
                 weights.get(group, 1),
-                group in held,
-                group in in_order,
+                group in paused,
+                group in ordered_groups,
             )
             for group in groups[: positive(limit, "limit")]
         ]
@@ -227,11 +232,11 @@ class Admin:
         """Return the jobs completed and dead-lettered per second, measured over ``seconds``."""
         if not 0 < seconds <= 3_600:
             raise MalformedArgument(f"seconds must be above 0 and at most 3,600, not {quoted(seconds)}")
-        before, began = await self.counts(), asyncio.get_running_loop().time()
+        before, started_at = await self.counts(), asyncio.get_running_loop().time()
         await asyncio.sleep(seconds)
-        after, took = await self.counts(), asyncio.get_running_loop().time() - began
+        after, elapsed_s = await self.counts(), asyncio.get_running_loop().time() - started_at
         completed, failed = after.completed - before.completed, after.failed - before.failed
-        return Throughput(completed / took, failed / took, took)
+        return Throughput(completed / elapsed_s, failed / elapsed_s, elapsed_s)
 
     async def drain(
         self, *, scheduled: bool = False, lanes: bool = False, progress: Progress | None = None
@@ -284,8 +289,8 @@ class Admin:
         steps = self._conn.scan_with(script("obliterate"), (k.meta, k.active, k.base), args)
         removed = 0
         while budget is None or removed < budget:
-            cursor, gone, outboxes = await anext(steps)
-            removed += int(gone)
+            cursor, deleted, outboxes = await anext(steps)
+            removed += int(deleted)
             if progress is not None:
                 progress(removed)
             if cursor == b"0":
@@ -331,7 +336,7 @@ class Admin:
         k = self._keys
         calls = [((k.job(id), k.base), (id,)) for id in ids]
         replies = await self._conn.flush(script("state"), calls) if calls else []
-        return [_state(checked(reply)) for reply in replies]
+        return [_parse_state(checked(reply)) for reply in replies]
 
     async def update_data(self, id: str, payload: str | bytes) -> None:
         """Replace a job's payload. A worker that already holds the job keeps the old payload.
@@ -420,12 +425,12 @@ class Admin:
         k = self._keys
         sets = [k.pending, *(k.lane(group) for group in await self._lanes.groups())]
         # Only the `limit` sets with the newest first entries can contribute jobs to the page.
-        heads = zip(await self._newest(sets, 1, start), sets, strict=True)
-        first = sorted(((ids[0], name) for ids, name in heads if ids), reverse=True)[:limit]
-        found = await self._newest([name for _, name in first], limit, start)
+        heads = zip(await self._newest_ids(sets, 1, start), sets, strict=True)
+        newest_sets = sorted(((ids[0], name) for ids, name in heads if ids), reverse=True)[:limit]
+        found = await self._newest_ids([name for _, name in newest_sets], limit, start)
         return sorted((id for ids in found for id in ids), reverse=True)[:limit]
 
-    async def _newest(self, sets: list[str], limit: int, start: str) -> list[list[bytes]]:
+    async def _newest_ids(self, sets: list[str], limit: int, start: str) -> list[list[bytes]]:
         """Return the newest ids in each sorted set, in descending order from ``start``."""
         found: list[list[bytes]] = []
         for offset in range(0, len(sets), LANES_SLICE):
@@ -454,7 +459,7 @@ class Admin:
         return [checked(reply) for reply in await self._conn.pipeline(commands)] if commands else []
 
 
-def _state(reply: Reply) -> State:
+def _parse_state(reply: Reply) -> State:
     name = reply.decode()
     return State.PENDING if name == "lane" else State(name)
 
@@ -465,15 +470,15 @@ def require_row(reply: Reply, id: str) -> None:
         raise Gone(f"{id} has no row: it was completed or removed")
 
 
-def _oldest(ids: list[bytes], now: int) -> int | None:
+def _oldest_age_ms(ids: list[bytes], now: int) -> int | None:
     minted = [parse(id.decode()).unix_ms for id in ids if is_valid(id.decode(errors="replace"))]
     return max(0, now - min(minted)) if minted else None
 
 
-def _since(moments: Iterable[int], now: int) -> int | None:
+def _ms_since_earliest(moments: Iterable[int], now: int) -> int | None:
     """Return the milliseconds since the earliest of ``moments``, or ``None`` if it is not in the past."""
-    past = now - min(moments, default=now)
-    return past if past > 0 else None
+    elapsed_ms = now - min(moments, default=now)
+    return elapsed_ms if elapsed_ms > 0 else None
 
 
 def with_scores(reply: list[Any]) -> dict[bytes, int]:

@@ -51,7 +51,7 @@ Send: TypeAlias = Callable[[Frames], Awaitable[list[Reply]]]
 
 async def flush_each(
     conn: Connector,
-    how: Script,
+    lua_script: Script,
     key: str,
     frame: Callable[[int], bytes],
     outcomes: list[T | None],
@@ -67,14 +67,14 @@ async def flush_each(
         NotSent: nothing was sent.
         Uncertain: some replies were lost; ``.verdicts`` has the known outcomes.
     """
-    indexes = _unresolved(outcomes)
+    indexes = _unresolved_indexes(outcomes)
     frames = OnDemand(len(indexes), lambda at: frame(indexes[at]))
-    return await _flush(partial(conn.flush_frames, how, key), frames, indexes, outcomes, read)
+    return await _flush(partial(conn.flush_frames, lua_script, key), frames, indexes, outcomes, read)
 
 
 async def flush_chunks(
     conn: Connector,
-    how: Script,
+    lua_script: Script,
     keys: Sequence[str],
     columns: Sequence[Sequence[str] | Sequence[bytes]],
     outcomes: list[T | None],
@@ -93,20 +93,22 @@ async def flush_chunks(
         payloads: the column that counts towards `CHUNK_BYTES`, if any.
         first: arguments that precede the items in every call.
     """
-    indexes = _unresolved(outcomes)
+    indexes = _unresolved_indexes(outcomes)
     if len(indexes) < len(outcomes):
         columns = [cast("Sequence[str]", [column[index] for index in indexes]) for column in columns]
         payloads = [payloads[index] for index in indexes] if payloads else ()
     chunks = list(_chunks(len(indexes), most, payloads))
 
     def frame(at: int) -> bytes:
-        return pack_items(("EVALSHA", how.sha), keys, first, [column[chunks[at]] for column in columns])
+        return pack_items(
+            ("EVALSHA", lua_script.sha), keys, first, [column[chunks[at]] for column in columns]
+        )
 
     async def send_all(frames: Frames) -> list[Reply]:
         try:
-            return _spread(await conn.flush_frames(how, keys[0], frames), chunks)
+            return _replies_per_item(await conn.flush_frames(lua_script, keys[0], frames), chunks)
         except Uncertain as error:
-            error.replies = _spread(error.replies, chunks)
+            error.replies = _replies_per_item(error.replies, chunks)
             raise
 
     frames = OnDemand(len(chunks), frame, MAX_UNANSWERED if most > 1 else None)
@@ -137,7 +139,7 @@ def _read_all(replies: list[Reply], read: Callable[[Reply], T]) -> list[T]:
     return [read(reply) for reply in replies]
 
 
-def _unresolved(outcomes: Sequence[object]) -> Sequence[int]:
+def _unresolved_indexes(outcomes: Sequence[object]) -> Sequence[int]:
     return [index for index, outcome in enumerate(outcomes) if outcome is None]
 
 
@@ -152,16 +154,16 @@ def _chunks(count: int, max_items: int, payloads: Sequence[bytes]) -> Iterator[s
         start = end
 
 
-def _spread(replies: Sequence[Reply], chunks: Sequence[slice]) -> list[Reply]:
+def _replies_per_item(replies: Sequence[Reply], chunks: Sequence[slice]) -> list[Reply]:
     """Return one reply per item. The error or missing reply of a whole call applies to each of its items."""
     spread: list[Reply] = []
     for reply, chunk in zip(replies, chunks, strict=True):
-        whole = reply is None or isinstance(reply, ServerError)
-        spread += [reply] * (chunk.stop - chunk.start) if whole else reply
+        applies_to_all = reply is None or isinstance(reply, ServerError)
+        spread += [reply] * (chunk.stop - chunk.start) if applies_to_all else reply
     return spread
 
 
-_CODES = {"EMQKIND": "kind", "EMQFLOW": "children"}
+_REFUSAL_CODES = {"EMQKIND": "kind", "EMQFLOW": "children"}
 
 
 def read_verdict(reply: Reply) -> Verdict:
@@ -169,7 +171,7 @@ def read_verdict(reply: Reply) -> Verdict:
     if reply == 1:
         return ENQUEUED
     if isinstance(reply, ServerError):
-        return Refused(_CODES.get(reply.code, reply.code), reply.message)
+        return Refused(_REFUSAL_CODES.get(reply.code, reply.code), reply.message)
     return DUPLICATE
 
 
@@ -203,9 +205,9 @@ CLAIM_SLICE: Mapping[Source, int] = {
 }
 """The maximum number of jobs per claim call, by source, so that other clients wait a few milliseconds at most."""
 
-_MAX_MISSES = 1_000  # a claim stops after this many invalid entries, and must be repeated
+_MAX_INVALID_ENTRIES = 1_000  # a claim stops after this many invalid entries, and must be repeated
 
-_claim = tuple.__new__  # builds a Claim in half the time of its constructor; this runs for every job
+_new_tuple = tuple.__new__  # builds a Claim in half the time of its constructor; this runs for every job
 
 
 async def claim_from(
@@ -226,13 +228,13 @@ async def claim_from(
     while len(claims) < size:
         wanted = min(size - len(claims), CLAIM_SLICE[source])
         try:
-            got, wait_ms = await _claim_slice(conn, keys, source, wanted, lease_ms, review)
+            claimed, wait_ms = await _claim_slice(conn, keys, source, wanted, lease_ms, review)
         except EmqError:
             if not claims:
                 raise
             break
-        claims += got
-        if len(got) < min(wanted, MAX_LANE_JOBS):
+        claims += claimed
+        if len(claimed) < min(wanted, MAX_LANE_JOBS):
             break
     return claims, wait_ms
 
@@ -241,27 +243,30 @@ async def _claim_slice(
     conn: Connector, keys: Keyspace, source: Source, size: int, lease_ms: int, review: bool
 ) -> tuple[list[Claim], int | None]:
     """Make one claim call, and repeat it as long as it only removes invalid entries."""
-    declared, args = (keys.pending, keys.ring, keys.active, keys.base), (lease_ms, size, source, int(review))
+    script_keys, args = (
+        (keys.pending, keys.ring, keys.active, keys.base),
+        (lease_ms, size, source, int(review)),
+    )
     while True:
         # Wait for a migrating slot for only a quarter of the lease. Callers time a lease from before the claim, so
         # after a longer wait the jobs would appear to have expired.
-        reply = await conn.run(script("claim"), declared, args, migration_timeout_s=lease_ms / 4_000)
+        reply = await conn.run(script("claim"), script_keys, args, migration_timeout_s=lease_ms / 4_000)
         if isinstance(reply, list):
             if reply and type(reply[0]) is int:
                 return [], reply[0]
-            return [_read_claim(served) for served in reply], None
-        if reply < _MAX_MISSES:
+            return [_read_claim(reply_fields) for reply_fields in reply], None
+        if reply < _MAX_INVALID_ENTRIES:
             return [], None
 
 
-def _read_claim(served: Sequence[bytes]) -> Claim:
-    if len(served) == 3:
-        id, payload, token = served
-        return _claim(Claim, (id.decode(), payload, int(token), None, 0))
-    id, payload, token, group, uncounted, *expiries = served
+def _read_claim(reply_fields: Sequence[bytes]) -> Claim:
+    if len(reply_fields) == 3:
+        id, payload, token = reply_fields
+        return _new_tuple(Claim, (id.decode(), payload, int(token), None, 0))
+    id, payload, token, group, uncounted, *expiries = reply_fields
     fields = (id.decode(), payload, int(token), group.decode() or None, int(uncounted or 0))
     if not expiries:
-        return _claim(Claim, fields)
+        return _new_tuple(Claim, fields)
     suspect = Suspect(*fields)
     suspect.strikes, suspect.excused = map(int, expiries)
     return suspect
@@ -273,11 +278,11 @@ EXTEND_SLICE = 350
 NATIVE_SLICE = 1_000
 """The maximum number of leases per call of the native command."""
 
-Pairs = tuple[Sequence[str], Sequence[str]]
+IdsAndTokens = tuple[Sequence[str], Sequence[str]]
 """Two parallel sequences: job ids and their fencing tokens."""
 
 
-async def extend_all(conn: Connector, keys: Keyspace, held: Pairs, lease_ms: int) -> list[str]:
+async def extend_all(conn: Connector, keys: Keyspace, held: IdsAndTokens, lease_ms: int) -> list[str]:
     """Extend leases to one deadline, and return the ids that were not extended, in input order.
 
     If several calls are needed, they all compute the deadline from a single reading of the server's clock.
@@ -291,20 +296,20 @@ async def extend_all(conn: Connector, keys: Keyspace, held: Pairs, lease_ms: int
     batch_size, count = EXTEND_SLICE, len(held[0])
     if count > batch_size and await conn.look_for_native():
         batch_size = NATIVE_SLICE
-    slices = [_part(held, at, at + batch_size) for at in range(0, count, batch_size)]
+    slices = [_slice_pairs(held, at, at + batch_size) for at in range(0, count, batch_size)]
     lease = str(lease_ms) if len(slices) < 2 else await _shared_deadline(conn, keys, lease_ms)
     failed: list[str] = []
-    for pairs, reply in zip(slices, await _send(conn, keys, slices, lease), strict=True):
+    for pairs, reply in zip(slices, await _send_extensions(conn, keys, slices, lease), strict=True):
         if isinstance(reply, ServerError) and reply.code == "WRONGTYPE":
             if len(slices) == 1:
                 lease = await _shared_deadline(conn, keys, lease_ms)
             failed += await _extend_valid_rows(conn, keys, pairs, lease, reply)
         else:
-            failed += _ids(reply)
+            failed += _decode_ids(reply)
     return failed
 
 
-def _part(pairs: Pairs, begin: int, end: int) -> Pairs:
+def _slice_pairs(pairs: IdsAndTokens, begin: int, end: int) -> IdsAndTokens:
     ids, tokens = pairs
     return ids[begin:end], tokens[begin:end]
 
@@ -314,7 +319,9 @@ async def _shared_deadline(conn: Connector, keys: Keyspace, lease_ms: int) -> st
     return f"{lease_ms}@{await conn.clock(keys.base)}"
 
 
-async def _send(conn: Connector, keys: Keyspace, batches: Sequence[Pairs], lease: str) -> list[Reply]:
+async def _send_extensions(
+    conn: Connector, keys: Keyspace, batches: Sequence[IdsAndTokens], lease: str
+) -> list[Reply]:
     if not batches:
         return []
     calls: list[Call] = [((keys.active, keys.base), (lease,), pairs) for pairs in batches]
@@ -322,28 +329,30 @@ async def _send(conn: Connector, keys: Keyspace, batches: Sequence[Pairs], lease
 
 
 async def _extend_valid_rows(
-    conn: Connector, keys: Keyspace, pairs: Pairs, lease: str, refusal: ServerError
+    conn: Connector, keys: Keyspace, pairs: IdsAndTokens, lease: str, refusal: ServerError
 ) -> list[str]:
     ids, _ = pairs
     try:
         rows = await conn.pipeline([("HGET", keys.job(id), "attempts") for id in ids])
-        broken = [
-            at for at, row in enumerate(rows) if isinstance(row, ServerError) and row.code == "WRONGTYPE"
+        wrong_type_indexes = [
+            index
+            for index, row in enumerate(rows)
+            if isinstance(row, ServerError) and row.code == "WRONGTYPE"
         ]
-        if not broken:
+        if not wrong_type_indexes:
             checked(refusal)  # no job hash has the wrong type, so the error is about another key
-        ends = [*broken, len(ids)]
-        begins = [0, *(at + 1 for at in broken)]
-        valid_runs = [_part(pairs, *run) for run in zip(begins, ends, strict=True)]
-        replies = iter(await _send(conn, keys, [run for run in valid_runs if run[0]], lease))
+        ends = [*wrong_type_indexes, len(ids)]
+        begins = [0, *(index + 1 for index in wrong_type_indexes)]
+        valid_runs = [_slice_pairs(pairs, *run) for run in zip(begins, ends, strict=True)]
+        replies = iter(await _send_extensions(conn, keys, [run for run in valid_runs if run[0]], lease))
     except NotSent as error:
         raise Uncertain(f"some leases may have been extended before this: {error}") from error
     failed: list[str] = []
-    for (some, _), end in zip(valid_runs, ends, strict=True):
-        failed += _ids(next(replies)) if some else []
+    for (run_ids, _), end in zip(valid_runs, ends, strict=True):
+        failed += _decode_ids(next(replies)) if run_ids else []
         failed += ids[end : end + 1]
     return failed
 
 
-def _ids(reply: Reply) -> list[str]:
+def _decode_ids(reply: Reply) -> list[str]:
     return [id.decode() for id in checked(reply)]

@@ -17,7 +17,7 @@ from .validation import moment_ms, positive
 from .verbs import about
 from .views import DeadLetter, State, dead_letter
 
-PAGE = 100
+PAGE_SIZE = 100
 """The default page size."""
 
 _PURGE_BATCH_SIZE = 500  # jobs examined in each step of a purge
@@ -48,7 +48,7 @@ class DeadLetters:
         """Return the number of dead letters."""
         return int(await self._conn.command("ZCARD", self._keys.dead))
 
-    async def ids(self, limit: int = PAGE, *, after: str = "", newest: bool = False) -> list[str]:
+    async def ids(self, limit: int = PAGE_SIZE, *, after: str = "", newest: bool = False) -> list[str]:
         """Return the ids of the page that :meth:`browse` would return, without reading any payload."""
         k = self._keys
         command, first, last = ("ZREVRANGEBYLEX", "+", "-") if newest else ("ZRANGEBYLEX", "-", "+")
@@ -56,7 +56,9 @@ class DeadLetters:
         ids = await self._conn.command(command, k.dead, start, last, "LIMIT", 0, positive(limit, "limit"))
         return [id.decode(errors="replace") for id in ids if is_valid(id.decode(errors="replace"))]
 
-    async def browse(self, limit: int = PAGE, *, after: str = "", newest: bool = False) -> list[DeadLetter]:
+    async def browse(
+        self, limit: int = PAGE_SIZE, *, after: str = "", newest: bool = False
+    ) -> list[DeadLetter]:
         """Return up to ``limit`` dead letters, oldest first, or newest first if ``newest`` is true.
 
         To get the next page, pass the last id of the previous page as ``after``.
@@ -102,14 +104,14 @@ class DeadLetters:
         Source: lua/dead_requeue.lua
         """
         k, requeue_script = self._keys, script("dead_requeue")
-        asked = [gate(id) for id in ids]
-        outcomes: list[Requeued | Refused | None] = [None] * len(asked)
+        valid_ids = [gate(id) for id in ids]
+        outcomes: list[Requeued | Refused | None] = [None] * len(valid_ids)
 
         def frame(index: int) -> bytes:
-            id = asked[index]
+            id = valid_ids[index]
             return pack_script(requeue_script.sha, (k.dead, k.row + id, k.base), (id,))
 
-        return await flush_each(self._conn, requeue_script, k.base, frame, outcomes, _requeued)
+        return await flush_each(self._conn, requeue_script, k.base, frame, outcomes, _read_requeue_reply)
 
     async def remove(self, id: str) -> None:
         """Delete a dead letter.
@@ -144,15 +146,15 @@ class DeadLetters:
         k, removed, after = self._keys, 0, ""
         while True:
             args = (max(0, before_ms), first, after, _PURGE_BATCH_SIZE)
-            gone, examined, last = await self._conn.run(script("dead_purge"), (k.dead, k.base), args)
-            removed, after = removed + int(gone), last.decode()
+            deleted, examined, last = await self._conn.run(script("dead_purge"), (k.dead, k.base), args)
+            removed, after = removed + int(deleted), last.decode()
             if progress is not None:
                 progress(removed)
             if examined < _PURGE_BATCH_SIZE:
                 return removed
 
 
-def _requeued(reply: Reply) -> Requeued | Refused:
+def _read_requeue_reply(reply: Reply) -> Requeued | Refused:
     if isinstance(reply, ServerError):
         if reply.code == "EMQFLOW":
             return Refused("children", reply.message)

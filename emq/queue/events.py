@@ -26,8 +26,8 @@ from ..keys import Keyspace
 
 log: logging.Logger = logging.getLogger("emq.events")
 
-_name = re.compile(r'"event"\s*:\s*"(\w+)"')
-_job = re.compile(r'"job"\s*:\s*"(\w+)"')
+_NAME_FIELD = re.compile(r'"event"\s*:\s*"(\w+)"')
+_JOB_FIELD = re.compile(r'"job"\s*:\s*"(\w+)"')
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,7 +58,7 @@ def unpacked(data: bytes) -> Event | None:
     try:
         decoded = json.loads(text)
     except ValueError:
-        name, job = _name.search(text), _job.search(text)
+        name, job = _NAME_FIELD.search(text), _JOB_FIELD.search(text)
         return Event(name[1], job[1] if job else "") if name else None
     if not isinstance(decoded, dict) or not isinstance(decoded.get("event"), str):
         return None
@@ -138,7 +138,7 @@ class Events:
                     failures = 0
                     if ready is not None:
                         ready.set()
-                    async for data in _until_broken(subscription):
+                    async for data in _iter_messages(subscription):
                         event = unpacked(data)
                         if event is not None:
                             yield event
@@ -159,7 +159,7 @@ class Events:
             await asyncio.sleep(self._backoff(failures) / 1000)
 
 
-async def _until_broken(subscription: Subscription) -> AsyncIterator[bytes]:
+async def _iter_messages(subscription: Subscription) -> AsyncIterator[bytes]:
     while (data := await subscription.next()) is not None:
         yield data
 
@@ -168,7 +168,7 @@ MAX_BUFFERED_EVENTS = 10_000
 FLUSH_INTERVAL_S = 0.01
 """The pause between flushes. Each flush checks for subscribers, which costs as much as settling twenty jobs."""
 
-_NOTHING: Mapping[str, str] = MappingProxyType({})
+_NO_FIELDS: Mapping[str, str] = MappingProxyType({})
 
 
 class EventPublisher:
@@ -183,9 +183,9 @@ class EventPublisher:
 
     def __init__(self, events: Events, on: bool) -> None:
         self._events = events
-        self._on = on
-        self._waiting: deque[tuple[str, Sequence[str], Mapping[str, str]]] = deque()
-        self._jobs = 0
+        self._enabled = on
+        self._buffer: deque[tuple[str, Sequence[str], Mapping[str, str]]] = deque()
+        self._buffered_count = 0
         self._added = asyncio.Event()
         self._flush_lock = asyncio.Lock()  # makes a shutdown wait for a flush in progress
 
@@ -195,7 +195,7 @@ class EventPublisher:
 
     def publish_many(self, name: str, jobs: Sequence[str]) -> None:
         """Buffer the same event for several jobs."""
-        self._add(name, jobs, _NOTHING)
+        self._add(name, jobs, _NO_FIELDS)
 
     async def run(self) -> None:
         """Publish buffered events until cancelled."""
@@ -208,20 +208,20 @@ class EventPublisher:
         """Publish the buffered events now."""
         async with self._flush_lock:
             self._added.clear()
-            batch, self._waiting, self._jobs = self._waiting, deque(), 0
+            batch, self._buffer, self._buffered_count = self._buffer, deque(), 0
             if batch and await self._events.heard():
                 await self._events.publish_many(
                     [Event(name, job, fields) for name, jobs, fields in batch for job in jobs]
                 )
 
     def _add(self, name: str, jobs: Sequence[str], fields: Mapping[str, str]) -> None:
-        if not self._on:
+        if not self._enabled:
             return
-        self._waiting.append((name, jobs, fields))
-        self._jobs += len(jobs)
-        while self._jobs > MAX_BUFFERED_EVENTS and len(self._waiting) > 1:
-            _, lost, _ = self._waiting.popleft()
-            self._jobs -= len(lost)
+        self._buffer.append((name, jobs, fields))
+        self._buffered_count += len(jobs)
+        while self._buffered_count > MAX_BUFFERED_EVENTS and len(self._buffer) > 1:
+            _, lost, _ = self._buffer.popleft()
+            self._buffered_count -= len(lost)
         self._added.set()
 
     async def finish(self, within_s: float) -> None:

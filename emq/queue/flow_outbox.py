@@ -29,13 +29,13 @@ from .batches import flush_chunks
 
 log: logging.Logger = logging.getLogger("emq.flows")
 
-PAGE = 100
+PAGE_SIZE = 100
 """The number of signals that are read from an outbox at a time."""
 
-POISON_KEEP = 1_000
+MAX_POISON_SIGNALS = 1_000
 """How many undeliverable signals are kept."""
 
-_FAILURE = b"\0fail\0"  # the prefix of the signal for a failed child
+_FAILURE_PREFIX = b"\0fail\0"  # the prefix of the signal for a failed child
 
 
 class Signal(NamedTuple):
@@ -57,8 +57,8 @@ class Signal(NamedTuple):
     def read(cls, raw: bytes) -> Signal | None:
         """Parse an outbox entry. Return ``None`` if it is malformed."""
         policy = b""
-        if raw.startswith(_FAILURE):
-            *link, policy, text = _split(raw.removeprefix(_FAILURE), 5)
+        if raw.startswith(_FAILURE_PREFIX):
+            *link, policy, text = _split(raw.removeprefix(_FAILURE_PREFIX), 5)
         else:
             *link, text = _split(raw, 4)
         queue, parent, child = (part.decode(errors="replace") for part in link)
@@ -114,7 +114,7 @@ class Outbox:
 
     def _may_add_signals(self, page: Sequence[bytes]) -> bool:
         """Return whether delivering a page can add entries to this outbox, as when a failure propagates up a flow."""
-        return any(raw.startswith(_FAILURE) for raw in page)
+        return any(raw.startswith(_FAILURE_PREFIX) for raw in page)
 
     async def deliver(self, limit: int) -> int:
         """Deliver up to roughly ``limit`` signals, one page at a time, and return the number delivered.
@@ -127,16 +127,16 @@ class Outbox:
         Source: lua/flow_deliver.lua
         """
         self.blocked = set()
-        receipts = self._collect()
+        receipts = self._collect_receipts()
         offset = removed = 0
         while removed < limit:
-            page: list[bytes] = await self._conn.command("LRANGE", self._key, offset, offset + PAGE - 1)
+            page: list[bytes] = await self._conn.command("LRANGE", self._key, offset, offset + PAGE_SIZE - 1)
             malformed = await self._dispatch(page)
-            new = self._collect()
-            receipts += new
-            gone = malformed + sum(receipt.removed for receipt in new)
-            offset, removed = max(0, offset + len(page) - gone), removed + gone
-            if len(page) < PAGE and not (gone and self._may_add_signals(page)):
+            page_receipts = self._collect_receipts()
+            receipts += page_receipts
+            removed_from_page = malformed + sum(receipt.removed for receipt in page_receipts)
+            offset, removed = max(0, offset + len(page) - removed_from_page), removed + removed_from_page
+            if len(page) < PAGE_SIZE and not (removed_from_page and self._may_add_signals(page)):
                 break
         for receipt in receipts:
             if receipt.error:
@@ -165,7 +165,7 @@ class Outbox:
             await asyncio.wait([self._sending[queue] for queue in by_queue], timeout=self._max_wait_s)
         return len(malformed)
 
-    def _collect(self) -> list[_Receipt]:
+    def _collect_receipts(self) -> list[_Receipt]:
         """Return the receipts of finished deliveries, and block the queues of failed and unfinished ones."""
         finished = [queue for queue, task in self._sending.items() if task.done()]
         receipts = {queue: self._sending.pop(queue).result() for queue in finished}
@@ -176,13 +176,13 @@ class Outbox:
         raws, signals = zip(*entries, strict=True)
         _, parents, children, policies, text = map(list, zip(*signals, strict=True))
         columns: Any = (parents, children, policies, text)
-        unknown: list[Reply] = [None] * len(signals)
+        outcomes: list[Reply] = [None] * len(signals)
         k = Keyspace(queue)
         deliver_script, keys = script(self._script), (k.pending, k.base)
         try:
             with migration_wait(0):  # the outbox keeps the signals for the next pass
                 replies = await flush_chunks(
-                    self._conn, deliver_script, keys, columns, unknown, _identity, payloads=columns[-1]
+                    self._conn, deliver_script, keys, columns, outcomes, _identity, payloads=columns[-1]
                 )
         except EmqError as error:
             return _Receipt(0, 0, error)
@@ -202,7 +202,7 @@ class Outbox:
     async def _remove(self, delivered: Sequence[bytes], poison: Sequence[bytes]) -> None:
         """Remove signals from the outbox. Undeliverable ones are quarantined first, so a crash loses nothing."""
         k = self._keys
-        kept: list[tuple[Word, ...]] = []
+        quarantine_commands: list[tuple[Word, ...]] = []
         for raw in poison:
             log.error(
                 "cannot deliver a flow signal; it is kept in %s: %.200r",
@@ -210,8 +210,8 @@ class Outbox:
                 raw,
                 extra={"event_key": "emq.flows.delivery_failed"},
             )
-            kept += [("RPUSH", k.poison, raw), ("LTRIM", k.poison, -POISON_KEEP, -1)]
-        for commands in (kept, [("LREM", self._key, 1, raw) for raw in (*delivered, *poison)]):
+            quarantine_commands += [("RPUSH", k.poison, raw), ("LTRIM", k.poison, -MAX_POISON_SIGNALS, -1)]
+        for commands in (quarantine_commands, [("LREM", self._key, 1, raw) for raw in (*delivered, *poison)]):
             for reply in await self._conn.pipeline(commands) if commands else ():
                 checked(reply)
 
@@ -240,14 +240,14 @@ async def finish_cancellations(conn: Connector, queue: str) -> None:
 
     Source: lua/flow_cancel.lua
     """
-    todo, errors = {queue}, []
-    while todo:
-        async with contextlib.aclosing(CancelOutbox(conn, todo.pop())) as outbox:
+    pending_queues, errors = {queue}, []
+    while pending_queues:
+        async with contextlib.aclosing(CancelOutbox(conn, pending_queues.pop())) as outbox:
             try:
                 await outbox.deliver(sys.maxsize)
             except EmqError as error:
                 errors.append(error)
-        todo |= outbox.reached
+        pending_queues |= outbox.reached
     if errors:
         raise errors[0]
 

@@ -31,7 +31,7 @@ from .validation import NOT_A_GROUP, NOT_A_JOB, admitted, encoded_all, item_shap
 Item: TypeAlias = tuple[str, str | bytes]
 OnDeath: TypeAlias = Literal["fail", "ignore", "remove"]
 
-POLICIES = {"fail": "fp", "ignore": "id", "remove": "rd"}
+POLICY_CODES = {"fail": "fp", "ignore": "id", "remove": "rd"}
 """Maps each ``on_death`` value to its code in lua/flow_enqueue.lua."""
 
 CHILD_OUTCOMES = ("processed", "unsuccessful", "failed")
@@ -82,7 +82,7 @@ class Child(Flow):
     def __post_init__(self) -> None:
         if self.queue is not None:
             Keyspace(self.queue)
-        if self.on_death not in POLICIES:
+        if self.on_death not in POLICY_CODES:
             raise MalformedArgument(
                 f"on_death must be 'fail', 'ignore' or 'remove', not {self.on_death!r:.40}"
             )
@@ -149,7 +149,7 @@ class Flows:
             call
             for index, root in enumerate(roots)
             if isinstance(root, _Job)
-            for call in _calls(index, [root])
+            for call in _plan_calls(index, [root])
         ]
         while calls:  # one round for each level, because a parent must exist before its children
             replies, failure = await self._send(calls)
@@ -157,7 +157,7 @@ class Flows:
             for call, reply in zip(calls, replies, strict=True):
                 if call.is_first or isinstance(reply, ServerError):
                     verdicts[call.flow] = read_verdict(reply)
-                next_calls += _calls(call.flow, call.next_jobs(reply))
+                next_calls += _plan_calls(call.flow, call.next_jobs(reply))
             if failure:
                 if isinstance(failure, NotSent) and calls[0].is_first:
                     raise failure
@@ -232,8 +232,8 @@ def read_children(
     """Build the results and failures of a parent's children from the three hashes named in `CHILD_OUTCOMES`."""
     # For a child without a result, EchoMQ stores the child's id as the value.
     results = {child: b"" if done[child] == child.encode() else done[child] for child in sorted(done)}
-    died = {child: args for child, args in {**ignored, **fatal}.items() if args and child not in done}
-    return Children(results, {child: died[child].decode(errors="replace") for child in sorted(died)})
+    failures = {child: error for child, error in {**ignored, **fatal}.items() if error and child not in done}
+    return Children(results, {child: failures[child].decode(errors="replace") for child in sorted(failures)})
 
 
 @dataclass(slots=True, eq=False)
@@ -295,7 +295,7 @@ class _Call:
         return [child for child in children if child.id not in finished]
 
 
-class _Link(_Call):
+class _LinkCall(_Call):
     """A call that registers children in other queues with their parent, before those children are enqueued."""
 
     script = "flow_link"
@@ -338,14 +338,14 @@ def _build_tree(flow: Flow, queue: str) -> _Job | Refused:
             )
         if not children and (parent is None or type(part) is Flow):
             return Refused("children", f"{id} has no children; enqueue it as a plain job")
-        where = part.queue if parent and isinstance(part, Child) else None
-        policy = POLICIES[part.on_death if isinstance(part, Child) else "fail"]
+        child_queue = part.queue if parent and isinstance(part, Child) else None
+        policy = POLICY_CODES[part.on_death if isinstance(part, Child) else "fail"]
         group = part.group if isinstance(part, Flow) else None
         if group is not None and not is_valid(group):
             return NOT_A_GROUP
         job = _Job(
             id,
-            where or (parent.queue if parent else queue),
+            child_queue or (parent.queue if parent else queue),
             parent,
             policy,
             group or (parent.group if parent else ""),
@@ -367,26 +367,26 @@ def _build_tree(flow: Flow, queue: str) -> _Job | Refused:
     return refused or jobs[flow.job[0]]
 
 
-def _calls(flow: int, siblings: Sequence[_Job]) -> list[_Call]:
+def _plan_calls(flow: int, siblings: Sequence[_Job]) -> list[_Call]:
     """Return the calls that enqueue ``siblings``. A job is sent with all its descendants if they fit in one call."""
     calls: list[_Call] = []
-    unfilled: dict[str, _Call] = {}
+    open_calls: dict[str, _Call] = {}
     for job in siblings:
         if job.parent and job.parent.queue != job.queue and not job.linked:
-            link = unfilled.get("")
+            link = open_calls.get("")
             if link is None or len(link.jobs) == MAX_CALL_JOBS:
-                link = unfilled[""] = _Link(flow, job.parent.queue, [])
+                link = open_calls[""] = _LinkCall(flow, job.parent.queue, [])
                 calls.append(link)
             link.jobs.append(job)
             continue
         subtree = _subtree(job)
-        size = sum(len(one.payload) for one in subtree)
+        size = sum(len(member.payload) for member in subtree)
         if len(subtree) == 1 and job.children:
             calls.append(_Call(flow, job.queue, subtree))
             continue
-        call = unfilled.get(job.queue)
+        call = open_calls.get(job.queue)
         if call is None or len(call.jobs) + len(subtree) > MAX_CALL_JOBS or call.size + size > MAX_CALL_BYTES:
-            call = unfilled[job.queue] = _Call(flow, job.queue, [])
+            call = open_calls[job.queue] = _Call(flow, job.queue, [])
             calls.append(call)
         call.jobs += subtree
         call.size += size
@@ -396,8 +396,8 @@ def _calls(flow: int, siblings: Sequence[_Job]) -> list[_Call]:
 def _subtree(job: _Job) -> list[_Job]:
     """Return a job and its descendants, parents first. Return only the job if they span queues or exceed one call."""
     subtree = [job]
-    for one in subtree:  # the loop appends to this list
-        subtree += one.children
-        if len(subtree) > MAX_CALL_JOBS or any(child.queue != job.queue for child in one.children):
+    for member in subtree:  # the loop appends to this list
+        subtree += member.children
+        if len(subtree) > MAX_CALL_JOBS or any(child.queue != job.queue for child in member.children):
             return [job]
-    return subtree if sum(len(one.payload) for one in subtree) <= MAX_CALL_BYTES else [job]
+    return subtree if sum(len(member.payload) for member in subtree) <= MAX_CALL_BYTES else [job]

@@ -352,13 +352,13 @@ Jobs = Queue
 
 
 Item = TypeVar("Item")
-Taken = TypeVar("Taken", contravariant=True)
+ItemContra = TypeVar("ItemContra", contravariant=True)
 
 
-class Enqueues(Protocol[Taken]):
+class Enqueues(Protocol[ItemContra]):
     """Anything with ``enqueue_many``: a queue, its lanes or its flows."""
 
-    async def enqueue_many(self, items: Sequence[Taken], /) -> list[Verdict]: ...
+    async def enqueue_many(self, items: Sequence[ItemContra], /) -> list[Verdict]: ...
 
 
 async def send_until_landed(
@@ -386,7 +386,7 @@ async def send_until_landed(
         Uncertain: the time limit expired. ``.verdicts`` contains ``None`` for an unknown outcome, and a ``transient``
             ``Refused`` for an item that the server rejected.
     """
-    burst = _Burst(queue, list(items))
+    burst = _RetriedBatch(queue, list(items))
     outage = Outage(f"a burst of {len(burst.items)} jobs", log)
     try:
         async with asyncio.timeout(within_s):
@@ -399,7 +399,7 @@ async def send_until_landed(
     return cast("list[Verdict]", burst.verdicts)
 
 
-class _Burst(Generic[Item]):
+class _RetriedBatch(Generic[Item]):
     """A batch that is being retried: its items and their latest verdicts."""
 
     def __init__(self, queue: Enqueues[Item], items: Sequence[Item]) -> None:
@@ -411,7 +411,7 @@ class _Burst(Generic[Item]):
 
     async def send(self) -> bool:
         """Send the unresolved items. Return whether all are resolved; if not, ``last_error`` says why."""
-        indexes = self._unresolved()
+        indexes = self._unresolved_indexes()
         known = [self.verdicts[index] for index in indexes]
         was_sent, self._sent = self._sent, True
         self._record(indexes, [None] * len(indexes))  # if the call is cancelled, the outcomes are unknown
@@ -430,17 +430,19 @@ class _Burst(Generic[Item]):
                 if isinstance(answer, Refused) and answer.transient:
                     self.last_error = ServerRefused(answer.code, answer.message)
         self._record(indexes, answers)
-        return not self._unresolved()
+        return not self._unresolved_indexes()
 
     def timeout_error(self, when: str) -> NotSent | Uncertain:
         """Return the error to raise when the time limit has expired."""
         reason = reason_of(self.last_error)
         if not self._sent:
             return NotSent(f"{when}, nothing has been sent: {reason}; send the same items again")
-        cause = f"{when}, {len(self._unresolved())} of {len(self.items)} items are unconfirmed: {reason}"
+        cause = (
+            f"{when}, {len(self._unresolved_indexes())} of {len(self.items)} items are unconfirmed: {reason}"
+        )
         return Uncertain(cause, verdicts=self.verdicts)
 
-    def _unresolved(self) -> list[int]:
+    def _unresolved_indexes(self) -> list[int]:
         return [
             index
             for index, verdict in enumerate(self.verdicts)

@@ -57,12 +57,12 @@ async def drain(
     removed, kept = before, 0
     while True:
         args = (group, kept, DRAIN_SLICE)
-        gone, skipped = await conn.run(script("drain"), (source, keys.base), args)
-        removed += int(gone)
+        deleted, skipped = await conn.run(script("drain"), (source, keys.base), args)
+        removed += int(deleted)
         kept += int(skipped)
         if progress is not None:
             progress(removed)
-        if gone + skipped < DRAIN_SLICE:
+        if deleted + skipped < DRAIN_SLICE:
             return removed
 
 
@@ -471,10 +471,10 @@ class Lanes(QueueBase):
 
         Each round trip reads up to 500 lanes, so the result is not an atomic snapshot.
         """
-        asked = [gate_group(group) for group in groups] if groups is not None else await self.groups()
+        wanted_groups = [gate_group(group) for group in groups] if groups is not None else await self.groups()
         depths: dict[str, int] = {}
-        for start in range(0, len(asked), LANES_SLICE):
-            batch = asked[start : start + LANES_SLICE]
+        for start in range(0, len(wanted_groups), LANES_SLICE):
+            batch = wanted_groups[start : start + LANES_SLICE]
             replies = await self._conn.pipeline([("ZCARD", self._keys.lane(group)) for group in batch])
             depths |= {group: int(checked(reply)) for group, reply in zip(batch, replies, strict=True)}
         return depths if groups is not None else {group: depth for group, depth in depths.items() if depth}
@@ -488,11 +488,11 @@ class Lanes(QueueBase):
         """Return every group that may have a waiting job. Groups in the round-robin ring come first, in ring order."""
         k = self._keys
         # Read several keys, because a lane may be missing from any one of them.
-        asked = (
+        commands = (
             ("LRANGE", k.ring, 0, -1), ("SMEMBERS", k.groups), ("SMEMBERS", k.paused), ("HKEYS", k.gactive),
             ("HKEYS", k.glimit),
         )  # fmt: skip
         found: dict[str, None] = {}
-        for reply in await self._conn.pipeline(asked):
+        for reply in await self._conn.pipeline(commands):
             found |= dict.fromkeys(group.decode() for group in checked(reply))
         return list(found)

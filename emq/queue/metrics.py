@@ -71,13 +71,13 @@ async def of_queue(queue: Queue) -> list[Metric]:
 def of_worker(queue: str, stats: WorkerStats) -> list[Metric]:
     """Return a worker's metrics without contacting the server. Sum them across processes."""
     leases = stats.leases
-    done = {outcome: getattr(stats, outcome) for outcome in _OUTCOMES}
+    jobs_by_outcome = {outcome: getattr(stats, outcome) for outcome in _OUTCOMES}
     moved = {"reaped": stats.reaped, "promoted": stats.promoted}
-    ran = {"native": leases.native, "scripts": leases.scripts}
+    calls_by_executor = {"native": leases.native, "scripts": leases.scripts}
     age = {} if stats.claimed_at is None else {"": time.monotonic() - stats.claimed_at}
     count, gauge = _MetricFactory(queue, "counter"), _MetricFactory(queue, "gauge")
     return [
-        count("emq_worker_jobs", "Jobs handled by this worker, by outcome.", done, "outcome"),
+        count("emq_worker_jobs", "Jobs handled by this worker, by outcome.", jobs_by_outcome, "outcome"),
         count(
             "emq_worker_moved", "Jobs reaped after their lease expired, or promoted when due.", moved, "how"
         ),
@@ -87,7 +87,7 @@ def of_worker(queue: str, stats: WorkerStats) -> list[Metric]:
             "Time since the server last answered a claim, even an empty one.",
             age,
         ),
-        count("emq_lease_extensions", "Lease extension calls, by executor.", ran, "executor"),
+        count("emq_lease_extensions", "Lease extension calls, by executor.", calls_by_executor, "executor"),
         count("emq_lease_extensions_failed", "Lease extension calls that got no reply.", {"": leases.failed}),
         count("emq_leases_extended", "Individual lease extensions.", {"": leases.extended}),
         count("emq_leases_lost", "Leases lost while the worker held their job.", {"": leases.lost}),
@@ -129,5 +129,5 @@ class _MetricFactory:
 
     def __call__(self, name: str, help: str, values: Mapping[str, float], label: str = "") -> Metric:
         labels = ("queue", label) if label else ("queue",)
-        samples = {(self.queue, of)[: len(labels)]: value for of, value in values.items()}
+        samples = {(self.queue, label_value)[: len(labels)]: value for label_value, value in values.items()}
         return Metric(name, self.kind, help, labels, samples)

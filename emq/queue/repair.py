@@ -13,7 +13,7 @@ from .batches import Progress
 from .lanes import Lanes
 from .views import State
 
-STEP = 200
+SCAN_COUNT = 200
 """The number of keys examined per script call, so that other clients wait a few milliseconds at most."""
 
 log: logging.Logger = logging.getLogger("emq.repair")
@@ -40,7 +40,7 @@ async def repair_orphans(
 ) -> list[Orphan]:
     """Return a queue's orphaned jobs, sorted by id. If ``apply`` is true, also return them to the queue."""
     found: dict[str, Orphan] = {}  # SCAN may return a key twice
-    args = (STEP, "apply" if apply else "")
+    args = (SCAN_COUNT, "apply" if apply else "")
     async for _, rows in conn.scan_with(script("repair"), (keys.pending, keys.base), args):
         for row in rows:
             id, old_state, new_state, group = (field.decode(errors="replace") for field in row)

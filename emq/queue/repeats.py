@@ -22,7 +22,7 @@ from ..scripts import script
 from .admin import with_scores
 from .validation import encoded, positive
 
-PAGE = 1_000
+PAGE_SIZE = 1_000
 """The number of repeats that are read in one round trip."""
 
 REPEAT_FIELDS = ("every_ms", "cron", "template", "group", "overlap")
@@ -94,7 +94,7 @@ class Repeats:
         self._conn = conn
         self._keys = Keyspace(queue)
         self._clock = clock
-        self._unreadable: set[Word] = set()
+        self._warned_names: set[Word] = set()
 
     def __repr__(self) -> str:
         return f"<Repeats of {self._keys.queue} on {self._conn.address}>"
@@ -176,8 +176,8 @@ class Repeats:
     async def browse(self) -> list[Repeat]:
         """Return all repeats of the queue, soonest first."""
         schedule, repeats = await self.schedule(), []
-        for start in range(0, len(schedule), PAGE):
-            for name, next_ms, record in await self._records(schedule[start : start + PAGE]):
+        for start in range(0, len(schedule), PAGE_SIZE):
+            for name, next_ms, record in await self._records(schedule[start : start + PAGE_SIZE]):
                 if not isinstance(record, ServerError) and any(record):
                     repeats.append(read_repeat(name, next_ms, record))
         return repeats
@@ -188,7 +188,7 @@ class Repeats:
         for index in (self._keys.cron, self._keys.repeat):  # an interval overrides a stale cron entry
             cursor = None
             while cursor != b"0":  # paging by rank could miss a repeat that fires between two pages
-                cursor, entries = await self._conn.command("ZSCAN", index, cursor or 0, "COUNT", PAGE)
+                cursor, entries = await self._conn.command("ZSCAN", index, cursor or 0, "COUNT", PAGE_SIZE)
                 times |= with_scores(entries)
         return sorted(times.items(), key=lambda entry: (entry[1], entry[0]))
 
@@ -203,17 +203,17 @@ class Repeats:
 
         Source: lua/repeat_fire.lua
         """
-        now, found = await self._due()
+        now, due_repeats = await self._due_repeats()
         calls: list[tuple[tuple[str, str], tuple[Word, ...]]] = []
-        for name, due_ms, reply in found:
+        for name, due_ms, reply in due_repeats:
             try:
                 record = checked(reply)
                 # A repeat without a record was cancelled, and the script removes its name.
-                following = read_repeat(name, due_ms, record).after(now) if any(record) else due_ms + 1
+                next_due_ms = read_repeat(name, due_ms, record).after(now) if any(record) else due_ms + 1
             except EmqError as error:
                 self._warn_once(name, error)
                 continue
-            calls.append(((self._keys.pending, self._keys.base), (name, due_ms, following, mint("JOB"))))
+            calls.append(((self._keys.pending, self._keys.base), (name, due_ms, next_due_ms, mint("JOB"))))
         replies = await self._conn.flush(script("repeat_fire"), calls) if calls else []
         fired = 0
         for (_, args), reply in zip(calls, replies, strict=True):
@@ -228,8 +228,8 @@ class Repeats:
 
     def _warn_once(self, name: Word, error: EmqError) -> None:
         """Warn once about a repeat that cannot be fired. It stays due, so the same error recurs on every tick."""
-        if name not in self._unreadable:
-            self._unreadable.add(name)
+        if name not in self._warned_names:
+            self._warned_names.add(name)
             shown = name.decode(errors="replace") if isinstance(name, bytes) else name
             log.warning(
                 "%s: cannot fire the repeat %s: %s",
@@ -257,12 +257,12 @@ class Repeats:
         args = (name, field, schedule, first, encoded(payload), lane, int(bool(overlap)))
         return bool(await self._conn.run(script("repeat_register"), (self._keys.cron, self._keys.base), args))
 
-    async def _due(self) -> tuple[int, list[_Entry]]:
+    async def _due_repeats(self) -> tuple[int, list[_Entry]]:
         """Return the current time and a page of the repeats that are due."""
         k = self._keys
-        commands = [("ZRANGE", times, 0, PAGE - 1, "WITHSCORES") for times in (k.repeat, k.cron)]
+        commands = [("ZRANGE", times, 0, PAGE_SIZE - 1, "WITHSCORES") for times in (k.repeat, k.cron)]
         *indexes, time = [checked(reply) for reply in await self._conn.pipeline([*commands, ("TIME",)])]
-        now = self._clock() if self._clock else _ms(time)
+        now = self._clock() if self._clock else _time_reply_ms(time)
         times = [entry for index in indexes for entry in with_scores(index).items()]
         return now, await self._records([(name, next_ms) for name, next_ms in times if next_ms <= now])
 
@@ -300,7 +300,7 @@ def _interval_ms(interval: int | timedelta) -> int:
     return positive(round(interval / timedelta(milliseconds=1)), "every_ms")
 
 
-def _ms(time: Sequence[bytes]) -> int:
+def _time_reply_ms(time: Sequence[bytes]) -> int:
     return int(time[0]) * 1_000 + int(time[1]) // 1_000
 
 

@@ -37,7 +37,9 @@ def whole(number: int, what: str) -> int:
     return number
 
 
-_SECONDS = range(10**9, 10**11)  # likely seconds (2001 or later); as milliseconds, these are in the 1970s
+_LIKELY_SECONDS = range(
+    10**9, 10**11
+)  # likely seconds (2001 or later); as milliseconds, these are in the 1970s
 
 
 def moment_ms(moment: int | datetime) -> int:
@@ -50,7 +52,7 @@ def moment_ms(moment: int | datetime) -> int:
         if moment.tzinfo is None:
             raise MalformedArgument("a datetime must have a time zone, as datetime.now(UTC) does")
         return int(moment.timestamp() * 1_000)
-    if isinstance(moment, float) or moment in _SECONDS:
+    if isinstance(moment, float) or moment in _LIKELY_SECONDS:
         raise MalformedArgument(
             f"{moment!r:.40} looks like seconds: give whole milliseconds, int(seconds * 1000), or a datetime"
         )
@@ -70,7 +72,7 @@ def encoded(payload: object) -> bytes:
         MalformedPayload: the value is neither bytes nor valid text, or is too large.
     """
     if oversized(payload) or len(body := _as_bytes(payload)) > VALUE_BYTES:
-        raise MalformedPayload(TOO_LARGE)
+        raise MalformedPayload(TOO_LARGE_MESSAGE)
     return body
 
 
@@ -90,8 +92,8 @@ def _as_bytes(payload: object) -> bytes:
 def encoded_all(payloads: Sequence[object], verdicts: list[Verdict | None]) -> Sequence[bytes]:
     """Return payloads as bytes. For an invalid payload, return empty bytes and store a refusal in ``verdicts``."""
     bodies = [
-        one.encode() if type(one) is str and one.isascii() and len(one) <= VALUE_BYTES else one
-        for one in payloads
+        item.encode() if type(item) is str and item.isascii() and len(item) <= VALUE_BYTES else item
+        for item in payloads
     ]
     for index, payload in enumerate(bodies if set(map(type, bodies)) != {bytes} else ()):
         if type(payload) is not bytes and not oversized(payload):
@@ -103,11 +105,11 @@ def encoded_all(payloads: Sequence[object], verdicts: list[Verdict | None]) -> S
     if max(map(len, valid)) > VALUE_BYTES:
         for index, body in enumerate(valid):
             if len(body) > VALUE_BYTES:
-                valid[index], verdicts[index] = b"", verdicts[index] or Refused("size", TOO_LARGE)
+                valid[index], verdicts[index] = b"", verdicts[index] or Refused("size", TOO_LARGE_MESSAGE)
     return valid
 
 
-TOO_LARGE = (
+TOO_LARGE_MESSAGE = (
     f"a payload, result or checkpoint must be at most {VALUE_BYTES // MIB} MiB: store larger data elsewhere"
 )
 

@@ -113,11 +113,11 @@ class QueueBase:
         Source: lua/complete.lua
         """
         k = self._keys
-        args = (self._remember_ms, gate(id), _with_result(_digits(token), encoded(result)))
+        args = (self._remember_ms, gate(id), _with_result(_format_token(token), encoded(result)))
         with about(id):
             (settlement,) = await self._conn.run(script("complete"), (k.active, k.base), args)
             if checked(settlement) == 0:
-                raise Gone(_GONE)
+                raise Gone(_GONE_MESSAGE)
 
     async def complete_many(
         self, held: Iterable[tuple[str, int] | Held], results: Mapping[str, str | bytes] | None = None
@@ -180,13 +180,13 @@ class QueueBase:
         k = self._keys
         text = error[:ERROR_LENGTH].encode(errors="replace")
         trace = traceback[-TRACEBACK_LENGTH:].encode(errors="replace")
-        args = (id, _digits(token), delay_ms, max_attempts, text, trace)
+        args = (id, _format_token(token), delay_ms, max_attempts, text, trace)
         with about(id):
             reply = await self._conn.run(
                 script("retry"), (k.active, k.schedule, k.dead, k.job(id), k.base), args
             )
             if reply == 0:
-                raise Gone(_GONE)
+                raise Gone(_GONE_MESSAGE)
         return "dead" if reply == b"dead" else "scheduled"
 
     async def delay(self, id: str, token: int, *, delay_ms: int) -> None:
@@ -202,10 +202,10 @@ class QueueBase:
         """
         whole(delay_ms, "delay_ms")
         k = self._keys
-        args = (id, _digits(token), delay_ms)
+        args = (id, _format_token(token), delay_ms)
         with about(id):
             if await self._conn.run(script("delay"), (k.active, k.schedule, k.job(id), k.base), args) == 0:
-                raise Gone(_GONE)
+                raise Gone(_GONE_MESSAGE)
 
     async def release_many(
         self, held: Iterable[tuple[str, int] | Held], *, started: bool = False
@@ -242,10 +242,12 @@ class QueueBase:
         k = self._keys
         with about(id):
             if (
-                await self._conn.run(script("isolate"), (k.active, k.job(id), k.base), (id, _digits(token)))
+                await self._conn.run(
+                    script("isolate"), (k.active, k.job(id), k.base), (id, _format_token(token))
+                )
                 == 0
             ):
-                raise Gone(_GONE)
+                raise Gone(_GONE_MESSAGE)
 
     async def extend_lock(self, id: str, token: int, lease_ms: int) -> None:
         """Extend one job's lease to ``lease_ms`` milliseconds from now, by the server's clock.
@@ -260,10 +262,10 @@ class QueueBase:
         Source: lua/extend_lock.lua, natively EMQ.EXTEND of native/emq.c
         """
         k = self._keys
-        args = (id, _digits(token), positive(lease_ms, "lease_ms"))
+        args = (id, _format_token(token), positive(lease_ms, "lease_ms"))
         with about(id):
             if await self._conn.run(script("extend_lock"), (k.active, k.job(id)), args) == -1:
-                raise Gone(_GONE)
+                raise Gone(_GONE_MESSAGE)
 
     async def extend_locks(self, held: Iterable[tuple[str, int] | Held], lease_ms: int) -> list[str]:
         """Extend the leases of several jobs to one deadline, and return the ids that were not extended.
@@ -283,8 +285,8 @@ class QueueBase:
 
         Source: lua/extend_locks.lua, natively EMQ.EXTENDS of native/emq.c
         """
-        pairs = _pairs(held)
-        ids, tokens = [id for id, _ in pairs], [_digits(token) for _, token in pairs]
+        pairs = _id_token_pairs(held)
+        ids, tokens = [id for id, _ in pairs], [_format_token(token) for _, token in pairs]
         if not surely_valid(ids):
             ids = list(map(gate, ids))
         return await extend_all(self._conn, self._keys, (ids, tokens), positive(lease_ms, "lease_ms"))
@@ -304,10 +306,10 @@ class QueueBase:
         Source: lua/checkpoint.lua
         """
         k = self._keys
-        args = (id, _digits(token), positive(lease_ms, "lease_ms"), encoded(data))
+        args = (id, _format_token(token), positive(lease_ms, "lease_ms"), encoded(data))
         with about(id):
             if await self._conn.run(script("checkpoint"), (k.active, k.job(id), k.base), args) == 0:
-                raise Gone(_GONE)
+                raise Gone(_GONE_MESSAGE)
 
     async def restore(self, id: str) -> bytes | None:
         """Return a job's last checkpoint, or ``None`` if it has none or is gone.
@@ -315,8 +317,8 @@ class QueueBase:
         Raises:
             MalformedId, ServerRefused, NotSent, Uncertain: the id is invalid, or the call failed.
         """
-        kept: bytes | None = await self._conn.command("HGET", self._keys.job(id), "checkpoint")
-        return kept
+        checkpoint: bytes | None = await self._conn.command("HGET", self._keys.job(id), "checkpoint")
+        return checkpoint
 
     async def promote(self, limit: int = 100) -> int:
         """Move up to ``limit`` due jobs from the schedule to their lanes or to pending, and return the number moved.
@@ -338,8 +340,8 @@ class QueueBase:
 
         Source: lua/promote.lua
         """
-        moved, left = await self._move(script("promote"), self._keys.schedule, limit)
-        return moved, left if left >= 0 else None
+        moved, next_due_ms = await self._move(script("promote"), self._keys.schedule, limit)
+        return moved, next_due_ms if next_due_ms >= 0 else None
 
     async def reap(self, limit: int = 100) -> int:
         """Requeue up to ``limit`` jobs whose leases have expired, and return the number requeued.
@@ -416,12 +418,12 @@ class QueueBase:
                 "ttl_ms and debounce_ms cannot be combined: ttl_ms keeps the first job, and debounce_ms the last"
             )
         ttl = 0 if ttl_ms is None else positive(ttl_ms, "ttl_ms")
-        quiet = "" if debounce_ms is None else whole(debounce_ms, "debounce_ms")
+        debounce = "" if debounce_ms is None else whole(debounce_ms, "debounce_ms")
         bodies, names = encoded_all(payloads, verdicts), list(map(encoded, keys))
         k, lua_script, lanes = self._keys, script("key_enqueue"), groups or [""] * len(ids)
 
         def frame(index: int) -> bytes:
-            args = (ids[index], bodies[index], names[index], ttl, quiet, self._remember_ms, lanes[index])
+            args = (ids[index], bodies[index], names[index], ttl, debounce, self._remember_ms, lanes[index])
             return pack_script(lua_script.sha, (k.row + ids[index], k.pending, k.schedule, k.base), args)
 
         answers = [None if verdict is None else KeyVerdict(verdict, "") for verdict in verdicts]
@@ -432,21 +434,21 @@ class QueueBase:
 
         Return the number of jobs moved, and the milliseconds until the next due job (-1 if the script reports none).
         """
-        left, total, more = positive(limit, "limit"), 0, -1
-        while left > 0:
-            wanted = min(left, MOVE_SLICE)
+        remaining, total, next_due_ms = positive(limit, "limit"), 0, -1
+        while remaining > 0:
+            wanted = min(remaining, MOVE_SLICE)
             moved, dropped, *rest = await self._conn.run(
                 lua_script, (source, self._keys.pending, self._keys.base), (wanted,)
             )
             total += moved
-            left -= moved + dropped
-            more = rest[0] if rest else -1
+            remaining -= moved + dropped
+            next_due_ms = rest[0] if rest else -1
             if moved + dropped < wanted:
                 break
-        return total, more
+        return total, next_due_ms
 
 
-_GONE = "there is no such job: it was completed or removed"
+_GONE_MESSAGE = "there is no such job: it was completed or removed"
 
 
 @contextlib.contextmanager
@@ -466,14 +468,16 @@ def _columns(
     held: Iterable[tuple[str, int] | Held], action: str
 ) -> tuple[list[str], list[str], list[Settlement | Refused | None]]:
     """Split held jobs into ids, tokens and initial outcomes: a refusal for a malformed id, otherwise ``None``."""
-    pairs = _pairs(held)
+    pairs = _id_token_pairs(held)
     if not pairs:
         raise EmptyPipeline(f"there is nothing to {action}")
     ids = [id for id, _ in pairs]
     outcomes: list[Settlement | Refused | None] = [None] * len(pairs)
     if not surely_valid(ids):
         outcomes = [None if is_valid(id) else NOT_AN_ID for id in ids]
-    tokens = ["" if refused else _digits(token) for (_, token), refused in zip(pairs, outcomes, strict=True)]
+    tokens = [
+        "" if refused else _format_token(token) for (_, token), refused in zip(pairs, outcomes, strict=True)
+    ]
     return ids, tokens, outcomes
 
 
@@ -481,11 +485,11 @@ def _read_release(reply: Reply) -> Settlement | Refused:
     return Settlement.RELEASED if reply == 1 else read_settlement(reply)
 
 
-def _pairs(held: Iterable[tuple[str, int] | Held]) -> list[tuple[str, int]]:
-    return [one if type(one) is tuple else _pair(one) for one in held]
+def _id_token_pairs(held: Iterable[tuple[str, int] | Held]) -> list[tuple[str, int]]:
+    return [item if type(item) is tuple else _id_token_pair(item) for item in held]
 
 
-def _pair(held: Any) -> tuple[str, int]:
+def _id_token_pair(held: Any) -> tuple[str, int]:
     try:
         return (held.id, held.token) if hasattr(held, "token") else tuple(held)
     except TypeError as error:
@@ -499,7 +503,7 @@ def _with_result(token: str, result: bytes) -> bytes:
     return b"%b %b" % (token.encode(), result) if result else token.encode()
 
 
-def _digits(token: int) -> str:
+def _format_token(token: int) -> str:
     if type(token) is not int:
         raise MalformedArgument(
             f"a fencing token must be the integer that the claim returned, not {quoted(token)}"

@@ -214,13 +214,13 @@ def dead_letter(id: str, row: Mapping[str, bytes]) -> DeadLetter:
 
 def history(lines: bytes) -> tuple[Failure, ...]:
     """Parse the ``history`` field of a job's hash."""
-    found = []
+    failures = []
     for line in _text(lines).split("\n"):
         at, _, rest = line.partition(" ")
         token, _, reason = rest.partition(" ")
         if (at_ms := read_number(at)) is not None and (claim := read_number(token)) is not None:
-            found.append(Failure(at_ms, claim, reason))
-    return tuple(found)
+            failures.append(Failure(at_ms, claim, reason))
+    return tuple(failures)
 
 
 def _text(value: bytes) -> str:

@@ -14,7 +14,7 @@ from ..keys import Keyspace
 from ..queue.jobs import Queue
 from .dispatcher import Dispatcher
 
-POLL_S = 0.25
+POLL_INTERVAL_S = 0.25
 """The polling interval. Handler calls that have run for less time are not checked, so fast jobs cause no requests."""
 
 BATCH_SIZE = 1_000
@@ -23,13 +23,13 @@ BATCH_SIZE = 1_000
 async def watch_cancellations(queue: Queue, dispatcher: Dispatcher) -> None:
     """Poll until this task is cancelled. Mark the lease of each cancelled job as lost, which cancels its handler."""
     while True:
-        await asyncio.sleep(POLL_S)
+        await asyncio.sleep(POLL_INTERVAL_S)
         with contextlib.suppress(EmqError, OSError):  # the lease keeper reports outages
-            await _check(queue, dispatcher)
+            await _check_running_jobs(queue, dispatcher)
 
 
-async def _check(queue: Queue, dispatcher: Dispatcher) -> None:
-    started_by, active = time.monotonic() - POLL_S, Keyspace(queue.name).active
+async def _check_running_jobs(queue: Queue, dispatcher: Dispatcher) -> None:
+    started_by, active = time.monotonic() - POLL_INTERVAL_S, Keyspace(queue.name).active
     calls = [
         call for call in (*dispatcher.running, dispatcher.suspect) if call and call.started_at <= started_by
     ]

@@ -40,7 +40,7 @@ class Ending(NamedTuple):
         delay_ms: for ``Again``, the milliseconds until the next attempt.
         max_attempts: for ``Again``, the attempt after which the job is dead.
         lease: extended until the server has answered.
-        doubtful: it was sent before and the reply was lost, so the job may already be settled.
+        maybe_settled: the ending was sent before and the reply was lost, so the job may already be settled.
     """
 
     id: str
@@ -49,11 +49,11 @@ class Ending(NamedTuple):
     delay_ms: int = 0
     max_attempts: int = 1
     lease: Lease | None = None
-    doubtful: bool = False
+    maybe_settled: bool = False
 
 
 @dataclass(slots=True)
-class Settled:
+class SettlementCounts:
     """Counts of settled jobs, by result."""
 
     completed: int = 0
@@ -93,24 +93,26 @@ async def _send(jobs: QueueBase, endings: Sequence[Ending]) -> list[tuple[Ending
     if done := [ending for ending in endings if isinstance(ending.outcome, Done | Result)]:
         results = {ending.id: ending.outcome.value for ending in done if isinstance(ending.outcome, Result)}
         answered += zip(
-            done, await _answers(jobs.complete_many(_pairs(done), results), len(done)), strict=True
+            done,
+            await _await_answers(jobs.complete_many(_id_token_pairs(done), results), len(done)),
+            strict=True,
         )
     if len(done) == len(endings):
         return answered
     for kind in Release:
         if released := [ending for ending in endings if ending.outcome is kind]:
-            sending = jobs.release_many(_pairs(released), started=kind is Release.INTERRUPTED)
-            answered += zip(released, await _answers(sending, len(released)), strict=True)
-    rest = [ending for ending in endings if isinstance(ending.outcome, Again | Later | Dead)]
+            sending = jobs.release_many(_id_token_pairs(released), started=kind is Release.INTERRUPTED)
+            answered += zip(released, await _await_answers(sending, len(released)), strict=True)
+    unfinished = [ending for ending in endings if isinstance(ending.outcome, Again | Later | Dead)]
     semaphore = asyncio.Semaphore(MAX_CONCURRENT_RETRIES)
-    return [*answered, *await asyncio.gather(*(_send_one(jobs, ending, semaphore) for ending in rest))]
+    return [*answered, *await asyncio.gather(*(_send_one(jobs, ending, semaphore) for ending in unfinished))]
 
 
-def _pairs(held: Sequence[Ending] | Sequence[HeldJob]) -> list[tuple[str, int]]:
+def _id_token_pairs(held: Sequence[Ending] | Sequence[HeldJob]) -> list[tuple[str, int]]:
     return [(job.id, job.token) for job in held]
 
 
-async def _answers(sending: Awaitable[list[Settlement | Refused]], count: int) -> list[Answer]:
+async def _await_answers(sending: Awaitable[list[Settlement | Refused]], count: int) -> list[Answer]:
     try:
         return list(await sending)
     except Uncertain as error:
@@ -135,7 +137,7 @@ async def _send_one(jobs: QueueBase, ending: Ending, semaphore: asyncio.Semaphor
             return ending, error
 
 
-def _completed(job: HeldJob) -> Ending:
+def _done_ending(job: HeldJob) -> Ending:
     return Ending(job.id, job.token, DONE, lease=job.lease)
 
 
@@ -172,11 +174,11 @@ class Completer:
         self._done_in_flight: list[HeldJob] = []
         self._releases: deque[Ending] = deque()  # another thread may append
         self._releases_in_flight = False
-        self._answered_elsewhere: dict[tuple[str, int], Answer] = {}
+        self._guard_answers: dict[tuple[str, int], Answer] = {}
         self._loop: asyncio.AbstractEventLoop | None = None
         self._wakeup = asyncio.Event()
         self._flushed = asyncio.Event()
-        self.counts: Settled = Settled()
+        self.counts: SettlementCounts = SettlementCounts()
 
     def __len__(self) -> int:
         """Return the number of unsettled jobs."""
@@ -216,7 +218,7 @@ class Completer:
         self._loop = asyncio.get_running_loop()
         while True:
             if not len(self):
-                self._answered_elsewhere.clear()
+                self._guard_answers.clear()
                 self._wakeup.clear()
                 await self._wakeup.wait()
                 continue
@@ -238,39 +240,43 @@ class Completer:
 
         The replies are saved, so that the worker's loop can count them and publish their events when it resumes.
         """
-        done = map(_completed, [*self._done_in_flight, *self._done])
+        done = map(_done_ending, [*self._done_in_flight, *self._done])
         unsettled = [*done, *self._in_flight, *self._waiting, *self._releases]
-        unsent = [ending for ending in unsettled if ending[:2] not in self._answered_elsewhere]
+        unsent = [ending for ending in unsettled if ending[:2] not in self._guard_answers]
         for ending, answer in await _send(jobs, unsent):
             if not isinstance(answer, Exception | Refused):
-                self._answered_elsewhere[ending[:2]] = answer
+                self._guard_answers[ending[:2]] = answer
 
     async def _flush(self, jobs: Sequence[HeldJob], endings: Sequence[Ending]) -> tuple[list[Ending], float]:
         """Complete ``jobs`` and send ``endings``. Return the endings to resend, and the seconds to wait first."""
-        elsewhere = self._answered_elsewhere
+        guard_answers = self._guard_answers
         answered: list[tuple[Ending, Answer]]
-        if endings or elsewhere:
-            endings = [*map(_completed, jobs), *endings]
+        if endings or guard_answers:
+            endings = [*map(_done_ending, jobs), *endings]
             answered = [
-                (ending, Settlement.GONE) for ending in endings if elsewhere and ending[:2] in elsewhere
+                (ending, Settlement.GONE)
+                for ending in endings
+                if guard_answers and ending[:2] in guard_answers
             ]
-            unsent = [ending for ending in endings if ending[:2] not in elsewhere] if answered else endings
+            unsent = (
+                [ending for ending in endings if ending[:2] not in guard_answers] if answered else endings
+            )
             answered += await _send(self._jobs, unsent)
         else:
-            answers = await _answers(self._jobs.complete_many(_pairs(jobs)), len(jobs))
+            answers = await _await_answers(self._jobs.complete_many(_id_token_pairs(jobs)), len(jobs))
             if answers.count(Settlement.COMPLETED) == len(jobs):
-                return self._all_completed(jobs)
-            answered = list(zip(map(_completed, jobs), answers, strict=True))
+                return self._record_all_completed(jobs)
+            answered = list(zip(map(_done_ending, jobs), answers, strict=True))
         first_error: Exception | None = None
         to_resend: list[Ending] = []
         leases: list[Lease] = []
         for ending, own_answer in answered:
-            answer = self._best_answer(ending, own_answer) if elsewhere else own_answer
+            answer = self._best_answer(ending, own_answer) if guard_answers else own_answer
             reason = self._count(ending, answer)
             if reason is not None:
                 first_error = first_error or reason
-                doubtful = ending.doubtful or isinstance(reason, Uncertain)
-                to_resend.append(ending._replace(doubtful=doubtful))
+                maybe_settled = ending.maybe_settled or isinstance(reason, Uncertain)
+                to_resend.append(ending._replace(maybe_settled=maybe_settled))
                 continue
             if ending.lease is not None:
                 leases.append(ending.lease)
@@ -283,10 +289,10 @@ class Completer:
 
     def _best_answer(self, ending: Ending, own: Answer) -> Answer:
         """If both the loop and the loop guard sent an ending, return the reply to the request that arrived first."""
-        other = self._answered_elsewhere.pop(ending[:2], own)
+        other = self._guard_answers.pop(ending[:2], own)
         return other if own in (Settlement.GONE, Settlement.STALE) or isinstance(own, Exception) else own
 
-    def _all_completed(self, jobs: Sequence[HeldJob]) -> tuple[list[Ending], float]:
+    def _record_all_completed(self, jobs: Sequence[HeldJob]) -> tuple[list[Ending], float]:
         self.counts.completed += len(jobs)
         self._publisher.publish_many("completed", [job.id for job in jobs])
         self._on_settled([job.lease for job in jobs])
@@ -315,12 +321,12 @@ class Completer:
             return ServerRefused(answer.code, answer.message)
         if isinstance(answer, EmqError | OSError) and not isinstance(answer, ValueError):
             return answer
-        repeated = ending.doubtful and answer in (Settlement.GONE, Settlement.STALE)
-        if answer is Settlement.RELEASED or (repeated and isinstance(ending.outcome, Release)):
+        already_settled = ending.maybe_settled and answer in (Settlement.GONE, Settlement.STALE)
+        if answer is Settlement.RELEASED or (already_settled and isinstance(ending.outcome, Release)):
             counts.released += 1
-        elif repeated and answer is Settlement.GONE:
+        elif already_settled and answer is Settlement.GONE:
             counts.completed += 1
-        elif repeated or answer == "scheduled":
+        elif already_settled or answer == "scheduled":
             counts.retried += 1
         elif answer == "delayed":
             counts.delayed += 1

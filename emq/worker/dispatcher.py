@@ -25,7 +25,7 @@ from .options import WorkerOptions
 from .policy import Policies
 from .slots import Slot, SlotPool
 
-CANCEL_WITHIN_S = 1.0
+CANCEL_TIMEOUT_S = 1.0
 """How long a cancelled handler has to clean up."""
 
 YIELD_AFTER_S = 0.001
@@ -44,7 +44,7 @@ CLAIM_BATCH_SIZE = CLAIM_SLICE["lanes+pending"]
 MAX_PREFETCHED = 2 * CLAIM_BATCH_SIZE
 """The default prefetch limit: two claims, so that the server prepares one while the worker runs the other."""
 
-STRIKES = 2
+ISOLATE_AFTER_EXPIRIES = 2
 """A job runs alone after this many expired leases. A single expiry usually means a killed worker, not a bad job."""
 
 EXPIRED = "its lease expired, so its handler may have run; a job with a single attempt is not run again"
@@ -76,7 +76,7 @@ class Call:
         """The time until the call times out."""
         return self.started_at + self.timeout_s + self.blocked_s - time.monotonic()
 
-    def note_lost(self, lease: Lease) -> None:
+    def on_lease_lost(self, lease: Lease) -> None:
         """Count a lost lease, and cancel the call once the leases of all its jobs are lost."""
         self.lost += 1
         if self.lost == len(self.jobs) and self.slot is not None and self.override is None:
@@ -127,7 +127,7 @@ class Dispatcher:
             max(1, MAX_PREFETCHED // per_call) if options.prefetch is None else options.prefetch // per_call
         )
         # A job with this attempt limit runs at most once. No job has a limit of 0, so 0 turns that rule off.
-        self._once_limit = 0 if options.rerun_interrupted else 1
+        self._at_most_once_limit = 0 if options.rerun_interrupted else 1
         self._may_prefetch = True
         # The loop guard's thread also takes calls from this deque. The thread that pops a call owns it.
         self._waiting: deque[Call] = deque()
@@ -135,10 +135,10 @@ class Dispatcher:
         self._starting: set[Slot] = set()
         self._context = copy_context()
         self._call_duration_s = math.inf
-        self._wait_s = MAX_WAIT_S
-        self._expiry: asyncio.TimerHandle | None = None
+        self._allowed_wait_s = MAX_WAIT_S
+        self._overdue_timer: asyncio.TimerHandle | None = None
         self._released_at = -math.inf
-        self.slots: SlotPool = SlotPool(options.concurrency or 1, self._note_free_slot)
+        self.slots: SlotPool = SlotPool(options.concurrency or 1, self._on_slot_free)
         self.suspect: Call | None = None
         self.changed: asyncio.Event = asyncio.Event()
         self.claimed: int = 0
@@ -148,7 +148,7 @@ class Dispatcher:
     @property
     def capacity(self) -> int:
         """How many jobs the worker may claim now."""
-        prefetch = self._prefetch
+        prefetch = self._prefetch_calls
         free = self.slots.free + len(self._starting) - len(self._waiting) + prefetch
         if (
             free <= prefetch // 2  # claim in bulk: a claim per free slot takes longer than a fast handler
@@ -185,25 +185,27 @@ class Dispatcher:
         if not start or leased_at < self._released_at:  # older jobs were released during this claim
             self._completer.release([Ending(claim.id, claim.token, Release.UNSTARTED) for claim in claims])
             return
-        claims, limits, timeouts = self._within_attempts(claims)
+        claims, limits, timeouts = self._dead_letter_exhausted(claims)
         if not claims:
             return
         self._context = copy_context()
         # A crash would dead-letter prefetched jobs that run at most once.
-        self._may_prefetch = self._options.prefetch is not None or self._once_limit not in limits
+        self._may_prefetch = self._options.prefetch is not None or self._at_most_once_limit not in limits
         if (index := self._first_suspect(claims, limits)) is not None:
-            (self.suspect,) = self._calls_of([claims[index]], [limits[index]], [timeouts[index]], leased_at)
+            (self.suspect,) = self._build_calls(
+                [claims[index]], [limits[index]], [timeouts[index]], leased_at
+            )
             self.suspect.start_by = math.inf
             others = [*claims[:index], *claims[index + 1 :]]
             self._completer.release([Ending(claim.id, claim.token, Release.UNSTARTED) for claim in others])
             return
-        self._waiting += self._calls_of(claims, limits, timeouts, leased_at)
+        self._waiting += self._build_calls(claims, limits, timeouts, leased_at)
         if self.slots.free:
             # Double the allowed wait until a call starts, which resets it. Otherwise a loop that lags by more than
             # MAX_WAIT_S would never start a job.
-            self._wait_s *= 2
+            self._allowed_wait_s *= 2
         self._fill_slots()
-        if self._expiry is None:
+        if self._overdue_timer is None:
             self._watch_waiting()
 
     def start_suspect(self) -> None:
@@ -249,17 +251,17 @@ class Dispatcher:
         """Cancel the running handlers, wait briefly for their cleanup, and give up every held job."""
         self.give_up_suspect(Release.UNSTARTED)
         self.release_waiting()
-        if self._expiry is not None:
-            self._expiry.cancel()
+        if self._overdue_timer is not None:
+            self._overdue_timer.cancel()
         for call in self.running:
-            self._disarm(call)
+            self._cancel_timer(call)
             call.override = call.override or Release.INTERRUPTED
         tasks = [slot.task for slot in (*self._running, *self._starting)]
         for task in tasks:
             task.cancel()
         try:
             if tasks:
-                await asyncio.wait(tasks, timeout=CANCEL_WITHIN_S)
+                await asyncio.wait(tasks, timeout=CANCEL_TIMEOUT_S)
         finally:
             for slot in [slot for slot in self._running if not slot.task.done()]:
                 self._abandon(slot)
@@ -272,13 +274,15 @@ class Dispatcher:
         return Ending(job.id, job.token, outcome, delay_ms, job.max_attempts, job.lease)
 
     @property
-    def _prefetch(self) -> int:
+    def _prefetch_calls(self) -> int:
         """How many calls may wait for a slot: as many as recent calls would finish in ``PREFETCH_S``."""
         if self._call_duration_s > PREFETCH_S or not self._may_prefetch:
             return 0
         return min(int(self.slots.size * PREFETCH_S / max(self._call_duration_s, 1e-6)), self._max_prefetched)
 
-    def _within_attempts(self, claims: Sequence[Claim]) -> tuple[Sequence[Claim], list[int], list[float]]:
+    def _dead_letter_exhausted(
+        self, claims: Sequence[Claim]
+    ) -> tuple[Sequence[Claim], list[int], list[float]]:
         """Dead-letter the claims that have no attempt left. Return the others, with their limits and timeouts."""
         limits, timeouts = self._policies.limits(claims)
         runnable = [
@@ -287,7 +291,7 @@ class Dispatcher:
         if all(runnable) and Suspect not in map(type, claims):
             return claims, limits, timeouts
         for index, (claim, limit) in enumerate(zip(claims, limits, strict=True)):
-            if limit == self._once_limit and isinstance(claim, Suspect) and claim.excused:
+            if limit == self._at_most_once_limit and isinstance(claim, Suspect) and claim.excused:
                 runnable[index] = False
                 self._dead_letter(claim, EXPIRED)
             elif not runnable[index]:
@@ -312,42 +316,45 @@ class Dispatcher:
             for index, (claim, limit) in enumerate(zip(claims, limits, strict=True)):
                 if (
                     isinstance(claim, Suspect)
-                    and limit != self._once_limit
-                    and claim.strikes >= min(STRIKES, limit)
+                    and limit != self._at_most_once_limit
+                    and claim.strikes >= min(ISOLATE_AFTER_EXPIRIES, limit)
                 ):
                     return index
         return None
 
-    def _calls_of(
+    def _build_calls(
         self, claims: Sequence[Claim], limits: Sequence[int], timeouts: Sequence[float], leased_at: float
     ) -> list[Call]:
-        size, start_by = self._per_call, min(time.monotonic(), leased_at + SLOW_CLAIM_S) + self._wait_s
+        size, start_by = (
+            self._per_call,
+            min(time.monotonic(), leased_at + SLOW_CLAIM_S) + self._allowed_wait_s,
+        )
         starts = range(0, len(claims), size)
         calls = list(map(Call, repeat(start_by, len(starts)), repeat(self._cancel)))
-        on_lost = [calls[index // size].note_lost for index in range(len(claims))]
+        on_lost = [calls[index // size].on_lease_lost for index in range(len(claims))]
         ids, tokens = [claim.id for claim in claims], [claim.token for claim in claims]
         leases = self._keeper.track_many(zip(ids, tokens, on_lost, strict=True), leased_at)
         jobs = _held_jobs(claims, limits, leases, self._records)
-        timed = min(timeouts) < math.inf
+        has_timeout = min(timeouts) < math.inf
         for index, call in zip(starts, calls, strict=True):
             call.jobs = jobs[index : index + size]
-            if timed:
+            if has_timeout:
                 call.timeout_s = max(timeouts[index : index + size])
         return calls
 
     def _watch_waiting(self) -> None:
-        self._expiry = None
+        self._overdue_timer = None
         self.release_overdue()
         with contextlib.suppress(IndexError):
             wait_s = min(self._waiting[0].start_by - time.monotonic(), MAX_WAIT_S)
-            self._expiry = asyncio.get_running_loop().call_later(wait_s, self._watch_waiting)
+            self._overdue_timer = asyncio.get_running_loop().call_later(wait_s, self._watch_waiting)
 
     def _fill_slots(self) -> None:
         for _ in range(min(self.slots.free, len(self._waiting) - len(self._starting))):
             slot = self.slots.take()
             self._starting.add(slot)
             slot.task = asyncio.create_task(self._run(slot), context=self._context.copy())
-            slot.task.add_done_callback(partial(self._note_exit, slot))
+            slot.task.add_done_callback(partial(self._on_task_done, slot))
 
     async def _run(self, slot: Slot) -> None:
         """Run handler calls in one slot.
@@ -360,10 +367,12 @@ class Dispatcher:
         context, until = copy_context(), time.monotonic() + YIELD_AFTER_S
         while (call := self._start_next(slot)) is not None:
             held = (
-                call.jobs if len(call.jobs) == 1 and call.jobs[0].lease.held else self._startable(call.jobs)
+                call.jobs
+                if len(call.jobs) == 1 and call.jobs[0].lease.held
+                else self._startable_jobs(call.jobs)
             )
             outcomes = await self._work(held) if held else {}
-            self._end(slot, outcomes)
+            self._end_call(slot, outcomes)
             if (
                 slot.task.cancelling()
                 or slot.threads
@@ -373,7 +382,7 @@ class Dispatcher:
             ):
                 return
 
-    def _startable(self, jobs: Sequence[HeldJob]) -> list[HeldJob]:
+    def _startable_jobs(self, jobs: Sequence[HeldJob]) -> list[HeldJob]:
         """Return the jobs whose leases are still held. The other jobs are not started."""
         held = held_of([job.lease for job in jobs])
         if not all(held):
@@ -391,18 +400,18 @@ class Dispatcher:
             self._waiting.appendleft(call)
             self.release_waiting()
             return None
-        call.slot, self._running[slot], self._wait_s = slot, call, MAX_WAIT_S
+        call.slot, self._running[slot], self._allowed_wait_s = slot, call, MAX_WAIT_S
         slot.task.set_name(f"emq-{call.jobs[0].id}")
         if call.timeout_s < math.inf:
-            self._arm(slot, call.timeout_s, self._time_out)
+            self._set_timer(slot, call.timeout_s, self._time_out)
         return call
 
-    def _arm(self, slot: Slot, seconds: float, then: Callable[[Slot], None]) -> None:
+    def _set_timer(self, slot: Slot, seconds: float, callback: Callable[[Slot], None]) -> None:
         call = self._running[slot]
-        self._disarm(call)
-        call.timer = asyncio.get_running_loop().call_later(seconds, then, slot)
+        self._cancel_timer(call)
+        call.timer = asyncio.get_running_loop().call_later(seconds, callback, slot)
 
-    def _disarm(self, call: Call) -> None:
+    def _cancel_timer(self, call: Call) -> None:
         if call.timer is not None:
             call.timer.cancel()
 
@@ -411,7 +420,7 @@ class Dispatcher:
         if slot.task.done():
             return
         if (left_s := call.time_left_s) > 0:
-            self._arm(slot, left_s, self._time_out)
+            self._set_timer(slot, left_s, self._time_out)
             return
         reason = f"the handler took longer than {call.timeout_s * 1000:.0f} ms"
         stack = stack_of(slot.task)
@@ -427,7 +436,7 @@ class Dispatcher:
 
     def _cancel(self, slot: Slot) -> None:
         slot.task.cancel()
-        self._arm(slot, min(CANCEL_WITHIN_S, self._options.lease_ms / 2000), self._abandon)
+        self._set_timer(slot, min(CANCEL_TIMEOUT_S, self._options.lease_ms / 2000), self._abandon)
 
     def _abandon(self, slot: Slot) -> None:
         """Take the jobs and the slot away from a handler that ignores its cancellation."""
@@ -438,12 +447,12 @@ class Dispatcher:
             extra={"event_key": "emq.worker.handler_abandoned"},
         )
         slot.task.cancel()  # cancel again, in case the handler is stuck in its cleanup code
-        self._end(slot, {})
+        self._end_call(slot, {})
         self.slots.close(slot)
         for job in jobs:
             job.lease.lose()
 
-    def _note_exit(self, slot: Slot, task: asyncio.Task[None]) -> None:
+    def _on_task_done(self, slot: Slot, task: asyncio.Task[None]) -> None:
         if not task.cancelled() and (error := task.exception()) is not None:
             log.error(
                 "internal error in the worker; the leases of its jobs will expire",
@@ -452,15 +461,15 @@ class Dispatcher:
             )
         self._starting.discard(slot)
         try:
-            self._end(slot, {})
+            self._end_call(slot, {})
         finally:
             self.slots.close(slot)
 
-    def _note_free_slot(self) -> None:
+    def _on_slot_free(self) -> None:
         self._fill_slots()
         self.changed.set()
 
-    def _end(self, slot: Slot, outcomes: Outcomes) -> None:
+    def _end_call(self, slot: Slot, outcomes: Outcomes) -> None:
         """Settle the jobs of the slot's call, if it still has one."""
         if (call := self._running.pop(slot, None)) is None:
             return
@@ -503,12 +512,12 @@ class Dispatcher:
         if len(jobs) == 1 and outcomes.get(jobs[0].id) is DONE and jobs[0].lease.held:
             self._completer.complete(jobs)
             return
-        held_all = held_of([job.lease for job in jobs])
-        if all(held_all) and list(outcomes.values()).count(DONE) == len(jobs):
+        still_held = held_of([job.lease for job in jobs])
+        if all(still_held) and list(outcomes.values()).count(DONE) == len(jobs):
             self._completer.complete(jobs)
             return
         endings: list[Ending] = []
-        for job, held in zip(jobs, held_all, strict=True):
+        for job, held in zip(jobs, still_held, strict=True):
             if held and job.id in outcomes:
                 endings.append(self.ending(job, outcomes[job.id]))
             else:
@@ -516,15 +525,15 @@ class Dispatcher:
         if endings:
             self._completer.settle(endings)
 
-    def _release(self, jobs: Sequence[HeldJob], how: Release) -> None:
+    def _release(self, jobs: Sequence[HeldJob], reason: Release) -> None:
         endings: list[Ending] = []
         for job, held in zip(jobs, held_of([job.lease for job in jobs]), strict=True):
             self._drop(job, held)
-            if held and how is Release.INTERRUPTED and job.max_attempts == self._once_limit:
+            if held and reason is Release.INTERRUPTED and job.max_attempts == self._at_most_once_limit:
                 self._dead_letter(job, INTERRUPTED)
             elif held:
-                endings.append(Ending(job.id, job.token, how))
-            elif how is Release.UNSTARTED:
+                endings.append(Ending(job.id, job.token, reason))
+            elif reason is Release.UNSTARTED:
                 self._release_lost([job])
         self._completer.release(endings)
 
@@ -537,7 +546,7 @@ class Dispatcher:
             [
                 Ending(job.id, job.token, Release.UNSTARTED)
                 for job in unstarted
-                if job.max_attempts == self._once_limit and not job.lease.cancelled
+                if job.max_attempts == self._at_most_once_limit and not job.lease.cancelled
             ]
         )
 

@@ -53,9 +53,9 @@ class _OutcomeReader:
             return dict.fromkeys([job.id for job in jobs], self.outcome(answer))
         if not any(map(_is_outcome, answer.values())):
             return dict.fromkeys([job.id for job in jobs], self.outcome(answer or None))
-        given = {job.id for job in jobs}
+        job_ids = {job.id for job in jobs}
         default: Outcome = DONE
-        if unknown := [id for id in answer if id not in given]:
+        if unknown := [id for id in answer if id not in job_ids]:
             # An unknown id may be a misspelling of a real one, so retry the jobs that are missing from the result.
             message = (
                 f"the handler returned {len(unknown)} ids that it was not given, such as {unknown[0]!r:.80}; "
@@ -93,14 +93,14 @@ def each(
     """
     require_async(handler, "handler")
     handler = _with_middleware(handler, middleware)
-    answers = _OutcomeReader()
+    outcome_reader = _OutcomeReader()
 
     async def run(jobs: Sequence[HeldJob]) -> Outcomes:
         (job,) = jobs
         try:
-            return {job.id: answers.outcome(await handler(job))}
+            return {job.id: outcome_reader.outcome(await handler(job))}
         except BaseException as error:
-            return {job.id: _failure(error, jobs, delay_of)}
+            return {job.id: _outcome_for_error(error, jobs, delay_of)}
 
     return run
 
@@ -115,13 +115,13 @@ def batch(
     """
     require_async(handler, "batch")
     handler = _with_middleware(handler, middleware)
-    answers = _OutcomeReader()
+    outcome_reader = _OutcomeReader()
 
     async def run(jobs: Sequence[HeldJob]) -> Outcomes:
         try:
-            return answers.outcomes(jobs, await handler(jobs))
+            return outcome_reader.outcomes(jobs, await handler(jobs))
         except BaseException as error:
-            outcome = _failure(error, jobs)
+            outcome = _outcome_for_error(error, jobs)
             return {job.id: outcome for job in jobs}
 
     return run
@@ -133,33 +133,35 @@ def _with_middleware(
     """Wrap the handler in its middleware. The first middleware is the outermost."""
     for outer in reversed(middleware):
         require_async(outer, "middleware")
-        handler = partial(_call, outer, handler)
+        handler = partial(_call_middleware, outer, handler)
     return handler
 
 
-def _call(outer: Middleware, inner: Callable[[Any], Awaitable[object]], given: Any) -> Awaitable[object]:
-    return outer(given, inner)
+def _call_middleware(
+    outer: Middleware, inner: Callable[[Any], Awaitable[object]], job_or_jobs: Any
+) -> Awaitable[object]:
+    return outer(job_or_jobs, inner)
 
 
 def require_async(handler: object, name: str) -> None:
-    called = handler
-    while isinstance(called, partial):
-        called = called.func
-    calls_async = callable(called) and iscoroutinefunction(type(called).__call__)
-    if not calls_async and not iscoroutinefunction(called):
+    function = handler
+    while isinstance(function, partial):
+        function = function.func
+    calls_async = callable(function) and iscoroutinefunction(type(function).__call__)
+    if not calls_async and not iscoroutinefunction(function):
         raise MalformedArgument(
             f"{name} must be an async function, not {handler!r:.80}: define it with `async def`, "
             "and run blocking code with `await asyncio.to_thread(...)`"
         )
 
 
-def _failure(
+def _outcome_for_error(
     error: BaseException, jobs: Sequence[HeldJob], delay_of: Callable[[HeldJob], int] | None = None
 ) -> Outcome:
     """Return the outcome for a handler's exception. Re-raise KeyboardInterrupt or a cancellation of the task."""
     _strip_worker_frames(error)
     if isinstance(error, Again | Dead) and (error.__cause__ or error.__context__):
-        error.traceback = error.traceback or _traceback(error)
+        error.traceback = error.traceback or _format_traceback(error)
     if isinstance(error, Again | Later | Dead):
         return error
     if isinstance(error, KeyboardInterrupt):
@@ -190,7 +192,7 @@ def _failure(
         exc_info=error,
         extra={"event_key": "emq.worker.handler_failed"},
     )
-    return Again(delay_ms, error=described(error), traceback=_traceback(error))
+    return Again(delay_ms, error=described(error), traceback=_format_traceback(error))
 
 
 def _strip_worker_frames(error: BaseException) -> None:
@@ -217,6 +219,6 @@ def stack_of(task: asyncio.Task[Any]) -> str:
     return "".join(traceback.StackSummary.extract(frames).format())
 
 
-def _traceback(error: BaseException) -> str:
+def _format_traceback(error: BaseException) -> str:
     """Format a traceback with at most 20 frames for each exception."""
     return "".join(traceback.format_exception(error, limit=-20))

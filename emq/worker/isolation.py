@@ -66,9 +66,9 @@ class Isolator:
         """Run the dispatcher's suspect alone, or return it to the queue."""
         deadline = time.monotonic() + self._max_wait_ms / 1000
         with contextlib.ExitStack() as locked:
-            owner = False
-            while not (owner and self._process_is_idle()):
-                if not owner and (owner := _lock.acquire(blocking=False)):
+            has_lock = False
+            while not (has_lock and self._process_is_idle()):
+                if not has_lock and (has_lock := _lock.acquire(blocking=False)):
                     locked.callback(_lock.release)
                 elif self._stopping.is_set() or not job.lease.held:
                     self._dispatcher.give_up_suspect(Release.UNSTARTED)

@@ -41,18 +41,18 @@ class JobRecords:
 
     async def progress(self, lease: Lease, value: str) -> None:
         """Store the job's progress."""
-        async with self._holding(lease):
+        async with self._require_lease(lease):
             await self._queue.admin.update_progress(lease.id, value)
 
     async def log(self, lease: Lease, line: str) -> None:
         """Append a line to the job's log."""
-        async with self._holding(lease):
+        async with self._require_lease(lease):
             await self._queue.admin.add_log(lease.id, line)
 
     async def checkpoint(self, lease: Lease, data: str | bytes) -> None:
         """Store a checkpoint and extend the lease."""
         sent_at, lease_s = now(), self._lease_ms / 1000
-        async with self._holding(lease):
+        async with self._require_lease(lease):
             await self._queue.checkpoint(lease.id, lease.token, data, self._lease_ms)
         lease.renew(sent_at + lease_s, sent_at + lease_s / 3)
 
@@ -65,7 +65,7 @@ class JobRecords:
         return await self._queue.flows.children(lease.id)
 
     @contextlib.asynccontextmanager
-    async def _holding(self, lease: Lease) -> AsyncIterator[None]:
+    async def _require_lease(self, lease: Lease) -> AsyncIterator[None]:
         lease.check()
         try:
             yield

@@ -146,7 +146,7 @@ class Lease:
             return
         if self._loop is None:
             try:
-                self._call_back()
+                self._run_callback()
             except BaseException:  # keep the keeper's thread alive; otherwise every lease would expire
                 log.exception(
                     "the callback for the lost lease of %s failed",
@@ -155,9 +155,9 @@ class Lease:
                 )
             return
         with contextlib.suppress(RuntimeError):
-            self._loop.call_soon_threadsafe(self._call_back)
+            self._loop.call_soon_threadsafe(self._run_callback)
 
-    def _call_back(self) -> None:
+    def _run_callback(self) -> None:
         assert self._on_lost is not None  # noqa: S101
         try:
             self._on_lost(self)

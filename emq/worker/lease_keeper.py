@@ -25,7 +25,7 @@ from .options import LeaseStats
 log: logging.Logger = logging.getLogger("emq.leases")
 
 
-_RENEW_AT = attrgetter("renew_at")
+_get_renew_at = attrgetter("renew_at")
 
 
 class LeaseTable:
@@ -54,7 +54,7 @@ class LeaseTable:
         """Track leases. Return whether one must be renewed before the time that ``next_wake`` returned."""
         with self._lock:
             self._leases.update(dict.fromkeys(leases))
-            return min(map(_RENEW_AT, leases), default=math.inf) < self._wake_at
+            return min(map(_get_renew_at, leases), default=math.inf) < self._wake_at
 
     def drop(self, leases: Iterable[Lease]) -> None:
         """Stop tracking leases, without reporting them as lost."""
@@ -83,17 +83,17 @@ class LeaseTable:
     def apply_reply(self, asked: Sequence[Lease], failed: Sequence[str], sent_at: float) -> None:
         """Renew the leases in ``asked``, counting from ``sent_at``. Mark those with an id in ``failed`` as lost."""
         refused = Counter(failed)
-        gone = []
+        lost_leases = []
         # A job may be tracked under two tokens. In that case, a refusal applies to the older token.
         for lease in sorted(asked, key=lambda lease: lease.token):
             if refused[lease.id] > 0:
                 refused[lease.id] -= 1
-                gone.append(lease)
+                lost_leases.append(lease)
             elif lease.renew(sent_at + self._lease_s, sent_at + self._lease_s / 3):
                 self.extended += 1
             else:
-                gone.append(lease)
-        self.lose(gone)
+                lost_leases.append(lease)
+        self.lose(lost_leases)
 
     def lose(self, leases: Sequence[Lease]) -> None:
         """Stop tracking leases and report them as lost."""
@@ -109,7 +109,7 @@ class LeaseTable:
 
 __all__ = ["Lease", "LeaseKeeper"]
 
-STOP_WITHIN_S = 5.0
+STOP_TIMEOUT_S = 5.0
 _POLL_INTERVAL_S = 0.005
 
 Guard: TypeAlias = Callable[[Jobs, Sequence[Lease]], Awaitable[Sequence[Lease]]]
@@ -188,14 +188,14 @@ class LeaseKeeper:
         renewer, self._renewer = self._renewer, None
         if renewer is not None:
             renewer.signal()
-            renewer.thread.join(STOP_WITHIN_S)
+            renewer.thread.join(STOP_TIMEOUT_S)
 
     def signal(self) -> None:
         """Tell the thread to stop, without waiting. Call :meth:`stopped` or :meth:`stop` afterwards."""
         if self._renewer is not None:
             self._renewer.signal()
 
-    async def stopped(self, within_s: float = STOP_WITHIN_S) -> None:
+    async def stopped(self, within_s: float = STOP_TIMEOUT_S) -> None:
         """Wait up to ``within_s`` seconds for the thread to end. Waiting does not use an executor thread."""
         renewer, self._renewer = self._renewer, None
         deadline = time.monotonic() + within_s
@@ -372,8 +372,8 @@ class _RenewalThread:
                 conn, jobs = await asyncio.shield(connecting)
             async with asyncio.timeout(self._lease_ms / 4000):
                 sent_at = now()
-                if self._guard is not None and (taken := await self._guard(jobs, leases)):
-                    self._tracked.lose(taken)
+                if self._guard is not None and (abandoned_leases := await self._guard(jobs, leases)):
+                    self._tracked.lose(abandoned_leases)
                     leases = [lease for lease in leases if lease.held]
                 failed = await jobs.extend_locks(
                     [(lease.id, lease.token) for lease in leases], self._lease_ms

@@ -19,13 +19,13 @@ from .dispatcher import Call, Dispatcher
 from .lease import Lease
 from .slots import slot_of
 
-SAMPLE_S = 0.1
+SAMPLE_INTERVAL_S = 0.1
 """How often the guard checks the loop."""
 
-BLOCKED_S = 0.2
+BLOCKED_THRESHOLD_S = 0.2
 """Once the loop has been blocked for this long, the guard settles and releases jobs on the loop's behalf."""
 
-BLOCKED_LEASES = 3
+MAX_BLOCKED_LEASES = 3
 """One handler may block the loop for this many lease durations. A lower limit would fail CPU-bound jobs, or jobs on a
 machine that is swapping. A higher limit would delay the jobs held by a loop that never recovers."""
 
@@ -46,17 +46,17 @@ class LoopGuard:
         self._dispatcher = dispatcher
         self._completer = completer
         self._loop = asyncio.get_running_loop()
-        self._thread = threading.get_ident()
+        self._loop_thread_id = threading.get_ident()
         self._pinged_at: float | None = None
-        self._sampled_at = self._stuck_since = time.monotonic()
-        self._stuck_in: tuple[object, Call | None] = (None, None)
+        self._sampled_at = self._blocker_since = time.monotonic()
+        self._blocker: tuple[object, Call | None] = (None, None)
         self._logged = False
 
     async def watch(self, connect: Callable[[], Awaitable[Queue]]) -> None:
         """Sample the loop until cancelled. ``connect`` returns the queue on the keeper's connection."""
         while True:
-            await asyncio.sleep(min(SAMPLE_S, self._lease_s / 6))
-            if self._sample() < BLOCKED_S:
+            await asyncio.sleep(min(SAMPLE_INTERVAL_S, self._lease_s / 6))
+            if self._sample() < BLOCKED_THRESHOLD_S:
                 continue
             self._dispatcher.release_overdue()
             if not len(self._completer):
@@ -72,9 +72,9 @@ class LoopGuard:
         blocked_s = self._sample()
         if blocked_s < self._lease_s / 4:
             return ()
-        blocked_too_long = time.monotonic() - self._stuck_since >= BLOCKED_LEASES * self._lease_s
-        _, call = self._stuck_in
-        frame = sys._current_frames().get(self._thread)
+        blocked_too_long = time.monotonic() - self._blocker_since >= MAX_BLOCKED_LEASES * self._lease_s
+        _, call = self._blocker
+        frame = sys._current_frames().get(self._loop_thread_id)
         stack = "".join(traceback.format_stack(frame)) if frame is not None else ""
         endings: list[Ending] = []
         if call is not None and (blocked_too_long or call.time_left_s < 0):
@@ -101,7 +101,7 @@ class LoopGuard:
         """Return how long the loop has been blocked, and extend the timeouts of the calls that are not blocking it."""
         previous, self._sampled_at = self._sampled_at, time.monotonic()
         if (pinged_at := self._pinged_at) is None:
-            self._pinged_at = self._stuck_since = self._sampled_at
+            self._pinged_at = self._blocker_since = self._sampled_at
             with contextlib.suppress(RuntimeError):  # the loop is closed, and the keeper is about to stop
                 self._loop.call_soon_threadsafe(self._pong)
             return 0.0
@@ -110,8 +110,8 @@ class LoopGuard:
             culprit = next((call for call in calls if call.slot is slot), None)
         else:  # possibly a task or callback that a handler created
             culprit = calls[0] if len(calls) == 1 else None
-        if (task, culprit) != self._stuck_in:
-            self._stuck_in, self._stuck_since = (task, culprit), self._sampled_at
+        if (task, culprit) != self._blocker:
+            self._blocker, self._blocker_since = (task, culprit), self._sampled_at
         for call in calls:
             if call is not culprit:
                 call.blocked_s += max(0.0, self._sampled_at - max(previous, call.started_at))

@@ -14,12 +14,12 @@ from ..keys import Keyspace
 from ..queue.flow_sweep import sweep_page
 from ..queue.jobs import Queue
 
-LIMIT = 1_000
+BATCH_SIZE = 1_000
 
 MIN_SLEEP_S = 0.01
 """The shortest pause between promotions, so that jobs due close together are promoted in one call."""
 
-SWEEP_TICKS = 5
+SWEEP_INTERVAL_TICKS = 5
 """The number of ticks between sweeps of the waiting parents. A sweep checks one page per tick, or more if it finds
 problems."""
 
@@ -50,7 +50,7 @@ class Maintenance:
         self._due_at = math.inf
         self._rescheduled = asyncio.Event()
         self._conn, self._keys = queue.conn, Keyspace(queue.name)
-        self._sweep_after, self._sweep_at = b"", -math.inf
+        self._sweep_cursor, self._next_sweep_at = b"", -math.inf
         self.reaped: int = 0
         self.promoted: int = 0
 
@@ -65,7 +65,7 @@ class Maintenance:
             if retry_s := max(retry_s, promote_retry_s):
                 await self._pause(retry_s)
                 continue
-            if max(reaped, promoted) >= LIMIT:
+            if max(reaped, promoted) >= BATCH_SIZE:
                 continue
             if on_tick:
                 if await self._sweep():
@@ -104,11 +104,11 @@ class Maintenance:
 
     async def _sweep(self) -> bool:
         """Check a page of waiting parents, if a sweep is due. Return whether the next page should follow at once."""
-        if not self._sweep_after and time.monotonic() < self._sweep_at:
+        if not self._sweep_cursor and time.monotonic() < self._next_sweep_at:
             return False
-        self._sweep_at = time.monotonic() + SWEEP_TICKS * self._tick_s
+        self._next_sweep_at = time.monotonic() + SWEEP_INTERVAL_TICKS * self._tick_s
         try:
-            self._sweep_after, problems = await sweep_page(self._conn, self._keys, self._sweep_after)
+            self._sweep_cursor, problems = await sweep_page(self._conn, self._keys, self._sweep_cursor)
         except Exception as error:  # no job depends on this, and the other steps report an outage
             log.debug(
                 "cannot check the waiting parents of %s: %s",
@@ -117,12 +117,12 @@ class Maintenance:
                 extra={"event_key": "emq.flows.check_failed"},
             )
             return False
-        return bool(problems and self._sweep_after)
+        return bool(problems and self._sweep_cursor)
 
     async def _reap(self) -> tuple[int, float]:
         """Return the number of jobs reaped, and the seconds to wait after a failure."""
         try:
-            reaped = await self._jobs.reap(LIMIT)
+            reaped = await self._jobs.reap(BATCH_SIZE)
         except Exception as error:  # no error here may stop the worker
             return 0, self._outage.failed("reaping", error)
         self._outage.succeeded("reaping")
@@ -132,8 +132,8 @@ class Maintenance:
     async def _promote(self) -> tuple[int, float]:
         """Promote due jobs and record the next due time. Return the number promoted and the retry delay in seconds."""
         try:
-            promoted, left_ms = await self._jobs.promote_and_look(LIMIT)
-            if left_ms == 0 and promoted < LIMIT and not await self._repeats.fire():
+            promoted, left_ms = await self._jobs.promote_and_look(BATCH_SIZE)
+            if left_ms == 0 and promoted < BATCH_SIZE and not await self._repeats.fire():
                 left_ms = None  # this worker cannot fire the due repeat; the next tick checks again
         except Exception as error:  # no error here may stop the worker
             return 0, self._outage.failed("promoting", error)

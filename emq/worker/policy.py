@@ -37,7 +37,7 @@ class JobPolicy:
             require_backoff(self.backoff)
 
 
-_DEFAULT = JobPolicy()
+_DEFAULT_POLICY = JobPolicy()
 
 
 class Policies:
@@ -61,7 +61,7 @@ class Policies:
             attempts = [options.max_attempts] * len(claims)
             timeouts = [options.timeout_of(claims[:1])] * len(claims)
         if self._job_policy is not None:
-            for index, policy in enumerate(map(self._policy_of, claims)):
+            for index, policy in enumerate(map(self._policy_for, claims)):
                 if policy.max_attempts is not None:
                     attempts[index] = policy.max_attempts
                 if policy.timeout_ms is not None:
@@ -71,15 +71,15 @@ class Policies:
     def delay_of(self, job: HeldJob) -> int:
         """Return the milliseconds until the next attempt of a job that failed."""
         claim = Claim(job.id, job.payload, job.token, job.group, job.token - job.attempt)
-        backoff = self._policy_of(claim).backoff
+        backoff = self._policy_for(claim).backoff
         options = self._options if backoff is None else replace(self._options, backoff=backoff)
         return options.delay_of(job.attempt)
 
-    def _policy_of(self, claim: Claim) -> JobPolicy:
+    def _policy_for(self, claim: Claim) -> JobPolicy:
         try:
             policy = None if self._job_policy is None else self._job_policy(claim)
             if policy is None or isinstance(policy, JobPolicy):
-                return policy or _DEFAULT
+                return policy or _DEFAULT_POLICY
             raise TypeError(f"job_policy must return a JobPolicy or None, not {policy!r:.40}")
         except Exception:
             log.exception(
@@ -87,4 +87,4 @@ class Policies:
                 claim.id,
                 extra={"event_key": "emq.worker.policy_failed"},
             )
-            return _DEFAULT
+            return _DEFAULT_POLICY

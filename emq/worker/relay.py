@@ -14,12 +14,12 @@ from ..queue.flow_outbox import CancelOutbox, Outbox
 from ..queue.jobs import Queue
 from ..results import Refused
 
-LIMIT = 1_000
+BATCH_SIZE = 1_000
 
 DELIVERY_WAIT_S = 0.25
 """How long a pass waits for a parent queue before it leaves that delivery running and moves on."""
 
-_RETRY_S = 0.1
+_RETRY_DELAY_S = 0.1
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
@@ -38,7 +38,7 @@ class Relay:
         self._cancels = CancelOutbox(queue.conn, queue.name, DELIVERY_WAIT_S)
         self._interval_s = interval_s
         self._outage = outage
-        self._refusals = Outage(f"the worker of {queue.name}", log)
+        self._refusal_outage = Outage(f"the worker of {queue.name}", log)
         self._woken = asyncio.Event()
         self._lock = asyncio.Lock()
 
@@ -47,11 +47,11 @@ class Relay:
         async with contextlib.aclosing(self._results), contextlib.aclosing(self._cancels):
             while True:
                 self._woken.clear()
-                began = time.monotonic()
+                started_at = time.monotonic()
                 finished = await self.deliver()
                 if self._results.blocked or self._cancels.blocked:
                     # Every pass rereads the blocked signals, so pause longer after a pass that took longer.
-                    await asyncio.sleep(_RETRY_S + time.monotonic() - began)
+                    await asyncio.sleep(_RETRY_DELAY_S + time.monotonic() - started_at)
                     if not finished:
                         continue
                 with contextlib.suppress(TimeoutError):
@@ -65,24 +65,24 @@ class Relay:
     async def deliver(self) -> bool:
         """Make one pass. Return whether everything that this worker may deliver was delivered."""
         async with self._lock:
-            cancels = await self._empty(self._cancels, "cancelling the descendants of cancelled jobs")
-            results = await self._empty(self._results, "delivering child results to parent queues")
+            cancels = await self._drain(self._cancels, "cancelling the descendants of cancelled jobs")
+            results = await self._drain(self._results, "delivering child results to parent queues")
         return cancels and results
 
-    async def _empty(self, outbox: Outbox, action: str) -> bool:
+    async def _drain(self, outbox: Outbox, action: str) -> bool:
         try:
-            while await outbox.deliver(LIMIT) >= LIMIT:
+            while await outbox.deliver(BATCH_SIZE) >= BATCH_SIZE:
                 pass
         except Exception as error:  # the worker must survive any failure here
             if isinstance(error, ServerRefused) and not Refused(error.code).transient:
                 # This is not an outage. The signals stay in the outbox for a worker that is permitted to deliver them.
                 self._outage.succeeded(action)
-                self._refusals.failed(action, error)
+                self._refusal_outage.failed(action, error)
                 return True
             self._outage.failed(action, error)
             return False
         if outbox.blocked:
             return False
         self._outage.succeeded(action)
-        self._refusals.succeeded(action)
+        self._refusal_outage.succeeded(action)
         return True

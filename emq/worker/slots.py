@@ -14,8 +14,8 @@ from concurrent.futures import Executor, Future, ThreadPoolExecutor
 from contextvars import ContextVar
 from typing import Any
 
-_current: ContextVar[Slot | None] = ContextVar("emq_slot", default=None)
-_by_task: dict[asyncio.Task[Any], Slot] = {}
+_current_slot: ContextVar[Slot | None] = ContextVar("emq_slot", default=None)
+_slot_by_task: dict[asyncio.Task[Any], Slot] = {}
 
 
 class Slot:
@@ -32,16 +32,16 @@ class Slot:
 
     def enter(self) -> None:
         """Make this the slot of the current task and of the tasks that it creates."""
-        _current.set(self)
-        _by_task[self.task] = self
+        _current_slot.set(self)
+        _slot_by_task[self.task] = self
 
 
 def slot_of(task: asyncio.Task[Any]) -> Slot | None:
     """Return the slot that a task belongs to. For tasks that a handler creates, this needs Python 3.12 or later."""
-    if task not in _by_task and hasattr(task, "get_context"):
-        slot: Slot | None = task.get_context().get(_current)
+    if task not in _slot_by_task and hasattr(task, "get_context"):
+        slot: Slot | None = task.get_context().get(_current_slot)
         return slot
-    return _by_task.get(task)
+    return _slot_by_task.get(task)
 
 
 class SlotPool:
@@ -74,7 +74,7 @@ class SlotPool:
     def close(self, slot: Slot) -> None:
         """Free a slot whose task has finished or was abandoned, as soon as its threads have finished."""
         slot.open = False
-        _by_task.pop(slot.task, None)
+        _slot_by_task.pop(slot.task, None)
         self._free_if_unused(slot)
 
     def submit(self, slot: Slot, function: Callable[..., Any], *args: Any) -> asyncio.Future[Any]:
@@ -83,7 +83,7 @@ class SlotPool:
 
         def finished(thread: Future[Any]) -> None:
             with contextlib.suppress(RuntimeError):  # the loop is closed
-                loop.call_soon_threadsafe(self._forget, slot, thread)
+                loop.call_soon_threadsafe(self._on_thread_done, slot, thread)
 
         thread = (self._extra_threads if slot.threads else self._threads).submit(function, *args)
         slot.threads.add(thread)
@@ -94,13 +94,13 @@ class SlotPool:
     def serving(self) -> Iterator[None]:
         """Route handlers' ``run_in_executor`` calls to this pool. Exiting the block does not wait for the threads."""
         try:
-            with _Router.installed(asyncio.get_running_loop()):
+            with _ExecutorRouter.installed(asyncio.get_running_loop()):
                 yield
         finally:
             self._threads.shutdown(wait=False)
             self._extra_threads.shutdown(wait=False)
 
-    def _forget(self, slot: Slot, thread: Future[Any]) -> None:
+    def _on_thread_done(self, slot: Slot, thread: Future[Any]) -> None:
         slot.threads.discard(thread)
         self._free_if_unused(slot)
 
@@ -110,7 +110,7 @@ class SlotPool:
             self._on_free()
 
 
-class _Router:
+class _ExecutorRouter:
     """Replaces a loop's ``run_in_executor`` while at least one worker runs on that loop."""
 
     def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
@@ -121,7 +121,7 @@ class _Router:
     def __call__(
         self, executor: Executor | None, func: Callable[..., Any], *args: Any
     ) -> asyncio.Future[Any]:
-        slot = _current.get()
+        slot = _current_slot.get()
         if executor is None and slot is not None and slot.open and slot.task.get_loop() is self._loop:
             return slot.pool.submit(slot, func, *args)
         return self._original(executor, func, *args)

@@ -35,12 +35,12 @@ from .policy import Policies
 from .relay import Relay
 
 SHORT_WAIT_S = 0.1
-KEEPER_WITHIN_S = 0.5
-RELEASE_WITHIN_S = 1.0
+KEEPER_STOP_TIMEOUT_S = 0.5
+RELEASE_TIMEOUT_S = 1.0
 """How long a stopping worker waits for the server to confirm its last releases."""
 
-First: TypeAlias = Literal["lanes", "pending"]
-_OTHER: dict[First, First] = {"lanes": "pending", "pending": "lanes"}
+ClaimSource: TypeAlias = Literal["lanes", "pending"]
+_OTHER_SOURCE: dict[ClaimSource, ClaimSource] = {"lanes": "pending", "pending": "lanes"}
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
@@ -114,9 +114,7 @@ class Worker:
         self._maintenance = Maintenance(queue, self._options.beat_ms, self._outage, self._pause)
         self._relay = Relay(queue, self._maintenance.jittered_s, self._outage)
         self._publisher = EventPublisher(queue.events, self._options.events)
-        self._completer = Completer(
-            self._jobs, self._outage, self._pause, self._note_settled, self._publisher
-        )
+        self._completer = Completer(self._jobs, self._outage, self._pause, self._on_settled, self._publisher)
         policies = Policies(self._options, batch if handler is None else handler)
         if handler is not None and batch is None:
             work, per_call = handlers.each(handler, options.middleware, policies.delay_of), 1
@@ -133,15 +131,15 @@ class Worker:
         # A handler that owns resources, such as child processes, provides an `on_worker_stop` callback to free them.
         self._handler_cleanup = getattr(handler, "__dict__", {}).get("on_worker_stop")
         self._started = False
-        self._uncertain = False
+        self._claim_reply_lost = False
         self._after_suspect = False
         self._claiming: asyncio.Task[tuple[list[Claim], int | None]] | None = None
         self._claimed_at: float | None = None
-        self._first: First = "lanes"
-        self._free_in_s: float | None = None  # seconds until a rate limit allows the next claim
-        self._fault: BaseException | None = None
+        self._first_source: ClaimSource = "lanes"
+        self._rate_limit_wait_s: float | None = None  # seconds until a rate limit allows the next claim
+        self._helper_error: BaseException | None = None
         self._waiting: asyncio.Future[bytes | None] | None = None
-        self._grace: asyncio.Timeout | None = None
+        self._grace_timeout: asyncio.Timeout | None = None
         self._stopping = asyncio.Event()
         self._ended = asyncio.Event()
         self._isolator = isolation.Isolator(queue, self._dispatcher, self._options.lease_ms, self._stopping)
@@ -202,16 +200,16 @@ class Worker:
         ]
         helpers.append(asyncio.create_task(watch_cancellations(self._queue, self._dispatcher)))
         for helper in helpers:
-            helper.add_done_callback(self._note_end)
+            helper.add_done_callback(self._on_helper_done)
         try:
             await self._work(until_empty)
         finally:
             try:
                 await self._release_remaining()
             finally:
-                await self._end_helpers([*helpers, self._claiming] if self._claiming else helpers)
-        if self._fault is not None:
-            raise self._fault
+                await self._stop_helpers([*helpers, self._claiming] if self._claiming else helpers)
+        if self._helper_error is not None:
+            raise self._helper_error
 
     def stop(self) -> None:
         """Shut down gracefully: stop claiming and release the jobs that have not started.
@@ -224,9 +222,9 @@ class Worker:
         self._dispatcher.changed.set()
         if self._waiting is not None:
             self._waiting.cancel()
-        if self._grace is not None and self._grace.when() is None:
+        if self._grace_timeout is not None and self._grace_timeout.when() is None:
             # The deadline also ends a claim that is waiting for an unresponsive server.
-            self._grace.reschedule(asyncio.get_running_loop().time() + self._options.grace_ms / 1000)
+            self._grace_timeout.reschedule(asyncio.get_running_loop().time() + self._options.grace_ms / 1000)
 
     async def stopped(self) -> None:
         """Wait until ``run()`` has ended."""
@@ -235,7 +233,7 @@ class Worker:
     async def _work(self, until_empty: bool) -> None:
         """Run until every job is settled after a stop, or until the grace period ends."""
         try:
-            async with asyncio.timeout(None) as self._grace:
+            async with asyncio.timeout(None) as self._grace_timeout:
                 if self._stopping.is_set():
                     self.stop()
                 await self._claim_until_stopped(until_empty)
@@ -244,10 +242,10 @@ class Worker:
                 await self._completer.drained()
                 await self._publisher.finish(SHORT_WAIT_S)
         except TimeoutError:
-            if self._grace is None or not self._grace.expired():
+            if self._grace_timeout is None or not self._grace_timeout.expired():
                 raise
         finally:
-            self._grace = None
+            self._grace_timeout = None
 
     async def _claim_until_stopped(self, until_empty: bool) -> None:
         woken = False
@@ -271,10 +269,10 @@ class Worker:
                 await self._dispatcher.changed.wait()
             elif await self._claim(capacity) or (woken and await self._promote_due_work()):
                 woken = False
-            elif self._free_in_s is not None:
+            elif self._rate_limit_wait_s is not None:
                 if woken:  # the wake token came from a rate-limited job, and more may follow
-                    await self._pause(min(self._free_in_s, SHORT_WAIT_S))
-                woken = await self._wait_for_work(self._free_in_s)
+                    await self._pause(min(self._rate_limit_wait_s, SHORT_WAIT_S))
+                woken = await self._wait_for_work(self._rate_limit_wait_s)
             elif idle and not self._outage.lasts:
                 return
             elif until_empty:
@@ -299,8 +297,8 @@ class Worker:
         try:
             # If a claim's reply is lost, its jobs are stuck until their leases expire. After a lost reply, therefore,
             # claim one job at a time until a claim succeeds.
-            size = 1 if self._uncertain or self._after_suspect else capacity
-            first, self._first = self._first, _OTHER[self._first]
+            size = 1 if self._claim_reply_lost or self._after_suspect else capacity
+            first, self._first_source = self._first_source, _OTHER_SOURCE[self._first_source]
             self._claiming = asyncio.create_task(
                 self._jobs.claim_any_and_look(size, lease_ms=self._options.lease_ms, first=first, review=True)
             )
@@ -309,11 +307,11 @@ class Worker:
         except Closed:
             raise
         except Exception as error:  # no error here may stop the worker
-            self._uncertain = self._uncertain or isinstance(error, Uncertain)
+            self._claim_reply_lost = self._claim_reply_lost or isinstance(error, Uncertain)
             await self._pause(self._outage.failed("claiming", error))
             return True
-        self._free_in_s = None if wait_ms is None else wait_ms / 1000
-        self._uncertain = False
+        self._rate_limit_wait_s = None if wait_ms is None else wait_ms / 1000
+        self._claim_reply_lost = False
         self._claimed_at = time.monotonic()
         self._outage.succeeded("claiming")
         start = not self._stopping.is_set() and not isolation.in_progress()
@@ -351,9 +349,9 @@ class Worker:
     async def _release_remaining(self) -> None:
         """Interrupt the jobs that are still running, and give the server a moment to confirm their settlement."""
         await self._dispatcher.interrupt()
-        if self._fault is None:
+        if self._helper_error is None:
             with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(RELEASE_WITHIN_S):
+                async with asyncio.timeout(RELEASE_TIMEOUT_S):
                     await self._release_interrupted_claim()
                     await self._completer.drained()
                     await self._publisher.finish(SHORT_WAIT_S)
@@ -376,13 +374,13 @@ class Worker:
                 claims, _ = self._claiming.result()
                 self._dispatcher.dispatch(claims, time.monotonic(), start=False)
 
-    async def _end_helpers(self, helpers: Sequence[asyncio.Task[object]]) -> None:
+    async def _stop_helpers(self, helpers: Sequence[asyncio.Task[object]]) -> None:
         """Signal all helpers before awaiting any, so that a second cancellation leaves none running."""
         for helper in helpers:
             helper.cancel()
         self._keeper.signal()
         await asyncio.gather(*helpers, return_exceptions=True)
-        await self._keeper.stopped(KEEPER_WITHIN_S)
+        await self._keeper.stopped(KEEPER_STOP_TIMEOUT_S)
 
     async def _pause(self, seconds: float) -> None:
         """Sleep, but only briefly once the worker is stopping."""
@@ -393,11 +391,11 @@ class Worker:
                 async with asyncio.timeout(seconds):
                     await self._stopping.wait()
 
-    def _note_settled(self, leases: Sequence[Lease]) -> None:
+    def _on_settled(self, leases: Sequence[Lease]) -> None:
         self._keeper.untrack(*leases)
         self._dispatcher.changed.set()
 
-    def _note_end(self, helper: asyncio.Task[None]) -> None:
+    def _on_helper_done(self, helper: asyncio.Task[None]) -> None:
         if not helper.cancelled() and helper.exception() is not None:
-            self._fault = helper.exception()
+            self._helper_error = helper.exception()
             self.stop()

@@ -23,7 +23,7 @@ log: logging.Logger = logging.getLogger("emq.worker")
 PREFIX = b'{"task":"'
 """The prefix of every task's payload."""
 
-_parse = json.JSONDecoder().raw_decode
+_raw_decode = json.JSONDecoder().raw_decode
 
 
 def parse_payload(payload: bytes) -> tuple[str, dict[str, object]]:
@@ -34,7 +34,7 @@ def parse_payload(payload: bytes) -> tuple[str, dict[str, object]]:
     """
     try:
         # `json.loads` spends half its time detecting the encoding and skipping whitespace.
-        call, end = _parse(text := payload.decode()) if payload.startswith(PREFIX) else (None, 0)
+        call, end = _raw_decode(text := payload.decode()) if payload.startswith(PREFIX) else (None, 0)
         if call is None or end != len(text):
             call = json.loads(payload)
         name, arguments = call["task"], call["arguments"]
@@ -61,36 +61,38 @@ class Arguments:
         self._name = name
         self._strict = strict
         self._has_warned = False
-        self._head = f'{{"task":{dumps(name)},"arguments":{{'
+        self._payload_prefix = f'{{"task":{dumps(name)},"arguments":{{'
         self._full_signature = inspect.signature(function)
         self._codecs: dict[str, Codec] = {}
         self.job_parameters: list[str] = []
-        sent, required = [], set()
-        for one in self._full_signature.parameters.values():
-            subject = f"argument {one.name!r} of task {name}"
+        serialized_params, required = [], set()
+        for param in self._full_signature.parameters.values():
+            subject = f"argument {param.name!r} of task {name}"
             try:
-                hint = resolve(one.annotation, function)
+                hint = resolve(param.annotation, function)
             except NameError as error:
                 raise MalformedArgument(
                     f"cannot resolve the type of {subject}: {error}; import it in the task's module at run time"
                 ) from error
             if hint is HeldJob:
-                self.job_parameters.append(one.name)
+                self.job_parameters.append(param.name)
                 continue
-            if one.kind is Parameter.VAR_POSITIONAL:
+            if param.kind is Parameter.VAR_POSITIONAL:
                 hint = GenericAlias(tuple, (hint, ...))
-            elif one.kind is Parameter.VAR_KEYWORD:
+            elif param.kind is Parameter.VAR_KEYWORD:
                 hint = GenericAlias(dict, (str, hint))
-            elif one.default is Parameter.empty:
-                required.add(one.name)
-            self._codecs[one.name] = self._codec(hint, subject, one.name in required)
-            sent.append(one)
-        self._signature = self._full_signature.replace(parameters=sent)
+            elif param.default is Parameter.empty:
+                required.add(param.name)
+            self._codecs[param.name] = self._codec(hint, subject, param.name in required)
+            serialized_params.append(param)
+        self._signature = self._full_signature.replace(parameters=serialized_params)
         self._by_keyword = all(
-            one.kind in (Parameter.POSITIONAL_OR_KEYWORD, Parameter.KEYWORD_ONLY)
-            for one in self._full_signature.parameters.values()
+            param.kind in (Parameter.POSITIONAL_OR_KEYWORD, Parameter.KEYWORD_ONLY)
+            for param in self._full_signature.parameters.values()
         )
-        self._positional = [one.name for one in sent if one.kind is Parameter.POSITIONAL_OR_KEYWORD]
+        self._positional = [
+            param.name for param in serialized_params if param.kind is Parameter.POSITIONAL_OR_KEYWORD
+        ]
         readers = {parameter: codec.reader for parameter, codec in self._codecs.items()}
         self.parameters: Parameters = Parameters(readers, frozenset(required))
 
@@ -128,7 +130,7 @@ class Arguments:
     def encode(self, args: tuple[object, ...], kwargs: Mapping[str, object]) -> str:
         """Return the payload of a call. Omitted arguments stay omitted, so the worker's defaults apply."""
         members = [f'"{name}":{self._codecs[name].encode(value)}' for name, value in self._bind(args, kwargs)]
-        return self._head + ",".join(members) + "}}"
+        return self._payload_prefix + ",".join(members) + "}}"
 
     def _bind(self, args: tuple[object, ...], kwargs: Mapping[str, object]) -> Iterable[tuple[str, object]]:
         """Pair the arguments with their parameters. `Signature.bind` is slow, so simple calls bypass it."""

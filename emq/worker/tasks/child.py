@@ -35,7 +35,7 @@ def main() -> None:
     die_with_parent(int(sys.argv[2]))
     # systemd sends SIGTERM to every process of a service, but the worker decides when a running job ends.
     signal.signal(signal.SIGTERM, lambda *_: None)
-    os.register_at_fork(after_in_child=lambda: _leave_to_parent(channel))
+    os.register_at_fork(after_in_child=lambda: _reset_after_fork(channel))
     while True:
         location, sys.argv = json.loads(_receive(channel))
         try:
@@ -47,7 +47,7 @@ def main() -> None:
         channel.sendall(framed(_run(task, _receive(channel))))
 
 
-def _leave_to_parent(channel: socket.socket) -> None:
+def _reset_after_fork(channel: socket.socket) -> None:
     """Undo the setup in a process that a task forked. An open channel would hide a crash from the worker."""
     channel.close()
     signal.signal(signal.SIGTERM, signal.SIG_DFL)
@@ -85,7 +85,7 @@ def _run(task: Task[..., ..., Any], payload: bytes) -> bytes:
     try:
         value = task.arguments.call(None, task.parameters.read(parse_payload(payload)[1]))
         if inspect.isawaitable(value):
-            value = asyncio.run(_awaited(value))
+            value = asyncio.run(_await_value(value))
         return encode_returned(task.returns.outcome(value))
     except BaseException as error:
         return encode_raised(error)
@@ -95,7 +95,7 @@ def _run(task: Task[..., ..., Any], payload: bytes) -> bytes:
                 stream.flush()
 
 
-async def _awaited(value: Awaitable[object]) -> object:
+async def _await_value(value: Awaitable[object]) -> object:
     return await value
 
 

@@ -40,27 +40,27 @@ def framed(message: bytes) -> bytes:
 def encode_returned(outcome: object) -> bytes:
     """Return the reply for the outcome that a task returned."""
     body = outcome.value if isinstance(outcome, Result) else b""
-    return json.dumps([_fields(outcome), None]).encode() + b"\n" + body
+    return json.dumps([_to_fields(outcome), None]).encode() + b"\n" + body
 
 
 def encode_raised(error: BaseException) -> bytes:
     """Return the reply for an exception that a task raised."""
     deliberate = isinstance(error, Again | Later | Dead) and not (error.__cause__ or error.__context__)
     trace = "" if deliberate else "".join(traceback.format_exception(error, limit=-20))
-    return json.dumps([_fields(error), trace]).encode() + b"\n"
+    return json.dumps([_to_fields(error), trace]).encode() + b"\n"
 
 
 def decode_reply(reply: bytes) -> Any:
     """Return what the task returned, or raise what it raised."""
     header, _, body = reply.partition(b"\n")
     fields, trace = json.loads(header)
-    value = _rebuilt(fields, body)
+    value = _from_fields(fields, body)
     if trace is None:
         return value
     raise value from ChildTraceback("\n" + trace.rstrip()) if trace else None
 
 
-def _fields(value: object) -> list[object]:
+def _to_fields(value: object) -> list[object]:
     match value:
         case RefusedResult():
             return ["refused", value.reason]
@@ -82,7 +82,7 @@ def _fields(value: object) -> list[object]:
     return ["done"]
 
 
-def _rebuilt(fields: list[Any], body: bytes) -> Any:
+def _from_fields(fields: list[Any], body: bytes) -> Any:
     match fields:
         case ["refused", reason]:
             return RefusedResult(reason)
@@ -95,11 +95,11 @@ def _rebuilt(fields: list[Any], body: bytes) -> Any:
         case ["dead", error, trace]:
             return Dead(error, traceback=trace)
         case ["error", *details]:
-            return _exception(*details)
+            return _rebuild_exception(*details)
     return DONE
 
 
-def _exception(description: str, module: str, name: str, arguments: str | None) -> Exception:
+def _rebuild_exception(description: str, module: str, name: str, arguments: str | None) -> Exception:
     """Rebuild an exception if its class is loaded and the copy has the same message. Otherwise use `RuntimeError`."""
     with contextlib.suppress(Exception):
         kind: Any = reduce(getattr, name.split("."), sys.modules[module])

@@ -45,13 +45,13 @@ class Codec:
         self._dump: Callable[[object], object] | None = None
         self._annotation = annotation
         try:
-            self.reader: Reader = reader(annotation, lazy=True) if lazy else self._choose(annotation)
+            self.reader: Reader = reader(annotation, lazy=True) if lazy else self._choose_reader(annotation)
         except (UnsupportedType, NameError) as error:
             raise MalformedArgument(
                 f"{subject} has the unsupported type {annotation!r:.80}: {error}"
             ) from error
 
-    def _choose(self, annotation: Any) -> Reader:
+    def _choose_reader(self, annotation: Any) -> Reader:
         try:
             return reader(annotation)
         except UnsupportedType as unsupported:
@@ -59,10 +59,10 @@ class Codec:
                 from .pydantic_types import PydanticType
             except ModuleNotFoundError:
                 raise UnsupportedType(f"{unsupported}; for more types, pip install pydantic") from None
-        rich = PydanticType(annotation)
-        self._dump = rich.dump
+        pydantic_type = PydanticType(annotation)
+        self._dump = pydantic_type.dump
         self._on_change = None  # custom serializers can lose data in any way, as `SecretStr` does
-        return Reader(JSON_TYPES, rich.read)
+        return Reader(JSON_TYPES, pydantic_type.read)
 
     def encode(self, value: object) -> str:
         """Return ``value`` as JSON text, after checking that it can be decoded.
@@ -79,9 +79,9 @@ class Codec:
         try:
             text = dumps(value if self._dump is None else self._dump(value))
             text.encode()  # refuses lone surrogates
-            arrived = self.reader(json.loads(text))
+            decoded = self.reader(json.loads(text))
             try:
-                if _equal(value, arrived):
+                if _equal(value, decoded):
                     return text
             except Exception:  # a custom __eq__ failed, or the value is too deep to compare
                 if self._on_change is None:
@@ -96,38 +96,38 @@ class Codec:
         except Exception as error:  # also from validators, and from nesting that is too deep
             raise MalformedArgument(f"{self._subject}: {error}") from error
         raise MalformedArgument(
-            f"{self._subject} would arrive as {_show(arrived)}, which is not equal to {_show(value)}; "
+            f"{self._subject} would arrive as {_short_repr(decoded)}, which is not equal to {_short_repr(value)}; "
             "pass a value of the annotated type, or change the annotation"
         )
 
 
-def _equal(sent: Any, arrived: Any) -> bool:
+def _equal(sent: Any, decoded: Any) -> bool:
     """Compare by content, because ``==`` gives both false positives and false negatives.
 
     ``==`` skips dataclass fields with ``compare=False``. It also reports a difference for ``eq=False``, and for two
     representations of the same instant during the hour that repeats when daylight saving time ends.
     """
-    kind = type(arrived)
+    kind = type(decoded)
     if kind in (list, tuple, Items):
         comparable = isinstance(sent, (list, tuple) if kind is Items else kind)
-        return comparable and len(sent) == len(arrived) and all(map(_equal, sent, arrived))
+        return comparable and len(sent) == len(decoded) and all(map(_equal, sent, decoded))
     if kind is dict:
-        comparable = isinstance(sent, dict) and sent.keys() == arrived.keys()
-        return comparable and all(_equal(sent[key], value) for key, value in arrived.items())
-    if kind is datetime and isinstance(sent, datetime) and sent.tzinfo and arrived.tzinfo:
-        return not sent - arrived
+        comparable = isinstance(sent, dict) and sent.keys() == decoded.keys()
+        return comparable and all(_equal(sent[key], value) for key, value in decoded.items())
+    if kind is datetime and isinstance(sent, datetime) and sent.tzinfo and decoded.tzinfo:
+        return not sent - decoded
     if kind is type(sent) and is_dataclass(kind):
         names = [field.name for field in fields(kind) if field.init or field.compare]
-        return all(_equal(getattr(sent, name, None), getattr(arrived, name, None)) for name in names)
-    if sent == arrived:
+        return all(_equal(getattr(sent, name, None), getattr(decoded, name, None)) for name in names)
+    if sent == decoded:
         return True
     is_model = kind is type(sent) and hasattr(kind, "__pydantic_private__")
     return is_model and _equal(
-        [dict(sent), sent.__pydantic_private__], [dict(arrived), arrived.__pydantic_private__]
+        [dict(sent), sent.__pydantic_private__], [dict(decoded), decoded.__pydantic_private__]
     )
 
 
-def _show(value: object) -> str:
+def _short_repr(value: object) -> str:
     shown = reprlib.Repr()
     shown.maxother = shown.maxstring = 80
     return f"{shown.repr(value):.200}"

@@ -42,8 +42,8 @@ def check_conversion(value: object, parsed: object, reader: Reader) -> str | Non
             if len(members) != len(loaded):
                 raise ValueError("two keys of a dict are the same in JSON, such as 1 and '1'; use str keys")
             if reader.part(KEYS) is ANYTHING and (
-                odd := [key for key in members if not isinstance(key, str)]
+                non_string_keys := [key for key in members if not isinstance(key, str)]
             ):
-                change = change or f"a key of type {type(odd[0]).__name__} arrives as str"
+                change = change or f"a key of type {type(non_string_keys[0]).__name__} arrives as str"
             pending.extend(zip(members.values(), loaded.values(), map(reader.part, loaded), strict=True))
     return change

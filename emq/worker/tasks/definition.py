@@ -27,12 +27,12 @@ from .threads import is_async, run_in_thread
 if TYPE_CHECKING:
     from ... import sync
 
-Called = ParamSpec("Called")
-Sent = ParamSpec("Sent")
+CallParams = ParamSpec("CallParams")
+EnqueueParams = ParamSpec("EnqueueParams")
 R = TypeVar("R")
 
 
-class Task(Sender[Sent, R], Generic[Called, Sent, R]):
+class Task(Sender[EnqueueParams, R], Generic[CallParams, EnqueueParams, R]):
     """A function whose calls can be enqueued. Create one with `emq.task`, which documents the options.
 
     Attributes:
@@ -45,7 +45,7 @@ class Task(Sender[Sent, R], Generic[Called, Sent, R]):
 
     def __init__(
         self,
-        function: Callable[Called, Awaitable[R]] | Callable[Called, R],
+        function: Callable[CallParams, Awaitable[R]] | Callable[CallParams, R],
         *,
         name: str | None = None,
         attempts: int | None = None,
@@ -71,7 +71,7 @@ class Task(Sender[Sent, R], Generic[Called, Sent, R]):
             function = function.function
         functools.update_wrapper(self, function)
         super().__init__(self.payload, self.decode_result, SendOptions())
-        self.function: Callable[Called, Any] = function
+        self.function: Callable[CallParams, Any] = function
         self.name: str = name or str(getattr(function, "__name__", type(function).__name__))
         self.attempts: int | None = attempts
         self.timeout_ms: int | None = None if timeout is None else to_ms(timeout, "timeout", allow_zero=False)
@@ -85,7 +85,7 @@ class Task(Sender[Sent, R], Generic[Called, Sent, R]):
     def __repr__(self) -> str:
         return f"<Task {self.name}{inspect.signature(self.function)}>"
 
-    def __call__(self, *args: Called.args, **kwargs: Called.kwargs) -> Awaitable[R]:
+    def __call__(self, *args: CallParams.args, **kwargs: CallParams.kwargs) -> Awaitable[R]:
         """Call the function directly, without a queue."""
         called: Awaitable[R] = self.function(*args, **kwargs)
         return called
@@ -100,7 +100,7 @@ class Task(Sender[Sent, R], Generic[Called, Sent, R]):
         ttl: Duration | None = None,
         debounce: Duration | None = None,
         lane: str | None = None,
-    ) -> Sender[Sent, R]:
+    ) -> Sender[EnqueueParams, R]:
         """Set options for an enqueue: ``await send.using(delay=60).enqueue(queue, "Ada")``.
 
         Args:
@@ -128,14 +128,14 @@ class Task(Sender[Sent, R], Generic[Called, Sent, R]):
         )
         return Sender(self.payload, self.decode_result, options)
 
-    def job(self, *args: Sent.args, **kwargs: Sent.kwargs) -> tuple[str, str]:
+    def job(self, *args: EnqueueParams.args, **kwargs: EnqueueParams.kwargs) -> tuple[str, str]:
         """Return a call as a new ``(id, payload)`` pair, for ``enqueue_many`` and flows.
 
         This raises the same exceptions as `payload`.
         """
         return mint("JOB"), self.arguments.encode(args, kwargs)
 
-    def payload(self, /, *args: Sent.args, **kwargs: Sent.kwargs) -> str:
+    def payload(self, /, *args: EnqueueParams.args, **kwargs: EnqueueParams.kwargs) -> str:
         """Return the payload of a call, for example to register it as a repeat.
 
         Raises:
@@ -190,9 +190,9 @@ class Task(Sender[Sent, R], Generic[Called, Sent, R]):
         return Returns(self.function, self.name)
 
 
-class SyncTask(Task[Called, Sent, R]):
+class SyncTask(Task[CallParams, EnqueueParams, R]):
     """A task made from a plain ``def`` function. Only its type hints differ: a direct call is not awaited."""
 
     if TYPE_CHECKING:
 
-        def __call__(self, *args: Called.args, **kwargs: Called.kwargs) -> R: ...  # type: ignore[override]
+        def __call__(self, *args: CallParams.args, **kwargs: CallParams.kwargs) -> R: ...  # type: ignore[override]

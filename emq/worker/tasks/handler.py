@@ -19,7 +19,7 @@ from .returns import RefusedResult
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
-_MAX_LOGGED = 100  # the maximum number of distinct problems that one handler logs
+_MAX_LOGGED_PROBLEMS = 100  # the maximum number of distinct problems that one handler logs
 
 
 def tasks(*known: Task[..., ..., Any] | ModuleType) -> EachHandler:
@@ -33,7 +33,7 @@ def tasks(*known: Task[..., ..., Any] | ModuleType) -> EachHandler:
             supported, or a child process could not import a task with ``process=True``.
     """
     by_name: dict[str, Task[..., ..., Any]] = {}
-    for one in _flattened(known):
+    for one in _iter_tasks(known):
         if by_name.setdefault(one.name, one) is not one:
             raise MalformedArgument(f"two tasks are named {one.name!r}; rename one with @emq.task(name=...)")
     # Build everything now, so that an invalid task raises an error when the worker starts.
@@ -45,7 +45,7 @@ def tasks(*known: Task[..., ..., Any] | ModuleType) -> EachHandler:
     logged: set[str] = set()
 
     def log_once(problem: str, consequence: str) -> None:
-        if problem not in logged and len(logged) < _MAX_LOGGED:
+        if problem not in logged and len(logged) < _MAX_LOGGED_PROBLEMS:
             logged.add(problem)
             log.error("task error: %s. %s", problem, consequence, extra={"event_key": "emq.tasks.error"})
 
@@ -75,21 +75,21 @@ def tasks(*known: Task[..., ..., Any] | ModuleType) -> EachHandler:
     # The handler is a function with attributes, not an object, so that `functools.wraps` copies them to a wrapper.
     vars(handle)["on_worker_stop"] = processes.close
     if policies := {name: policy for name, one in by_name.items() if (policy := _policy(one)) != JobPolicy()}:
-        vars(handle)["job_policy"] = _PolicyLookup(by_name, policies).policy_of
+        vars(handle)["job_policy"] = _PolicyLookup(by_name, policies).policy_for
     return handle
 
 
-def _flattened(known: Iterable[object]) -> Iterator[Task[..., ..., Any]]:
-    for one in known:
-        if isinstance(one, Task):
-            yield one
-        elif not isinstance(one, ModuleType):
-            raise MalformedArgument(f"{one!r:.80} is not a task; decorate it with @emq.task")
+def _iter_tasks(items: Iterable[object]) -> Iterator[Task[..., ..., Any]]:
+    for item in items:
+        if isinstance(item, Task):
+            yield item
+        elif not isinstance(item, ModuleType):
+            raise MalformedArgument(f"{item!r:.80} is not a task; decorate it with @emq.task")
         # isinstance() would evaluate lazy proxies, such as Django's settings.
-        elif found := [value for value in vars(one).values() if issubclass(type(value), Task)]:
+        elif found := [value for value in vars(item).values() if issubclass(type(value), Task)]:
             yield from found
         else:
-            raise MalformedArgument(f"module {one.__name__} has no tasks")
+            raise MalformedArgument(f"module {item.__name__} has no tasks")
 
 
 def _policy(task: Task[..., ..., Any]) -> JobPolicy:
@@ -106,7 +106,7 @@ class _PolicyLookup:
         self._by_name = policies
         self._by_prefix = {PREFIX + name.encode(): policies.get(name) for name in names if "\\" not in name}
 
-    def policy_of(self, claim: Claim) -> JobPolicy | None:
+    def policy_for(self, claim: Claim) -> JobPolicy | None:
         prefix = claim.payload[: claim.payload.find(b'"', len(PREFIX))]
         if prefix in self._by_prefix:
             return self._by_prefix[prefix]

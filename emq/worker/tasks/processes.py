@@ -68,7 +68,7 @@ class ProcessPool:
             Again: the timeout expired.
             ProcessDied: the child crashed or did not start.
         """
-        child = await self._prepared(location)
+        child = await self._get_ready_child(location)
         try:
             await child.send(payload)
             async with asyncio.timeout(None if timeout_ms is None else timeout_ms / 1_000):
@@ -88,7 +88,7 @@ class ProcessPool:
         idle, self._idle = self._idle, []
         await asyncio.gather(*(child.kill() for child in idle))
 
-    async def _prepared(self, location: Location) -> _Child:
+    async def _get_ready_child(self, location: Location) -> _Child:
         """Return a child that has imported the task."""
         while self._idle:
             with contextlib.suppress(ProcessDied):  # it died while idle, which is not this job's failure
@@ -100,13 +100,13 @@ class _Child:
     """One child process. It leads a process group, so that killing it also kills whatever the task started."""
 
     def __init__(self) -> None:
-        self._channel, theirs = socket.socketpair()
+        self._channel, child_channel = socket.socketpair()
         # Nothing is ever sent on the lifeline. It closes when the worker dies, and the child then kills its group.
-        lifeline, their_lifeline = socket.socketpair()
-        with theirs, their_lifeline, contextlib.ExitStack() as on_failure:
+        lifeline, child_lifeline = socket.socketpair()
+        with child_channel, child_lifeline, contextlib.ExitStack() as on_failure:
             on_failure.enter_context(self._channel)
             on_failure.enter_context(lifeline)
-            fds = (theirs.fileno(), their_lifeline.fileno())
+            fds = (child_channel.fileno(), child_lifeline.fileno())
             self._process = subprocess.Popen(
                 [sys.executable, "-c", _BOOTSTRAP, *map(str, fds), *sys.path],
                 stdin=subprocess.DEVNULL,
@@ -175,10 +175,10 @@ def _kill_group(process: subprocess.Popen[bytes]) -> None:
             os.killpg(process.pid, signal.SIGKILL)
 
 
-def _reap(owner: int, process: subprocess.Popen[bytes], *sockets: socket.socket) -> None:
-    if os.getpid() == owner:  # not in a fork of the worker
+def _reap(owner_pid: int, process: subprocess.Popen[bytes], *sockets: socket.socket) -> None:
+    if os.getpid() == owner_pid:  # not in a fork of the worker
         _kill_group(process)
         with contextlib.suppress(subprocess.TimeoutExpired):
             process.wait(1)
-    for one in sockets:
-        one.close()
+    for sock in sockets:
+        sock.close()

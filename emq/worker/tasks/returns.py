@@ -15,8 +15,8 @@ from ...results import DONE, Again, Dead, Done, Later, Result, brief, shortened
 from .annotations import resolve
 from .codec import Codec
 
-_OUTCOMES = (Result, Again, Later, Dead, Done)
-_REFUSED = b"emq: result refused: "  # no JSON text begins like this
+_OUTCOME_TYPES = (Result, Again, Later, Dead, Done)
+_REFUSED_PREFIX = b"emq: result refused: "  # no JSON text begins like this
 
 
 class RefusedResult(Result):
@@ -29,7 +29,7 @@ class RefusedResult(Result):
 
     def __init__(self, reason: str) -> None:
         self.reason: str = shortened(reason)
-        super().__init__(_REFUSED + self.reason.encode())
+        super().__init__(_REFUSED_PREFIX + self.reason.encode())
 
 
 class Returns:
@@ -44,12 +44,14 @@ class Returns:
         if get_origin(hint) in (abc.Awaitable, abc.Coroutine):
             hint = (get_args(hint) or [Any])[-1]
         members = get_args(hint) if get_origin(hint) in (typing.Union, types.UnionType) else (hint,)
-        values = tuple(one for one in members if one not in (*_OUTCOMES, typing.Literal[Done.DONE]))
-        self._raw = Result in members or hint in (Any, object)
-        self._optional = len(values) < len(members) or hint in (Any, object) or type(None) in members
+        value_types = tuple(
+            member for member in members if member not in (*_OUTCOME_TYPES, typing.Literal[Done.DONE])
+        )
+        self._allows_raw_result = Result in members or hint in (Any, object)
+        self._optional = len(value_types) < len(members) or hint in (Any, object) or type(None) in members
         self._codec: Codec | str  # a string says why there is no codec
         try:
-            self._codec = Codec(typing.Union[values or None], self._subject)  # noqa: UP007
+            self._codec = Codec(typing.Union[value_types or None], self._subject)  # noqa: UP007
         except Exception as error:  # the task can still run, and its callers may never read a result
             self._codec = str(error)
 
@@ -57,7 +59,7 @@ class Returns:
         """Return the handler's outcome for a return value. ``None`` stores nothing, and outcomes pass through."""
         if value is None and self._optional:
             return DONE
-        if isinstance(value, _OUTCOMES):
+        if isinstance(value, _OUTCOME_TYPES):
             return value
         if isinstance(self._codec, str):
             return RefusedResult(self._codec)
@@ -72,8 +74,10 @@ class Returns:
         Raises:
             ResultError: the worker refused the value, or it does not match the return annotation.
         """
-        if stored.startswith(_REFUSED):
-            raise ResultError(f"the job completed without a result: {stored.removeprefix(_REFUSED).decode()}")
+        if stored.startswith(_REFUSED_PREFIX):
+            raise ResultError(
+                f"the job completed without a result: {stored.removeprefix(_REFUSED_PREFIX).decode()}"
+            )
         if not stored and self._optional:
             return None
         if isinstance(self._codec, str):
@@ -81,6 +85,6 @@ class Returns:
         try:
             return self._codec.reader(json.loads(stored))
         except Exception as error:
-            if self._raw:
+            if self._allows_raw_result:
                 return Result(stored)
             raise ResultError(f"{self._subject} cannot be decoded from {brief(stored)}: {error}") from error

@@ -15,7 +15,7 @@ from .handles import SyncTaskHandle, TaskHandle
 if TYPE_CHECKING:
     from ... import sync
 
-Sent = ParamSpec("Sent")
+EnqueueParams = ParamSpec("EnqueueParams")
 R = TypeVar("R")
 
 
@@ -71,11 +71,11 @@ class SendOptions:
         return id, verdict is DUPLICATE
 
 
-class Sender(Generic[Sent, R]):
+class Sender(Generic[EnqueueParams, R]):
     """Enqueues calls of a task with a fixed set of options. Returned by `Task.using`."""
 
     def __init__(
-        self, encode: Callable[Sent, str], decode: Callable[[bytes], R], options: SendOptions
+        self, encode: Callable[EnqueueParams, str], decode: Callable[[bytes], R], options: SendOptions
     ) -> None:
         self._encode = encode
         self._decode = decode
@@ -83,14 +83,16 @@ class Sender(Generic[Sent, R]):
 
     @overload
     def enqueue(
-        self, queue: Queue, /, *args: Sent.args, **kwargs: Sent.kwargs
+        self, queue: Queue, /, *args: EnqueueParams.args, **kwargs: EnqueueParams.kwargs
     ) -> Coroutine[Any, Any, TaskHandle[R]]: ...
 
     @overload
-    def enqueue(self, queue: sync.Queue, /, *args: Sent.args, **kwargs: Sent.kwargs) -> SyncTaskHandle[R]: ...
+    def enqueue(
+        self, queue: sync.Queue, /, *args: EnqueueParams.args, **kwargs: EnqueueParams.kwargs
+    ) -> SyncTaskHandle[R]: ...
 
     def enqueue(
-        self, queue: Queue | sync.Queue, /, *args: Sent.args, **kwargs: Sent.kwargs
+        self, queue: Queue | sync.Queue, /, *args: EnqueueParams.args, **kwargs: EnqueueParams.kwargs
     ) -> Coroutine[Any, Any, TaskHandle[R]] | SyncTaskHandle[R]:
         """Enqueue a call and return its handle.
 

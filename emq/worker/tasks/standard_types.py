@@ -157,14 +157,14 @@ def _reader(annotation: Any, records: dict[type, Parameters] | None) -> Reader:
     if origin in _SCALARS:
         return _SCALARS[origin]
     if origin in (typing.Union, types.UnionType):
-        return _union([_reader(one, records) for one in inner])
+        return _union_reader([_reader(one, records) for one in inner])
     if origin is typing.Literal or isinstance(annotation, EnumType):
-        return _one_of(list(inner or annotation))
+        return _choice_reader(list(inner or annotation))
     if origin in _COLLECTIONS or (origin is tuple and (not inner or inner[1:] == (...,))):
         make, item = _COLLECTIONS.get(origin, tuple), _reader(inner[0] if inner else Any, records)
         return Reader([list], lambda loaded: make([item(one) for one in loaded]), lambda _: item)
     if origin is tuple:
-        return _tuple([_reader(one, records) for one in inner])
+        return _tuple_reader([_reader(one, records) for one in inner])
     if origin in (dict, abc.Mapping) and (not inner or inner[0] is str):
         key, value = (_SCALARS[str], _reader(inner[1], records)) if inner else (ANYTHING, ANYTHING)
         return Reader(
@@ -173,28 +173,30 @@ def _reader(annotation: Any, records: dict[type, Parameters] | None) -> Reader:
             lambda name: key if name is KEYS else value,
         )
     if isinstance(annotation, type) and (is_dataclass(annotation) or typing.is_typeddict(annotation)):
-        return _lazy_record(annotation) if records is None else _record(annotation, records)
+        return _lazy_record_reader(annotation) if records is None else _record_reader(annotation, records)
     raise UnsupportedType(f"{annotation!r:.80} has no built-in JSON form")
 
 
-def _lazy_record(kind: Any) -> Reader:
-    record = cache(lambda: _record(kind, {}, lazy=True))
+def _lazy_record_reader(kind: Any) -> Reader:
+    record = cache(lambda: _record_reader(kind, {}, lazy=True))
     return Reader([dict], lambda loaded: record().read(loaded), lambda name: record().part(name))
 
 
-def _record(kind: Any, records: dict[type, Parameters], *, lazy: bool = False) -> Reader:
+def _record_reader(kind: Any, records: dict[type, Parameters], *, lazy: bool = False) -> Reader:
     if kind not in records:
         hints = get_type_hints(kind)
         if is_dataclass(kind):
-            taken = [field for field in fields(kind) if field.init]
-            hints = {field.name: hints[field.name] for field in taken}
-            required = {field.name for field in taken if field.default is field.default_factory is MISSING}
+            init_fields = [field for field in fields(kind) if field.init]
+            hints = {field.name: hints[field.name] for field in init_fields}
+            required = {
+                field.name for field in init_fields if field.default is field.default_factory is MISSING
+            }
         else:  # __required_keys__ overlooks Required and NotRequired in postponed annotations
-            marks = {
+            qualifiers = {
                 name: get_origin(hint) for name, hint in get_type_hints(kind, include_extras=True).items()
             }
-            required = {name for name in kind.__required_keys__ if marks[name] is not typing.NotRequired}
-            required |= {name for name in marks if marks[name] is typing.Required}
+            required = {name for name in kind.__required_keys__ if qualifiers[name] is not typing.NotRequired}
+            required |= {name for name in qualifiers if qualifiers[name] is typing.Required}
         readers: dict[str, Reader] = {}
         records[kind] = Parameters(readers, frozenset(required))
         readers.update({name: _reader(hint, None if lazy else records) for name, hint in hints.items()})
@@ -206,15 +208,15 @@ def _record(kind: Any, records: dict[type, Parameters], *, lazy: bool = False) -
     )
 
 
-def _union(readers: Collection[Reader]) -> Reader:
+def _union_reader(readers: Collection[Reader]) -> Reader:
     by_type: dict[type, Reader] = {}
     # A JSON integer goes to the int member if there is one, although float and timedelta accept it too.
     integer, fractional = _SCALARS[int], (_SCALARS[float], _SCALARS[timedelta])
-    for one in sorted(readers, key=lambda one: one is not integer):
-        for kind in one.takes:
-            if kind in by_type and not (by_type[kind] is integer and one in fractional):
+    for member in sorted(readers, key=lambda member: member is not integer):
+        for kind in member.takes:
+            if kind in by_type and not (by_type[kind] is integer and member in fractional):
                 raise UnsupportedType(f"two members of the union have the same JSON type, {kind.__name__}")
-            by_type.setdefault(kind, one)
+            by_type.setdefault(kind, member)
     return Reader(
         by_type.keys(),
         lambda loaded: by_type[type(loaded)].read(loaded),
@@ -222,24 +224,24 @@ def _union(readers: Collection[Reader]) -> Reader:
     )
 
 
-def _one_of(members: list[object]) -> Reader:
-    written = [one.value if isinstance(one, Enum) else one for one in members]
-    if not all(isinstance(value, abc.Hashable) for value in written):
+def _choice_reader(members: list[object]) -> Reader:
+    json_values = [member.value if isinstance(member, Enum) else member for member in members]
+    if not all(isinstance(value, abc.Hashable) for value in json_values):
         raise UnsupportedType("an enum has unhashable values")
-    by_value = {(type(value), value): one for value, one in zip(written, members, strict=True)}
+    by_value = {(type(value), value): member for value, member in zip(json_values, members, strict=True)}
 
     def read(loaded: object) -> object:
         if (type(loaded), loaded) not in by_value:
-            raise ValueError(f"must be one of {', '.join(map(repr, written)):.200}, not {loaded!r:.60}")
+            raise ValueError(f"must be one of {', '.join(map(repr, json_values)):.200}, not {loaded!r:.60}")
         return by_value[type(loaded), loaded]
 
     return Reader({kind for kind, _ in by_value}, read)
 
 
-def _tuple(items: list[Reader]) -> Reader:
+def _tuple_reader(items: list[Reader]) -> Reader:
     def read(loaded: list[object]) -> tuple[Any, ...]:
         if len(loaded) != len(items):
             raise ValueError(f"must have {len(items)} items, not {len(loaded)}")
-        return tuple(item(one) for item, one in zip(items, loaded, strict=True))
+        return tuple(item(value) for item, value in zip(items, loaded, strict=True))
 
     return Reader([list], read, items.__getitem__)
