@@ -15,7 +15,7 @@ def _exists(name: str) -> bool:
     return file.is_file() and (not function or f"def {function}(" in file.read_text("utf-8"))
 
 
-def test_every_test_that_is_named_as_slow_exists():
+def test_every_test_listed_as_slow_exists():
     assert [name for name in tiers.slow() if not _exists(name)] == []
 
 
@@ -27,7 +27,7 @@ def test_the_smoke_tests_exist():
     assert _exists(tiers.SMOKE)
 
 
-def test_a_file_that_make_test_does_not_import_has_no_quick_test(request):
+def test_files_skipped_by_make_test_contain_no_quick_tests(request):
     quick = {
         item.nodeid.partition("::")[0] for item in request.session.items if item.get_closest_marker("quick")
     }

@@ -164,7 +164,7 @@ SIDE_EFFECTS = {"finish_wrong", "finish_missing"}
 
 
 @pytest.mark.parametrize("name", PLANTED)
-async def test_planted_violation_fails_only_its_check_and_has_a_sample(store, name):
+async def test_injected_violation_fails_only_the_matching_check_and_includes_a_sample(store, name):
     table, receipts = await _finished_game(store)
     await _execute(store, *PLANTED[name](table, receipts))
 
@@ -316,7 +316,7 @@ async def test_incremental_audit_rechecks_a_closed_game_that_changed(store, chan
     assert "scored_wrongly" in {found.name for found in report.violations}
 
 
-async def test_examine_resumes_from_the_last_clean_checkpoint(store, tmp_path):
+async def test_run_audit_resumes_from_the_last_clean_checkpoint(store, tmp_path):
     table, receipts = await _finished_game(store)
     settings = Settings(codemojex_home=tmp_path)
     first = await run_audit(store, settings, MUCH_LATER)

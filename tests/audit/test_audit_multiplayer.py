@@ -209,7 +209,7 @@ _SIDE_EFFECTS = {
 
 
 @pytest.mark.parametrize("name", PLANTED)
-async def test_planted_violation_fails_only_its_check(store, name):
+async def test_injected_violation_fails_only_the_matching_check(store, name):
     table, puzzle = await _play_games(store)
     await _execute(store, *PLANTED[name](table.game, puzzle))
 
@@ -232,13 +232,13 @@ async def test_planted_violation_fails_only_its_check(store, name):
         ({"rank": None}, ADA),
     ],
 )
-async def test_wrong_value_in_a_finish_is_reported(store, values, who):
+async def test_wrong_value_in_a_stored_game_result_is_reported(store, values, who):
     await _play_games(store)
     await _execute(store, update(finishes).where(finishes.c.player_id == who.id).values(**values))
     assert "finish_wrong" in {found.name for found in await _violations(store)}
 
 
-async def test_finish_in_an_open_game_is_reported(store):
+async def test_stored_result_for_an_open_game_is_reported(store):
     table = await group(store)
     await table.score(*await table.admit((NEAR, ADA)))
     early = {"game_id": table.game.id, "player_id": ADA.id, "points": 560, "rank": 1, "guesses": 1}

@@ -23,5 +23,5 @@ def test_makefile_parser_finds_the_expected_targets() -> None:
 
 
 @pytest.mark.parametrize(("name", "needs"), NEEDS_TESTS, ids=[name for name, _ in NEEDS_TESTS])
-def test_target_that_imports_tests_depends_on_their_environment(name: str, needs: str) -> None:
+def test_make_target_that_imports_tests_depends_on_the_test_environment(name: str, needs: str) -> None:
     assert "$(VENV)/tests" in needs.split(), f"`make {name}` fails on a fresh machine: pytest is not there"

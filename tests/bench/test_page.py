@@ -30,7 +30,7 @@ def _run(rate: float, *broken: str) -> Raw:
     return {"options": {"seconds": 10}, "report": {"rate_in_window": rate, "memory": [], "broken": broken}}
 
 
-def test_a_release_is_compared_within_each_pair_and_failed_checks_are_shown():
+def test_release_section_compares_paired_runs_and_shows_failed_checks():
     rates = ((100, 300), (200, 220), (400, 480))
     pairs = [{"case": "peak", "release": _run(old), "current": _run(new)} for old, new in rates]
     pairs[0]["current"] = _run(300, "2 guesses have no score")

@@ -46,7 +46,7 @@ serve(enqueue, drain, extend)
 
 
 @pytest.mark.parametrize("peer", PEERS, ids=lambda peer: peer.pins)
-def test_every_peer_has_its_driver_and_its_pins(peer):
+def test_every_peer_has_a_driver_and_pinned_requirements(peer):
     assert (DRIVERS / peer.driver).is_file()
     assert installing.version(peer)[0].isdigit()
 
@@ -57,7 +57,7 @@ def test_every_package_is_pinned_to_a_version_not_a_url():
 
 
 @pytest.mark.usefixtures("starts_processes")
-async def test_a_driver_reports_seconds_missing_operations_and_errors(tmp_path):
+async def test_driver_reports_timings_unsupported_operations_and_errors(tmp_path):
     (tmp_path / "drive.py").write_text(STUB)
     program = Program((sys.executable, str(tmp_path / "drive.py")), {"PYTHONPATH": str(DRIVERS)})
 
@@ -107,7 +107,7 @@ async def test_a_comparison_measures_the_baseline_and_every_variant_of_emq(own_s
 
 @pytest.mark.usefixtures("starts_processes")
 @pytest.mark.parametrize("server_kind", [Kind.VALKEY])
-async def test_a_driver_cannot_be_redirected_and_must_use_the_benchmarks_server(
+async def test_driver_ignores_broker_variables_and_must_use_the_benchmark_server(
     own_server, tmp_path, monkeypatch
 ):
     # This driver writes nothing, and reports whether it inherited a broker address.

@@ -71,7 +71,9 @@ async def test_admins_are_cached_for_a_minute(offline_harness):
     assert bot.calls == 2
 
 
-async def test_admin_lookups_are_concurrent_and_a_slow_one_times_out_alone(offline_harness, monkeypatch):
+async def test_admin_lookups_are_concurrent_and_a_timeout_affects_only_the_slow_one(
+    offline_harness, monkeypatch
+):
     monkeypatch.setattr(admins_, "_TIMEOUT_S", 3)
     asked, all_asked = set(), asyncio.Event()
 

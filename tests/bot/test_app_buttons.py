@@ -25,7 +25,7 @@ def app_links(message):
     return links + [button["url"] for button in buttons if "startapp" in button.get("url", "")]
 
 
-async def test_the_menu_button_follows_the_setting_unless_the_operator_has_set_one(store):
+async def test_menu_button_follows_the_setting_unless_the_operator_set_a_custom_button(store):
     async with LocalTelegram() as telegram, client(telegram) as bot:
 
         async def button_after_start(app_url):
@@ -45,7 +45,7 @@ async def test_the_menu_button_follows_the_setting_unless_the_operator_has_set_o
 
 
 @served_at(URL)
-async def test_the_greeting_the_more_menu_and_a_groups_board_link_to_the_app(game):
+async def test_greeting_more_menu_and_group_board_each_link_to_the_mini_app(game):
     ada = await game.person("Ada")
     await ada.person.allow_messages()
     await game.rest()
@@ -86,7 +86,7 @@ def last_board(game, group):
 
 
 @served_at("http://localhost:8090/")
-async def test_a_plain_http_address_gets_no_buttons(game):
+async def test_plain_http_mini_app_url_gets_no_app_buttons(game):
     ada = await game.person("Ada")
     await ada.starts()
 

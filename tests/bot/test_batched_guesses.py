@@ -226,7 +226,7 @@ async def test_group_chatter_does_not_create_a_player(harness):
     ],
     ids=repr,
 )
-def test_read_plain_returns_none_for_any_unusual_field(offline_harness, change):
+def test_read_plain_returns_none_for_a_message_with_an_unusual_field(offline_harness, change):
     plain = offline_harness.message(ADA, NEAR)
 
     assert read_plain(plain) is not None
@@ -234,7 +234,7 @@ def test_read_plain_returns_none_for_any_unusual_field(offline_harness, change):
     assert read_plain({**plain, "edited_message": {}}) is None
 
 
-def test_ordering_keys_are_the_updates_senders_and_chats(offline_harness):
+def test_ordering_keys_are_the_sender_and_chat_ids_of_the_updates(offline_harness):
     moved = offline_harness.message(ADA, "", FRUIT, migrate_to_chat_id=-5, sender_chat={"id": -7})
     for raw, people_and_chats in (
         (offline_harness.message(ADA, "/new"), {ADA}),

@@ -218,7 +218,7 @@ async def test_player_insert_rolled_back_by_a_quarantine_is_repeated_by_the_next
     assert await harness.guesses() == [SECRET]
 
 
-async def test_batch_retried_after_a_conflict_has_each_effect_once(harness, monkeypatch):
+async def test_batch_retried_after_a_conflict_applies_each_effect_once(harness, monkeypatch):
     # The first attempt to record the updates conflicts with another transaction.
     record, conflicts = updates.record_all, []
 
@@ -254,7 +254,7 @@ async def test_nothing_is_answered_or_queued_before_the_commit(harness, monkeypa
     assert (harness.queued, harness.answers, len(harness.announced)) == ([], [], notice_count)
 
 
-async def test_update_that_terminates_the_connection_is_quarantined_alone(harness, monkeypatch):
+async def test_only_the_update_that_terminates_the_connection_is_quarantined(harness, monkeypatch):
     # PostgreSQL terminates any transaction that contains Ada's command, as it would one that takes too long.
     if harness.store.kind == "SQLite":
         pytest.skip("SQLite has no server that could terminate a transaction")
@@ -341,7 +341,7 @@ async def test_handle_returns_the_next_offset_or_none_without_a_valid_id(harness
     assert await harness.intake.handle([{"update_id": -1}]) == 0
 
 
-async def test_deeply_nested_update_is_quarantined_alone(harness):
+async def test_deeply_nested_update_is_quarantined_without_affecting_its_batch(harness):
     deep: object = 7
     for _ in range(3_000):
         deep = [deep]

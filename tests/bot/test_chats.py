@@ -46,7 +46,7 @@ async def test_promoting_the_bot_sends_no_greeting(harness):
     assert await harness.replies(FRUIT) == []
 
 
-async def test_sees_all_follows_the_bots_admin_status(harness):
+async def test_sees_all_flag_tracks_the_bots_admin_status(harness):
     found = []
 
     for old, new in (("left", "member"), ("member", "administrator"), ("administrator", "member")):

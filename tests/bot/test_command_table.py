@@ -37,7 +37,7 @@ def test_menus_list_commands_by_order_without_aliases_or_hidden_ones():
     assert table.listed() == ["first", "second", "third", "last"]
 
 
-def test_an_alias_shares_the_row_of_its_command():
+def test_alias_shares_the_table_entry_of_its_command():
     row = declare(
         "rank", aliases=["place"], admins=AdminLookup.ALWAYS, completions={"": [["a"]], "a": [["b"]]}
     )
@@ -80,11 +80,11 @@ def test_groups_and_anonymous_senders_get_their_own_handlers(offline_harness):
         ("/privacy Forget yes", [RateLimitKind.COMMAND, RateLimitKind.EXPORT]),
     ],
 )
-def test_the_cost_of_a_command_comes_from_its_row(offline_harness, text, cost):
+def test_rate_limit_cost_of_a_command_comes_from_the_command_table(offline_harness, text, cost):
     assert list(cost_of(*matching(handlers(), offline_harness, text))) == cost
 
 
-def test_the_menus_are_short_and_lead_to_the_other_commands():
+def test_menus_are_short_and_the_other_commands_are_reachable_from_them():
     table = command_table()
 
     assert table.menu() == ["new", "daily", "top", "stats", "settings", "help"]

@@ -31,7 +31,7 @@ async def test_board_in_a_group_reuses_the_single_card(harness):
     assert (card.kind, card.chat_id) == ("board", FRUIT)
 
 
-async def test_board_shows_the_open_game_or_else_the_last_one(harness):
+async def test_board_command_shows_the_open_game_or_falls_back_to_the_last_one(harness):
     await harness.private(ADA, "/board", "/new", "/board", "/giveup yes", "/board")
 
     reply = await harness.replies(ADA)
@@ -99,7 +99,7 @@ async def test_hint_is_not_spent_if_the_player_has_no_private_chat(harness):
     assert await rows(harness.store, schema.hints) == []
 
 
-async def test_two_hints_name_two_symbols_and_a_third_is_refused(harness):
+async def test_two_hints_reveal_two_symbols_and_a_third_is_refused(harness):
     await harness.private(ADA, "/new", "/hint", "/hint", "/hint")
 
     asked = await rows(harness.store, schema.hints)
@@ -140,7 +140,7 @@ async def test_only_guessers_and_admins_can_vote_to_give_up(harness):
     assert (await harness.game(FRUIT)).state == "closed"
 
 
-async def test_verify_proves_the_last_game_and_hides_the_nonce_of_the_open_one(harness):
+async def test_verify_reveals_the_last_games_proof_but_not_the_open_games_nonce(harness):
     await harness.private(ADA, "/new", "/giveup yes", "/new", "/verify")
     first, second = await harness.games()
 
@@ -159,7 +159,7 @@ async def test_rules_name_the_symbols_of_the_current_game(harness):
     assert "apple" not in reply[1]
 
 
-async def test_ping_says_how_long_the_message_took(harness):
+async def test_ping_reports_the_message_latency(harness):
     update = harness.message(ADA, "/ping")
     update["message"]["date"] -= 2
 
@@ -226,7 +226,7 @@ async def test_unknown_argument_is_named_and_the_command_is_not_run(harness, wor
     assert await rows(harness.store, schema.hints) == []
 
 
-async def test_six_letters_that_match_no_room_are_treated_as_text(harness):
+async def test_six_letters_that_match_no_room_code_are_treated_as_ordinary_text(harness):
     await harness.private(ADA, "banana", "ABCDEF")
     replies = await harness.replies(ADA)
     assert [reply.startswith(message_text("aside-idle")) for reply in replies] == [True, True]

@@ -163,7 +163,7 @@ async def test_daily_accepts_guesses_from_buttons(harness):
     assert len(await harness.guesses()) == 1
 
 
-async def test_verify_proves_the_daily_after_its_day_ends(harness):
+async def test_verify_reveals_the_proof_for_the_daily_after_its_day_ends(harness):
     await harness.private(ADA, "/daily")
     [game] = await harness.games()
     await harness.private(ADA, wrong_guess(game.secret, 1))

@@ -106,7 +106,7 @@ async def test_giveup_vote_is_announced_to_all_room_members(harness, room):
     assert [game.state for game in await harness.games()] == ["closed"]
 
 
-async def test_admin_status_cannot_end_a_game_in_a_room_of_friends(harness, room):
+async def test_admin_status_gives_no_right_to_end_a_game_in_a_friends_room(harness, room):
     harness.admins[ADA] = [ADA]
     await harness.private(ADA, "/new", NEAR)
     await harness.private(BO, NEAR)

@@ -82,7 +82,7 @@ async def test_group_chatter_is_ignored(harness, text):
     assert await harness.guesses() == []
 
 
-async def test_emojis_in_a_group_without_a_game_are_no_guess(harness):
+async def test_emojis_in_a_group_without_a_game_are_not_treated_as_a_guess(harness):
     await harness.group(BO, SECRET)
 
     assert await harness.replies(FRUIT) == []

@@ -29,14 +29,14 @@ def _count_allowed(
 
 
 @pytest.mark.parametrize(("act", "burst"), [(act, rate.burst) for act, rate in rates(1.0).items()])
-def test_each_action_is_limited_to_its_burst_and_then_its_rate(act, burst):
+def test_each_action_is_limited_to_an_initial_burst_and_then_a_steady_rate(act, burst):
     limiter = RateLimiter(rates(1.0))
     assert _count_allowed(limiter, act, burst + 50) == burst
     later = NOW + timedelta(seconds=1 / rates(1.0)[act].per_second + 0.001)
     assert _count_allowed(limiter, act, 50, at=later) == 1
 
 
-def test_after_its_burst_a_player_can_try_only_two_codes_a_minute():
+def test_join_code_attempts_are_limited_to_two_a_minute_after_the_burst():
     limiter = RateLimiter(rates(1.0))
     assert _count_allowed(limiter, RateLimitKind.JOIN_CODE, 50) == 5
 
@@ -45,7 +45,7 @@ def test_after_its_burst_a_player_can_try_only_two_codes_a_minute():
     assert sum(_count_allowed(limiter, RateLimitKind.JOIN_CODE, 1, at=at) for at in every_second) == 2
 
 
-def test_a_batch_that_is_not_committed_costs_nothing():
+def test_uncommitted_batch_does_not_count_against_the_rate_limit():
     limiter = RateLimiter(rates(1.0))
 
     for _ in range(100):
@@ -54,7 +54,7 @@ def test_a_batch_that_is_not_committed_costs_nothing():
     assert _count_allowed(limiter, RateLimitKind.EXPORT, 50) == 3
 
 
-def test_charges_accumulate_within_a_batch_and_only_the_first_refusal_replies():
+def test_charges_accumulate_within_a_batch_and_only_the_first_refusal_gets_a_reply():
     check = RateLimiter(rates(1.0)).begin()
     for _ in range(3):
         check.charge(1, [RateLimitKind.EXPORT], NOW)

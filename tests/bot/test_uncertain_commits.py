@@ -82,7 +82,7 @@ async def test_an_update_is_not_quarantined_when_the_connection_keeps_breaking_a
 
 
 @pytest.mark.parametrize("code", [errno.EMFILE, errno.ENFILE])
-async def test_an_update_is_not_quarantined_when_its_handler_runs_out_of_files(
+async def test_update_is_not_quarantined_when_its_handler_runs_out_of_file_descriptors(
     harness: IntakeHarness, code: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def load_catalog(*_: object) -> None:

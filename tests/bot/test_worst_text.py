@@ -19,7 +19,7 @@ from tests.play.makers import rows
     [*(("sqlite", each) for each in FILLERS), ("postgres", "a number"), ("postgres", "combining marks")],
     indirect=["database_url"],
 )
-async def test_no_text_is_quarantined_and_every_reply_fits_in_a_message(harness, filler):
+async def test_worst_case_text_is_never_quarantined_and_every_reply_fits_in_a_message(harness, filler):
     await harness.take(*opening(harness))
     sent = [(entry.name, entry.update(harness, partial(filled, filler))) for entry in entries()]
 

@@ -33,7 +33,7 @@ def _bad_numbers():
                 yield from (f"{name}{prefix} {value}" for value in (HUGE, f"-{HUGE}", "nan"))
 
 
-def test_every_command_that_prints_a_result_has_json():
+def test_every_command_that_prints_a_result_has_a_json_option():
     without = {
         name
         for name, command in COMMANDS.items()

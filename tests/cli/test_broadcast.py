@@ -18,7 +18,7 @@ def database_url(sqlite_url):
 
 
 @pytest.mark.parametrize("word", ["stop", " Cancel ", "status", "—dry-run", "/help"])
-async def test_a_text_like_a_subcommand_needs_yes(cli, store, word):
+async def test_broadcast_text_that_resembles_a_subcommand_requires_the_yes_flag(cli, store, word):
     assert "--yes" in (await cli("broadcast", word, code=1)).stderr
     assert await store.read(broadcasts.latest) is None
 
@@ -26,7 +26,7 @@ async def test_a_text_like_a_subcommand_needs_yes(cli, store, word):
     assert await store.read(broadcasts.is_running)
 
 
-async def test_a_script_broadcasts_without_confirmation(cli, store):
+async def test_non_interactive_broadcast_needs_no_confirmation(cli, store):
     await open_table(store)
 
     async def run(*words):
@@ -42,7 +42,9 @@ async def test_a_script_broadcasts_without_confirmation(cli, store):
 
 @pytest.mark.usefixtures("starts_processes")
 @pytest.mark.parametrize(("answer", "sent"), [(b"y\n", True), (b"\n", False)], ids=["yes", "enter"])
-async def test_a_terminal_shows_a_preview_and_asks(short_folder, store, database_url, answer, sent):
+async def test_interactive_broadcast_shows_a_preview_and_asks_for_confirmation(
+    short_folder, store, database_url, answer, sent
+):
     await open_table(store)
 
     code, screen = await asyncio.to_thread(_broadcast_on_terminal, short_folder, database_url, answer)

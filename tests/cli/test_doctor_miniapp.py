@@ -74,7 +74,7 @@ async def proxy(game: Game) -> AsyncIterator[Proxy]:
 
 
 @pytest.mark.game(miniapp=True)
-async def test_each_mistake_of_a_proxy_is_named(proxy, game, monkeypatch):
+async def test_each_reverse_proxy_misconfiguration_is_identified(proxy, game, monkeypatch):
     assert (await proxy.check()).level is Level.OK
     assert (await game.audit()).counts["players"] == 0
 
@@ -103,7 +103,7 @@ async def test_each_mistake_of_a_proxy_is_named(proxy, game, monkeypatch):
 
 
 @pytest.mark.game(miniapp=True)
-async def test_an_unreachable_app_fails_only_while_a_bot_runs(proxy, game, unused_tcp_port):
+async def test_unreachable_mini_app_fails_the_check_only_while_a_bot_is_running(proxy, game, unused_tcp_port):
     async def levels() -> set[Level]:
         refused = await proxy.check(miniapp_url=f"http://127.0.0.1:{unused_tcp_port}/")
         return {refused.level, (await proxy.check("502")).level}
@@ -138,7 +138,7 @@ async def test_a_self_signed_certificate_is_explained(tmp_path):
         ({"miniapp_url": "http://localhost:8090/"}, Level.FAILED, "Telegram requires HTTPS"),
     ],
 )
-async def test_check_miniapp_decides_from_settings_alone_when_off_or_not_https(given, level, seen):
+async def test_check_miniapp_uses_only_the_settings_when_the_app_is_off_or_not_https(given, level, seen):
     assert [(each.level, each.seen) for each in await check_miniapp(settings(**given))] == [(level, seen)]
 
 

@@ -19,5 +19,5 @@ async def test_growth_counts_only_recent_guesses(table):
     assert size.seen.endswith("MB; guesses: 2, of which 1 in the last 30 days")
 
 
-def test_growth_in_bytes_is_the_recent_share_of_the_size():
+def test_growth_in_bytes_is_the_database_size_times_the_share_of_recent_guesses():
     assert size_finding(80_000_000, stored=40_000, recent=10_000).seen.endswith("(about 20.0 MB of growth)")

@@ -77,7 +77,7 @@ def test_common_spellings_give_the_same_settings(read, content):
         "CODEMOJEX_HOME=~no-such-user/data",
     ],
 )
-def test_an_ambiguous_line_is_named_without_its_value(read, line):
+def test_ambiguous_line_is_reported_without_revealing_its_value(read, line):
     with pytest.raises(BadSettings, match=r"\.env, line 3: ") as error:
         read(b"LOG_LEVEL=INFO\r\n\r\n" + (line.encode() if isinstance(line, str) else line))
     assert "hush" not in str(error.value)
@@ -113,7 +113,7 @@ def test_a_broken_line_is_harmless_if_it_is_overridden(read):
         "“{}”",
     ],
 )
-def test_values_mean_what_they_mean_to_python_dotenv(read, value):
+def test_values_are_parsed_the_same_way_as_in_python_dotenv(read, value):
     settings = read(f"A=a\nCONSOLE_TOKEN=first\nLOG_LEVEL\nCONSOLE_TOKEN={value.format('x' * 16)}\n")
     assert settings.console_token.get_secret_value() == dotenv_values(".env")["CONSOLE_TOKEN"]
 
@@ -125,7 +125,7 @@ def test_the_size_is_limited_before_and_after_expansion(read):
             read(content)
 
 
-def test_a_virtual_environment_named_env_is_ignored(tmp_path, monkeypatch):
+def test_virtual_environment_named_dot_env_is_ignored(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     (tmp_path / ".env").mkdir()
     assert read_settings() == read_settings(_env_file=None)
@@ -151,7 +151,7 @@ def test_port_in_the_environment_is_the_default_for_webhook_listen(read):
     )
 
 
-def test_port_goes_to_the_mini_app_unless_there_is_a_webhook(read):
+def test_port_variable_applies_to_the_mini_app_unless_a_webhook_is_configured(read):
     app = "MINIAPP_URL=https://play.example.org/\n"
     assert read(f"{app}WEBHOOK_URL=", PORT="5000").miniapp_listen == "0.0.0.0:5000"
     assert read(f"{app}MINIAPP_LISTEN=127.0.0.1:81", PORT="5000").miniapp_address == ("127.0.0.1", 81)

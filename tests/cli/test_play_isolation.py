@@ -50,7 +50,7 @@ def test_play_uses_and_reopens_a_database_of_its_own(short_folder, database_url)
     assert runtime.run(lambda: usage_of(database_url)) == Usage(players=1)
 
 
-async def test_play_uses_separate_queues_beside_a_bot_with_the_default_database(short_folder, old_database):
+async def test_play_uses_separate_queues_if_a_bot_uses_the_default_database(short_folder, old_database):
     exported = read_settings(
         _env_file=None, codemojex_home=short_folder, database_url=None, redis_url="redis://127.0.0.1:1"
     )

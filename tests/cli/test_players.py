@@ -62,7 +62,7 @@ async def test_trace_shows_progress_without_revealing_a_correct_guess(cli, store
     assert set(SECRET).isdisjoint(text.stdout + as_json.stdout)
 
 
-async def test_trace_prefers_the_only_exact_name(cli, store):
+async def test_trace_prefers_a_unique_exact_name_match(cli, store):
     table = await open_table(store)
     guess = await table.guess(seconds=1)
     await _add(store, Person(1, "Ada Lovelace II"))
@@ -70,7 +70,7 @@ async def test_trace_prefers_the_only_exact_name(cli, store):
     assert [row["id"] for row in _rows(await cli("player", "trace", "ada lovelace", "--json"))] == [guess.id]
 
 
-async def test_bans_lists_each_ban_once_whatever_the_token(cli, store):
+async def test_bans_lists_each_ban_once_regardless_of_the_bot_token(cli, store):
     await _add(store, ADA)
     for person in (ADA, BO):
         await cli("player", "ban", str(person.id))

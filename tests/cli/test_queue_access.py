@@ -64,7 +64,7 @@ async def test_doctor_fails_until_the_queues_are_released(run, valkey_url, queue
 
 
 @on_sqlite
-async def test_the_owner_is_recognized_by_its_database_or_by_any_of_its_tokens(run, store, short_folder):
+async def test_queue_owner_is_recognized_by_its_database_or_by_any_of_its_tokens(run, store, short_folder):
     await run("player", "pause", "5", TELEGRAM_TOKEN=f"{OTHER_BOT}:renewed")
 
     await store.transact(lambda tx: deployment.claim_owner(tx, OTHER_BOT))

@@ -11,7 +11,7 @@ from codemojex.config.settings import settings_file
 from tests.commands import run_codemojex
 
 
-def test_plain_settings_prints_the_template_even_if_the_file_is_broken(tmp_path):
+def test_settings_without_options_prints_the_template_even_if_the_env_file_is_broken(tmp_path):
     (tmp_path / ".env").write_text('DATABASE_URL="')
     assert (
         run_codemojex("settings", home=tmp_path).stdout
@@ -86,5 +86,5 @@ def test_errors_and_warnings_name_the_line(tmp_path, line, command, code):
         ("host=db password=hush", "***"),
     ],
 )
-def test_redact_url_shows_only_public_parts(url, shown):
+def test_redact_url_keeps_only_the_non_secret_parts(url, shown):
     assert redact_url(url) == shown

@@ -42,14 +42,14 @@ async def is_understood(game, player, data):
     return COMMANDS.get(data, data).split()[0] in internals.bot_commands() and reason not in NOT_UNDERSTOOD
 
 
-async def test_frozen_buttons_have_the_same_effects(game):
+async def test_frozen_buttons_have_the_same_effects_as_in_their_release(game):
     changed = missing(await button_effects.describe(game, WITH_EFFECTS), "button_effects")
 
     assert [line for line in changed if not NO_LONGER_REGISTER.fullmatch(line)] == []
 
 
 @pytest.mark.parametrize("kind", ["private", "group"])
-async def test_every_other_frozen_button_is_understood(game, kind):
+async def test_frozen_buttons_without_recorded_effects_are_still_recognized(game, kind):
     player = (await players(game))[kind]
     await player.says("/help")
     invalid = ["x:unknown", "/unknown", "/settings mode unknown", "/new unknown", "/top unknown"]

@@ -44,7 +44,7 @@ async def test_of_queue_takes_a_connector_and_a_queue_name(conn, queue):
     assert (await of_queue(conn, jobs.queue))[0].samples[queue, "pending"] == 1
 
 
-def test_group_takes_number_or_of_but_not_both():
+def test_group_accepts_either_the_number_or_the_of_argument_but_not_both():
     assert emq.group("USR", number=7) == emq.group("USR", of=7)
     with pytest.raises(TypeError, match="of or number"):
         emq.group("USR", of=7, number=8)
@@ -93,7 +93,7 @@ async def test_lease_node_gives_each_minter_its_own_node_until_released(conn):
         first.mint("JOB")
 
 
-async def test_a_leased_minter_moves_when_another_process_takes_its_node(conn):
+async def test_leased_minter_switches_node_id_when_another_process_takes_its_lease(conn):
     async with await emq.lease_node(conn, 0.3, minter=emq.Minter(0)) as lease:
         taken = lease.number
         await conn.command("SET", f"{{emq}}:node:{taken}", "another process", "EX", 60)
@@ -105,7 +105,7 @@ async def test_a_leased_minter_moves_when_another_process_takes_its_node(conn):
         assert await conn.command("GET", f"{{emq}}:node:{taken}") == b"another process"
 
 
-async def test_a_sites_history_keeps_its_earlier_names(conn, queue):
+async def test_site_history_keeps_its_legacy_attribute_names(conn, queue):
     history = Site(conn, [queue]).known
 
     await history.look_at_all()

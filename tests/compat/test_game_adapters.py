@@ -70,7 +70,7 @@ async def test_an_async_transaction_that_raises_is_rolled_back(store):
     assert await store.read(facts.all_games) == []
 
 
-async def test_flows_can_use_seats_and_the_earlier_record_names(game, game_setup):
+async def test_flow_tests_can_use_seats_and_the_legacy_record_names(game, game_setup):
     group = await game.group("Fruit", "Ada")
     ada = group.sit(group.ada.alone)
 
@@ -83,7 +83,7 @@ async def test_flows_can_use_seats_and_the_earlier_record_names(game, game_setup
     assert isinstance((await game.finishes(group.played))[0], facts.Finished)
 
 
-def test_earlier_import_paths_keep_their_positional_order():
+def test_classes_at_legacy_import_paths_keep_their_positional_argument_order():
     assert Setup(SECRET, 7).dice == Setup.of({"dice": 7}).dice == 7
     assert Options("a_bot", True, True).budgets
 

@@ -27,7 +27,7 @@ def test_python_names_exist_and_accept_the_same_calls(release):
     assert found == CONFLICTS.get(release, set())
 
 
-def test_python_defaults_are_the_same():
+def test_python_defaults_match_earlier_releases():
     paths = {line.split()[0] for release in RELEASES for line in interface(release, "python_defaults")}
 
     assert missing((line for path in paths for line in defaults_of(path)), "python_defaults") == []
@@ -37,13 +37,13 @@ def test_commands_flags_settings_and_other_declared_names_exist():
     assert missing(declared.describe(), "declared") == []
 
 
-def test_flag_defaults_are_the_same():
+def test_flag_defaults_match_earlier_releases():
     assert missing(defaults.describe_flags(), "flag_defaults") == []
 
 
 @pytest.mark.timeout(900)  # about 150 commands, one after another
 @pytest.mark.usefixtures("starts_processes")
-async def test_commands_variables_and_metrics_behave_the_same(game):
+async def test_commands_variables_and_metrics_behave_as_in_earlier_releases(game):
     probes = await operations.describe(game)
     lines = [line for each in probes.values() for line in each]
 
@@ -57,7 +57,7 @@ async def test_commands_variables_and_metrics_behave_the_same(game):
 
 
 @pytest.mark.game(**miniapp.SETUP)
-async def test_the_mini_app_api_behaves_the_same(game):
+async def test_mini_app_api_behaves_as_in_earlier_releases(game):
     lines = await miniapp.describe(game)
 
     assert missing(lines, "miniapp") == []

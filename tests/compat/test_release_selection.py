@@ -45,7 +45,7 @@ def test_only_tests_of_the_public_api_are_kept(test, is_kept):
     assert (kept, removed) == ((["test_it"], []) if is_kept else ([], ["test_it"]))
 
 
-def test_a_fixture_that_is_requested_by_a_mark_counts():
+def test_fixture_requested_by_a_usefixtures_mark_counts_as_a_dependency():
     source = f"{IMPORTS}@pytest.mark.usefixtures('helper')\ndef test_it(): pass"
 
     assert adapt(source, API)[1:] == ([], ["test_it"])
@@ -60,7 +60,7 @@ def test_a_fixture_that_is_requested_by_a_mark_counts():
         ("from emq.connection.wire import missing", "from released_emq.connection.wire import missing"),
     ],
 )
-def test_a_missing_name_is_supplied_only_if_it_is_internal(before, after):
+def test_missing_name_is_supplied_by_the_adapter_only_if_it_is_internal(before, after):
     assert adapt(before, API)[0] == after
 
 
@@ -77,7 +77,7 @@ def test_a_missing_name_is_supplied_only_if_it_is_internal(before, after):
         ("with pytest.raises(KeyError, match='some words'): int('x')", False),
     ],
 )
-def test_wording_is_not_compared_but_everything_else_is(body, passes):
+def test_comparison_ignores_wording_but_nothing_else(body, passes):
     marked = "@pytest.mark.parametrize(('state', 'sentence'), [('dead', 'some words')])"
     names = {"pytest": pytest}
     exec(adapt(f"{marked}\ndef test_it(state, sentence):\n    {body}", API)[0], names)  # noqa: S102
@@ -89,7 +89,7 @@ def test_wording_is_not_compared_but_everything_else_is(body, passes):
             names["test_it"]("dead", "some words")
 
 
-def test_a_known_conflict_covers_only_its_release_and_parameters():
+def test_known_conflict_applies_only_to_its_release_and_test_parameters():
     test = "tests/emq/runtime/test_worker_crashes.py::test_only_the_crashing_job_dies"
 
     assert reason_for("71dd5f3", f"{test}[1-2]")

@@ -92,7 +92,7 @@ async def test_cancelled_call_is_left_out_of_its_batch() -> None:
     assert served == [0, 2]
 
 
-async def test_an_interval_delays_neither_the_first_batch_nor_a_full_one(monkeypatch) -> None:
+async def test_batch_interval_delays_neither_the_first_batch_nor_a_full_one(monkeypatch) -> None:
     batches: list[list[int]] = []
 
     async def serve(items: Sequence[int]) -> Sequence[int]:

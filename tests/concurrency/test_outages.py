@@ -26,7 +26,7 @@ def test_consecutive_failures_are_logged_at_powers_of_two_until_a_success():
     assert [event["times"] for event in events] == [1, 2, 4, 1]
 
 
-def test_the_warning_has_the_key_the_error_and_the_named_count():
+def test_warning_includes_the_event_key_the_error_and_the_custom_count_field():
     with capture_logs() as events, outage_log(count_field="tries"):
         raise OSError("refused")
 

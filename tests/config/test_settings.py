@@ -220,7 +220,7 @@ def test_home_defaults_to_xdg_data_home(monkeypatch, tmp_path):
     assert read_settings(_env_file=None, codemojex_home="/elsewhere").home == Path("/elsewhere")
 
 
-def test_a_database_hidden_by_xdg_data_home_is_noticed(tmp_path, monkeypatch):
+def test_database_in_the_default_home_is_detected_when_xdg_data_home_overrides_it(tmp_path, monkeypatch):
     monkeypatch.setenv("HOME", str(tmp_path))
     monkeypatch.setenv("XDG_DATA_HOME", str(tmp_path / "data"))
     for name in ("CODEMOJEX_HOME", "DATABASE_URL"):

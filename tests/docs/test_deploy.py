@@ -141,7 +141,7 @@ def test_kubernetes_ingress_reaches_the_listener(listener):
     assert {"name": f"{listener.upper()}_LISTEN", "value": f"0.0.0.0:{number}"} in bot["env"]
 
 
-def test_image_has_a_pg_dump_as_new_as_the_example_server():
+def test_image_has_a_pg_dump_at_least_as_new_as_the_example_server():
     (client,) = re.findall(r"postgresql-client-(\d+)", IMAGE)
 
     assert int(client) >= int(SERVICES["postgres"]["image"].partition(":")[2])

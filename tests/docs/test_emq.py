@@ -85,7 +85,7 @@ def test_extras_match_the_docs(page: str) -> None:
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_the_api_reference_has_every_public_name_and_needs_no_network(tmp_path: Path) -> None:
+def test_api_reference_lists_every_public_name_and_needs_no_network(tmp_path: Path) -> None:
     subprocess.run(
         [sys.executable, "-W", "error", ROOT / ".ci/api_reference.py", tmp_path], check=True, timeout=200
     )

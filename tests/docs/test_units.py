@@ -35,7 +35,7 @@ def test_unit_environment_overrides_the_env_file(unit, monkeypatch, tmp_path):
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_systemd_understands_the_units(tmp_path):
+def test_systemd_analyze_accepts_the_unit_files(tmp_path):
     if shutil.which("systemd-analyze") is None:
         pytest.skip("this machine has no systemd-analyze")
     units = []

@@ -19,7 +19,7 @@ def existing_tests() -> set[str]:
     }
 
 
-def test_every_test_the_tables_name_exists():
+def test_every_test_named_in_the_scenario_tables_exists():
     named = {test for table in (SCENARIOS, STRICTER) for tests in table.values() for test in tests}
     assert sorted(named - existing_tests()) == []
 

@@ -81,7 +81,7 @@ def shell(tmp_path: Path, emq_server: str) -> Shell:
     ],
     ids=["flow", "resent_burst", "cpu_bound"],
 )
-def test_a_script_prints_its_result(shell: Shell, script: str, output: list[str]) -> None:
+def test_example_script_prints_its_result(shell: Shell, script: str, output: list[str]) -> None:
     assert shell.run("-W", "error", EXAMPLES / script) == output
 
 

@@ -56,7 +56,7 @@ async def received_texts(player: Player) -> list[str]:
 
 
 @pytest.mark.timeout(400)
-async def test_queue_outage_keeps_guesses_reassures_players_and_drains_in_order(stage):
+async def test_guesses_survive_a_queue_outage_with_a_delay_notice_and_are_scored_in_order(stage):
     # Keep one worker, because two could score a player's guesses out of order.
     await asyncio.to_thread(stage.actors["worker2"].now.stop)
     players = await crowd(stage)

@@ -50,7 +50,7 @@ async def failed(stage: Stage, queue: str) -> int:
     ids=["garbage", "a guess whose row is gone", "garbage notice", "invalid chat id"],
 )
 @pytest.mark.timeout(180)
-async def test_invalid_job_is_dead_lettered_with_a_reason_and_blocks_nothing(
+async def test_invalid_job_is_dead_lettered_with_a_reason_and_blocks_no_other_job(
     shared_stage, rng, payload, suffix, why
 ):
     stage, queue = shared_stage, f"{shared_stage.queue}{suffix}"

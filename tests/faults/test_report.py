@@ -23,7 +23,7 @@ def page(tmp_path):
 
 
 @pytest.mark.parametrize("part", Part)
-def test_write_replaces_only_the_summary_of_its_part(page, part):
+def test_write_replaces_only_the_summary_of_the_given_report_section(page, part):
     for each in Part:
         write(each, f"the figures of {each}, before", "abc1234", page)
     before = page.read_text()
@@ -33,7 +33,7 @@ def test_write_replaces_only_the_summary_of_its_part(page, part):
     assert page.read_text() == before.replace(f"{part}, before", f"{part}, now")
 
 
-def test_write_raises_and_keeps_a_page_without_markers(page):
+def test_write_raises_and_leaves_a_page_without_markers_unchanged(page):
     page.write_text("nothing here")
     with pytest.raises(ValueError, match="must contain the markers"):
         write(Part.SOAK, "figures", "abc1234", page)
@@ -65,7 +65,7 @@ def test_fault_impact_counts_only_guesses_in_flight():
     assert impacts(soaked(redelivered={Sent(1, 1, "")})) == {"cut": [Impact(1, 0, 0, 1, 2.0)]}
 
 
-def test_lost_guess_is_attributed_to_the_fault_during_its_flight():
+def test_lost_guess_is_attributed_to_the_fault_that_occurred_while_it_was_in_flight():
     lost = soaked(lost={Sent(1, 2, ""): "is scored"})
 
     assert impacts(lost) == {"cut": [Impact(2, 1, 0, 0, 2.0)]}

@@ -14,7 +14,9 @@ by_polling_and_webhook = pytest.mark.parametrize("webhook", [False, True], ids=[
 
 @by_polling_and_webhook
 @pytest.mark.parametrize("order", ORDERS.values(), ids=ORDERS)
-async def test_any_order_loses_no_guess_or_message(servers, tmp_path, order, webhook):
+async def test_upgrading_and_rolling_back_in_any_order_loses_no_guess_or_message(
+    servers, tmp_path, order, webhook
+):
     plan = Plan(Setup(webhook), upgrade=order, rollback=order)
 
     await rehearse(plan, ACTIVITIES, tmp_path, servers)

@@ -37,7 +37,7 @@ def test_production_code_has_no_fault_hooks():
     assert naming == []
 
 
-def test_an_order_counts_hits_of_its_step_and_is_carried_out_once(tmp_path, monkeypatch):
+def test_fault_order_counts_hits_of_its_step_and_fires_once(tmp_path, monkeypatch):
     done = []
     monkeypatch.setattr(os, "kill", lambda pid, number: done.append((pid, number)))
     orders = seams.Orders(tmp_path / "orders")
@@ -50,12 +50,12 @@ def test_an_order_counts_hits_of_its_step_and_is_carried_out_once(tmp_path, monk
     assert not orders.path.exists()
 
 
-def test_without_an_order_nothing_happens(tmp_path):
+def test_reaching_a_step_without_a_fault_order_does_nothing(tmp_path):
     seams.Orders(tmp_path / "none").reached("claimed")
 
 
 @pytest.mark.parametrize(("edge", "calls"), [("before", 0), ("after", 1)])
-async def test_a_step_is_reached_before_or_after_its_call(tmp_path, monkeypatch, edge, calls):
+async def test_fault_hook_fires_before_or_after_the_wrapped_call(tmp_path, monkeypatch, edge, calls):
     class Reached(Exception):
         pass
 

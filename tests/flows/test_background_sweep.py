@@ -11,7 +11,7 @@ from datetime import timedelta
 from codemojex.upkeep.queries import sweep
 
 
-async def test_the_first_sweep_has_ended_when_a_flow_starts(game):
+async def test_first_sweep_finishes_before_a_flow_test_starts(game):
     assert game.app.sweeper.last_good_at is not None
 
 
@@ -27,7 +27,7 @@ async def test_overlapping_sweeps_run_a_ten_minute_step_once(game, monkeypatch):
     assert len(calls) == 1
 
 
-async def test_a_visitors_menu_is_sent_again_after_the_sweep_has_erased_its_record(game):
+async def test_unregistered_user_gets_a_new_menu_after_the_sweep_deletes_the_old_record(game):
     ada = await game.person("Ada")
     await ada.says("/rules")
     await ada.presses("Animals")

@@ -58,7 +58,7 @@ async def test_pins_override_a_copied_last_guess(game):
     assert ada.chat.winner == "Ada"
 
 
-async def test_hint_and_give_up_act_on_their_own_board_during_the_daily(game):
+async def test_hint_and_give_up_buttons_apply_to_their_own_game_during_the_daily(game):
     ada = await playing(game, "/new", WRONG)
     solo = ada.chat.messages[-1]
     await ada.says("/daily")
@@ -97,7 +97,7 @@ async def test_tips_appear_in_the_first_private_game_however_the_player_arrived(
     assert not any(has_message(ada.last, key) for key in ("card-legend-pegs", "card-pegs"))
 
 
-async def test_a_win_has_an_effect_and_the_rating_change(game):
+async def test_win_message_has_an_animation_effect_and_shows_the_rating_change(game):
     ada = await playing(game, "/new", SECRET)
     win = ada.chat.messages[-1]
     await ada.says("/new", WRONG, "/giveup yes")
@@ -108,7 +108,7 @@ async def test_a_win_has_an_effect_and_the_rating_change(game):
     assert "effect_id" not in ada.chat.messages[-1].raw
 
 
-async def test_a_win_is_announced_without_its_effect_if_telegram_rejects_that(game, monkeypatch):
+async def test_win_is_announced_without_the_animation_effect_if_telegram_rejects_it(game, monkeypatch):
     monkeypatch.setattr(message_methods, "EFFECTS", {})
 
     ada = await playing(game, "/new", SECRET)
@@ -141,7 +141,7 @@ async def test_a_screen_reader_gets_each_result_first_in_one_new_message(game):
 @pytest.mark.parametrize(
     ("mode", "key", "values"), [("marks", "card-pegs", {"misplaced": 2}), ("blind", "card-blind", {})]
 )
-async def test_the_terminal_explains_each_of_several_equal_results(game, mode, key, values):
+async def test_terminal_explains_each_result_even_if_it_equals_the_previous_one(game, mode, key, values):
     ada = await playing(game, f"/new {mode}")
     terminal = InboxReader(ada.person, Letters([("a", each, each) for each in ada.chat.played.keyboard]))
     list(terminal.read_new())

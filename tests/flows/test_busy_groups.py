@@ -97,7 +97,9 @@ def max_per_minute(times: list[datetime]) -> int:
         pytest.param(False, False, marks=pytest.mark.game(strict=True, privacy=True), id="privacy-on-basic"),
     ],
 )
-async def test_five_busy_minutes_lose_no_guess_and_stay_within_the_limits(driver, game, admin, supergroup):
+async def test_five_minutes_of_heavy_play_lose_no_guess_and_stay_within_the_rate_limits(
+    driver, game, admin, supergroup
+):
     group, rng = await driver.start(game, admin=admin, supergroup=supergroup), random.Random(1)
     guesses, board = {}, driver.boards()[-1]
 
@@ -128,7 +130,7 @@ async def test_five_busy_minutes_lose_no_guess_and_stay_within_the_limits(driver
 
 
 @pytest.mark.game(strict=True, privacy=True)
-async def test_an_old_board_takes_replies_until_it_is_deleted(driver, game):
+async def test_old_board_accepts_replies_until_it_is_deleted(driver, game):
     group = await driver.start(game)
     old = driver.boards()[0]
     await driver.chatter(40)
@@ -146,9 +148,7 @@ async def test_an_old_board_takes_replies_until_it_is_deleted(driver, game):
 
 
 @pytest.mark.game(strict=True)
-async def test_a_result_is_sent_as_one_reply_when_the_board_is_out_of_view_and_added_to_it_later(
-    driver, game
-):
+async def test_result_is_sent_as_a_reply_if_the_board_is_out_of_view_and_is_added_to_it_later(driver, game):
     group = await driver.start(game, admin=True)
     await driver.chatter(5)
     await driver.tick(10)
@@ -164,7 +164,7 @@ async def test_a_result_is_sent_as_one_reply_when_the_board_is_out_of_view_and_a
 
 
 @pytest.mark.game(strict=True)
-async def test_repeated_requests_for_the_board_move_it_twice_a_minute(driver, game):
+async def test_repeated_requests_repost_the_board_at_most_twice_a_minute(driver, game):
     await driver.start(game)
     before = driver.calls("sendMessage")
 
@@ -178,7 +178,7 @@ async def test_repeated_requests_for_the_board_move_it_twice_a_minute(driver, ga
 
 
 @pytest.mark.game(strict=True)
-async def test_a_board_that_was_posted_while_the_clock_was_ahead_still_moves(driver, game):
+async def test_board_posted_while_the_clock_was_ahead_can_still_be_reposted(driver, game):
     await driver.start(game)
     await driver.tick(5)
     await driver.say("A", "/board")

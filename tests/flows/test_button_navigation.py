@@ -24,7 +24,7 @@ async def in_daily(game, language="en"):
 
 
 @pytest.mark.parametrize(("page", "language"), [("card-help", "en"), ("card-names", "ru")])
-async def test_help_leads_back_to_the_daily(game, page, language):
+async def test_help_page_has_a_button_that_returns_to_the_daily(game, page, language):
     ada, daily = await in_daily(game, language)
 
     await tap(ada, "card-more", page, "step-resume", language=language)

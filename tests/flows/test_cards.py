@@ -57,7 +57,7 @@ async def test_board_resends_the_card_without_leaving_a_duplicate(game):
     assert len(cards(ada.chat)) == 2
 
 
-async def test_the_ending_removes_the_cards_keys_and_offers_a_next_game(game):
+async def test_game_ending_removes_the_card_keyboard_and_offers_a_new_game(game):
     ada = await game.person("Ada")
     await ada.says("/new easy")
     await ada.guesses(ada.chat.secret[1] + ada.chat.secret[0] + ada.chat.secret[2:], ada.chat.secret)
@@ -77,7 +77,7 @@ async def test_the_ending_removes_the_cards_keys_and_offers_a_next_game(game):
     assert ada.chat.played.level == "normal"
 
 
-async def test_a_group_card_pages_through_guesses_and_shows_all_at_the_end(game):
+async def test_group_card_paginates_guesses_and_shows_all_of_them_at_the_end(game):
     # More guesses than fit on one page.
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
@@ -115,7 +115,7 @@ async def test_friends_in_a_room_see_each_others_progress_at_once(game):
 
 
 @pytest.mark.parametrize(("where", "boards"), [("alone", 2), ("group", 1)])
-async def test_an_old_card_that_cannot_be_deleted_loses_its_keys(game, where, boards):
+async def test_old_card_that_cannot_be_deleted_has_its_keyboard_removed(game, where, boards):
     # Telegram refuses to delete the card, as it does for old messages.
     group = await game.group("Fruit", "Ada")
     ada = group.ada if where == "group" else group.ada.alone
@@ -151,7 +151,7 @@ async def test_fifty_simultaneous_guesses_are_shown_promptly_within_telegrams_li
 
 
 @pytest.mark.parametrize("command", ["/stats", "/top", "/settings", "/rules"])
-async def test_a_button_replaces_a_menu_but_not_a_board_or_a_result(game, command):
+async def test_button_reply_overwrites_a_menu_but_never_a_board_or_a_result(game, command):
     ada = await game.person("Ada")
     await ada.says("/new")
     await ada.forges(command)

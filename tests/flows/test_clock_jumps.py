@@ -82,7 +82,7 @@ async def test_the_app_opens_after_the_clock_steps_back(game, system):
     assert app.board.ending.won
 
 
-async def test_a_brief_jump_forward_deletes_nothing_and_ends_nothing(game, system):
+async def test_brief_forward_clock_jump_deletes_no_data_and_ends_no_game(game, system):
     ada, bo, cy = [await game.person(name) for name in ("Ada", "Bo", "Cy")]
     for _ in range(2):
         await ada.says("/new")
@@ -102,7 +102,7 @@ async def test_a_brief_jump_forward_deletes_nothing_and_ends_nothing(game, syste
     await game.ends_well()
 
 
-async def test_a_bot_that_restarts_during_a_jump_ends_nothing(deploy, system):
+async def test_bot_that_restarts_during_a_clock_jump_ends_no_game(deploy, system):
     async with deploy() as game:
         await (await game.person("Ada")).says("/daily")
         await game.app.clock.sync()
@@ -115,7 +115,7 @@ async def test_a_bot_that_restarts_during_a_jump_ends_nothing(deploy, system):
         assert logged(game) == ["clock.jumped"]
 
 
-async def test_a_message_confirms_a_real_jump_before_it_is_handled(game, system):
+async def test_message_date_confirms_a_real_clock_jump_before_the_message_is_handled(game, system):
     ada = await game.person("Ada")
     game.clock.forward(LEAP)
     await step(game, system, LEAP)
@@ -129,7 +129,7 @@ async def test_a_message_confirms_a_real_jump_before_it_is_handled(game, system)
     assert logged(game) == ["clock.jumped", "clock.jump_accepted"]
 
 
-async def test_opening_the_app_confirms_a_real_jump(game, system):
+async def test_opening_the_app_confirms_a_real_clock_jump(game, system):
     ada = await game.person("Ada")
     game.clock.forward(LEAP)
     await step(game, system, LEAP)

@@ -164,7 +164,7 @@ async def test_guesses_still_go_to_the_daily_after_new_is_refused(game):
     assert (len(await game.guesses_of(own)), len(await game.guesses_of(daily))) == (0, 1)
 
 
-async def test_new_pauses_the_daily_and_receives_the_guesses(game):
+async def test_new_command_pauses_the_daily_and_guesses_go_to_the_new_game(game):
     ada = await start_daily(game, "Ada")
 
     await ada.says("/new")

@@ -116,7 +116,7 @@ async def test_taps_are_rate_limited_with_one_warning_but_all_are_answered(game)
     assert sorted(game.answers()) == sorted(game.presses())
 
 
-async def test_a_flood_delays_nobody_else(game):
+async def test_flood_from_one_player_does_not_delay_others(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.bo.says("/new")
 

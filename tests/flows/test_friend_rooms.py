@@ -100,7 +100,7 @@ async def test_a_player_who_leaves_a_room_plays_solo_again(game):
     assert [each.open for each in game.games if each.kind == "link"] == [True]
 
 
-async def test_a_room_has_twelve_guesses_each_and_fifteen_minutes(game):
+async def test_room_game_allows_twelve_guesses_per_player_and_fifteen_minutes(game):
     await create_room(game, "Bo")
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/new")

@@ -46,7 +46,7 @@ async def test_with_privacy_mode_on_the_greeting_says_how_to_switch_it_off(game)
     assert message_text("greet-privacy") in group.last
 
 
-async def test_the_board_shows_every_guess_and_a_reply_is_sent_only_once_it_is_out_of_sight(game):
+async def test_board_shows_every_guess_and_replies_are_sent_only_when_it_is_out_of_view(game):
     group = await game.group("Fruit", "Ada", "Bo", "Cy")
     await group.ada.says("/new")
     shown = len(group.messages)
@@ -61,7 +61,7 @@ async def test_the_board_shows_every_guess_and_a_reply_is_sent_only_once_it_is_o
         assert words in board
 
 
-async def test_a_group_game_lasts_fifteen_minutes_with_thirty_guesses_each(game):
+async def test_group_game_lasts_fifteen_minutes_with_thirty_guesses_per_player(game):
     group = await game.group("Fruit", "Ada", "Bo")
 
     await group.ada.says("/new")
@@ -77,7 +77,7 @@ async def test_a_group_game_lasts_fifteen_minutes_with_thirty_guesses_each(game)
     assert played.open
 
 
-async def test_a_timeout_ends_a_group_game_and_removes_its_keys(game):
+async def test_timeout_ends_a_group_game_and_removes_its_keyboard(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new 5")
     await group.bo.guesses(NEAR)
@@ -191,7 +191,7 @@ async def test_a_member_can_give_up_an_unplayed_game_only_if_they_started_it(gam
 
 
 @pytest.mark.game(privacy=True)
-async def test_with_privacy_mode_on_the_command_and_replies_to_the_board_count(game):
+async def test_guess_command_and_board_replies_count_as_guesses_in_privacy_mode(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
 
@@ -213,7 +213,7 @@ async def test_the_board_does_not_mention_the_guess_command_with_privacy_mode_of
 
 
 @pytest.mark.game(privacy=True)
-async def test_the_board_invites_plain_emojis_once_the_bot_is_an_admin(game):
+async def test_board_suggests_sending_plain_emojis_once_the_bot_is_an_admin(game):
     group = await game.group("Fruit", "Ada")
     await group.ada.says("/new")
     assert "/guess" in await group.board()
@@ -277,7 +277,7 @@ async def test_a_command_may_be_addressed_to_the_bot_by_username(game):
     assert group.played.mode == "pegs"
 
 
-async def test_two_groups_play_side_by_side(game):
+async def test_two_groups_can_play_independent_games_at_the_same_time(game):
     fruit = await game.group("Fruit", "Ada", "Bo")
     animals = await game.group("Animals", "Ada", "Cy")
 

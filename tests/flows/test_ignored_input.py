@@ -56,7 +56,7 @@ async def test_an_anonymous_admin_cannot_guess_and_is_notified_once(game):
     assert sum(message_text("aside-anonymous") in text for text in group.texts) == 1
 
 
-async def test_an_anonymous_admin_may_end_a_game_that_nobody_plays(game):
+async def test_anonymous_admin_can_end_a_game_that_has_no_players(game):
     group = await game.group("Fruit", "Bo", admins=["Ada"], supergroup=True)
     await group.bo.says("/new")
 
@@ -110,7 +110,7 @@ async def test_a_dice_message_is_ignored(game):
     assert len(group.messages) == message_count
 
 
-async def test_another_bot_does_not_play(game):
+async def test_guess_from_another_bot_is_ignored(game):
     group = await game.group("Fruit", "Ada")
     await group.ada.says("/new")
     robot = {"id": 6_000_000_001, "is_bot": True, "first_name": "Robot"}

@@ -66,7 +66,7 @@ def planted(form, played) -> str:
 
 
 @pytest.mark.parametrize("form", PLANTED)
-async def test_leak_scan_finds_a_planted_secret_in_messages_logs_and_jobs(game, form):
+async def test_leak_scan_finds_an_injected_secret_in_messages_logs_and_jobs(game, form):
     ada = await game.person("Ada")
     await ada.says("/new hard animals")
     scan = LeakScan(game)

@@ -139,7 +139,7 @@ async def test_new_accepts_options_in_the_players_language(game):
 
 
 @pytest.mark.game(secret="🍎🍌🍇🍓🍒")
-async def test_a_fixed_secret_decides_the_level(game):
+async def test_fixed_secret_determines_the_level(game):
     ada = await game.person("Ada")
 
     await ada.says("/new")

@@ -110,7 +110,7 @@ async def test_a_duel_and_its_rematch_work_between_the_app_and_the_chat(game):
     assert sent_to(game, bo) == []  # he never started the bot
 
 
-async def test_a_rivalry_continues_in_the_app_alone(game):
+async def test_rivalry_can_be_played_entirely_in_the_app(game):
     async def rivals(app):
         listed = (await app.client.call("GET", "api/session"))["rivals"]
         return [
@@ -167,7 +167,7 @@ async def test_a_link_from_the_app_also_works_when_pasted_into_the_chat(game):
 
 
 @pytest.mark.parametrize("consent", ["start", "write access"])
-async def test_a_player_who_never_started_the_bot_is_quietly_skipped_until_they_consent(game, consent):
+async def test_player_who_never_started_the_bot_gets_no_messages_until_they_consent(game, consent):
     ada, bo = await game.person("Ada"), await game.person("Bo")
     host = await ada.open_app()
     guest = await bo.open_app(await host.invite())
@@ -192,7 +192,7 @@ async def test_a_player_who_never_started_the_bot_is_quietly_skipped_until_they_
     assert bo.saw(host.secret)
 
 
-async def test_a_room_of_three_mixes_the_app_and_the_chat(game):
+async def test_room_of_three_works_with_both_app_and_chat_players(game):
     ada, bo, cy = [await game.person(name) for name in ("Ada", "Bo", "Cy")]
     await ada.starts()
     host = await ada.open_app()
@@ -397,7 +397,7 @@ async def test_forget_removes_a_name_from_the_open_apps_of_a_group(game):
     assert app.board.feed[0].symbols == swapped(group.secret)
 
 
-async def test_init_data_expires_by_the_clock_of_the_test(game):
+async def test_init_data_expiry_follows_the_test_clock(game):
     ada = await game.person("Ada")
     app = await ada.open_app()
     await app.new_game()

@@ -70,7 +70,7 @@ async def test_pins_end_with_the_game(game):
     assert ada.chat.winner == "Ada"
 
 
-async def test_two_hints_name_two_symbols_of_the_secret_and_cost_sixty_each(game):
+async def test_two_hints_reveal_two_symbols_of_the_secret_and_cost_sixty_points_each(game):
     """A hint names one symbol of the secret. Each of the two hints costs 60 points of the final best."""
     ada = await game.person("Ada")
     await ada.says("/new 15")

@@ -164,7 +164,7 @@ async def test_every_method_in_the_testing_docs_exists(game):
     assert sorted(documented - known) == []
 
 
-async def test_a_transcript_names_people_and_groups_from_its_first_line_on(game):
+async def test_transcript_names_people_and_groups_from_the_first_line(game):
     group = await game.group("Fruit", "Ada", admins=["Bo"])
     await group.joins("Cy")
 

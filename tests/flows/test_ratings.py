@@ -128,7 +128,7 @@ async def test_top_switches_between_periods_in_the_same_message(game):
     assert group.last == f"{title}\n1. Ada · {points} · {wins}"
 
 
-async def test_stats_show_the_guesses_of_each_level_and_the_last_games(game):
+async def test_stats_show_guess_counts_per_level_and_recent_games(game):
     ada = await game.person("Ada")
     await win_game(ada, "first", "pegs", before=1)
     for before in (0, 2, 2):

@@ -60,26 +60,26 @@ async def ada(game):
     return ada
 
 
-async def test_old_buttons_do_not_register(game, ada):
+async def test_old_buttons_do_not_register_a_player(game, ada):
     keys = [data for played in game.games for data in keys_of(played)]
     for data in (*keys, *commands(without=STARTS), *WITH_ARGUMENTS, *OLD_BUTTONS):
         await ada.forges(data)
         await assert_unknown(game, ada, data)
 
 
-async def test_other_commands_and_messages_do_not_register(game, ada):
+async def test_other_commands_and_messages_do_not_register_a_player(game, ada):
     for text in (*commands(without=STARTS | PREFERENCES), "/privacy export", "/nonsense", "thanks", WRONG):
         await ada.says(text)
         await assert_unknown(game, ada, text)
 
 
-async def test_service_updates_and_inline_queries_do_not_register(game, ada):
+async def test_service_updates_and_inline_queries_do_not_register_a_player(game, ada):
     for step in (ada.blocks, ada.unblocks, ada.asks_inline):
         await step()
         await assert_unknown(game, ada, step.__name__)
 
 
-async def test_watching_a_group_does_not_register(game):
+async def test_watching_a_group_game_does_not_register_a_player(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.bo.says("/new")
     await group.bo.guesses(group.secret)
@@ -98,7 +98,7 @@ async def test_watching_a_group_does_not_register(game):
 
 
 @pytest.mark.parametrize("name", sorted(STARTS | PREFERENCES))
-async def test_an_explicit_command_registers(game, ada, name):
+async def test_explicit_command_registers_the_player(game, ada, name):
     await ada.says(f"/{name}")
 
     assert await is_registered(game, ada)

@@ -67,7 +67,7 @@ async def stats_of(game, player):
     return await game.app.store.read(lambda tx: stats.stats(tx, player.id, "2000-01-01"))
 
 
-async def test_a_new_player_goes_from_a_link_through_a_rematch_with_buttons_only(game):
+async def test_new_player_gets_from_a_challenge_link_to_a_rematch_using_only_buttons(game):
     # Bo has never used the bot.
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.starts()
@@ -110,7 +110,7 @@ async def test_challenges_count_in_both_players_stats_and_in_the_history(game):
     assert message_text("played-challenge") in bo.last
 
 
-async def test_a_hint_counts_as_a_guess_and_giving_up_unplayed_loses(game):
+async def test_hint_counts_as_a_guess_and_giving_up_without_guessing_loses_the_duel(game):
     ada, bo = await duel(game, 1, 1)
     await press(ada, "/rematch")
     await crack(ada, 2)
@@ -164,7 +164,7 @@ async def test_rematches_started_at_the_same_time_are_both_played(game):
     assert (await stats_of(game, ada)).duels == DuelScore(won=1, lost=2)
 
 
-async def test_a_rematch_waits_for_the_open_game_and_is_not_sent_unplayed(game):
+async def test_rematch_waits_for_the_open_game_and_is_not_sent_if_given_up_without_a_guess(game):
     ada, bo = await duel(game)
     await ada.says("/new")
     messages = len(bo.chat.messages)
@@ -190,7 +190,7 @@ async def test_only_the_two_rivals_can_ask_for_a_rematch(game):
     assert len(game.games) == 2
 
 
-async def test_a_forgotten_rival_leaves_the_score_but_no_name_and_gets_no_rematch(game):
+async def test_forgotten_rival_keeps_counting_in_duel_stats_but_is_unnamed_and_not_notified(game):
     ada, bo = await duel(game)
     await press(ada, "/rematch")
 
@@ -205,7 +205,7 @@ async def test_a_forgotten_rival_leaves_the_score_but_no_name_and_gets_no_rematc
     assert (await stats_of(game, ada)).duels == DuelScore(lost=1)
 
 
-async def test_a_rematch_is_exported_and_retention_keeps_the_score(game):
+async def test_rematch_is_exported_and_retention_preserves_the_duel_score(game):
     # An unanswered rematch, followed by another game.
     ada, bo = await duel(game)
     await press(ada, "/rematch")

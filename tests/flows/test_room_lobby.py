@@ -44,13 +44,13 @@ async def test_start_opens_one_game_however_many_members_press_it(game):
     assert game.games[0].winner_id == bo.id
 
 
-async def test_invite_with_a_number_creates_the_room_and_waits_for_that_many(game):
+async def test_invite_with_a_player_count_creates_a_room_that_waits_for_that_many_players(game):
     await room(game, "/invite 2")
     assert kinds(game) == ["link"]
 
 
 @pytest.mark.parametrize("command", ["/invite new", "/invite out 5", "/invite start"])
-async def test_room_commands_outside_a_room_say_so(game, command):
+async def test_room_commands_explain_that_the_player_is_not_in_a_room(game, command):
     ada = await game.person("Ada")
     await ada.says(command)
     assert (ada.last, buttons(ada)) == (message_text("left-none"), ["/invite"])

@@ -117,7 +117,7 @@ async def test_the_daily_post_appears_on_schedule_lists_finishers_and_later_reve
 
 
 @pytest.mark.game(at=MORNING)
-async def test_the_daily_post_resumes_after_a_closed_topic_a_bot_removal_and_a_migration(game):
+async def test_daily_post_resumes_after_topic_closure_bot_removal_and_chat_migration(game):
     forum = await game.group("Fruit", "Bo", admins=["Ada"], forum=True)
     topic = await forum.opens_topic("Puzzles")
     small = await game.group("Small", "Cy", admins=["Ada"])

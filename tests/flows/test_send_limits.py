@@ -42,7 +42,7 @@ async def test_a_burst_of_group_guesses_is_fully_shown_without_delaying_another_
     assert [each.status for each in game.telegram.requests if each.status == 429] == []
 
 
-async def test_a_group_gets_its_board_or_results_at_most_once_in_three_seconds(game):
+async def test_group_gets_at_most_one_board_or_result_update_every_three_seconds(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
 
@@ -61,7 +61,7 @@ async def test_a_group_gets_its_board_or_results_at_most_once_in_three_seconds(g
     assert min(gaps) >= 2.9
 
 
-async def test_a_flood_wait_of_one_chat_delays_no_other(game):
+async def test_flood_wait_in_one_chat_does_not_delay_other_chats(game):
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/new")
     await bo.says("/new")

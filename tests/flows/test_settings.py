@@ -70,7 +70,7 @@ async def test_only_admins_can_change_group_settings(game):
     assert "Разгадай код" in await group.board()
 
 
-async def test_a_group_sees_four_settings_and_reaches_the_others_through_more(game):
+async def test_group_menu_shows_four_settings_and_the_rest_behind_the_more_button(game):
     group = await game.group("Fruit", admins=["Ada"])
 
     def commands() -> list[str]:
@@ -185,7 +185,7 @@ async def test_ping_rules_help_and_unknown_commands_get_replies(game):
     assert "/nonsense" in replies[3]
 
 
-async def test_rules_without_a_game_has_a_button_for_each_themes_emoji_names(game):
+async def test_rules_without_a_game_offers_a_button_per_theme_that_lists_its_emoji_names(game):
     ada = await game.person("Ada")
     await ada.says("/rules")
     replies = [ada.last]

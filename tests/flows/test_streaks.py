@@ -51,7 +51,7 @@ async def press_command(player, command: str) -> None:
     await player.presses(commands(player)[command])
 
 
-async def test_the_result_has_the_rank_the_streak_and_the_time_of_the_next_puzzle(game):
+async def test_daily_result_shows_the_rank_the_streak_and_the_time_of_the_next_puzzle(game):
     ada, ira = await game.person("Ada"), await game.person("Ира", language="ru")
     await win_daily(ira)
     await ada.says("/daily", "/hint")
@@ -83,7 +83,7 @@ async def test_a_loss_shows_the_code_to_that_player_and_is_marked_in_the_calenda
     assert not ada.saw(played.secret)
 
 
-async def test_a_player_from_a_daily_link_reaches_stats_and_a_local_reminder_by_buttons(game):
+async def test_player_from_a_daily_link_can_open_stats_and_set_a_reminder_with_buttons(game):
     ada = await game.person("Ada")
     await ada.starts("daily")
     await ada.composes(game.games[0].secret)
@@ -100,7 +100,7 @@ async def test_a_player_from_a_daily_link_reaches_stats_and_a_local_reminder_by_
     assert text in [message.text for message in ada.chat.messages]
 
 
-async def test_daily_repeats_the_result_and_calendar_once_finished(game):
+async def test_daily_command_shows_the_result_and_calendar_again_once_finished(game):
     ada = await game.person("Ada")
     await win_daily(ada)
     first = ada.last
@@ -112,7 +112,7 @@ async def test_daily_repeats_the_result_and_calendar_once_finished(game):
     assert ada.last.split("⏳")[0] in first
 
 
-async def test_a_missed_day_is_forgiven_once_in_seven(game):
+async def test_streak_allows_one_missed_day_in_seven(game):
     # Ada misses Wednesday and Friday, and then two days in a row.
     ada = await game.person("Ada")
     results = []

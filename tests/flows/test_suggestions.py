@@ -40,7 +40,7 @@ async def test_a_word_that_names_a_command_is_offered_as_that_command(game):
     assert offered(ada) == ["/help"]
 
 
-async def test_the_suggested_coach_helps_with_the_open_game(game):
+async def test_suggested_coach_command_offers_help_with_the_open_game(game):
     ada = await game.person("Ada")
     await ada.says("/new", "tip")
 
@@ -49,7 +49,7 @@ async def test_the_suggested_coach_helps_with_the_open_game(game):
     assert offered(ada) == ["/coach yes", "/coach no"]
 
 
-async def test_help_and_rules_forgive_typos(game):
+async def test_help_and_rules_tolerate_typos(game):
     ada = await game.person("Ada")
 
     await ada.says("/help levels", "/help levles", "/rules animals", "/rules жывотные")

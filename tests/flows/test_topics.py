@@ -38,7 +38,7 @@ async def test_the_general_topic_is_a_room_whose_messages_have_no_thread_id(game
 
 
 @pytest.mark.game(privacy=True)
-async def test_a_reply_in_general_is_played_in_general(game):
+async def test_reply_in_the_general_topic_counts_for_that_topics_game(game):
     # A reply in General carries the id of its reply thread, which is not a topic.
     forum = await game.group("Forum", "Ada", "Bo", forum=True)
     await forum.ada.says("/new")

@@ -29,7 +29,7 @@ async def test_the_greeting_is_short_and_its_play_button_starts_a_game(game):
     assert ada.chat.played.open
 
 
-async def test_help_is_one_message_with_a_page_for_each_button(game):
+async def test_help_is_one_message_with_a_button_for_each_page(game):
     ada = await game.person("Ada")
 
     await ada.says("/help")
@@ -75,7 +75,7 @@ async def test_a_refusal_offers_buttons_for_the_next_step(game):
         ("ru", f"моя попытка – {NEAR}"),
     ],
 )
-async def test_a_guess_in_words_counts_in_private(game, language, text):
+async def test_guess_spelled_out_in_words_counts_in_a_private_chat(game, language, text):
     """A guess may use names, prefixes, letters or numbers, and may be surrounded by other words."""
     ada = await game.person("Ada", language=language)
     await ada.says("/new")

@@ -55,7 +55,7 @@ def test_candidates_match_a_brute_force_search(case):
 
 
 @pytest.mark.parametrize("feedback", [Pegs(3, 0), Pegs(0, 5), Total(130), Total(700), Total(-20)])
-def test_after_leaves_no_codes_for_impossible_feedback(feedback):
+def test_filtering_by_impossible_feedback_leaves_no_candidates(feedback):
     assert len(all_codes(6, 4).after((0, 1, 2, 3), feedback)) == (0 if feedback != Pegs(3, 0) else 8)
 
 

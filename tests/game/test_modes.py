@@ -9,7 +9,7 @@ from codemojex.game.modes import EXACT, MARKS, MODES, POINTS, Feedback, Mode, Mo
 from codemojex.store import schema
 
 
-def test_every_mode_has_a_row_and_fits_its_column():
+def test_every_mode_has_a_spec_and_its_name_fits_the_database_column():
     assert set(MODES) == set(Mode)
     assert max(map(len, Mode)) <= schema.games.c.mode.type.length
 
@@ -33,7 +33,7 @@ def test_a_mode_reveals_nothing_by_default():
     assert (spec.reveals, spec.live_ranking, spec.coach) == (frozenset(), False, None)
 
 
-def test_a_ranking_that_depends_on_a_hidden_field_is_not_live():
+def test_ranking_that_depends_on_a_hidden_field_is_not_shown_during_the_game():
     assert not ModeSpec(reveals=MARKS, final=POINTS, rank={"points": 1}).live_ranking
 
 

@@ -88,7 +88,7 @@ def test_clusters_agrees_with_wcwidth(text):
 @given(
     st.permutations(list(FRUIT.chars)), st.lists(st.sampled_from(["", " ", *INVISIBLE, "\ufe0f"]), min_size=6)
 )
-def test_any_six_distinct_symbols_are_read_back_in_their_order(chars, noise):
+def test_any_six_distinct_symbols_round_trip_in_order(chars, noise):
     six = tuple(chars[:6])
     assert parse_guess("".join(map(str.__add__, six, noise)), FRUIT) == six
 
@@ -154,7 +154,7 @@ def test_a_long_joiner_chain_is_refused_quickly(text):
     assert min(costs) < 0.010
 
 
-def test_unknown_symbols_are_named_by_position():
+def test_error_gives_the_positions_of_unknown_symbols():
     with pytest.raises(Unknown) as refusal:
         parse_guess("🍎🚀🍇🍓x🍍", FRUIT)
     assert refusal.value.found == ((2, "🚀"), (5, "x"))
@@ -183,7 +183,7 @@ def test_an_unknown_symbol_with_many_combining_marks_is_truncated():
     assert refusal.value.shown == "z" + "\u0301" * 7 + "…"
 
 
-def test_a_repeated_symbol_names_both_positions():
+def test_repeated_symbol_error_names_both_positions():
     with pytest.raises(Repeated) as refusal:
         parse_guess("🍎🍌🍇🍌🍒🍍", FRUIT)
     repeated = refusal.value

@@ -59,7 +59,7 @@ def test_fewer_guesses_earn_more_rating():
     assert change(INITIAL_RATING, 20, puzzle(), Attempt(12, cracked=True)) == moved[-1]
 
 
-def test_a_game_with_more_guesses_than_were_measured_is_rated_like_the_longest():
+def test_guess_count_beyond_the_measured_range_is_rated_as_the_measured_maximum():
     long = replace(puzzle(), guesses=99)
     assert change(INITIAL_RATING, 20, long, Attempt(60, cracked=True)) == change(
         INITIAL_RATING, 20, long, Attempt(16, cracked=True)

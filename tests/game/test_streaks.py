@@ -37,11 +37,11 @@ def test_one_missed_day_in_seven_does_not_break_a_streak(pattern, streaks):
     assert lengths(pattern) == streaks
 
 
-def test_a_second_missed_day_in_a_week_drops_the_days_before_the_first():
+def test_second_missed_day_in_a_week_restarts_the_streak_after_the_first_miss():
     assert lengths("xxx-xx-x") == [1, 2, 3, 4, 5, 3]
 
 
-def test_as_of_keeps_a_streak_while_finishing_today_would_extend_it():
+def test_streak_stays_current_while_finishing_today_would_still_extend_it():
     *_, run = runs(played("xxx"))
     assert [run.as_of(run.day + timedelta(days=n)) for n in (-1, 0, 1, 2, 3)] == [3, 3, 3, 3, 0]
 

@@ -193,7 +193,7 @@ def test_symbol_accepts_a_name_typo_letter_number_or_emoji(text: str, named: str
     assert symbol(text, FRUIT, VOCABULARY) == named
 
 
-def test_a_shared_name_resolves_to_the_emoji_on_the_keyboard() -> None:
+def test_name_shared_by_two_emojis_resolves_to_the_one_on_the_keyboard() -> None:
     assert [symbol("melon", chars, VOCABULARY) for chars in (("🍎", "🍉"), ("🍈", "🍉"))] == ["🍉", "🍈"]
 
 

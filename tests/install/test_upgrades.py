@@ -52,7 +52,7 @@ def test_pip_upgrades_a_release(machine, game_wheel, release):
     machine.play_to_a_win()
 
 
-def test_make_install_upgrades_two_packages_to_one(machine, checkout):
+def test_make_install_upgrades_the_two_package_layout_to_a_single_package(machine, checkout):
     old = unpack(machine, TWO_PACKAGES)
     machine.venv = machine.folder / "lib/codemojex"
     machine.preinstall()

@@ -42,7 +42,7 @@ def signed_verbatim(*lines: str) -> str:
     return f"tma {'&'.join(quote(line, safe='=') for line in lines)}&hash={digest.hex()}"
 
 
-def test_a_known_vector_is_decoded_exactly_once():
+def test_known_launch_data_vector_is_url_decoded_exactly_once():
     launch = authenticate(
         "tma auth_date=1700000000&signature=x&user=%7B%22id%22%3A1%2C%22first_name%22%3A%22A%2B%26%2522%22%7D"
         "&hash=eacc97660fda9e735b8775f748af8a68ba2f7eb371e62cf70b7583f4833393af"
@@ -114,13 +114,13 @@ def test_launch_data_without_a_user_is_invalid():
     assert reason(signed_verbatim()) == "auth_invalid"
 
 
-def test_bots_and_impossible_users_are_invalid():
+def test_launch_data_for_bots_and_impossible_users_is_invalid():
     changes = [{"id": id} for id in (0, -100, 2**53, 2**64, "1", 1.0, True, None)]
     changes += [{"is_bot": True}, {"first_name": 7}]
     assert {reason(signed(ADA | change)) for change in changes} == {"auth_invalid"}
 
 
-def test_names_are_made_storable():
+def test_names_are_sanitized_for_storage():
     user = '{"id":1,"first_name":"A\\u0000\\ud800🍎","last_name":7,"language_code":["ru"]}'
     launch = authenticate(signed_verbatim(f"user={user}"))
     assert launch.person == Person(1, "A\ufffd\ufffd🍎")

@@ -57,7 +57,7 @@ async def test_where_only_admins_start_games_any_member_can_join_one(game, api):
     assert (await api.ok(group.bo, "POST", "api/games", **request))["game"]["id"] == started["id"]
 
 
-async def test_membership_is_looked_up_once_until_it_expires(game, api):
+async def test_membership_is_cached_until_it_expires(game, api):
     group, eve = await game.group("Club", "Ada"), await game.person("Eve")
     await group.ada.says("/new")
 

@@ -50,7 +50,7 @@ def test_a_published_example_verifies_until_any_field_changes(key):
 
 
 @pytest.mark.usefixtures("aiogram")
-def test_aiogram_gives_the_same_verdicts():
+def test_aiogram_accepts_and_rejects_the_same_init_data():
     from aiogram.utils.web_app import check_webapp_signature
 
     @settings(max_examples=200, derandomize=True, deadline=None)
@@ -65,7 +65,7 @@ def test_aiogram_gives_the_same_verdicts():
     agree()
 
 
-def test_part_of_a_value_cannot_move_into_its_name():
+def test_moving_part_of_a_value_into_its_field_name_invalidates_the_signature():
     signed = sign(TOKEN, {"id": 1}, auth_date=1, start_param="a=b")
     moved = signed.replace("start_param=a%3Db", "start_param%3Da=b")
 

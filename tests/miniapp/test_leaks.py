@@ -146,7 +146,7 @@ def plant(monkeypatch, change):
     monkeypatch.setattr(serializers, "game", lambda *args: change(original(*args)))
 
 
-async def test_the_comparison_notices_a_leak_too_subtle_for_the_scan(fresh_game, monkeypatch):
+async def test_response_comparison_detects_a_leak_that_the_scan_misses(fresh_game, monkeypatch):
     seen = []
     for twin in (False, True):
         async with fresh_game() as game:
@@ -163,7 +163,7 @@ async def test_the_comparison_notices_a_leak_too_subtle_for_the_scan(fresh_game,
     assert seen[0] != seen[1]
 
 
-async def test_the_scan_finds_each_planted_leak_in_responses_and_events(game, monkeypatch):
+async def test_scan_finds_each_injected_leak_in_responses_and_events(game, monkeypatch):
     playing = await scene(game, "room", "blind")
     app, played = playing.app, playing.app.played
     his = played.secret[::-1]
@@ -196,7 +196,7 @@ async def test_the_scan_finds_each_planted_leak_in_responses_and_events(game, mo
     game.miniapps.leaks.clear()
 
 
-async def test_a_challenge_and_the_daily_are_hidden_from_a_player_until_she_finishes(game, monkeypatch):
+async def test_challenge_and_daily_secrets_are_hidden_until_the_player_finishes(game, monkeypatch):
     playing = await scene(game, "challenge")
     app, other, scan = playing.app, playing.other, LeakScan(game)
     challenge = app.played

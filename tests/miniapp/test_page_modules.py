@@ -123,7 +123,7 @@ async def test_no_sequence_of_moves_repeats_an_emoji_or_moves_a_locked_one(run: 
     assert [each for each in drafts if each[1] != "c" or any(each.count(key) > 1 for key in keys)] == []
 
 
-async def test_the_more_advanced_snapshot_wins_in_either_order(run: Run) -> None:
+async def test_more_advanced_snapshot_is_chosen_regardless_of_argument_order(run: Run) -> None:
     def snapshot(*pending: bool, hints: str = "", ending: object = None) -> dict[str, object]:
         return {"guesses": [{"pending": each} for each in pending], "hints": list(hints), "ending": ending}
 

@@ -295,7 +295,7 @@ async def test_the_app_and_the_chat_share_the_limit_on_guesses(game):
 
 
 @pytest.mark.game(acts_per_second=0.01)
-async def test_the_app_and_the_chat_share_the_limit_on_trying_codes(game):
+async def test_app_and_chat_share_the_rate_limit_on_join_code_attempts(game):
     ada, bo = await game.person("Ada"), await game.person("Bo")
     host, client = await bo.open_app(), client_of(game, ada)
     await host.invite()

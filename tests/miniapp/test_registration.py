@@ -23,7 +23,7 @@ async def is_registered(game: Game, player_id: int) -> bool:
 
 
 @pytest.mark.parametrize("kind", KINDS)
-async def test_no_other_route_registers_a_forgotten_player(game, kind):
+async def test_only_start_routes_register_a_forgotten_player(game, kind):
     playing = await scene(game, kind)
     ada, app = playing.ada, playing.app
     all_requests = requests(app)
@@ -59,7 +59,7 @@ async def test_a_forgotten_player_continues_after_an_explicit_start(game, kind):
     assert [each.number for each in app.board.guesses] == [1, 2]
 
 
-async def test_each_start_registers_a_new_player(game):
+async def test_every_start_route_registers_a_new_player(game):
     playing = await scene(game, "challenge")
     await playing.other.invite()
     all_requests = requests(playing.app, playing.link.partition("=c_")[2], playing.other.room.code)

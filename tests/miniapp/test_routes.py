@@ -63,7 +63,7 @@ async def test_a_session_describes_a_new_player_without_registering_them(game, a
         assert (await api.ok(ira, "GET", "api/session", start_param=start_param))["launch"] == launch
 
 
-async def test_a_game_from_start_to_statistics(game, api):
+async def test_game_can_be_played_from_start_to_finish_and_appears_in_the_stats(game, api):
     ada = await game.person("Ada")
     started = await play(api, ada, MISS)
     id = started["id"]
@@ -87,7 +87,7 @@ async def test_a_game_from_start_to_statistics(game, api):
     assert ada.chat.messages == []
 
 
-async def test_an_invalid_guess_is_explained_in_plain_text_and_costs_nothing(game, api):
+async def test_invalid_guess_is_explained_in_plain_text_and_uses_no_attempt(game, api):
     ada = await game.person("Ada")
     id = (await play(api, ada, MISS))["id"]
     for symbols, reason in [
@@ -104,7 +104,7 @@ async def test_an_invalid_guess_is_explained_in_plain_text_and_costs_nothing(gam
     assert len((await api.ok(ada, "GET", f"api/games/{id}"))["game"]["guesses"]) == 1
 
 
-async def test_hints_notes_and_giving_up_can_be_sent_again(game, api):
+async def test_hint_notes_and_give_up_requests_are_idempotent(game, api):
     ada = await game.person("Ada")
     started = (await api.ok(ada, "POST", "api/games", {"level": "hard", "mode": "classic"}))["game"]
     path, keys = f"api/games/{started['id']}", started["keys"]

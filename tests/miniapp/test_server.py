@@ -276,10 +276,10 @@ async def test_a_port_in_use_is_a_startup_error(game, api):
 
 
 @pytest.mark.game(miniapp_url=None)
-async def test_without_a_url_nothing_is_served(game):
+async def test_mini_app_is_not_served_without_a_url(game):
     assert game.app.watched.miniapp is None
 
 
-def test_the_bot_does_not_import_the_mini_app_by_itself(starts_processes):
+def test_importing_the_bot_does_not_import_the_mini_app(starts_processes):
     probe = "import sys, codemojex.process.bot, codemojex.process.run; sys.exit('codemojex.miniapp' in sys.modules)"
     assert subprocess.run([sys.executable, "-c", probe], check=False).returncode == 0

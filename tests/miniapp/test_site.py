@@ -18,7 +18,7 @@ def page(url: str = "https://game.example", host: str | None = None) -> tuple[st
     return response.body.decode(), {name: sources for name, *sources in directives}
 
 
-def test_in_production_only_telegram_supplies_a_script_and_frames_the_page():
+def test_production_csp_allows_only_telegram_as_external_script_source_and_frame_parent():
     text, policy = page()
     assert policy["default-src"] == ["'none'"]
     assert policy["script-src"] == ["'self'", "https://telegram.org/js/telegram-web-app.js"]
@@ -28,7 +28,7 @@ def test_in_production_only_telegram_supplies_a_script_and_frames_the_page():
     assert '<base href="/">' in text
 
 
-def test_with_a_local_host_nothing_comes_from_telegram():
+def test_page_on_a_local_host_loads_nothing_from_telegram():
     text, policy = page(host="http://127.0.0.1:8000")
     assert policy["script-src"] == ["'self'", "http://127.0.0.1:8000/js/telegram-web-app.js"]
     assert policy["frame-ancestors"] == ["http://127.0.0.1:8000", "http://localhost:8000"]

@@ -15,7 +15,7 @@ async def test_an_empty_database_has_no_backlog(store):
     assert await store.read(backlog) == Backlog(0, 0, 0, None, 0, None)
 
 
-async def test_backlog_counts_pending_work_and_dates_the_oldest(store):
+async def test_backlog_counts_pending_work_and_reports_the_age_of_the_oldest_item(store):
     # Of three guesses, the first is enqueued, the second is also scored, and the third is only admitted.
     table = await open_table(store)
     first, second, third = await table.admit(*((wrong, ADA) for wrong in WRONG[:3]))

@@ -19,7 +19,7 @@ def fail(watch, error):
         raise error
 
 
-async def test_poller_blames_the_database_and_recovers(monkeypatch):
+async def test_poller_reports_a_database_failure_and_recovers(monkeypatch):
     book = FakeIntake()
     book.errors.append(StoreDown(DAMAGED))
     poller = polling.Poller(None, book)
@@ -39,7 +39,7 @@ async def test_poller_blames_the_database_and_recovers(monkeypatch):
     assert of_updates(poller, time.monotonic()).ready
 
 
-async def test_webhook_blames_the_database_and_recovers(monkeypatch):
+async def test_webhook_reports_a_database_failure_and_recovers(monkeypatch):
     monkeypatch.setattr(commit_watch, "BLOCKED_S", 0)
     book = FakeIntake()
     book.errors.append(StoreDown(DAMAGED))
@@ -54,7 +54,7 @@ async def test_webhook_blames_the_database_and_recovers(monkeypatch):
     assert of_updates(webhook, time.monotonic()).ready
 
 
-def test_only_lasting_and_recent_failures_are_reported():
+def test_only_persistent_and_recent_failures_are_reported():
     now = 0
     watch = CommitWatch(lambda: now)
     fail(watch, StoreDown(DAMAGED))

@@ -68,7 +68,7 @@ async def test_console_shows_pending_work_traces_a_guess_and_runs_operator_actio
 
 
 @pytest.mark.parametrize("count", [50, 51])
-def test_a_truncated_list_says_so(count: int) -> None:
+def test_truncated_list_is_marked_as_truncated(count: int) -> None:
     page = game(1, None, [reports.GuessTimes("JOB", 1, 1, T0, T0, T0, T0)] * count)
     assert page.count(">JOB<") == 50
     assert ("Showing the first 50" in page) is (count > 50)

@@ -48,18 +48,20 @@ async def states_after(store: Store, *rows: Heartbeat) -> dict[str, str]:
         pytest.param([("running", -3_600)], "down", id="clock set back"),
     ],
 )
-async def test_role_state_follows_its_processes(store, database_url, reports, expected):
+async def test_role_state_is_derived_from_its_process_heartbeats(store, database_url, reports, expected):
     rows = [heartbeat("bot", *report, pid=pid) for pid, report in enumerate(reports)]
     assert (await states_after(store, *rows))["bot"] == expected
 
 
 @pytest.mark.parametrize(("started_s", "expected"), [(41, "down"), (0, "not started")])
-async def test_a_bot_needs_the_other_roles_after_a_grace_period(store, started_s, expected):
+async def test_missing_worker_and_notifier_are_reported_after_the_bots_grace_period(
+    store, started_s, expected
+):
     states = await states_after(store, heartbeat("bot", started_s=started_s))
     assert states == {"bot": "running", "worker": expected, "notifier": expected}
 
 
-async def test_a_worker_of_an_older_release_is_unknown_until_the_first_heartbeat(store):
+async def test_older_worker_has_unknown_state_until_a_worker_heartbeat_is_recorded(store):
     table = await open_table(store)
     await table.score(await table.guess())
 
@@ -67,7 +69,7 @@ async def test_a_worker_of_an_older_release_is_unknown_until_the_first_heartbeat
     assert (await states_after(store, heartbeat("worker", seen_s=41)))["worker"] == "down"
 
 
-async def test_old_heartbeats_expire_but_a_dead_role_keeps_its_last(store):
+async def test_old_heartbeats_expire_but_a_dead_role_keeps_its_last_heartbeat(store):
     await states_after(store, heartbeat("bot", seen_s=700), heartbeat("worker", seen_s=700))
     await states_after(store, heartbeat("worker", pid=2))
 

@@ -137,7 +137,7 @@ def test_as_dict_includes_the_time_of_the_last_success():
     assert readiness.ready([HEALTHY])
 
 
-def test_poller_stuck_in_a_commit_does_not_blame_telegram():
+def test_poller_stuck_in_a_commit_is_not_reported_as_a_telegram_failure():
     stuck = poller(NOW - 131)
     stuck.commits = CommitWatch(lambda: NOW - 131)
 
@@ -149,6 +149,6 @@ def test_poller_stuck_in_a_commit_does_not_blame_telegram():
 
 
 @pytest.mark.parametrize(("streams", "state"), [(9, "serving"), (10, "full")])
-def test_a_full_mini_app_says_so_and_stays_ready(streams, state):
+def test_mini_app_at_capacity_reports_full_and_stays_ready(streams, state):
     found = readiness.of_miniapp(streams, capacity=10)
     assert (found.ready, found.state, bool(found.reason)) == (True, state, state == "full")

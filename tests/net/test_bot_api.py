@@ -169,7 +169,7 @@ async def test_unreachable_telegram_at_startup_is_logged_less_and_less_often(mon
         (502, "[" * 50_000),
     ],
 )
-async def test_response_in_another_format_raises_not_telegram(telegram, status, body):
+async def test_response_in_an_unexpected_format_raises_not_telegram_error(telegram, status, body):
     async with bot_at(telegram.url) as bot:
         telegram.intercept(body, status=status)
 

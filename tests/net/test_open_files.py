@@ -49,7 +49,7 @@ def test_a_lower_limit_is_tried_if_the_system_refuses_the_one_it_reports(limits,
     assert sum(astuple(file_shares())) == limits[-1][0] == NEEDED // 2
 
 
-def test_the_shares_never_exceed_the_limit():
+def test_file_descriptor_allocations_never_exceed_the_limit():
     for files in range(64, 2 * NEEDED, 61):
         shares = astuple(FileShares.of(files))
         assert min(shares) > 0

@@ -116,7 +116,7 @@ async def test_a_lone_guess_in_a_quiet_group_gets_a_reaction(harness: Harness) -
     assert group.reactions(guess) == {harness.bot.id: ["🔥"]}
 
 
-async def test_reactions_are_skipped_when_the_rate_limit_has_no_room(harness: Harness) -> None:
+async def test_reactions_are_skipped_when_the_rate_limit_is_exhausted(harness: Harness) -> None:
     ada = await harness.person()
     group, match = await shown_match(harness, [ada])
     options = NotifierOptions(budgets=Budgets(), tz="UTC")

@@ -140,7 +140,7 @@ async def test_a_group_that_removed_the_bot_is_unreachable_until_the_bot_is_back
     assert any(message.text == "welcome back" for message in group.messages)
 
 
-async def test_block_drops_only_the_notices_written_before_the_send(harness: Harness) -> None:
+async def test_blocked_bot_error_drops_only_the_notices_written_before_the_send(harness: Harness) -> None:
     ada = await harness.person()
     outbox = harness.outbox()
     older = await harness.write_text(ada.id, "before the block", markup={"inline_keyboard": [[]]})

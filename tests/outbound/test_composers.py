@@ -109,7 +109,7 @@ async def test_result_edits_the_card_and_replaces_its_buttons(harness: Harness) 
     assert (await harness.row(refs[0])).message_id == card.message_id
 
 
-async def test_card_out_of_sight_is_sent_again_and_the_old_one_is_deleted(harness: Harness) -> None:
+async def test_card_that_scrolled_out_of_view_is_resent_and_the_old_one_is_deleted(harness: Harness) -> None:
     ada = await harness.person()
     match = await solo_match(harness, ada)
     await deliver_all(harness, await match.refresh())

@@ -82,7 +82,7 @@ async def test_next_notifier_resends_a_message_whose_send_was_cancelled(harness:
     assert harness.sent_to(ada.id) == ["hello"]
 
 
-async def test_later_messages_wait_for_a_message_in_doubt(harness: Harness) -> None:
+async def test_later_messages_wait_for_a_message_with_an_uncertain_outcome(harness: Harness) -> None:
     ada = await harness.person()
     first = await harness.write_text(ada.id, "first")
     await send_and_die(harness, ada.id)

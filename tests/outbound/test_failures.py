@@ -91,7 +91,7 @@ async def _unreachable(harness: Harness, player_id: int) -> bool:
 
 @pytest.mark.parametrize("chat_only", [True, False], ids=["one chat", "all chats"])
 @pytest.mark.parametrize("gateway", [False, True], ids=["Bot API", "gateway"])
-async def test_a_message_outlasts_server_errors_and_arrives_once(
+async def test_message_is_retried_through_server_errors_and_arrives_once(
     harness: Harness, chat_only: bool, gateway: bool
 ) -> None:
     ada = await harness.person()
@@ -164,7 +164,7 @@ async def test_a_server_error_delays_no_other_chat_while_a_send_is_held(harness:
         assert await harness.has_claim(cy.id)
 
 
-def test_timeouts_outlast_a_send_that_telegram_holds() -> None:
+def test_timeouts_are_longer_than_telegrams_maximum_hold_on_a_send() -> None:
     options = NotifierOptions(tz="UTC")
     assert 2 * MAX_HOLD_S <= options.send_timeout_s <= options.claim_timeout_s - 5
     assert MAX_HOLD_S < options.grace_s < NOTIFIER_GRACE_S < _FORCED_EXIT_S < 10
@@ -245,7 +245,7 @@ async def test_not_modified_error_counts_as_delivered(harness: Harness) -> None:
     assert (await harness.row(ref)).failure is None
 
 
-async def test_a_group_that_moved_gets_its_message_under_the_new_id(harness: Harness) -> None:
+async def test_migrated_group_gets_its_message_under_the_new_id(harness: Harness) -> None:
     ada, new = await harness.person("Ada"), await harness.person("New")
     harness.tg.fail_next("sendMessage", ada.id, 400, migrate_to_chat_id=new.id)
     ref = await harness.write_text(ada.id, "hello")
@@ -257,7 +257,7 @@ async def test_a_group_that_moved_gets_its_message_under_the_new_id(harness: Har
     assert harness.attempts(ada.id) == 1
 
 
-async def test_message_is_resent_once_and_alone_after_a_lost_response(harness: Harness) -> None:
+async def test_message_is_resent_once_without_merging_after_a_lost_response(harness: Harness) -> None:
     ada = await harness.person()
     harness.tg.lose_answer("sendMessage", ada.id)
     ref = await harness.write_text(ada.id, "hello")

@@ -81,7 +81,7 @@ def test_compose_returns_no_message_for_no_notices() -> None:
     assert compose([], TEXTS).message is None
 
 
-def test_a_document_is_a_message_of_its_own() -> None:
+def test_document_is_sent_as_a_separate_message() -> None:
     file = Notice("JOB00000000002", 7, 0, "document", {"name": "me.json", "content": "{}"}, NOON)
 
     before = compose([notice(1), file], TEXTS).message

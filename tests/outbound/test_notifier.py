@@ -66,7 +66,7 @@ async def test_notices_that_exceed_one_message_are_split_in_order(harness: Harne
     assert len(texts) == 15
 
 
-async def test_a_notice_with_buttons_ends_its_message(harness: Harness) -> None:
+async def test_notice_with_buttons_is_the_last_one_merged_into_its_message(harness: Harness) -> None:
     ada = await harness.person()
     markup = {"inline_keyboard": [[{"text": "Go", "callback_data": "go"}]]}
     refs = [
@@ -142,7 +142,7 @@ async def test_all_chats_are_served_when_there_are_more_than_fit_in_memory(harne
     assert all(harness.sent_to(person.id) == ["hello"] for person in people)
 
 
-async def test_many_chats_share_their_transactions(harness: Harness) -> None:
+async def test_deliveries_to_many_chats_are_batched_into_shared_transactions(harness: Harness) -> None:
     people = [await harness.person(f"P{n}") for n in range(40)]
     refs = await harness.write_texts([(person.id, "hello") for person in people])
     before = harness.store.transactions
@@ -173,7 +173,7 @@ async def test_private_chat_gets_three_messages_at_once_and_then_one_a_second(ha
             assert len(harness.sent_to(ada.id)) == n + 1
 
 
-async def test_all_chats_together_stay_below_the_ceiling(harness: Harness) -> None:
+async def test_combined_send_rate_of_all_chats_stays_below_the_ceiling(harness: Harness) -> None:
     people = [await harness.person(f"P{n}") for n in range(10)]
     refs = await harness.write_texts([(person.id, "hello") for person in people])
 

@@ -87,7 +87,7 @@ def test_bulk_messages_leave_room_in_memory_for_replies() -> None:
     assert schedule.next(0.0) == 500
 
 
-def test_a_chat_that_was_refused_does_not_wait_behind_the_backlog_again() -> None:
+def test_rate_limited_chat_keeps_its_place_ahead_of_the_backlog() -> None:
     schedule = ChatSchedule(UNLIMITED)
     schedule.wake([1, 2, 3])
     schedule.next(0.0)
@@ -121,7 +121,7 @@ def test_done_refunds_the_rate_limits_if_nothing_was_sent() -> None:
     assert schedule.next(0.0) == 1
 
 
-def test_wake_sets_overflowed_when_the_schedule_is_full() -> None:
+def test_wake_sets_the_overflowed_flag_when_the_schedule_is_full() -> None:
     schedule = ChatSchedule(UNLIMITED, max_chats=2)
 
     schedule.wake(range(1, 100))
@@ -184,7 +184,7 @@ def test_move_carries_the_rate_limit_over_to_the_new_id() -> None:
     assert schedule.next(4.0) == -2
 
 
-def test_chat_that_keeps_moving_is_delayed_longer_each_time() -> None:
+def test_chat_that_migrates_repeatedly_is_delayed_longer_each_time() -> None:
     schedule = ChatSchedule(UNLIMITED, rng=max_jitter)
     schedule.wake([-1])
 
@@ -199,7 +199,7 @@ def test_chat_that_keeps_moving_is_delayed_longer_each_time() -> None:
     assert times == [0.0, 0.0, 2.0, 6.0]
 
 
-def test_try_spend_spare_succeeds_only_if_it_delays_no_message() -> None:
+def test_spare_rate_budget_is_spent_only_if_that_delays_no_message() -> None:
     schedule = ChatSchedule(Budgets())
     schedule.wake([-1])
     schedule.next(0.0)

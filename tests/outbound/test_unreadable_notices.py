@@ -107,7 +107,7 @@ async def test_unknown_fields_and_priorities_are_ignored(harness):
     ]
 
 
-async def test_a_card_request_with_an_unknown_field_keeps_its_meaning(harness):
+async def test_card_repost_request_with_an_unknown_field_still_reposts(harness):
     ada = await harness.person()
     solo, (_, group) = await solo_match(harness, ada), await shown_match(harness, [ada])
     first = await solo.refresh()
@@ -143,7 +143,7 @@ async def test_a_skipped_card_is_tried_again_when_it_changes(harness, monkeypatc
     [([emq.__version__], "put_out"), (["0.2.9", emq.__version__], "text"), ([], "text")],
     ids=["no older sender", "an older sender", "no sender"],
 )
-async def test_a_newer_release_restores_what_an_older_one_skipped(harness, monkeypatch, senders, kind):
+async def test_newer_release_restores_notices_that_an_older_one_skipped(harness, monkeypatch, senders, kind):
     ada = await harness.person()
     ref, twin = [await harness.write(ada.id, "put_out", {}) for _ in range(2)]
     with monkeypatch.context() as older:
@@ -221,7 +221,7 @@ async def test_a_new_notice_is_not_delayed_once_version_0_2_has_stopped(harness,
 
 
 @pytest.mark.usefixtures("put_out_is_new")
-async def test_the_last_new_process_restores_its_notices_as_it_stops(harness, monkeypatch):
+async def test_last_upgraded_process_restores_its_notices_on_shutdown(harness, monkeypatch):
     monkeypatch.setattr("codemojex.upkeep.sweeper._SHUTDOWN_S", 60)
     await start_sender(harness, "0.2.0")
     ref = await harness.write((await harness.person()).id, "put_out", {})

@@ -42,7 +42,7 @@ def on_postgres(harness: Harness) -> None:
         pytest.skip("SQLite has no connection to lose")
 
 
-async def test_a_reply_arrives_once_after_the_process_was_out_of_files(harness: Harness) -> None:
+async def test_reply_arrives_once_after_the_process_ran_out_of_file_descriptors(harness: Harness) -> None:
     ada = await harness.person()
     ref = await harness.write_text(ada.id, "hello")
     notifier = harness.notifier()
@@ -74,7 +74,7 @@ async def is_sent(harness: Harness, in_flight: int, chat_id: int) -> bool:
     return not await harness.waiting(chat_id)
 
 
-async def test_a_connection_that_cannot_be_opened_for_lack_of_files_is_unsent(harness: Harness) -> None:
+async def test_connection_failure_for_lack_of_file_descriptors_counts_as_unsent(harness: Harness) -> None:
     await disconnect(harness)
 
     with out_of_files():
@@ -103,7 +103,7 @@ async def test_a_picture_that_cannot_be_drawn_is_sent_as_text(
     assert len(events(logs, "picture.draw_failed")) == 1
 
 
-async def test_a_notice_is_kept_if_rendering_it_runs_out_of_files(
+async def test_notice_is_kept_if_rendering_runs_out_of_file_descriptors(
     harness: Harness, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def load_locale_data(*_: object) -> None:
@@ -120,7 +120,7 @@ async def test_a_notice_is_kept_if_rendering_it_runs_out_of_files(
 
 
 @pytest.mark.usefixtures("on_postgres")
-async def test_a_reply_arrives_once_when_the_network_loses_the_replies_to_commit(
+async def test_reply_arrives_once_when_commit_acknowledgements_are_lost(
     harness: Harness, database_url: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     ada = await harness.person()
@@ -211,7 +211,7 @@ async def pending_card(harness: Harness) -> int:
 
 
 @pytest.mark.parametrize("pending", [pending_notice, pending_card])
-async def test_recovering_from_a_failed_claim_leaves_the_claim_of_another_process(
+async def test_recovering_from_a_failed_claim_does_not_release_a_claim_held_by_another_process(
     harness: Harness, pending
 ) -> None:
     chat_id, mine, theirs = await pending(harness), harness.outbox(), harness.outbox()
@@ -225,7 +225,7 @@ async def test_recovering_from_a_failed_claim_leaves_the_claim_of_another_proces
 
 @pytest.mark.parametrize("pending", [pending_notice, pending_card])
 @pytest.mark.parametrize("outcome", [FLOOD_WAIT, Unknown(silent=False, reason="a captive portal")])
-async def test_repeating_an_outcome_leaves_the_claim_of_another_process(
+async def test_recording_an_outcome_again_does_not_release_a_claim_held_by_another_process(
     harness: Harness, pending, outcome
 ) -> None:
     chat_id, mine, theirs = await pending(harness), harness.outbox(), harness.outbox()
@@ -242,7 +242,9 @@ async def test_repeating_an_outcome_leaves_the_claim_of_another_process(
     assert await harness.has_claim(chat_id)
 
 
-async def test_repeating_an_outcome_does_not_point_a_card_back_at_its_old_message(harness: Harness) -> None:
+async def test_recording_an_outcome_again_does_not_point_a_card_back_at_its_old_message(
+    harness: Harness,
+) -> None:
     match, mine, theirs = (
         await solo_match(harness, await harness.person()),
         harness.outbox(),

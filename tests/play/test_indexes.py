@@ -275,7 +275,7 @@ async def test_no_runtime_query_scans_a_whole_table_on_postgresql(own_postgres_u
     assert await _full_scans(own_postgres_url, run, history_size=5_000) == set()
 
 
-async def test_the_apps_reads_use_indexes_when_planned_on_a_new_postgresql_database(own_postgres_url):
+async def test_app_queries_use_indexes_when_planned_on_a_new_postgresql_database(own_postgres_url):
     """A prepared statement keeps its plan while the tables grow, until they are first analyzed."""
     store = open_store(own_postgres_url)
     app = App(new_runner(store, dispatched := Dispatched()), dispatched)

@@ -124,7 +124,7 @@ async def _assert_notified_once(table, loser, chats):
 
 
 @pytest.mark.parametrize("rival", ["give_up", "clock"])
-async def test_a_crack_that_races_another_ending_wins_or_was_never_admitted(crowd, rival):
+async def test_crack_that_races_another_ending_either_wins_or_is_not_admitted(crowd, rival):
     for round_ in range(25):
         rng = random.Random(round_)
         person = Person(7_100_000_000 + round_, "Ada")

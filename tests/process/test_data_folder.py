@@ -27,7 +27,7 @@ def established(bot_id: int | None) -> Claimant:
     return Claimant(bot_id, has_database=True, is_stopped=True)
 
 
-def test_the_first_bot_keeps_the_home_folder_with_any_database(tmp_path):
+def test_first_bot_keeps_the_home_folder_regardless_of_its_database(tmp_path):
     assert data_folder.reserve(tmp_path, newcomer(7)) == tmp_path
     (tmp_path / "queue").mkdir()
 
@@ -61,7 +61,7 @@ def test_a_damaged_owner_file_is_replaced(tmp_path):
 
 
 @pytest.mark.parametrize("contents", ["queue", "webhook.secret"])
-def test_only_newcomers_leave_the_folder_of_an_earlier_release(tmp_path, contents):
+def test_only_new_deployments_get_a_subfolder_in_the_home_of_an_earlier_release(tmp_path, contents):
     (tmp_path / contents).touch()
 
     assert data_folder.reserve(tmp_path, newcomer(8)) == tmp_path / "bots/8"
@@ -71,7 +71,7 @@ def test_only_newcomers_leave_the_folder_of_an_earlier_release(tmp_path, content
         assert data_folder.reserve(tmp_path, established(bot_id)) == tmp_path
 
 
-async def test_a_process_without_files_does_not_create_the_home_folder(tmp_path):
+async def test_process_that_needs_no_local_files_does_not_create_the_home_folder(tmp_path):
     settings = read_settings(
         _env_file=None,
         codemojex_home=tmp_path / "home",
@@ -114,7 +114,7 @@ async def test_an_upgraded_deployment_keeps_its_jobs_dead_letters_and_paused_lan
 
 @on_sqlite
 @pytest.mark.parametrize(("their_queue", "folder"), [("cm", "bots/7"), ("theirs", ".")])
-async def test_upgraded_bots_share_an_embedded_server_only_under_different_names(
+async def test_upgraded_bots_share_an_embedded_server_only_if_their_queue_names_differ(
     upgraded, their_queue, folder
 ):
     theirs = upgraded.model_copy(update={"guess_queue": their_queue, "notify_queue": f"{their_queue}.notify"})

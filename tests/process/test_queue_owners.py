@@ -66,7 +66,7 @@ async def test_one_of_two_simultaneous_bots_gets_all_queues_on_a_cluster(cluster
 
 
 @pytest.mark.parametrize("shared", range(4), ids=["guess", "shard", "notify", "coach"])
-async def test_one_shared_queue_is_refused_and_no_other_stays_claimed(conn, queue, shared):
+async def test_conflict_on_one_queue_refuses_the_claim_and_releases_the_others(conn, queue, shared):
     live = QueueOwners(conn, named(queue, guess_shards=2))
     await live.claim(LIVE)
     settings = named(f"{queue}-test", notify_queue=live.names[shared])
@@ -78,7 +78,7 @@ async def test_one_shared_queue_is_refused_and_no_other_stays_claimed(conn, queu
     assert await owners_of(conn, settings) == [None, LIVE, None]
 
 
-async def test_an_interrupted_claim_is_completed_by_the_next(conn, queue):
+async def test_interrupted_claim_is_completed_by_the_next_attempt(conn, queue):
     settings = named(queue)
     await conn.command("HSET", f"emq:{{{queue}}}:codemojex.owner", "bot", LIVE, "since", 1)
 
@@ -87,7 +87,7 @@ async def test_an_interrupted_claim_is_completed_by_the_next(conn, queue):
     assert await owners_of(conn, settings) == [LIVE] * 3
 
 
-async def test_the_owner_may_return_with_a_new_database(conn, queue):
+async def test_owner_can_reclaim_its_queues_with_a_new_database(conn, queue):
     owners = QueueOwners(conn, named(queue))
     await owners.claim(LIVE)
     await conn.queue(queue).enqueue(emq.mint("JOB"), b"")
@@ -98,7 +98,7 @@ async def test_the_owner_may_return_with_a_new_database(conn, queue):
         await owners.check(NEWCOMER)
 
 
-async def test_a_running_bot_takes_its_queues_back_after_the_server_lost_them(conn, queue):
+async def test_running_bot_reclaims_its_queues_after_the_server_loses_its_data(conn, queue):
     settings = named(queue)
     live, test = QueueOwners(conn, settings), QueueOwners(conn, settings)
     for name in live.names:
@@ -146,7 +146,7 @@ async def test_an_empty_unowned_queue_is_refused_while_another_deployment_serves
             await running
 
 
-async def test_read_claimant_knows_a_stopped_deployment_only_by_its_heartbeats(store):
+async def test_read_claimant_detects_a_stopped_deployment_only_from_its_heartbeats(store):
     async def claimant_after(state: ProcessState | None, role: Role = Role.WORKER) -> Claimant:
         now = datetime.now(UTC)
         reports = [Heartbeat("p", role, "host", 1, "0.2.0", state, "", now, now)] if state else []
@@ -162,7 +162,9 @@ async def test_read_claimant_knows_a_stopped_deployment_only_by_its_heartbeats(s
 
 
 @on_sqlite
-async def test_the_guard_claims_for_the_databases_bot_and_restores_lost_claims(conn, store, queue):
+async def test_guard_claims_queues_for_the_bot_that_owns_the_database_and_restores_lost_claims(
+    conn, store, queue
+):
     settings = named(queue, sweep_seconds=0.01, telegram_token=f"{LIVE}:unconfirmed")
     guard = QueueGuard(settings, Connections(store, conn, None), simulated=False)
     await guard.claim()
@@ -194,7 +196,7 @@ async def test_a_process_without_a_bot_stops_when_another_bot_claims_its_queue(c
 
 
 @on_sqlite
-async def test_a_full_server_does_not_stop_the_owner(own_real_server, store, queue):
+async def test_out_of_memory_server_does_not_stop_the_queue_owner(own_real_server, store, queue):
     await store.transact(lambda tx: deployment.claim_owner(tx, LIVE))
     async with await emq.connect(own_real_server.url) as conn:
         guard = QueueGuard(named(queue), Connections(store, conn, None), simulated=False)

@@ -22,7 +22,7 @@ async def test_watchdog_sends_ready_and_then_periodic_pings(short_folder, monkey
         assert received == [b"READY=1", *[b"WATCHDOG=1"] * 3]
 
 
-async def test_no_socket_is_opened_without_notify_socket(monkeypatch):
+async def test_no_socket_is_opened_if_notify_socket_is_unset(monkeypatch):
     monkeypatch.delenv("NOTIFY_SOCKET", raising=False)
     monkeypatch.setenv("WATCHDOG_USEC", "30000")
     sockets = MagicMock()

@@ -9,7 +9,7 @@ PACKAGE = Path(__file__).parents[2] / "codemojex"
 OPENS = re.compile(r"\b(open_store|emq\.connect|EmbeddedServer\.start|create_async_engine|Bot)\(")
 
 
-def test_connections_are_opened_in_one_file_only():
+def test_only_one_module_opens_connections():
     opening = {
         str(path.relative_to(PACKAGE)): found
         for path in PACKAGE.rglob("*.py")

@@ -96,7 +96,7 @@ CUTS = {
 
 
 @pytest.mark.parametrize("where", CUTS)
-async def test_burst_cut_at_any_point_is_resent_and_each_guess_is_scored_once(
+async def test_burst_interrupted_at_any_point_is_resent_and_each_guess_is_scored_once(
     store, real_server_url, queue, where
 ):
     table = await group(store, limits=_high_limits())

@@ -123,7 +123,7 @@ async def test_a_long_pipeline_is_not_buffered(echo):
 
 
 @served()
-async def test_nothing_follows_the_response_that_closes_a_connection(echo):
+async def test_no_data_is_sent_after_a_response_that_closes_the_connection(echo):
     client = await echo.connect(POST.replace(b"4", b"-1") + b"{}")
 
     assert await client.status() == 400
@@ -172,7 +172,7 @@ async def test_slow_headers_get_408_and_a_silent_client_is_disconnected(echo, mo
 
 
 @served()
-async def test_more_bytes_do_not_extend_the_deadline(echo, monkeypatch):
+async def test_trickling_bytes_does_not_extend_the_deadline(echo, monkeypatch):
     monkeypatch.setattr(connection, "HEAD_S", 0.1)
     client = await echo.connect(GET[:-2] + b"X: ")
     await until(lambda: echo.connections.open)
@@ -207,7 +207,7 @@ async def test_an_idle_connection_is_closed(echo, monkeypatch):
 
 
 @served()
-async def test_waiting_connections_make_room_for_new_ones_and_busy_ones_do_not(echo):
+async def test_waiting_connections_are_evicted_for_new_ones_but_busy_ones_are_not(echo):
     busy = await echo.connect(HELD)
     await until(lambda: echo.held)
     idle = await echo.connect()
@@ -238,7 +238,7 @@ async def test_a_new_client_gets_503_while_every_connection_is_busy(echo):
 
 
 @served(connections=2 * MAX_LARGE_HEADS)
-async def test_few_connections_may_hold_large_headers(echo):
+async def test_number_of_connections_with_large_headers_is_limited(echo):
     start = GET[:-2] + b"Cookie: " + b"x" * LARGE_HEAD_BYTES
     large = [await echo.connect(start) for _ in range(MAX_LARGE_HEADS)]
     await until(lambda: len(echo.connections.large) == MAX_LARGE_HEADS)
@@ -264,7 +264,7 @@ async def test_one_iteration_of_the_event_loop_accepts_many_connections(echo):
 
 
 @served()
-async def test_accepting_resumes_after_the_process_ran_out_of_files(echo, monkeypatch):
+async def test_accepting_resumes_after_the_process_ran_out_of_file_descriptors(echo, monkeypatch):
     errors, accept = [OSError(errno.EMFILE, "Too many open files")] * 2, socket.socket.accept
 
     def failing(self):

@@ -20,7 +20,7 @@ def game_setup():
     return Setup(miniapp=True)
 
 
-async def test_no_part_of_any_route_causes_a_server_error(game):
+async def test_malformed_input_in_any_part_of_any_request_causes_no_server_error(game):
     """Each route gets a different sample of the variants, so that together they cover all of them."""
     assert len(FILLS) % STRIDE
     async with ordinary_requests(game) as requests:
@@ -52,7 +52,7 @@ async def test_a_content_type_is_not_parsed_as_an_email_header(game, content_typ
 
 
 @pytest.mark.parametrize("version", ["x", "1.x", "9" * 5_000], ids=["word", "mixed", "long"])
-async def test_metrics_are_served_whatever_version_is_asked_for(game, version):
+async def test_metrics_are_served_for_any_requested_format_version(game, version):
     async with ordinary_requests(game) as requests:
         accept = {"Accept": f"application/openmetrics-text;version={version}"}
         scrapes = [replace(each, headers=accept) for each in requests if each.path == "/metrics"]

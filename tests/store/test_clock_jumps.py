@@ -63,7 +63,7 @@ async def test_a_jump_is_accepted_once_it_has_lasted_an_hour(system, clock, jump
     assert events == [("clock.jumped", "warning"), ("clock.jump_accepted", "warning")]
 
 
-async def test_a_second_jump_waits_for_its_own_hour(system, clock):
+async def test_second_jump_must_also_last_an_hour_to_be_accepted(system, clock):
     for _ in range(2):
         await system.step(LEAP)
         await clock.sync()
@@ -73,7 +73,7 @@ async def test_a_second_jump_waits_for_its_own_hour(system, clock):
     assert ahead(clock) == 80 * MINUTE
 
 
-async def test_a_small_step_is_followed_at_once(system, clock):
+async def test_small_clock_step_is_accepted_immediately(system, clock):
     await system.step(timedelta(seconds=55))
     await clock.sync()
 
@@ -97,7 +97,9 @@ async def test_waking_from_suspend_is_not_a_jump(system, clock):
         (-HOUR, -50 * MINUTE, False),  # an old message says nothing about the present
     ],
 )
-async def test_only_a_date_that_fits_the_new_time_confirms_a_jump(system, clock, jump, dated, accepted):
+async def test_only_a_message_date_that_matches_the_new_time_confirms_a_jump(
+    system, clock, jump, dated, accepted
+):
     await system.step(jump)
     await clock.sync()
 
@@ -141,20 +143,20 @@ async def test_a_bot_that_was_off_for_a_month_recovers_without_any_message(syste
     assert ahead(started) == MONTH + HOUR
 
 
-async def test_a_restart_within_a_day_takes_the_system_time(system, store, clock):
+async def test_restart_within_a_day_trusts_the_system_time(system, store, clock):
     await system.elapse(23 * HOUR)
 
     assert ahead(await SharedClock.resume(store)) == 23 * HOUR
 
 
-async def test_updates_handled_by_an_earlier_release_count_as_a_record_of_the_time(system, store, clock):
+async def test_update_timestamps_from_an_earlier_release_count_as_the_last_known_time(system, store, clock):
     await system.elapse(MONTH)
     await store.transact(lambda tx: updates.record(tx, updates.UpdateKey(1, "message"), "done", system.now()))
 
     assert ahead(await SharedClock.resume(store)) == MONTH
 
 
-async def test_run_records_the_time(store):
+async def test_running_clock_records_the_time_in_the_database(store):
     async def recorded() -> bool:
         return any(row.written_at for row in await rows(store, schema.deployment))
 

@@ -231,7 +231,7 @@ async def test_upgrade_recounts_streaks_and_forgives_one_missed_day(old_database
 
 
 @pytest.mark.parametrize("version", ["0005"])
-async def test_points_and_the_blind_preference_are_kept(old_database, empty_database_url):
+async def test_upgrade_keeps_points_and_the_blind_mode_preference(old_database, empty_database_url):
     # These rows have no games, so the migration cannot pass by rebuilding them.
     store, run = old_database
     boards = {

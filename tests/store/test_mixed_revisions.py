@@ -66,7 +66,7 @@ def incompatibilities(old, new):
                     yield f"{column} prevents deleting from {key.column.table}"
 
 
-def test_migrations_after_the_oldest_compatible_revision_only_add_things(oldest):
+def test_migrations_after_the_oldest_compatible_revision_are_additive(oldest):
     assert list(incompatibilities(oldest, schema_at(revision.head()))) == []
 
 
@@ -81,7 +81,7 @@ def test_migrations_after_the_oldest_compatible_revision_only_add_things(oldest)
         "CREATE TABLE badges (player_id BIGINT, FOREIGN KEY (player_id) REFERENCES players (id))",
     ],
 )
-def test_the_check_finds_an_incompatible_change(oldest, change):
+def test_compatibility_check_detects_an_incompatible_schema_change(oldest, change):
     assert len(list(incompatibilities(oldest, schema_at(revision.head(), change)))) == 1
 
 
@@ -103,7 +103,7 @@ def test_version_0_2_finds_its_own_revision_in_a_new_or_upgraded_database(empty_
     assert (version_num(url), revision.revision_at(url)) == ("0030", revision.head())
 
 
-def test_upgrade_follows_a_downgrade_by_version_0_2(own_database_url):
+def test_upgrade_succeeds_after_a_downgrade_by_version_0_2(own_database_url):
     """That version undoes only its own migrations, so the later ones must be safe to repeat."""
     with connected(own_database_url) as tx:
         command.downgrade(revision._config(connection=tx), "0024")
@@ -117,7 +117,7 @@ def test_upgrade_follows_a_downgrade_by_version_0_2(own_database_url):
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_a_backup_that_version_0_2_made_of_an_upgraded_database_restores(
+def test_backup_of_an_upgraded_database_made_by_version_0_2_can_be_restored(
     oldest, postgres_url, empty_postgres_url, tmp_path
 ):
     """That version leaves out the tables that it does not know."""
@@ -160,7 +160,7 @@ async def test_a_newer_revision_that_removed_something_is_refused(own_database_u
         await asyncio.to_thread(revision.upgrade, own_database_url)
 
 
-def test_backup_refuses_to_leave_out_the_tables_of_a_newer_revision(own_postgres_url, tmp_path):
+def test_backup_refuses_a_newer_revision_rather_than_omit_its_tables(own_postgres_url, tmp_path):
     migrate_to_the_future(own_postgres_url, "0030")
 
     with pytest.raises(SchemaAhead, match="0999"):

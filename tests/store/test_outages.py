@@ -116,7 +116,7 @@ async def test_connection_limit_is_reported(unprivileged_url, own_postgres_url):
         ({"database": "no_such_game"}, "does not exist. Create it (`createdb no_such_game`)"),
     ],
 )
-async def test_rejected_connection_names_the_wrong_part_of_the_url(postgres_url, part, expected):
+async def test_rejected_connection_error_says_which_part_of_the_url_is_wrong(postgres_url, part, expected):
     url = make_url(postgres_url).set(**part)
     assert expected in await _outage_message(url.render_as_string(hide_password=False))
 

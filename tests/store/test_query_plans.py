@@ -40,7 +40,7 @@ def _add_players(tx, first: int, last: int) -> None:
     )
 
 
-async def test_a_small_batch_is_not_planned_on_every_call(store):
+async def test_small_batch_query_reuses_its_generic_plan(store):
     await store.transact(lambda tx: _add_players(tx, 1, 2_000))
     for _ in range(8):
         await store.transact(_look_up)
@@ -61,7 +61,7 @@ async def test_a_plan_for_tiny_tables_is_replaced_when_they_have_grown(store, mo
     assert await store.transact(_look_up) < 20
 
 
-async def test_only_a_long_transaction_may_scan_tables(store):
+async def test_sequential_scans_are_enabled_only_in_long_transactions(store):
     def may_scan(tx):
         return tx.scalar(text("SHOW enable_seqscan"))
 

@@ -191,7 +191,7 @@ async def test_an_upgrade_works_inside_a_running_event_loop_too(empty):
     await revision.check(empty)
 
 
-async def test_a_second_upgrade_changes_nothing_and_says_so(store):
+async def test_second_upgrade_changes_nothing_and_reports_that_it_is_up_to_date(store):
     await store.transact(lambda tx: players.upsert_player(tx, ADA, T0))
     assert "already" in await asyncio.to_thread(revision.upgrade, _url(store))
     assert len(await rows(store, schema.players)) == 1

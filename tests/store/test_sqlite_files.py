@@ -49,7 +49,7 @@ async def test_transact_raises_after_a_file_is_replaced_or_deleted(sqlite_url, p
     await store.aclose()
 
 
-async def test_clean_shutdown_keeps_the_commits_of_a_deleted_log(sqlite_url, path):
+async def test_clean_shutdown_keeps_the_commits_from_a_deleted_wal_file(sqlite_url, path):
     store = open_store(sqlite_url)
     await _add_player(store, ADA)
     _delete_the_log(path)

@@ -98,7 +98,7 @@ async def test_lone_surrogate_is_rejected(store: Store) -> None:
     assert await store.read(_all) == []
 
 
-async def test_bulk_update_applies_each_row_to_its_own_target(store: Store) -> None:
+async def test_bulk_update_applies_each_set_of_values_to_the_matching_row(store: Store) -> None:
     await store.transact(lambda tx: _insert(tx, _ROWS))
 
     def change(tx: Any) -> None:

@@ -17,7 +17,7 @@ def add_player(tx: Connection) -> None:
 
 
 @pytest.mark.parametrize("at_commit", [False, True], ids=["before COMMIT", "at COMMIT"])
-async def test_a_broken_connection_is_uncertain_only_at_the_commit(
+async def test_broken_connection_raises_uncertain_commit_only_during_the_commit(
     postgres_url: str, at_commit: bool
 ) -> None:
     def work(tx: Connection) -> None:
@@ -36,7 +36,7 @@ async def test_a_broken_connection_is_uncertain_only_at_the_commit(
     assert is_disconnect(raised.value)
 
 
-async def test_any_failure_after_the_commit_is_uncertain(
+async def test_any_failure_after_the_commit_raises_uncertain_commit(
     sqlite_url: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Another exception would look like a rollback, and a batch would be run again one call at a time."""

@@ -61,7 +61,9 @@ async def write(store, log, size):
     return max(sizes)
 
 
-async def test_only_durable_transactions_sync_the_log_and_after_their_commit(store, log, other, monkeypatch):
+async def test_only_durable_transactions_sync_the_wal_and_only_after_they_commit(
+    store, log, other, monkeypatch
+):
     synced = []
     monkeypatch.setattr(wal, "_fsync", lambda file: synced.append((os.fstat(file).st_ino, count(other))))
 
@@ -123,7 +125,7 @@ async def test_after_a_failed_sync_nothing_is_confirmed_until_the_store_is_reope
     await store.transact(add_row)
 
 
-async def test_the_log_stays_bounded_under_two_stores_that_never_pause(store, log, other, sqlite_url):
+async def test_wal_stays_bounded_while_two_stores_write_continuously(store, log, other, sqlite_url):
     second = open_store(sqlite_url)
     try:
         peaks = await asyncio.gather(*(write(each, log, WAL_BYTES) for each in [store, second] * 2))
@@ -135,7 +137,7 @@ async def test_the_log_stays_bounded_under_two_stores_that_never_pause(store, lo
     assert other.execute("PRAGMA integrity_check").fetchall() == [("ok",)]
 
 
-async def test_a_long_reader_does_not_stop_writers_and_the_log_shrinks_after_it(store, log, other):
+async def test_long_reader_does_not_block_writers_and_the_wal_shrinks_afterwards(store, log, other):
     other.execute("BEGIN")
     assert count(other) == 0
     assert await write(store, log, 2 * WAL_BYTES) > 2 * WAL_BYTES
@@ -172,7 +174,7 @@ async def test_no_connection_can_write_during_a_checkpoint(store, log, other, mo
     assert await store.read(lambda tx: tx.scalar(text("PRAGMA wal_autocheckpoint"))) == 0
 
 
-async def test_the_log_of_a_symlinked_database_is_synced_and_watched(store, log, tmp_path, monkeypatch):
+async def test_wal_of_a_symlinked_database_is_synced_and_watched(store, log, tmp_path, monkeypatch):
     link = tmp_path / "link.sqlite3"
     link.symlink_to(store.file)
     linked = open_store(f"sqlite:///{link}")
@@ -198,7 +200,7 @@ async def test_a_durable_commit_needs_no_new_file_descriptor(store, log, monkeyp
     assert synced == [log.stat().st_ino] * 8
 
 
-async def test_the_new_log_is_synced_after_sqlite_has_replaced_it(store, log, monkeypatch):
+async def test_new_wal_file_is_synced_after_sqlite_replaces_the_old_one(store, log, monkeypatch):
     synced = []
     monkeypatch.setattr(wal, "_fsync", lambda file: synced.append(os.fstat(file)))
     await greenlet_spawn(store._engine.dispose)  # the last connection deletes the log when it closes
@@ -209,7 +211,7 @@ async def test_the_new_log_is_synced_after_sqlite_has_replaced_it(store, log, mo
     assert [(file.st_ino, file.st_nlink) for file in synced] == [(log.stat().st_ino, 1)]
 
 
-async def test_closing_the_store_closes_the_log_but_not_during_a_sync(store, monkeypatch):
+async def test_closing_the_store_closes_the_wal_file_but_not_during_a_sync(store, monkeypatch):
     files, syncing, finish = [], threading.Event(), threading.Event()
     monkeypatch.setattr(wal, "_fsync", lambda file: (files.append(file), syncing.set(), finish.wait(30)))
     durable = asyncio.create_task(store.transact(add_row))

@@ -91,7 +91,7 @@ def test_the_open_file_limit_is_raised_or_explained(monkeypatch):
         allow_connections(3_000)
 
 
-def test_doubled_guesses_and_failed_requests_break_the_report():
+def test_report_flags_duplicate_guesses_and_failed_requests():
     clean = MiniAppActivity(1.5, 5, 4, 0, 2, 0, {"cracked": 3}, {}, 0, 150.0, {"bot": 0.5})
     assert dataclasses.replace(GOOD, miniapp=clean).broken == []
 
@@ -105,7 +105,7 @@ def test_doubled_guesses_and_failed_requests_break_the_report():
 
 
 @pytest.mark.game(miniapp=True)
-async def test_a_guess_that_waits_for_a_player_is_timed_from_when_it_was_due(game):
+async def test_latency_of_a_guess_that_waits_for_a_free_player_counts_from_its_due_time(game):
     # One player, with more guesses due than one game allows, all of them a minute ago.
     ada = await game.person("Ada")
     client = (await ada.open_app()).client

@@ -127,7 +127,7 @@ def test_a_guess_is_answered_by_the_message_that_shows_its_symbols():
     assert [player.free for player in fruit.players] == [False, True]
 
 
-def test_chat_is_spent_once_all_guesses_are_used_and_resets_on_a_new_game():
+def test_chat_is_exhausted_once_all_guesses_are_used_and_resets_on_a_new_game():
     fruit = GameChat(GameKind.GROUP, -5, 1, buttons=GameButtons(3, SYMBOLS), game_id=3)
     fruit.players += [
         ChatPlayer(1, fruit, used=GUESSES[GameKind.GROUP]),
@@ -232,7 +232,7 @@ async def test_group_activity_counts_pins_and_the_distance_to_the_nearest_result
     assert (seen.distance_max, seen.results_unseen) == (5, 1)
 
 
-def test_refusals_during_the_warm_up_count_overall_but_not_once_settled():
+def test_warm_up_refusals_count_in_overall_stats_but_not_in_steady_state_stats():
     telegram = LocalTelegram()
     responses = telegram._api.responses
     responses["sendMessage", 429] += 7  # before the test begins

@@ -60,7 +60,7 @@ async def in_group(harness) -> IntakeHarness:
 
 
 @pytest.mark.parametrize("restarted", [False, True], ids=["at once", "with a restart between"])
-async def test_an_update_sent_twice_is_one_guess(harness, restarted):
+async def test_update_sent_twice_counts_as_one_guess(harness, restarted):
     first, second = case("duplicate-update")
     await harness.take(first)
 
@@ -73,14 +73,14 @@ async def test_an_update_sent_twice_is_one_guess(harness, restarted):
     assert harness.intake.counts["duplicate"] == 1
 
 
-async def test_an_update_twice_in_one_batch_is_one_guess(harness):
+async def test_update_repeated_in_one_batch_counts_as_one_guess(harness):
     await harness.take(*case("duplicate-update"))
 
     assert await harness.guesses() == [SECRET]
     assert len(harness.queued) == 1
 
 
-async def test_a_message_under_a_second_update_id_is_one_guess(harness):
+async def test_message_resent_under_a_new_update_id_counts_as_one_guess(harness):
     first, second = case("duplicate-update")
 
     await harness.take(first, second | {"update_id": 900_002})
@@ -163,7 +163,7 @@ async def test_joiner_chain_within_the_length_limit_counts_as_one_symbol(harness
     assert english("refused-not-six", places=6, count=1) in await harness.last_reply(ADA)
 
 
-async def test_a_double_tap_is_one_guess_and_both_taps_are_answered(in_group):
+async def test_double_tap_counts_as_one_guess_and_both_taps_are_answered(in_group):
     # Compose a full draft.
     harness = in_group
     game = await harness.game(FRUIT)
@@ -180,7 +180,7 @@ async def test_a_double_tap_is_one_guess_and_both_taps_are_answered(in_group):
     assert "submitted:" not in reply["7000000002"]
 
 
-async def test_a_double_tap_on_a_versioned_keyboard_is_one_guess(harness):
+async def test_double_tap_on_a_versioned_keyboard_counts_as_one_guess(harness):
     [game] = await harness.games()
     for key in range(6):
         await harness.tap(ADA, f"g:{game.id}:{key}:0")

@@ -11,7 +11,7 @@ from tests.emq.core.topologies import free_ports
 from tests.system.deployment import TOKEN, Deployment, until
 
 
-async def test_the_link_of_a_separate_notifier_opens_a_stream_that_ends_cleanly_at_shutdown(
+async def test_app_link_from_a_separate_notifier_works_and_its_stream_ends_cleanly_at_shutdown(
     starts_processes, short_folder, sqlite_url, valkey_url, queue
 ):
     listen = f"127.0.0.1:{free_ports(1)[0]}"

@@ -138,7 +138,7 @@ async def test_ready_reports_a_queue_outage_until_it_ends(watched, short_folder,
         server.stop()
 
 
-async def test_a_bot_that_cannot_reach_telegram_is_starting_and_alive(watched):
+async def test_bot_that_cannot_reach_telegram_reports_starting_and_passes_liveness(watched):
     watched.telegram_url = "http://127.0.0.1:9"
     process = watched.start("bot")
 

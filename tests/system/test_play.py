@@ -24,7 +24,7 @@ NEAR = "🍌🍎🍇🍓🍒🍍"
 CLASSIC = ("play", "--mode", "classic", "--secret", SECRET)
 
 
-def test_a_round_is_played_from_a_pipe_in_a_locale_without_emojis(short_folder):
+def test_game_can_be_played_from_stdin_in_a_locale_without_emojis(short_folder):
     run = codemojex(
         *CLASSIC,
         "--ephemeral",

@@ -33,7 +33,7 @@ def _environment(home):
     return {**keep, "CODEMOJEX_HOME": str(home), "PYTHONIOENCODING": "utf-8"}
 
 
-def test_piped_play_exits_with_an_error_if_the_bot_stops_responding(short_folder):
+def test_non_interactive_play_exits_with_an_error_if_the_bot_stops_responding(short_folder):
     run = subprocess.run(
         [sys.executable, "-c", UNRESPONSIVE_PLAY],
         input="/new\n",
@@ -90,7 +90,7 @@ def test_invalid_secret_option_is_explained(short_folder, secret, expected):
     assert run.stderr.count("\n") == 1
 
 
-def test_piped_play_shows_the_current_game_and_its_time_limit(short_folder):
+def test_non_interactive_play_shows_the_current_game_and_its_time_limit(short_folder):
     lines = [
         "/new easy hard",
         "/invite",

@@ -115,7 +115,7 @@ async def test_init_leaves_retention_off_in_a_copy_of_the_example_file(init, sho
 
 
 @pytest.mark.parametrize("existing", [None, "LOG_LEVEL=error\r\n"])
-async def test_init_writes_the_file_given_with_env_file(short_folder, sqlite_url, existing):
+async def test_init_writes_to_the_path_given_by_the_env_file_option(short_folder, sqlite_url, existing):
     file = short_folder / "bot.env"
     if existing:
         file.write_text(existing, "utf-16")

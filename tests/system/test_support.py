@@ -30,7 +30,7 @@ def doctor(tmp_path):
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_windows_gives_a_one_line_error():
+def test_running_on_windows_gives_a_one_line_error():
     program = """
 import platform, runpy, sys
 platform.system = lambda: "Windows"
@@ -60,7 +60,7 @@ def test_old_sqlite_gives_a_one_line_error(command, short_folder, monkeypatch):
 @pytest.mark.parametrize(
     ("system", "level"), [("Linux", Level.OK), ("Darwin", Level.OK), ("FreeBSD", Level.NOTE)]
 )
-async def test_doctor_checks_the_system(doctor, system, level, monkeypatch):
+async def test_doctor_checks_system_requirements(doctor, system, level, monkeypatch):
     monkeypatch.setattr(platform, "system", lambda: system)
     assert (await doctor())["system"].level is level
 
@@ -105,12 +105,14 @@ async def test_doctor_checks_the_queue_server_version(doctor, valkey_url, info, 
     assert seen in finding.seen
 
 
-async def test_doctor_notes_that_standalone_emq_shares_files(doctor, monkeypatch):
+async def test_doctor_notes_a_standalone_emq_installation_that_shares_files_with_the_game(
+    doctor, monkeypatch
+):
     assert "installation" not in await doctor()
     monkeypatch.setattr(support_checks, "installed_version", {"emq": "0.1.0"}.get)
     assert (await doctor())["installation"].level is Level.NOTE
 
 
-def test_the_installation_guide_states_the_checked_minimums():
+def test_installation_guide_states_the_minimum_versions_that_doctor_checks():
     page = (Path(__file__).parents[2] / "docs/operating/install.md").read_text("utf-8")
     assert dict(re.findall(r"^\| (\w+) \| ([\d.]+) \|", page, re.MULTILINE)) == support.MINIMUM_VERSIONS

@@ -117,7 +117,7 @@ async def test_polling_and_sending_use_the_proxy_in_the_env_file(telegram, tmp_p
 
 
 @pytest.mark.parametrize(("scheme", "cause"), [("http", "407"), ("socks5", "authentication")])
-async def test_a_proxy_failure_proves_that_nothing_was_sent_and_hides_the_password(telegram, scheme, cause):
+async def test_proxy_failure_counts_as_not_sent_and_hides_the_password(telegram, scheme, cause):
     async with proxy_to(telegram, scheme) as address:
         settings = read_settings(
             telegram_token=telegram.token,
@@ -151,7 +151,7 @@ async def test_a_proxy_failure_proves_that_nothing_was_sent_and_hides_the_passwo
         ({"ALL_PROXY": "socks5://a:1"}, "TELEGRAM_API_URL=http://127.0.0.1:8081", None),
     ],
 )
-def test_proxy_precedence(monkeypatch, tmp_path, environment, file, expected):
+def test_proxy_setting_is_chosen_in_order_of_precedence(monkeypatch, tmp_path, environment, file, expected):
     (tmp_path / ".env").write_text(file)
     for name, value in environment.items():
         monkeypatch.setenv(name, value)
@@ -163,7 +163,7 @@ def test_proxy_precedence(monkeypatch, tmp_path, environment, file, expected):
 @pytest.mark.parametrize(
     "url", ["ftp://a:hunter2@b", "socks5://a:hunter2/x@b", "https://t.me/proxy?secret=hunter2", "b:hunter2"]
 )
-def test_an_invalid_proxy_is_named_but_not_quoted(monkeypatch, name, url):
+def test_invalid_proxy_error_names_the_setting_without_its_value(monkeypatch, name, url):
     monkeypatch.setenv(name, url)
     with pytest.raises(BadSettings, match=name) as invalid:
         read_settings().proxy()

@@ -83,7 +83,9 @@ def receive_by_webhook(bot: Bot) -> None:
     bot.settings |= {"WEBHOOK_URL": f"http://{address}/hook", "WEBHOOK_LISTEN": address}
 
 
-async def test_a_bot_with_only_another_token_and_database_url_is_independent(bots, sqlite_url, short_folder):
+async def test_changing_only_the_token_and_database_url_gives_an_independent_bot(
+    bots, sqlite_url, short_folder
+):
     live, test = bots
     test.settings["DATABASE_URL"] = sqlite_url
     for bot in bots:

@@ -109,7 +109,7 @@ async def test_polling_bot_deletes_an_earlier_webhook_and_keeps_pending_updates(
 
 
 @on_sqlite
-async def test_the_secret_is_kept_for_the_next_start(deployment):
+async def test_webhook_secret_persists_across_restarts(deployment):
     with_webhook(deployment)
     secret_file = deployment.folder / "home" / "webhook.secret"
     secrets = []

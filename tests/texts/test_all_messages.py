@@ -49,7 +49,7 @@ def test_every_message_is_valid_html_within_telegrams_limits(texts: Texts, name:
 
 @given(name=st.text(max_size=200))
 @settings(max_examples=10, suppress_health_check=[HealthCheck.too_slow], deadline=None)
-def test_no_name_breaks_a_message(name: str) -> None:
+def test_no_player_name_makes_a_message_invalid_or_too_long(name: str) -> None:
     for code in LANGUAGES:
         for message in all_samples(texts_in(code), name):
             visible_text(message)
@@ -105,7 +105,7 @@ def test_toasts_fit_telegrams_limit_of_200_characters(texts: Texts) -> None:
     assert [answer for answer in toasts if not 0 < len(answer) <= 200] == []
 
 
-def test_the_command_menu_is_the_same_in_each_language_and_within_telegrams_limits() -> None:
+def test_command_menu_has_the_same_commands_in_each_language_and_fits_telegrams_limits() -> None:
     names = command_table().listed()
     menus = {code: texts_in(code).commands(names) for code in LANGUAGES}
     assert len({tuple(name for name, _ in menu) for menu in menus.values()}) == 1

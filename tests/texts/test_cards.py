@@ -144,7 +144,7 @@ def test_a_group_card_has_buttons_for_earlier_and_later_pages() -> None:
     assert labels(over) == ["◀ Earlier"]
 
 
-def test_a_card_has_no_keys_once_the_player_is_out_of_guesses() -> None:
+def test_card_has_no_keyboard_once_the_player_is_out_of_guesses() -> None:
     card = makers.card(makers.game(), makers.line("Ada"), used=12, playing=False)
     assert labels(card) == []
     assert "no guesses left" in card_text(card)
@@ -157,7 +157,7 @@ def test_a_group_card_shows_the_votes_to_give_up() -> None:
     assert "give up" not in card_text(makers.card(makers.game(), player_id=None))
 
 
-def test_players_who_do_not_fit_are_counted() -> None:
+def test_card_shows_a_count_of_the_players_who_do_not_fit() -> None:
     crowd = [makers.row(f"P{n}", n, rank=n) for n in range(1, 101)]
 
     text = card_text(makers.card(makers.game(), player_id=None, players=crowd))

@@ -88,7 +88,7 @@ def test_format_supports_terms_attributes_selectors_and_functions(
     ],
     ids=["text", "markup", "syntax", "long"],
 )
-def test_a_value_stays_text_inside_a_referenced_message(value: str, text: str) -> None:
+def test_value_is_still_escaped_inside_a_referenced_message(value: str, text: str) -> None:
     assert CATALOG.format("attribute", {"userName": value}) == f"Hi, {text}."
 
 

@@ -34,7 +34,7 @@ def result(guess: tuple[int, ...], code: tuple[int, ...]) -> Pegs:
     return Pegs(exact, len(set(guess) & set(code)) - exact)
 
 
-def test_every_lesson_is_true() -> None:
+def test_every_coach_lesson_is_consistent_with_the_game() -> None:
     rng, covered = random.Random(7), set()
     for game in range(60):
         secret, care = rng.choice(CODES), rng.choice([0.3, 1])

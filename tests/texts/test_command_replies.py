@@ -29,7 +29,7 @@ def test_verify_adds_the_full_commitment_of_the_open_game() -> None:
     assert "/new" in TEXTS.verify(None)
 
 
-def test_a_board_of_thousands_fits_three_messages_and_ends_with_the_readers_rank() -> None:
+def test_board_with_thousands_of_players_fits_three_messages_and_ends_with_the_viewers_rank() -> None:
     # A daily puzzle in progress.
     crowd = [makers.row(f"Player {n} & Co", n, rank=n) for n in range(1, 5_001)]
     mine = Standing(480, 4_321, 5_000, 1)
@@ -86,7 +86,7 @@ def test_the_board_of_an_untimed_or_closed_game_shows_no_time() -> None:
         ("🐶🍌🍇🍓🍒&", "🐶 (spot 1), & (spot 6) are not in the fruit theme at level normal; choose from"),
     ],
 )
-def test_bad_secret_explains_each_invalid_secret_in_plain_text(secret: str, expected: str) -> None:
+def test_bad_secret_message_explains_each_invalid_secret_in_plain_text(secret: str, expected: str) -> None:
     board = keyboard("fruit", Level.NORMAL)
 
     with pytest.raises(GuessRefused) as refusal:

@@ -124,7 +124,7 @@ def test_every_message_is_used(code: str) -> None:
     assert set(variables(code)) - collect_keys().words - COMPUTED_KEYS - referenced(code) == set()
 
 
-def test_russian_is_complete() -> None:
+def test_russian_translation_is_complete() -> None:
     english, russian = variables("en"), variables("ru")
     assert {key: russian.get(key) for key in english} == english
 
@@ -145,7 +145,7 @@ def test_every_message_can_be_formatted_with_every_number(code: str) -> None:
 
 
 @pytest.mark.parametrize("code", LANGUAGES)
-def test_plural_forms_are_those_of_the_language(code: str) -> None:
+def test_plural_forms_match_the_rules_of_each_language(code: str) -> None:
     locale = babel.Locale.parse(code)
     for key, entry in language(code).catalog.entries.items():
         for select in nodes(entry, ftl.SelectExpression):
@@ -262,7 +262,9 @@ def test_every_emoji_of_every_theme_has_a_name_of_its_own_in_each_language() -> 
         ("../ru", "en"),
     ],
 )
-def test_texts_in_resolves_a_language_tag_and_falls_back_to_english(code: str | None, expected: str) -> None:
+def test_text_lookup_resolves_a_language_tag_and_falls_back_to_english(
+    code: str | None, expected: str
+) -> None:
     assert texts_in(code).code == expected
     assert texts_in(code) is texts_in(expected)
 

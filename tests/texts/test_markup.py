@@ -42,7 +42,7 @@ def test_a_name_with_markup_in_it_is_shown_literally(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", [None, *INVISIBLE])
-def test_a_name_that_looks_blank_becomes_player_and_four_digits(name: str | None) -> None:
+def test_blank_looking_name_is_shown_as_player_plus_four_digits(name: str | None) -> None:
     assert shown(name) == "Player 1234"
 
 

@@ -54,7 +54,7 @@ def test_a_result_announces_a_new_best_or_shows_the_previous_one() -> None:
 @pytest.mark.parametrize(
     ("number", "expected"), [(11, "1 guess left"), (12, "no guesses left"), (7, "5 guesses left")]
 )
-def test_the_last_guesses_are_counted_down(number: int, expected: str) -> None:
+def test_result_counts_down_the_last_few_remaining_guesses(number: int, expected: str) -> None:
     assert expected in TEXTS.notice("result", makers.result(number=number))
 
 
@@ -75,7 +75,7 @@ def test_a_correct_guess_gets_a_full_bar_and_congratulations() -> None:
     assert text == "🍌🍎🍇🍓🍒🍍  600/600 · 100%\n▰▰▰▰▰▰▰▰▰▰\n🎉 That's the code!"
 
 
-def test_the_bar_is_full_for_a_crack_only() -> None:
+def test_score_bar_is_full_only_for_a_correct_guess() -> None:
     assert [bar(total, 6).count("▰") for total in (0, 20, 60, 300, 560, 600)] == [0, 0, 1, 5, 9, 10]
     assert [bar(total, 4).count("▰") for total in (200, 380, 400)] == [5, 9, 10]
 
@@ -186,7 +186,7 @@ def test_verify_reports_a_commitment_that_does_not_match() -> None:
     assert "❌" in TEXTS.verify(forged)
 
 
-def test_the_board_lists_the_players_and_the_readers_remaining_guesses() -> None:
+def test_board_lists_the_players_and_the_viewers_remaining_guesses() -> None:
     rows = [
         makers.row("Ada"),
         makers.row("<3</a>", 6, rank=2, best=420, guesses=4),
@@ -205,7 +205,7 @@ def test_the_board_lists_the_players_and_the_readers_remaining_guesses() -> None
     )
 
 
-def test_a_long_board_is_split_between_rows_and_stops_at_100() -> None:
+def test_long_board_is_split_between_rows_and_limited_to_100_players() -> None:
     rows = [makers.row(f"Player number {n}", n, rank=n) for n in range(1, 301)]
 
     parts = TEXTS.board(makers.board(makers.game(), *rows), makers.NOON)

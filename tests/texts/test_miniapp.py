@@ -22,7 +22,7 @@ def exported(source: str) -> Message:
     return export(Catalog("ru", {"test.ftl": f"app-test = {source}"}).entries["app-test"])
 
 
-def test_the_page_uses_exactly_the_messages_that_exist() -> None:
+def test_page_uses_every_defined_message_and_no_undefined_ones() -> None:
     used = set(re.findall(r'\bt\(\s*"([^"]+)"', SOURCE))
     assert used == strings("en")["messages"].keys() - {f"mode-{mode}" for mode in Mode}
 
@@ -32,7 +32,7 @@ def test_the_page_does_not_hard_code_a_mode(mode: Mode) -> None:
     assert re.findall(rf'"{mode}"|\b{mode}:|\.{mode}\b', SOURCE) == []
 
 
-def test_the_page_computes_no_message_keys() -> None:
+def test_page_uses_only_literal_message_keys() -> None:
     assert re.findall(r'(?<!function )\bt\(\s*[^"\s].*', SOURCE) == []
 
 

@@ -31,7 +31,7 @@ def test_an_invitation_contains_the_join_code_and_the_link() -> None:
     assert "https://t.me/bot?start=r_K7QP3M" in text
 
 
-def test_joined_lists_the_other_members_and_mentions_an_open_game() -> None:
+def test_joined_message_lists_the_other_members_and_mentions_an_open_game() -> None:
     assert "the only one here" in TEXTS.joined(ROOM, [])
     assert "Also here: Ada, &lt;Bob&gt;" in TEXTS.joined(ROOM, [Member(1, "Ada"), Member(2, "<Bob>")])
     assert "and 3 more" in TEXTS.joined(ROOM, [Member(1, "Ada")] * 13)

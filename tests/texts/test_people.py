@@ -100,7 +100,7 @@ def test_the_history_shows_each_games_result_and_rating_change() -> None:
     ]
 
 
-def test_top_lists_the_leaders_and_the_readers_own_rank() -> None:
+def test_top_lists_the_leaders_and_the_viewers_own_rank() -> None:
     board = LeaderBoard(
         (Leader(1, 5, "<Ada>", 1_642), Leader(2, 6, None, 1_600)), Leader(31, 7, "Bob", 1_400)
     )

@@ -64,7 +64,7 @@ def test_an_unknown_refusal_gets_a_generic_message() -> None:
         (refusals.BadMinutes("0", 1, 1_440), "“0” isn't a valid time limit. Choose 1 to 1440 minutes"),
     ],
 )
-def test_a_refusal_names_what_was_wrong(refusal: GuessRefused | GameRefused, expected: str) -> None:
+def test_refusal_message_says_what_was_wrong(refusal: GuessRefused | GameRefused, expected: str) -> None:
     assert expected in visible_text(TEXTS.refused(refusal) or "")
 
 

@@ -29,7 +29,7 @@ ENGLISH, RUSSIAN = screen_reader_for(language("en")), screen_reader_for(language
         ("nothing to change", "nothing to change"),
     ],
 )
-def test_text_converts_emojis_marks_and_bars_to_words(text: str, expected: str) -> None:
+def test_screen_reader_text_converts_emojis_marks_and_bars_to_words(text: str, expected: str) -> None:
     assert ENGLISH.text(text) == expected
 
 
@@ -39,7 +39,7 @@ def test_text_uses_the_emoji_names_of_its_language() -> None:
     )
 
 
-def test_buttons_replaces_emoji_labels_with_names() -> None:
+def test_screen_reader_buttons_use_names_instead_of_emoji_labels() -> None:
     keys = [[{"text": label, "callback_data": "x"} for label in ("🍎", "⌫", "▶️ Play")]]
     named = ENGLISH.buttons({"inline_keyboard": keys})
     assert named is not None

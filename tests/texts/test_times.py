@@ -37,7 +37,7 @@ def test_read_time_accepts_common_formats_in_each_language(expected, typed):
 
 
 @pytest.mark.parametrize("typed", ["25", "20:60", "13am", "8:3", "-8", "tomorrow", "pm", "８"])
-def test_other_text_is_not_a_time(typed):
+def test_read_time_rejects_text_that_is_not_a_time(typed):
     assert times.read_time([typed]) is None
 
 
@@ -77,5 +77,5 @@ def test_every_offered_zone_exists_and_is_found_by_its_label(code):
         ("en", WINTER, 11 * 60, "UTC-01:00"),
     ],
 )
-def test_a_clock_implies_the_most_likely_zone(code, now, shows, expected):
+def test_local_time_implies_the_most_likely_time_zone(code, now, shows, expected):
     assert rules.zone_for_clock(shows, now, zones.likely(language(code))) == expected

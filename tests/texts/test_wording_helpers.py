@@ -12,7 +12,7 @@ def test_an_omitted_variable_matches_any_value_and_plural_form(n):
     assert has_message(f"before {message_text('coach-left', n=n)} after", "coach-left")
 
 
-def test_another_value_or_message_does_not_match():
+def test_has_message_rejects_a_different_value_or_message_key():
     text = message_text("refused-not-six", places=6, count=5)
 
     assert has_message(text, "refused-not-six", count=5)
@@ -20,7 +20,7 @@ def test_another_value_or_message_does_not_match():
     assert not has_message(text, "refused-repeated")
 
 
-def test_an_unknown_key_or_variable_is_named():
+def test_unknown_key_or_variable_is_named_in_the_error():
     with pytest.raises(LookupError, match="no-such-key"):
         has_message("", "no-such-key")
     with pytest.raises(LookupError, match="colour"):

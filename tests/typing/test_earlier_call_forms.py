@@ -6,7 +6,7 @@ import emq
 from emq.metrics import of_queue
 
 
-async def test_earlier_names_and_call_forms_have_types(valkey_url: str, queue: str) -> None:
+async def test_legacy_names_and_call_forms_are_typed(valkey_url: str, queue: str) -> None:
     async def fail(job: emq.HeldJob) -> None:
         raise emq.Dead(job.payload.decode())
 

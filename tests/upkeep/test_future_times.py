@@ -46,7 +46,7 @@ async def reschedule(store, now: datetime) -> int:
     return await store.transact(lambda tx: future_times.reschedule(tx, now, "UTC", 10))
 
 
-async def test_work_planned_in_the_future_becomes_due_as_usual(store, now, monkeypatch):
+async def test_work_scheduled_while_the_clock_was_ahead_is_rescheduled(store, now, monkeypatch):
     table = await plan_everything(store, now + LEAP, monkeypatch)
 
     assert [await reschedule(store, now) for _ in range(2)] == [6, 0]
@@ -63,7 +63,7 @@ async def test_work_planned_in_the_future_becomes_due_as_usual(store, now, monke
 
 
 @pytest.mark.parametrize("behind", [timedelta(0), LEAP], ids=["in time", "with an unconfirmed jump"])
-async def test_work_planned_at_the_present_time_is_left_alone(store, now, monkeypatch, behind):
+async def test_work_scheduled_with_a_correct_clock_is_not_rescheduled(store, now, monkeypatch, behind):
     await plan_everything(store, now, monkeypatch)
 
     assert await reschedule(store, now - behind) == 0

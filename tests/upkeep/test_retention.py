@@ -156,7 +156,7 @@ async def test_pending_and_recent_notices_are_kept(store):
 
 
 @pytest.mark.parametrize("seed", range(4))
-async def test_stats_and_leaderboards_are_the_same_after_deletion(store, monkeypatch, seed):
+async def test_deleting_old_data_does_not_change_stats_or_leaderboards(store, monkeypatch, seed):
     monkeypatch.setattr(retention, "_PLAYERS_PER_STEP", 2)
     now = await store.transact(lambda tx: play_history(tx, seed, 45))
     before = await _visible_stats(store, now)
@@ -231,7 +231,7 @@ async def test_default_settings_delete_nothing(store):
     assert [await rows(store, table) for table in schema.metadata.sorted_tables] == before
 
 
-async def test_deletions_are_logged_once_and_spare_held_updates(store):
+async def test_deletions_are_logged_once_and_held_updates_are_kept(store):
     await _old_data(store)
     notices = len(await rows(store, schema.notices))
     settings = read_settings(_env_file=None, notices_kept_days=10, games_kept_days=20, poison_kept_days=5)

@@ -62,7 +62,7 @@ async def test_mark_enqueued_accepts_thousands_of_ids(table):
     assert (await table.guesses())[0].enqueued_at == table.at(2)
 
 
-async def test_a_queued_guess_without_a_score_is_stuck_after_a_while(table):
+async def test_queued_guess_without_a_score_is_reported_as_stuck_after_a_timeout(table):
     receipts = await table.admit((NEAR, ADA), (FAR, ADA), (WRONG[0], ADA))
     await _mark(table, receipts[:2], 10)
     await table.score(receipts[0])

@@ -56,7 +56,9 @@ async def test_a_winning_guess_is_scored_and_settled_once(store, valkey_url, que
 
 
 @pytest.mark.parametrize("script", SCRIPTS)
-async def test_the_coach_answers_once_and_does_not_give_up(store, valkey_url, queue, script, monkeypatch):
+async def test_coach_answers_exactly_once_despite_uncertain_commits(
+    store, valkey_url, queue, script, monkeypatch
+):
     monkeypatch.setattr("codemojex.coach.worker._OUTAGE_RETRY_MS", 0)
     monkeypatch.setattr("codemojex.coach.worker._HEARTBEAT_MS", 20)
     monkeypatch.setattr("codemojex.coach.worker.compute_reply", lambda *_: NewNotice(ADA.id, "answer", {}))

@@ -36,7 +36,7 @@ def test_unused_keys_reports_documented_keys_and_fields():
     assert unused_keys(documentation, keys) == ["job:<id>:logs", "strikes"]
 
 
-def test_traces_finds_a_path_in_a_compressed_file(tmp_path):
+def test_traces_finds_a_leaked_local_path_in_a_compressed_file(tmp_path):
     (tmp_path / "clean.json").write_text("{}")
     (tmp_path / "database.gz").write_bytes(gzip.compress(f"saved in {tmp_path}/home".encode()))
 

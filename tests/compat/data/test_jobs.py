@@ -264,7 +264,7 @@ async def test_interrupted_cancellation_reaches_the_child(conn, release):
 
 
 @releases_with("busy_lanes")
-async def test_spent_rate_limit_holds_and_a_debounced_job_follows_its_predecessor(conn):
+async def test_exhausted_rate_limit_persists_and_a_debounced_job_runs_after_its_predecessor(conn):
     queue, payloads = conn.queue("busy_lanes"), []
     await queue.reap()
 

@@ -95,7 +95,7 @@ def test_play_finds_saved_games_that_predate_xdg_data_home(short_folder, starts_
     win_the_open_game(short_folder / "codemojex", CODEMOJEX_HOME="", **folders)
 
 
-def test_both_sets_of_saved_games_stay_playable(home, starts_processes):
+def test_saved_games_in_both_the_old_and_new_home_folders_stay_playable(home, starts_processes):
     unpack_saved_games("2272a5b", home)
 
     notice = win_the_open_game(home)

@@ -16,7 +16,9 @@ from tests.emq.core.makers import Maker, ids
 GROUP = "PRT0KHTxoFhxxo"
 
 
-async def test_claim_returns_the_oldest_job_with_token_1_and_a_lease(jobs: emq.Jobs, make: Maker) -> None:
+async def test_claim_returns_the_oldest_job_with_fencing_token_1_and_a_lease(
+    jobs: emq.Jobs, make: Maker
+) -> None:
     older, newer = ids(2)
     await jobs.enqueue_many([(newer, b"new"), (older, b"old")])
     before = await make.server_ms()
@@ -30,7 +32,7 @@ async def test_claim_returns_the_oldest_job_with_token_1_and_a_lease(jobs: emq.J
     assert await make.members(make.keys.pending) == [newer]
 
 
-async def test_each_claim_of_a_job_has_the_next_token(jobs: emq.Jobs, make: Maker) -> None:
+async def test_each_claim_of_a_job_increments_its_fencing_token(jobs: emq.Jobs, make: Maker) -> None:
     first = await make.reaped()
 
     second = await jobs.claim()
@@ -58,7 +60,7 @@ async def test_claim_batch_returns_the_oldest_jobs_in_order_with_one_deadline(
     assert [claim.id for claim in await jobs.claim_batch(5)] == many[5:]
 
 
-async def test_a_batch_larger_than_a_slice_is_claimed_whole(jobs: emq.Jobs) -> None:
+async def test_batch_larger_than_one_script_call_is_claimed_in_full(jobs: emq.Jobs) -> None:
     many = ids(1_203)
     await jobs.enqueue_many([(id, b"") for id in many])
 

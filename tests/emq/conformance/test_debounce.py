@@ -27,7 +27,7 @@ async def old(jobs: emq.Queue) -> emq.Claim:
 
 @pytest.mark.parametrize("in_lane", [False, True])
 @pytest.mark.parametrize("ending", ["complete", "die", "cancel", "remove"])
-async def test_the_new_job_starts_as_soon_as_the_old_one_ends(
+async def test_debounced_job_starts_as_soon_as_its_predecessor_ends(
     jobs: emq.Queue, make: Maker, old: emq.Claim, ending: str, in_lane: bool
 ) -> None:
     for payload in ("new", "newest"):
@@ -50,7 +50,9 @@ async def test_the_new_job_starts_as_soon_as_the_old_one_ends(
     assert await find_inconsistencies(jobs.conn, jobs.name) == []
 
 
-async def test_the_new_job_needs_no_promotion_however_the_old_one_ends(jobs: emq.Queue, make: Maker) -> None:
+async def test_debounced_job_needs_no_promotion_however_its_predecessor_ends(
+    jobs: emq.Queue, make: Maker
+) -> None:
     lanes = jobs.lanes
     endings = [
         lambda old: jobs.complete(old.id, old.token),
@@ -76,7 +78,9 @@ async def test_the_new_job_needs_no_promotion_however_the_old_one_ends(jobs: emq
     assert await find_inconsistencies(jobs.conn, jobs.name) == []
 
 
-async def test_draining_both_jobs_leaves_neither(jobs: emq.Queue, make: Maker, old: emq.Claim) -> None:
+async def test_drain_removes_both_the_debounced_job_and_its_predecessor(
+    jobs: emq.Queue, make: Maker, old: emq.Claim
+) -> None:
     await jobs.enqueue("new", key=KEY, debounce_ms=0)
     await jobs.retry(old.id, old.token, delay_ms=0)
     await jobs.conn.command("ZADD", make.keys.schedule, 1, old.id)
@@ -86,7 +90,7 @@ async def test_draining_both_jobs_leaves_neither(jobs: emq.Queue, make: Maker, o
     assert await make.members(make.keys.pending) == await make.members(make.keys.schedule) == []
 
 
-async def test_the_new_job_waits_for_the_retries_of_the_old_one(
+async def test_debounced_job_waits_for_the_retries_of_its_predecessor(
     jobs: emq.Queue, make: Maker, old: emq.Claim
 ) -> None:
     await jobs.enqueue("new", key=KEY, debounce_ms=0)
@@ -98,7 +102,7 @@ async def test_the_new_job_waits_for_the_retries_of_the_old_one(
     assert [claim.id for claim in await ready(jobs)] == [old.id]
 
 
-async def test_the_end_of_the_old_job_does_not_cut_the_quiet_period_short(
+async def test_finishing_the_predecessor_does_not_shorten_the_debounce_period(
     jobs: emq.Queue, old: emq.Claim
 ) -> None:
     await jobs.enqueue("new", key=KEY, debounce_ms=0)
@@ -111,7 +115,7 @@ async def test_the_end_of_the_old_job_does_not_cut_the_quiet_period_short(
 
 
 @pytest.mark.parametrize("how", ["cancel", "drain"])
-async def test_the_old_job_takes_its_key_back_when_the_new_one_is_deleted(
+async def test_predecessor_regains_its_key_when_the_debounced_job_is_deleted(
     jobs: emq.Queue, old: emq.Claim, how: str
 ) -> None:
     _, new = await jobs.enqueue("new", key=KEY, debounce_ms=0)
@@ -124,7 +128,7 @@ async def test_the_old_job_takes_its_key_back_when_the_new_one_is_deleted(
     assert [claim.payload for claim in await ready(jobs)] == [b"third"]
 
 
-async def test_the_new_job_is_checked_again_in_case_another_client_ends_the_old_one(
+async def test_debounced_job_is_rechecked_in_case_another_client_ends_its_predecessor(
     jobs: emq.Queue, make: Maker, old: emq.Claim
 ) -> None:
     keys = Keyspace(jobs.name)

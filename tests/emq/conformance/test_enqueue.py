@@ -49,7 +49,7 @@ async def test_enqueue_many_returns_a_verdict_per_item_and_duplicates_on_resend(
     assert await jobs.enqueue(claim.id, b"") is emq.DUPLICATE
 
 
-async def test_one_id_twice_in_one_burst_is_enqueued_once(jobs: emq.Jobs, make: Maker) -> None:
+async def test_id_repeated_within_a_burst_is_enqueued_once(jobs: emq.Jobs, make: Maker) -> None:
     one, other = ids(2)
 
     verdicts = await jobs.enqueue_many([(one, "1"), (other, "2"), (one, "3"), (one, "4")])
@@ -201,7 +201,7 @@ async def test_enqueue_in_and_enqueue_at_schedule_the_job_and_reserve_its_id(
     assert await jobs.enqueue(later, b"y") is emq.DUPLICATE
 
 
-async def test_a_past_time_is_due_at_once(jobs: emq.Jobs) -> None:
+async def test_job_scheduled_in_the_past_is_due_immediately(jobs: emq.Jobs) -> None:
     one, other = ids(2)
     await jobs.enqueue_at(one, b"x", 1)
     await jobs.enqueue_in(other, b"x", 0)
@@ -259,9 +259,7 @@ async def test_enqueue_and_schedule_scripts_reject_non_job_ids(conn: emq.Connect
     assert await conn.command("EXISTS", keys.job(id), keys.pending, keys.schedule) == 0
 
 
-async def test_the_first_waiting_job_leaves_one_wake_token_and_later_ones_none(
-    jobs: emq.Jobs, make: Maker
-) -> None:
+async def test_only_the_first_waiting_job_adds_a_wake_token(jobs: emq.Jobs, make: Maker) -> None:
     await make.waiting()
     assert await make.wakes() == 1
 

@@ -101,7 +101,9 @@ async def test_extend_locks_gives_thousands_of_leases_one_deadline_and_reports_c
     )
 
 
-async def test_one_script_call_of_five_thousand_pairs_does_not_overflow(jobs: emq.Jobs, make: Maker) -> None:
+async def test_extend_locks_script_handles_5000_leases_without_a_stack_overflow(
+    jobs: emq.Jobs, make: Maker
+) -> None:
     many = ids(5_000)
     await jobs.enqueue_many([(id, b"") for id in many])
     await jobs.claim_batch(5_000)
@@ -192,7 +194,7 @@ async def test_extend_locks_script_rejects_malformed_keys_and_arguments(make: Ma
     assert await make.score(k.active, claim.id) == old_deadline
 
 
-async def test_a_token_is_compared_as_text(make: Maker) -> None:
+async def test_fencing_token_is_compared_as_a_string(make: Maker) -> None:
     claim = await make.active()
     k = make.keys
 
@@ -202,7 +204,7 @@ async def test_a_token_is_compared_as_text(make: Maker) -> None:
         ) == [claim.id.encode()]
 
 
-async def test_a_lane_job_is_extended_like_any_other(jobs: emq.Jobs, make: Maker) -> None:
+async def test_lease_of_a_lane_job_can_be_extended(jobs: emq.Jobs, make: Maker) -> None:
     claim = await make.lane_active("PRT0KHTxoFhxxo")
 
     assert await jobs.extend_locks([(claim.id, claim.token)], 5_000) == []

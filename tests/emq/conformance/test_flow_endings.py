@@ -74,7 +74,7 @@ async def test_a_parent_runs_without_a_cancelled_optional_child(
 
 @pytest.mark.parametrize("how", ["purge", "remove"])
 @pytest.mark.parametrize("requeued_first", [False, True])
-async def test_a_parent_whose_dead_child_was_deleted_neither_runs_nor_waits(
+async def test_parent_whose_dead_child_was_deleted_cannot_be_requeued(
     here: emq.Queue, there: emq.Queue, how: str, requeued_first: bool
 ) -> None:
     ship, charge = job(), job()
@@ -104,7 +104,7 @@ async def test_deleting_a_dead_child_fails_a_requeued_parent_in_its_queue(here: 
     assert await here.admin.state(ship[0]) is State.DEAD
 
 
-async def test_an_error_that_ends_in_a_nul_leaves_the_parent_requeueable(
+async def test_child_error_ending_in_a_nul_byte_leaves_the_parent_requeueable(
     here: emq.Queue, where: emq.Queue
 ) -> None:
     parent, child = job(), job()
@@ -129,7 +129,7 @@ async def test_removing_a_dead_child_lets_its_requeued_parent_run(here: emq.Queu
     assert await process_all(here) == {parent[0]: 1}
 
 
-async def test_obliterating_a_queue_ends_the_wait_of_parents_elsewhere(
+async def test_obliterating_a_queue_stops_parents_in_other_queues_from_waiting(
     here: emq.Queue, there: emq.Queue
 ) -> None:
     served, failing, ignoring = job(), job(), job()
@@ -177,7 +177,7 @@ async def test_cancelling_a_parent_cancels_its_descendants_in_every_state(
         assert set(await keys_of(queue.conn, queue.name)) <= {*METRICS, "wake", "wake:emq"}
 
 
-async def test_cancelling_reaches_the_children_of_a_dead_descendant(here: emq.Queue) -> None:
+async def test_cancellation_propagates_to_the_children_of_a_dead_descendant(here: emq.Queue) -> None:
     first, second, root = job(), job(), job()
     await here.flows.enqueue(emq.Flow(root, [emq.Child(job(), [first, second], on_death="ignore"), job()]))
     assert await die(here) == first[0]
@@ -264,7 +264,7 @@ async def test_a_flow_cancelled_while_it_is_being_enqueued_runs_nothing(
     assert await process_all(here, there) == {}
 
 
-async def test_cancelling_spares_an_unrelated_job_with_the_id_of_a_child(
+async def test_cancelling_does_not_affect_an_unrelated_job_that_reuses_a_child_id(
     here: emq.Queue, there: emq.Queue
 ) -> None:
     root, stranger = job(), job()
@@ -278,7 +278,9 @@ async def test_cancelling_spares_an_unrelated_job_with_the_id_of_a_child(
 
 
 @pytest.mark.parametrize("on_death", ["fail", "ignore"])
-async def test_the_sweep_ends_the_wait_for_a_child_that_vanished(here: emq.Queue, on_death: OnDeath) -> None:
+async def test_recount_stops_a_parent_from_waiting_for_a_missing_child(
+    here: emq.Queue, on_death: OnDeath
+) -> None:
     parent, child = job(), job()
     await here.flows.enqueue(emq.Flow(parent, [emq.Child(child, on_death=on_death)]))
     assert await here.lanes.recount() == 0

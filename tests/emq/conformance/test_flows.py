@@ -54,7 +54,7 @@ async def test_parent_waits_for_all_children_and_reads_their_results(here: emq.Q
     assert await keys_of(here.conn, here.name) == ["metrics:completed"]
 
 
-async def test_a_flow_waits_in_the_lane_of_its_group(here: emq.Queue, there: emq.Queue) -> None:
+async def test_flow_jobs_are_enqueued_in_the_lane_of_their_group(here: emq.Queue, there: emq.Queue) -> None:
     await here.lanes.limit(A, 1)
     near, other, far = job("near"), job("other"), job("far")
     flow = emq.Flow(job("p"), [near, emq.Child(other, group=B), emq.Child(far, queue=there.name)], group=A)
@@ -274,7 +274,7 @@ async def test_resending_a_flow_does_not_restart_cancelled_children(
     assert await process_all(there, here) == {parent[0]: 1}
 
 
-async def test_resending_a_forgotten_flow_treats_remembered_children_as_completed(
+async def test_resending_an_expired_flow_reuses_the_results_of_retained_children(
     conn: emq.Connector, queue: str
 ) -> None:
     here, there = conn.queue(queue, remember_ms=0), conn.queue(queue + ".b")

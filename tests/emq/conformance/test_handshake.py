@@ -80,7 +80,7 @@ async def test_missing_password_raises_noauth(own_real_server: ServerProcess) ->
         assert refused.value.code == "NOAUTH"
 
 
-async def test_a_user_without_rights_is_refused_per_item_and_nothing_is_written(
+async def test_user_without_permissions_is_refused_per_item_and_nothing_is_written(
     own_real_server: ServerProcess, queue: str
 ) -> None:
     own_real_server.command("ACL", "SETUSER", "ada", "on", ">pw", "~{emq}*", "+@all")

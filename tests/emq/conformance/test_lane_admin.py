@@ -45,7 +45,7 @@ async def test_lane_limit_caps_jobs_in_flight_until_one_is_settled(lanes: emq.La
     assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
-async def test_a_limit_of_one_keeps_the_order_of_a_lane(lanes: emq.Lanes) -> None:
+async def test_lane_limit_of_one_preserves_job_order(lanes: emq.Lanes) -> None:
     ids = await fill(lanes, A, 5)
     await lanes.limit(A, 1)
     seen = []

@@ -139,7 +139,7 @@ async def test_reap_returns_the_job_to_its_lane_and_the_lane_to_the_ring(jobs: e
     assert await jobs.pending_size() == 0
 
 
-async def test_a_promoted_job_waits_in_its_lane(jobs: emq.Jobs, make: Maker) -> None:
+async def test_promoted_job_is_placed_in_its_lane(jobs: emq.Jobs, make: Maker) -> None:
     claim = await make.lane_active(GROUP)
     await schedule(jobs, claim)
     await make.conn.command("ZADD", make.keys.schedule, 1, claim.id)

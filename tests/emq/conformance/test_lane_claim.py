@@ -62,7 +62,7 @@ async def test_a_batch_serves_many_lanes_under_one_deadline(lanes: emq.Lanes, ma
     assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
-async def test_a_batch_larger_than_a_slice_is_claimed_whole(lanes: emq.Lanes) -> None:
+async def test_batch_larger_than_one_script_call_is_claimed_in_full(lanes: emq.Lanes) -> None:
     many = await fill(lanes, A, 250)
 
     claims = [*await lanes.claim_batch(110), *await lanes.claim_any(140)]
@@ -105,7 +105,7 @@ async def test_claim_turn_returns_up_to_weight_jobs_from_one_lane(lanes: emq.Lan
     assert turns == [of_a[:3], of_b[:1], of_a[3:], of_b[1:], []]
 
 
-async def test_partial_turn_continues_unless_its_lane_is_paused(lanes: emq.Lanes, make: Maker) -> None:
+async def test_partly_used_turn_continues_unless_its_lane_is_paused(lanes: emq.Lanes, make: Maker) -> None:
     await fill(lanes, A, 9)
     await fill(lanes, B, 9)
     await lanes.weight(A, 3)
@@ -120,7 +120,7 @@ async def test_partial_turn_continues_unless_its_lane_is_paused(lanes: emq.Lanes
     assert [claim.group for claim in await lanes.claim_batch(5)] == [B, A, A, A, B]
 
 
-async def test_partial_turn_expires(lanes: emq.Lanes, make: Maker) -> None:
+async def test_partly_used_turn_expires(lanes: emq.Lanes, make: Maker) -> None:
     await fill(lanes, A, 9)
     await lanes.weight(A, 3)
     await lanes.claim()

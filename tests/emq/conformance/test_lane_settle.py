@@ -53,7 +53,7 @@ async def test_complete_many_reopens_a_lane_that_was_at_its_limit(lanes: emq.Lan
     assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
-async def test_a_delayed_job_comes_back_as_the_same_attempt_under_the_next_token(
+async def test_delayed_job_is_reclaimed_with_the_same_attempt_number_and_a_new_token(
     lanes: emq.Lanes, make: Maker
 ) -> None:
     claim = await claim_from_limited_lane(lanes, more=0)
@@ -96,7 +96,7 @@ async def test_token_is_invalid_after_a_delay(lanes: emq.Lanes, make: Maker, pla
     assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
-async def test_a_delay_after_a_reap_takes_the_job_out_of_its_lane(lanes: emq.Lanes, make: Maker) -> None:
+async def test_delaying_a_reaped_job_removes_it_from_its_lane(lanes: emq.Lanes, make: Maker) -> None:
     claim = await claim_from_limited_lane(lanes, more=0)
     await make.expire_lease(claim.id)
     assert await lanes.reap() == 1

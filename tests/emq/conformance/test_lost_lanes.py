@@ -89,7 +89,7 @@ async def test_recount_repairs_the_ring_and_in_flight_counts(lanes: emq.Lanes, m
     assert await lanes.recount() == 0
 
 
-async def test_recount_handles_more_lanes_than_one_step(
+async def test_recount_handles_more_lanes_than_fit_in_one_step(
     lanes: emq.Lanes, make: Maker, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("emq.queue.lanes._RECOUNT_STEP", 50)

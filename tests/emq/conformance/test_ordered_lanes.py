@@ -59,7 +59,9 @@ async def test_ordered_lane_keeps_its_order_through_retries_delays_releases_and_
         assert await find_inconsistencies(make.conn, make.jobs.name) == []
 
 
-async def test_a_blocked_lane_stays_blocked_and_delays_no_other(lanes: emq.Lanes, blocked: list[str]) -> None:
+async def test_blocked_lane_stays_blocked_without_delaying_other_lanes(
+    lanes: emq.Lanes, blocked: list[str]
+) -> None:
     await fill(lanes, A, 1)
     await lanes.pause(A)
     await lanes.resume(A)
@@ -87,7 +89,7 @@ async def test_ordered_lane_continues_once_the_blocking_job_or_the_ordering_is_r
     assert (await claim_ids(jobs.lanes))[0] == blocked[1]
 
 
-async def test_without_ordering_a_retry_lets_later_jobs_pass(lanes: emq.Lanes) -> None:
+async def test_unordered_lane_lets_later_jobs_overtake_a_retried_job(lanes: emq.Lanes) -> None:
     await lanes.limit(A, 1)
     _, second = await fill(lanes, A, 2)
     (first,) = await lanes.claim_any(9)

@@ -8,7 +8,7 @@ from emq.previews import LINE_BYTES, PREVIEW_BYTES, Previews
 from tests.emq.core.makers import Maker
 
 
-async def test_previews_are_marked_prefixes_with_the_stored_size(make: Maker, jobs: emq.Queue) -> None:
+async def test_previews_are_truncated_and_marked_with_the_original_size(make: Maker, jobs: emq.Queue) -> None:
     id = await make.waiting("🍎".encode() * PREVIEW_BYTES)
     lines = ["", "x" * 2 * LINE_BYTES, "last"]
     for line in lines:
@@ -38,7 +38,7 @@ async def test_repeat_schedule_merges_intervals_and_cron(jobs: emq.Queue) -> Non
     assert [repeat async for repeat in Previews(jobs).repeats(schedule)] == await jobs.repeats.browse()
 
 
-async def test_a_line_truncated_twice_keeps_its_original_size(make: Maker, jobs: emq.Queue) -> None:
+async def test_line_truncated_twice_still_reports_its_original_size(make: Maker, jobs: emq.Queue) -> None:
     id = await make.waiting(b"")
     await jobs.admin.add_log(id, "é" * 2_000_000)
 

@@ -72,7 +72,7 @@ async def test_scheduled_jobs_are_promoted_when_due_and_not_before(jobs: emq.Job
     assert await jobs.promote() == 0
 
 
-async def test_thousands_are_promoted_in_slices(jobs: emq.Jobs, make: Maker) -> None:
+async def test_thousands_of_jobs_are_promoted_in_chunks(jobs: emq.Jobs, make: Maker) -> None:
     many = ids(1_100)
     for id in many[:3]:
         await jobs.enqueue_at(id, b"x", 1)
@@ -118,7 +118,7 @@ async def test_reap_ignores_a_settled_job_that_another_client_put_back_into_acti
 
 
 @pytest.mark.parametrize("verb", ["reap", "promote"])
-async def test_pending_of_the_wrong_type_is_refused_before_a_job_is_moved(
+async def test_pending_key_of_the_wrong_type_is_refused_before_a_job_is_moved(
     jobs: emq.Jobs, make: Maker, verb: str
 ) -> None:
     source = make.keys.active if verb == "reap" else make.keys.schedule
@@ -134,7 +134,7 @@ async def test_pending_of_the_wrong_type_is_refused_before_a_job_is_moved(
     assert await make.members(source) == [claim.id]
 
 
-async def test_two_reapers_at_once_move_each_job_once(jobs: emq.Jobs, make: Maker) -> None:
+async def test_concurrent_reapers_move_each_job_once(jobs: emq.Jobs, make: Maker) -> None:
     many = ids(400)
     await jobs.enqueue_many([(id, b"") for id in many])
     await jobs.claim_batch(400)

@@ -26,7 +26,7 @@ async def test_released_jobs_keep_their_place_and_attempt_and_get_a_larger_token
     assert [(one.id, one.token, one.attempt) for one in again] == [(one.id, 2, 1) for one in claims]
 
 
-async def test_a_released_token_is_fenced_before_the_next_claim(make: Maker) -> None:
+async def test_token_of_a_released_job_is_rejected_even_before_the_next_claim(make: Maker) -> None:
     claim = await make.active()
 
     assert as_strings(await make.jobs.release_many([claim, claim])) == ["released", "stale"]
@@ -97,7 +97,7 @@ async def test_a_job_claimed_without_a_permit_refunds_none(make: Maker, lanes: e
     assert await lanes.claim_batch(9) == []
 
 
-async def test_isolate_needs_the_current_lease(make: Maker) -> None:
+async def test_isolate_requires_the_current_lease(make: Maker) -> None:
     cases = [
         (emq.Gone, await make.gone()),
         (emq.Stale, await make.stale()),
@@ -116,7 +116,7 @@ async def reap_and_claim(make: Maker) -> emq.Claim:
     return claim
 
 
-async def test_expired_leases_count_only_after_the_job_has_crashed_alone(make: Maker) -> None:
+async def test_expired_leases_count_as_attempts_only_after_the_job_crashes_in_isolation(make: Maker) -> None:
     await make.lapsed()
     await make.expire_lease((await reap_and_claim(make)).id)
     await make.jobs.release_many([await reap_and_claim(make)])
@@ -132,7 +132,7 @@ async def test_expired_leases_count_only_after_the_job_has_crashed_alone(make: M
     assert (claim.token, claim.attempt, claim.strikes) == (5, 4, 3)
 
 
-async def test_a_job_that_fails_alone_without_crashing_is_no_longer_a_suspect(make: Maker) -> None:
+async def test_job_that_fails_in_isolation_without_crashing_is_no_longer_a_suspect(make: Maker) -> None:
     await make.lapsed()
     claim = await reap_and_claim(make)
     await make.jobs.isolate(claim.id, claim.token)
@@ -143,7 +143,7 @@ async def test_a_job_that_fails_alone_without_crashing_is_no_longer_a_suspect(ma
     assert (type(claim), claim.attempt) == (emq.Claim, 2)
 
 
-async def test_a_claim_without_review_counts_an_expired_lease(make: Maker) -> None:
+async def test_claim_without_crash_review_counts_an_expired_lease_as_an_attempt(make: Maker) -> None:
     await make.reaped()
 
     (claim,) = await make.jobs.claim_batch(1)

@@ -83,7 +83,7 @@ async def test_missed_occurrences_create_one_job(repeats: Repeats, clock: Clock,
     assert [repeat.next_ms for repeat in await repeats.browse()] == [13_400]
 
 
-async def test_the_jobs_of_a_repeat_wait_in_its_lane(repeats: Repeats, clock: Clock, jobs: emq.Jobs) -> None:
+async def test_repeat_enqueues_its_jobs_in_its_lane(repeats: Repeats, clock: Clock, jobs: emq.Jobs) -> None:
     await repeats.every("sweep", 100, "broom", group=A)
     clock.ms += 100
     await repeats.fire()
@@ -97,7 +97,7 @@ async def test_the_jobs_of_a_repeat_wait_in_its_lane(repeats: Repeats, clock: Cl
     assert await jobs.pending_size() == 1
 
 
-async def test_a_cancelled_repeat_is_not_fired_any_more(
+async def test_cancelled_repeat_no_longer_fires(
     repeats: Repeats, clock: Clock, jobs: emq.Jobs, keys: Keyspace
 ) -> None:
     await repeats.every("sweep", 100, "")
@@ -238,7 +238,7 @@ async def test_without_overlap_occurrences_are_skipped_until_the_previous_job_en
     assert await jobs_after_a_period() == 1
 
 
-async def test_a_new_schedule_still_waits_for_the_previous_job_until_overlap_is_allowed(
+async def test_rescheduled_repeat_waits_for_its_previous_job_unless_overlap_is_allowed(
     repeats: Repeats, clock: Clock, jobs: emq.Queue
 ) -> None:
     pending = []

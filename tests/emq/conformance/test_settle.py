@@ -15,7 +15,7 @@ from tests.emq.lanes.consistency import keys_of
 COMPLETED, GONE, STALE = emq.Settlement.COMPLETED, emq.Settlement.GONE, emq.Settlement.STALE
 
 
-async def test_a_completed_job_is_gone_from_everywhere_and_counted(jobs: emq.Jobs, make: Maker) -> None:
+async def test_completed_job_is_removed_from_every_set_and_counted(jobs: emq.Jobs, make: Maker) -> None:
     claim = await make.active()
 
     await jobs.complete(claim.id, claim.token)
@@ -79,7 +79,7 @@ async def test_a_job_that_was_never_claimed_cannot_be_settled(jobs: emq.Jobs, ma
     assert await jobs.pending_size() == 1
 
 
-async def test_retry_schedules_the_job_with_its_delay_its_error_and_the_next_token(
+async def test_retry_schedules_the_job_stores_its_error_and_advances_the_token(
     jobs: emq.Jobs, make: Maker
 ) -> None:
     claim = await make.active()
@@ -110,7 +110,9 @@ async def test_retry_wakes_a_worker_only_if_the_job_is_the_next_one_due(jobs: em
     assert await jobs.promote() == 1
 
 
-async def test_a_job_is_dead_at_its_last_attempt_and_not_before(jobs: emq.Jobs, make: Maker) -> None:
+async def test_job_is_dead_lettered_after_its_last_attempt_and_not_before(
+    jobs: emq.Jobs, make: Maker
+) -> None:
     claim = await make.active()
     assert await jobs.retry(claim.id, claim.token, delay_ms=0, max_attempts=2, error="one") == "scheduled"
     await jobs.promote()

@@ -87,7 +87,9 @@ async def test_idle_worker_wakes_for_new_work_from_any_source(
     foreign.cancel()
 
 
-async def test_later_frees_the_lane_and_uses_no_attempt(conn: emq.Connector, lanes: emq.Lanes) -> None:
+async def test_later_outcome_frees_the_lane_and_uses_no_attempt(
+    conn: emq.Connector, lanes: emq.Lanes
+) -> None:
     first, second = await fill(lanes, A, 2)
     await lanes.limit(A, 1)
     seen: list[tuple[str, int, int]] = []
@@ -128,7 +130,7 @@ async def test_batch_handler_can_return_later_for_some_jobs(conn: emq.Connector,
 
 
 @pytest.mark.parametrize("delay", [-1, 1.5, None, True, "5"])
-def test_later_takes_whole_milliseconds(delay: int) -> None:
+def test_later_outcome_rejects_an_invalid_delay(delay: int) -> None:
     with pytest.raises(ValueError, match="delay_ms must be"):
         emq.Later(delay)
 

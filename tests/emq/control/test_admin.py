@@ -83,13 +83,15 @@ async def test_counts_covers_every_state_and_lane_in_one_round_trip(
     assert deliveries.call_count == 1
 
 
-async def test_counts_includes_more_lanes_than_one_step_examines(admin: Admin, lanes: emq.Lanes) -> None:
+async def test_counts_covers_more_lanes_than_fit_in_one_step(admin: Admin, lanes: emq.Lanes) -> None:
     await lanes.enqueue_many([(emq.group("PLR", at), id, b"") for at, id in enumerate(ids(1_203))])
 
     assert (await admin.counts()).in_lanes == 1_203
 
 
-async def test_ages_are_those_of_the_oldest_ids(admin: Admin, make: Maker, lanes: emq.Lanes) -> None:
+async def test_ages_reports_the_age_of_the_oldest_job_in_each_state(
+    admin: Admin, make: Maker, lanes: emq.Lanes
+) -> None:
     now = await make.server_ms()
 
     def minted(ago_ms: int) -> str:

@@ -44,7 +44,7 @@ async def test_browse_merges_pending_and_lanes_newest_first(
     assert [job.group for job in seen[:3]] == [B, A, None]
 
 
-async def test_browse_pages_scheduled_active_and_dead_jobs_with_their_details(
+async def test_browse_paginates_scheduled_active_and_dead_jobs_with_their_details(
     admin: Admin, make: Maker
 ) -> None:
     now = await make.server_ms()

@@ -155,7 +155,7 @@ def test_error_during_a_long_operation_includes_the_progress_so_far() -> None:
         end_after(0)
 
 
-async def test_peek_shows_what_comes_next_and_claims_nothing(emq_: Run, made: Maker, queue: str) -> None:
+async def test_peek_shows_the_next_jobs_without_claiming_them(emq_: Run, made: Maker, queue: str) -> None:
     first, second = await made.waiting(b"one"), await made.waiting("zwei 🍎".encode())
     (lane,) = await fill(emq.Lanes(made.conn, queue), A, 1)
 
@@ -209,7 +209,7 @@ async def test_job_shows_how_long_a_completed_id_stays_reserved(emq_: Run, made:
     assert "log are deleted" in shown
 
 
-async def test_job_shows_the_failure_times_of_a_dead_job_and_dead_shows_its_payload(
+async def test_job_command_shows_failure_times_and_dead_command_shows_the_payload(
     emq_: Run, made: Maker
 ) -> None:
     id = (await made.dead()).id
@@ -231,7 +231,9 @@ async def test_lane_option_accepts_a_text_group_key(emq_: Run, made: Maker, queu
     assert await lanes.depths() == {}
 
 
-async def test_queues_lists_queues_and_browse_pages_their_jobs(emq_: Run, made: Maker, queue: str) -> None:
+async def test_queues_command_lists_queues_and_browse_paginates_their_jobs(
+    emq_: Run, made: Maker, queue: str
+) -> None:
     old, new = await made.waiting(b"one"), await made.waiting(b"two")
     dead = f"{queue}.dead"
     doomed = await Maker(made.conn, dead).dead()
@@ -547,7 +549,7 @@ async def test_runtime_error_is_one_line_without_a_traceback(
         (("native", "nope"), "No such command 'nope'; see emq native --help"),
     ],
 )
-def test_usage_error_is_one_line(arguments: tuple[str, ...], words: str) -> None:
+def test_usage_error_is_printed_on_one_line(arguments: tuple[str, ...], words: str) -> None:
     done = run_here(arguments, "", 2)
 
     assert done.stdout == ""

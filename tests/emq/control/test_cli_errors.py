@@ -25,7 +25,7 @@ from tests.emq.control.test_cli import run_here
         ("work sys:send mail", "sys does not define send"),
     ],
 )
-async def test_bad_argument_is_one_line(
+async def test_bad_argument_gives_a_one_line_error(
     command: str, cause: str, valkey_url: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("REDIS_URL", valkey_url)
@@ -37,13 +37,15 @@ async def test_bad_argument_is_one_line(
     assert cause in line
 
 
-def test_purge_accepts_an_age_older_than_the_calendar(valkey_url: str, queue: str) -> None:
+def test_purge_accepts_an_age_beyond_the_datetime_range(valkey_url: str, queue: str) -> None:
     done = run_here(("purge", queue, "--older", "999999999d", "--json", "--url", valkey_url), "", 0)
 
     assert '"jobs": 0' in done.stdout
 
 
-def test_malformed_compiler_setting_is_one_line(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_malformed_compiler_setting_gives_a_one_line_error(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setenv("CC", '"cc')
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
 

@@ -31,7 +31,7 @@ async def test_repair_lists_orphans_and_restores_them_with_apply(
     assert await make.members(make.keys.pending) == [id for id, _ in burst]
 
 
-async def test_repair_reports_lane_problems_alike_with_and_without_apply(
+async def test_repair_reports_the_same_lane_problems_with_and_without_apply(
     make: Maker, valkey_url: str, queue: str
 ) -> None:
     async def repair(*flags: str) -> str:

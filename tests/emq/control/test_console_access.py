@@ -62,13 +62,13 @@ async def test_malformed_origin_is_a_bad_request(address: str) -> None:
     assert (await send(address, Origin="http://[")).status == 400
 
 
-async def test_post_is_never_repeated_as_an_event_stream(address: str, queue: str) -> None:
+async def test_post_that_accepts_an_event_stream_gets_a_redirect_instead(address: str, queue: str) -> None:
     headers = {"Cookie": await log_in(address), "Accept": "text/event-stream"}
 
     assert (await send(address, "POST", f"/queue/{queue}", "do=pause", **headers)).status == 303
 
 
-async def test_every_route_refuses_a_queue_that_was_not_given(make: Maker, queue: str) -> None:
+async def test_every_route_refuses_a_queue_that_the_console_does_not_serve(make: Maker, queue: str) -> None:
     site, hidden = console.Site(make.conn, [f"{queue}.other"]), make.conn.queue(queue)
     id = (await make.dead()).id
     await hidden.repeats.every("report", 60_000, "")

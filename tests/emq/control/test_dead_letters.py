@@ -66,7 +66,7 @@ async def test_dead_letter_shows_only_the_traceback_of_its_last_attempt(
     assert await make.field(one.id, "traceback") is None
 
 
-async def test_dead_letters_are_paged_in_id_order(lanes: emq.Lanes, letters: DeadLetters) -> None:
+async def test_dead_letters_are_paginated_in_id_order(lanes: emq.Lanes, letters: DeadLetters) -> None:
     dead = [await make_dead_letter(lanes, A) for _ in range(5)]
 
     first = await letters.browse(2)
@@ -214,7 +214,7 @@ async def test_purge_deletes_only_jobs_that_died_before_the_cutoff(
         await letters.purge(before=datetime(2030, 1, 1))
 
 
-async def test_old_time_of_death_is_ignored_after_echomq_requeues_and_fails_the_job(
+async def test_stale_death_time_is_ignored_after_echomq_requeues_and_fails_the_job(
     lanes: emq.Lanes, letters: DeadLetters, make: Maker
 ) -> None:
     # The job died long ago. EchoMQ then requeued it, claimed it and dead-lettered it as stalled.
@@ -231,7 +231,7 @@ async def test_old_time_of_death_is_ignored_after_echomq_requeues_and_fails_the_
     assert await letters.purge(before=datetime.now(UTC) - timedelta(days=1)) == 0
 
 
-async def test_purge_handles_more_jobs_than_one_step(letters: DeadLetters, make: Maker) -> None:
+async def test_purge_handles_more_jobs_than_fit_in_one_step(letters: DeadLetters, make: Maker) -> None:
     many = ids(1_203)
     await make.conn.command("ZADD", make.keys.dead, *(word for id in many for word in ("0", id)))
 

@@ -69,7 +69,7 @@ async def test_a_published_event_arrives_with_all_its_fields(
 
 
 @pytest.mark.parametrize("text", ["plain", 'a "quoted" \\ line\nand another', "\x00\x1f", "🍎", "\ud800", ""])
-def test_an_event_is_valid_json_whatever_its_fields_hold(text: str) -> None:
+def test_event_is_valid_json_for_any_field_values(text: str) -> None:
     event = Event("failed", "JOB0KHTOWnGLuA", {"error": text})
 
     encoded = packed(event)
@@ -95,7 +95,7 @@ def test_events_from_other_publishers_are_parsed_leniently(
 
 
 @pytest.mark.parametrize("data", [b"", b"nonsense", b"[1,2]", b'{"job":"x"}', b"\xff\xfe", b'{"event":5}'])
-def test_unpacked_returns_none_for_a_non_event(data: bytes) -> None:
+def test_decoding_returns_none_for_a_message_that_is_not_an_event(data: bytes) -> None:
     assert unpacked(data) is None
 
 

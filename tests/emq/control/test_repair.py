@@ -14,7 +14,7 @@ from tests.emq.core.migrations import Workload
 from tests.emq.lanes.consistency import A
 
 
-async def test_repair_restores_each_state_only_with_apply(jobs: emq.Queue, make: Maker) -> None:
+async def test_repair_restores_orphans_in_each_state_only_with_apply(jobs: emq.Queue, make: Maker) -> None:
     k = make.keys
     await make.gone()
     dead, scheduled, active = await make.dead(), await make.scheduled(), await make.active()
@@ -53,7 +53,9 @@ async def test_repair_frees_the_lane_limit_that_an_orphan_held(jobs: emq.Queue, 
     assert await make.in_flight(A) == 1
 
 
-async def test_repair_handles_parents_by_their_count_of_children(jobs: emq.Queue, make: Maker) -> None:
+async def test_repair_restores_parents_according_to_their_remaining_child_count(
+    jobs: emq.Queue, make: Maker
+) -> None:
     waiting, ready, uncounted = parents = ids(3)
     await jobs.flows.enqueue_many(emq.Flow((id, b""), [(emq.mint("JOB"), b"")]) for id in parents)
     await make.conn.command("SET", f"{make.keys.job(ready)}:dependencies", 0)
@@ -82,7 +84,7 @@ async def test_resending_a_flow_delivers_a_result_that_its_parent_missed(jobs: e
     assert (await jobs.flows.children(parent)).results == {child: b"result"}
 
 
-async def test_repair_leaves_a_live_queue_alone(valkey_url: str, queue: str) -> None:
+async def test_repair_does_not_modify_a_healthy_queue_in_use(valkey_url: str, queue: str) -> None:
     async with emq.connect(valkey_url) as conn:
         workload = Workload(conn, queue, f"{queue}.other")
         await workload.send(plain=150, mixed=10)

@@ -37,7 +37,9 @@ async def test_until_empty_leaves_jobs_that_are_due_later(work: Work, jobs: emq.
     assert (await jobs.counts()).scheduled == 1
 
 
-async def test_until_empty_follows_jobs_between_queues(work: Work, jobs: emq.Jobs, queue: str) -> None:
+async def test_until_empty_processes_jobs_that_handlers_enqueue_in_other_queues(
+    work: Work, jobs: emq.Jobs, queue: str
+) -> None:
     other = f"{queue}.other"
     await jobs.enqueue(emq.mint("JOB"), f"!{other} {queue} {other}")
 
@@ -60,7 +62,7 @@ async def test_until_empty_exits_although_a_timed_out_handler_never_returns(
     assert (code, (await jobs.counts()).dead) == (0, 1)
 
 
-async def test_a_process_that_a_handler_forks_ends_with_its_first_signal(work: Work, jobs: emq.Jobs) -> None:
+async def test_process_forked_by_a_handler_exits_on_its_first_signal(work: Work, jobs: emq.Jobs) -> None:
     await jobs.enqueue_many(pairs(1))
     code, lines, _ = await work("letters:compute", "--until-empty")
 
@@ -74,7 +76,9 @@ async def test_batch_calls_the_handler_with_lists(work: Work, jobs: emq.Jobs) ->
     assert (code, lines) == (0, ["counted 2", "counted 1"])
 
 
-async def test_a_job_that_fails_too_often_is_dead(work: Work, conn: emq.Connector, queue: str) -> None:
+async def test_job_that_exhausts_its_attempts_is_dead_lettered(
+    work: Work, conn: emq.Connector, queue: str
+) -> None:
     await conn.queue(queue).enqueue_many(pairs(1))
     code, _, log = await work("letters:fail", "--until-empty", "--attempts", "1")
 
@@ -119,7 +123,7 @@ async def test_a_failed_startup_claims_nothing(work: Work, jobs: emq.Jobs) -> No
     assert log.endswith("emq: the lifespan failed during startup: ConnectionRefusedError: no database\n")
 
 
-async def test_a_signal_interrupts_the_startup(work: Work) -> None:
+async def test_signal_interrupts_worker_startup(work: Work) -> None:
     running = await work.start("letters:send", "--lifespan", "letters:endless_startup")
     assert await running.line() == "begun"
 
@@ -184,7 +188,7 @@ async def test_work_waits_for_an_unavailable_server(work: Work, valkey_url: str,
     assert (code, lines) == (0, ["sent a letter"])
 
 
-async def test_a_signal_ends_the_wait_for_the_server(work: Work) -> None:
+async def test_signal_interrupts_waiting_for_the_server(work: Work) -> None:
     running = await work.start("letters:send", "--url", f"unix://{work.folder}/none")
     await running.logged("retrying")
 
@@ -206,7 +210,7 @@ async def test_metrics_cover_every_queue(work: Work, queue: str) -> None:
 
 
 @pytest.mark.parametrize("more", [(), ("--processes", "3")])
-async def test_a_missing_handler_is_a_usage_error_of_one_line(work: Work, more: tuple[str, ...]) -> None:
+async def test_missing_handler_gives_a_one_line_usage_error(work: Work, more: tuple[str, ...]) -> None:
     code, lines, log = await work("lettres:send", *more)
 
     assert (code, lines) == (2, [])

@@ -24,7 +24,7 @@ async def started(running: Running, jobs: int = 0, processes: int = 1) -> list[i
     return [int(line.removeprefix("startup ")) for line in lines if line != "begun"]
 
 
-async def test_a_signal_to_every_process_is_one_graceful_shutdown(work: Work, jobs: emq.Jobs) -> None:
+async def test_signal_sent_to_every_process_causes_one_graceful_shutdown(work: Work, jobs: emq.Jobs) -> None:
     await jobs.enqueue_many(pairs(2))
     flags = ("--processes", "2", "--concurrency", "1", "--grace", "60", "--json", *LIFESPAN)
     running = await work.start("letters:wait_for_file", *flags)

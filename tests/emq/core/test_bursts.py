@@ -44,7 +44,7 @@ def test_surely_valid_implies_that_each_id_is_valid(ids: list[object]) -> None:
         assert all(is_valid(id) for id in ids)
 
 
-def test_surely_valid_accepts_minted_ids_and_rejects_a_list_with_one_other_id() -> None:
+def test_surely_valid_accepts_minted_ids_and_rejects_a_list_with_one_invalid_id() -> None:
     ids = [emq.mint("JOB") for _ in range(2_500)]
     assert surely_valid(ids, "JOB")
     assert surely_valid([*ids, GROUP])
@@ -60,7 +60,7 @@ def test_surely_valid_rejects_ids_that_are_valid_only_when_joined(halves: tuple[
 
 
 @pytest.mark.parametrize("count", [0, 1, 124, 125, 126, 5_000])
-def test_in_parts_keeps_frame_order_and_starts_with_a_small_part(count: int) -> None:
+def test_in_parts_preserves_frame_order_and_yields_a_small_part_first(count: int) -> None:
     frames = OnDemand(count, lambda index: b"%d," % index)
 
     parts = list(in_parts(frames))
@@ -70,7 +70,7 @@ def test_in_parts_keeps_frame_order_and_starts_with_a_small_part(count: int) -> 
     assert len(frames) == count
 
 
-def test_on_demand_supports_indexing_slicing_and_bounds() -> None:
+def test_on_demand_sequence_supports_indexing_slicing_and_bounds_checks() -> None:
     made = OnDemand(3, lambda index: index)
 
     assert (list(made), made[-1], made[1:]) == ([0, 1, 2], 2, [1, 2])

@@ -266,7 +266,7 @@ def test_invalid_chunk_size_is_rejected(conn: emq.Connector, chunk: Any) -> None
 
 
 @pytest.mark.parametrize("case", ["all new", "repeated id", "member without a row", "jobs are pending"])
-async def test_a_batch_of_unknown_ids_has_the_effect_of_single_enqueues(
+async def test_batch_of_new_ids_has_the_same_effect_as_individual_enqueues(
     conn: emq.Connector, queue: str, case: str
 ) -> None:
     earlier, *new = ids(6)

@@ -70,7 +70,7 @@ async def test_forty_blocked_pops_do_not_stop_other_calls(conn: emq.Connector, q
     await asyncio.gather(*waiting, return_exceptions=True)
 
 
-async def test_more_calls_than_connections_wait_their_turn(valkey_url: str, queue: str) -> None:
+async def test_calls_beyond_the_pool_size_wait_for_a_free_connection(valkey_url: str, queue: str) -> None:
     async with await emq.connect(valkey_url + "&max_connections=2") as conn:
         jobs = emq.Jobs(conn, queue)
         bursts = [pairs(5) for _ in range(50)]
@@ -90,7 +90,7 @@ async def test_a_closed_connector_sends_nothing(conn: emq.Connector, queue: str)
         await conn.block_pop("x", 1)
 
 
-async def test_closing_ends_calls_in_flight_as_uncertain(
+async def test_closing_the_connector_makes_in_flight_calls_raise_uncertain(
     conn: emq.Connector, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     written, write = asyncio.Event(), Wire._write
@@ -182,7 +182,7 @@ async def test_building_queue_objects_opens_no_socket(
     assert asyncio.all_tasks() == tasks  # nothing was started that could connect later
 
 
-async def test_connect_retries_until_within_s_but_not_on_a_wrong_password(valkey_url: str) -> None:
+async def test_connect_retries_until_its_deadline_but_not_on_a_wrong_password(valkey_url: str) -> None:
     with pytest.raises(Unreachable):
         await emq.connect("redis://127.0.0.1:1", within_s=0.05)
     with pytest.raises(ServerRefused) as refusal:  # retrying would not help

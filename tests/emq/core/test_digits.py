@@ -47,7 +47,7 @@ def test_a_cron_field_with_a_bad_number_is_malformed(cron: str, digits: str) -> 
 
 
 @each_non_number
-def test_emq_node_must_be_a_number(digits: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_emq_node_variable_must_be_a_number(digits: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("EMQ_NODE", digits)
 
     with pytest.raises(EmqError, match="EMQ_NODE"):
@@ -74,6 +74,6 @@ def test_a_bad_number_in_a_stored_field_is_skipped(digits: str) -> None:
         (lambda: count.payload(HUGE), MalformedArgument),
     ],
 )
-def test_an_integer_too_long_to_print_raises_the_usual_error(call, error) -> None:
+def test_integer_too_long_to_print_raises_the_normal_validation_error(call, error) -> None:
     with pytest.raises(error):
         call()

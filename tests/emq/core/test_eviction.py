@@ -39,7 +39,7 @@ async def test_connect_warns_once_for_each_evicting_policy(
     assert "hunter2" not in caplog.text
 
 
-def test_commands_warn_too(
+def test_cli_commands_warn_about_an_evicting_policy(
     own_real_server: ServerProcess, caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(eviction, "TIMEOUT_S", 60.0)

@@ -30,7 +30,7 @@ def test_invalid_queue_name_is_refused(name: str) -> None:
 
 
 @given(st.text(max_size=20))
-def test_only_a_branded_id_becomes_part_of_a_key(text: str) -> None:
+def test_only_a_valid_branded_id_can_be_used_in_a_key(text: str) -> None:
     keys = Keyspace("cm")
     if is_valid(text):
         assert keys.job(text) == f"emq:{{cm}}:job:{text}"

@@ -71,7 +71,7 @@ def test_mint_many_rejects_an_invalid_namespace() -> None:
         emq.mint_many("Job", 3)
 
 
-def test_an_id_carries_the_time_of_its_mint() -> None:
+def test_id_contains_the_time_at_which_it_was_minted() -> None:
     before = time.time_ns() // 1_000_000
     id = emq.mint("JOB")
     after = time.time_ns() // 1_000_000
@@ -79,7 +79,7 @@ def test_an_id_carries_the_time_of_its_mint() -> None:
     assert before <= emq.parse(id).unix_ms <= after + 1
 
 
-def test_the_4097th_id_of_a_millisecond_borrows_from_the_next() -> None:
+def test_the_4097th_id_in_a_millisecond_uses_the_next_millisecond() -> None:
     minter = Minter(3, Clock(1_000))
 
     minted = [emq.parse(minter.mint("JOB")) for _ in range(4098)]

@@ -61,7 +61,7 @@ async def test_a_refused_handshake_keeps_the_error_code(code: str) -> None:
     assert refused.value.code == code
 
 
-async def test_a_sentinel_that_refuses_raises_unreachable() -> None:
+async def test_sentinel_that_refuses_the_client_raises_unreachable() -> None:
     async def refuse(_: bytes) -> bytes:
         return b"-NOPERM not now\r\n"
 

@@ -109,7 +109,7 @@ def test_header_lists_keys_and_argv_in_order_and_the_body_binds_them_once(verb: 
 
 
 @pytest.mark.parametrize("verb", VERBS)
-def test_a_header_names_every_key_the_body_builds(verb: str) -> None:
+def test_script_header_lists_every_key_that_the_body_builds(verb: str) -> None:
     head, code = header(verb), body(script(verb).text)
 
     built = expand_metrics(built_keys(code), body(script_file_text(verb))) - set(head.keys.values())
@@ -118,7 +118,7 @@ def test_a_header_names_every_key_the_body_builds(verb: str) -> None:
 
 
 @pytest.mark.parametrize("verb", VERBS)
-def test_a_header_names_every_reply_of_the_body(verb: str) -> None:
+def test_script_header_lists_every_reply_that_the_body_returns(verb: str) -> None:
     head, code = header(verb), body(script_file_text(verb))
 
     errors = set(re.findall(r"error_reply\(['\"](\w+) ", code))
@@ -132,7 +132,7 @@ def test_a_header_names_every_reply_of_the_body(verb: str) -> None:
 
 
 @pytest.mark.parametrize("verb", VERBS)
-def test_refusals_come_before_the_first_write(verb: str) -> None:
+def test_scripts_return_all_errors_before_their_first_write(verb: str) -> None:
     code = body(script_file_text(verb))
     helpers = (
         r"\b(?:admit|finish|finish_all|claim_pending|claim_lanes|claim_round|put_in_flight|write_leases|take_out|note_end|free_key|replace|count|count_dropped|wake"

@@ -117,7 +117,7 @@ ORDERS = {
 
 
 @pytest.mark.parametrize("order", ORDERS)
-async def test_every_job_runs_once_in_any_key_order(
+async def test_every_job_runs_once_regardless_of_key_migration_order(
     conn: emq.Connector, keys: Keyspace, migration: Migration, order: str
 ) -> None:
     workload = Workload(conn, keys.queue, f"{keys.queue}.other")
@@ -160,7 +160,7 @@ async def test_a_job_whose_lease_expires_during_a_migration_runs_again(
         assert await queue.result(id) == b"done"
 
 
-async def test_a_burst_outlasts_the_redirection_limit_without_blocking_other_queues(
+async def test_burst_survives_more_redirects_than_the_limit_without_blocking_other_queues(
     cluster: TestCluster, keys: Keyspace, migration: Migration, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(delivery, "_MAX_PAUSE_S", 0.001)
@@ -184,7 +184,7 @@ async def test_calls_are_refused_after_the_migration_timeout(
     assert list(map(str, verdicts)) == ["refused:TRYAGAIN"] * 250
 
 
-async def test_a_claim_does_not_wait_out_its_own_lease(
+async def test_claim_stops_waiting_for_a_migration_before_its_lease_would_expire(
     cluster: TestCluster, keys: Keyspace, migration: Migration
 ) -> None:
     migration.begin()
@@ -195,7 +195,7 @@ async def test_a_claim_does_not_wait_out_its_own_lease(
         assert await conn.block_pop(keys.own_wake, 0.01, keys.wake) is None
 
 
-async def test_closing_the_connector_ends_the_wait(
+async def test_closing_the_connector_stops_waiting_for_a_migration(
     conn: emq.Connector, keys: Keyspace, migration: Migration
 ) -> None:
     migration.begin()
@@ -207,7 +207,7 @@ async def test_closing_the_connector_ends_the_wait(
         await counting
 
 
-async def test_plain_reads_and_custom_scripts_follow_their_keys(
+async def test_plain_reads_and_custom_scripts_are_redirected_to_migrated_keys(
     conn: emq.Connector, keys: Keyspace, migration: Migration
 ) -> None:
     queue, (moved, stayed) = conn.queue(keys.queue), ids(2)

@@ -116,7 +116,7 @@ async def test_inspection_commands_do_not_wait_for_a_migration(
             assert f"slot {migration.slot} is migrating" in done.stdout + done.stderr
 
 
-async def test_tryagain_names_the_slot_and_the_fix(
+async def test_tryagain_error_names_the_slot_and_the_fix(
     cluster: TestCluster, stuck: emq.Queue, migration: Migration
 ) -> None:
     migration.begin()

@@ -29,7 +29,9 @@ async def claim_order(lanes: emq.Lanes, verb: str, count: int) -> list[str | Non
     return order
 
 
-async def test_a_flood_of_100_000_delays_late_lanes_by_one_turn(real: emq.Connector, queue: str) -> None:
+async def test_flood_of_100k_jobs_delays_later_lanes_by_only_one_turn(
+    real: emq.Connector, queue: str
+) -> None:
     lanes = emq.Lanes(real, queue)
     flooder, *late = groups(1 + LATE_LANES)
     await fill(lanes, flooder, FLOOD)

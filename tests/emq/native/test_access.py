@@ -55,7 +55,7 @@ def test_missing_write_permission_on_rows_is_refused_and_logged(
     assert raw.ask("HGET", k.job(ONE), "lease_epoch") is None
 
 
-def test_one_forbidden_row_refuses_the_whole_call(
+def test_one_forbidden_row_causes_the_whole_call_to_be_refused(
     raw: Raw, shared: ServerProcess, k: Keyspace, user: str
 ) -> None:
     make_job(raw, k, ONE)

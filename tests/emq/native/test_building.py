@@ -188,7 +188,7 @@ def test_module_refuses_to_load_without_a_log_function(module: Path) -> None:
     assert server.logged == []
 
 
-def test_an_unloaded_module_leaves_a_server_that_can_load_it_again(own: ServerProcess, module: Path) -> None:
+def test_module_can_be_loaded_again_after_it_is_unloaded(own: ServerProcess, module: Path) -> None:
     for _ in range(3):
         assert own.command("MODULE", "UNLOAD", "emq") == b"+OK\r\n"
         assert b"unknown command" in own.command("EMQ.EXTENDS")

@@ -126,7 +126,7 @@ async def test_a_server_without_the_module_runs_scripts(real_server_url: str, qu
         assert conn.executor == "scripts"
 
 
-async def test_requiring_native_commands_without_the_module_raises_no_native(server_url: str) -> None:
+async def test_requiring_native_commands_without_the_module_raises_no_native_error(server_url: str) -> None:
     with pytest.raises(NoNative, match="emq native load"):
         await emq.connect(server_url, wire=6)
 

@@ -34,7 +34,7 @@ def extend_many(k: Keyspace, *pairs: Word, lease: Word = "5000") -> tuple[Word, 
     return ("EMQ.EXTENDS", "2", k.active, k.base, lease, *pairs)
 
 
-def test_extend_extends_an_active_lease_and_reports_other_states(raw: Raw, k: Keyspace) -> None:
+def test_extend_command_renews_an_active_lease_and_reports_other_states(raw: Raw, k: Keyspace) -> None:
     make_job(raw, k, ONE)
     make_job(raw, k, TWO, active=False)
     before = raw.now_ms()
@@ -46,7 +46,9 @@ def test_extend_extends_an_active_lease_and_reports_other_states(raw: Raw, k: Ke
     assert normalize_reply(raw.ask(*extend_one(k, TWO))) == "!EMQIDLE"
 
 
-def test_extends_uses_one_deadline_and_returns_failed_ids_in_input_order(raw: Raw, k: Keyspace) -> None:
+def test_batch_extend_command_uses_one_deadline_and_returns_failed_ids_in_input_order(
+    raw: Raw, k: Keyspace
+) -> None:
     make_job(raw, k, ONE)
     make_job(raw, k, TWO)
     make_job(raw, k, THREE, active=False)
@@ -96,7 +98,7 @@ def test_malformed_lease_is_refused(raw: Raw, k: Keyspace, lease: Word) -> None:
 
 
 @pytest.mark.parametrize("token", ["01", "1.0", " 1", "1e0", "", "1\x00"])
-def test_a_token_is_compared_as_text(raw: Raw, k: Keyspace, token: str) -> None:
+def test_fencing_token_is_compared_as_a_string(raw: Raw, k: Keyspace, token: str) -> None:
     make_job(raw, k, ONE)
 
     assert normalize_reply(raw.ask(*extend_one(k, ONE, token))) == "!EMQSTALE"
@@ -138,7 +140,7 @@ def test_mismatched_keys_are_refused(raw: Raw, k: Keyspace) -> None:
     assert raw.ask("ZSCORE", k.active, ONE) == b"5"
 
 
-def test_one_job_key_of_the_wrong_type_refuses_the_whole_call(raw: Raw, k: Keyspace) -> None:
+def test_one_job_key_of_the_wrong_type_fails_the_whole_call(raw: Raw, k: Keyspace) -> None:
     make_job(raw, k, ONE)
     raw.ask("SET", k.job(TWO), "x")
 
@@ -149,7 +151,7 @@ def test_one_job_key_of_the_wrong_type_refuses_the_whole_call(raw: Raw, k: Keysp
     assert raw.ask("HGET", k.job(ONE), "lease_epoch") is None
 
 
-def test_active_key_of_the_wrong_type_refuses_the_whole_call(raw: Raw, k: Keyspace) -> None:
+def test_active_key_of_the_wrong_type_fails_the_whole_call(raw: Raw, k: Keyspace) -> None:
     make_job(raw, k, ONE, active=False)
     raw.ask("SET", k.active, "x")
 
@@ -221,7 +223,7 @@ def test_ids_are_binary_safe(raw: Raw, k: Keyspace) -> None:
     assert [int(score) > 5 for score in raw.ask("ZMSCORE", k.active, *odd[:3])] == [True] * 3
 
 
-def test_extends_handles_ten_thousand_leases_in_one_call(raw: Raw, k: Keyspace) -> None:
+def test_batch_extend_command_handles_ten_thousand_leases_in_one_call(raw: Raw, k: Keyspace) -> None:
     ids = [f"JOB{at:011}" for at in range(10_000)]
     raw.flush([("HSET", k.job(id), "attempts", "1") for id in ids])
     raw.ask("ZADD", k.active, *(word for id in ids for word in (5, id)))

@@ -68,7 +68,7 @@ def test_replica_without_the_module_matches_the_primary(pair: tuple[Raw, Raw]) -
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_a_replica_is_equal_after_thousands_of_random_calls(pair: tuple[Raw, Raw]) -> None:
+def test_replica_matches_the_primary_after_thousands_of_random_calls(pair: tuple[Raw, Raw]) -> None:
     primary, replica = pair
     for burst in fuzz.commands(3, 5_000):
         primary.flush([words for words in burst if words[0] != "PEXPIRE"])

@@ -81,7 +81,7 @@ def test_commands_are_routed_by_their_two_keys(cluster: TestCluster) -> None:
     )
 
 
-def test_base_without_a_hash_tag_is_refused(cluster: TestCluster) -> None:
+def test_base_key_without_a_hash_tag_is_refused(cluster: TestCluster) -> None:
     # These bases have no valid hash tag, and share a slot with their active set only by chance.
     for start in ("emq:q", "emq:{q", "emq:{}q"):
         base = next(
@@ -101,7 +101,7 @@ def test_base_without_a_hash_tag_is_refused(cluster: TestCluster) -> None:
     assert node.command("EMQ.EXTENDS", "2", base + "active", base, "5000", "x", "1") == b"*1\r\n$1\r\nx\r\n"
 
 
-async def test_one_primary_without_the_module_means_scripts_everywhere(
+async def test_all_nodes_use_scripts_if_one_primary_lacks_the_module(
     cluster: TestCluster, module: Path
 ) -> None:
     bare = cluster.primaries[2]
@@ -140,7 +140,7 @@ async def test_unresponsive_primary_delays_one_call_and_causes_a_fallback_to_scr
     wait_for(lambda: all("cluster_state:ok" in node.text("CLUSTER", "INFO") for node in cluster.primaries))
 
 
-async def test_an_extension_waits_for_a_slot_that_is_moving(cluster: TestCluster) -> None:
+async def test_lease_extension_waits_for_a_slot_migration(cluster: TestCluster) -> None:
     queue = queues_by_node(cluster, "move")[0]
     k = Keyspace(queue)
     slot = slot_of(k.active)

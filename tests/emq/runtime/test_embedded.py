@@ -174,7 +174,7 @@ async def test_two_processes_on_one_folder_share_one_server(
     assert alive(first["pid"])
 
 
-async def test_a_joined_process_takes_over_when_the_owner_is_killed(
+async def test_attached_process_takes_over_when_the_owner_is_killed(
     short_folder: Path, binary: str, host: Host
 ) -> None:
     first = host.ask("ensure")
@@ -251,7 +251,9 @@ async def test_path_with_spaces_and_special_characters_works(short_folder: Path,
     assert (folder / "appendonlydir").is_dir()
 
 
-async def test_a_path_of_200_characters_gets_a_short_socket(short_folder: Path, binary: str) -> None:
+async def test_folder_path_of_200_characters_gets_a_short_socket_path(
+    short_folder: Path, binary: str
+) -> None:
     folder = short_folder / ("x" * 200)
 
     server = await EmbeddedServer.start(folder, binary=binary)
@@ -550,7 +552,7 @@ def launch(mode: str, parent: int, *program: str) -> subprocess.Popen[bytes]:
 
 
 @pytest.mark.parametrize("mode", ["kernel", "watch"])
-def test_the_launcher_does_not_start_for_a_parent_that_is_gone(mode: str) -> None:
+def test_launcher_does_not_start_the_server_if_its_parent_has_exited(mode: str) -> None:
     gone = subprocess.Popen(["true"])
     gone.wait()
 
@@ -560,7 +562,7 @@ def test_the_launcher_does_not_start_for_a_parent_that_is_gone(mode: str) -> Non
 
 
 @pytest.mark.parametrize("mode", ["kernel", "watch"])
-def test_launcher_exits_with_cannot_run_for_a_non_executable(mode: str) -> None:
+def test_launcher_exits_with_the_exec_failure_code_for_a_non_executable_file(mode: str) -> None:
     assert launch(mode, os.getpid(), "/etc/hostname").wait(60) == CANNOT_RUN
 
 

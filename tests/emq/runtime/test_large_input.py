@@ -18,7 +18,7 @@ def chain(depth: int) -> emq.Flow:
     return flow
 
 
-async def test_failure_climbs_a_deep_flow_in_bounded_steps(jobs: emq.Queue) -> None:
+async def test_failure_propagates_up_a_deep_flow_in_bounded_steps(jobs: emq.Queue) -> None:
     await jobs.flows.enqueue(chain(1_100))
     (leaf,) = await jobs.claim_batch(1)
 

@@ -72,7 +72,7 @@ async def test_keeper_holds_201_leases_for_five_lease_periods(
     }
 
 
-async def test_an_extension_counts_from_its_request_and_not_from_its_reply(
+async def test_lease_extension_is_timed_from_the_request_rather_than_the_reply(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     lease_s = 600
@@ -241,7 +241,9 @@ async def test_a_callback_that_fails_does_not_stop_the_others(
     assert [record.exc_info and record.exc_info[0] for record in logged] == [RuntimeError] * 2
 
 
-async def test_only_the_older_token_of_a_job_is_lost(conn: emq.Connector, jobs: emq.Jobs, queue: str) -> None:
+async def test_only_the_lease_with_the_older_token_is_lost_when_a_job_is_reclaimed(
+    conn: emq.Connector, jobs: emq.Jobs, queue: str
+) -> None:
     (claim,), leased_at = await claim_new_jobs(jobs, 1)
     again = await steal(conn, queue, claim.id)
     with running_keeper(conn.url, queue) as keeper:
@@ -341,7 +343,7 @@ async def test_job_settled_during_a_renewal_is_not_reported_lost(
         assert lease.held
 
 
-async def test_tracking_from_many_threads_loses_nothing(
+async def test_tracking_from_many_threads_loses_no_lease(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     claims, leased_at = await claim_new_jobs(jobs, 400)
@@ -424,7 +426,9 @@ keeper.stop()
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_process_frozen_for_longer_than_a_lease_sees_it_lost_on_resuming(valkey_url: str, queue: str) -> None:
+def test_process_frozen_for_longer_than_a_lease_detects_the_loss_on_resuming(
+    valkey_url: str, queue: str
+) -> None:
     process = subprocess.Popen(
         [sys.executable, "-c", FROZEN, valkey_url, queue], stdout=subprocess.PIPE, text=True
     )

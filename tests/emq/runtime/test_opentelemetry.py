@@ -104,7 +104,7 @@ async def test_batch_has_one_span_linked_to_the_traces_of_its_jobs(
     assert (span.status.status_code.name, span.status.description) == ("ERROR", "no address")
 
 
-async def test_later_does_not_mark_the_span_as_an_error() -> None:
+async def test_later_outcome_does_not_mark_the_span_as_an_error() -> None:
     async def wait(job: HeldJob) -> None:
         raise emq.Later(5)
 

@@ -50,7 +50,7 @@ async def counter(proxy: FaultProxy, key: str) -> bytes:
 
 @pytest.mark.parametrize("k", [0, 1, 4, 5])
 @pytest.mark.parametrize("deliver", [False, True])
-async def test_the_server_applies_exactly_k_of_five_requests_before_a_cut(
+async def test_server_applies_exactly_the_requests_sent_before_the_connection_is_cut(
     proxy: FaultProxy, queue: str, k: int, deliver: bool
 ) -> None:
     stream = await dial(proxy)
@@ -77,7 +77,7 @@ async def test_swallow_replies_applies_all_requests_and_delivers_no_reply(
     assert await counter(proxy, queue) == b"$3\r\n300\r\n"
 
 
-async def test_a_cut_after_bytes_leaves_half_a_request(proxy: FaultProxy, queue: str) -> None:
+async def test_cut_after_bytes_delivers_a_partial_request(proxy: FaultProxy, queue: str) -> None:
     stream = await dial(proxy)
     request = packed("INCR", queue)
     proxy.cut_after_bytes(len(request) + 5)
@@ -139,7 +139,7 @@ async def test_late_cut_does_not_disarm_a_newer_fault(proxy: FaultProxy) -> None
     assert proxy.faults.half_open
 
 
-async def test_a_stopped_proxy_refuses_and_comes_back_at_the_same_address(
+async def test_stopped_proxy_refuses_connections_and_restarts_at_the_same_address(
     proxy: FaultProxy, queue: str
 ) -> None:
     address = proxy.url
@@ -153,7 +153,7 @@ async def test_a_stopped_proxy_refuses_and_comes_back_at_the_same_address(
     assert await counter(proxy, queue) == b"$-1\r\n"
 
 
-async def test_replies_are_held_back_for_the_delay(proxy: FaultProxy, queue: str) -> None:
+async def test_replies_are_delayed_by_the_configured_time(proxy: FaultProxy, queue: str) -> None:
     stream = await dial(proxy)
     proxy.delay(0.2)
     loop = asyncio.get_running_loop()

@@ -194,7 +194,7 @@ async def test_producer_works_in_parent_and_children_after_a_fork(
     assert await jobs.pending_size() == 5
 
 
-def test_status_cancel_and_counts(producer: sync.Producer, queue: str) -> None:
+def test_sync_queue_supports_status_cancel_and_counts(producer: sync.Producer, queue: str) -> None:
     mail, (id, unknown) = producer.queue(queue), ids(2)
     mail.enqueue(id, "")
     assert (mail.status(id), mail.status(unknown), mail.counts().pending) == ("pending", "absent", 1)
@@ -280,7 +280,7 @@ print(left_open.queue(queue).counts().pending)
 
 @pytest.mark.usefixtures("starts_processes")
 @pytest.mark.parametrize("patch", ["first", "after the import", "after the fork"])
-def test_under_gevent_no_greenlet_sees_the_loop_or_blocks_another(
+def test_under_gevent_the_event_loop_stays_hidden_and_greenlets_do_not_block_each_other(
     valkey_url: str, queue: str, patch: str
 ) -> None:
     command = [sys.executable, "-W", "ignore", "-c", GEVENT, valkey_url, queue, patch]

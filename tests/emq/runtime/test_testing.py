@@ -13,7 +13,7 @@ from emq.testing import held_job, run_until_empty
 
 
 @pytest.mark.parametrize("turn", [1, 2])
-async def test_each_test_finds_the_server_empty(emq_conn: emq.Connector, turn: int) -> None:
+async def test_each_test_starts_with_an_empty_server(emq_conn: emq.Connector, turn: int) -> None:
     mail = emq.Jobs(emq_conn, "mail")
     assert await mail.pending_size() == 0
     await mail.enqueue(emq.mint("JOB"), "a letter")

@@ -50,7 +50,7 @@ async def test_handler_receives_each_job_with_its_metadata_and_the_job_completes
     assert await jobs.counts() == Counts(pending=0, active=0, scheduled=0, dead=0, completed=30)
 
 
-async def test_a_batch_handler_gets_up_to_a_batch_in_mint_order(
+async def test_batch_handler_gets_at_most_the_batch_size_in_id_order(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     ids = await enqueued(jobs, 25)
@@ -102,7 +102,7 @@ async def test_failed_job_is_retried_until_it_succeeds(
     assert await row(conn, queue, id) == {"state": "completed"}
 
 
-async def test_a_job_that_always_fails_is_dead_after_its_last_attempt(
+async def test_job_that_always_fails_is_dead_lettered_after_its_last_attempt(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     (id,) = await enqueued(jobs, 1)
@@ -151,7 +151,7 @@ async def test_exponential_backoff_doubles_up_to_its_cap() -> None:
         exponential(10, 5)
 
 
-async def test_job_that_used_its_attempts_on_expired_leases_dies_without_running(
+async def test_job_that_used_its_attempts_on_expired_leases_is_dead_lettered_without_running(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     # The job ran alone three times, and its worker died each time.
@@ -410,7 +410,7 @@ async def test_cancelling_a_worker_ends_it_at_once_and_leaves_nothing_running(
     await worker.stopped()
 
 
-async def test_many_workers_share_the_work_without_doing_it_twice(
+async def test_many_workers_share_the_jobs_and_run_each_once(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     ids = await enqueued(jobs, 200)

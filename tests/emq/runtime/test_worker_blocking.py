@@ -17,7 +17,7 @@ from tests.emq.runtime.processes import eventually
 from tests.emq.runtime.working import running
 
 
-async def test_every_slot_has_a_thread_and_the_host_keeps_its_executor(jobs: emq.Jobs) -> None:
+async def test_every_slot_has_a_thread_and_the_application_keeps_its_default_executor(jobs: emq.Jobs) -> None:
     await enqueued(jobs, 40)
     loop, together = asyncio.get_running_loop(), threading.Barrier(41, timeout=60)
     loop.set_default_executor(ThreadPoolExecutor(1, "host"))
@@ -36,7 +36,7 @@ async def test_every_slot_has_a_thread_and_the_host_keeps_its_executor(jobs: emq
     assert loop.run_in_executor == original
 
 
-async def test_a_job_with_many_threads_does_not_take_the_thread_of_another(jobs: emq.Jobs) -> None:
+async def test_job_that_uses_many_threads_does_not_starve_another_job(jobs: emq.Jobs) -> None:
     greedy, _ = await enqueued(jobs, 2)
     go = threading.Event()
 
@@ -113,7 +113,7 @@ async def test_a_blocked_loop_completes_finished_jobs_and_releases_unstarted_one
     assert worker.stats.released >= 4
 
 
-async def test_jobs_that_block_in_turn_are_each_completed_once(jobs: emq.Jobs) -> None:
+async def test_jobs_that_block_the_loop_one_after_another_each_complete_once(jobs: emq.Jobs) -> None:
     ids, done, together = await enqueued(jobs, 8), list[str](), asyncio.Barrier(8)
 
     async def handle(job: emq.HeldJob) -> None:

@@ -62,7 +62,7 @@ async def test_only_the_crashing_job_dies(valkey_url: str, queue: str, attempts:
         assert codes == [9] * crashes + [0]
 
 
-async def test_jobs_of_a_killed_worker_run_together_and_keep_their_attempt(make: Maker) -> None:
+async def test_jobs_of_a_killed_worker_rerun_concurrently_without_using_an_attempt(make: Maker) -> None:
     await enqueued(make.jobs, 3)
     await make.jobs.claim_batch(3)
     await expire_all(make)
@@ -90,7 +90,7 @@ class BusyWorker:
         await self.go.wait()
 
 
-async def test_a_suspect_waits_for_the_other_workers_of_the_process(
+async def test_suspect_job_waits_until_the_other_workers_in_the_process_are_idle(
     make: Maker, conn: emq.Connector, queue: str
 ) -> None:
     other, company = BusyWorker(conn, queue), list[int]()
@@ -115,7 +115,7 @@ async def test_a_suspect_waits_for_the_other_workers_of_the_process(
 
 
 @pytest.mark.parametrize(("lease_ms", "outcome"), [(600, "delayed"), (600_000, "released")])
-async def test_a_suspect_that_cannot_run_alone_is_returned_uncounted(
+async def test_suspect_job_that_cannot_be_isolated_is_returned_without_using_an_attempt(
     make: Maker, conn: emq.Connector, queue: str, lease_ms: int, outcome: str
 ) -> None:
     other = BusyWorker(conn, queue)

@@ -50,7 +50,7 @@ def failures(worker: Worker, operation: str) -> int:
 
 @pytest.mark.parametrize("forget", [False, True], ids=["keeps its data", "forgets everything"])
 @pytest.mark.parametrize("when", ["parked", "working"])
-async def test_a_server_that_restarts_does_not_end_the_worker(
+async def test_worker_survives_a_server_restart(
     own_server: ServerProcess, queue: str, forget: bool, when: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     caplog.set_level(logging.INFO, "emq.worker")
@@ -287,7 +287,7 @@ async def test_worker_frozen_past_its_lease_does_not_settle_reclaimed_jobs(
             assert settled == [emq.Settlement.COMPLETED] * 5
 
 
-async def test_a_server_error_on_one_job_leaves_the_others_settled(
+async def test_server_error_on_one_job_does_not_prevent_settling_the_others(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     ids = await enqueued(jobs, 3)

@@ -75,7 +75,7 @@ async def test_an_urgent_job_overtakes_prefetched_ones_and_the_rest_keep_their_o
 
 
 @pytest.mark.parametrize(("prefetch", "batch", "max_held"), [(0, 1, 2), (5, 1, 7), (9, 10, 20), (25, 10, 40)])
-async def test_prefetch_bounds_the_jobs_that_wait(
+async def test_prefetch_option_limits_the_number_of_waiting_jobs(
     jobs: emq.Jobs, prefetch: int, batch: int, max_held: int
 ) -> None:
     await enqueued(jobs, 200)
@@ -155,7 +155,9 @@ async def test_a_cancelled_job_that_was_prefetched_does_not_start(jobs: emq.Jobs
     assert ids[101] not in [job.id for job in handler.started]
 
 
-async def test_jobs_start_on_a_loop_that_always_lags(jobs: emq.Jobs, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_jobs_start_even_if_the_event_loop_always_lags(
+    jobs: emq.Jobs, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr("emq.worker.dispatcher.MAX_WAIT_S", MAX_WAIT_S / 100)
     await enqueued(jobs, 2)
 

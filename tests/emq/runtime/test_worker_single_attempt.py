@@ -67,7 +67,7 @@ async def test_an_expired_lease_dead_letters_only_a_job_with_a_single_attempt(
     assert runs or "may have run" in await reason(make, id)
 
 
-async def test_a_later_release_does_not_hide_an_expired_lease(make: Maker) -> None:
+async def test_releasing_a_job_does_not_erase_an_earlier_expired_lease(make: Maker) -> None:
     id = (await make.reaped()).id
     claims, _ = await make.jobs.lanes.claim_any_and_look(1, review=True)
     await make.jobs.release_many(claims)
@@ -89,7 +89,7 @@ async def test_a_requeued_dead_letter_runs_once_more(make: Maker, older_worker: 
     assert await calls_of(make.jobs) == [id]
 
 
-async def test_requeued_dead_letters_do_not_run_alone(make: Maker) -> None:
+async def test_requeued_dead_letters_are_not_run_in_isolation(make: Maker) -> None:
     ids, together = await enqueued(make.jobs, 2), asyncio.Barrier(2)
     for claim in await make.jobs.claim_batch(2):
         await make.expire_lease(claim.id)
@@ -105,7 +105,7 @@ async def test_requeued_dead_letters_do_not_run_alone(make: Maker) -> None:
 
 
 @pytest.mark.parametrize("how", ["stop", "cancel"])
-async def test_a_shutdown_dead_letters_only_the_started_single_attempts_of_a_batch(
+async def test_shutdown_dead_letters_only_the_started_single_attempt_jobs_in_a_batch(
     make: Maker, how: str
 ) -> None:
     once, twice, unstarted = (emq.mint("JOB") for _ in range(3))
@@ -183,7 +183,7 @@ async def test_a_lost_reply_never_repeats_the_job(
 @pytest.mark.parametrize(
     ("options", "prefetches"), [({}, False), ({"prefetch": 400}, True), ({"rerun_interrupted": True}, True)]
 )
-async def test_single_attempts_are_not_prefetched_by_default(
+async def test_single_attempt_jobs_are_not_prefetched_by_default(
     jobs: emq.Queue, options: dict[str, Any], prefetches: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("emq.worker.dispatcher.PREFETCH_S", 600)

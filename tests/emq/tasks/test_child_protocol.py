@@ -10,7 +10,7 @@ from tests.emq.tasks.process_tasks import Custom
 OUTCOMES = [emq.Again(5, error="é\ud800", traceback="t"), emq.Later(7), emq.Dead("why", traceback="t")]
 
 
-def test_results_arrive_unchanged():
+def test_results_round_trip_unchanged():
     assert decode_reply(encode_returned(emq.DONE)) is emq.DONE
     for sent in (emq.Result(b"\xff\n\n"), emq.Result(b""), RefusedResult("too large")):
         arrived = decode_reply(encode_returned(sent))

@@ -188,7 +188,7 @@ def test_each_task_warns_once_without_showing_values_and_still_refuses_corruptio
     assert "hunter2" not in one
 
 
-async def test_a_value_that_cannot_be_compared_is_sent() -> None:
+async def test_argument_that_cannot_be_compared_is_still_sent() -> None:
     @dataclass
     class Subclass(Incomparable):
         __eq__ = Incomparable.__eq__

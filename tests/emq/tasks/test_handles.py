@@ -37,7 +37,7 @@ async def lane_of(job: emq.HeldJob) -> str | None:
 handler = emq.tasks(add, total, lane_of)
 
 
-async def test_a_handle_follows_its_job(jobs: emq.Queue) -> None:
+async def test_handle_reports_the_status_and_result_of_its_job(jobs: emq.Queue) -> None:
     handle = await add.enqueue(jobs, 1, b=2)
     assert (await handle.status(), handle.duplicate) == (State.PENDING, False)
     with pytest.raises(TimeoutError, match=f"{handle.id} of queue {jobs.name}"):
@@ -149,7 +149,7 @@ async def test_tasks_form_flows_with_typed_results(jobs: emq.Queue) -> None:
     assert await total.handle(jobs, flow.job[0]).result() == 10
 
 
-async def test_a_task_repeats(jobs: emq.Queue) -> None:
+async def test_task_can_be_scheduled_to_repeat(jobs: emq.Queue) -> None:
     await Repeats(jobs.conn, jobs.name, clock=lambda: 0).every("sum", 3_600_000, add.payload(1, 2))
     await jobs.repeats.fire()
     (row,) = await jobs.admin.browse()

@@ -31,7 +31,7 @@ async def reported_pids(report: Path) -> list[int]:
     return [int(pid) for pid in report.read_text().split()]
 
 
-async def test_a_child_is_reused_and_ends_with_the_worker(jobs: emq.Queue) -> None:
+async def test_child_process_is_reused_and_exits_with_the_worker(jobs: emq.Queue) -> None:
     handler, large = emq.tasks(whoami), "ä" * 1_000_000
     handles = [await whoami.enqueue(jobs, DAY, large) for _ in range(2)]
 
@@ -86,7 +86,7 @@ async def test_cancelling_kills_the_child_and_its_subprocess(jobs: emq.Queue, tm
     await until(lambda: not any(map(alive, pids)))
 
 
-async def test_a_child_survives_sigterm_and_is_replaced_for_free_if_it_dies_while_idle() -> None:
+async def test_child_ignores_sigterm_and_is_replaced_without_failing_a_job_if_it_dies_idle() -> None:
     handler = emq.tasks(whoami)
 
     async def child() -> int:
@@ -143,7 +143,7 @@ def run_script(folder: Path, text: str, *arguments: str) -> subprocess.Completed
     return subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=100, check=False)
 
 
-def test_a_script_can_define_the_task_and_its_import_is_not_timed(
+def test_script_can_define_the_task_and_import_time_is_excluded_from_the_timeout(
     valkey_url: str, queue: str, tmp_path: Path
 ) -> None:
     script = f"IMPORT_S = TIMEOUT_S = 2\n{SCRIPT}if __name__ == '__main__': asyncio.run(main())"

@@ -179,7 +179,7 @@ def as_result(annotation: Any, value: object) -> Any:
         (Parcel, Parcel(LINE, b"\xff\xfe")),
     ],
 )
-def test_a_supported_value_arrives_equal(annotation: Any, value: object) -> None:
+def test_supported_value_round_trips(annotation: Any, value: object) -> None:
     for arrived in (as_argument(annotation, value), as_result(annotation, value)):
         assert arrived == value
         assert type(arrived) is type(value)
@@ -219,7 +219,7 @@ def test_a_value_that_would_change_is_refused(annotation: Any, value: object) ->
         as_result(annotation, value)
 
 
-def test_a_sequence_equals_the_list_or_tuple_that_was_sent() -> None:
+def test_decoded_sequence_compares_equal_to_the_list_or_tuple_that_was_sent() -> None:
     for sent in ([1, 2], (1, 2)):
         arrived = as_argument(Sequence[int], sent)
         assert isinstance(arrived, list)
@@ -278,7 +278,9 @@ def test_payload_of_version_0_1_0_still_decodes() -> None:
         (Line, {"sku": "a"}, "price: Field required"),
     ],
 )
-def test_a_worker_names_what_does_not_match(annotation: Any, loaded: object, message: str) -> None:
+def test_worker_error_describes_the_argument_type_mismatch(
+    annotation: Any, loaded: object, message: str
+) -> None:
     with pytest.raises(emq.Again, match=message):
         handled(echo(annotation), json.dumps({"task": "function", "arguments": {"value": loaded}}))
 
@@ -290,7 +292,7 @@ def test_an_unsupported_type_is_refused_when_the_worker_starts(annotation: Any) 
 
 
 @pytest.mark.parametrize("annotation", [complex, dict[int, bool], str | date, int | Size, float | Literal[1]])
-def test_without_pydantic_a_rich_type_says_what_to_install(annotation: Any, monkeypatch) -> None:
+def test_type_that_needs_pydantic_says_what_to_install_if_it_is_missing(annotation: Any, monkeypatch) -> None:
     monkeypatch.delitem(sys.modules, "emq.worker.tasks.pydantic_types", raising=False)
     monkeypatch.setitem(sys.modules, "pydantic", None)
 
@@ -352,7 +354,7 @@ def types_with_values(draw: st.DrawFn, wrong: bool) -> tuple[Any, object]:
 
 @SEEDED
 @given(types_with_values(wrong=False))
-def test_any_value_of_the_annotated_type_arrives_equal(case: tuple[Any, object]) -> None:
+def test_any_value_of_the_annotated_type_round_trips(case: tuple[Any, object]) -> None:
     annotation, value = case
     assert as_argument(annotation, value) == value
     assert as_result(annotation, value) == value
@@ -360,7 +362,7 @@ def test_any_value_of_the_annotated_type_arrives_equal(case: tuple[Any, object])
 
 @SEEDED
 @given(types_with_values(wrong=True))
-def test_any_value_at_all_arrives_equal_or_is_refused_by_its_sender(case: tuple[Any, object]) -> None:
+def test_arbitrary_value_round_trips_or_is_refused_by_the_sender(case: tuple[Any, object]) -> None:
     annotation, value = case
     try:
         echo(annotation).payload(value)

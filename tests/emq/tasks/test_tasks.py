@@ -73,7 +73,7 @@ async def test_a_task_may_have_any_kind_of_parameter_or_none_annotated(jobs: emq
     )
 
 
-async def test_plain_tasks_run_in_threads_at_the_same_time(jobs: emq.Queue) -> None:
+async def test_sync_tasks_run_concurrently_in_threads(jobs: emq.Queue) -> None:
     together = threading.Barrier(3, timeout=60)
 
     @emq.task
@@ -86,7 +86,7 @@ async def test_plain_tasks_run_in_threads_at_the_same_time(jobs: emq.Queue) -> N
     assert {await handle.result() for handle in handles} == {0, 1, 2}
 
 
-async def test_a_plain_task_reaches_the_async_api_with_from_thread(jobs: emq.Queue) -> None:
+async def test_sync_task_can_call_the_async_api_through_from_thread(jobs: emq.Queue) -> None:
     @emq.task
     def follow_up(job: emq.HeldJob) -> str:
         return emq.from_thread(send_letter.using(delay=3_600).enqueue(job.source, "Ada")).id
@@ -96,7 +96,7 @@ async def test_a_plain_task_reaches_the_async_api_with_from_thread(jobs: emq.Que
         emq.from_thread(asyncio.sleep(0))
 
 
-async def test_an_async_function_under_a_plain_decorator_is_awaited(jobs: emq.Queue) -> None:
+async def test_async_function_under_a_sync_decorator_is_awaited(jobs: emq.Queue) -> None:
     @functools.wraps(send_letter.function)
     def wrapper(*args, **kwargs):
         return send_letter(*args, **kwargs)
@@ -104,13 +104,13 @@ async def test_an_async_function_under_a_plain_decorator_is_awaited(jobs: emq.Qu
     assert await run(jobs, emq.task(wrapper), "Ada", on=DAY) == "1 to Ada on 2026-12-21"
 
 
-async def test_stop_iteration_in_a_plain_task_fails_its_job(jobs: emq.Queue) -> None:
+async def test_stop_iteration_in_a_sync_task_fails_its_job(jobs: emq.Queue) -> None:
     with pytest.raises(Died, match="StopIteration"):
         await run(jobs, emq.task(lambda: next(iter([]))))
 
 
 @pytest.mark.parametrize("name", ["mail.send", 'a "quoted" \\ name', "письмо"])
-async def test_a_tasks_own_attempts_and_backoff_override_the_workers(jobs: emq.Queue, name: str) -> None:
+async def test_task_attempts_and_backoff_override_the_worker_options(jobs: emq.Queue, name: str) -> None:
     attempts = []
 
     async def fail(job: emq.HeldJob, label: str) -> None:
@@ -134,7 +134,7 @@ async def test_a_tasks_own_attempts_and_backoff_override_the_workers(jobs: emq.Q
     assert sorted(letter.reason for letter in letters) == ["ValueError: own", "ValueError: plain"]
 
 
-async def test_a_tasks_timeout_applies_to_it_alone(jobs: emq.Queue) -> None:
+async def test_task_timeout_does_not_apply_to_other_tasks(jobs: emq.Queue) -> None:
     timed_out = asyncio.Event()
 
     @emq.task(timeout=0.02, attempts=1)
@@ -164,7 +164,7 @@ async def test_a_task_keeps_an_old_name_as_an_alias() -> None:
     ).value == b'"1 to Ada on None"'
 
 
-async def test_outcomes_pass_through(jobs: emq.Queue) -> None:
+async def test_task_can_return_an_outcome_directly(jobs: emq.Queue) -> None:
     @emq.task
     async def raw() -> emq.Result:
         return emq.Result("12")
@@ -179,7 +179,7 @@ async def test_outcomes_pass_through(jobs: emq.Queue) -> None:
         await run(jobs, decide, False)
 
 
-async def test_a_result_that_cannot_be_stored_completes_the_job_and_fails_the_reader(
+async def test_unstorable_result_completes_the_job_but_raises_when_it_is_read(
     jobs: emq.Queue, caplog
 ) -> None:
     counter = itertools.count()
@@ -229,7 +229,7 @@ async def test_payload_that_is_not_a_task_call_is_dead_lettered(payload: str | b
         ('{ "arguments": {"to": 7}, "task": "send_letter" }', "'to': must be str, not 7"),
     ],
 )
-async def test_a_call_for_another_worker_is_retried_and_logged_once(
+async def test_call_that_this_worker_cannot_handle_is_retried_and_logged_once(
     payload: str, message: str, caplog
 ) -> None:
     handler = emq.tasks(send_letter)
@@ -239,7 +239,7 @@ async def test_a_call_for_another_worker_is_retried_and_logged_once(
     assert [record.levelname for record in caplog.records] == ["ERROR"]
 
 
-async def test_a_value_error_of_the_task_is_not_an_argument_error() -> None:
+async def test_value_error_raised_by_a_task_is_not_treated_as_an_argument_error() -> None:
     @emq.task
     async def fail(to: str) -> None:
         raise ValueError(to)

@@ -16,7 +16,7 @@ pytestmark = pytest.mark.usefixtures("starts_processes")
 ONE_ATTEMPT = Round(SEED, restarts=20, attempts=1, concurrency=4, lease_s=10, healthy=True)
 
 
-async def test_workers_keep_their_promises_under_a_mixed_load(valkey_url: str, tmp_path: Path) -> None:
+async def test_worker_guarantees_hold_under_a_mixed_load(valkey_url: str, tmp_path: Path) -> None:
     plan = Round(SEED, restarts=10 if WHOLE else 2, attempts=2)
 
     report = await play(plan, valkey_url, tmp_path)

@@ -38,7 +38,7 @@ async def test_an_unknown_method_is_refused_and_logged(tg: LocalTelegram, call: 
     assert (tg.requests[-1].method, tg.requests[-1].status) == ("sendTelepathy", 404)
 
 
-async def test_the_log_never_holds_the_token(tg: LocalTelegram, ada: Person, call: Call) -> None:
+async def test_request_log_never_contains_the_token(tg: LocalTelegram, ada: Person, call: Call) -> None:
     await ada.send("hi")
     secret = tg.token.partition(":")[2]
 

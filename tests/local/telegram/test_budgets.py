@@ -104,7 +104,9 @@ async def test_pins_count_in_the_group_budget(tg: LocalTelegram, bot: telegram.B
     assert tg.chat_violations == 1
 
 
-async def test_short_flood_waits_are_held_and_long_ones_refused(clock: Clock, tg: LocalTelegram) -> None:
+async def test_short_flood_waits_delay_the_request_and_long_ones_return_429(
+    clock: Clock, tg: LocalTelegram
+) -> None:
     options = Options(budgets=True, hold_floods=True, clock=clock, sleep=clock.sleep)
     async with LocalTelegram(options=options) as holding, client(holding) as bot:
         fruit, started = holding.group("Fruit", known=True), clock.at
@@ -130,7 +132,7 @@ async def test_a_request_takes_effect_halfway_through_its_round_trip(clock: Cloc
     assert (ada.inbox[0].at.timestamp(), clock.at) == (started + 0.25, started + 0.5)
 
 
-async def test_the_global_limit_spares_callback_answers(clock: Clock, tg: LocalTelegram) -> None:
+async def test_global_limit_does_not_apply_to_callback_answers(clock: Clock, tg: LocalTelegram) -> None:
     keyboard = telegram.InlineKeyboardMarkup([[telegram.InlineKeyboardButton("Go", callback_data="go")]])
     async with LocalTelegram(options=Options(global_limit=1, clock=clock)) as capped, client(capped) as bot:
         ada, bo = capped.person("Ada", known=True), capped.person("Bo", known=True)

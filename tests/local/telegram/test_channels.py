@@ -46,7 +46,7 @@ async def test_a_channel_post_is_automatically_forwarded_to_the_linked_group(
     assert (await bot.get_chat(talk.id)).linked_chat_id == news.id
 
 
-async def test_a_person_can_write_in_a_group_as_their_channel(
+async def test_person_can_post_in_a_group_on_behalf_of_their_channel(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
     news = tg.channel("News", admins=[ada])

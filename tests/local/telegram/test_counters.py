@@ -50,7 +50,7 @@ def test_a_damaged_state_file_is_treated_as_missing(tmp_path: Path, content: byt
 
 
 @pytest.mark.usefixtures("full_disk")
-def test_a_full_disk_raises_cannot_do_with_the_os_error_as_cause(tmp_path: Path) -> None:
+def test_full_disk_raises_cannot_do_error_caused_by_the_os_error(tmp_path: Path) -> None:
     counters = Counters(tmp_path / "state.json")
     for act in (lambda: counters.next("update"), lambda: counters.past("update", 10**12)):
         with pytest.raises(
@@ -60,7 +60,7 @@ def test_a_full_disk_raises_cannot_do_with_the_os_error_as_cause(tmp_path: Path)
         assert isinstance(raised.value.__cause__, OSError)
 
 
-def test_next_issues_no_number_until_the_state_file_is_written(tmp_path: Path) -> None:
+def test_counter_issues_no_number_until_the_state_file_is_written(tmp_path: Path) -> None:
     # A file is in the way, so the folder cannot be created.
     (tmp_path / "home").write_text("")
     counters = Counters(tmp_path / "home" / "state.json")

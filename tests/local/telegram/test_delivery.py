@@ -77,7 +77,7 @@ async def test_a_batch_holds_at_most_limit_updates(ada: Person, bot: telegram.Bo
     assert len(await bot.get_updates(offset=-2, timeout=0)) == 2
 
 
-async def test_a_long_poll_ends_with_the_first_update(
+async def test_long_poll_returns_as_soon_as_an_update_arrives(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
     poll = asyncio.create_task(bot.get_updates(timeout=50))
@@ -91,13 +91,13 @@ async def test_a_long_poll_ends_with_the_first_update(
     assert update.message.text == "now"
 
 
-async def test_a_long_poll_ends_empty_at_its_timeout(bot: telegram.Bot) -> None:
+async def test_long_poll_returns_no_updates_on_timeout(bot: telegram.Bot) -> None:
     started = asyncio.get_running_loop().time()
     assert await bot.get_updates(timeout=1) == ()
     assert 0.9 < asyncio.get_running_loop().time() - started < 20
 
 
-async def test_a_second_poller_ends_the_first_with_409(
+async def test_second_poller_terminates_the_first_poll_with_409(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
     first = asyncio.create_task(bot.get_updates(timeout=30))

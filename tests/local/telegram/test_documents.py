@@ -34,7 +34,7 @@ async def test_a_document_reaches_the_person_as_it_was_uploaded(
     assert tg.requests[-1].params["document"] == "<file 'you.json', application/json, 8 bytes>"
 
 
-async def test_a_document_is_sent_again_by_its_id(
+async def test_document_can_be_resent_by_file_id(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot, chat: int
 ) -> None:
     sent = await bot.send_document(chat, b"x" * 3_000_000, filename="large.bin")
@@ -44,7 +44,9 @@ async def test_a_document_is_sent_again_by_its_id(
     assert len(tg.document(ada.messages[-1]).content) == 3_000_000
 
 
-async def test_a_file_may_be_attached_under_another_name(tg: LocalTelegram, ada: Person, chat: int) -> None:
+async def test_file_can_be_uploaded_through_an_attach_reference(
+    tg: LocalTelegram, ada: Person, chat: int
+) -> None:
     async with httpx.AsyncClient() as client:
         answers = [
             await client.post(
@@ -77,7 +79,9 @@ async def test_a_bad_document_is_refused(
     assert expected_error in body["description"]
 
 
-async def test_an_empty_file_and_an_edit_of_its_text_are_refused(bot: telegram.Bot, chat: int) -> None:
+async def test_sending_an_empty_file_and_editing_a_documents_text_are_refused(
+    bot: telegram.Bot, chat: int
+) -> None:
     sent = await bot.send_document(chat, b"x", filename="a.txt")
     with pytest.raises(BadRequest, match="There is no text in the message to edit"):
         await sent.edit_text("x")

@@ -78,7 +78,7 @@ async def test_fail_next_can_report_a_chat_migration(
     assert caught.value.new_chat_id == -1009000000002
 
 
-async def test_a_lost_answer_leaves_the_message_sent(
+async def test_message_is_delivered_even_if_the_response_is_lost(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
     tg.lose_answer("sendMessage")
@@ -92,7 +92,7 @@ async def test_a_lost_answer_leaves_the_message_sent(
     assert lost.reply is not None
 
 
-async def test_a_5xx_after_delivery_leaves_the_message_sent(
+async def test_message_stays_delivered_after_a_5xx_response(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
     tg.fail_after_delivery("sendMessage")
@@ -102,7 +102,7 @@ async def test_a_5xx_after_delivery_leaves_the_message_sent(
     assert (tg.requests[-1].status, tg.requests[-1].fault) == (504, "fail_after")
 
 
-async def test_a_held_request_is_sent_after_the_client_timed_out(
+async def test_held_request_still_takes_effect_after_the_client_times_out(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
     hold_ended = asyncio.Event()
@@ -132,7 +132,7 @@ async def test_updates_are_redelivered_after_a_lost_get_updates_response(
     assert len(await bot.get_updates(timeout=0)) == 1
 
 
-async def test_a_hanging_poll_hangs_until_it_is_released(tg: LocalTelegram, bot: telegram.Bot) -> None:
+async def test_hanging_poll_blocks_until_it_is_released(tg: LocalTelegram, bot: telegram.Bot) -> None:
     fault = tg.hang("getUpdates", times=2)
 
     with pytest.raises(TimedOut):

@@ -189,7 +189,7 @@ async def test_the_bot_cannot_edit_a_message_that_a_person_deleted(
         (lambda group, ada, bo: group.topic("x"), "has no topics"),
     ],
 )
-async def test_an_invalid_group_action_raises_cannot_do(
+async def test_invalid_group_action_raises_cannot_do_error(
     fruit: Group, ada: Person, bo: Person, act: Any, expected_error: str
 ) -> None:
     with pytest.raises(CannotDo, match=expected_error):

@@ -137,11 +137,11 @@ def test_parse_html_returns_valid_entities_or_a_refusal_for_any_input(html: str)
         (f"/{'x' * 65}", []),
     ],
 )
-def test_commands_are_found_in_utf16_units(text: str, expected: list[tuple[int, int]]) -> None:
+def test_command_offsets_are_measured_in_utf16_units(text: str, expected: list[tuple[int, int]]) -> None:
     assert [(each["offset"], each["length"]) for each in with_commands(text, [])] == expected
 
 
-def test_a_command_inside_code_stays_code() -> None:
+def test_command_inside_a_code_entity_is_not_marked_as_a_command() -> None:
     assert [each["type"] for each in with_commands("/new", [{"type": "code", "offset": 0, "length": 4}])] == [
         "code"
     ]

@@ -83,7 +83,7 @@ async def test_launch_data_depends_on_how_the_app_was_opened(tg, bot, ada, fruit
             apps.from_link(ada, link)
 
 
-async def test_the_bot_cannot_write_to_an_app_user_until_they_allow_it(tg, bot, ada):
+async def test_bot_cannot_message_an_app_user_until_they_allow_it(tg, bot, ada):
     tg.set_main_web_app(URL)
 
     def may_write():
@@ -104,9 +104,7 @@ async def test_the_bot_cannot_write_to_an_app_user_until_they_allow_it(tg, bot, 
     assert not may_write()
 
 
-async def test_a_prepared_message_is_for_one_user_the_allowed_chats_and_a_limited_time(
-    tg, bot, ada, bo, fruit
-):
+async def test_prepared_message_is_restricted_by_user_chat_type_and_expiry_time(tg, bot, ada, bo, fruit):
     with pytest.raises(BadRequest, match="chat type"):
         await bot.save_prepared_inline_message(ada.id, article())
     prepared = await bot.save_prepared_inline_message(ada.id, article(), allow_group_chats=True)

@@ -32,7 +32,7 @@ async def test_a_picture_reaches_the_person_with_its_caption(
     assert "PNG" not in str(tg.requests[-1].params)
 
 
-async def test_a_picture_is_sent_again_by_its_id(bot: telegram.Bot, chat: int) -> None:
+async def test_picture_can_be_resent_by_file_id(bot: telegram.Bot, chat: int) -> None:
     first = await bot.send_photo(chat, png())
     again = await bot.send_photo(chat, first.photo[-1].file_id, caption="again")
     assert again.photo == first.photo

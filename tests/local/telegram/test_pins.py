@@ -31,7 +31,9 @@ async def test_pinning_posts_a_service_message_and_updates_the_pinned_list(
     assert [event.flag for event in fruit.inbox[-2:]] == [True, False]
 
 
-async def test_a_message_is_unpinned_by_id_by_default_or_on_deletion(fruit: Group, bot: telegram.Bot) -> None:
+async def test_unpin_removes_the_given_or_latest_pin_and_deleting_a_message_unpins_it(
+    fruit: Group, bot: telegram.Bot
+) -> None:
     fruit.promote_bot()
     sent = [await bot.send_message(fruit.id, text) for text in "abcd"]
     for message in sent:

@@ -43,7 +43,7 @@ async def test_a_private_chat_can_have_its_own_menu_button(
         await bot.set_chat_menu_button(fruit.id)
 
 
-async def test_the_bot_reads_what_was_set_in_botfather(tg: LocalTelegram, bot: telegram.Bot) -> None:
+async def test_bot_can_read_the_profile_set_in_botfather(tg: LocalTelegram, bot: telegram.Bot) -> None:
     tg.set_description("Long")
     tg.set_description("Short", short=True)
     tg.set_menu_button("Shop", "https://example.org")

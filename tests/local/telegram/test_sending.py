@@ -22,7 +22,7 @@ async def chat(ada: Person) -> int:
     return ada.id
 
 
-async def test_a_message_reaches_the_person_with_everything_the_bot_set(
+async def test_message_is_delivered_with_every_field_that_the_bot_set(
     ada: Person, bot: telegram.Bot, chat: int
 ) -> None:
     start = ada.messages[0].message_id

@@ -70,7 +70,7 @@ async def test_forbidden_media_is_refused_unless_the_bot_is_an_admin(fruit: Grou
     assert (await bot.send_document(fruit.id, b"x", filename="a.txt")).document
 
 
-async def test_the_bot_cannot_write_first_to_a_group_member(
+async def test_bot_cannot_start_a_private_chat_with_a_group_member(
     fruit: Group, bo: Person, bot: telegram.Bot
 ) -> None:
     await bo.say(fruit, "/new")

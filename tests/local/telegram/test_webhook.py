@@ -45,7 +45,7 @@ async def test_pending_and_new_updates_are_delivered_with_the_secret_token(
     assert [delivery.taken for delivery in tg.deliveries] == [True, True]
 
 
-async def test_without_a_secret_there_is_no_header(
+async def test_secret_token_header_is_omitted_if_no_secret_is_set(
     ada: Person, bot: telegram.Bot, endpoint: Endpoint
 ) -> None:
     await bot.set_webhook(endpoint.url)
@@ -118,7 +118,7 @@ async def test_updates_stay_pending_until_the_webhook_is_reachable(
     assert (await bot.get_webhook_info()).last_error_message is None
 
 
-async def test_at_most_max_connections_are_open(
+async def test_concurrent_deliveries_never_exceed_max_connections(
     tg: LocalTelegram, bot: telegram.Bot, endpoint: Endpoint
 ) -> None:
     endpoint.gate = asyncio.Event()
@@ -147,7 +147,7 @@ async def test_only_allowed_update_kinds_are_delivered(
     assert len(endpoint.accepted) == 2
 
 
-async def test_a_webhook_and_getupdates_exclude_each_other(
+async def test_webhook_and_get_updates_are_mutually_exclusive(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot, endpoint: Endpoint
 ) -> None:
     poll = asyncio.create_task(bot.get_updates(timeout=30))

@@ -36,6 +36,6 @@ COMPLETER = ChatCompleter(Letters(KEYS), lambda: [("new", "start a game"), ("hel
         ("", ""),
     ],
 )
-def test_completion_offers_matching_words_from_each_unused_group(typed: str, offered: str) -> None:
+def test_completion_offers_matching_words_from_option_groups_not_yet_used(typed: str, offered: str) -> None:
     completions = COMPLETER.get_completions(Document(typed), CompleteEvent())
     assert [completion.text for completion in completions] == offered.split()

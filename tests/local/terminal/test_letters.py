@@ -77,7 +77,7 @@ def test_a_mistyped_guess_gets_an_explanation(typed: str, explanation: str | Non
     assert Letters(KEYS).explain_typo(typed) == explanation
 
 
-def test_no_word_is_a_mistyped_guess_with_an_empty_keyboard() -> None:
+def test_typo_detection_is_off_when_the_keyboard_is_empty() -> None:
     assert Letters(()).explain_typo("abc") is None
 
 

@@ -74,7 +74,7 @@ async def test_an_answer_is_printed_before_the_next_line_is_sent(
     ]
 
 
-async def test_a_very_long_line_is_cut_to_one_message(echo: EchoBot, you: Person, tmp_path: Path) -> None:
+async def test_very_long_line_is_truncated_to_one_message(echo: EchoBot, you: Person, tmp_path: Path) -> None:
     code, printed = await chat_over_pipe(echo, you, "🍎".encode() * 200_000 + b"\nnext\n", tmp_path)
     assert code == 0
     assert "(Your message was shortened to the limit of 4,096 characters.)" in printed

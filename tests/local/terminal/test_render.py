@@ -49,7 +49,7 @@ def test_a_score_bar_is_coloured_by_how_full_it_is() -> None:
         assert spans.get("dim", "") == bar.replace("▰", "")
 
 
-def test_links_are_spelled_out() -> None:
+def test_links_are_rendered_with_their_url() -> None:
     message = make_message('<a href="https://x.org/r">rules</a> and <a href="https://y.org/">more</a>')
     expected = "rules (https://x.org/r) and more (https://y.org/)"
     assert styled_text(message).plain == expected

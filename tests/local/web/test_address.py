@@ -30,7 +30,7 @@ async def test_the_address_is_stable_across_starts_and_its_file_is_private(tmp_p
     assert first.startswith("http://127.0.0.1:")
 
 
-async def test_the_key_differs_for_each_file_and_for_each_start_without_one(tmp_path):
+async def test_access_key_differs_per_address_file_and_per_start_without_a_file(tmp_path):
     urls = [await _start_and_get_url(each) for each in (tmp_path / "one", tmp_path / "two", None, None)]
     assert len({url.split("/")[3] for url in urls}) == 4
 

@@ -28,7 +28,7 @@ async def test_a_deep_link_in_a_message_joins_a_room_as_in_telegram(windows):
     await ada.sees("Bo")
 
 
-async def test_a_command_in_a_message_is_sent_by_a_click(windows):
+async def test_clicking_a_command_in_a_message_sends_it(windows):
     ada = await windows.window("Ada")
     await ada.starts()
 
@@ -38,7 +38,7 @@ async def test_a_command_in_a_message_is_sent_by_a_click(windows):
     await expect(ada.log.locator("[data-id]").filter(has_text="/privacy export")).to_have_count(2)
 
 
-async def test_a_slash_offers_the_commands_of_the_bot(windows):
+async def test_typing_a_slash_lists_the_bot_commands(windows):
     ada = await windows.window("Ada")
     await ada.starts()
 

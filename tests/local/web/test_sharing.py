@@ -31,7 +31,7 @@ async def test_a_result_can_be_shared_by_button_and_by_inline_query(windows, gam
     await expect((await ada.sees("today's emoji code")).get_by_text("via codemojex")).to_be_visible()
 
 
-async def test_pins_hidden_photos_and_collapsed_quotes_are_rendered(windows, game):
+async def test_pinned_messages_spoiler_photos_and_collapsed_quotes_are_rendered(windows, game):
     ada = await windows.window("Ada")
     await ada.starts()
     await ada.sees("Hi, Ada!")

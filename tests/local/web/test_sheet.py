@@ -87,7 +87,7 @@ async def test_each_person_opens_their_own_app_from_the_menu_a_button_or_a_link(
     await first.wait_for_function("window.activated")
 
 
-async def test_the_sheet_fills_a_phone_and_follows_its_theme_size_and_keyboard(windows):
+async def test_app_sheet_fills_a_phone_screen_and_adapts_to_its_theme_size_and_keyboard(windows):
     tab = await windows.window("Ada", size=PHONE)
     await tab.opens("codemojex")
     app = await tab.opens_app()
@@ -156,7 +156,7 @@ async def test_an_app_shares_messages_asks_for_write_access_and_follows_links(wi
     await expect(tab.sheet.get_by_role("button", name="Back")).to_be_visible()
 
 
-async def test_only_the_script_is_public_and_only_loopback_may_be_framed(site):
+async def test_only_the_web_app_script_is_public_and_only_loopback_pages_can_be_framed(site):
     origin = site.url.rsplit("/", 2)[0]
     foreign = {"Sec-Fetch-Site": "same-site"}
     async with httpx.AsyncClient(verify=False) as http:

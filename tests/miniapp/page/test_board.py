@@ -137,7 +137,7 @@ async def test_the_largest_board_and_every_sheet_fit_in_russian(game, phones):
 
 
 @on(SMALL_LIGHT)
-async def test_hostile_names_stay_text_and_do_not_break_the_layout(game, phones):
+async def test_hostile_names_are_rendered_as_text_and_do_not_break_the_layout(game, phones):
     markup, wide, reversing = "<img src=x onerror=alert(1)>{n}", "W" * 64, "\u202eEve $& {name}"
     group = await game.group("<h1>Fruit</h1>", "Ada", markup, wide, reversing)
     await group.ada.says("/new")

@@ -16,7 +16,7 @@ async def stored_keys(app: App) -> list[str]:
     return await app.frame.evaluate("Object.keys(localStorage).filter((key) => key.startsWith('codemojex:'))")
 
 
-async def test_an_open_page_clears_the_device_and_waits_for_a_tap(game, phones):
+async def test_open_page_clears_local_storage_after_forget_and_waits_for_a_tap(game, phones):
     phone, ada = await phones.of("Ada"), await game.person("Ada")
     phone.expected.append("403")
     app = await phone.launches()
@@ -38,7 +38,7 @@ async def test_an_open_page_clears_the_device_and_waits_for_a_tap(game, phones):
     assert await is_registered(game, ada.id)
 
 
-async def test_a_page_that_was_offline_does_not_restore_the_player(game, phones):
+async def test_page_that_was_offline_does_not_restore_a_forgotten_player(game, phones):
     phone, ada = await phones.of("Ada"), await game.person("Ada")
     phone.expected += ["net::ERR_", "403"]
     await phone.page.route("**/api/events*", lambda route: route.abort())
@@ -60,7 +60,7 @@ async def test_a_page_that_was_offline_does_not_restore_the_player(game, phones)
 
 
 @pytest.mark.parametrize("in_between", [(), ("/new",)], ids=["unregistered", "registered again"])
-async def test_the_next_launch_clears_a_device_that_was_closed(game, phones, in_between):
+async def test_next_launch_clears_local_storage_if_the_app_was_closed_during_forget(game, phones, in_between):
     phone, ada = await phones.of("Ada"), await game.person("Ada")
     await ada.says("/new")
     app = await phone.launches()
@@ -74,7 +74,7 @@ async def test_the_next_launch_clears_a_device_that_was_closed(game, phones, in_
     assert old not in await stored_keys(app)
 
 
-async def test_opening_a_groups_game_again_joins_it(game, phones):
+async def test_reopening_a_group_game_after_forget_rejoins_it(game, phones):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.bo.says("/new")
     await group.ada.guesses(FAR)

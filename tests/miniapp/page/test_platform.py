@@ -22,7 +22,7 @@ COUNT_MOTION = """() => {
 
 
 @pytest.mark.parametrize("script", ["stand-in", "real"])
-async def test_the_page_follows_and_drives_the_client(game, phones, script):
+async def test_page_exchanges_platform_events_with_the_telegram_client(game, phones, script):
     group = await game.group("Fruit", "Ada")
     phone = await phones.of("Ada")
     if script == "real":
@@ -66,7 +66,7 @@ async def test_the_page_follows_and_drives_the_client(game, phones, script):
     assert SECRET not in "".join(group.texts)
 
 
-async def test_nothing_moves_when_the_player_prefers_reduced_motion(phones):
+async def test_animations_are_off_when_the_player_prefers_reduced_motion(phones):
     phone = await phones.of("Ada", reduced_motion="no-preference")
     app = await phone.launches()
     await app.frame.evaluate(COUNT_MOTION)

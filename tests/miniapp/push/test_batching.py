@@ -57,7 +57,7 @@ async def test_concurrent_actions_share_a_transaction_and_keep_their_own_results
     assert (ada.game.opened_by, type(bo), cy.game.opened_by) == (ADA.id, NoGame, CY.id)
 
 
-async def test_an_action_that_crashes_fails_alone_and_writes_nothing(runner, store):
+async def test_crashing_action_writes_nothing_and_does_not_affect_its_batch(runner, store):
     results = await asyncio.gather(
         runner.run(ADA, games.start, HARD),
         runner.run(BO, start_and_crash),
@@ -69,7 +69,9 @@ async def test_an_action_that_crashes_fails_alone_and_writes_nothing(runner, sto
     assert sorted(game.opened_by for game in await rows(store, schema.games)) == [ADA.id, CY.id]
 
 
-async def test_concurrent_guesses_share_a_transaction_and_a_refusal_affects_only_its_own(runner, dispatched):
+async def test_concurrent_guesses_share_a_transaction_and_a_refusal_affects_only_one_guess(
+    runner, dispatched
+):
     ada, bo = [(await runner.run(who, games.start, HARD)).game.id for who in (ADA, BO)]
     before = runner.store.counts.begun
 
@@ -108,7 +110,7 @@ async def test_a_request_cancelled_after_its_commit_still_has_its_guess_enqueued
     assert [job.player_id for job in dispatched.guesses] == [ADA.id]
 
 
-async def test_a_player_whose_row_is_locked_stops_holding_up_the_others():
+async def test_player_whose_row_is_locked_does_not_keep_blocking_the_others():
     batches, unlocked = [], asyncio.Event()
 
     async def commit(players):

@@ -60,12 +60,14 @@ async def test_changes_are_coalesced_and_reach_only_other_processes(server_url, 
     await check_delivery(server_url, queue)
 
 
-async def test_changes_cross_a_cluster(starts_processes, queue):
+async def test_changes_are_relayed_through_a_cluster(starts_processes, queue):
     with clustered(Kind.REDIS7) as cluster:
         await check_delivery(cluster.url, queue)
 
 
-async def test_changes_cross_a_server_found_through_sentinel(starts_processes, short_folder, queue):
+async def test_changes_are_relayed_through_a_server_discovered_by_sentinel(
+    starts_processes, short_folder, queue
+):
     watched = SentinelGroup(short_folder)
     try:
         watched.start()
@@ -74,7 +76,7 @@ async def test_changes_cross_a_server_found_through_sentinel(starts_processes, s
         watched.stop()
 
 
-async def test_deployments_that_share_a_server_do_not_mix(valkey_url, queue):
+async def test_deployments_that_share_a_server_do_not_receive_each_others_changes(valkey_url, queue):
     async with (
         process(valkey_url, queue) as bot,
         process(valkey_url, f"{queue}.other") as other_queue,
@@ -105,7 +107,7 @@ async def test_a_lost_subscription_is_renewed_and_reported(valkey_url, queue):
         assert await bot.next() == {game(1)}
 
 
-async def test_relay_without_subscribers_pauses_and_keeps_its_topics(valkey_url, queue, monkeypatch):
+async def test_relay_without_subscribers_pauses_and_buffers_new_topics(valkey_url, queue, monkeypatch):
     paused, resume = asyncio.Event(), asyncio.Event()
 
     async def pause(*_):

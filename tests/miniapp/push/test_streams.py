@@ -101,7 +101,7 @@ async def streams_drop_to(api: Api, count: int) -> None:
     await until(dropped, f"{count} streams are open", 10)
 
 
-async def test_a_stream_begins_with_the_current_state_and_follows_the_app_and_the_chat(game, api):
+async def test_stream_sends_the_current_state_and_then_changes_from_the_app_and_the_chat(game, api):
     ada = await game.person("Ada")
     game_id = await start(api, ada)
     async with client(api, ada).stream(game_id) as stream:
@@ -125,7 +125,7 @@ async def test_a_stream_begins_with_the_current_state_and_follows_the_app_and_th
     assert not api.server.services.hub._by_topic
 
 
-async def test_a_room_shows_joins_starts_progress_timeouts_and_leaves(game, api, watch):
+async def test_room_stream_reports_joins_game_starts_progress_timeouts_and_departures(game, api, watch):
     ada, bo = await game.person("Ada"), await game.person("Bo")
     lobby = await watch(ada)
     code = (await api.ok(ada, "PUT", "api/room"))["room"]["code"]
@@ -160,7 +160,9 @@ async def test_a_daily_guess_or_hint_wakes_only_its_player(game, api, watch):
     assert topics == {changes.player(ada.id)}
 
 
-async def test_a_crowd_is_refreshed_in_the_background_and_the_guesser_at_once(game, api, watch, monkeypatch):
+async def test_large_audience_is_refreshed_in_the_background_but_the_guesser_immediately(
+    game, api, watch, monkeypatch
+):
     club = await game.group("Club", "Ada", "Bo")
     await club.ada.says("/new")
     link, game_id = group_link(game, club), (await game.played())[0].id
@@ -203,7 +205,7 @@ async def test_a_score_lost_in_a_crash_is_recomputed_identically(game, api, watc
     assert (await api.ok(ada, "GET", f"api/games/{game_id}"))["game"] == shown
 
 
-async def test_the_poll_covers_lost_wake_ups_and_outages(game, api, watch, monkeypatch):
+async def test_polling_recovers_from_lost_wakeups_and_outages(game, api, watch, monkeypatch):
     ada = await game.person("Ada")
     game_id = await start(api, ada)
     screen, failed = await watch(ada, game_id), asyncio.Event()

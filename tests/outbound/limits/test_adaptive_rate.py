@@ -97,7 +97,7 @@ def test_the_limit_is_lifted_when_the_server_stops_refusing() -> None:
 
 
 @pytest.mark.parametrize(("stuck", "replies"), [({5}, 20), ({5, 6}, 20), ({500, 700, 900, 1100}, 300)])
-def test_chats_with_flood_waits_of_their_own_slow_no_other(stuck: set[int], replies: int) -> None:
+def test_per_chat_flood_waits_do_not_slow_other_chats(stuck: set[int], replies: int) -> None:
     sim = Simulation(wait_s=lambda chat, _: 1 if chat in stuck else 0)
     sim.run(15, replies=replies)
     assert sim.schedule.overall.adaptive.backoff.until == -math.inf
@@ -117,7 +117,7 @@ def test_replies_resume_near_their_old_rate_after_a_bot_wide_flood_wait() -> Non
     assert sim.rate(11, 14) > 240
 
 
-def test_replies_take_all_of_a_limited_rate_before_bulk_messages() -> None:
+def test_replies_use_the_whole_limited_rate_before_bulk_messages_get_any() -> None:
     sim = Simulation(server_rate=30)
     sim.run(20, replies=40, bulk=20)
     assert sim.rate(8, 20, Priority.BULK) == 0
@@ -139,7 +139,7 @@ def test_one_chats_long_wait_does_not_lengthen_a_backoff() -> None:
     assert adaptive.backoff.until == 102
 
 
-def test_the_latest_backoff_wins() -> None:
+def test_backoff_that_ends_last_takes_precedence() -> None:
     adaptive = AdaptiveRate()
     adaptive.adopt(Backoff(40, until=10))
     adaptive.adopt(Backoff(90, until=5))

@@ -165,7 +165,7 @@ async def test_only_admins_change_a_group_and_start_its_games_when_restricted(ru
     assert (await runner.run(admin, games.start, HARD)).game.opened_by == ADA.id
 
 
-async def test_an_anonymous_sender_watches_but_does_not_play(runner):
+async def test_anonymous_sender_can_view_a_game_but_not_play(runner):
     game = (await runner.run(in_group(ADA), games.start, HARD)).game
     anonymous = Actor(GROUP.id, GROUP, admin=True)
 
@@ -194,7 +194,7 @@ async def test_concurrent_requests_share_one_rate_limit(store, dispatched):
     ]
 
 
-async def test_invalid_guesses_count_as_mistakes(store, dispatched):
+async def test_invalid_guesses_count_against_the_rate_limit_for_mistakes(store, dispatched):
     runner = new_runner(store, dispatched, acts_per_second=1.0)
     await runner.run(ADA, games.start, HARD)
 
@@ -203,7 +203,7 @@ async def test_invalid_guesses_count_as_mistakes(store, dispatched):
             await runner.run(ADA, guesses.submit, Typed("🍎", message_id=1))
 
 
-async def test_effects_lost_with_the_reply_to_a_commit_are_reread(runner, dispatched, monkeypatch):
+async def test_lost_commit_acknowledgement_triggers_a_reread(runner, dispatched, monkeypatch):
     await runner.run(ADA, games.start, HARD)
     transact = runner.store.transact
 

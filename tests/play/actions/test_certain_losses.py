@@ -106,7 +106,7 @@ class Table:
 
 
 @pytest.mark.parametrize("kind", ["solo", "room", "daily"])
-async def test_nothing_improves_on_a_certain_loss_and_it_stays_in_the_stats(runner, kind):
+async def test_no_action_avoids_the_rating_drop_of_a_certain_loss_or_hides_it_from_stats(runner, kind):
     rng = random.Random(kind)
     names = list(Table(runner, rng).moves(kind))
     # Each move leads one sequence, so that none is hidden by an earlier move that ends the game.

@@ -62,7 +62,7 @@ async def test_invalid_options_leave_the_open_game_as_it_is(runner, actor, if_ru
     assert await rows(runner.store, schema.games) == before
 
 
-async def test_an_id_too_large_for_the_database_names_no_game(runner):
+async def test_oversized_game_id_is_treated_as_not_found(runner):
     for game_id in (2**63, -(2**63) - 1):
         with pytest.raises(NoSuchGame):
             await runner.run(ADA, guesses.submit, GUESS, game_id)
@@ -73,7 +73,7 @@ async def test_an_id_too_large_for_the_database_names_no_game(runner):
         assert await runner.run(ADA, records.replay, game_id) is None
 
 
-async def test_a_code_that_the_database_cannot_store_is_unknown(runner):
+async def test_code_that_the_database_cannot_store_is_treated_as_unknown(runner):
     for code in ("ABC\x00234", "ABC\ud800234"):
         with pytest.raises(NoSuchRoom):
             await runner.run(ADA, friend_rooms.join, code)

@@ -48,7 +48,7 @@ async def test_question_contains_only_scored_guesses(table):
     assert asked.question.helps
 
 
-async def test_helped_flag_survives_a_later_review_request(table):
+async def test_coach_help_flag_survives_a_later_review_request(table):
     # Ask during the game, and again after it has ended.
     job = await _ask(table)
     answer = NewNotice(ADA.id, "coach_waits", {})

@@ -155,7 +155,7 @@ async def test_daily_is_finished_once_in_any_scoring_order(store, order, last):
     assert results == [(last == SECRET, 2)]
 
 
-async def test_result_counts_the_finishers_and_those_who_did_better(store):
+async def test_result_counts_the_finishers_and_the_players_who_did_better(store):
     # Nine players take two guesses, Ada takes one, and Bo fails.
     crowd = [Person(8_500_000_000 + n, "Di") for n in range(9)]
     table = await puzzle(store, [ADA, BO, *crowd], limits=TWO_GUESSES)

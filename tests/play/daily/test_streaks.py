@@ -57,7 +57,7 @@ async def test_player_without_a_finished_daily_has_no_streak(store, ada):
     assert await _streak(store, "2026-12-01") == Streak(0, 0)
 
 
-async def test_calendar_marks_finished_missed_frozen_and_open_days(store, ada):
+async def test_calendar_marks_days_as_finished_missed_frozen_or_open(store, ada):
     await store.transact(
         lambda tx: finish_days(
             tx, ADA.id, "2026-11-01", "2026-12-01", "2026-12-02", "2026-12-04", "2026-12-07"
@@ -100,7 +100,7 @@ async def test_three_days_scored_in_any_order_make_a_streak_of_three(store, orde
     assert await _streak(store, "2026-12-03") == Streak(3, 3)
 
 
-async def test_late_score_closes_a_gap_and_returns_the_freeze(store):
+async def test_late_score_fills_a_missed_day_and_refunds_the_streak_freeze(store):
     # Days 0, 1, 3 and 5 are played, and day 1 is scored last.
     ids = {day: await _crack(store, day) for day in (0, 1, 3, 5)}
     for day in (0, 3, 5):

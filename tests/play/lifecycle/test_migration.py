@@ -93,7 +93,7 @@ async def test_game_open_only_in_the_new_chat_continues(store):
     assert (await second.row()).state == "open"
 
 
-async def test_old_chats_game_continues_and_the_new_chats_is_settled_if_both_are_open(store):
+async def test_if_both_chats_have_open_games_the_old_one_continues_and_the_new_one_is_settled(store):
     kept = await _group(store)
     other = await _group(store, NEW)
     await kept.admit((NEAR, ADA))
@@ -124,7 +124,7 @@ async def test_pending_notices_move_to_the_new_id_and_lose_their_reply_target(st
     assert table.room.chat_id == OLD
 
 
-async def test_a_notice_written_for_the_old_id_after_the_move_moves_too(store):
+async def test_notice_written_for_the_old_id_after_migration_is_redirected(store):
     await _group(store)
     await _move(store)
     late = [NewNotice(OLD, "text", {"text": "late"})]
@@ -149,7 +149,7 @@ async def test_board_of_the_open_game_is_sent_again(store):
     assert [ref.id for ref in moved.notices] == [notice.id]
 
 
-async def test_seasons_of_both_ids_are_added_up(store):
+async def test_season_totals_of_the_old_and_new_chat_ids_are_merged(store):
     def season(scope, games):
         values = {"scope": scope, "period": "all", "player_id": ADA.id}
         return schema.seasons.insert().values(**values, wins=1, games=games)
@@ -175,7 +175,7 @@ async def test_one_time_warnings_are_not_repeated_after_migration(store):
     assert {row.chat_id for row in await rows(store, schema.told_once)} == {NEW}
 
 
-async def test_a_guess_after_the_move_may_have_the_message_id_of_one_before_it(store):
+async def test_guess_after_migration_can_reuse_an_earlier_message_id(store):
     table = await _group(store)
     before = await table.guess(NEAR, message_id=5)
     await _move(store)
@@ -232,7 +232,7 @@ async def test_migrating_back_loses_nothing(store):
     assert (await table.row()).state == "open"
 
 
-async def test_a_new_game_may_be_opened_after_the_move(store):
+async def test_new_game_can_be_opened_after_migration(store):
     table = await _group(store)
     await table.settle(games.EndReason.GAVE_UP)
     await _move(store)

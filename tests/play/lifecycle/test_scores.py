@@ -120,13 +120,13 @@ async def test_result_goes_to_the_groups_current_chat_id(store):
     assert (notice.chat_id, notice.reply_to) == (GROUP - 1, None)
 
 
-async def test_result_of_a_draft_replies_to_no_message(table):
+async def test_result_of_a_draft_guess_is_not_sent_as_a_reply(table):
     await table.score(await table.guess(NEAR, message_id=-10_001))
     [(notice, _)] = await _notices(table)
     assert (notice.chat_id, notice.reply_to) == (ADA.id, None)
 
 
-async def test_best_and_rank_are_as_of_the_batch(store):
+async def test_best_score_and_rank_reflect_the_state_at_the_time_of_the_batch(store):
     table = await group(store)
     await table.score(await table.guess(FAR, ADA), await table.guess(NEAR, BO))
 
@@ -136,7 +136,7 @@ async def test_best_and_rank_are_as_of_the_batch(store):
     assert (data["total"], data["best"], data["rank"], data["of"]) == (0, 240, 2, 2)
 
 
-async def test_notice_of_a_crack_is_left_to_settlement(table):
+async def test_notice_for_a_crack_is_written_by_settlement_rather_than_scoring(table):
     crack = await table.guess(SECRET)
 
     batch = await table.score(crack)
@@ -146,7 +146,7 @@ async def test_notice_of_a_crack_is_left_to_settlement(table):
     assert await _notices(table) == []
 
 
-async def test_a_guess_admitted_after_a_crack_waits_for_the_settlement_too(store):
+async def test_notice_for_a_guess_admitted_after_a_crack_is_deferred_to_settlement(store):
     table = await group(store)
     before, crack, after = [
         await table.guess(symbols, person) for symbols, person in ((NEAR, ADA), (SECRET, BO), (FAR, CY))

@@ -194,7 +194,7 @@ async def test_giving_up_without_an_open_game_is_refused(table):
         await table.give_up()
 
 
-async def test_the_clock_ends_a_game_when_its_time_is_up_and_not_before(store):
+async def test_game_times_out_at_its_time_limit_and_not_before(store):
     table = await open_table(store, minutes=1)
     await table.score(await table.guess(NEAR))
 
@@ -218,7 +218,7 @@ async def test_last_solo_guess_ends_the_game(store):
     assert (settled.cause, (await table.row()).closed_reason) == (EndReason.OUT_OF_GUESSES, "out_of_guesses")
 
 
-async def test_a_last_guess_that_cracks_wins(store):
+async def test_correct_last_guess_wins_the_game(store):
     table = await open_table(store, limits=Limits(alone=2, per_second=0))
     await table.score(await table.guess(NEAR), await table.guess(SECRET))
     assert (await table.settle()).cause is EndReason.CRACKED

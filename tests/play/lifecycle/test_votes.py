@@ -158,7 +158,7 @@ async def test_any_member_can_end_a_game_whose_opener_was_forgotten(store):
     assert isinstance(await table.give_up(BO), SettledGame)
 
 
-async def test_expired_game_ends_by_its_clock_without_a_vote(store):
+async def test_expired_game_ends_by_timeout_without_a_vote(store):
     table = await group(store, minutes=1)
     await table.guess(NEAR, ADA)
     await table.guess(NEAR, BO)

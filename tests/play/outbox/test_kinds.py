@@ -49,7 +49,7 @@ def test_every_kind_of_version_0_2_is_still_known():
     assert kinds.KINDS.keys() >= version_0_2.KINDS
 
 
-def test_name_fields_are_fields_of_the_payload():
+def test_declared_name_fields_exist_in_the_payload():
     for kind in kinds.KINDS.values():
         assert get_type_hints(kind.payload).keys() >= set(kind.name_fields), kind.name
 

@@ -78,7 +78,7 @@ async def test_chats_beyond_the_limit_are_notified_by_the_next_call(table):
         ("ru", "Твоя попытка сохранена", "Твои попытки сохранены"),
     ],
 )
-async def test_notice_text_agrees_with_the_number_of_guesses(table, language, one, more):
+async def test_notice_text_uses_the_right_plural_for_the_number_of_guesses(table, language, one, more):
     texts = texts_in(language)
     await table.guess(seconds=1)
     await table.guess(NEAR[::-1], seconds=1)

@@ -72,7 +72,7 @@ async def test_a_guess_gets_one_notice_however_often_it_is_written(table):
     assert len(await rows(table.store, schema.notices, guess_id=receipt.id)) == 1
 
 
-async def test_claim_counts_the_send_before_it_is_made(store):
+async def test_claim_counts_the_attempt_before_the_message_is_sent(store):
     await _write(store, ONE)
     seen = await _pending(store)
 

@@ -29,7 +29,7 @@ async def _enter(store, chat):
     return await store.transact(lambda tx: rooms.enter(tx, chat, T0))
 
 
-async def test_seeing_a_player_again_updates_the_name_and_keeps_the_creation_time(store):
+async def test_updating_a_known_player_changes_the_name_and_keeps_the_creation_time(store):
     await _seen(store, ADA)
 
     again = await _seen(store, Person(ADA.id, "Countess", language="en-GB"), LATER)

@@ -104,7 +104,7 @@ async def test_points_follow_a_chat_that_the_previous_release_migrated(store):
     assert [row.points for row in (await _board(store, SUPERGROUP)).rows] == [300]
 
 
-async def test_concurrent_sweeps_count_the_previous_releases_results_exactly_once(crowd):
+async def test_concurrent_sweeps_count_results_from_the_previous_release_exactly_once(crowd):
     # Reset the results to the state in which 0.1.0 writes them.
     await crowd.transact(lambda tx: play_history(tx, 1, 20))
     expected = await rows(crowd, schema.points), await rows(crowd, schema.totals)

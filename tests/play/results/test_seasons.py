@@ -98,7 +98,7 @@ async def test_a_hint_counts_as_a_guess(store):
     assert (await rating_changes(store, helped))[BO.id] == (await rating_changes(store, plain))[ADA.id]
 
 
-async def test_the_coach_forfeits_the_gain_of_that_game_only(store):
+async def test_using_the_coach_forfeits_rating_gain_for_that_game_only(store):
     table = await open_table(store)
     asked = {"game_id": table.game.id, "player_id": ADA.id, "job_id": mint("JOB"), "helped": True}
     asked |= {"thread_id": 0, "asked_at": T0, "answered_at": T0}
@@ -127,7 +127,7 @@ async def test_group_game_counts_wins_and_changes_no_rating(store):
     assert await season(store, ADA) is None
 
 
-async def test_friend_who_was_cut_short_loses_no_rating(store):
+async def test_player_loses_no_rating_when_a_friend_wins_before_they_finish(store):
     # Bo wins, Cy has guessed once, and Ada has used all her guesses.
     table = await friends_room(store, limits=Limits(alone=10, per_second=0))
     await play(table, *((wrong, ADA) for wrong in WRONG[:10]), (FAR, CY), (SECRET, BO), cause=None)

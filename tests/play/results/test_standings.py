@@ -67,7 +67,7 @@ async def test_best_daily_guess_is_chosen_by_pegs_and_not_by_classic_points(stor
     ]
 
 
-async def test_an_open_blind_game_has_the_same_order_whatever_was_guessed(store):
+async def test_ranking_order_in_an_open_blind_game_does_not_depend_on_the_guesses(store):
     table = await group(store, CROWD, mode=Mode.BLIND)
 
     await _guess_at_random(table, 1)

@@ -43,7 +43,7 @@ async def test_solo_game_has_its_levels_guess_limit_and_no_time_limit(store):
     assert (view.state, view.open, view.opened_at, view.opened_by) == (GameState.OPEN, True, T0, ADA.id)
 
 
-async def test_a_game_in_a_group_has_thirty_guesses_each_and_fifteen_minutes(store):
+async def test_group_game_allows_thirty_guesses_per_player_and_fifteen_minutes(store):
     table = await group(store, limits=Limits())
     assert (table.game.guess_limit, table.game.closes_at) == (30, T0 + timedelta(minutes=15))
 
@@ -68,7 +68,7 @@ async def test_invalid_fixed_secret_is_refused(table, secret):
         await _open(table, GameOptions(fixed_secret=tuple(secret)))
 
 
-async def test_a_drawn_secret_fits_its_commitment_and_its_keyboard(table):
+async def test_drawn_secret_matches_its_commitment_and_uses_only_keyboard_symbols(table):
     await table.give_up()
 
     view = await _open(table, GameOptions(level=Level.EASY, theme="animals"))
@@ -97,7 +97,7 @@ async def test_game_running_refusal_carries_the_requested_options(store):
         assert refusal.value.alone == (table is alone)
 
 
-async def test_a_blind_game_opens_alone_and_in_a_group(store):
+async def test_blind_game_can_be_opened_solo_and_in_a_group(store):
     assert (await open_table(store, mode=Mode.BLIND)).game.mode is Mode.BLIND
     assert (await group(store, mode=Mode.BLIND)).game.mode is Mode.BLIND
 

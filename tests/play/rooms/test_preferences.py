@@ -47,7 +47,7 @@ async def test_setting_keeps_its_value_until_changed_and_leaves_others_alone(sto
     assert await _chosen(store, id) == before | {"language": "en", "mode": "classic"}
 
 
-async def test_topic_settings_fall_back_to_the_groups(store):
+async def test_topic_settings_fall_back_to_the_group_settings(store):
     await _register(store)
     await _set(store, GROUP, "level", "hard")
     await _set(store, GROUP, "mode", "classic")
@@ -98,7 +98,7 @@ async def test_settings_survive_the_players_next_message(store):
         ("de", "en"), ("rue", "en"), (None, "en"), ("", "en"),
     ],
 )  # fmt: skip
-def test_language_for_maps_telegram_codes_and_falls_back_to_english(code, language):
+def test_language_lookup_maps_telegram_codes_and_falls_back_to_english(code, language):
     assert languages.language_for(code) == language
 
 
@@ -106,7 +106,7 @@ async def _languages(store, *ids):
     return await store.read(lambda tx: addressees.languages_of(tx, ids))
 
 
-async def test_chosen_language_overrides_telegrams(store):
+async def test_chosen_language_overrides_the_telegram_language(store):
     await _register(store)
     assert await _languages(store, ADA.id, IVAN.id) == {ADA.id: "en", IVAN.id: "ru"}
     await _set(store, ADA.id, "language", "ru")
@@ -126,7 +126,7 @@ async def test_group_adopts_the_first_users_language_until_it_chooses_one(store)
     assert await _languages(store, GROUP, ADA.id) == {GROUP: "en", ADA.id: "en"}
 
 
-async def test_languages_of_handles_thousands_of_chats(store):
+async def test_language_lookup_handles_thousands_of_chats(store):
     await _register(store)
     ids = [*range(1, 2_000), *range(-2_000, -1), IVAN.id]
     found = await _languages(store, *ids)
@@ -164,7 +164,7 @@ async def test_first_time_is_true_once_per_chat_and_subject(store):
     assert await _first_time(store, ADA.id, "edited")
 
 
-async def test_first_time_is_true_for_one_of_concurrent_callers(store):
+async def test_first_time_is_true_for_exactly_one_concurrent_caller(store):
     results = await asyncio.gather(*(_first_time(store, GROUP, "edited") for _ in range(6)))
     assert sum(results) == 1
 

@@ -19,7 +19,7 @@ def run(sqlite_url, tmp_path):
     return lambda line: run_codemojex(*line.split(), home=tmp_path)
 
 
-def test_json_names_the_database_and_settings_file(run, sqlite_url, tmp_path):
+def test_json_output_names_the_database_and_settings_file(run, sqlite_url, tmp_path):
     add_player(sqlite_url, 1)
     common = {"database": sqlite_url, "settings_file": str(tmp_path / ".env"), "revision": revision.head()}
     expected = {
@@ -70,7 +70,7 @@ def test_commands_warn_when_they_fall_back_to_the_default_database(tmp_path):
         ("db copy sqlite:///a postgresql://user:hush@/db", "only the target"),
     ],
 )
-def test_bad_argument_gets_one_line_without_a_password(run, tmp_path, line, cause):
+def test_bad_argument_gives_a_one_line_error_without_the_password(run, tmp_path, line, cause):
     (tmp_path / "loop").symlink_to("loop")
     before = {path: path.read_bytes() for path in tmp_path.iterdir() if path.exists()}
 

@@ -34,7 +34,7 @@ def new_url(tmp_path):
     return f"sqlite:///{tmp_path / 'new.sqlite3'}"
 
 
-def test_copy_there_and_back_keeps_every_value(sqlite_url, empty_postgres_url, new_url, monkeypatch):
+def test_round_trip_copy_preserves_every_value(sqlite_url, empty_postgres_url, new_url, monkeypatch):
     monkeypatch.setattr(transfer, "BATCH_ROWS", 7)
     monkeypatch.setenv("PGTZ", "Asia/Kathmandu")
     add_history(sqlite_url)
@@ -81,7 +81,7 @@ async def test_open_and_new_games_work_after_a_copy(own_postgres_url, deployment
     assert (await deployment.audit()).violations == []
 
 
-def test_target_with_data_needs_replace(sqlite_url, new_url):
+def test_non_empty_target_requires_the_replace_flag(sqlite_url, new_url):
     add_player(sqlite_url, 1)
     copy(sqlite_url, new_url)
     execute(new_url, "CREATE TABLE unrelated AS SELECT 1")
@@ -97,14 +97,14 @@ def test_target_with_data_needs_replace(sqlite_url, new_url):
         assert inspect(tx).has_table("unrelated")
 
 
-def test_running_source_is_refused(database_url, new_url, impatient):
+def test_source_database_in_use_is_refused(database_url, new_url, impatient):
     with connected(database_url) as bot:
         bot.exec_driver_sql("SELECT * FROM players").all()
         with pytest.raises(InUse):
             copy(database_url, new_url)
 
 
-def test_source_takes_no_writes_during_the_copy(own_database_url, new_url):
+def test_source_rejects_writes_during_the_copy(own_database_url, new_url):
     url = make_url(own_database_url)
     no_wait = {"timeout": "0"} if url.drivername == "sqlite" else {"options": "-clock_timeout=1"}
 
@@ -116,7 +116,7 @@ def test_source_takes_no_writes_during_the_copy(own_database_url, new_url):
     assert copy(own_database_url, new_url, progress=write).rows["players"] == 1
 
 
-def test_command_audits_every_page_of_games(sqlite_url, new_url, tmp_path, monkeypatch):
+def test_copy_command_audits_every_batch_of_games(sqlite_url, new_url, tmp_path, monkeypatch):
     monkeypatch.setattr(rules, "_BATCH_SIZE", 2)
     add_history(sqlite_url)
     execute(sqlite_url, "UPDATE games SET nonce = 'changed'")
@@ -126,7 +126,7 @@ def test_command_audits_every_page_of_games(sqlite_url, new_url, tmp_path, monke
     assert json.loads(done.stdout)["violations"]["secret_does_not_match"] == 3
 
 
-def test_only_violations_that_the_source_lacks_roll_the_copy_back(sqlite_url, new_url):
+def test_copy_is_rolled_back_only_for_violations_that_are_not_in_the_source(sqlite_url, new_url):
     assert copy(sqlite_url, new_url, lambda tx: {"old": 1}).violations == {"old": 1}
     before = contents(new_url)
     add_player(sqlite_url, 1)

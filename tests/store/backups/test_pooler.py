@@ -27,7 +27,9 @@ def session_state(url):
 
 
 @pytest.mark.parametrize("database_url", ["postgres"], indirect=True)
-async def test_bot_keeps_answering_and_the_backup_restores(pooled, deployment, empty_postgres_url, file):
+async def test_bot_keeps_answering_during_a_pooled_backup_and_the_backup_can_be_restored(
+    pooled, deployment, empty_postgres_url, file
+):
     url = deployment.database_url = pooled(deployment.database_url)
     assert session_state(url) == []  # this also fills the pool
     bot = deployment.start("up")

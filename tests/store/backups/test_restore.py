@@ -68,7 +68,7 @@ def test_restore_refuses_a_database_in_use(own_database_url, file, impatient):
             backups.restore(own_database_url, file, replace=True)
 
 
-def test_damaged_backup_of_an_older_revision_changes_nothing(own_database_url, file):
+def test_restoring_a_damaged_backup_of_an_older_revision_changes_nothing(own_database_url, file):
     add_player(own_database_url, 1)
     before, whole = contents(own_database_url), released_backup(own_database_url)
     late = len(whole) * 9 // 10
@@ -94,7 +94,7 @@ def test_checksum_detects_a_corrupt_value_but_allows_an_edit(sqlite_url, file):
     assert backups.restore(sqlite_url, file, replace=True).players == 2
 
 
-def test_backup_without_a_table_changes_nothing(own_database_url, file):
+def test_restoring_a_backup_with_a_missing_table_changes_nothing(own_database_url, file):
     execute(own_database_url, "ALTER TABLE bans RENAME TO hidden")
     backups.back_up(own_database_url, file)
     execute(own_database_url, "ALTER TABLE hidden RENAME TO bans")
@@ -127,7 +127,7 @@ def test_killed_backup_keeps_the_previous_one(sqlite_url, file):
     assert file.read_bytes() == previous
 
 
-def test_restore_names_a_view_instead_of_dropping_it(own_postgres_url, file):
+def test_restore_reports_a_dependent_view_instead_of_dropping_it(own_postgres_url, file):
     execute(own_postgres_url, "CREATE VIEW report AS SELECT * FROM totals")
     file.write_bytes(released_backup(own_postgres_url))
 
@@ -165,7 +165,7 @@ def test_damaged_sqlite_database_in_use_is_not_replaced(sqlite_url, file, impati
             backups.restore(sqlite_url, file, replace=True)
 
 
-def test_restore_reads_the_log_beside_a_copied_database(sqlite_url, file):
+def test_restore_reads_the_wal_file_next_to_a_copied_database(sqlite_url, file):
     path = make_url(sqlite_url).database
     with connected(sqlite_url) as keeps_the_log:
         keeps_the_log.exec_driver_sql("SELECT * FROM players").all()
@@ -195,7 +195,7 @@ def test_backup_of_a_newer_version_is_refused(sqlite_url, file):
         backups.restore(sqlite_url, file, replace=True)
 
 
-def test_missing_pg_dump_is_named_with_its_package(postgres_url, monkeypatch, file):
+def test_missing_pg_dump_error_names_the_package_to_install(postgres_url, monkeypatch, file):
     monkeypatch.setenv("PATH", str(file.parent))
 
     with pytest.raises(BadBackup, match="postgresql-client"):
@@ -220,7 +220,7 @@ def test_pg_dump_gets_the_password_only_in_its_environment(url, expected, monkey
     assert expected not in arguments
 
 
-def test_restore_forgets_the_processes_of_the_backed_up_deployment(own_database_url, file):
+def test_restore_discards_the_process_records_of_the_backed_up_deployment(own_database_url, file):
     process = {"process_id": "a", "role": "bot", "host": "old", "pid": 1, "version": "0.2.0", "reason": ""}
     with connected(own_database_url) as tx:
         tx.execute(schema.heartbeats.insert().values(**process, state="ready", started_at=NOW, seen_at=NOW))

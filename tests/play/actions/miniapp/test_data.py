@@ -48,7 +48,7 @@ async def violations(app):
     return (await app.store.read(lambda tx: audit(tx, T0 + timedelta(minutes=14)))).violations
 
 
-async def test_app_games_leave_no_work_for_the_audit_or_the_sweeper_and_are_folded(app):
+async def test_app_games_pass_the_audit_need_no_sweep_and_are_folded_by_retention(app):
     solo, daily = await populate(app)
     assert await violations(app) == []
     assert await app.store.read(lambda tx: (enqueued.find_unqueued(tx, 9), sweep.any_missing_notice(tx))) == (

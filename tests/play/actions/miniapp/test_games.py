@@ -56,7 +56,7 @@ async def test_start_outside_a_group_or_room_and_giving_up_the_daily_are_refused
         await app.run(ADA, games.give_up, await app.daily())
 
 
-async def test_a_hint_is_taken_once_by_its_number(app):
+async def test_hint_request_is_idempotent_for_each_hint_number(app):
     game_id = await app.solo()
     for number, refusal in ((0, HintOutOfOrder), (2, HintOutOfOrder), (3, NoHintsLeft)):
         with pytest.raises(refusal):
@@ -70,7 +70,7 @@ async def test_a_hint_is_taken_once_by_its_number(app):
     assert (await app.run(ADA, games.hint, game_id, 2)).hints == second.hints
 
 
-async def test_notes_are_checked_and_replaced_whole(app):
+async def test_notes_are_validated_and_replaced_as_a_whole(app):
     game_id = await app.solo()
     await app.run(ADA, games.save_notes, game_id, Notes(("🍇",), ("🍇",)))
     await app.run(ADA, games.save_notes, game_id, Notes(("🍎", "🍌", "🍎"), (None, "🍒")))

@@ -33,7 +33,7 @@ from tests.play.actions.miniapp.app import ADA, BO, CY, App, in_chat, in_group
 from tests.play.makers import FAR, NEAR, SECRET, T0, rows
 
 
-def test_message_ids_are_exact_in_json_and_apart_from_those_of_drafts_and_telegram():
+def test_message_ids_are_json_safe_integers_distinct_from_draft_and_telegram_ids():
     keys = [(player, f"key-{n}") for player in (1, 11, 2**52) for n in range(100)]
 
     ids = {app_keys.source(player, key, T0).message_id for player, key in keys}
@@ -42,7 +42,7 @@ def test_message_ids_are_exact_in_json_and_apart_from_those_of_drafts_and_telegr
     assert all(-(2**53) < id <= -(2**52) for id in ids)
 
 
-async def test_a_repeated_key_returns_the_first_receipt_even_after_the_end(app):
+async def test_repeated_idempotency_key_returns_the_first_receipt_even_after_the_game_ends(app):
     game_id = await app.room(ADA, [BO])
     first = await app.submit(BO, game_id, NEAR, "same-key")
     await app.run(BO, rooms.leave)

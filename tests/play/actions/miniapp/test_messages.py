@@ -64,7 +64,7 @@ async def test_finishing_the_daily_in_the_app_updates_its_card_in_the_chat(app):
     assert await app.deliver() == {ADA.id: ["card"]}  # it loses its buttons
 
 
-async def test_a_player_who_becomes_ranked_in_the_app_is_asked_about_their_name_in_the_chat(app):
+async def test_player_who_becomes_ranked_in_the_app_gets_the_name_consent_prompt_in_the_chat(app):
     for _ in range(PROVISIONAL_GAMES):
         await app.guess(ADA, await app.solo(), SECRET)
 
@@ -82,7 +82,7 @@ async def test_only_the_rival_is_sent_the_result_of_a_duel(app):
     assert await app.deliver() == {BO.id: ["duel"]}
 
 
-async def test_room_mates_are_notified_as_usual(app):
+async def test_other_room_members_are_notified_of_app_play_as_usual(app):
     game_id = await app.room(ADA, [BO])
     assert await app.deliver() == {ADA.id: ["joined"], BO.id: ["card"]}
 
@@ -114,7 +114,7 @@ async def test_an_app_guess_in_a_group_only_refreshes_the_board(app):
     assert await app.deliver() == {GROUP.id: ["card", "ended"]}
 
 
-async def test_a_timeout_reaches_the_chat(app):
+async def test_timeout_of_an_app_game_is_announced_in_the_chat(app):
     game_id = await app.solo(options=replace(HARD, minutes=1))
     await app.guess(ADA, game_id, NEAR)
 

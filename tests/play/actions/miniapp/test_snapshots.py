@@ -188,7 +188,7 @@ async def test_reading_a_session_stores_nothing(app):
     assert await rows(app.store, schema.players) == await rows(app.store, schema.rooms) == []
 
 
-async def test_a_session_follows_settings_and_earlier_games(app):
+async def test_session_reflects_settings_and_earlier_games(app):
     await app.run(in_chat(ADA), chats.register)
     await app.run(in_chat(ADA), settings.change, "language", "ru")
     await app.run(in_chat(ADA), settings.change, "mode", "classic")
@@ -224,7 +224,7 @@ async def test_snapshots_take_a_constant_number_of_statements(app, statements):
     assert await app.batch(views.games_of, watched) == [await app.see(*pair) for pair in watched]
 
 
-async def test_the_version_changes_with_the_snapshot_and_not_with_other_players_of_the_daily(app):
+async def test_version_changes_with_the_snapshot_but_not_when_others_play_the_daily(app):
     room, daily = await app.room(ADA, [BO]), await app.daily(ADA)
     code = (await app.run(ADA, rooms.enter)).code
     secret, _ = await app.codes(daily)
