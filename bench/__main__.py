@@ -31,7 +31,7 @@ def main() -> int:
         commit, began = records.commit(), time.monotonic()
         try:
             data = _section(name, options, results)()
-        except (game.Failed, NotInstalled, CommandError) as error:
+        except (game.RunFailed, NotInstalled, CommandError) as error:
             print(f"{name} failed: {error}", file=sys.stderr, flush=True)
             failed = True
             continue
@@ -46,7 +46,9 @@ def main() -> int:
 
 def _section(name: str, options: argparse.Namespace, results: Path) -> Callable[[], Raw]:
     plan = game.SMOKE if options.smoke else game.Plan()
-    comparison = comparing.Choice(jobs=1_000, rounds=1) if options.smoke else comparing.Choice()
+    comparison = (
+        comparing.ComparisonOptions(jobs=1_000, rounds=1) if options.smoke else comparing.ComparisonOptions()
+    )
     return {
         "load": lambda: game.load(plan),
         "scenarios": lambda: game.scenarios(plan),

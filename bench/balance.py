@@ -20,8 +20,8 @@ from codemojex.game.candidates import (
     Pegs,
     Total,
     all_codes,
+    build_table,
     matching,
-    table_of,
 )
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import MODES, Mode
@@ -63,7 +63,7 @@ class Player:
 PLAYERS = CARELESS, CAREFUL, PERFECT = Player("last 2", 2), Player("last 3", 3), Player("all", None)
 
 
-class Crowd:
+class CodePool:
     """The codes that guesses are drawn from: all codes of a keyboard, or a sample for a very large one.
 
     With a sample, a guess is the secret with the same probability as in the full set.
@@ -80,7 +80,7 @@ class Crowd:
             self.rng.shuffle(self.codes)
         else:
             self.codes = [tuple(self.rng.sample(symbols, puzzle.places)) for _ in range(self.SAMPLED_CODES)]
-        self.table, self.codes_per_sample = table_of(self.codes, puzzle.symbols), count / len(self.codes)
+        self.table, self.codes_per_sample = build_table(self.codes, puzzle.symbols), count / len(self.codes)
 
     def draw(self, history: Sequence[tuple[Code, Answer]], secret: Code) -> Code:
         """Return a random code that is consistent with these answers. It may be the secret."""
@@ -105,7 +105,7 @@ def _exact_candidates(puzzle: Puzzle, history: Sequence[tuple[Code, Answer]]) ->
     return candidates
 
 
-def play(player: Player, pool: Crowd, limit: int = MAX_GUESSES) -> int | None:
+def play(player: Player, pool: CodePool, limit: int = MAX_GUESSES) -> int | None:
     """Play one game and return the number of guesses needed, or None if that exceeds ``limit``."""
     puzzle, rng = pool.puzzle, pool.rng
     secret = tuple(rng.sample(range(puzzle.symbols), puzzle.places))
@@ -126,7 +126,7 @@ def play(player: Player, pool: Crowd, limit: int = MAX_GUESSES) -> int | None:
     return None
 
 
-def cracked(player: Player, pool: Crowd, games: int, limit: int = MAX_GUESSES) -> list[int]:
+def count_wins_by_guess(player: Player, pool: CodePool, games: int, limit: int = MAX_GUESSES) -> list[int]:
     """Play ``games`` games and count those won on the first guess, the second, and so on up to ``limit``."""
     needed = [play(player, pool, limit) for _ in range(games)]
     return [needed.count(number) for number in range(1, limit + 1)]
@@ -147,8 +147,10 @@ class PuzzleResults:
 
 def measure(puzzle: Puzzle, games: int) -> PuzzleResults:
     """Simulate ``games`` games for each player."""
-    pool = Crowd(puzzle)
-    return PuzzleResults(puzzle, games, {player.name: cracked(player, pool, games) for player in PLAYERS})
+    pool = CodePool(puzzle)
+    return PuzzleResults(
+        puzzle, games, {player.name: count_wins_by_guess(player, pool, games) for player in PLAYERS}
+    )
 
 
 SAMPLE_SIZE = 1_000

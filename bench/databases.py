@@ -18,7 +18,7 @@ SQLITE, POSTGRES = "SQLite", "PostgreSQL"
 
 
 @contextlib.contextmanager
-def empty(kind: str) -> Iterator[str]:
+def empty_database(kind: str) -> Iterator[str]:
     """Yield the URL of a new database without tables, and delete the database afterwards."""
     if kind == SQLITE:
         with tempfile.TemporaryDirectory(prefix="cmx-bench-") as folder:
@@ -33,7 +33,7 @@ def empty(kind: str) -> Iterator[str]:
             connection.execute(sql.SQL("DROP DATABASE {} WITH (FORCE)").format(sql.Identifier(name)))
 
 
-def kinds() -> tuple[str, ...]:
+def available_kinds() -> tuple[str, ...]:
     """Return the kinds of database that are available. PostgreSQL needs a running server."""
     try:
         _connect().close()
@@ -47,7 +47,7 @@ def kinds() -> tuple[str, ...]:
 def databases() -> Iterator[dict[str, str]]:
     """Yield the URLs of new databases with this version's tables, by kind."""
     with contextlib.ExitStack() as stack:
-        found = {kind: stack.enter_context(empty(kind)) for kind in kinds()}
+        found = {kind: stack.enter_context(empty_database(kind)) for kind in available_kinds()}
         for url in found.values():
             revision.upgrade(url)
         yield found

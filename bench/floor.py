@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from urllib.parse import urlsplit
 
 import emq
-from emq.connection.resp import MORE, Reply, Word, checked, pack, pack_script, reader
+from emq.connection.resp import INCOMPLETE, Reply, Word, checked, pack, pack_script, reader
 from emq.keys import Keyspace
 from emq.queue.batches import CHUNK, CLAIM_SLICE
 from emq.scripts import script
@@ -58,7 +58,7 @@ class BareConnection:
         return replies + [self._read() for _ in range(len(calls) - len(replies))]
 
     def _read(self) -> Reply:
-        while (reply := self._reader.gets()) is MORE:
+        while (reply := self._reader.gets()) is INCOMPLETE:
             if not (data := self._socket.recv(1 << 16)):
                 raise ConnectionError("the server closed the connection")
             self._reader.feed(data)

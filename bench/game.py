@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from bench import first_load, profile
-from bench.databases import SQLITE, empty, kinds
+from bench.databases import SQLITE, available_kinds, empty_database
 from bench.records import ROOT, Raw, git
 from codemojex.concurrency import runtime
 from codemojex.swarm.options import SwarmOptions
@@ -26,7 +26,7 @@ _PRODUCTION_OPTIONS: Raw = {"limits": True, "latency-ms": LATENCY_MS, "daily": 0
 _PRIVATE_CHAT_OPTIONS: Raw = _PRODUCTION_OPTIONS | {"groups": 0}
 
 
-class Failed(Exception):
+class RunFailed(Exception):
     """A run produced no report."""
 
 
@@ -96,17 +96,17 @@ def swarm(options: Raw, database: str = SQLITE, python: str | None = None) -> Ra
     """
     flags = [f"--{name}" if value is True else f"--{name}={value}" for name, value in options.items()]
     print(f"  {database}{', release' if python else ''}: codemojex swarm {' '.join(flags)}", flush=True)
-    with empty(database) as url:
+    with empty_database(database) as url:
         command = [sys.executable, "-m", "codemojex", "swarm", "--json", f"--database={url}", *flags]
         command += [f"--python={python}"] if python else []
         done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
     if not done.stdout.strip():
-        raise Failed(done.stderr.strip() or f"the swarm exited with {done.returncode}")
+        raise RunFailed(done.stderr.strip() or f"the swarm exited with {done.returncode}")
     report = json.loads(done.stdout)
     if "sent" not in report:
-        raise Failed(done.stdout.strip())
+        raise RunFailed(done.stdout.strip())
     if report["latencies"]["answer"] is None:
-        raise Failed("no guess was answered")
+        raise RunFailed("no guess was answered")
     print(
         f"    {report['rate_in_window']}/s, p99 {report['latencies']['answer']['p99']} ms, {report['lost']} lost",
         *report["broken"],
@@ -117,7 +117,7 @@ def swarm(options: Raw, database: str = SQLITE, python: str | None = None) -> Ra
 
 def load(plan: Plan) -> Raw:
     """Measure latency at each load, with production defaults."""
-    available = kinds()
+    available = available_kinds()
     runs = [
         swarm(_typed_guess_options(rate, plan.load_s), database)
         for rate in plan.rates
@@ -143,7 +143,10 @@ def scenarios(plan: Plan) -> Raw:
 def miniapp(plan: Plan) -> Raw:
     """Measure Mini App play on each database, and the size of the app's first page load."""
     options = {"miniapp": True, "players": plan.app_players, "rate": plan.app_rate, "seconds": plan.app_s}
-    return {"runs": [swarm(options, database) for database in kinds()], "first_load": first_load.measure()}
+    return {
+        "runs": [swarm(options, database) for database in available_kinds()],
+        "first_load": first_load.measure(),
+    }
 
 
 def soak(plan: Plan) -> Raw:
@@ -168,7 +171,7 @@ def release(plan: Plan, python: str) -> Raw:
     """Compare this version with the release installed for ``python``, in alternating runs with rate limits off."""
     overload = {"rate": plan.overload, "players": plan.crowd, "seconds": plan.pair_s}
     steady = {"rate": plan.steady, "seconds": plan.pair_s}
-    cases = [("peak", overload, SQLITE), *(("steady", steady, database) for database in kinds())]
+    cases = [("peak", overload, SQLITE), *(("steady", steady, database) for database in available_kinds())]
     versions = [("release", python), ("current", None)]
     name, pairs = _release_name(python), []
     for _ in range(plan.pairs):
@@ -204,7 +207,7 @@ def _release_name(python: str) -> str:
     try:
         done = subprocess.run([python, "-I", "-c", code], capture_output=True, text=True, check=True)
     except (OSError, subprocess.CalledProcessError):
-        raise Failed(f"--release must be a Python with codemojex installed, not {python}") from None
+        raise RunFailed(f"--release must be a Python with codemojex installed, not {python}") from None
     package, version = done.stdout.splitlines()
     checkout = Path(package).parent
     return git(checkout, "rev-parse", "--short=7", "HEAD") if (checkout / ".git").exists() else version

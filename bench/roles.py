@@ -18,7 +18,7 @@ from bench.databases import databases
 from codemojex.concurrency import runtime
 from codemojex.swarm.options import Shares, SwarmOptions
 from codemojex.swarm.players import Players
-from codemojex.swarm.setup import OwnSetup
+from codemojex.swarm.setup import InProcessSetup
 from codemojex.swarm.system import System, start
 
 PLAYERS, ROUNDS = 2_000, 4
@@ -41,7 +41,7 @@ def rate(role: str, cost: Cost) -> float:
 async def measure(options: SwarmOptions, rounds: int) -> dict[str, list[Cost]]:
     """Return each role's cost in each round."""
     async with start(options) as system:
-        crowd = Players(OwnSetup(system.telegram), options)
+        crowd = Players(InProcessSetup(system.telegram), options)
         follow_task = asyncio.create_task(crowd.follow(), name="bench: follow")
         await crowd.gather()
         while crowd.closed:
@@ -49,7 +49,7 @@ async def measure(options: SwarmOptions, rounds: int) -> dict[str, list[Cost]]:
             await asyncio.sleep(_POLL_INTERVAL_S)
         found: dict[str, list[Cost]] = {role: [] for role in _STAGES}
         for _ in range(rounds):
-            while crowd.waiting or not await system.monitor.at_rest():  # noqa: ASYNC110  # there is no event to await
+            while crowd.waiting or not await system.monitor.is_idle():  # noqa: ASYNC110  # there is no event to await
                 await asyncio.sleep(_POLL_INTERVAL_S)
             for role, cost in (await _measure_round(system, crowd)).items():
                 found[role].append(cost)
@@ -65,7 +65,7 @@ async def _measure_round(system: System, crowd: Players) -> dict[str, Cost]:
         os.kill(pids[role], signal.SIGSTOP)
     sent, costs = 0, {}
     for role, stage in _STAGES.items():
-        before = await system.processor_s()
+        before = await system.cpu_s_by_role()
         if role == "bot":
             while await crowd.guess():
                 sent += 1
@@ -73,7 +73,7 @@ async def _measure_round(system: System, crowd: Players) -> dict[str, Cost]:
             os.kill(pids[role], signal.SIGCONT)
         while getattr(await system.monitor.counts(), stage) < sent:  # noqa: ASYNC110
             await asyncio.sleep(_POLL_INTERVAL_S)
-        after = await system.processor_s()
+        after = await system.cpu_s_by_role()
         used = {
             process: 1e6 * (after.get(process, 0) - before.get(process, 0)) / sent
             for process in (role, *_SERVERS)

@@ -17,7 +17,7 @@ from codemojex.play.outbox.buttons import MAX_CALLBACK_BYTES, ButtonAction
 from tests.bot.harness import ADA, BOT_ID, BOT_NAME, FRUIT, IntakeHarness, Raw, chat_of, person
 
 # Telegram's limits, in code points.
-MESSAGE, MAX_CAPTION_CHARS, MAX_INLINE_QUERY_CHARS, MAX_TITLE_CHARS, MAX_NAME_CHARS = (
+MAX_MESSAGE_CHARS, MAX_CAPTION_CHARS, MAX_INLINE_QUERY_CHARS, MAX_TITLE_CHARS, MAX_NAME_CHARS = (
     4_096,
     1_024,
     256,
@@ -31,7 +31,7 @@ FILLERS: dict[str, Callable[[int], str]] = {
     "spaces": lambda _: " \n",
     "brackets": lambda _: "(<[{&",
     "digits": lambda _: "9",
-    "a number": lambda _: "9",  # the only filler to which `filled` adds no final letter
+    "a number": lambda _: "9",  # the only filler to which `filler_text` adds no final letter
     "zeros": lambda _: "0",
     "Unicode digits": lambda _: "²٣",
     "numbering": lambda _: "1. ",
@@ -52,7 +52,7 @@ FILLERS: dict[str, Callable[[int], str]] = {
 }
 """Patterns that are repeated to fill a text, by name. Each function returns the nth repetition."""
 
-ORDINARY = "easy"
+TYPICAL_TEXT = "easy"
 
 _ARGUMENT_PREFIXES = (
     "daily remind 8",
@@ -73,7 +73,7 @@ Fill = Callable[[int], str]
 
 
 @cache
-def filled(filler: str, length: int) -> str:
+def filler_text(filler: str, length: int) -> str:
     """Return text of this length. It ends in a letter, so that a pattern for the filler fails as late as possible."""
     text, n = "", 0
     while len(text) < length:
@@ -89,14 +89,14 @@ class Entry:
     update: Callable[[IntakeHarness, Fill], Raw]
 
 
-def opening(harness: IntakeHarness) -> list[Raw]:
+def setup_updates(harness: IntakeHarness) -> list[Raw]:
     """Return the updates that give Ada an open private game and group game, so that every parser is reached."""
     harness.admins[FRUIT] = [ADA]
     return [harness.message(ADA, "/new"), harness.message(ADA, "/new", FRUIT)]
 
 
 def entries() -> Iterator[Entry]:
-    """Yield every entry point for player text. The buttons refer to game 1, which `opening` starts."""
+    """Yield every entry point for player text. The buttons refer to game 1, which `setup_updates` starts."""
     for command in command_table():
         name = f"/{command.name}"
         yield Entry(f"{name} in a group", partial(_message, f"{name} ", chat=FRUIT))
@@ -123,7 +123,13 @@ def _command_prefixes() -> list[str]:
 
 
 def _message(
-    start: str, harness: IntakeHarness, fill: Fill, *, chat: int = ADA, length: int = MESSAGE, **more: Any
+    start: str,
+    harness: IntakeHarness,
+    fill: Fill,
+    *,
+    chat: int = ADA,
+    length: int = MAX_MESSAGE_CHARS,
+    **more: Any,
 ) -> Raw:
     return harness.message(ADA, start + fill(length - len(start)), chat, **more)
 
@@ -142,7 +148,7 @@ def _edit(harness: IntakeHarness, fill: Fill) -> Raw:
     return {"update_id": raw["update_id"], "edited_message": raw["message"]}
 
 
-def _reply(harness: IntakeHarness, fill: Fill, *, length: int = MESSAGE) -> Raw:
+def _reply(harness: IntakeHarness, fill: Fill, *, length: int = MAX_MESSAGE_CHARS) -> Raw:
     bot = {"id": BOT_ID, "is_bot": True, "first_name": "codemojex"}
     board = harness.message(ADA, "board", FRUIT)["message"] | {"from": bot}
     return _message("", harness, fill, chat=FRUIT, length=length, reply_to_message=board)

@@ -13,7 +13,16 @@ import time
 from collections.abc import Awaitable, Callable
 from functools import partial
 
-from bench.text_inputs import FILLERS, MESSAGE, ORDINARY, Entry, Fill, entries, filled, opening
+from bench.text_inputs import (
+    FILLERS,
+    MAX_MESSAGE_CHARS,
+    TYPICAL_TEXT,
+    Entry,
+    Fill,
+    entries,
+    filler_text,
+    setup_updates,
+)
 from codemojex.bot.handlers import command_table
 from codemojex.game import overheard, parsing, words
 from codemojex.game.calendar import read_clock
@@ -38,7 +47,7 @@ def _parsers() -> dict[str, Callable[[str], object]]:
         "parsing.emojis": parsing.emojis,
         "words.read": lambda text: words.read(text, keys.chars, [keys.places], known),
         "words.symbol": lambda text: words.symbol(text, keys.chars, known),
-        "overheard.overhear": lambda text: overheard.overhear(text[:256], keys, known),
+        "overheard.overhear": lambda text: overheard.extract_group_guess(text[:256], keys, known),
         "calendar.read_clock": read_clock,
         "times.read_time": lambda text: times.read_time(times.keywords(text.split())),
         "zones.find": zones.find,
@@ -56,7 +65,7 @@ def _parsers() -> dict[str, Callable[[str], object]]:
 
 
 async def _time_parser(parser: Callable[[str], object], fill: Fill) -> float:
-    text = fill(MESSAGE)
+    text = fill(MAX_MESSAGE_CHARS)
     began = time.process_time()
     parser(text)
     return time.process_time() - began
@@ -75,8 +84,8 @@ async def _report(name: str, run: Run) -> float:
     async def best_ms(fill: Fill) -> float:
         return 1_000 * min([await run(fill) for _ in range(_RUNS)])
 
-    ordinary_ms = await best_ms(lambda _: ORDINARY)
-    worst_ms, filler = max([(await best_ms(partial(filled, each)), each) for each in FILLERS])
+    ordinary_ms = await best_ms(lambda _: TYPICAL_TEXT)
+    worst_ms, filler = max([(await best_ms(partial(filler_text, each)), each) for each in FILLERS])
     print(f"{name:<36}{worst_ms:8.2f} ms {worst_ms / max(ordinary_ms, 0.001):8.1f}x  {filler}")
     return worst_ms
 
@@ -87,7 +96,7 @@ async def _measure(database_url: str) -> float:
     harness = IntakeHarness(open_store(database_url))
     try:
         for entry in entries():
-            await harness.take(*opening(harness))
+            await harness.take(*setup_updates(harness))
             timings_ms.append(await _report(entry.name, partial(_time_update, harness, entry)))
     finally:
         await harness.store.aclose()

@@ -14,7 +14,7 @@ def read_number(text: str | bytes | None, max_digits: int = MAX_DIGITS) -> int |
     return int(text) if text and len(text) <= max_digits and text.isascii() and text.isdigit() else None
 
 
-def quoted(value: object) -> str:
+def short_repr(value: object) -> str:
     """Return a short ``repr`` of ``value`` for an error message. Unlike ``repr``, this accepts huge integers."""
     if isinstance(value, int) and abs(value) >= 10**MAX_DIGITS:
         return f"an integer of over {MAX_DIGITS} digits"

@@ -10,7 +10,7 @@ from .queue.views import Ages, Rate
 from .results import Counts
 
 
-def number_of(count: int, what: str) -> str:
+def format_count(count: int, what: str) -> str:
     """Format a count with its noun: ``1 job``, ``2 jobs``."""
     return f"{count:,} {what}{'' if count == 1 else 's'}"
 
@@ -61,7 +61,7 @@ def format_rate(rate: Rate | None) -> str:
     return f"{rate.jobs:,} jobs in {f'{seconds:g} s' if seconds < 120 else age(rate.per_ms)}"
 
 
-NO_WORKER = "Is a worker running?"
+NO_WORKER_HINT = "Is a worker running?"
 
 _STUCK_PARENT_MS = 3_600_000
 _NO_WORKER_AFTER_MS = 5_000
@@ -76,11 +76,13 @@ def notes(queue: str, counts: Counts, ages: Ages, *, paused: bool, rated: bool) 
         notes.append(f"The queue is paused. To resume it, use `emq resume {queue}`.")
     elif counts.waiting and not counts.active and longest_wait_ms > _NO_WORKER_AFTER_MS and not rated:
         lane_hint = "" if counts.pending else f" Are the lanes paused or limited (`emq lanes {queue}`)?"
-        notes.append(f"Jobs are waiting, but none is active. {NO_WORKER}{lane_hint}")
+        notes.append(f"Jobs are waiting, but none is active. {NO_WORKER_HINT}{lane_hint}")
     if (ages.overdue or 0) > _NO_WORKER_AFTER_MS:
-        notes.append(f"A scheduled job was due {age(ages.overdue)} ago. {NO_WORKER}")
+        notes.append(f"A scheduled job was due {age(ages.overdue)} ago. {NO_WORKER_HINT}")
     if (ages.lapsed or 0) > _NO_WORKER_AFTER_MS:
-        notes.append(f"A lease expired {age(ages.lapsed)} ago and its job was not reclaimed. {NO_WORKER}")
+        notes.append(
+            f"A lease expired {age(ages.lapsed)} ago and its job was not reclaimed. {NO_WORKER_HINT}"
+        )
     if (ages.parents or 0) > _STUCK_PARENT_MS and not (counts.waiting or counts.active or counts.scheduled):
         notes.append(
             f"A parent has waited {age(ages.parents)} for children that are dead, in other queues or were never "

@@ -6,7 +6,7 @@ import math
 from datetime import timedelta
 from typing import TypeAlias
 
-from .digits import quoted
+from .digits import short_repr
 from .errors import MalformedArgument
 
 Duration: TypeAlias = float | timedelta
@@ -24,11 +24,13 @@ def to_ms(duration: Duration, name: str, *, allow_zero: bool = True) -> int:
     """
     seconds: object = duration.total_seconds() if isinstance(duration, timedelta) else duration
     if isinstance(seconds, bool) or not isinstance(seconds, int | float):
-        raise MalformedArgument(f"{name} must be a number of seconds or a timedelta, not {quoted(duration)}")
+        raise MalformedArgument(
+            f"{name} must be a number of seconds or a timedelta, not {short_repr(duration)}"
+        )
     if not 0 <= seconds <= MAX_DURATION_S or not (seconds or allow_zero):
         least = "at least 0" if allow_zero else "more than 0"
         raise MalformedArgument(
-            f"{name} must be {least} and at most {MAX_DURATION_S:,} seconds, not {quoted(duration)}"
+            f"{name} must be {least} and at most {MAX_DURATION_S:,} seconds, not {short_repr(duration)}"
         )
     return max(math.ceil(round(seconds * 1_000, 6)), int(seconds > 0))
 

@@ -30,7 +30,7 @@ from typing import Literal
 
 from .clock import now as monotonic
 from .compat.calls import argument_aliases
-from .digits import quoted, read_number
+from .digits import read_number, short_repr
 from .errors import EmqError, MalformedArgument, MalformedId, NodeLapsed
 
 EPOCH_MS = 1_704_067_200_000
@@ -131,7 +131,7 @@ def encode(namespace: str, snowflake: int) -> str:
         MalformedId: the namespace or the snowflake is invalid.
     """
     if not 0 <= snowflake <= MAX_SNOWFLAKE:
-        raise MalformedId(f"a snowflake must be from 0 to 2**63 - 1, not {quoted(snowflake)}")
+        raise MalformedId(f"a snowflake must be from 0 to 2**63 - 1, not {short_repr(snowflake)}")
     first, last = divmod(snowflake, _FOUR_DIGIT_MODULUS)
     return _id_prefix(namespace, first) + _DIGIT_PAIRS[last // 3844] + _DIGIT_PAIRS[last % 3844]
 
@@ -208,7 +208,7 @@ def group(namespace: str, of: int | str) -> str:
     number = _text_to_number(of) if isinstance(of, str) and of else of
     if type(number) is not int or not -_GROUP_NUMBER_LIMIT <= number < _GROUP_NUMBER_LIMIT:
         raise MalformedArgument(
-            f"a group key must be an integer of at most 62 bits or a non-empty string, not {quoted(of)}; "
+            f"a group key must be an integer of at most 62 bits or a non-empty string, not {short_repr(of)}; "
             "convert other values with str()"
         )
     return encode(namespace, 2 * number if number >= 0 else -2 * number - 1)
@@ -253,7 +253,7 @@ def unix_ms() -> int:
 
 def _require_valid_node(node: int) -> int:
     if not 0 <= node <= MAX_NODE:
-        raise EmqError(f"a node id must be from 0 to {MAX_NODE}, not {quoted(node)}")
+        raise EmqError(f"a node id must be from 0 to {MAX_NODE}, not {short_repr(node)}")
     return node
 
 
@@ -351,7 +351,7 @@ class Minter:
         """
         if type(count) is not int or not 0 <= count <= MAX_MINT_COUNT:
             raise MalformedArgument(
-                f"count must be an integer from 0 to {MAX_MINT_COUNT:,}, not {quoted(count)}; call again for more"
+                f"count must be an integer from 0 to {MAX_MINT_COUNT:,}, not {short_repr(count)}; call again for more"
             )
         with self._lock:
             counter, node = self._next_counter(), self._node

@@ -118,7 +118,7 @@ class Keyspace:
         return f"{self.base}metrics:{name}"
 
 
-def queue_of(key: bytes) -> str | None:
+def queue_name_from_key(key: bytes) -> str | None:
     """Return the name of the queue that a key belongs to, or ``None``."""
     found = _match_queue_key(key)
     return None if found is None or found[1] == b"emq" else found[1].decode()

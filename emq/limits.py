@@ -42,7 +42,7 @@ def oversized(value: object) -> bool:
     return isinstance(value, (bytes, str)) and len(value) > VALUE_BYTES
 
 
-def ellipsized(text: str, limit: int) -> str:
+def ellipsize(text: str, limit: int) -> str:
     """Return at most ``limit`` characters of ``text``, with an ellipsis where some were removed."""
     return text if len(text) <= limit else text[: limit - 1] + "…"
 

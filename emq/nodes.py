@@ -38,7 +38,7 @@ REUSE_AFTER_MS = 2_000
 RELEASE_TIMEOUT_S = 0.5
 """How long shutdown waits for the server to confirm the release."""
 
-FIRST_CANDIDATES = 8
+FIRST_REQUEST_CANDIDATES = 8
 """The number of alternative node ids in the first lease request. One is free unless hundreds of processes run."""
 
 RunScript: TypeAlias = Callable[[Script, Sequence[str], Sequence[Word]], Awaitable[Reply]]
@@ -46,7 +46,7 @@ RunScript: TypeAlias = Callable[[Script, Sequence[str], Sequence[Word]], Awaitab
 log: logging.Logger = logging.getLogger("emq.nodes")
 
 
-class _Process:
+class _ProcessIdentity:
     """This process's identity on queue servers, shared by all its connectors.
 
     Attributes:
@@ -68,13 +68,13 @@ class _Process:
             return self.leases
 
 
-_process = _Process()
+_process = _ProcessIdentity()
 
 
-def _this_process() -> _Process:
+def _this_process() -> _ProcessIdentity:
     global _process
     if _process.pid != os.getpid():  # this is a forked child
-        _process = _Process()
+        _process = _ProcessIdentity()
     return _process
 
 
@@ -153,7 +153,10 @@ class NodeKeeper:
 
     async def _renew(self) -> None:
         leased_at, others = unix_ms(), random.sample(NODES, len(NODES))
-        for numbers in ([self._minter.node, *others[:FIRST_CANDIDATES]], others[FIRST_CANDIDATES:]):
+        for numbers in (
+            [self._minter.node, *others[:FIRST_REQUEST_CANDIDATES]],
+            others[FIRST_REQUEST_CANDIDATES:],
+        ):
             number = await self._lease(numbers, TTL_MS)
             if number is not None:
                 self._minter.lease(number, leased_at + TTL_MS)

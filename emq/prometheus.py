@@ -62,7 +62,7 @@ def _response(exchange: server.Exchange, metrics: CollectorRegistry) -> tuple[in
         "REQUEST_METHOD": exchange.method,
         "PATH_INFO": exchange.url.path,
         "QUERY_STRING": exchange.url.query,
-        "HTTP_ACCEPT": usable_accept(exchange.headers.get("accept", "")),
+        "HTTP_ACCEPT": sanitize_accept_header(exchange.headers.get("accept", "")),
         "HTTP_ACCEPT_ENCODING": exchange.headers.get("accept-encoding", ""),
     }
     chunks = make_wsgi_app(metrics)(
@@ -72,7 +72,7 @@ def _response(exchange: server.Exchange, metrics: CollectorRegistry) -> tuple[in
     return status, b"".join(chunks), headers
 
 
-def usable_accept(header: str) -> str:
+def sanitize_accept_header(header: str) -> str:
     """Return an ``Accept`` header if prometheus-client can choose a format from it; otherwise an empty one.
 
     The library raises an error for a version that is not a number, and copies the version into the response's headers.

@@ -14,7 +14,7 @@ from typing import Final, Literal, NamedTuple, Protocol, TypeAlias
 
 from .durations import as_ms
 from .errors import MalformedPayload, Picklable
-from .limits import VALUE_BYTES, ellipsized
+from .limits import VALUE_BYTES, ellipsize
 
 # Errors that a retry may fix: the server is full, starting, failing over or busy.
 _TRANSIENT_CODES = frozenset(
@@ -334,4 +334,4 @@ def described(error: BaseException) -> str:
 
 def shortened(error: str) -> str:
     """Return ``error`` as valid UTF-8, cut to 1,000 characters with an ellipsis."""
-    return ellipsized(str(error), ERROR_CHARS).encode("utf-8", "backslashreplace").decode("utf-8")
+    return ellipsize(str(error), ERROR_CHARS).encode("utf-8", "backslashreplace").decode("utf-8")

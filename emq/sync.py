@@ -15,7 +15,7 @@ from typing import Any, Concatenate, Final, Generic, ParamSpec, TypeVar
 
 from .backoff import until_reached
 from .connection.connector import REMEMBER_MS, Connector, connect, log
-from .connection.loop_thread import CLOSED, LoopThread
+from .connection.loop_thread import CLOSED_MESSAGE, LoopThread
 from .connection.urls import parse_url
 from .errors import Closed
 from .queue import flows, jobs, lanes, repeats
@@ -90,7 +90,7 @@ class Producer:
         """
         with self._lock:
             if self._closed:
-                raise Closed(CLOSED)
+                raise Closed(CLOSED_MESSAGE)
             self._thread = self._thread or LoopThread(self._connect)
             return self._thread
 

@@ -30,7 +30,7 @@ from .embedded.server import EmbeddedServer
 from .errors import EmqError
 from .ids import mint
 from .keys import Keyspace
-from .queue.admin import with_scores
+from .queue.admin import parse_scores
 from .queue.jobs import Queue
 from .queue.validation import encoded
 from .results import Children
@@ -130,7 +130,7 @@ async def _skip_to_next_job(queue: Queue, max_ms: float) -> int | None:
     Return ``None`` if no job is scheduled.
     """
     keys = Keyspace(queue.name)
-    due = with_scores(await queue.conn.command("ZRANGE", keys.schedule, 0, -1, "WITHSCORES"))
+    due = parse_scores(await queue.conn.command("ZRANGE", keys.schedule, 0, -1, "WITHSCORES"))
     if not due:
         return None
     step_ms = int(min(max_ms, max(0, min(due.values()) - await queue.conn.clock(keys.base))))

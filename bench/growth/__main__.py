@@ -73,10 +73,10 @@ async def _sections(rounds: int, limit: int) -> AsyncIterator[str]:
         yield BATCH
         yield by_batch(await queue.batches(url, queue.BATCHES, rounds))
     with contextlib.ExitStack() as stack:
-        sizes = _up_to(limit, game.STORED)
+        sizes = _up_to(limit, game.DATABASE_SIZES)
         found = {size: stack.enter_context(databases()) for size in sizes}
         for name in found[sizes[0]]:
-            yield STORED.format(name=name, batch=game.BATCH, ended=game.ENDED)
+            yield STORED.format(name=name, batch=game.BATCH, ended=game.GAMES_ENDED_PER_ROUND)
             urls = {size: each[name] for size, each in found.items()}
             yield by_depth("by stored guesses", await game.stored(urls, rounds))
     with databases() as empty:

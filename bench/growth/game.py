@@ -16,7 +16,7 @@ from sqlalchemy import Connection, exists, select
 import emq
 from bench.growth.filling import fill, player_id_at
 from bench.growth.players import Players
-from bench.growth.tables import Timings, Work, alternate
+from bench.growth.tables import Timings, Work, measure_interleaved
 from codemojex import audit
 from codemojex.outbound.claims import Outbox
 from codemojex.outbound.messages import Sent
@@ -35,10 +35,10 @@ from codemojex.store.schema import finishes, games, guesses
 from codemojex.texts import texts_in
 from codemojex.upkeep.queries import retention, sweep
 
-STORED = (10_000, 100_000, 1_000_000)
+DATABASE_SIZES = (10_000, 100_000, 1_000_000)
 BATCHES = (1, 10, 100, 400)  # guesses; each is from a different player, because longer games cost more
 BATCH = 100
-ENDED = 10  # games ended per round
+GAMES_ENDED_PER_ROUND = 10  # games ended per round
 
 Read = Callable[[Connection], object]
 
@@ -79,7 +79,7 @@ class Workload:
         took["sending"] = time.perf_counter() - began
         return took
 
-    async def end_games(self, limit: int = ENDED) -> Timings:
+    async def end_games(self, limit: int = GAMES_ENDED_PER_ROUND) -> Timings:
         """Time giving up games that have guesses, then open new ones."""
         played = exists().where(guesses.c.game_id == games.c.id)
         query = select(games.c.id).where(games.c.state == IS_OPEN, played).limit(limit)
@@ -91,7 +91,7 @@ class Workload:
                 )
             )
         await self.open_games()
-        return {f"ending {ENDED} games": took}
+        return {f"ending {GAMES_ENDED_PER_ROUND} games": took}
 
     async def time_reads(self) -> Timings:
         """Time each read that players and the sweep perform regularly."""
@@ -173,8 +173,12 @@ async def stored(urls: Mapping[int, str], rounds: int) -> dict[int, Timings]:
             print(f"{store.kind}: {size:,} guesses ({time.perf_counter() - began:.1f} s)", flush=True)
             workloads[size] = Workload(store)
             await workloads[size].open_games()
-        found = await alternate({size: workload.steps() for size, workload in workloads.items()}, rounds)
-        audit_timings = await alternate({size: [workload.audit] for size, workload in workloads.items()}, 1)
+        found = await measure_interleaved(
+            {size: workload.steps() for size, workload in workloads.items()}, rounds
+        )
+        audit_timings = await measure_interleaved(
+            {size: [workload.audit] for size, workload in workloads.items()}, 1
+        )
         return {size: found[size] | audit_timings[size] for size in urls}
 
 
@@ -190,7 +194,7 @@ async def batches(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Timi
             await workload.end_games(size)
             return took
 
-        return await alternate({size: [partial(run_round, size)] for size in sizes}, rounds)
+        return await measure_interleaved({size: [partial(run_round, size)] for size in sizes}, rounds)
     finally:
         await store.aclose()
 

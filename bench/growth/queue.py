@@ -6,7 +6,7 @@ import time
 from collections.abc import Awaitable, Callable, Sequence
 
 import emq
-from bench.growth.tables import Timings, Work, alternate, measure
+from bench.growth.tables import Timings, Work, measure, measure_interleaved
 
 DEPTHS = (10_000, 100_000, 1_000_000)
 BATCHES = (10, 100, 1_000, 10_000)
@@ -121,7 +121,7 @@ async def depths(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Timin
                 await queue.fill_to(size)
             print(f"queues: {size:,} jobs each ({time.perf_counter() - began:.1f} s)", flush=True)
             works[size] = [queue.run_round for queue in queues]
-        found = await alternate(works, rounds)
+        found = await measure_interleaved(works, rounds)
         await conn.command("FLUSHALL")
         return found
 

@@ -13,10 +13,10 @@ Timings = dict[str, float]
 
 async def measure(works: Sequence[Work], rounds: int) -> Timings:
     """Run the steps in rotation and return their median times. The first round is a warm-up."""
-    return (await alternate({0: works}, rounds))[0]
+    return (await measure_interleaved({0: works}, rounds))[0]
 
 
-async def alternate(works: Mapping[int, Sequence[Work]], rounds: int) -> dict[int, Timings]:
+async def measure_interleaved(works: Mapping[int, Sequence[Work]], rounds: int) -> dict[int, Timings]:
     """Return the median times for each size. Sizes are interleaved, so that noise affects all of them alike."""
     found: dict[int, dict[str, list[float]]] = {size: {} for size in works}
     for round_number in range(rounds + 1):

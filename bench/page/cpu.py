@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 
-from bench.page.markdown import blocks, missing, table
+from bench.page.markdown import blocks, not_measured_note, table
 from bench.records import Raw
 
 _TITLE = "## CPU profile"
@@ -29,7 +29,7 @@ _STEPS = (
 def section(data: Raw | None) -> str:
     """Render this section from the "profile" benchmark's results."""
     if data is None:
-        return blocks(_TITLE, missing("This", "profile"))
+        return blocks(_TITLE, not_measured_note("This", "profile"))
     by_role = {role: _by_step(costs) for role, costs in data["us_by_function"].items()}
     total = sum(by_role.values(), Counter[str]())
     steps = sorted(total, key=lambda step: (step == _OTHER, -total[step]))

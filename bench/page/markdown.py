@@ -18,12 +18,12 @@ def table(columns: Sequence[str], rows: Iterable[Sequence[str]], labels: int = 1
     return "\n".join(f"| {' | '.join(row)} |" for row in (columns, rule, *rows))
 
 
-def rounded(rate: float) -> str:
+def format_rate(rate: float) -> str:
     """Format a rate to three significant digits."""
     return f"{float(f'{rate:.3g}'):,.0f}"
 
 
-def missing(what: str, arguments: str) -> str:
+def not_measured_note(what: str, arguments: str) -> str:
     """Return the note for a section without a result."""
     return f'{what} has not been measured. Run `make bench ARGS="{arguments}"`.'
 

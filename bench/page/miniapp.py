@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bench.page.markdown import blocks, missing, problems, table
+from bench.page.markdown import blocks, not_measured_note, problems, table
 from bench.records import Raw
 
 _TITLE = "## The Mini App"
@@ -23,7 +23,7 @@ _COLUMNS = (
 def section(data: Raw | None) -> str:
     """Render this section from the "miniapp" benchmark's results."""
     if data is None:
-        return blocks(_TITLE, missing("The Mini App", "miniapp"))
+        return blocks(_TITLE, not_measured_note("The Mini App", "miniapp"))
     runs, first_load = data["runs"], data["first_load"]
     options = runs[0]["options"]
     apps = [run["report"]["miniapp"] for run in runs]

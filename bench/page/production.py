@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from bench.page.chart import Point, svg
-from bench.page.markdown import blocks, missing, problems, table
+from bench.page.markdown import blocks, not_measured_note, problems, table
 from bench.records import Raw
 
 CHART = "results/latency.svg"
@@ -28,12 +28,12 @@ def section(data: Mapping[str, Raw]) -> str:
         _checks(all_runs) if all_runs else "",
         _scenarios(scenarios)
         if scenarios
-        else missing("Play with buttons or under a bot-wide limit", "scenarios"),
+        else not_measured_note("Play with buttons or under a bot-wide limit", "scenarios"),
         _stages(soak[0]["report"]) if soak else "",
-        _memory(soak[0]["report"]) if soak else missing("Memory under sustained load", "soak"),
-        _groups(groups) if groups else missing("A lively group", "groups"),
+        _memory(soak[0]["report"]) if soak else not_measured_note("Memory under sustained load", "soak"),
+        _groups(groups) if groups else not_measured_note("A lively group", "groups"),
         "### Latency against load",
-        _load(load) if load else missing("This", "load"),
+        _load(load) if load else not_measured_note("This", "load"),
     )
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from statistics import median
 
-from bench.page.markdown import blocks, missing, rounded, table
+from bench.page.markdown import blocks, format_rate, not_measured_note, table
 from bench.peers.measuring import BASELINE, NATIVE_FIRST, NATIVE_LATER, RAW, SCRIPT, TASKS
 from bench.peers.roster import PEERS
 from bench.records import Raw
@@ -21,7 +21,7 @@ _TASK_FRAMEWORKS = frozenset({TASKS, *(peer.name for peer in PEERS if peer.tasks
 def section(data: Raw | None) -> str:
     """Render this section from the "queues" benchmark's results."""
     if data is None:
-        return blocks(_TITLE, missing("This", "queues"), _REPORT)
+        return blocks(_TITLE, not_measured_note("This", "queues"), _REPORT)
     results = {
         operation: {name: runs for name, runs in found.items() if "times_s" in runs}
         for operation, found in data["operations"].items()
@@ -38,8 +38,8 @@ def section(data: Raw | None) -> str:
         [
             name,
             "tasks" if name in _TASK_FRAMEWORKS else "payloads",
-            rounded(enqueue[name]),
-            rounded(drain[name]),
+            format_rate(enqueue[name]),
+            format_rate(drain[name]),
             f"{max(0, median(results['drain'][name]['bytes_left'])) / results['drain'][name]['jobs']:.0f}",
             f"{extend[lease]:.1f}" if (lease := SCRIPT if name == RAW else name) in extend else "",
         ]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from statistics import median
 
-from bench.page.markdown import blocks, missing, problems, table
+from bench.page.markdown import blocks, not_measured_note, problems, table
 from bench.records import Raw
 
 _TITLE = "## Compared with the previous release"
@@ -14,7 +14,7 @@ _TITLE = "## Compared with the previous release"
 def section(data: Raw | None, commit: str = "Current") -> str:
     """Render this section from the "release" benchmark's results and the commit at which they were measured."""
     if data is None:
-        return blocks(_TITLE, missing("This", "release --release PYTHON"))
+        return blocks(_TITLE, not_measured_note("This", "release --release PYTHON"))
     peak = [pair for pair in data["pairs"] if pair["case"] == "peak"]
     steady: dict[str, list[Raw]] = {}
     for pair in data["pairs"]:

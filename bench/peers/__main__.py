@@ -6,8 +6,8 @@ import argparse
 import shlex
 import sys
 
-from bench.peers.comparing import Choice, compare
-from bench.peers.measuring import JOBS, WARM_UP
+from bench.peers.comparing import ComparisonOptions, compare
+from bench.peers.measuring import JOBS, WARM_UP_JOBS
 from bench.peers.roster import PEERS
 from bench.records import ROOT
 from codemojex.concurrency import runtime
@@ -21,7 +21,7 @@ async def main() -> None:
     options = _options()
     peers = [peer for peer in PEERS if not options.only or peer.pins in options.only]
     command = "make bench-peers" + (f' ARGS="{shlex.join(sys.argv[1:])}"' if sys.argv[1:] else "")
-    choice = Choice(peers, options.jobs, options.rounds, options.server, options.leases)
+    choice = ComparisonOptions(peers, options.jobs, options.rounds, options.server, options.leases)
     await compare(choice, command, REPORT if options.write else None)
 
 
@@ -37,8 +37,8 @@ def _options() -> argparse.Namespace:
     options = parser.parse_args()
     if options.rounds < 1 or options.jobs < 1:
         parser.error("--rounds and --jobs must be at least 1")
-    if options.jobs > WARM_UP:
-        options.jobs -= options.jobs % WARM_UP
+    if options.jobs > WARM_UP_JOBS:
+        options.jobs -= options.jobs % WARM_UP_JOBS
     return options
 
 

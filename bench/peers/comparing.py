@@ -14,8 +14,8 @@ from bench import records
 from bench.page.markdown import blocks
 from bench.peers import page
 from bench.peers.installing import interpreter
-from bench.peers.measuring import JOBS, LEASES, PAYLOAD, started
-from bench.peers.roster import HEADLINE, Peer
+from bench.peers.measuring import JOBS, LEASES, PAYLOAD, start_lineup
+from bench.peers.roster import HEADLINE_PEERS, Peer
 from bench.records import Raw
 from bench.rig import server_name
 from emq.cli.native import NoNative, compile_module
@@ -34,7 +34,7 @@ _RATE_SECTIONS = (
 
 
 @dataclass(frozen=True, slots=True)
-class Choice:
+class ComparisonOptions:
     """What to measure.
 
     Attributes:
@@ -42,14 +42,14 @@ class Choice:
         rounds: the number of runs for each contender.
     """
 
-    peers: Sequence[Peer] = HEADLINE
+    peers: Sequence[Peer] = HEADLINE_PEERS
     jobs: int = JOBS
     rounds: int = 5
     server: Kind = Kind.VALKEY
     leases_only: bool = False
 
 
-async def compare(choice: Choice, command: str, report: Path | None) -> Raw:
+async def compare(choice: ComparisonOptions, command: str, report: Path | None) -> Raw:
     """Install and measure the peers, print the tables, and return every run's time.
 
     Args:
@@ -59,7 +59,7 @@ async def compare(choice: Choice, command: str, report: Path | None) -> Raw:
     operations, parts = {}, []
     with _server(choice.server) as url:
         setup = f"Python {interpreter().version} and {await server_name(url)} on loopback TCP"
-        async with emq.connect(url) as conn, started(conn, choice.peers) as lineup:
+        async with emq.connect(url) as conn, start_lineup(conn, choice.peers) as lineup:
             for operation, title, text in () if choice.leases_only else _RATE_SECTIONS:
                 operations[operation] = await lineup.compare(operation, choice.jobs, choice.rounds)
                 parts.append(page.rates(title, text, operations[operation], memory=operation == "drain"))

@@ -21,11 +21,11 @@ ANSWER_TIMEOUT_S = 120.0
 _INHERITED_ENV_VARS = ("PATH", "HOME", "LANG", "LC_ALL", "TMPDIR")
 
 
-class Missing(Exception):
+class UnsupportedOperation(Exception):
     """The library lacks this operation."""
 
 
-class Broken(Exception):
+class DriverError(Exception):
     """The driver failed or exited."""
 
 
@@ -76,9 +76,9 @@ class Driver:
     async def _request(self, operation: str, jobs: int) -> dict[str, Any]:
         process = self._process
         if process is None or process.stdin is None or process.stdout is None:
-            raise Broken("the driver was not started")
+            raise DriverError("the driver was not started")
         if self._timeout_message:
-            raise Broken(self._timeout_message)
+            raise DriverError(self._timeout_message)
         try:
             process.stdin.write(json.dumps({"do": operation, "jobs": jobs}).encode() + b"\n")
             await process.stdin.drain()
@@ -86,16 +86,16 @@ class Driver:
         except TimeoutError as error:
             process.kill()
             self._timeout_message = f"no answer to `{operation}` in {ANSWER_TIMEOUT_S:.0f} s"
-            raise Broken(self._timeout_message) from error
+            raise DriverError(self._timeout_message) from error
         except (OSError, RuntimeError) as error:  # uvloop raises RuntimeError
-            raise Broken(self._exit_message()) from error
+            raise DriverError(self._exit_message()) from error
         if not line:
-            raise Broken(self._exit_message())
+            raise DriverError(self._exit_message())
         answer: dict[str, Any] = json.loads(line)
         if "missing" in answer:
-            raise Missing(answer["missing"])
+            raise UnsupportedOperation(answer["missing"])
         if "error" in answer:
-            raise Broken(answer["error"])
+            raise DriverError(answer["error"])
         return answer
 
     def _exit_message(self) -> str:

@@ -17,7 +17,7 @@ from bench.peers.roster import EMQ, Peer
 from bench.records import ROOT
 
 DRIVERS = Path(__file__).with_name("drivers")
-HOME = ROOT / "bench" / ".peers"
+INSTALL_ROOT = ROOT / "bench" / ".peers"
 PYTHON_ENV_VAR = "PEERS_PYTHON"
 """The environment variable that selects the interpreter of every Python driver."""
 
@@ -78,7 +78,7 @@ def install(peer: Peer) -> Program:
         NotInstalled: its runtime is missing, or a package could not be installed.
     """
     pins = _pins()[peer.pins]
-    folder = HOME / peer.pins
+    folder = INSTALL_ROOT / peer.pins
     if "npm" in pins:
         return _install_node_peer(peer, folder, pins["npm"])
     return _install_python_peer(peer, folder, pins["pypi"], tuple(pins.get("python", (3, 11))))

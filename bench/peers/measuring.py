@@ -11,8 +11,8 @@ from functools import partial
 
 import emq
 from bench import floor
-from bench.peers.driver import Broken, Driver, Missing
-from bench.peers.installing import HOME, NotInstalled, install
+from bench.peers.driver import Driver, DriverError, UnsupportedOperation
+from bench.peers.installing import INSTALL_ROOT, NotInstalled, install
 from bench.peers.roster import EMQ, Peer
 from bench.records import Raw
 
@@ -20,10 +20,10 @@ JOBS = 20_000
 LEASES = 1_000
 PAYLOAD = b"x" * 100
 
-RUN_S = 1
+TARGET_RUN_S = 1
 """A slow contender gets only as many jobs as it handles in about this time."""
 
-WARM_UP = 1_000
+WARM_UP_JOBS = 1_000
 """The number of jobs in the warm-up run. Later runs use a multiple of it, because drivers enqueue 1,000 at a time."""
 
 BASELINE, RAW, TASKS = "Baseline", "emq, raw payloads", "emq, typed tasks"
@@ -59,7 +59,7 @@ class Contender:
     jobs: int = 0
     times_s: list[float] = field(default_factory=list)
     memory: list[int] = field(default_factory=list)
-    error: Missing | Broken | None = None
+    error: UnsupportedOperation | DriverError | None = None
 
     @property
     def seconds(self) -> float:
@@ -79,7 +79,7 @@ class Contender:
     def raw(self) -> Raw:
         """Return the runs as a JSON-compatible dict, which is empty if the library lacks the operation."""
         if self.error is not None:
-            return {"error": str(self.error)} if isinstance(self.error, Broken) else {}
+            return {"error": str(self.error)} if isinstance(self.error, DriverError) else {}
         return {
             "jobs": self.jobs,
             "times_s": [round(each, 6) for each in self.times_s],
@@ -105,9 +105,9 @@ class Lineup:
         """Warm up every contender, then run them in turn ``rounds`` times."""
         contenders = self._contenders(operation)
         for contender in contenders:
-            contender.jobs = min(jobs, WARM_UP)
+            contender.jobs = min(jobs, WARM_UP_JOBS)
             await self._calibrate(contender, jobs)
-            if contender.jobs > WARM_UP:  # a cold first run understates the rate, especially under a JIT
+            if contender.jobs > WARM_UP_JOBS:  # a cold first run understates the rate, especially under a JIT
                 await self._calibrate(contender, jobs)
         for _ in range(rounds):
             for contender in contenders:
@@ -119,8 +119,12 @@ class Lineup:
         """Run once without recording the result, and size the next run from it."""
         await self._measure(contender)
         if contender.error is None:
-            thousands = max(1, round(contender.rate * RUN_S / WARM_UP))
-            contender.jobs, contender.times_s, contender.memory = min(max_jobs, thousands * WARM_UP), [], []
+            thousands = max(1, round(contender.rate * TARGET_RUN_S / WARM_UP_JOBS))
+            contender.jobs, contender.times_s, contender.memory = (
+                min(max_jobs, thousands * WARM_UP_JOBS),
+                [],
+                [],
+            )
 
     def _contenders(self, operation: str) -> list[Contender]:
         contenders = (
@@ -143,8 +147,8 @@ class Lineup:
         try:
             contender.times_s.append(await contender.run(contender.jobs))
             if await self._info("rdb_changes_since_last_save") - changes < contender.jobs // 2:
-                raise Broken("its jobs did not reach the benchmark's server")
-        except (Missing, Broken) as error:
+                raise DriverError("its jobs did not reach the benchmark's server")
+        except (UnsupportedOperation, DriverError) as error:
             contender.error = error
         contender.memory.append(await self._info("used_memory") - memory)
 
@@ -154,7 +158,7 @@ class Lineup:
 
 
 @contextlib.asynccontextmanager
-async def started(conn: emq.Connector, peers: Sequence[Peer]) -> AsyncIterator[Lineup]:
+async def start_lineup(conn: emq.Connector, peers: Sequence[Peer]) -> AsyncIterator[Lineup]:
     """Install emq's dependencies and the peers, and start their drivers. Skip a peer that cannot be installed."""
     lineup = Lineup(conn)
     async with contextlib.AsyncExitStack() as stack:
@@ -167,6 +171,6 @@ async def started(conn: emq.Connector, peers: Sequence[Peer]) -> AsyncIterator[L
                     raise
                 lineup.absent[peer.name] = str(error)
                 continue
-            driver = Driver(program, conn.url, HOME / f"{peer.pins}.log")
+            driver = Driver(program, conn.url, INSTALL_ROOT / f"{peer.pins}.log")
             lineup.drivers[peer.name] = await stack.enter_async_context(driver)
         yield lineup

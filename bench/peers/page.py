@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 
-from bench.page.markdown import blocks, rounded, table
-from bench.peers.driver import Broken, Missing
+from bench.page.markdown import blocks, format_rate, table
+from bench.peers.driver import DriverError, UnsupportedOperation
 from bench.peers.installing import version
-from bench.peers.measuring import LEASES, RAW, RUN_S, TASKS, Contender
+from bench.peers.measuring import LEASES, RAW, TARGET_RUN_S, TASKS, Contender
 from bench.peers.roster import EMQ, PEERS, Peer
 
 HEAD = """# emq compared with other job queues
@@ -45,7 +45,7 @@ DRAIN_FLOWS = "One worker processes the same flows, with one handler call per jo
 
 def head(machine: str, command: str, rounds: int) -> str:
     """Return the title and the method."""
-    return HEAD.format(machine=machine, command=command, rounds=rounds, run_s=RUN_S)
+    return HEAD.format(machine=machine, command=command, rounds=rounds, run_s=TARGET_RUN_S)
 
 
 def rates(title: str, text: str, contenders: Sequence[Contender], *, memory: bool = False) -> str:
@@ -60,8 +60,9 @@ def rates(title: str, text: str, contenders: Sequence[Contender], *, memory: boo
         [
             contender.name,
             f"{contender.jobs:,}",
-            rounded(contender.rate),
-            f"{rounded(contender.jobs / max(contender.times_s))} to {rounded(contender.jobs / min(contender.times_s))}",
+            format_rate(contender.rate),
+            f"{format_rate(contender.jobs / max(contender.times_s))} to "
+            f"{format_rate(contender.jobs / min(contender.times_s))}",
             *("" if our is contender else f"{our.rate / contender.rate:.2f}" for our in ours),
             *([f"{contender.bytes_per_job:.0f}"] if memory else []),
         ]
@@ -85,7 +86,7 @@ def leases(contenders: Sequence[Contender], rounds: int) -> str:
     )
     listing = _table(["ms"], [[contender.name, f"{contender.seconds * 1000:.2f}"] for contender in measured])
     unsupported = ", ".join(
-        contender.name for contender in contenders if isinstance(contender.error, Missing)
+        contender.name for contender in contenders if isinstance(contender.error, UnsupportedOperation)
     )
     notes = [f"These have no such call: {unsupported}."] if unsupported else []
     return _section("Lease extension", text, listing, *notes, *_failures(contenders))
@@ -113,7 +114,7 @@ def _failures(contenders: Iterable[Contender]) -> list[str]:
     return [
         f"{contender.name} failed: {contender.error}"
         for contender in contenders
-        if isinstance(contender.error, Broken)
+        if isinstance(contender.error, DriverError)
     ]
 
 

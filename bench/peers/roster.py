@@ -177,7 +177,7 @@ PEERS = (
     ),
 )
 
-HEADLINE = tuple(
+HEADLINE_PEERS = tuple(
     peer
     for peer in PEERS
     if peer.pins in ("ardiq", "blitzq", "bee-queue", "bullmq-node", "pydocket", "celery")

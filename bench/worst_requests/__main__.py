@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from bench.worst_requests.cases import Request, variants
-from bench.worst_requests.listeners import ordinary_requests, status_of
+from bench.worst_requests.listeners import ordinary_requests, send_request
 from codemojex.concurrency import runtime
 from codemojex.testing.servers import Databases, queue_server
 from codemojex.testing.setup import Servers, Setup, running_game
@@ -38,7 +38,7 @@ async def cpu_ms(request: Request) -> tuple[float, int]:
     data, best = request.encode(), float("inf")
     for _ in range(_RUNS):
         began = time.process_time()
-        status = await status_of(request.port, data)
+        status = await send_request(request.port, data)
         best = min(best, (time.process_time() - began) * 1_000)
         if best < _RERUN_THRESHOLD_MS:
             break

@@ -8,10 +8,10 @@ from dataclasses import dataclass, field, replace
 from urllib.parse import urlencode
 
 from codemojex.miniapp import auth
-from codemojex.net.http_server import URL_BYTES
+from codemojex.net.http_server import MAX_URL_BYTES
 from emq.http.budget import HEAD_BYTES, HEADER_BYTES
 
-FILLS = (
+FILLERS = (
     *';,&=(["\\9²%/',
     '"",',
     " x",
@@ -101,12 +101,12 @@ class Request:
 
 def variants(request: Request) -> Iterator[tuple[str, Request]]:
     """Yield each variant of a request, with a label that names the filled part and the filler."""
-    for fill in FILLS:
+    for fill in FILLERS:
         for start in _HEADERS:
             name, _, prefix = start.partition(": ")
             value = prefix + _repeat_to_limit(fill, _HEADER_LIMITS.get(name, HEADER_BYTES))
             yield f"{start}{fill}", replace(request, headers={**request.headers, name: value})
-        in_url = _repeat_to_limit(fill.strip(), URL_BYTES)
+        in_url = _repeat_to_limit(fill.strip(), MAX_URL_BYTES)
         for name in request.segments:
             yield f"path {name} {fill}", replace(request, segments={**request.segments, name: in_url})
         for name in (*request.query, "other"):
@@ -123,15 +123,15 @@ def variants(request: Request) -> Iterator[tuple[str, Request]]:
 def _bodies(request: Request, fields: Mapping[str, object]) -> Iterator[tuple[str, str]]:
     # Also try a smaller body, which can get past an early check that rejects the largest one.
     for size in sorted({request.body_bytes, min(request.body_bytes, 48_000)}):
-        for fill in FILLS:
+        for fill in FILLERS:
             yield f"body {fill}", _repeat_to_limit(fill, size)
         for name in (*fields, "other"):
             others = {key: value for key, value in fields.items() if key != name}
             if request.is_form:
-                for fill in FILLS:
+                for fill in FILLERS:
                     yield f"field {name} {fill}", f"{urlencode(others)}&{name}={_repeat_to_limit(fill, size)}"
                 continue
-            values = {fill: f'"{_repeat_to_limit(json.dumps(fill)[1:-1], size)}"' for fill in FILLS}
+            values = {fill: f'"{_repeat_to_limit(json.dumps(fill)[1:-1], size)}"' for fill in FILLERS}
             values |= {item[:8]: f"[{_repeat_to_limit(item, size)}0]" for item in _JSON_ITEMS}
             values |= {"digits": _repeat_to_limit("9", size), "nested": "[" * (size // 3) + "]" * (size // 3)}
             for fill, value in values.items():

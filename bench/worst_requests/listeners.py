@@ -46,7 +46,7 @@ _CONSOLE_FORMS = {
 }
 
 
-async def status_of(port: int, request: bytes) -> int:
+async def send_request(port: int, request: bytes) -> int:
     """Send a request on a new connection, and return the response's status."""
     loop = asyncio.get_running_loop()
     with socket.create_connection(("127.0.0.1", port)) as client:

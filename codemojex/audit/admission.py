@@ -10,8 +10,8 @@ from sqlalchemy import exists, select
 from codemojex.audit.check import (
     Check,
     ago,
-    guesses_of_games_where,
     guesses_where,
+    guesses_with_games_where,
     has_duplicate,
     is_overdue,
 )
@@ -48,12 +48,12 @@ def admission_checks() -> Iterator[Check]:
     yield Check(
         "over_the_limit",
         "No player has more guesses than the game allows.",
-        guesses_of_games_where(guesses.c.number > games.c.guess_limit),
+        guesses_with_games_where(guesses.c.number > games.c.guess_limit),
     )
     yield Check(
         "admitted_after_the_end",
         "No guess is admitted after its game has closed.",
-        guesses_of_games_where(guesses.c.admitted_at > games.c.closed_at),
+        guesses_with_games_where(guesses.c.admitted_at > games.c.closed_at),
     )
     yield Check(
         "guess_without_its_update",

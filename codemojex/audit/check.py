@@ -24,7 +24,7 @@ from sqlalchemy import (
 )
 
 from codemojex.play.outbox.outbox import PENDING
-from codemojex.play.people.pseudonyms import LOWEST_CHAT
+from codemojex.play.people.pseudonyms import MIN_CHAT_ID
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store.predicates import IS_OPEN, is_waiting
 from codemojex.store.schema import (
@@ -129,7 +129,7 @@ def guesses_where(*conditions: ColumnElement[bool]) -> AnySelect:
     return select(guesses.c.id).where(*conditions)
 
 
-def guesses_of_games_where(*conditions: ColumnElement[bool]) -> AnySelect:
+def guesses_with_games_where(*conditions: ColumnElement[bool]) -> AnySelect:
     """Select the ids of the matching guesses, joined to `games` so that conditions can use both tables."""
     return guesses_where(*conditions).join(games, games.c.id == guesses.c.game_id)
 
@@ -219,7 +219,7 @@ _CHANGED_GAMES = union(
     # Forgetting a player creates a new pseudonym row in `players`.
     select(guesses.c.game_id)
     .join(players, players.c.id == guesses.c.player_id)
-    .where(players.c.id < LOWEST_CHAT, players.c.created_at >= _SINCE),
+    .where(players.c.id < MIN_CHAT_ID, players.c.created_at >= _SINCE),
 )
 # If no daily has changed, fall back to "9", which sorts after every date and so matches no day.
 _FIRST_DAY = (

@@ -9,10 +9,10 @@ from sqlalchemy import ColumnElement, bindparam, exists, or_, select
 from codemojex.audit.check import (
     Check,
     games_where,
-    guesses_of_games_where,
+    guesses_with_games_where,
     is_daily,
 )
-from codemojex.play.people.pseudonyms import LOWEST_CHAT
+from codemojex.play.people.pseudonyms import MIN_CHAT_ID
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store.predicates import IS_OPEN, is_crack
 from codemojex.store.schema import (
@@ -74,7 +74,7 @@ def room_checks() -> Iterator[Check]:
     yield Check(
         "forgotten_anew",
         "Deleting a player's data does not reset their guesses in an open multiplayer game.",
-        guesses_of_games_where(games.c.state == IS_OPEN, guesses.c.player_id < LOWEST_CHAT, ~has_pseudonym),
+        guesses_with_games_where(games.c.state == IS_OPEN, guesses.c.player_id < MIN_CHAT_ID, ~has_pseudonym),
     )
     yield Check(
         "marked_too_long",
@@ -99,7 +99,7 @@ def room_checks() -> Iterator[Check]:
     yield Check(
         "guessed_on_after_solving",
         "A player makes no more guesses after cracking a daily puzzle.",
-        guesses_of_games_where(solved, is_daily()),
+        guesses_with_games_where(solved, is_daily()),
     )
 
 

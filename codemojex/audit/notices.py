@@ -20,7 +20,7 @@ from codemojex.audit.check import (
 from codemojex.play.outbox import kinds
 from codemojex.play.outbox.kinds import Trait
 from codemojex.play.outbox.outbox import MAX_SENDS, PENDING
-from codemojex.play.people.pseudonyms import LOWEST_CHAT
+from codemojex.play.people.pseudonyms import MIN_CHAT_ID
 from codemojex.store.predicates import IS_OPEN, is_crack, is_waiting
 from codemojex.store.schema import AnySelect, games, guesses, notices
 
@@ -97,7 +97,7 @@ def notice_checks() -> Iterator[Check]:
     yield Check(
         "waits_for_nobody",
         "No message is pending for a player whose data was deleted.",
-        notices_where(PENDING, notices.c.chat_id < LOWEST_CHAT),
+        notices_where(PENDING, notices.c.chat_id < MIN_CHAT_ID),
     )
     yield Check("told_too_early", "No notice reveals an open game's secret.", _premature_notices())
 

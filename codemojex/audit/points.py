@@ -9,7 +9,7 @@ from sqlalchemy import ColumnElement, Table, and_, case, exists, func, or_, sele
 
 from codemojex.audit.check import Check
 from codemojex.audit.standings import is_being_forgotten
-from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE, SHARED
+from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE, GROUP_ROOM_KINDS
 from codemojex.play.rooms.games import EndReason
 from codemojex.store.deployment import HAS_DELETED_GAMES
 from codemojex.store.schema import AnySelect, finishes, games, points, rooms, totals
@@ -46,7 +46,9 @@ def points_checks() -> Iterator[Check]:
         _players_where(points, points.c.period == ALL_TIME, _differs(points, _BOARD_AGGREGATES, in_scope)),
     )
     no_totals = ~exists().where(totals.c.player_id == finishes.c.player_id)
-    no_group_row = rooms.c.kind.in_(SHARED) & ~_has_all_time_row(finishes.c.player_id, rooms.c.chat_id)
+    no_group_row = rooms.c.kind.in_(GROUP_ROOM_KINDS) & ~_has_all_time_row(
+        finishes.c.player_id, rooms.c.chat_id
+    )
     yield Check(
         "points_missing",
         "Every counted result is in its player's totals and on its group's points leaderboard.",

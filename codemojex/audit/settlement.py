@@ -12,8 +12,8 @@ from codemojex.audit.check import (
     Check,
     ago,
     games_where,
-    guesses_of_games_where,
     guesses_where,
+    guesses_with_games_where,
     has_other_open_game,
     is_daily,
     is_overdue,
@@ -73,7 +73,7 @@ def scoring_checks() -> Iterator[Check]:
     yield Check(
         "unscored_in_a_closed_game",
         "Every guess in a closed game is scored.",
-        guesses_of_games_where(games.c.state == IS_CLOSED, guesses.c.scored_at.is_(None)),
+        guesses_with_games_where(games.c.state == IS_CLOSED, guesses.c.scored_at.is_(None)),
     )
 
 
@@ -124,7 +124,7 @@ def settlement_checks() -> Iterator[Check]:
     yield Check(
         "late_flag_wrong",
         "A guess is marked late if and only if it was admitted after the winning guess, except in daily puzzles.",
-        guesses_of_games_where(closed, guesses.c.late != and_(~is_daily(), after_the_winner)),
+        guesses_with_games_where(closed, guesses.c.late != and_(~is_daily(), after_the_winner)),
     )
     yield Check(
         "half_closed",

@@ -17,7 +17,7 @@ from codemojex.audit.check import (
 from codemojex.game.rating import INITIAL_RATING
 from codemojex.game.scoring import HINT_COST
 from codemojex.play.privacy.requests import RequestKind
-from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE, SHARED
+from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE, GROUP_ROOM_KINDS
 from codemojex.play.results.standings import GUESS_VALUE
 from codemojex.play.rooms.games import EndReason
 from codemojex.store.predicates import IS_CLOSED, is_crack
@@ -162,7 +162,7 @@ def _from_sums(name: str) -> Any:
 
 def _group_scope() -> ColumnElement[Any]:
     """Return SQL for the chat id of the group whose leaderboard counts a game, or null if there is none."""
-    return case((rooms.c.kind.in_(SHARED), rooms.c.chat_id))
+    return case((rooms.c.kind.in_(GROUP_ROOM_KINDS), rooms.c.chat_id))
 
 
 def _players_missing_season_rows() -> AnySelect:

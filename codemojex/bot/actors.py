@@ -7,7 +7,7 @@ from datetime import datetime
 
 from telegram import Update
 
-from codemojex.bot.raw_updates import RawUpdate, own_topic
+from codemojex.bot.raw_updates import RawUpdate, private_chat_topic
 from codemojex.play.context import Actor
 from codemojex.play.people.players import Person
 from codemojex.play.rooms.rooms import ChatRef
@@ -30,7 +30,7 @@ def sent_at(update: Update, now: datetime) -> datetime:
     return now if update.message is None else update.message.date
 
 
-def actor_of(raw: RawUpdate, update: Update, admins: AdminIds, post_id: int = 0) -> Actor:
+def actor_from_update(raw: RawUpdate, update: Update, admins: AdminIds, post_id: int = 0) -> Actor:
     """Build the `Actor` from an update's sender and chat. An update without a chat counts as private."""
     user, chat, message = update.effective_user, update.effective_chat, update.message
     person = None
@@ -41,7 +41,7 @@ def actor_of(raw: RawUpdate, update: Update, admins: AdminIds, post_id: int = 0)
             raise TypeError("the update must have a chat or a sender; check the handler's filter")
         return Actor.in_private(person)
     sender = sender_id(update)
-    chat_ref = ChatRef(chat.id, chat.type, chat.effective_name, own_topic(raw)[1] or _topic(update))
+    chat_ref = ChatRef(chat.id, chat.type, chat.effective_name, private_chat_topic(raw)[1] or _topic(update))
     # Only an admin can post as the group itself.
     admin = chat.id < 0 and (sender == chat.id or sender in admins.get(chat.id, ()))
     return Actor(sender or chat.id, chat_ref, person, admin, post_id)

@@ -19,26 +19,26 @@ from sqlalchemy import Connection
 from structlog.contextvars import bound_contextvars
 from telegram import Bot, Update
 
-from codemojex.bot.actors import AdminIds, actor_of, sender_id, sent_at
-from codemojex.bot.comments import commented_post
+from codemojex.bot.actors import AdminIds, actor_from_update, sender_id, sent_at
+from codemojex.bot.comments import find_commented_post_id
 from codemojex.bot.costs import cost_of, cost_of_text
 from codemojex.bot.filters import Handler
 from codemojex.bot.handlers import command_table, handlers
-from codemojex.bot.language import ChatLanguage
+from codemojex.bot.language import ChatPreferences
 from codemojex.bot.raw_updates import (
     RawUpdate,
     as_json,
-    as_typed,
+    as_typed_command,
     chat_of,
     check_ids,
     command_name,
+    deduplication_key,
     is_id,
-    key_of,
     kind_of,
     ordering_keys,
+    parse_plain_message,
     part,
     pressed_command,
-    read_plain,
     text_of,
 )
 from codemojex.bot.turn import Press, Turn
@@ -88,7 +88,7 @@ class Router:
     def match(self, raw: RawUpdate, now: datetime) -> Match | UpdateOutcome:
         """Return the first handler that matches, or the update's outcome if none does."""
         check_ids(raw)
-        update = Update.de_json(as_typed(raw, now), self._bot)
+        update = Update.de_json(as_typed_command(raw, now), self._bot)
         for handler in self._handlers:
             found = handler.check_update(update)
             if found is not None and found is not False:
@@ -156,7 +156,7 @@ class Batch:
     raws: Sequence[RawUpdate]
     careful: bool = True
     results: dict[int, tuple[UpdateOutcome, Effects]] = field(default_factory=dict)
-    _languages: ChatLanguage | None = None
+    _languages: ChatPreferences | None = None
 
     @property
     def tx(self) -> Connection:
@@ -310,15 +310,15 @@ class Batch:
 
     def _handle(self, pending: _PendingUpdate) -> None:
         """Pass one update to its handler, and quarantine it if that fails."""
-        self._languages = languages = self._languages or ChatLanguage.of(self.tx, self.raws)
+        self._languages = languages = self._languages or ChatPreferences.of(self.tx, self.raws)
         effects = Effects()
         try:
             match = pending.match or self.router.match(pending.raw, self.session.now)
             if isinstance(match, UpdateOutcome):
                 outcome = match
             else:
-                post_id = commented_post(self.tx, pending.raw, self.session.now)
-                actor = actor_of(pending.raw, match.update, self.admins, post_id)
+                post_id = find_commented_post_id(self.tx, pending.raw, self.session.now)
+                actor = actor_from_update(pending.raw, match.update, self.admins, post_id)
                 at = sent_at(match.update, self.session.now)
                 with self._savepoint(), Context(self.session, actor, at, effects) as ctx:
                     if languages.is_reachable_again(pending.raw):
@@ -374,9 +374,9 @@ class Batch:
 
 
 def _pending_update(index: int, raw: RawUpdate) -> _PendingUpdate:
-    plain = read_plain(raw)
+    plain = parse_plain_message(raw)
     if plain is None:
-        return _PendingUpdate(index, raw, key_of(raw), ordering_keys(raw), None)
+        return _PendingUpdate(index, raw, deduplication_key(raw), ordering_keys(raw), None)
     person, chat = plain.person.id, plain.chat.id
     key = updates.UpdateKey(plain.update_id, "message", chat, plain.message_id)
     return _PendingUpdate(index, raw, key, frozenset((person, chat)), plain)

@@ -14,7 +14,7 @@ from codemojex.bot.raw_updates import RawUpdate, chat_of, command_name, is_id, k
 from codemojex.play.outbox import once
 
 
-def commented_post(tx: Connection, raw: RawUpdate, now: datetime) -> int:
+def find_commented_post_id(tx: Connection, raw: RawUpdate, now: datetime) -> int:
     """Return the id of the message that starts the comment thread of an update, or 0 outside such a thread."""
     update, chat = part(raw, kind_of(raw)), chat_of(raw)
     message = part(update, "message") or update  # a callback query nests the message that has the button

@@ -9,9 +9,9 @@ from contextlib import contextmanager
 
 from codemojex.store.errors import StoreError
 
-BLOCKED_S = 20.0
+BLOCKED_THRESHOLD_S = 20.0
 # A load balancer sends nothing to a bot that is not ready, so recovery must not depend on another attempt.
-EXPIRES_S = 90.0
+FAILURE_EXPIRY_S = 90.0
 
 
 class CommitWatch:
@@ -28,7 +28,7 @@ class CommitWatch:
     @contextmanager
     def attempt(self) -> Iterator[None]:
         """Record the outcome of the commit that runs in the block."""
-        if self._clock() - self._failed_at > EXPIRES_S:
+        if self._clock() - self._failed_at > FAILURE_EXPIRY_S:
             self._first_attempt_at, self._cause = self._clock(), "the current batch has not finished"
         self._in_flight = True
         try:
@@ -44,8 +44,11 @@ class CommitWatch:
             self._in_flight = False
 
     def problem(self, now: float) -> str | None:
-        """Describe the problem if commits have been failing or hanging for `BLOCKED_S` seconds; otherwise None."""
+        """Describe the problem if commits have failed or hung for `BLOCKED_THRESHOLD_S`; otherwise return None."""
         last_attempt_at = now if self._in_flight else self._failed_at
-        if now - last_attempt_at > EXPIRES_S or last_attempt_at - self._first_attempt_at < BLOCKED_S:
+        if (
+            now - last_attempt_at > FAILURE_EXPIRY_S
+            or last_attempt_at - self._first_attempt_at < BLOCKED_THRESHOLD_S
+        ):
             return None
         return f"unable to commit updates for {now - self._first_attempt_at:.0f} s: {self._cause}"

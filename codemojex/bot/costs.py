@@ -9,7 +9,7 @@ from telegram.ext import CommandHandler
 
 from codemojex.bot.filters import Handler, is_reply_to_bot, without_bot_mention
 from codemojex.bot.handlers import command_table
-from codemojex.game.overheard import may_hold_guess
+from codemojex.game.overheard import may_contain_guess
 from codemojex.game.parsing import looks_like_guess
 from codemojex.play.actions import friend_rooms, guesses
 from codemojex.play.context.rate_limits import RateLimitKind
@@ -35,7 +35,7 @@ def cost_of(update: Update, handler: Handler) -> Sequence[RateLimitKind]:
 
 def cost_of_text(text: str, *, private: bool, addressed: bool = False) -> Sequence[RateLimitKind]:
     """Return the cost of a message without a command. ``addressed`` means a reply to the bot in a group."""
-    if looks_like_guess(text) or (not private and may_hold_guess(text, vocabulary())):
+    if looks_like_guess(text) or (not private and may_contain_guess(text, vocabulary())):
         return guesses.submit.cost
     if private and (pasted_code(text) is not None or has_code(pasted_payload(text) or "")):
         return friend_rooms.join.cost

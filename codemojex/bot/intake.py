@@ -27,7 +27,7 @@ from codemojex.bot.actors import AdminIds
 from codemojex.bot.admins import Admins
 from codemojex.bot.batch import Batch, Router, UpdateOutcome, missing_answers, quarantine
 from codemojex.bot.maintenance import announce_maintenance
-from codemojex.bot.raw_updates import RawUpdate, as_json, date_of, is_id, key_of, ordering_keys
+from codemojex.bot.raw_updates import RawUpdate, as_json, date_of, deduplication_key, is_id, ordering_keys
 from codemojex.concurrency.retry import sleep_unless_stopped
 from codemojex.play.actions.runner import GATE_MAX_AGE_S, Runner
 from codemojex.play.admission import updates
@@ -35,7 +35,7 @@ from codemojex.play.context import Session
 from codemojex.play.people.access import Gate
 from codemojex.play.rooms import preferences
 from codemojex.store.clock import confirm_time
-from codemojex.store.deployment import prove_writable
+from codemojex.store.deployment import record_write_check
 from codemojex.store.driver_errors import describe_outage
 from codemojex.store.engine import is_disconnect, is_locked
 from codemojex.store.errors import StoreError, StoreLocked, UncertainCommit
@@ -68,7 +68,7 @@ class Intake:
         self._store = store = runner.store
         self._clock = runner.rules.clock
         self._router = Router(bot)
-        self._admins = Admins(bot, lambda ids: store.read(partial(preferences.opened_by_admins, ids=ids)))
+        self._admins = Admins(bot, lambda ids: store.read(partial(preferences.admin_only_group_ids, ids=ids)))
         self._careful = True  # see `Batch`
         self._held_player_ids: frozenset[int] | None = None  # people whose updates are held; None if unknown
         self._gate = Gate()
@@ -236,9 +236,9 @@ class Intake:
         return [raw for raw in batch if not ordering_keys(raw) & people]
 
     def _hold(self, tx: Connection, batch: Sequence[RawUpdate]) -> None:
-        known = updates.find_processed(tx, [key_of(raw) for raw in batch])
+        known = updates.find_processed(tx, [deduplication_key(raw) for raw in batch])
         for raw in batch:
-            if not known.has(key := key_of(raw)):
+            if not known.has(key := deduplication_key(raw)):
                 known.add(key)
                 updates.hold_update(tx, key, as_json(raw), self._clock())
 
@@ -263,14 +263,14 @@ class Intake:
         if isinstance(error, StoreError) and not is_disconnect(error):
             return False  # any other database error would affect every batch
         try:
-            await self._store.transact(lambda tx: prove_writable(tx, self._clock()))
+            await self._store.transact(lambda tx: record_write_check(tx, self._clock()))
         except StoreError:
             return False
         return True
 
     def _quarantine(self, tx: Connection, raw: RawUpdate, error: Exception) -> None:
         """Quarantine an update that fails on its own, unless it was committed and only the confirmation was lost."""
-        key, now = key_of(raw), self._clock()
+        key, now = deduplication_key(raw), self._clock()
         updates.release_held(tx, [key.update_id])
         if not updates.find_processed(tx, [key]).has(key):
             quarantine(tx, raw, error, now)

@@ -14,7 +14,7 @@ from codemojex.texts import Texts, texts_in
 
 
 @dataclass(frozen=True, slots=True)
-class ChatLanguage:
+class ChatPreferences:
     """The language, quiet mode and reachability of each chat in a batch.
 
     Attributes:
@@ -24,7 +24,7 @@ class ChatLanguage:
     chats: Mapping[int, Addressee]
 
     @classmethod
-    def of(cls, tx: Connection, batch: Sequence[RawUpdate]) -> ChatLanguage:
+    def of(cls, tx: Connection, batch: Sequence[RawUpdate]) -> ChatPreferences:
         """Read the chats of ``batch`` from the database."""
         return cls(addressees(tx, {id for raw in batch if is_id(id := _reply_chat(raw).get("id"))}))
 

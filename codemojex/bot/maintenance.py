@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from datetime import datetime
 
 from codemojex.bot.costs import cost_of_text
-from codemojex.bot.raw_updates import RawUpdate, chat_of, is_id, kind_of, own_topic, part, text_of
+from codemojex.bot.raw_updates import RawUpdate, chat_of, is_id, kind_of, part, private_chat_topic, text_of
 from codemojex.play.context import Session
 from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.outbox import kinds, outbox
@@ -27,7 +27,7 @@ def announce_maintenance(session: Session, batch: Sequence[RawUpdate], since: da
         if record_if_new(tx, chat_id, f"maintenance {since.isoformat()}", now):
             reported = language_for(part(part(raw, kind_of(raw)), "from").get("language_code"))
             text = texts_in(languages.get(chat_id, reported)).maintenance()
-            drafts.append(kinds.TEXT.to(chat_id, {"text": text}, thread_id=own_topic(raw)[1]))
+            drafts.append(kinds.TEXT.to(chat_id, {"text": text}, thread_id=private_chat_topic(raw)[1]))
     session.effects.notices += outbox.write_many(tx, session.rules.mint, now, drafts)
 
 

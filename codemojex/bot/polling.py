@@ -87,8 +87,8 @@ class UpdateSource:
         await self._request.post(f"{self._url}/deleteWebhook")
 
 
-_FIRST_WAIT_S = 0.5
-_LONGEST_WAIT_S = 15.0
+_INITIAL_BACKOFF_S = 0.5
+_MAX_BACKOFF_S = 15.0
 
 # Telegram aborts the earlier of two polls. A process that has polled alone for a while is the leader, and polls
 # again at once. That aborts the newcomer's poll, and the newcomer goes on standby.
@@ -97,7 +97,7 @@ _CONFLICT_RETRY_S = 0.3
 _MAX_CONFLICT_RETRIES = 5
 _CONFLICT_WINDOW_S = 5.0
 _STANDBY_S = (12.0, 20.0)
-_LEADER_CHECK_S = 0.5  # the interval at which a standby process checks on the leader
+_LEADER_CHECK_INTERVAL_S = 0.5  # the interval at which a standby process checks on the leader
 _HEARTBEAT_INTERVAL_S = 1.0
 
 
@@ -124,8 +124,8 @@ class Poller:
         self._offset: int | None = None
         self._stop = asyncio.Event()
         self._poll_cancel_scope: asyncio.Timeout | None = None
-        self._retry = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S)
-        self._stall_retry = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S)
+        self._retry = Retry(_INITIAL_BACKOFF_S, _MAX_BACKOFF_S)
+        self._stall_retry = Retry(_INITIAL_BACKOFF_S, _MAX_BACKOFF_S)
 
     async def run(self) -> None:
         """Poll until `stop`.
@@ -200,7 +200,7 @@ class Poller:
 
     async def _commit(self, batch: list[RawUpdate]) -> None:
         """Commit the batch, retrying for as long as the database is unavailable."""
-        retry = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S)
+        retry = Retry(_INITIAL_BACKOFF_S, _MAX_BACKOFF_S)
         while True:
             try:
                 with self.commits.attempt():
@@ -268,7 +268,7 @@ class Poller:
     async def _stand_by(self, until: float) -> None:
         """Wait until the given time, or until the leader stops or its heartbeat expires."""
         while (remaining_s := until - time.monotonic()) > 0 and not self._stop.is_set():
-            await sleep_unless_stopped(self._stop, min(remaining_s, _LEADER_CHECK_S))
+            await sleep_unless_stopped(self._stop, min(remaining_s, _LEADER_CHECK_INTERVAL_S))
             if self._handover and await self._handover.consume_stop_signal():
                 log.info("the polling process is stopping; taking over", event_key="polling.handover")
                 self.standby, self._polling_since = False, time.monotonic() - _LEADER_AFTER_S

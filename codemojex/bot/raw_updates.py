@@ -43,7 +43,7 @@ def kind_of(raw: RawUpdate) -> str:
     return next((name for name in raw if name != "update_id"), "")
 
 
-def key_of(raw: RawUpdate) -> UpdateKey:
+def deduplication_key(raw: RawUpdate) -> UpdateKey:
     """Return the key for deduplication: the update id and, for a message, its chat and message id."""
     kind = kind_of(raw)
     message = part(raw, kind) if kind == "message" else {}
@@ -109,7 +109,7 @@ def command_name(raw: RawUpdate) -> str:
     return text.split()[0][1:].partition("@")[0].lower() if text.startswith("/") else ""
 
 
-def as_typed(raw: RawUpdate, at: datetime) -> RawUpdate:
+def as_typed_command(raw: RawUpdate, at: datetime) -> RawUpdate:
     """Rewrite the press of a command button as a message in which the same person types that command.
 
     Forged callback data can therefore do nothing that its sender could not type.
@@ -136,7 +136,7 @@ def chat_of(raw: RawUpdate) -> RawUpdate:
     return part(found, "chat") or part(part(found, "message"), "chat")
 
 
-def own_topic(raw: RawUpdate) -> tuple[int, int]:
+def private_chat_topic(raw: RawUpdate) -> tuple[int, int]:
     """Return (chat id, topic id) if a message or tap is in a private chat's topic; otherwise (0, 0)."""
     found = part(raw, kind_of(raw))
     message = part(found, "message") or found
@@ -229,7 +229,7 @@ def date_of(raw: RawUpdate) -> datetime | None:
     return datetime.fromtimestamp(date, UTC) if type(date) is int and 0 <= date < _MAX_DATE else None
 
 
-def read_plain(raw: RawUpdate) -> PlainMessage | None:
+def parse_plain_message(raw: RawUpdate) -> PlainMessage | None:
     """Parse a plain text message from a person, in a private chat or a group. Return None for any other update."""
     message = raw.get("message")
     if not isinstance(message, dict) or raw.keys() != _UPDATE_FIELDS or message.keys() != _MESSAGE_FIELDS:

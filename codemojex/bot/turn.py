@@ -156,5 +156,5 @@ class Turn:
 
     def warn_anonymous(self) -> None:
         """Tell an anonymous admin, or someone posting as a channel, that they cannot play; once per chat."""
-        if not self.quiet and chats.first_warning(self.ctx, "disguise"):
+        if not self.quiet and chats.record_first_warning(self.ctx, "disguise"):
             self.reply(self.texts.anonymous_hint())

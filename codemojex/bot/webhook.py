@@ -67,8 +67,8 @@ _BATCH_SIZE = 100
 _MAX_IN_FLIGHT = 1_000
 _BODY_TIMEOUT_S = 15.0
 _SHUTDOWN_TIMEOUT_S = 5
-_FIRST_WAIT_S = 0.5
-_LONGEST_WAIT_S = 15.0
+_INITIAL_BACKOFF_S = 0.5
+_MAX_BACKOFF_S = 15.0
 _MAX_ERROR_AGE_S = 1_800.0
 
 
@@ -215,7 +215,7 @@ class Webhook:
 
     async def _register_with_retry(self) -> None:
         """Register the webhook, retrying until Telegram accepts it."""
-        retry = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S)
+        retry = Retry(_INITIAL_BACKOFF_S, _MAX_BACKOFF_S)
         while not self._stop.is_set():
             try:
                 await register(self._bot, self._address)

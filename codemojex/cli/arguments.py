@@ -36,7 +36,7 @@ def telegram_id(value: str) -> int:
         ) from None
 
 
-def valid_text(value: str | None) -> str | None:
+def require_utf8(value: str | None) -> str | None:
     """Reject an argument with bytes that are not UTF-8, which the databases cannot store."""
     try:
         (value or "").encode()

@@ -9,7 +9,7 @@ from typing import Annotated
 import typer
 
 from codemojex.cli import echo
-from codemojex.cli.arguments import Yes, valid_text
+from codemojex.cli.arguments import Yes, require_utf8
 from codemojex.cli.common import Json
 from codemojex.cli.output import format_minute, show_result
 from codemojex.cli.transaction import read, transact
@@ -29,10 +29,12 @@ _SUBCOMMAND_LIKE_WORDS = {
 def broadcast(
     text: Annotated[
         str | None,
-        typer.Argument(callback=valid_text, help="The message. Omit to show the last broadcast's progress."),
+        typer.Argument(
+            callback=require_utf8, help="The message. Omit to show the last broadcast's progress."
+        ),
     ] = None,
     ru: Annotated[
-        str, typer.Option(callback=valid_text, help="The message for Russian-speaking players.")
+        str, typer.Option(callback=require_utf8, help="The message for Russian-speaking players.")
     ] = "",
     dry_run: Annotated[bool, typer.Option("--dry-run", help="Show the preview and send nothing.")] = False,
     stop: Annotated[bool, typer.Option("--stop", help="Cancel the running broadcast.")] = False,
@@ -58,12 +60,12 @@ def broadcast(
 
 def _stop(as_json: bool) -> None:
     from codemojex.upkeep.queries import broadcasts
-    from emq.display import number_of
+    from emq.display import format_count
 
     stopped = transact(broadcasts.stop)
     skipped = read(lambda tx, _: broadcasts.count_unqueued(tx)) if stopped else 0
     message = (
-        f"Broadcast cancelled: {number_of(skipped, 'player')} will not get it. "
+        f"Broadcast cancelled: {format_count(skipped, 'player')} will not get it. "
         "Messages that are already queued will still be sent."
     )
     show_result(as_json, message if stopped else "No broadcast is running.", stopped=stopped, skipped=skipped)
@@ -119,14 +121,14 @@ def _render(text: str, ru: str) -> dict[str, str]:
 def _send(messages: Mapping[str, str], *, dry_run: bool, yes: bool, as_json: bool) -> None:
     from codemojex.texts.markup import plain
     from codemojex.upkeep.queries import broadcasts
-    from emq.display import number_of
+    from emq.display import format_count
 
     counts = read(lambda tx, _: broadcasts.count_recipients(tx))
     texts = {code: plain(message) for code, message in messages.items()}
     recipients = {code: counts.get(code, 0) for code in texts}
-    audience = number_of(sum(recipients.values()), "player")
+    audience = format_count(sum(recipients.values()), "player")
     preview = "".join(
-        f"To {number_of(recipients[code], 'player')} ({code}):\n{text}\n\n" for code, text in texts.items()
+        f"To {format_count(recipients[code], 'player')} ({code}):\n{text}\n\n" for code, text in texts.items()
     )
     if dry_run:
         message = f"{preview}Nothing was sent."

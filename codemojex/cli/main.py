@@ -150,7 +150,7 @@ _SECTIONS = {
     "Database": ("db", "backup", "restore"),
     "Load test": ("swarm",),
 }
-_SECTION_OF = {name: section for section, names in _SECTIONS.items() for name in names}
+_SECTION_BY_COMMAND = {name: section for section, names in _SECTIONS.items() for name in names}
 
 
 class _SectionedGroup(TyperGroup):
@@ -158,13 +158,13 @@ class _SectionedGroup(TyperGroup):
 
     def list_commands(self, ctx: Any) -> list[str]:
         """Return the command names in display order."""
-        return list(dict.fromkeys([*_SECTION_OF, *super().list_commands(ctx)]))
+        return list(dict.fromkeys([*_SECTION_BY_COMMAND, *super().list_commands(ctx)]))
 
     def format_help(self, ctx: Any, formatter: Any) -> None:
         """Put each command in its section, then show the help."""
         for name, each in self.commands.items():
             if isinstance(each, TyperCommand | TyperGroup):
-                each.rich_help_panel = _SECTION_OF.get(name)
+                each.rich_help_panel = _SECTION_BY_COMMAND.get(name)
         super().format_help(ctx, formatter)
 
 
@@ -345,7 +345,7 @@ def queue(
     words: Annotated[list[str] | None, typer.Argument(autocompletion=_complete_queue_commands)] = None,
 ) -> None:
     """Run an `emq` command against the configured queue server."""
-    from codemojex.cli.queue_access import queues_changed_by, require_own_queues
+    from codemojex.cli.queue_access import queues_modified_by_command, require_own_queues
     from codemojex.process.connections import queue_address, with_own_folder
     from emq.cli.main import app
 
@@ -354,7 +354,7 @@ def queue(
         raise SystemExit(app(words, prog_name=context.command_path, standalone_mode=False))
     settings = runtime.run(lambda: with_own_folder(read_settings()))
     with queue_address(settings) as url:
-        if names := queues_changed_by(words):
+        if names := queues_modified_by_command(words):
             runtime.run(lambda: require_own_queues(settings, names))
         os.environ["REDIS_URL"] = url  # emq reads its URL from here
         code = app(words, prog_name=context.command_path, standalone_mode=False)

@@ -45,11 +45,11 @@ def drop(
 ) -> None:
     """Discard a chat's pending messages."""
     from codemojex.play.outbox.outbox import drop_chat
-    from emq.display import number_of
+    from emq.display import format_count
 
     count = transact(lambda tx, now: drop_chat(tx, chat, "dropped by an operator", now))
     show_result(
-        as_json, f"Dropped {number_of(count, 'message')} for chat {chat}.", chat_id=chat, dropped=count
+        as_json, f"Dropped {format_count(count, 'message')} for chat {chat}.", chat_id=chat, dropped=count
     )
 
 
@@ -66,7 +66,7 @@ def retry(
 ) -> None:
     """Queue dropped messages again. Delivered messages are not repeated."""
     from codemojex.upkeep.queries import sweep
-    from emq.display import number_of
+    from emq.display import format_count
     from emq.ids import is_valid
 
     ids = [word for word in which if is_valid(word)]
@@ -83,7 +83,7 @@ def retry(
     elif found == sweep.RetryResult(0, 0, 0):
         echo("No dropped messages match; see `codemojex notices list --dropped`.")
     else:
-        echo(f"Queued {number_of(found.queued, 'message')} for delivery.")
+        echo(f"Queued {format_count(found.queued, 'message')} for delivery.")
         if found.unreachable:
             echo(f"Skipped {found.unreachable}: the chat has blocked or removed the bot.")
         if found.not_retryable:

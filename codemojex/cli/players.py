@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Annotated, TypeVar
 import typer
 
 from codemojex.cli import echo
-from codemojex.cli.arguments import JsonLines, Limit, PlayerId, Yes, valid_text
+from codemojex.cli.arguments import JsonLines, Limit, PlayerId, Yes, require_utf8
 from codemojex.cli.common import Json, read_admin_settings
 from codemojex.cli.output import show_list, show_result
 from codemojex.cli.transaction import read, transact
@@ -28,7 +28,7 @@ app = typer.Typer(
 )
 
 Name = Annotated[
-    str, typer.Argument(callback=valid_text, help="Part of a name, an exact @username, or a Telegram ID.")
+    str, typer.Argument(callback=require_utf8, help="Part of a name, an exact @username, or a Telegram ID.")
 ]
 
 

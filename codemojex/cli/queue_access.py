@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 
 from codemojex.config.settings import Settings, is_queue_name
-from codemojex.process.connections import check_queues, claimant_of
+from codemojex.process.connections import check_queues, load_claimant
 
 # Any other subcommand of `emq`, including a future one, is assumed to modify the queues in its arguments.
 _READ_ONLY_COMMANDS = {
@@ -22,12 +22,12 @@ async def require_own_queues(settings: Settings, names: Collection[str] | None =
     Raises:
         ForeignQueue: a queue belongs to another deployment.
     """
-    claimant = await claimant_of(settings)
+    claimant = await load_claimant(settings)
     if claimant.bot_id is not None or claimant.has_database:
         await check_queues(settings, claimant, names)
 
 
-def queues_changed_by(words: Sequence[str]) -> list[str]:
+def queues_modified_by_command(words: Sequence[str]) -> list[str]:
     """Return the names of the queues that an `emq` command line might modify on the configured server."""
     subcommand, *arguments = words
     if subcommand in _READ_ONLY_COMMANDS or any(word.partition("=")[0] == "--url" for word in arguments):

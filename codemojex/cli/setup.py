@@ -160,13 +160,13 @@ def _verify_token(settings: Settings, token: str) -> tuple[str, str]:
 async def _make_separate_home_if_needed(settings: Settings) -> Path | None:
     """Create and return a separate data folder if another bot already uses the default one. Otherwise return None."""
     from codemojex.process import data_folder
-    from codemojex.process.connections import claimant_of
+    from codemojex.process.connections import load_claimant
 
     # An exported variable overrides the file, even if it is empty.
     is_configured = "codemojex_home" in settings.model_fields_set or "CODEMOJEX_HOME" in os.environ
     if is_configured or settings.database_url is not None or settings.bot_id is None:
         return None
-    home, claimant = settings.make_home(), await claimant_of(settings)
+    home, claimant = settings.make_home(), await load_claimant(settings)
     if claimant.bot_id == settings.bot_id and (
         not claimant.is_new or data_folder.reserve(home, claimant) == home
     ):
@@ -194,17 +194,17 @@ def _prepare_database(saved: Mapping[str, str], progress: Callable[[str], None])
 
 async def _find_previous_database_url(settings: Settings, saved: Mapping[str, str]) -> str | None:
     """If the database has no players, return the URL of the replaced or default database that may have some."""
-    from codemojex.process.connections import usage_of
+    from codemojex.process.connections import read_database_usage
     from codemojex.store.errors import MalformedDatabaseUrl, StoreError
 
-    if (await usage_of(settings.store_url)).players:
+    if (await read_database_usage(settings.store_url)).players:
         return None
     default = read_settings(
         database_url=None, codemojex_home=saved.get("CODEMOJEX_HOME", settings.home)
     ).store_url
     for url in filter(None, (saved.get("DATABASE_URL"), default)):
         try:
-            if (await usage_of(url)).has_players_of(settings.bot_id):
+            if (await read_database_usage(url)).may_have_players_for(settings.bot_id):
                 return url
         except MalformedDatabaseUrl:
             continue

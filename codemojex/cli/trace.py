@@ -7,7 +7,7 @@ from typing import Annotated
 
 import typer
 
-from codemojex.cli.arguments import JsonLines, valid_text
+from codemojex.cli.arguments import JsonLines, require_utf8
 from codemojex.cli.output import format_time, show_result
 from codemojex.cli.transaction import read
 from codemojex.config.errors import CommandError
@@ -15,7 +15,7 @@ from codemojex.config.errors import CommandError
 
 def trace(
     guess: Annotated[
-        str, typer.Argument(callback=valid_text, help="Guess ID (JOB…), from a log or `player trace`.")
+        str, typer.Argument(callback=require_utf8, help="Guess ID (JOB…), from a log or `player trace`.")
     ],
     as_json: JsonLines = False,
 ) -> None:

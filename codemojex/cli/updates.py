@@ -34,8 +34,8 @@ def replay(
 ) -> None:
     """Process failed updates again at the bot's next start, for example after an upgrade."""
     from codemojex.play.admission import updates
-    from emq.display import number_of
+    from emq.display import format_count
 
     count = transact(lambda tx, _: updates.replay(tx, ids or ()))
-    message = f"The bot will replay {number_of(count, 'update')} at its next start."
+    message = f"The bot will replay {format_count(count, 'update')} at its next start."
     show_result(as_json, message if count else "No updates to replay.", queued=count)

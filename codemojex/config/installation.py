@@ -11,7 +11,7 @@ from importlib.util import find_spec
 
 from codemojex.config.support import is_older
 
-REINSTALL = (
+REINSTALL_HINT = (
     "reinstall the game with `make install`, or `pip install --force-reinstall --no-deps SOURCE`, "
     "where SOURCE is its checkout, wheel or Git URL"
 )
@@ -29,7 +29,9 @@ def installation_problem() -> str | None:
     """Return why the installed ``emq`` package cannot run the game, or None."""
     spec = find_spec("emq")
     if spec is None or spec.origin is None:  # a leftover directory is found as a namespace package
-        return f"The emq package is missing, probably because standalone emq was uninstalled: {REINSTALL}."
+        return (
+            f"The emq package is missing, probably because standalone emq was uninstalled: {REINSTALL_HINT}."
+        )
 
     standalone, game = installed_version("emq"), installed_version("codemojex")
     if standalone and game and is_older(standalone, game):
@@ -37,5 +39,5 @@ def installation_problem() -> str | None:
 
         # Upgrading a two-package installation leaves the old metadata beside the new files, which is harmless.
         if emq.__version__ == standalone:
-            return f"Standalone emq {standalone} has overwritten the game's emq {game}: {REINSTALL}."
+            return f"Standalone emq {standalone} has overwritten the game's emq {game}: {REINSTALL_HINT}."
     return None

@@ -12,7 +12,7 @@ from urllib.parse import unquote, urlsplit
 
 from codemojex.config.env_file import EnvFile
 
-STANDARD_NAMES = ("HTTPS_PROXY", "HTTP_PROXY", "ALL_PROXY", "NO_PROXY")
+STANDARD_PROXY_VARIABLES = ("HTTPS_PROXY", "HTTP_PROXY", "ALL_PROXY", "NO_PROXY")
 
 _DEFAULT_PORTS = {"http": 80, "https": 443, "socks": 1080, "socks5": 1080, "socks5h": 1080}
 
@@ -64,14 +64,14 @@ def standard_variables(file: EnvFile | None) -> dict[str, str]:
     """
     found = {}
     if file:
-        names = file.entries.keys() & (set(STANDARD_NAMES) - {name.upper() for name in os.environ})
+        names = file.entries.keys() & (set(STANDARD_PROXY_VARIABLES) - {name.upper() for name in os.environ})
         file.check(names)
         found = {name: file.entries[name].value for name in names}
     found |= {f"{scheme.upper()}_PROXY": url for scheme, url in urllib.request.getproxies().items()}
-    return {name: value for name in STANDARD_NAMES if (value := found.get(name, "").strip())}
+    return {name: value for name in STANDARD_PROXY_VARIABLES if (value := found.get(name, "").strip())}
 
 
-def variable_for(url: str, variables: Mapping[str, str]) -> str | None:
+def proxy_variable_for(url: str, variables: Mapping[str, str]) -> str | None:
     """Return the name of the standard variable that applies to ``url``, or None to connect directly."""
     parts = urlsplit(url)
     name = next((name for name in (f"{parts.scheme.upper()}_PROXY", "ALL_PROXY") if name in variables), None)

@@ -32,7 +32,13 @@ from pydantic_settings import BaseSettings, PydanticBaseSettingsSource, Settings
 
 from codemojex.config.env_file import EnvFile, EnvFileError
 from codemojex.config.errors import CommandError
-from codemojex.config.proxy import STANDARD_NAMES, Proxy, is_loopback, standard_variables, variable_for
+from codemojex.config.proxy import (
+    STANDARD_PROXY_VARIABLES,
+    Proxy,
+    is_loopback,
+    proxy_variable_for,
+    standard_variables,
+)
 from codemojex.config.sources import current_file, find_sources
 from codemojex.config.sources import settings_file as settings_file
 
@@ -403,7 +409,7 @@ class Settings(BaseSettings):
         """
         if self.telegram_proxy is not None:
             return Proxy.parse(self.telegram_proxy)
-        name = variable_for(self.telegram_api_url, self._proxy_variables)
+        name = proxy_variable_for(self.telegram_api_url, self._proxy_variables)
         try:
             return None if name is None else Proxy.parse(self._proxy_variables[name])
         except ValueError as error:
@@ -470,7 +476,7 @@ def unknown_names() -> list[UnknownName]:
     """Return the unknown names in the settings file. A name without a value is skipped: it may be a pasted secret."""
     file = current_file()
     entries = file.entries.items() if file else ()
-    known = {*NAMES, *STANDARD_NAMES}
+    known = {*NAMES, *STANDARD_PROXY_VARIABLES}
     return [
         UnknownName(entry.name, _closest_setting(name))
         for name, entry in entries

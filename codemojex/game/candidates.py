@@ -81,7 +81,7 @@ class Table:
     all_codes: int
 
 
-def table_of(codes: Sequence[Code], symbols: int) -> Table:
+def build_table(codes: Sequence[Code], symbols: int) -> Table:
     """Build the table for ``codes``, given the number of symbols on the keyboard."""
     columns = [bytes(column)[::-1] for column in zip(*codes, strict=True)]
     at = [

@@ -22,10 +22,10 @@ from codemojex.game.candidates import (
     RandomSource,
     Table,
     all_codes,
+    build_table,
     feedback_digits,
     matching,
     number_of,
-    table_of,
 )
 
 MAX_SCORE = 99
@@ -87,7 +87,7 @@ def _review_guess(
     remaining: Candidates, after: int, turn: GuessResult, earlier: Sequence[GuessResult], rng: RandomSource
 ) -> GuessReview:
     sample = remaining.sample(_SAMPLE_SIZE, rng)
-    table, answer_type = table_of(sample, remaining.symbols), type(turn.answer)
+    table, answer_type = build_table(sample, remaining.symbols), type(turn.answer)
     luck = _luck(table, turn)
     if not earlier:
         return GuessReview(len(remaining), after, None, luck)
@@ -150,7 +150,7 @@ def _partition_by_answer(table: Table, guess: Code, answer_type: type[Answer]) -
 
 def _is_consistent(code: Code, turn: GuessResult, symbols: int) -> bool:
     """Return whether ``code`` is consistent with the feedback in ``turn``."""
-    return matching(table_of([code], symbols), 1, turn.guess, turn.answer) == 1
+    return matching(build_table([code], symbols), 1, turn.guess, turn.answer) == 1
 
 
 @dataclass(frozen=True, slots=True)
@@ -215,7 +215,7 @@ def _certain_facts(remaining: Candidates, rng: RandomSource) -> Iterator[Fact]:
 
 def _group_facts(remaining: Candidates, symbols: Sequence[int], rng: RandomSource) -> Iterator[Fact]:
     """Yield facts of the form "exactly n of these are in the code" for pairs and triples of undecided symbols."""
-    sample = table_of(remaining.sample(_SAMPLE_SIZE, rng), remaining.symbols)
+    sample = build_table(remaining.sample(_SAMPLE_SIZE, rng), remaining.symbols)
     for size in (2, 3):
         for group in combinations(symbols, size):
             # Check the sample first, because a fact that fails there needs no check against all codes.

@@ -120,13 +120,13 @@ def fits(secret: Sequence[str], level: Level, theme: str = DEFAULT_THEME) -> boo
     return len(secret) == level.places and set(secret) <= set(keyboard(theme, level).chars)
 
 
-def level_of(secret: Sequence[str], theme: str = DEFAULT_THEME) -> Level | None:
+def easiest_level_for(secret: Sequence[str], theme: str = DEFAULT_THEME) -> Level | None:
     """Return the easiest level at which ``secret`` is a possible code, or None if there is none."""
     return next((level for level in Level if fits(secret, level, theme)), None)
 
 
 @lru_cache(maxsize=1_024)
-def keyboard_of(theme: str, level: Level, chars: str) -> Keyboard:
+def restore_keyboard(theme: str, level: Level, chars: str) -> Keyboard:
     """Rebuild a game's keyboard from its stored emojis.
 
     A theme may change between releases, but a game keeps the symbols that it started with.

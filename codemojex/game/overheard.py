@@ -29,14 +29,14 @@ class Overheard(NamedTuple):
     with_words: bool = False
 
 
-def may_hold_guess(text: str, vocabulary: Vocabulary) -> bool:
+def may_contain_guess(text: str, vocabulary: Vocabulary) -> bool:
     """Return whether ``text`` may be a guess in some game. Most conversation fails this test."""
     if len(text) > MAX_CODE_POINTS:
         return False
     return bool(_bare_emojis(text)) or len(_named_symbols(text, vocabulary)) >= min(LENGTHS)
 
 
-def overhear(text: str, keyboard: Keyboard, vocabulary: Vocabulary) -> Overheard | None:
+def extract_group_guess(text: str, keyboard: Keyboard, vocabulary: Vocabulary) -> Overheard | None:
     """Extract the guess from a group message, or return None if the message is conversation.
 
     A guess is one of these:

@@ -18,7 +18,7 @@ _POPULAR_CITIES_BY_REGION = {
     "Australia": "Sydney Brisbane Adelaide Darwin",
     "Pacific": "Auckland Honolulu",
 }
-POPULAR = tuple(
+POPULAR_ZONES = tuple(
     f"{region}/{city}" for region, cities in _POPULAR_CITIES_BY_REGION.items() for city in cities.split()
 )
 """The zones offered on buttons. Of zones that show the same time, the first is the default."""

@@ -24,7 +24,7 @@ from codemojex.game.keyboards import DEFAULT_THEME, THEMES, Keyboard, keyboard
 from codemojex.game.pins import Slots, no_pins
 from codemojex.game.refusals import DayOver
 from codemojex.local import saved_games
-from codemojex.local.play_isolation import isolating_overrides
+from codemojex.local.play_isolation import isolation_overrides
 from codemojex.local.play_options import GameSetup, PlayOptions, read_options
 from codemojex.local.telegram import Event, LocalTelegram, Options, Person
 from codemojex.local.terminal import ChatContext, Key, assign_letters, chat
@@ -135,7 +135,7 @@ def locale_language(environ: Mapping[str, str]) -> str:
 
 
 _START_TIMEOUT_S = 30.0
-_ANSWER_S = 60.0
+_ANSWER_TIMEOUT_S = 60.0
 
 
 async def play_locally(options: PlayOptions) -> int:
@@ -148,7 +148,7 @@ async def play_locally(options: PlayOptions) -> int:
         CommandError, and anything that `codemojex.process.run.run` raises.
     """
     setup = read_options(options)
-    isolation = await isolating_overrides(read_settings(_env_file=None, webhook_url=None))
+    isolation = await isolation_overrides(read_settings(_env_file=None, webhook_url=None))
     with _home_folder(options.ephemeral) as home, saved_games.locked(home), contextlib.ExitStack() as stack:
         listener = (
             stack.enter_context(contextlib.closing(Listener(home / "page.key"))) if options.web else None
@@ -226,7 +226,9 @@ async def _play(
         # Ctrl-C stops the system, which is the normal exit for the web client. The terminal handles Ctrl-C itself.
         return client.result() if client.done() else int(not web)
     except TimeoutError:
-        raise CommandError(f"no answer within {_ANSWER_S:g} s; see play/play.log in CODEMOJEX_HOME") from None
+        raise CommandError(
+            f"no answer within {_ANSWER_TIMEOUT_S:g} s; see play/play.log in CODEMOJEX_HOME"
+        ) from None
     finally:
         client.cancel()
         supervisor.stop()
@@ -294,7 +296,7 @@ async def _wait_until_idle(telegram: LocalTelegram, app: wiring.App, current: Cu
     Raises:
         TimeoutError: the system was still busy after a minute.
     """
-    async with asyncio.timeout(_ANSWER_S):
+    async with asyncio.timeout(_ANSWER_TIMEOUT_S):
         # Poll, because no single signal covers Telegram, the queue and the database.
         while await _busy(telegram, app):  # noqa: ASYNC110
             await asyncio.sleep(0.01)
@@ -311,7 +313,7 @@ def _home_folder(ephemeral: bool) -> Iterator[Path]:
     if not ephemeral:
         settings = read_settings(_env_file=None)
         old_home = settings.codemojex_home.expanduser()  # early 0.1.0 ignored XDG_DATA_HOME
-        if outcome := saved_games.adopt(old_home, settings.make_home()):
+        if outcome := saved_games.import_legacy_games(old_home, settings.make_home()):
             sys.stderr.write(f"codemojex: {outcome}\n")
         home = settings.home / saved_games.FOLDER
         home.mkdir(mode=0o700, exist_ok=True)

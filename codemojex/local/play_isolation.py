@@ -6,13 +6,13 @@ from codemojex.config.settings import BadSettings, Settings
 from codemojex.local.saved_games import TERMINAL_PLAYER_ID
 from codemojex.local.web.storage import PERSON_IDS
 from codemojex.process.claimant import Claimant
-from codemojex.process.connections import check_queues, usage_of
+from codemojex.process.connections import check_queues, read_database_usage
 from codemojex.process.queue_owners import ForeignQueue
 from codemojex.store.urls import database_url, display_url
 from codemojex.store.usage import Usage
 
 
-async def isolating_overrides(env_settings: Settings) -> dict[str, str]:
+async def isolation_overrides(env_settings: Settings) -> dict[str, str]:
     """Return the settings that a local game must override so that it does not take a real bot's jobs.
 
     Raises:
@@ -20,7 +20,7 @@ async def isolating_overrides(env_settings: Settings) -> dict[str, str]:
     """
     if env_settings.database_url is None and env_settings.redis_url is None:
         return {}
-    if await usage_of(env_settings.store_url, (TERMINAL_PLAYER_ID, *PERSON_IDS)) == Usage():
+    if await read_database_usage(env_settings.store_url, (TERMINAL_PLAYER_ID, *PERSON_IDS)) == Usage():
         if not await _queues_are_in_use(env_settings):
             return {}
     elif env_settings.database_url is not None:

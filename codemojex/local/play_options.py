@@ -8,7 +8,15 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from codemojex.config.settings import BadSettings
-from codemojex.game.keyboards import DEFAULT_THEME, LENGTHS, THEMES, Keyboard, Level, keyboard, level_of
+from codemojex.game.keyboards import (
+    DEFAULT_THEME,
+    LENGTHS,
+    THEMES,
+    Keyboard,
+    Level,
+    easiest_level_for,
+    keyboard,
+)
 from codemojex.game.modes import DEFAULT_MODE, Mode
 from codemojex.game.parsing import clusters, parse_guess
 from codemojex.game.refusals import GuessRefused
@@ -99,7 +107,7 @@ def _parse_secret(options: PlayOptions, given_level: Level | None) -> tuple[Keyb
     symbols = clusters(text)
     if given_level is None and len(symbols) not in LENGTHS:
         raise BadSettings(f"--secret: {Texts().bad_length(len(symbols))}")
-    level = given_level or level_of(symbols, options.theme) or _largest_level(len(symbols))
+    level = given_level or easiest_level_for(symbols, options.theme) or _largest_level(len(symbols))
     board = keyboard(options.theme, level)
     try:
         return board, parse_guess(text, board)

@@ -48,7 +48,7 @@ def locked(folder: Path) -> Iterator[None]:
         yield
 
 
-def adopt(old_home: Path, home: Path) -> str | None:
+def import_legacy_games(old_home: Path, home: Path) -> str | None:
     """Copy the games that early 0.1.0 saved in ``old_home`` into ``home``, once, without overwriting newer games.
 
     Returns:

@@ -13,7 +13,7 @@ from telegram import Bot
 from codemojex.miniapp.auth import Launch
 from codemojex.miniapp.bodies import Body, parse_body
 from codemojex.miniapp.errors import ApiError
-from codemojex.miniapp.groups import Groups
+from codemojex.miniapp.groups import ActorResolver
 from codemojex.miniapp.push.hub import Hub
 from codemojex.miniapp.stats import MiniAppStats
 from codemojex.play.actions.action import Action
@@ -35,7 +35,7 @@ class Services:
 
     runner: Runner
     bot: Bot
-    groups: Groups
+    groups: ActorResolver
     hub: Hub
     stats: MiniAppStats
 

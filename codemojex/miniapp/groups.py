@@ -17,7 +17,7 @@ from codemojex.net.bot_api import describe_error
 from codemojex.play.actions.miniapp import views
 from codemojex.play.actions.runner import Runner
 from codemojex.play.actions.types import Actor, ChatRef
-from codemojex.texts.deep_links import group_token_in
+from codemojex.texts.deep_links import parse_group_token
 
 log = structlog.get_logger(__name__)
 
@@ -50,7 +50,7 @@ class _Membership:
     admin: bool = False
 
 
-class Groups:
+class ActorResolver:
     """Resolves a launch to an actor. Group memberships are cached, and expire according to the game's clock."""
 
     def __init__(self, runner: Runner, bot: Bot) -> None:
@@ -68,14 +68,14 @@ class Groups:
             ApiError: ``no_such_group``, ``not_a_member``, ``muted`` or ``membership_unknown``.
             GameRefused, StoreError: from the action that finds the group.
         """
-        private = Actor.of_app(launch.person, reachable=launch.reachable)
-        token = group_token_in(launch.start_param)
+        private = Actor.for_app(launch.person, reachable=launch.reachable)
+        token = parse_group_token(launch.start_param)
         if token is None:
             return private
         found = await self._membership(token, private)
         if found.refusal is not None:
             raise ApiError(found.refusal)
-        return Actor.of_app(launch.person, group=found.group, admin=found.admin, reachable=launch.reachable)
+        return Actor.for_app(launch.person, group=found.group, admin=found.admin, reachable=launch.reachable)
 
     async def close(self) -> None:
         """Cancel the lookups in flight."""

@@ -41,7 +41,7 @@ class Router:
     def __init__(self, routes: Iterable[Route]) -> None:
         self._routes = [(re.compile(re.sub(r"\{(\w+)\}", r"(?P<\1>[^/]+)", r.path)), r) for r in routes]
 
-    def knows(self, path: str) -> bool:
+    def has_route(self, path: str) -> bool:
         """Return whether any route has this path."""
         return any(pattern.fullmatch(path) for pattern, _ in self._routes)
 

@@ -129,7 +129,7 @@ class MiniAppServer:
         # If the prefix is /api or /static, a path can start with it even after the proxy has stripped it.
         if not prefix or not f"{path}/".startswith(f"{prefix}/"):
             return path
-        return path if path in self.site.files or self._router.knows(path) else path[len(prefix) + 1 :]
+        return path if path in self.site.files or self._router.has_route(path) else path[len(prefix) + 1 :]
 
     async def _serve_api(self, request: web.BaseRequest, path: str) -> tuple[str, web.StreamResponse]:
         """Return the route's name for metrics, and the response."""

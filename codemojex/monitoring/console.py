@@ -29,10 +29,10 @@ from codemojex.store.clock import SharedClock
 from codemojex.store.engine import Store
 from codemojex.store.errors import StoreError
 from emq.console.history import History
-from emq.console.markup import Html, Inner, Points, ago, button, chart, join, table, tag
+from emq.console.markup import Content, Html, Points, ago, button, chart, join, table, tag
 from emq.console.pages import definition_list, live
 from emq.console.site import Answer, Page, Request, Section, unavailable_page
-from emq.display import age, number_of
+from emq.display import age, format_count
 from emq.ids import is_valid
 
 _MAX_CHART_GUESSES = 2_000
@@ -87,7 +87,7 @@ class ProcessReport:
     verdicts: Sequence[tuple[str, int]]
 
 
-async def ask_process(host: str, port: int) -> ProcessReport:
+async def fetch_process_report(host: str, port: int) -> ProcessReport:
     """Query a process's `/ready` and `/metrics`. The report is empty if it does not respond."""
     address = f"http://[{host}]:{port}" if ":" in host else f"http://{host}:{port}"
     try:
@@ -130,7 +130,9 @@ class GamePages:
         if request.form is not None:
             return await self._health_action(request)
         snapshot = await self._store.read(Snapshot.read)
-        process = await ask_process(*self._settings.ops_address) if self._settings.ops_address else None
+        process = (
+            await fetch_process_report(*self._settings.ops_address) if self._settings.ops_address else None
+        )
         return Page("Health", health(snapshot, self._history, self._queue_depths(), process))
 
     def _queue_depths(self) -> Points:
@@ -145,10 +147,10 @@ class GamePages:
     async def _health_action(self, request: Request) -> str:
         if request.one("do") == "replay":
             found = await self._store.transact(replay)
-            return f"{number_of(found, 'update')} will be replayed when a bot next starts."
+            return f"{format_count(found, 'update')} will be replayed when a bot next starts."
         chat, now = int(request.one("chat")), (await SharedClock.of(self._store))()
         dropped = await self._store.transact(lambda tx: drop_chat(tx, chat, "dropped by an operator", now))
-        return f"Discarded {number_of(dropped, 'pending message')} for chat {chat}."
+        return f"Discarded {format_count(dropped, 'pending message')} for chat {chat}."
 
     async def _games(self, request: Request) -> Answer:
         if "id" not in request.query:
@@ -209,7 +211,7 @@ def health(snapshot: Snapshot, queues: History, depths: Points, process: Process
     """Render the Health page."""
     backlog, now = snapshot.health.backlog, snapshot.health.now
     unscored, pending = _age_ms(backlog.unscored_since, now), _age_ms(backlog.pending_since, now)
-    facts: list[tuple[str, Inner]] = [
+    facts: list[tuple[str, Content]] = [
         ("Open games", f"{backlog.games_open:,}"),
         (
             "Unscored guesses",
@@ -304,7 +306,7 @@ def _age_ms(since: datetime | None, now: datetime) -> int | None:
     return None if since is None else max(0, round((now - since).total_seconds() * 1_000))
 
 
-def _capped_table(columns: Sequence[str], rows: Sequence[Sequence[Inner]], empty: str = "") -> Html:
+def _capped_table(columns: Sequence[str], rows: Sequence[Sequence[Content]], empty: str = "") -> Html:
     more = tag("p", f"Showing the first {_MAX_ROWS}.", class_="empty") if len(rows) > _MAX_ROWS else None
     return join([table(columns, rows[:_MAX_ROWS], empty), more])
 
@@ -372,7 +374,7 @@ def games(found: Sequence[OpenGame]) -> Html:
 def game(number: int, found: OpenGame | None, times: Sequence[GuessTimes]) -> Html:
     """Render one game and the timing of its guesses."""
     confirmation = "End this game? Its players will see the code, as if they had given up."
-    facts: list[tuple[str, Inner]] = (
+    facts: list[tuple[str, Content]] = (
         [
             ("Room", found.room),
             ("Level", found.level),
@@ -400,7 +402,7 @@ def _game_link(number: int) -> Html:
     return tag("a", f"{number}", href=f"/games?id={number}")
 
 
-def _latency_cell(guess: GuessTimes, at: datetime | None) -> Inner:
+def _latency_cell(guess: GuessTimes, at: datetime | None) -> Content:
     return tag("em", "pending") if at is None else age(_age_ms(guess.admitted_at, at))
 
 

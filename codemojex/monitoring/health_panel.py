@@ -9,7 +9,7 @@ from codemojex.monitoring.health import Health
 from codemojex.monitoring.queries.reports import PoisonedUpdate
 from codemojex.monitoring.roles import RoleState, RoleStatus
 from emq.console.history import History
-from emq.console.markup import Html, Inner, table, tag
+from emq.console.markup import Content, Html, table, tag
 from emq.display import age
 
 _OVERDUE_AFTER = timedelta(minutes=1)
@@ -77,7 +77,7 @@ def processes(roles: Sequence[RoleStatus]) -> Html:
     return tag("section", tag("h2", "Processes"), table(columns, rows))
 
 
-def _rows(status: RoleStatus) -> Iterator[Sequence[Inner]]:
+def _rows(status: RoleStatus) -> Iterator[Sequence[Content]]:
     style, live = "bad" if status.failed else None, status.live
     ended = [process for process in status.processes if process not in live]
     for process in (*live, *ended[:_ENDED_PROCESSES_SHOWN]):

@@ -23,13 +23,13 @@ from codemojex.store.clock import database_time
 from codemojex.store.engine import Store
 from codemojex.store.errors import StoreError
 from codemojex.store.heartbeats import Heartbeat, ProcessState, Role
-from codemojex.telemetry.redaction import redacted
+from codemojex.telemetry.redaction import redact_secrets
 
 log = structlog.get_logger(__name__)
 
 INTERVAL_S = 10.0
-_CHECK_S = 1.0
-_SHUTDOWN_S = 1.0
+_CHECK_INTERVAL_S = 1.0
+_SHUTDOWN_TIMEOUT_S = 1.0
 _NOT_READY_STATES = {"starting": ProcessState.STARTING, "standing by": ProcessState.STANDBY}
 
 _Reports = Mapping[Role, tuple[ProcessState, str]]
@@ -70,11 +70,11 @@ class HeartbeatWriter:
             states = {role: state for role, (state, _) in reports.items()}
             if (states != written or time.monotonic() >= due) and await self._write(reports):
                 written, due = states, time.monotonic() + INTERVAL_S
-            await sleep_unless_stopped(self._stop, _CHECK_S)
+            await sleep_unless_stopped(self._stop, _CHECK_INTERVAL_S)
         # A role that never became ready stays "starting", so that failed starts do not count as restarts.
         started = [role for role, (state, _) in self._reports().items() if state is not ProcessState.STARTING]
         with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout(_SHUTDOWN_S):
+            async with asyncio.timeout(_SHUTDOWN_TIMEOUT_S):
                 await self._write(dict.fromkeys(started, (ProcessState.STOPPED, "")))
 
     def stop(self) -> None:
@@ -87,7 +87,9 @@ class HeartbeatWriter:
     def _report(self, part: PartState) -> tuple[ProcessState, str]:
         if part.ready:
             return ProcessState.RUNNING, ""
-        return _NOT_READY_STATES.get(part.state, ProcessState.STALLED), redacted(part.reason, self._secrets)
+        return _NOT_READY_STATES.get(part.state, ProcessState.STALLED), redact_secrets(
+            part.reason, self._secrets
+        )
 
     async def _write(self, reports: _Reports) -> bool:
         with self._outages:

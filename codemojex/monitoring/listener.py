@@ -20,8 +20,8 @@ from codemojex.monitoring.parts import Parts
 from codemojex.monitoring.prober import Prober
 from codemojex.net.http_listener import Budget, HttpListener
 from codemojex.net.open_files import file_shares
-from codemojex.telemetry.redaction import redacted, secrets_of
-from emq.prometheus import registry, usable_accept
+from codemojex.telemetry.redaction import collect_secrets, redact_secrets
+from emq.prometheus import registry, sanitize_accept_header
 
 log = structlog.get_logger(__name__)
 
@@ -31,7 +31,7 @@ _NO_STORE = {"Cache-Control": "no-store"}
 
 
 @contextlib.asynccontextmanager
-async def listening(
+async def serve_ops_endpoints(
     settings: Settings, address: tuple[str, int], stopping: asyncio.Event
 ) -> AsyncIterator[Listener]:
     """Serve the health and metrics endpoints on ``address`` (OPS_LISTEN) for the duration of the block.
@@ -42,7 +42,7 @@ async def listening(
     Raises:
         BadSettings: the address is unavailable.
     """
-    listener = Listener(stopping, secrets_of(settings))
+    listener = Listener(stopping, collect_secrets(settings))
     server = HttpListener(listener.app(), Budget(file_shares().ops), _SHUTDOWN_TIMEOUT_S)
     try:
         host, port = await server.listen(*address, "OPS_LISTEN")
@@ -120,7 +120,7 @@ class Listener:
         exported = registry(lambda: collected)
         if prober is not None:
             exported.register(prober.durations)
-        encode, kind = choose_encoder(usable_accept(request.headers.get("Accept", "")))
+        encode, kind = choose_encoder(sanitize_accept_header(request.headers.get("Accept", "")))
         return web.Response(body=encode(exported), headers={"Content-Type": kind, **_NO_STORE})
 
     def _state(self) -> str:
@@ -129,7 +129,7 @@ class Listener:
         return "starting" if self._prober is None else "running"
 
     def _json(self, body: dict[str, Any], status: int) -> web.Response:
-        text = redacted(json.dumps(body, ensure_ascii=False, indent=1), self._secrets)
+        text = redact_secrets(json.dumps(body, ensure_ascii=False, indent=1), self._secrets)
         return web.Response(
             text=text + "\n", status=status, content_type="application/json", headers=_NO_STORE
         )

@@ -27,7 +27,7 @@ def _histogram(help: str) -> Definition:
     return Definition("histogram", help)
 
 
-DEPLOYMENT = {
+DEPLOYMENT_METRICS = {
     "codemojex_role_down": _gauge(
         "1 while the `bot`, `worker` or `notifier` role is down or stalled.", "role"
     ),
@@ -49,7 +49,7 @@ DEPLOYMENT = {
     ),
 }
 
-PROCESS = {
+PROCESS_METRICS = {
     "codemojex_build_info": _gauge("Always 1; the label is the running version.", "version"),
     "codemojex_ready": _gauge("1 while `/ready` reports the component as ready.", "part"),
     "codemojex_part_restarts": _counter("Restarts of a component after a crash.", "part"),
@@ -69,7 +69,7 @@ PROCESS = {
     ),
 }
 
-BOT = {
+BOT_METRICS = {
     "codemojex_updates": _counter(
         "Committed updates: `handled`, `refused`, `duplicate`, `ignored`, `unknown`, `poison`, "
         "or `waiting` for a lock or the end of maintenance.",
@@ -101,7 +101,7 @@ BOT = {
     "codemojex_admission_seconds": _histogram("Time from a guess's arrival to its database commit."),
 }
 
-MINIAPP = {
+MINIAPP_METRICS = {
     "codemojex_miniapp_responses": _counter(
         "HTTP responses. The route is an API route's method and path pattern, `static`, or `none` if the request "
         "was rejected before routing. An event stream is counted when it ends.",
@@ -121,7 +121,7 @@ MINIAPP = {
     ),
 }
 
-WORKER = {
+WORKER_METRICS = {
     "codemojex_guesses_scored": _counter(
         "Claimed guesses: `scored`, `already` scored, `missing` from the database.", "outcome"
     ),
@@ -130,7 +130,7 @@ WORKER = {
     "codemojex_scoring_seconds": _histogram("Time from the start of scoring to the database commit."),
 }
 
-NOTIFIER = {
+NOTIFIER_METRICS = {
     "codemojex_messages": _counter(
         "Send attempts: `sent`, `edited`, `unknown`, `unsent`, `rejected`, `blocked`, `moved`, `vanished`.",
         "outcome",
@@ -153,4 +153,6 @@ NOTIFIER = {
     ),
 }
 
-DEFINITIONS = DEPLOYMENT | PROCESS | BOT | MINIAPP | WORKER | NOTIFIER
+DEFINITIONS = (
+    DEPLOYMENT_METRICS | PROCESS_METRICS | BOT_METRICS | MINIAPP_METRICS | WORKER_METRICS | NOTIFIER_METRICS
+)

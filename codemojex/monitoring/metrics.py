@@ -21,7 +21,7 @@ from codemojex.monitoring.parts import BotParts, Parts
 from codemojex.monitoring.readiness import PartState
 from codemojex.monitoring.roles import RoleStatus
 from codemojex.outbound.notifier import NoticeCounts, Notifier
-from codemojex.telemetry.histogram import BOUNDS_S, Histogram
+from codemojex.telemetry.histogram import BUCKET_BOUNDS_S, Histogram
 from emq.queue import metrics
 from emq.queue.metrics import Metric, MetricKind
 
@@ -40,7 +40,7 @@ _MINIAPP_ERRORS = (
 _FAILED_SEND_OUTCOMES = ("unknown", "unsent", "rejected", "blocked", "moved", "vanished")
 
 
-def of_process(parts: Parts, states: Sequence[PartState]) -> Iterator[Metric]:
+def collect_process_metrics(parts: Parts, states: Sequence[PartState]) -> Iterator[Metric]:
     """Yield this process's own metrics, without contacting any server."""
     yield _metric("codemojex_build_info", {emq.__version__: 1})
     yield _metric("codemojex_ready", _readiness_by_part(states))
@@ -68,7 +68,7 @@ def of_process(parts: Parts, states: Sequence[PartState]) -> Iterator[Metric]:
         yield from metrics.of_worker(parts.coach_queue, parts.coach.worker.stats)
 
 
-def of_database(health: Health, now: datetime) -> Iterator[Metric]:
+def collect_deployment_metrics(health: Health, now: datetime) -> Iterator[Metric]:
     """Yield the deployment-wide metrics, which are the same from every process."""
     found, missing = health.backlog, health.missing_indexes
     yield from _role_metrics(health.roles)
@@ -216,10 +216,10 @@ def _labelled_metric(name: str, samples: Mapping[Any, float]) -> Metric:
     return Metric(name, kind, definition.help, definition.labels, samples)
 
 
-_BUCKET_LABELS = [*map(str, BOUNDS_S), "+Inf"]
+_BUCKET_LABELS = [*map(str, BUCKET_BOUNDS_S), "+Inf"]
 
 
-class Durations(Collector):
+class LatencyCollector(Collector):
     """Collects a process's latency histograms."""
 
     def __init__(self, parts: Parts) -> None:

@@ -10,7 +10,7 @@ from typing import Generic, TypeVar
 import emq
 from codemojex.monitoring import metrics, readiness
 from codemojex.monitoring.health import Health
-from codemojex.monitoring.metrics import Durations
+from codemojex.monitoring.metrics import LatencyCollector
 from codemojex.monitoring.parts import Parts
 from codemojex.monitoring.readiness import PartState
 from codemojex.store import deployment
@@ -86,7 +86,7 @@ class Prober:
     """
 
     def __init__(self, parts: Parts) -> None:
-        self.durations = Durations(parts)
+        self.durations = LatencyCollector(parts)
         self._parts = parts
         self._database: Probe[Health] = Probe(self._check_database, _explain)
         self._queue: Probe[list[Metric]] = Probe(self._check_queue, _explain)
@@ -95,23 +95,23 @@ class Prober:
         """Return the current state of each part."""
         await asyncio.gather(self._database.refresh(), self._queue.refresh())
         parts, now = self._parts, time.monotonic()
-        states = [self._of_database(), self._queue_state()]
+        states = [self._database_state(), self._queue_state()]
         if parts.bot is not None:
-            states.insert(0, readiness.of_updates(parts.bot.entry, now))
+            states.insert(0, readiness.intake_readiness(parts.bot.entry, now))
         elif parts.outbound is not None:
-            states.insert(0, readiness.of_messages(parts.outbound.notifier.outage_s()))
+            states.insert(0, readiness.notifier_readiness(parts.outbound.notifier.outage_s()))
         if (app := parts.miniapp) is not None:
-            states.append(readiness.of_miniapp(app.stats.streams, app.services.hub.capacity))
+            states.append(readiness.miniapp_readiness(app.stats.streams, app.services.hub.capacity))
         if parts.worker is not None:
-            states.append(readiness.of_worker(list(parts.worker.stats.values()), now))
+            states.append(readiness.worker_readiness(list(parts.worker.stats.values()), now))
         return states
 
     async def metrics(self) -> list[Metric]:
         """Return the current metrics, omitting those that come from an unavailable server."""
         states = await self.states()
-        found = list(metrics.of_process(self._parts, states))
+        found = list(metrics.collect_process_metrics(self._parts, states))
         if self._database.result is not None:
-            found += metrics.of_database(self._database.result, self._parts.clock())
+            found += metrics.collect_deployment_metrics(self._database.result, self._parts.clock())
         return found + (self._queue.result or [])
 
     async def close(self) -> None:
@@ -121,7 +121,7 @@ class Prober:
     async def _check_database(self) -> Health:
         """Check that the database accepts writes, then read its health."""
         store, now = self._parts.store, self._parts.clock()
-        await store.transact(lambda tx: deployment.prove_writable(tx, now))
+        await store.transact(lambda tx: deployment.record_write_check(tx, now))
         return await store.read(Health.read)
 
     async def _check_queue(self) -> list[Metric]:
@@ -130,21 +130,21 @@ class Prober:
         found = [await of_queue(queue) for queue in (*parts.guess_lanes.queues, *others)]
         return [metric for queue_metrics in found for metric in queue_metrics]
 
-    def _of_database(self) -> PartState:
-        server = readiness.of_server("database", self._database.error, self._database.good_at)
-        return readiness.of_indexes(
+    def _database_state(self) -> PartState:
+        server = readiness.server_readiness("database", self._database.error, self._database.good_at)
+        return readiness.database_readiness(
             server, self._database.result.missing_indexes if self._database.result else {}
         )
 
     def _queue_state(self) -> PartState:
-        server = readiness.of_server("queue", self._queue.error, self._queue.good_at)
+        server = readiness.server_readiness("queue", self._queue.error, self._queue.good_at)
         paused = [
             queue.name
             for queue in self._parts.guess_lanes.queues
             for metric in self._queue.result or ()
             if metric.name == "emq_paused" and metric.samples.get((queue.name,))
         ]
-        return readiness.of_queue(server, paused, self._parts.bursts.failing_s())
+        return readiness.queue_readiness(server, paused, self._parts.bursts.failing_s())
 
 
 def _explain(error: Exception) -> str:

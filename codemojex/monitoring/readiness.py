@@ -19,11 +19,11 @@ if TYPE_CHECKING:
 
 
 # An idle long poll returns after 25 s, and a hung one times out after 35 s.
-SILENT_S = 60.0
+SILENCE_TIMEOUT_S = 60.0
 # A claim returns within two seconds, unless all jobs in flight are waiting for the database.
 MAX_CLAIM_GAP_S = 15.0
 
-STANDING_BY = "another process is polling with this token; this one takes over when it stops"
+STANDBY_REASON = "another process is polling with this token; this one takes over when it stops"
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,7 +56,7 @@ class PartState:
         }
 
 
-def of_updates(entry: Poller | Webhook, now: float) -> PartState:
+def intake_readiness(entry: Poller | Webhook, now: float) -> PartState:
     """Return whether the bot receives and commits updates."""
     # Deferred, so that workers need not load the bot.
     from codemojex.bot.webhook import Webhook
@@ -69,12 +69,12 @@ def of_updates(entry: Poller | Webhook, now: float) -> PartState:
 def _poller_readiness(poller: Poller, now: float) -> PartState:
     good_at = poller.last_good_at
     if poller.standby:
-        return PartState("updates", False, "standing by", STANDING_BY, good_at)
+        return PartState("updates", False, "standing by", STANDBY_REASON, good_at)
     detail = f" ({poller.last_error})" if poller.last_error else ""
     if good_at is None:
         return PartState("updates", False, "starting", f"Telegram has not answered yet{detail}")
     # The bot does not poll while it commits, so that time does not count as Telegram being unresponsive.
-    if now - max(good_at, poller.commits.committed_at) > SILENT_S:
+    if now - max(good_at, poller.commits.committed_at) > SILENCE_TIMEOUT_S:
         reason = f"Telegram has not answered getUpdates for {now - good_at:.0f} s{detail}"
         return PartState("updates", False, "silent", reason, good_at)
     reason = f"the last getUpdates failed, retrying{detail}" if poller.last_error else ""
@@ -86,7 +86,7 @@ def _webhook_readiness(webhook: Webhook, now: float) -> PartState:
         detail = f" ({webhook.last_error})" if webhook.last_error else ""
         reason = f"Telegram has not accepted the webhook yet{detail}"
         return PartState("updates", False, "starting", reason, webhook.last_good_at)
-    if webhook.checked_at is not None and now - webhook.checked_at > SILENT_S:
+    if webhook.checked_at is not None and now - webhook.checked_at > SILENCE_TIMEOUT_S:
         reason = f"Telegram has not confirmed the webhook for {now - webhook.checked_at:.0f} s"
         return PartState("updates", False, "silent", reason, webhook.last_good_at)
     if webhook.last_error:
@@ -100,21 +100,21 @@ def _webhook_readiness(webhook: Webhook, now: float) -> PartState:
     return PartState("updates", True, "webhook set", "", webhook.last_good_at)
 
 
-def of_server(name: str, error: str, good_at: float | None) -> PartState:
+def server_readiness(name: str, error: str, good_at: float | None) -> PartState:
     """Return a server's readiness. ``error`` is the error of its last check, if any."""
     if error:
         return PartState(name, False, "does not answer", error, good_at)
     return PartState(name, True, "answers", "", good_at)
 
 
-def of_messages(outage_s: float) -> PartState:
+def notifier_readiness(outage_s: float) -> PartState:
     """Return the notifier's readiness. ``outage_s`` is how long Telegram has not responded to a send."""
-    if outage_s <= SILENT_S:
+    if outage_s <= SILENCE_TIMEOUT_S:
         return PartState("messages", True, "sends")
     return PartState("messages", False, "silent", f"Telegram has accepted no message for {outage_s:.0f} s")
 
 
-def of_miniapp(streams: int, capacity: int) -> PartState:
+def miniapp_readiness(streams: int, capacity: int) -> PartState:
     """Return the Mini App's readiness. It stays ready at its stream limit, so that webhooks still reach the process."""
     if streams >= capacity:
         reason = f"{streams:,} event streams are open, which is the limit; new ones are refused"
@@ -122,11 +122,11 @@ def of_miniapp(streams: int, capacity: int) -> PartState:
     return PartState("miniapp", True, "serving")
 
 
-def of_indexes(server: PartState, missing: Mapping[str, bool]) -> PartState:
+def database_readiness(server: PartState, missing: Mapping[str, bool]) -> PartState:
     """Return the database's readiness, taking missing indexes into account.
 
     Args:
-        server: the result of `of_server`.
+        server: the result of `server_readiness`.
         missing: maps each missing index to whether it is unique. Some SQL statements fail if a unique index is missing.
     """
     if not server.ready or not missing:
@@ -135,11 +135,11 @@ def of_indexes(server: PartState, missing: Mapping[str, bool]) -> PartState:
     return PartState(server.name, not any(missing.values()), "lacks indexes", reason, server.good_at)
 
 
-def of_queue(server: PartState, paused: Sequence[str], failing_s: float) -> PartState:
+def queue_readiness(server: PartState, paused: Sequence[str], failing_s: float) -> PartState:
     """Return the queue's readiness, taking enqueue failures and pauses into account.
 
     Args:
-        server: the result of `of_server`.
+        server: the result of `server_readiness`.
         paused: the names of paused guess queues.
         failing_s: how long this process's enqueues have been failing, in seconds.
     """
@@ -154,7 +154,7 @@ def of_queue(server: PartState, paused: Sequence[str], failing_s: float) -> Part
     return server
 
 
-def of_worker(shards: Sequence[WorkerStats], now: float) -> PartState:
+def worker_readiness(shards: Sequence[WorkerStats], now: float) -> PartState:
     """Return a scoring worker's readiness, based on the shard whose last claim is the oldest."""
     stats = min(shards, key=lambda each: each.claimed_at or 0.0, default=WorkerStats())
     at = stats.claimed_at
@@ -172,15 +172,15 @@ def of_worker(shards: Sequence[WorkerStats], now: float) -> PartState:
     )
 
 
-def of_roles(parts: Parts) -> dict[Role, PartState]:
+def readiness_by_role(parts: Parts) -> dict[Role, PartState]:
     """Return the readiness of each role that the process runs, without contacting any server."""
     now, states = time.monotonic(), {}
     if parts.bot is not None:
-        states[Role.BOT] = of_updates(parts.bot.entry, now)
+        states[Role.BOT] = intake_readiness(parts.bot.entry, now)
     if parts.worker is not None:
-        states[Role.WORKER] = of_worker(list(parts.worker.stats.values()), now)
+        states[Role.WORKER] = worker_readiness(list(parts.worker.stats.values()), now)
     if parts.outbound is not None:
-        states[Role.NOTIFIER] = of_messages(parts.outbound.notifier.outage_s())
+        states[Role.NOTIFIER] = notifier_readiness(parts.outbound.notifier.outage_s())
     return states
 
 

@@ -13,7 +13,7 @@ from codemojex.store import heartbeats
 from codemojex.store.clock import database_time
 from codemojex.store.heartbeats import Heartbeat, ProcessState, Role, is_recent
 from codemojex.store.schema import guesses, notices, updates
-from emq.display import age, number_of
+from emq.display import age, format_count
 
 _PAST_ACTIVITY_BY_ROLE = {
     Role.BOT: exists().select_from(updates),
@@ -89,7 +89,7 @@ class RoleStatus:
             parts.append(self.live[0].reason)
         if self.latest:
             versions = " and ".join(sorted({process.version for process in self.live or [self.latest]}))
-            count = f"{number_of(len(self.live), 'instance')}, " if self.live else ""
+            count = f"{format_count(len(self.live), 'instance')}, " if self.live else ""
             parts.append(f"{count}version {versions}, last seen {self.last_seen(self.latest)}")
         elif self.failed:
             parts.append(f"the bot was started without a {self.role}")

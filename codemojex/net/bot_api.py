@@ -24,13 +24,13 @@ from codemojex.concurrency.retry import Retry
 from codemojex.config.proxy import Proxy
 
 # These errors prove that the request was not sent.
-NO_CONNECTION = (
+NOT_SENT_ERRORS = (
     aiohttp.ClientConnectorError,
     aiohttp.ConnectionTimeoutError,
     aiohttp.ClientHttpProxyError,
 )
 
-RESPONSE_BYTES = 64 << 20
+MAX_RESPONSE_BYTES = 64 << 20
 """The size limit for a decompressed Bot API response. A hundred maximum-length messages need only a fraction of it."""
 
 _MAX_ERROR_LENGTH = 200
@@ -55,13 +55,13 @@ class _ParsedBody(bytes):
 
 
 async def _read_limited_body(response: aiohttp.ClientResponse, url: str) -> bytes:
-    """Read a response, raising `NotTelegram` as soon as it exceeds `RESPONSE_BYTES`."""
+    """Read a response, raising `NotTelegram` as soon as it exceeds `MAX_RESPONSE_BYTES`."""
     chunks, size = [], 0
     while chunk := await response.content.readany():
         chunks.append(chunk)
         size += len(chunk)
-        if size > RESPONSE_BYTES:
-            raise NotTelegram(f"the response from {_host(url)} is larger than {RESPONSE_BYTES >> 20} MiB")
+        if size > MAX_RESPONSE_BYTES:
+            raise NotTelegram(f"the response from {_host(url)} is larger than {MAX_RESPONSE_BYTES >> 20} MiB")
     return b"".join(chunks)
 
 

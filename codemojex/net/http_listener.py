@@ -15,8 +15,8 @@ from aiohttp import web
 from aiohttp.http_exceptions import HttpProcessingError, LineTooLong
 
 from codemojex.config.settings import BadSettings
-from codemojex.net.http_server import PARSER_OPTIONS, URL_BYTES, Handler, app_runner, handler_runner
-from emq.http.budget import Budget, Refusal, last_response
+from codemojex.net.http_server import MAX_URL_BYTES, PARSER_OPTIONS, Handler, app_runner, handler_runner
+from emq.http.budget import Budget, Refusal, closing_response
 from emq.http.connection import Connection
 from emq.http.listener import Listener, bind
 
@@ -85,7 +85,7 @@ class HttpListener:
 
     def _render(self, refusal: Refusal) -> bytes:
         response = self._refuse(refusal)
-        return last_response(response.status, cast(bytes, response.body), response.headers)
+        return closing_response(response.status, cast(bytes, response.body), response.headers)
 
 
 class _Parser(web.RequestHandler):
@@ -116,7 +116,7 @@ class _Parser(web.RequestHandler):
         """Refuse a bad request silently. aiohttp would log a traceback that quotes a header, which may be a secret."""
         if isinstance(exc, LineTooLong):
             exc = Refusal(
-                HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE, f"the URL must be at most {URL_BYTES:,} bytes"
+                HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE, f"the URL must be at most {MAX_URL_BYTES:,} bytes"
             )
         elif isinstance(exc, HttpProcessingError):
             exc = Refusal(HTTPStatus.BAD_REQUEST, "the request must be valid HTTP")

@@ -13,9 +13,9 @@ from typing import Any, cast
 
 from aiohttp import web
 
-URL_BYTES = 8_190
+MAX_URL_BYTES = 8_190
 
-LOCAL_HEADER_BYTES = 64 * 1024
+MAX_LOCAL_HEADER_BYTES = 64 * 1024
 """The header size limit on a server without a `Budget`. Browsers send the cookies of every application on a host."""
 
 PARSER_OPTIONS: MappingProxyType[str, Any] = MappingProxyType(
@@ -23,8 +23,8 @@ PARSER_OPTIONS: MappingProxyType[str, Any] = MappingProxyType(
         "auto_decompress": False,  # no legitimate client compresses its requests
         "lingering_time": 0.0,
         "access_log": None,
-        "max_line_size": URL_BYTES,
-        "max_field_size": LOCAL_HEADER_BYTES,
+        "max_line_size": MAX_URL_BYTES,
+        "max_field_size": MAX_LOCAL_HEADER_BYTES,
     }
 )
 

@@ -25,10 +25,10 @@ from codemojex.outbound.messages import (
     CatchUp,
     Delayed,
     Expired,
-    Moved,
-    NotArrived,
+    GroupMigrated,
     Outgoing,
     Rejected,
+    SendFailure,
     SendOutcome,
     Sent,
     Unknown,
@@ -164,7 +164,7 @@ class Outbox:
         Raises:
             StoreDown: the database is unavailable.
         """
-        return await self._store.read(outbox.any_in_doubt)
+        return await self._store.read(outbox.has_unconfirmed_sends)
 
     async def close(self) -> None:
         """Finish the transactions in flight, and try briefly to record the remaining outcomes."""
@@ -271,7 +271,7 @@ def settle(tx: Connection, outcomes: Sequence[tuple[Outgoing, SendOutcome]], now
 
 def _settle_order(pair: tuple[Outgoing, SendOutcome]) -> tuple[bool, int]:
     message, outcome = pair
-    return not isinstance(outcome, Unsent | Expired | Delayed | Moved | Vanished), message.chat_id
+    return not isinstance(outcome, Unsent | Expired | Delayed | GroupMigrated | Vanished), message.chat_id
 
 
 def _record_delivered(tx: Connection, arrived: Sequence[tuple[Outgoing, int | None]], now: datetime) -> None:
@@ -291,7 +291,7 @@ def _record_delivered(tx: Connection, arrived: Sequence[tuple[Outgoing, int | No
 
 
 def _record_undelivered(
-    tx: Connection, message: Outgoing, outcome: NotArrived, now: datetime, tz: str
+    tx: Connection, message: Outgoing, outcome: SendFailure, now: datetime, tz: str
 ) -> None:
     match outcome:
         case Unsent() | Expired() | Delayed():
@@ -308,8 +308,8 @@ def _record_undelivered(
         case Blocked(reason=reason):
             outbox.drop(tx, message.ids, reason, now, refused=True)
             outbox.drop_chat(tx, message.chat_id, reason, now, written_by=message.claimed_at)
-            addressees.note_unreachable(tx, message.chat_id, message.claimed_at, now)
-        case Moved(chat_id=new):
+            addressees.mark_chat_unreachable(tx, message.chat_id, message.claimed_at, now)
+        case GroupMigrated(chat_id=new):
             _release_claim(tx, message)
             migration.move_chat(tx, message.chat_id, new, now, mint, tz)
         case Vanished(reason=reason) if message.card_id is None or message.edits is None:

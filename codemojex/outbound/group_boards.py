@@ -24,9 +24,9 @@ from codemojex.play.outbox.outbox import Notice
 from codemojex.play.outbox.priority import Priority
 from codemojex.play.rooms import preferences
 from codemojex.play.views.boards import feed
-from codemojex.play.views.cards import OUT_OF_SIGHT, CardView
+from codemojex.play.views.cards import OFF_SCREEN_MESSAGE_COUNT, CardView
 from codemojex.texts import Texts
-from codemojex.texts.cards import MAX_FEED, PAGE_SIZE
+from codemojex.texts.cards import MAX_FEED_LINES, PAGE_SIZE
 from codemojex.texts.markup import Html
 
 _FIRST_SUPERGROUP_ID = -1_000_000_000_001  # basic groups have higher ids
@@ -107,7 +107,7 @@ class GroupBoard:
             return True  # `out_of_sight` already accounts for every message
         # Only a supergroup numbers all its messages in sequence, including those that privacy mode hides.
         gap = (result.reply_to or 0) - (self.card.message_id or 0)
-        return self.card.chat_id <= _FIRST_SUPERGROUP_ID and gap <= OUT_OF_SIGHT
+        return self.card.chat_id <= _FIRST_SUPERGROUP_ID and gap <= OFF_SCREEN_MESSAGE_COUNT
 
     def _seconds_until_move(self, *, requested: bool, quiet: bool) -> float:
         """Return the seconds until the board may move again."""
@@ -141,7 +141,7 @@ class GroupBoard:
     ) -> Outgoing:
         """Return the board as an edit, or as a new message in the thread ``repost_thread_id``."""
         results = [notice for notice in shown if notice.card_id is None]
-        page_size = PAGE_SIZE if self.view.game.open else MAX_FEED
+        page_size = PAGE_SIZE if self.view.game.open else MAX_FEED_LINES
         page = render_cards.page(shown)
         guesses = feed(self.tx, self.view.game, guesses_of(results), page_size, page)
         view = self.view._replace(

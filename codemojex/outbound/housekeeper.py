@@ -26,7 +26,7 @@ from emq import mint
 
 log = structlog.get_logger(__name__)
 
-OLD_BOARD_KEPT_S = 300.0
+OLD_BOARD_DELETE_DELAY_S = 300.0
 """How long an old board is kept, so that players can finish replying to it.
 
 A reply to a deleted message arrives as an ordinary message, which privacy mode hides from the bot.
@@ -93,7 +93,7 @@ class Housekeeper:
         if housekeeping.removes:
             self._start(self._delete(chat_id, housekeeping.removes, 0.0))
         if housekeeping.removes_later:
-            self._start(self._delete(chat_id, housekeeping.removes_later, OLD_BOARD_KEPT_S))
+            self._start(self._delete(chat_id, housekeeping.removes_later, OLD_BOARD_DELETE_DELAY_S))
         if (update := housekeeping.catch_up) is not None:
             kind = "refresh" if update.move_to is None else "move"
             self._start(self._update_board(chat_id, update), (kind, update.card_id))

@@ -204,7 +204,7 @@ class Blocked:
 
 
 @dataclass(frozen=True, slots=True)
-class Moved:
+class GroupMigrated:
     """The message was not sent, because the group has become a supergroup with the id ``chat_id``."""
 
     chat_id: int
@@ -217,8 +217,8 @@ class Vanished:
     reason: str
 
 
-NotArrived = Unsent | Expired | Delayed | Unknown | Rejected | Blocked | Moved | Vanished
-SendOutcome = Sent | NotArrived
+SendFailure = Unsent | Expired | Delayed | Unknown | Rejected | Blocked | GroupMigrated | Vanished
+SendOutcome = Sent | SendFailure
 
 NOT_STARTED = Unsent(None, unreachable=False, reason="the request was not started")
 

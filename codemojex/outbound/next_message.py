@@ -85,7 +85,7 @@ def _group_by_card(pending: Sequence[PendingNotice]) -> list[MessageGroup]:
 
 def _read_groups(tx: Connection, chat_id: int) -> list[MessageGroup]:
     """Read each group with its own query, for a chat whose backlog did not fit in the batch query."""
-    chat_cards = cards.with_pending_notices(tx, chat_id)
+    chat_cards = cards.cards_with_pending_notices(tx, chat_id)
     groups = [
         MessageGroup(outbox.pending_notices(tx, chat_id, MAX_GROUP_SIZE, cards.shown_by(card)), card)
         for card in chat_cards
@@ -230,7 +230,9 @@ class ChatSelection:
             or notice.game_id is None
         ):
             return notice
-        return notice._replace(thread_id=board_messages.thread_of(self.tx, notice.chat_id, notice.game_id))
+        return notice._replace(
+            thread_id=board_messages.board_thread_id(self.tx, notice.chat_id, notice.game_id)
+        )
 
     def _choose_card(self, group: MessageGroup, card: Card) -> None:
         if self._defer_if_in_flight(group) or self._defer_if_cooling_down(card):

@@ -26,7 +26,7 @@ from codemojex.outbound.messages import (
     CatchUp,
     Delayed,
     Expired,
-    Moved,
+    GroupMigrated,
     Outgoing,
     Rejected,
     SendOutcome,
@@ -126,7 +126,7 @@ class NoticeCounts:
                     chat=chat_id,
                     reason=reason,
                 )
-            case Moved():
+            case GroupMigrated():
                 self.moved += 1
                 log.info("the group moved to a new chat ID", event_key="send.chat_migrated", chat=chat_id)
             case Vanished(reason=reason):
@@ -141,7 +141,7 @@ class NoticeCounts:
 
 # After a lost response only one resend is left, so it must not be lost on a dead connection. Idle connections are
 # closed after 5 s. After that, a network outage shows up as a failure to connect, which does not use up the attempt.
-REPEAT_AFTER_S = 6.0
+RESEND_DELAY_S = 6.0
 
 
 class Notifier:
@@ -253,7 +253,7 @@ class Notifier:
         self._schedule.overflowed = False
         try:
             if self._first_poll and await self._outbox.any_in_doubt():
-                self._telegram_outage.doubt()  # a crashed sender left messages that have only one attempt left
+                self._telegram_outage.mark_suspect()  # a crashed sender left messages that have only one attempt left
             self._first_poll = False
             chats = await self._outbox.pending_chats(self._options.max_chats, self._poll_cursor, min_age_s)
         except StoreDown as error:
@@ -358,8 +358,8 @@ class Notifier:
                 self._telegram_outage.failed(now, reason)
             case Unknown():
                 self._schedule.back_off(chat_id, now)
-                self._schedule.hold(chat_id, now + REPEAT_AFTER_S)
-                self._telegram_outage.doubt()
+                self._schedule.hold(chat_id, now + RESEND_DELAY_S)
+                self._telegram_outage.mark_suspect()
             case answer:
                 self._telegram_outage.succeeded()
                 self._apply_response(chat_id, answer, now)
@@ -377,7 +377,7 @@ class Notifier:
                 self.throttle.refused(chat_id, wait_s)
             case Unsent():
                 self._schedule.back_off(chat_id, now)
-            case Moved(chat_id=new):
+            case GroupMigrated(chat_id=new):
                 self._schedule.move(chat_id, new, now)
             case Sent():
                 self._schedule.reset_backoff(chat_id)
@@ -387,7 +387,7 @@ class Notifier:
 
     def _react(self, message: Outgoing, now: float) -> None:
         """Add a reaction to a guess, unless that would delay a message."""
-        if message.reaction is not None and self._schedule.try_spend_spare(message.chat_id, now):
+        if message.reaction is not None and self._schedule.try_spend_spare_budget(message.chat_id, now):
             self.counts.reactions += self._housekeeper.react(message.chat_id, message.reaction)
 
     async def _reserve(self, chat_id: int) -> None:

@@ -12,12 +12,12 @@ from codemojex.concurrency.retry import Retry
 log = structlog.get_logger(__name__)
 
 
-_FIRST_WAIT_S, _LONGEST_WAIT_S = 1.0, 60.0
+_INITIAL_BACKOFF_S, _MAX_BACKOFF_S = 1.0, 60.0
 
 
 def send_backoff(rng: Callable[[], float]) -> Retry:
     """Return the backoff for sending, which starts at one second and grows to one minute."""
-    return Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S, rng)
+    return Retry(_INITIAL_BACKOFF_S, _MAX_BACKOFF_S, rng)
 
 
 class Outage:
@@ -43,10 +43,10 @@ class Outage:
 
     @property
     def active(self) -> bool:
-        """True from the first failure or call to `doubt` until the next success."""
+        """True from the first failure or call to `mark_suspect` until the next success."""
         return self._suspected or self._retry.failures > 0
 
-    def doubt(self) -> None:
+    def mark_suspect(self) -> None:
         """Mark Telegram as possibly unavailable, so that the next send probes it before any other send starts."""
         self._suspected = True
 

@@ -194,7 +194,7 @@ class ChatSchedule:
             target.retry.failures = 1
         self.wake([new])
 
-    def try_spend_spare(self, chat_id: int, now: float) -> bool:
+    def try_spend_spare_budget(self, chat_id: int, now: float) -> bool:
         """Count an optional request and return True, if the chat is quiet and no reply is waiting in any chat."""
         chat = self._chat(chat_id)
         quiet = chat.ready_at() <= now and chat.bucket.used(now) <= 1.0

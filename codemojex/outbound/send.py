@@ -34,7 +34,7 @@ from telegram.error import (
 )
 from telegram.request import RequestData
 
-from codemojex.net.bot_api import NO_CONNECTION, GatewayError, NotTelegram, describe_error, wait_s
+from codemojex.net.bot_api import NOT_SENT_ERRORS, GatewayError, NotTelegram, describe_error, wait_s
 from codemojex.outbound.claims import Outbox
 from codemojex.outbound.limits.throttle import Throttle
 from codemojex.outbound.messages import (
@@ -42,10 +42,10 @@ from codemojex.outbound.messages import (
     Blocked,
     Document,
     Expired,
-    Moved,
-    NotArrived,
+    GroupMigrated,
     Outgoing,
     Rejected,
+    SendFailure,
     SendOutcome,
     Sent,
     Unknown,
@@ -162,7 +162,7 @@ def _thread_and_reply(message: Outgoing) -> dict[str, str]:
     return form
 
 
-async def delete_replaced(bot: Bot, message: Outgoing, timeout_s: float) -> NotArrived | None:
+async def delete_replaced(bot: Bot, message: Outgoing, timeout_s: float) -> SendFailure | None:
     """Delete the message that ``message`` replaces, or at least remove its buttons.
 
     This happens before the new message is sent, so that a crash in between leaves no stale buttons. Repeating it is
@@ -296,16 +296,16 @@ def _classify_bad_request(error: BadRequest, message: Outgoing) -> SendOutcome:
     return Rejected(error.message)
 
 
-def _classify_error(error: TelegramError) -> NotArrived:
+def _classify_error(error: TelegramError) -> SendFailure:
     if isinstance(error, InvalidToken):
         raise TokenRefused from None  # the original error may contain the token
     if isinstance(error, ChatMigrated):
-        return Moved(error.new_chat_id)
+        return GroupMigrated(error.new_chat_id)
     if isinstance(error, Forbidden):
         return Blocked(error.message)
     if isinstance(error, RetryAfter):
         return Unsent(wait_s(error), unreachable=False, reason="flood wait")
-    if isinstance(error.__cause__, NO_CONNECTION):
+    if isinstance(error.__cause__, NOT_SENT_ERRORS):
         return Unsent(None, unreachable=True, reason=describe_error(error))
     if isinstance(error, Conflict):
         return Unsent(None, unreachable=False, reason=error.message[:200])
@@ -428,7 +428,7 @@ class MessageSender:
 
     async def _prepare(
         self, message: Outgoing, priority: Priority, send_by: float, *, probed: bool
-    ) -> NotArrived | None:
+    ) -> SendFailure | None:
         """Take the steps between the claim and the request. Return an outcome if the request must not be made."""
         # Another process may have made the first attempt, so this process may be unaware of the outage.
         if message.attempt > 1 and not probed and (failure := await self._check_reachable()) is not None:

@@ -26,8 +26,8 @@ log = structlog.get_logger(__name__)
 _CHAT_NAMESPACE = "CHT"
 _MAX_BUFFERED = 10_000
 _BURST_SIZE = 1_000
-_FIRST_WAIT_S = 0.1
-_LONGEST_WAIT_S = 5.0
+_INITIAL_BACKOFF_S = 0.1
+_MAX_BACKOFF_S = 5.0
 
 
 def notice_payload(chat_id: int, priority: Priority = Priority.REPLY) -> bytes:
@@ -92,7 +92,7 @@ class Waker:
 
     async def run(self) -> None:
         """Enqueue wake-ups until `stop` is called, then try once to enqueue the remaining ones."""
-        retry = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S)
+        retry = Retry(_INITIAL_BACKOFF_S, _MAX_BACKOFF_S)
         while not self._stopping.is_set():
             await self._wakeup.wait()
             self._wakeup.clear()

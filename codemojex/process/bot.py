@@ -48,12 +48,12 @@ from emq import mint
 log = structlog.get_logger(__name__)
 
 # Errors that a restart cannot fix.
-FATAL = (InvalidToken,)
+FATAL_ERRORS = (InvalidToken,)
 
 # Long enough for a send that takes Telegram 8 s to answer. Cancelling the send would cause a duplicate after a restart.
 NOTIFIER_GRACE_S = 8.7
 
-_FIRST_WAIT_S, _LONGEST_WAIT_S = 1.0, 15.0
+_INITIAL_BACKOFF_S, _MAX_BACKOFF_S = 1.0, 15.0
 
 
 async def open_telegram_parts(
@@ -214,7 +214,7 @@ async def open_bot(settings: Settings) -> AsyncIterator[Bot]:
 
 async def _initialize_with_retry(bot: Bot) -> None:
     """Initialize the bot, which calls ``getMe``, and retry with backoff until Telegram answers."""
-    retry = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S)
+    retry = Retry(_INITIAL_BACKOFF_S, _MAX_BACKOFF_S)
     while True:
         try:
             await bot.initialize()

@@ -77,7 +77,7 @@ async def open_database(
         await store.aclose()
 
 
-async def usage_of(url: str, ignored_players: Collection[int] = ()) -> Usage:
+async def read_database_usage(url: str, ignored_players: Collection[int] = ()) -> Usage:
     """Return the `Usage` of the database at ``url``. A missing SQLite file counts as unused and is not created.
 
     Raises:
@@ -89,7 +89,7 @@ async def usage_of(url: str, ignored_players: Collection[int] = ()) -> Usage:
         return await store.read(lambda tx: read_usage(tx, ignored_players))
 
 
-async def claimant_of(settings: Settings) -> Claimant:
+async def load_claimant(settings: Settings) -> Claimant:
     """Describe the deployment that ``settings`` configure. If its database is unavailable, use only the bot token."""
     with contextlib.suppress(StoreError):
         async with contextlib.aclosing(open_store(settings.store_url)) as store:
@@ -111,7 +111,7 @@ async def with_own_folder(settings: Settings, *, webhook: bool = False, create: 
     needs_secret = webhook and settings.webhook_url is not None and settings.webhook_secret is None
     if settings.redis_url is not None and not needs_secret:
         return settings
-    claimant = await claimant_of(settings)
+    claimant = await load_claimant(settings)
     if create:
         folder = data_folder.reserve(settings.make_home(), claimant)
     else:
@@ -287,7 +287,7 @@ async def _audit_queue(store: Store, settings: Settings, now: datetime, report: 
     async with contextlib.AsyncExitStack() as stack:
         async with asyncio.timeout(_QUEUE_TIMEOUT_S):
             queue, _ = await stack.enter_async_context(open_queue_server(settings))
-            await QueueOwners(queue, settings).check(await claimant_of(settings))
+            await QueueOwners(queue, settings).check(await load_claimant(settings))
             lanes = await GuessLanes.of(queue, settings)
             paused = await lanes.paused()
         if paused and not report.holds:

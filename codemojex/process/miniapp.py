@@ -9,7 +9,7 @@ from telegram import Bot
 
 from codemojex.miniapp.auth import Authenticator
 from codemojex.miniapp.call import Services
-from codemojex.miniapp.groups import Groups
+from codemojex.miniapp.groups import ActorResolver
 from codemojex.miniapp.push.hub import Hub
 from codemojex.miniapp.push.limits import stream_capacity
 from codemojex.miniapp.server import MiniAppServer
@@ -36,7 +36,7 @@ async def open_miniapp(stack: contextlib.AsyncExitStack, app: App, runner: Runne
     hub = Hub(runner, stats, stream_capacity(connections))
     app.store.listeners.append(hub.wake)
     app.changes.subscribe(hub.wake, hub.wake_all)
-    services = Services(runner, bot, Groups(runner, bot), hub, stats)
+    services = Services(runner, bot, ActorResolver(runner, bot), hub, stats)
     site = Site(settings.miniapp_url, app.overrides.miniapp_host)
     authenticator = Authenticator(settings.token(), app.clock, partial(confirm_time, app.clock))
     server = MiniAppServer(services, authenticator, site, connections)

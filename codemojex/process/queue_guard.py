@@ -16,7 +16,7 @@ from codemojex.process.claimant import Claimant, read_claimant
 from codemojex.process.connections import (
     Connections,
     check_queues,
-    claimant_of,
+    load_claimant,
     open_connections,
     with_own_folder,
 )
@@ -30,7 +30,7 @@ _POLL_INTERVAL_S = 0.5
 _RECHECK_DELAY_S = 2.0
 
 
-async def open_guarded(
+async def open_guarded_connections(
     stack: contextlib.AsyncExitStack, settings: Settings, *, webhook: bool, simulated: bool
 ) -> QueueGuard:
     """Open the connections in the bot's own data folder, and check its queues. ``stack`` closes the connections.
@@ -48,7 +48,7 @@ async def open_guarded(
     try:
         return await _open_checked(stack, await with_own_folder(settings, webhook=webhook))
     except ForeignQueue:
-        if settings.redis_url is not None or (bot_id := (await claimant_of(settings)).bot_id) is None:
+        if settings.redis_url is not None or (bot_id := (await load_claimant(settings)).bot_id) is None:
             raise
     # Another bot has these queues on the embedded server of an earlier release, so this one gets its own server.
     data_folder.make_subfolder(settings.home, bot_id)
@@ -74,7 +74,7 @@ async def _wait_for_bot(settings: Settings) -> None:
     """
     if settings.telegram_token is not None:
         return
-    claimant = await claimant_of(settings)
+    claimant = await load_claimant(settings)
     if (
         claimant.bot_id is not None
         or not claimant.has_database
@@ -85,7 +85,7 @@ async def _wait_for_bot(settings: Settings) -> None:
         "the queue may belong to another deployment; waiting for a bot to start on this database",
         event_key="startup.waiting_for_bot",
     )
-    while (await claimant_of(settings)).bot_id is None:  # noqa: ASYNC110 - another process writes it
+    while (await load_claimant(settings)).bot_id is None:  # noqa: ASYNC110 - another process writes it
         await asyncio.sleep(_POLL_INTERVAL_S)
 
 

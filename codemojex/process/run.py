@@ -16,7 +16,7 @@ import structlog
 from codemojex.concurrency.runtime import reduced_gc
 from codemojex.config.settings import BadSettings, Settings
 from codemojex.process.connections import Connections, open_connections
-from codemojex.process.queue_guard import open_guarded
+from codemojex.process.queue_guard import open_guarded_connections
 from codemojex.process.supervisor import Part, Supervisor
 from codemojex.process.watchdog import systemd_watchdog
 from codemojex.process.wiring import App, Overrides
@@ -26,7 +26,7 @@ from codemojex.store.clock import SharedClock
 log = structlog.get_logger(__name__)
 
 # The time from the signal to a forced exit. The documented limit is ten seconds, and exiting takes time too.
-_FORCED_EXIT_S = 9.0
+_FORCED_EXIT_TIMEOUT_S = 9.0
 
 _SWITCH_INTERVAL_S = 0.0005
 
@@ -72,9 +72,9 @@ async def run(
     fatal: tuple[type[Exception], ...] = (BadSettings,)
     if roles.bot or roles.notifier:
         settings.token()
-        from codemojex.process.bot import FATAL
+        from codemojex.process.bot import FATAL_ERRORS
 
-        fatal += FATAL
+        fatal += FATAL_ERRORS
     # SQLite's driver runs in threads, which must not wait the default 5 ms for a busy event loop to release the GIL.
     sys.setswitchinterval(_SWITCH_INTERVAL_S)
     if settings.database_url is None or settings.redis_url is None:
@@ -82,9 +82,13 @@ async def run(
     async with contextlib.AsyncExitStack() as stack:
         listener = None
         if settings.ops_address is not None:
-            from codemojex.monitoring.listener import listening  # loads the HTTP server and metrics libraries
+            from codemojex.monitoring.listener import (
+                serve_ops_endpoints,  # loads the HTTP server and metrics libraries
+            )
 
-            listener = await stack.enter_async_context(listening(settings, settings.ops_address, stopping))
+            listener = await stack.enter_async_context(
+                serve_ops_endpoints(settings, settings.ops_address, stopping)
+            )
         if upgrade:
             log.info(
                 "schema checked",
@@ -116,7 +120,7 @@ async def _open_guarded_parts(
     stack: contextlib.AsyncExitStack, settings: Settings, roles: Roles, overrides: Overrides
 ) -> tuple[App, list[Part]]:
     """Like `open_parts`, but in the bot's own data folder, and only on queues that no other deployment uses."""
-    guard = await open_guarded(stack, settings, webhook=roles.bot, simulated=overrides.simulated)
+    guard = await open_guarded_connections(stack, settings, webhook=roles.bot, simulated=overrides.simulated)
     app, parts = await _make_parts(stack, guard.settings, roles, overrides, guard.connections)
     await guard.claim()
     return app, [*parts, Part("queue guard", guard.run, guard.stop)]
@@ -194,6 +198,6 @@ def _start_exit_timer() -> None:
         )
         os._exit(0)
 
-    timer = threading.Timer(_FORCED_EXIT_S, force_exit)
+    timer = threading.Timer(_FORCED_EXIT_TIMEOUT_S, force_exit)
     timer.daemon = True
     timer.start()

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 log = structlog.get_logger(__name__)
 
-_LONGEST_WAIT_S = 15.0
+_MAX_BACKOFF_S = 15.0
 
 
 class ServerGuard:
@@ -28,7 +28,7 @@ class ServerGuard:
 
     async def run(self) -> None:
         """Check the server periodically until `stop`, backing off while it cannot be started."""
-        retry, wait_s = Retry(self._interval_s, _LONGEST_WAIT_S), self._interval_s
+        retry, wait_s = Retry(self._interval_s, _MAX_BACKOFF_S), self._interval_s
         while True:
             await sleep_unless_stopped(self._stop, wait_s)
             if self._stop.is_set():

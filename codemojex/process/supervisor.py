@@ -12,7 +12,7 @@ from codemojex.concurrency.retry import Retry, should_log, sleep_unless_stopped
 
 log = structlog.get_logger(__name__)
 
-_FIRST_WAIT_S = 0.5
+_INITIAL_BACKOFF_S = 0.5
 _MAX_BACKOFF_S = 15.0
 _STABLE_AFTER_S = 60.0  # a part that has run this long before failing starts with a fresh backoff
 
@@ -100,7 +100,7 @@ class Supervisor:
 
     async def _run_with_restarts(self, part: Part) -> None:
         """Run a part, and restart it with exponential backoff whenever it fails."""
-        retry = Retry(_FIRST_WAIT_S, _MAX_BACKOFF_S)
+        retry = Retry(_INITIAL_BACKOFF_S, _MAX_BACKOFF_S)
         while True:
             began = asyncio.get_running_loop().time()
             try:

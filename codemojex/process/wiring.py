@@ -19,7 +19,7 @@ from codemojex.coach.worker import CoachWorker
 from codemojex.config.settings import Settings
 from codemojex.monitoring.heartbeat import HeartbeatWriter
 from codemojex.monitoring.parts import Parts
-from codemojex.monitoring.readiness import of_roles
+from codemojex.monitoring.readiness import readiness_by_role
 from codemojex.outbound.limits.rate_limits import Budgets
 from codemojex.outbound.wakeups import Waker
 from codemojex.play.lifecycle.schedules import AutoStartConfig
@@ -34,7 +34,7 @@ from codemojex.scoring.bursts import Bursts
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.scoring.worker import ScoreWorker
 from codemojex.store.clock import SharedClock
-from codemojex.telemetry.redaction import secrets_of
+from codemojex.telemetry.redaction import collect_secrets
 from codemojex.upkeep.reconciler import Reconciler
 from codemojex.upkeep.retention import RetentionTimes
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
@@ -146,7 +146,9 @@ class App:
 
     def heartbeat_part(self) -> Part:
         """Return the part that reports this process's roles to the console and `doctor`."""
-        writer = HeartbeatWriter(self.store, partial(of_roles, self.watched), secrets_of(self.settings))
+        writer = HeartbeatWriter(
+            self.store, partial(readiness_by_role, self.watched), collect_secrets(self.settings)
+        )
         return Part("heartbeat", writer.run, writer.stop)
 
     def shared_parts(self) -> list[Part]:

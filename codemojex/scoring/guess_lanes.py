@@ -27,7 +27,7 @@ log = structlog.get_logger(__name__)
 
 _PLAYER_NAMESPACE = "PLR"
 _POLL_INTERVAL_S = 1.0
-_UNUSED_S = 600.0  # longer than any clock skew or process restart
+_SHARD_EXPIRY_S = 600.0  # longer than any clock skew or process restart
 _CLUSTER_SLOTS = 16_384
 
 
@@ -141,13 +141,13 @@ class GuessLanes:
         args = [arg for queue in self._own_shards for arg in (now, queue.name)]
         await self._conn.command("ZADD", self._registry_key, *args)
 
-    async def drop_unused(self) -> None:
+    async def drop_unused_shards(self) -> None:
         """Unregister the shards that are empty and that no process has registered recently.
 
         Raises:
             EmqError: the queue is unavailable or refused the call.
         """
-        before = round(time.time() - _UNUSED_S)
+        before = round(time.time() - _SHARD_EXPIRY_S)
         for name in await self._conn.command("ZRANGEBYSCORE", self._registry_key, "-inf", before):
             counts = await self._conn.queue(name.decode()).counts()
             if not counts.waiting + counts.active + counts.scheduled + counts.dead:

@@ -33,8 +33,8 @@ from emq.worker.options import WorkerStats
 
 log = structlog.get_logger(__name__)
 
-_FIRST_WAIT_S = 0.1
-_LONGEST_WAIT_S = 3.0
+_INITIAL_BACKOFF_S = 0.1
+_MAX_BACKOFF_S = 3.0
 _LOCKED_RETRY_MS = 5_000  # the delay before retrying a guess whose rows another transaction has locked
 _POLL_INTERVAL_S = 1.0
 _SETTLE_BATCH_SIZE = 25  # games per transaction; their rows stay locked until it commits
@@ -165,7 +165,7 @@ class ScoreWorker:
         Raises:
             StoreLocked: another transaction holds a lock on a row that the batch needs.
         """
-        retry = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S)
+        retry = Retry(_INITIAL_BACKOFF_S, _MAX_BACKOFF_S)
         started_unix_s, started_at = time.time(), time.monotonic()
         while True:
             held = [job for job in jobs if job.lease.held]

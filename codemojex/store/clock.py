@@ -13,7 +13,7 @@ import structlog
 from sqlalchemy import Connection, func, select
 
 from codemojex.concurrency.retry import sleep_unless_stopped
-from codemojex.store.deployment import prove_writable
+from codemojex.store.deployment import record_write_check
 from codemojex.store.engine import Store
 from codemojex.store.errors import StoreError
 from codemojex.store.schema import deployment, updates
@@ -112,7 +112,7 @@ class SharedClock:
         await self.refresh()
         if self._has_unconfirmed_jump and (recorded := await self._store.read(self._recorded_time)):
             self.confirm(recorded)
-        await self._store.transact(lambda tx: prove_writable(tx, self()), durable=False)
+        await self._store.transact(lambda tx: record_write_check(tx, self()), durable=False)
 
     async def run(self) -> None:
         """Call `sync` regularly until `stop`."""
@@ -129,7 +129,7 @@ class SharedClock:
 
     @property
     def _has_unconfirmed_jump(self) -> bool:
-        return self._time is not None and self._time.in_doubt
+        return self._time is not None and self._time.has_unconfirmed_jump
 
     def _start_at(self, start: datetime) -> SteadyTime:
         self._time = SteadyTime(start, uptime_s)

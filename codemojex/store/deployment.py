@@ -28,7 +28,7 @@ def known_owner(tx: Connection) -> int | None:
     return tx.execute(select(deployment.c.bot_id)).scalar_one_or_none()
 
 
-def prove_writable(tx: Connection, now: datetime) -> None:
+def record_write_check(tx: Connection, now: datetime) -> None:
     """Update the deployment row, which fails like any other write if the disk is full or the server is read-only."""
     _set_column(tx, "written_at", now)
 

@@ -156,7 +156,7 @@ _SQLITE_STATEMENT_CODES = {
 }
 
 
-def fault_of(error: DBAPIError) -> Fault:
+def classify_error(error: DBAPIError) -> Fault:
     """Classify ``error`` by its cause."""
     cause = error.orig
     if isinstance(cause, sqlite3.Error):
@@ -166,7 +166,7 @@ def fault_of(error: DBAPIError) -> Fault:
     return _classify_postgres(cause)
 
 
-def is_out_of_files(error: BaseException) -> bool:
+def is_out_of_file_descriptors(error: BaseException) -> bool:
     """Return whether the process or the system had no file descriptor left. The same call may succeed later."""
     return isinstance(error, OSError) and error.errno in (errno.EMFILE, errno.ENFILE)
 
@@ -180,7 +180,7 @@ def reason_of(error: DBAPIError) -> str:
 def describe_outage(error: DBAPIError | OSError, url: URL) -> str:
     """Describe the problem with the database at ``url``, the fix, and the driver's message."""
     reason = reason_of(error) if isinstance(error, DBAPIError) else str(error)
-    if is_out_of_files(error):
+    if is_out_of_file_descriptors(error):
         outage = _OUT_OF_DESCRIPTORS
     elif url.get_backend_name() == "sqlite":
         outage = _SQLITE_OUTAGES.get(_primary_code(getattr(error, "orig", None)), _SQLITE_UNAVAILABLE)

@@ -26,7 +26,13 @@ from sqlalchemy.util import greenlet_spawn
 from codemojex.compat.transactions import run_async
 from codemojex.concurrency.retry import Retry
 from codemojex.store import changes, postgres
-from codemojex.store.driver_errors import Fault, describe_outage, fault_of, is_out_of_files, reason_of
+from codemojex.store.driver_errors import (
+    Fault,
+    classify_error,
+    describe_outage,
+    is_out_of_file_descriptors,
+    reason_of,
+)
 from codemojex.store.errors import (
     MalformedDatabaseUrl,
     StoreDown,
@@ -35,7 +41,7 @@ from codemojex.store.errors import (
     TryAgain,
     UncertainCommit,
 )
-from codemojex.store.sqlite import OpenFiles, begin, in_thread, prepare
+from codemojex.store.sqlite import FileReplacementDetector, begin, in_thread, prepare
 from codemojex.store.urls import database_url, display_url
 from codemojex.store.wal import WriteAheadLog
 
@@ -82,9 +88,9 @@ def is_outage(error: BaseException) -> bool:
 
     Code inside a transaction must let such an error propagate, so that `Store.transact` can retry or raise `StoreDown`.
     """
-    if isinstance(error, StoreDown | TryAgain | PoolTimeout) or is_out_of_files(error):
+    if isinstance(error, StoreDown | TryAgain | PoolTimeout) or is_out_of_file_descriptors(error):
         return True
-    return isinstance(error, DBAPIError) and fault_of(error) is not Fault.STATEMENT
+    return isinstance(error, DBAPIError) and classify_error(error) is not Fault.STATEMENT
 
 
 def is_locked(error: BaseException) -> bool:
@@ -95,7 +101,7 @@ def is_locked(error: BaseException) -> bool:
     """
     if isinstance(error, StoreLocked):
         return True
-    return isinstance(error, DBAPIError) and fault_of(error) is Fault.LOCKED
+    return isinstance(error, DBAPIError) and classify_error(error) is Fault.LOCKED
 
 
 def is_general_outage(error: BaseException) -> bool:
@@ -155,7 +161,7 @@ class Store:
         # fair.
         self._write_lock: asyncio.Lock | None = asyncio.Lock() if self._is_sqlite else None
         self._engine = _engine(url, connections)
-        self._files = OpenFiles(url.database or "") if self._is_sqlite else None
+        self._files = FileReplacementDetector(url.database or "") if self._is_sqlite else None
         self._log = WriteAheadLog(self.file, self._write_lock) if self.file and self._write_lock else None
         if self._files:
             event.listen(self._engine, "connect", self._files.opened)
@@ -337,7 +343,7 @@ async def _finish_commit(log: WriteAheadLog, *, durable: bool) -> None:
 
 def translate_error(error: DBAPIError, url: URL) -> StoreError | TryAgain | None:
     """Translate a driver error into the store's exception, or return None if the statement is at fault."""
-    fault = fault_of(error)
+    fault = classify_error(error)
     if fault in (Fault.CONFLICT, Fault.LOCKED):
         return TryAgain(reason_of(error))
     if fault is Fault.OUTAGE:

@@ -261,7 +261,7 @@ def _downgrade(connection: Connection, target: URL, to: str, force: bool) -> str
             "them. Run `codemojex backup FILE`, then add --force."
         )
     copy_note = _copy_before_change(target, found)
-    with version_table.as_alembic_expects(connection):
+    with version_table.plain_alembic_version(connection):
         command.downgrade(_config(connection=connection), to)
     return f"The database at {display_url(target)} went from {found} to revision {to}.{copy_note}"
 
@@ -353,7 +353,7 @@ def _run_migrations(connection: Connection, tz: str = "UTC") -> None:
 def _migrate(connection: Connection, wanted: str, tz: str = "UTC") -> None:
     from alembic import command
 
-    with version_table.as_alembic_expects(connection):
+    with version_table.plain_alembic_version(connection):
         command.upgrade(_config(connection=connection, tz=tz), wanted)
 
 
@@ -426,7 +426,7 @@ def _check_references(connection: Connection) -> None:
         )
 
 
-def _folder() -> Path:
+def _migrations_dir() -> Path:
     here = Path(__file__).resolve().parent
     installed = here / "alembic"
     return installed if installed.is_dir() else here.parents[1] / "alembic"
@@ -437,7 +437,7 @@ def _config(**attributes: object) -> Config:
 
     config = Config(stdout=io.StringIO(), attributes=attributes)
     # A percent sign in a path would be read as an interpolation.
-    config.set_main_option("script_location", str(_folder()).replace("%", "%%"))
+    config.set_main_option("script_location", str(_migrations_dir()).replace("%", "%%"))
     return config
 
 

@@ -27,8 +27,8 @@ from sqlalchemy.util.concurrency import await_, in_greenlet
 
 T = TypeVar("T")
 
-BUSY_MS = 1_000  # after this wait, `Store` counts a conflict and retries the transaction
-WAL_BYTES = 8 * 1024 * 1024  # a larger write-ahead log is checkpointed
+BUSY_TIMEOUT_MS = 1_000  # after this wait, `Store` counts a conflict and retries the transaction
+WAL_SIZE_LIMIT_BYTES = 8 * 1024 * 1024  # a larger write-ahead log is checkpointed
 
 _BUSY_CODES = frozenset({sqlite3.SQLITE_BUSY, sqlite3.SQLITE_BUSY_RECOVERY})
 _POLL_INTERVAL_S = 0.001
@@ -88,7 +88,7 @@ _PRAGMAS = (
     "PRAGMA synchronous = NORMAL",
     "PRAGMA foreign_keys = ON",
     "PRAGMA wal_autocheckpoint = 0",  # see `wal`
-    f"PRAGMA journal_size_limit = {WAL_BYTES}",
+    f"PRAGMA journal_size_limit = {WAL_SIZE_LIMIT_BYTES}",
     "PRAGMA temp_store = MEMORY",  # otherwise pages changed after a savepoint are copied to a file
 )
 
@@ -104,7 +104,7 @@ def prepare(connection: Any, _record: object, *, busy_ms: int = 0) -> None:
     try:
         for pragma in (f"PRAGMA busy_timeout = {busy_ms}", *_PRAGMAS):
             # SQLite ignores the busy timeout when switching to WAL mode while another connection is about to write.
-            retry_while_busy(partial(cursor.execute, pragma), busy_ms or BUSY_MS)
+            retry_while_busy(partial(cursor.execute, pragma), busy_ms or BUSY_TIMEOUT_MS)
     except BaseException:
         # The pool does not close a connection that could not be set up.
         connection.close()
@@ -122,7 +122,7 @@ def copy(source: str, target: str) -> None:
         duplicate.execute("PRAGMA journal_mode = DELETE")
 
 
-class OpenFiles:
+class FileReplacementDetector:
     """Detects that a database's files were deleted or replaced while connections have them open.
 
     SQLite keeps accepting commits to such a file, and they are lost.
@@ -179,9 +179,9 @@ def begin(connection: Connection, *, writes: bool = True) -> None:
     """Begin a transaction, right after SQLAlchemy's ``begin()``. Writers take the file's lock at once."""
     driver: Any = connection.connection.driver_connection
     try:
-        retry_while_busy(partial(driver.execute, "BEGIN IMMEDIATE" if writes else "BEGIN"), BUSY_MS)
+        retry_while_busy(partial(driver.execute, "BEGIN IMMEDIATE" if writes else "BEGIN"), BUSY_TIMEOUT_MS)
         if not writes:  # take the read lock now, because later statements are not retried
-            retry_while_busy(partial(driver.execute, "PRAGMA schema_version"), BUSY_MS)
+            retry_while_busy(partial(driver.execute, "PRAGMA schema_version"), BUSY_TIMEOUT_MS)
     except sqlite3.Error as error:
         driver.rollback()
         raise DBAPIError.instance("BEGIN", None, error, sqlite3.Error) from error

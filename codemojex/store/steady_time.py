@@ -40,7 +40,7 @@ class SteadyTime:
         self._jump: _Jump | None = None
 
     @property
-    def in_doubt(self) -> bool:
+    def has_unconfirmed_jump(self) -> bool:
         """Whether the system clock has made a jump that is neither accepted nor reverted."""
         return self._jump is not None
 

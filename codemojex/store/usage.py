@@ -17,7 +17,7 @@ class Usage:
     bot_id: int | None = None
     players: int = 0
 
-    def has_players_of(self, bot_id: int | None) -> bool:
+    def may_have_players_for(self, bot_id: int | None) -> bool:
         """Return whether the database has players and may belong to ``bot_id``. None stands for an unknown bot."""
         return self.players > 0 and (bot_id is None or self.bot_id in (None, bot_id))
 

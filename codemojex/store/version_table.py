@@ -66,7 +66,7 @@ def create(tx: Connection, revision: str) -> None:
 
 
 @contextmanager
-def as_alembic_expects(tx: Connection) -> Iterator[None]:
+def plain_alembic_version(tx: Connection) -> Iterator[None]:
     """Keep the actual revision in ``version_num`` while migrations run. Other transactions never see it there."""
     if (before := read_revision(tx)) is not None:
         tx.execute(_TABLE.update().values(version_num=before))

@@ -27,7 +27,7 @@ from queue import SimpleQueue
 import structlog
 
 from codemojex.store.errors import StoreDown
-from codemojex.store.sqlite import BUSY_MS, WAL_BYTES, retry_while_busy
+from codemojex.store.sqlite import BUSY_TIMEOUT_MS, WAL_SIZE_LIMIT_BYTES, retry_while_busy
 
 log = structlog.get_logger(__name__)
 
@@ -140,11 +140,11 @@ class WriteAheadLog:
             self._sync_error = error
 
     def _checkpoint_is_due(self) -> bool:
-        """Return whether the log is full. SQLite truncates it to `WAL_BYTES` on reuse, so a larger file is full."""
+        """Return whether the log is full: larger than `WAL_SIZE_LIMIT_BYTES`, to which SQLite truncates it on reuse."""
         size = 0
         with suppress(OSError):
             size = os.stat(self._path).st_size
-        if size <= WAL_BYTES:
+        if size <= WAL_SIZE_LIMIT_BYTES:
             self._size_at_last_attempt = 0
             return False
         if 0 <= size - self._size_at_last_attempt < _CHECKPOINT_RETRY_BYTES:
@@ -156,7 +156,7 @@ class WriteAheadLog:
         # A connection cannot checkpoint inside a transaction, so a second one holds the lock.
         try:
             with self._connect() as holder, self._connect() as copier:
-                retry_while_busy(partial(holder.execute, "BEGIN IMMEDIATE"), BUSY_MS)
+                retry_while_busy(partial(holder.execute, "BEGIN IMMEDIATE"), BUSY_TIMEOUT_MS)
                 self._copy_frames(copier)
         except sqlite3.Error as error:
             log.warning(

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from codemojex.local.telegram import Event, EventKind
-from codemojex.swarm.setup import OwnSetup
+from codemojex.swarm.setup import InProcessSetup
 from codemojex.swarm.system import System
 
 _TEXT = "Load test announcement"
@@ -19,7 +19,7 @@ class Broadcast:
         delivered: how many copies have arrived so far.
     """
 
-    def __init__(self, setup: OwnSetup, system: System) -> None:
+    def __init__(self, setup: InProcessSetup, system: System) -> None:
         self.delivered = 0
         self._setup = setup
         self._system = system

@@ -6,15 +6,15 @@ import asyncio
 import dataclasses
 import time
 
-from codemojex.swarm.groups import GroupWatch
+from codemojex.swarm.groups import GroupWatcher
 from codemojex.swarm.monitor import GuessTimes, Monitor
 from codemojex.swarm.options import SwarmOptions
 from codemojex.swarm.players import Players
 from codemojex.swarm.report import Latency, Report
 from codemojex.swarm.run import TICK_S, Display, Run
-from codemojex.swarm.setup import OwnSetup, Setup
+from codemojex.swarm.setup import InProcessSetup, Setup
 from codemojex.swarm.system import System
-from codemojex.swarm.tapping import Tappers
+from codemojex.swarm.tapping import TapScheduler
 
 _OPEN_TIMEOUT_S = 60.0
 _BATCH_SIZE = 100  # games requested at a time during the setup
@@ -27,9 +27,9 @@ class ChatRun(Run[Players]):
     def __init__(self, options: SwarmOptions, setup: Setup, system: System | None, display: Display) -> None:
         super().__init__(options, crowd := Players(setup, options), system, display)
         self._groups = self._tap_scheduler = None
-        if isinstance(setup, OwnSetup):
-            self._groups = GroupWatch(setup, crowd) if options.shares.group else None
-            self._tap_scheduler = Tappers(setup, crowd) if options.taps else None
+        if isinstance(setup, InProcessSetup):
+            self._groups = GroupWatcher(setup, crowd) if options.shares.group else None
+            self._tap_scheduler = TapScheduler(setup, crowd) if options.taps else None
         self._rate = options.rate
         self._offered = 0
 

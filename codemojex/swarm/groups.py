@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from codemojex.local.telegram import Event, EventKind, Message
 from codemojex.swarm.players import Players
 from codemojex.swarm.report import GroupActivity, percentile
-from codemojex.swarm.setup import OwnSetup
+from codemojex.swarm.setup import InProcessSetup
 
 _CHATTER_LINES = ("lol", "anyone up for lunch?", "no way", "that was close 😅", "brb", "see you at 7")
 _MINUTE_S = 60.0
@@ -42,10 +42,10 @@ class _Timeline:
     writes: list[float] = field(default_factory=list)
 
 
-class GroupWatch:
+class GroupWatcher:
     """Records the messages in all groups, starting when the watcher is created."""
 
-    def __init__(self, setup: OwnSetup, crowd: Players) -> None:
+    def __init__(self, setup: InProcessSetup, crowd: Players) -> None:
         self._setup = setup
         self._crowd = crowd
         self._timelines: defaultdict[int, _Timeline] = defaultdict(_Timeline)

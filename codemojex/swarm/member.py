@@ -20,11 +20,11 @@ from codemojex.process import run
 from codemojex.process.wiring import App, Overrides
 from codemojex.telemetry.logs import start_logs
 
-STARTED = "it runs"
+READY_LINE = "it runs"
 """The line that a process prints once all of its components have started."""
 
-MINIAPP_PORT = "Mini App port"
-"""The prefix of the line that reports the Mini App's port. A bot process prints that line before `STARTED`."""
+MINIAPP_PORT_PREFIX = "Mini App port"
+"""The prefix of the line that reports the Mini App's port. A bot process prints that line before `READY_LINE`."""
 
 
 def main() -> None:
@@ -45,8 +45,8 @@ def main() -> None:
 
     def started(app: App, _: object) -> None:
         if (server := app.watched.miniapp) is not None and server.address is not None:
-            sys.stdout.write(f"{MINIAPP_PORT} {server.address[1]}\n")
-        sys.stdout.write(f"{STARTED}\n")
+            sys.stdout.write(f"{MINIAPP_PORT_PREFIX} {server.address[1]}\n")
+        sys.stdout.write(f"{READY_LINE}\n")
         sys.stdout.flush()
 
     runtime.run(lambda: run.run(settings, roles, overrides=overrides, started=started))

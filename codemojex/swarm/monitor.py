@@ -96,12 +96,12 @@ class Monitor:
             return None
         return sum(each.waiting + each.active + each.scheduled for each in found)
 
-    async def server_s(self) -> float | None:
+    async def postgres_cpu_s(self) -> float | None:
         """Return the CPU seconds that PostgreSQL has used for this database, or None on SQLite."""
         self._cpu_s_by_backend |= await cpu_s_by_backend(self._store)
         return sum(self._cpu_s_by_backend.values()) if self._cpu_s_by_backend else None
 
-    async def at_rest(self) -> bool:
+    async def is_idle(self) -> bool:
         """Return whether every guess is scored and every message is delivered."""
         return not await self._store.read(has_pending_work)
 
@@ -113,7 +113,7 @@ class Monitor:
             if (guess := sent.get(_guess_key(row)))
         ]
 
-    async def app_entries(self, sent: SentGuesses) -> list[GuessTimes]:
+    async def app_guess_times(self, sent: SentGuesses) -> list[GuessTimes]:
         """Like `entries`, but for Mini App guesses. A result counts as delivered when the player receives it."""
         return [
             replace(_guess_times(row, guess), told_at=guess.answered_at)
@@ -183,10 +183,10 @@ async def cpu_s_by_backend(store: Store) -> dict[int, float]:
     if store.kind == "SQLite":
         return {}
     pids = await store.read(lambda tx: tx.execute(_BACKEND_PIDS_QUERY).scalars().all())
-    return {pid: used for pid in pids if (used := used_s(pid)) is not None}
+    return {pid: used for pid in pids if (used := process_cpu_s(pid)) is not None}
 
 
-def used_s(pid: int) -> float | None:
+def process_cpu_s(pid: int) -> float | None:
     """Return a process's CPU seconds, or None if it has exited or the system does not report them."""
     try:
         fields = Path(f"/proc/{pid}/stat").read_text("ascii").rpartition(")")[2].split()

@@ -13,7 +13,7 @@ from codemojex.swarm.crowd import Crowd, GameKind
 from codemojex.swarm.monitor import GuessTimes, Monitor
 from codemojex.swarm.options import SwarmOptions
 from codemojex.swarm.report import DatabaseCounts, Latency, MemorySample, Report, Snapshot, Traffic
-from codemojex.swarm.setup import OwnSetup
+from codemojex.swarm.setup import InProcessSetup
 from codemojex.swarm.system import System
 from codemojex.swarm.traffic import TrafficMeter
 
@@ -55,7 +55,7 @@ class Run(ABC, Generic[C]):
         self._broadcast_delivered: int | None = None
         self._broadcast = None
         if system is not None and options.broadcast:
-            self._broadcast = Broadcast(OwnSetup(system.telegram), system)
+            self._broadcast = Broadcast(InProcessSetup(system.telegram), system)
 
     @abstractmethod
     async def _prepare(self) -> None:
@@ -89,7 +89,7 @@ class Run(ABC, Generic[C]):
                 await self._broadcast.start()
             if self._monitor is not None:
                 await self._monitor.begin()
-            used = {} if self._system is None else await self._system.processor_s()
+            used = {} if self._system is None else await self._system.cpu_s_by_role()
             self._start_tasks()
             if self._system is not None and meanwhile is not None:
                 self._awaited.append(self._start(meanwhile(self._system, self._crowd), "meanwhile"))
@@ -166,7 +166,7 @@ class Run(ABC, Generic[C]):
 
         async def done() -> bool:
             if self._options.python is None:
-                return await monitor.at_rest()
+                return await monitor.is_idle()
             counts = await monitor.counts()  # the full check needs this version's schema
             return counts.delivered >= counts.admitted
 
@@ -207,7 +207,7 @@ class Run(ABC, Generic[C]):
 
     async def _report(self, seconds: float, used: dict[str, float]) -> Report:
         crowd, database, audit, stages = self._crowd, None, None, {}
-        cpu_s_after = {} if self._system is None else await self._system.processor_s()
+        cpu_s_after = {} if self._system is None else await self._system.cpu_s_by_role()
         if self._system is not None and self._options.python is not None:
             await self._system.stop()
             await asyncio.to_thread(self._system.migrate)  # the audit needs this version's schema

@@ -14,7 +14,7 @@ from codemojex.swarm.miniapp.run import AppRun
 from codemojex.swarm.options import SwarmOptions
 from codemojex.swarm.report import Report
 from codemojex.swarm.run import Display
-from codemojex.swarm.setup import OwnSetup, RemoteSetup
+from codemojex.swarm.setup import InProcessSetup, RemoteSetup
 from codemojex.swarm.system import System, start
 
 MeanwhileCallback = Callable[[System, Any], Coroutine[Any, Any, None]]
@@ -41,5 +41,5 @@ async def swarm(
         async with start(options) as system, open_http() as http:
             return await AppRun(options, system, http, display).play(meanwhile)
     async with start(options) as system:
-        setup = OwnSetup(system.telegram, admin=options.admin, supergroups=options.supergroups)
+        setup = InProcessSetup(system.telegram, admin=options.admin, supergroups=options.supergroups)
         return await ChatRun(options, setup, system, display).play(meanwhile)

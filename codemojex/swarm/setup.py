@@ -63,7 +63,7 @@ class Setup(Protocol):
         """Yield every message that the bot sends, edits or deletes from now on, in any chat."""
 
 
-class OwnSetup:
+class InProcessSetup:
     """A `Setup` for a local Telegram that runs in this process.
 
     Args:

@@ -24,11 +24,11 @@ from codemojex.config.settings import BadSettings, Settings, read_settings
 from codemojex.local.telegram import LocalTelegram, Options
 from codemojex.process import connections
 from codemojex.process.claimant import Claimant
-from codemojex.process.connections import usage_of
+from codemojex.process.connections import read_database_usage
 from codemojex.process.queue_owners import ForeignQueue, QueueOwners
 from codemojex.store import revision
-from codemojex.swarm.member import MINIAPP_PORT, STARTED
-from codemojex.swarm.monitor import Monitor, resident_mib, used_s
+from codemojex.swarm.member import MINIAPP_PORT_PREFIX, READY_LINE
+from codemojex.swarm.monitor import Monitor, process_cpu_s, resident_mib
 from codemojex.swarm.options import SwarmOptions
 
 _START_TIMEOUT_S = 60.0
@@ -59,7 +59,7 @@ class Member:
 
     def runs(self) -> bool:
         """Return whether the process has reported that all of its components have started."""
-        return STARTED in self.output()
+        return READY_LINE in self.output()
 
     async def end(self) -> None:
         """Terminate the process, and kill it if it has not exited after ten seconds."""
@@ -135,7 +135,7 @@ class System:
         await self.until(new.runs, f"the new {new.role} did not start in time")
         self.members.remove(old)
         self.renewed += 1
-        if (used := used_s(old.process.pid)) is not None:
+        if (used := process_cpu_s(old.process.pid)) is not None:
             self._exited_cpu_s[old.role] = self._exited_cpu_s.get(old.role, 0.0) + used
         await old.end()
 
@@ -170,7 +170,7 @@ class System:
         Raises:
             BadSettings: the bot has no such listener.
         """
-        if (found := re.search(rf"{MINIAPP_PORT} (\d+)", self.bot.output())) is None:
+        if (found := re.search(rf"{MINIAPP_PORT_PREFIX} (\d+)", self.bot.output())) is None:
             raise BadSettings("--miniapp requires a version with the Mini App, but --python has an older one")
         return f"http://127.0.0.1:{found[1]}/"
 
@@ -182,13 +182,13 @@ class System:
     def _pids_by_role(self) -> list[tuple[str, int]]:
         return [*self.pids.items(), *((member.role, member.process.pid) for member in self.members)]
 
-    async def processor_s(self) -> dict[str, float]:
+    async def cpu_s_by_role(self) -> dict[str, float]:
         """Return CPU seconds by role, including replaced processes. Empty if the system does not report them."""
         found = dict(self._exited_cpu_s)
         for role, pid in self._pids_by_role():
-            if (used := used_s(pid)) is not None:
+            if (used := process_cpu_s(pid)) is not None:
                 found[role] = found.get(role, 0.0) + used
-        if (server := await self.monitor.server_s()) is not None:
+        if (server := await self.monitor.postgres_cpu_s()) is not None:
             found["PostgreSQL"] = server
         return found
 
@@ -206,7 +206,7 @@ async def start(options: SwarmOptions) -> AsyncIterator[System]:
         await stack.enter_async_context(telegram)
         pids = {"swarm and Telegram": os.getpid()}
         settings = _settings(options, home, telegram)
-        if (await usage_of(settings.store_url)).bot_id is not None:
+        if (await read_database_usage(settings.store_url)).bot_id is not None:
             raise BadSettings("--database belongs to a real bot; give the swarm a database of its own.")
         queue, server = await stack.enter_async_context(connections.open_queue_server(settings))
         try:

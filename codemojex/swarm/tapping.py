@@ -7,10 +7,10 @@ from collections import defaultdict, deque
 
 from codemojex.local.telegram import Event, EventKind
 from codemojex.swarm.players import ChatPlayer, Players
-from codemojex.swarm.setup import OwnSetup
+from codemojex.swarm.setup import InProcessSetup
 
 
-class Tappers:
+class TapScheduler:
     """Gives the players turns in round-robin order. A turn is one tap, unless the player is waiting for a result.
 
     Attributes:
@@ -18,7 +18,7 @@ class Tappers:
         latencies: seconds from a tap to its callback answer.
     """
 
-    def __init__(self, setup: OwnSetup, crowd: Players) -> None:
+    def __init__(self, setup: InProcessSetup, crowd: Players) -> None:
         self.taps = 0
         self.latencies: list[float] = []
         self._setup = setup

@@ -14,7 +14,7 @@ from typing import Any, TextIO
 import structlog
 
 from codemojex.config.settings import BadSettings, LogFormat, Settings
-from codemojex.telemetry.redaction import Redactor, secrets_of
+from codemojex.telemetry.redaction import Redactor, collect_secrets
 from emq.display import printable
 
 # These print request URLs, and a Bot API URL carries the token; alembic logs routine messages at INFO.
@@ -91,7 +91,7 @@ def start_logs(settings: Settings, stream: TextIO | None = None, *, secrets: Ite
         ],
     )
     handler = logging.StreamHandler(stream)
-    all_secrets = [*secrets_of(settings), *secrets]
+    all_secrets = [*collect_secrets(settings), *secrets]
     handler.setFormatter(Redactor(formatter, all_secrets))
     root = logging.getLogger()
     root.handlers = [handler, *_sentry_handlers(settings, all_secrets)]

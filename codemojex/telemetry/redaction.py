@@ -28,10 +28,10 @@ class Redactor(logging.Formatter):
         self._secrets = tuple(secrets)
 
     def format(self, record: logging.LogRecord) -> str:
-        return redacted(self._inner.format(record), self._secrets)
+        return redact_secrets(self._inner.format(record), self._secrets)
 
 
-def redacted(text: str, secrets: Iterable[str]) -> str:
+def redact_secrets(text: str, secrets: Iterable[str]) -> str:
     """Return ``text`` with the secrets redacted, including their URL-encoded, JSON-escaped and repr forms."""
     for encoded in _encoded_forms(tuple(secrets)):
         text = text.replace(encoded, "[secret]")
@@ -56,7 +56,7 @@ _ESCAPES: tuple[Callable[[str], str], ...] = (
 )
 
 
-def secrets_of(settings: Settings) -> list[str]:
+def collect_secrets(settings: Settings) -> list[str]:
     """Return the values that must never be logged: tokens, the webhook secret, Sentry's DSN and passwords in URLs.
 
     Passwords are extracted from invalid URLs too, because those end up in error messages.

@@ -23,7 +23,7 @@ from structlog.contextvars import get_contextvars
 
 import emq
 from codemojex.config.settings import BadSettings
-from codemojex.telemetry.redaction import redacted
+from codemojex.telemetry.redaction import redact_secrets
 
 _TAG_FIELDS = ("event_key", "update", "guess", "job", "notice", "part", "kind", "error")
 _APP_PACKAGES = ("codemojex", "emq")
@@ -72,7 +72,7 @@ class SentryHandler(logging.Handler):
             return
         with contextlib.suppress(Exception):  # the record is in the log even if reporting fails
             payload = json.dumps(_build_event(record), ensure_ascii=False)
-            self._client.capture_event(json.loads(redacted(payload, self._secrets)))
+            self._client.capture_event(json.loads(redact_secrets(payload, self._secrets)))
 
 
 def _build_event(record: logging.LogRecord) -> dict[str, Any]:

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Callable
 
 from codemojex.local.telegram import CannotDo, Event, EventKind, Group, Message, Topic
-from codemojex.local.telegram.world import is_service
+from codemojex.local.telegram.world import is_service_message
 from codemojex.testing.facts import StoredGame, StoredGuess
 from codemojex.testing.host import Host
 from codemojex.testing.transcript import Transcript as Transcript
@@ -159,7 +159,7 @@ class Chat:
         self._changed.set()
 
     def _is_bot_message_here(self, message: Message) -> bool:
-        ours = message.sender_id == self._game.telegram.world.bot.id and not is_service(message)
+        ours = message.sender_id == self._game.telegram.world.bot.id and not is_service_message(message)
         return ours and (message.thread_id or 0) == self.thread
 
 

@@ -15,11 +15,11 @@ from pydantic import SecretStr
 
 from codemojex.bot.handlers.games import read_options
 from codemojex.config.settings import Settings, read_settings
-from codemojex.game.keyboards import DEFAULT_THEME, level_of
+from codemojex.game.keyboards import DEFAULT_THEME, easiest_level_for
 from codemojex.local.telegram import LocalTelegram, Options
 from codemojex.outbound.limits.rate_limits import Budgets
 from codemojex.play.rooms.game_options import RequestedOptions
-from codemojex.process.bot import FATAL
+from codemojex.process.bot import FATAL_ERRORS
 from codemojex.process.run import ALL_ROLES, open_parts
 from codemojex.process.supervisor import Supervisor
 from codemojex.process.wiring import Overrides
@@ -94,7 +94,7 @@ async def running_game(setup: Setup, servers: Servers) -> AsyncIterator[Game]:
         telegram.set_main_web_app(settings.miniapp_url)
         log = stack.enter_context(kept_log(settings))
         app, parts = await open_parts(stack, settings, ALL_ROLES, _overrides(setup, clock))
-        supervisor = Supervisor(parts, fatal=FATAL)
+        supervisor = Supervisor(parts, fatal=FATAL_ERRORS)
         system = asyncio.create_task(supervisor.run(), name="the system under test")
         try:
             game = Game(telegram, app, clock, log)
@@ -113,7 +113,7 @@ def _overrides(setup: Setup, clock: MovableClock) -> Overrides:
     default_options = read_options(setup.usual.split())
     if secret is not None:
         default_options = default_options.with_defaults(
-            RequestedOptions(level_of(secret, default_options.theme or DEFAULT_THEME))
+            RequestedOptions(easiest_level_for(secret, default_options.theme or DEFAULT_THEME))
         )
     return Overrides(default_options, secret, budgets, rng, clock, miniapp_host=setup.miniapp_host)
 

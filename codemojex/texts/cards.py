@@ -21,13 +21,13 @@ from codemojex.texts import boards, options, symbols
 from codemojex.texts.card_keys import keys
 from codemojex.texts.language import Language, TextsMixin, blocks, rows
 from codemojex.texts.marks import counts, in_words
-from codemojex.texts.markup import Html, collapsed, fits, looks_blank, short_name
+from codemojex.texts.markup import Html, collapsed_quote, fits, looks_blank, short_name
 from codemojex.texts.results import bar
 from codemojex.texts.tutorial import tip
 
 PAGE_SIZE = 12
 """The number of guesses on a group's card, unless more results are being delivered."""
-MAX_FEED = 50
+MAX_FEED_LINES = 50
 """The number of guesses that always fit in one message, however long the players' names are."""
 
 _MAX_ROWS = 30
@@ -84,7 +84,7 @@ def _player_card(language: Language, view: CardView, now: datetime) -> Html:
     header = [_header(language, view, now)]
     if before_first_guess or not game.open:
         header.append(_fingerprint(language, game))
-    guesses = [line(language, each, game) for each in view.guesses[-MAX_FEED:]]
+    guesses = [line(language, each, game) for each in view.guesses[-MAX_FEED_LINES:]]
     middle = _rules(language, view) if before_first_guess else [*guesses, *_explanation(language, view)]
     draft = _tip_and_draft(language, view)
     # A tip takes the place of the blank line, or it would push the newest result off a small screen.
@@ -94,7 +94,7 @@ def _player_card(language: Language, view: CardView, now: datetime) -> Html:
 
 def _screen_reader_card(language: Language, view: CardView, now: datetime) -> Html:
     """Render a player's card for a screen reader: the newest result, then the state, then the earlier guesses."""
-    *earlier, newest = view.guesses[-MAX_FEED:]
+    *earlier, newest = view.guesses[-MAX_FEED_LINES:]
     result = language.say("aloud-newest", len(view.guesses), result=line(language, newest, view.game))
     history = [line(language, each, view.game) for each in earlier]
     return blocks(
@@ -148,7 +148,7 @@ def _rules(language: Language, view: CardView) -> list[Html]:
     lines = [say("new-title", places=game.places), _legend(language, game)]
     if view.learning:
         lines.append(say(f"new-{game.mode}"))
-        lines.append(collapsed(rows(*symbols.names(language, game.keyboard.chars))))
+        lines.append(collapsed_quote(rows(*symbols.names(language, game.keyboard.chars))))
     elif view.day is not None:  # only an experienced player can have another game to return to
         lines.append(say("daily-now"))
     return lines
@@ -231,10 +231,10 @@ def _standings(language: Language, view: CardView) -> list[Html]:
 
 
 def _standing(language: Language, row: BoardRow, game: GameView) -> Html:
-    return boards.row(language, row, game, name=list_name(language, row.name, row.player_id), short=True)
+    return boards.row(language, row, game, name=name_for_list(language, row.name, row.player_id), short=True)
 
 
-def list_name(language: Language, name: str | None, player_id: int) -> Html:
+def name_for_list(language: Language, name: str | None, player_id: int) -> Html:
     """Shorten a name for a list, and prevent Telegram from turning any part of it into a link."""
     if name is None or looks_blank(name):
         return language.name(None, player_id)
@@ -253,7 +253,7 @@ def _group_card(language: Language, view: CardView, now: datetime, sees_all: boo
         header.append(_fingerprint(language, game))
     if view.vote is not None:
         header.append(Html(f"🏳️ {say('vote', view.vote.votes, needed=view.vote.needed)} {say('vote-how')}"))
-    guesses = rows(*(_line_with_name(language, each, game) for each in view.guesses[-MAX_FEED:]))
+    guesses = rows(*(_line_with_name(language, each, game) for each in view.guesses[-MAX_FEED_LINES:]))
     instructions = (
         say("live-how-sees-all" if sees_all else "live-how", places=game.places) if game.open else ""
     )
@@ -268,4 +268,4 @@ def _group_card(language: Language, view: CardView, now: datetime, sees_all: boo
 
 
 def _line_with_name(language: Language, guess: FeedLine, game: GameView) -> Html:
-    return Html(f"{line(language, guess, game)} – {list_name(language, guess.name, guess.player_id)}")
+    return Html(f"{line(language, guess, game)} – {name_for_list(language, guess.name, guess.player_id)}")

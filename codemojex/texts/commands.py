@@ -8,6 +8,6 @@ from codemojex.texts.language import Language
 from codemojex.texts.markup import plain
 
 
-def commands_in(language: Language, names: Iterable[str]) -> list[tuple[str, str]]:
+def describe_commands(language: Language, names: Iterable[str]) -> list[tuple[str, str]]:
     """Return each name with its description, in plain text."""
     return [(name, plain(language.say(f"command-{name}"))) for name in names]

@@ -9,7 +9,7 @@ from codemojex.game.scoring import max_points, percent
 from codemojex.play.people.languages import DEFAULT, language_for
 from codemojex.play.views.boards import FeedLine
 from codemojex.texts import marks
-from codemojex.texts.commands import commands_in
+from codemojex.texts.commands import describe_commands
 from codemojex.texts.language import Language, language
 from codemojex.texts.markup import plain
 from codemojex.texts.symbols import name as name_of
@@ -85,7 +85,7 @@ class ConsoleTexts:
         """Return the description of each command of the bot and of the terminal, by name."""
         keys = language(DEFAULT).catalog.entries
         names = [key.removeprefix("command-") for key in keys if key.startswith("command-")]
-        return dict(commands_in(self._language, names)) | {"press": self._say("terminal-command-press")}
+        return dict(describe_commands(self._language, names)) | {"press": self._say("terminal-command-press")}
 
     def symbol(self, char: str) -> str:
         """Return an emoji's name."""

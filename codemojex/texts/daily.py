@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from datetime import date
 from typing import Any
 
-from codemojex.play.daily.streaks import WEEKS, Mark
+from codemojex.play.daily.streaks import CALENDAR_WEEKS, Mark
 from codemojex.texts.buttons import menu
 from codemojex.texts.language import Language, TextsMixin, blocks, rows
 from codemojex.texts.markup import Html
@@ -132,7 +132,7 @@ def weeks(calendar: str, today: date, first_weekday: int) -> list[Html]:
         first_weekday: the first day of the week; Monday is 0.
     """
     days_ahead = 6 - (today.weekday() - first_weekday) % 7
-    squares = [_SQUARES[Mark(mark)] for mark in calendar[-(7 * WEEKS - days_ahead) :]] + [
+    squares = [_SQUARES[Mark(mark)] for mark in calendar[-(7 * CALENDAR_WEEKS - days_ahead) :]] + [
         _BLANK_DAY
     ] * days_ahead
     squares = [_BLANK_DAY] * (-len(squares) % 7) + squares

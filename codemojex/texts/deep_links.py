@@ -59,7 +59,7 @@ def share_link(bot: NamedBot, challenge_code: str | None, day: str | None, *, ap
     return daily_link(bot, app=app) if day else bot_link(bot, app=app)
 
 
-def challenge_in(payload: str) -> str | None:
+def parse_challenge_code(payload: str) -> str | None:
     """Return the challenge code in a ``/start`` payload, if any."""
     return payload.removeprefix(_CHALLENGE_PREFIX) if _CHALLENGE_PAYLOAD.fullmatch(payload) else None
 
@@ -74,12 +74,12 @@ def group_link(bot: NamedBot) -> str:
     return f"https://t.me/{bot.username}?startgroup=hello"
 
 
-def group_token_in(payload: str) -> str | None:
+def parse_group_token(payload: str) -> str | None:
     """Return the unverified token in the ``start_param`` of a link to a group's game, if any."""
     return payload.removeprefix(_GROUP_PREFIX) if payload.startswith(_GROUP_PREFIX) else None
 
 
-def code_in(payload: str) -> str | None:
+def parse_room_code(payload: str) -> str | None:
     """Return the room code in a ``/start`` payload, if any."""
     match = _ROOM_PAYLOAD.fullmatch(payload)
     return None if match is None else match[1]
@@ -104,7 +104,7 @@ def pasted_payload(text: str) -> str | None:
 def pasted_code(text: str) -> str | None:
     """Return the room code in a pasted invitation link, or ``text`` itself if it looks like a code."""
     payload, typed = pasted_payload(text), _TYPED_CODE.fullmatch(text)
-    return code_in(payload) if payload is not None else None if typed is None else typed[1]
+    return parse_room_code(payload) if payload is not None else None if typed is None else typed[1]
 
 
 def _link(bot: NamedBot, payload: str, app: bool) -> str:

@@ -9,7 +9,7 @@ from typing import Any
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode, feedback
 from codemojex.game.scoring import max_points
-from codemojex.play.results.periods import SHARED
+from codemojex.play.results.periods import GROUP_ROOM_KINDS
 from codemojex.play.rooms.games import NEXT, EndReason
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.texts import marks, options
@@ -111,7 +111,7 @@ def buttons(language: Language, data: Mapping[str, Any], share: Sequence[Button]
             [(say("step-daily"), "/daily"), (say("step-top"), "/top")], share if data["you_won"] else []
         )
     again = [] if data.get("next") else [(say("step-again"), "/new")]
-    played = data.get("of", 1) if kind in SHARED else data["guesses"]
+    played = data.get("of", 1) if kind in GROUP_ROOM_KINDS else data["guesses"]
     review = (say("step-coach"), f"/coach {data['game']}" if "game" in data else "/coach")
     results = [*share, review] if Mode(data["mode"]).spec.coach else share
     levels = _level_buttons(language, data)

@@ -97,7 +97,7 @@ class GameTexts(TextsMixin):
         label = plain(self._say("vote-button", votes=data["votes"], needed=data["needed"]))
         return menu([(label, f"/giveup {data['game']}")])
 
-    def give_up_ask(self) -> Html:
+    def give_up_prompt(self) -> Html:
         """Ask a solo player to confirm giving up."""
         return self._say("giveup-ask")
 

@@ -12,9 +12,9 @@ from codemojex.game.scoring import HINT_COST
 from codemojex.play.rooms.games import MAX_MINUTES, MIN_MINUTES, GameView
 from codemojex.texts import marks, options, symbols
 from codemojex.texts.buttons import app_button, menu
-from codemojex.texts.commands import commands_in
+from codemojex.texts.commands import describe_commands
 from codemojex.texts.language import Language, TextsMixin, blocks, rows
-from codemojex.texts.markup import Html, collapsed, looks_blank, plain, sanitize
+from codemojex.texts.markup import Html, collapsed_quote, looks_blank, plain, sanitize
 
 
 class HelpTab(StrEnum):
@@ -87,7 +87,10 @@ class GreetingTexts(TextsMixin):
         """Return a page of the help. ``commands`` are the names to list on the commands page."""
         if tab is HelpTab.COMMANDS:
             listing = rows(
-                *(f"/{name} – {description}" for name, description in commands_in(self._language, commands))
+                *(
+                    f"/{name} – {description}"
+                    for name, description in describe_commands(self._language, commands)
+                )
             )
             return self._say("help-commands", commands=listing)
         return _PAGE_RENDERERS[tab](self._language)
@@ -116,7 +119,7 @@ class GreetingTexts(TextsMixin):
             else rows(self._say("rules-names"), *symbols.names(self._language, keyboard.chars))
         )
         rating = self._say("rules-rating", start=INITIAL_RATING, games=PROVISIONAL_GAMES)
-        return blocks(self._say("rules", cost=HINT_COST), collapsed(rating), emoji_names)
+        return blocks(self._say("rules", cost=HINT_COST), collapsed_quote(rating), emoji_names)
 
     def rules_buttons(self, *, playing: bool = False) -> dict[str, Any]:
         """Return a button for each theme's names and, for a reader who is ``playing``, one back to the game."""
@@ -189,7 +192,7 @@ def _levels_page(language: Language) -> Html:
     return language.say(
         "help-levels",
         levels=options.levels(language),
-        themes=", ".join(options.named(language, "theme")),
+        themes=", ".join(options.option_names(language, "theme")),
         least=MIN_MINUTES,
         most=MAX_MINUTES,
     )

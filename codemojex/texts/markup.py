@@ -53,7 +53,7 @@ def as_html(value: object) -> Html:
     return value if isinstance(value, Html) else Html(html.escape(str(value), quote=False))
 
 
-def collapsed(text: str) -> Html:
+def collapsed_quote(text: str) -> Html:
     """Wrap ``text`` in a collapsed quote, which shows only its first lines until it is expanded."""
     return Html(f"<blockquote expandable>{text}</blockquote>")
 

@@ -49,7 +49,7 @@ def strings(language: str) -> Strings:
     return {
         "language": language,
         "messages": messages,
-        "symbols": {char: plain(symbols.name(lang, char)) for char in symbols.KEYS},
+        "symbols": {char: plain(symbols.name(lang, char)) for char in symbols.NAME_KEYS_BY_SYMBOL},
         "levels": {level.value: options.name(lang, level).capitalize() for level in Level},
         "modes": {mode.value: options.name(lang, mode).capitalize() for mode in Mode},
         "mode_descriptions": {mode.value: messages[f"mode-{mode}"] for mode in Mode},

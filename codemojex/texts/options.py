@@ -36,7 +36,7 @@ def name(lang: Language, value: str) -> str:
     return _names(lang, value)[0]
 
 
-def named(lang: Language, kind: str) -> list[str]:
+def option_names(lang: Language, kind: str) -> list[str]:
     """Return the names of all options of one kind."""
     return [name(lang, value) for value in OPTIONS[kind]]
 

@@ -16,7 +16,7 @@ from codemojex.play.views.stats import LevelStats, PlayedGame, StatsView
 from codemojex.texts import cards, daily, options
 from codemojex.texts.buttons import menu
 from codemojex.texts.language import Language, TextsMixin, blocks, rows
-from codemojex.texts.markup import Html, collapsed, fits
+from codemojex.texts.markup import Html, collapsed_quote, fits
 
 _SEPARATOR = " · "
 _NO_POINTS = PointsBoard(())
@@ -127,7 +127,9 @@ class PeopleTexts(TextsMixin):
         head = [self._say("top-by-rating")] if any(row.rating is not None for row in ratings.rows) else []
         note = [self._say("top-provisional")] if any(row.provisional for row in ratings.rows) else []
         text = blocks(
-            title, rows(*head, *self._ranking(ratings), *note), points_section and collapsed(points_section)
+            title,
+            rows(*head, *self._ranking(ratings), *note),
+            points_section and collapsed_quote(points_section),
         )
         if points.rows and not fits(text):  # two full lists of long, escaped names
             return self.top(ratings, group, period, replace(points, rows=points.rows[:-1]))
@@ -181,7 +183,7 @@ class PeopleTexts(TextsMixin):
         if view.fastest is not None:
             guesses, level = view.fastest
             lines.append(self._say("stats-fastest", guesses, level=options.name(self._language, level)))
-        return collapsed(rows(*lines))
+        return collapsed_quote(rows(*lines))
 
     def _rating(self, view: StatsView) -> list[Html]:
         if view.rating is None:

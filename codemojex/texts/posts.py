@@ -7,7 +7,7 @@ from datetime import date
 from codemojex.play.views.posts import Entrant, PostView
 from codemojex.texts import daily
 from codemojex.texts.buttons import menu
-from codemojex.texts.cards import CardMessage, list_name
+from codemojex.texts.cards import CardMessage, name_for_list
 from codemojex.texts.language import Language, TextsMixin, blocks, rows
 from codemojex.texts.markup import Html
 
@@ -40,6 +40,6 @@ class PostTexts(TextsMixin):
 
 
 def _row(language: Language, entrant: Entrant, limit: int) -> Html:
-    name = list_name(language, entrant.name, entrant.player_id)
+    name = name_for_list(language, entrant.name, entrant.player_id)
     result = f"🎉 {name} · {entrant.guesses}/{limit}" if entrant.guesses else f"🏁 {name} · X/{limit}"
     return daily.with_hints(language, result, entrant.hints)

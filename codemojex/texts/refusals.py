@@ -15,7 +15,7 @@ from codemojex.texts import marks
 from codemojex.texts.buttons import menu
 from codemojex.texts.language import Language
 from codemojex.texts.markup import Html, as_html, sanitize
-from codemojex.texts.options import name, named
+from codemojex.texts.options import name, option_names
 
 # Renders a refusal in a language, or returns None if there should be no reply.
 Renderer = Callable[[Language, Any], Html | None]
@@ -70,9 +70,9 @@ def _bad_option(language: Language, refusal: Any) -> Html:
     return language.say(
         "refused-bad-option",
         option=sanitize(refusal.option),
-        levels=_join_words(language, named(language, "level")),
-        modes=_join_words(language, named(language, "mode")),
-        themes=", ".join(named(language, "theme")),
+        levels=_join_words(language, option_names(language, "level")),
+        modes=_join_words(language, option_names(language, "mode")),
+        themes=", ".join(option_names(language, "theme")),
         least=MIN_MINUTES,
         most=MAX_MINUTES,
     )
@@ -204,7 +204,7 @@ REFUSALS: Mapping[str, Renderer] = MappingProxyType(
 
 
 # The commands to offer as buttons below each refusal. Their labels are the `step-*` catalog messages.
-STEPS: Mapping[str, tuple[str, ...]] = MappingProxyType(
+NEXT_STEP_COMMANDS: Mapping[str, tuple[str, ...]] = MappingProxyType(
     {
         "no_game": ("new", "daily"),
         "forgotten": ("new", "daily"),
@@ -230,7 +230,9 @@ def refused(language: Language, refusal: GuessRefused | GameRefused) -> Html | N
 
 def refusal_buttons(language: Language, refusal: GuessRefused | GameRefused) -> dict[str, Any] | None:
     """Return the buttons that suggest a next step after a refusal, or None if there are none."""
-    steps = [(language.say(f"step-{name}"), f"/{name}") for name in STEPS.get(refusal.reason, ())]
+    steps = [
+        (language.say(f"step-{name}"), f"/{name}") for name in NEXT_STEP_COMMANDS.get(refusal.reason, ())
+    ]
     if isinstance(refusal, GameRunning) and refusal.wanted is not None:
         label, keyword = ("button-instead", INSTEAD) if refusal.alone else ("button-next", NEXT)
         return menu(steps, [(language.say(label), f"/new {keyword} {refusal.wanted}")])

@@ -87,7 +87,7 @@ class ReminderTexts(TextsMixin):
         """Offer a reminder at a Unix time. Only earlier releases write this notice."""
         return self._say("remind-ask", time=self._language.time_of_day(at))
 
-    def remind_ask_buttons(self) -> dict[str, Any]:
+    def reminder_offer_buttons(self) -> dict[str, Any]:
         """Return the buttons of `remind_ask`."""
         return menu(
             [(self._say("button-remind-me"), "/daily remind usual")],

@@ -16,9 +16,9 @@ from codemojex.play.outbox.buttons import USED_STYLE
 from codemojex.texts.language import Language
 from codemojex.texts.marks import EXACT, MISPLACED, in_words
 from codemojex.texts.markup import Html, fits, plain
-from codemojex.texts.symbols import KEYS, name
+from codemojex.texts.symbols import NAME_KEYS_BY_SYMBOL, name
 
-_SYMBOL = f"[{''.join(KEYS)}]\ufe0f?"
+_SYMBOL = f"[{''.join(NAME_KEYS_BY_SYMBOL)}]\ufe0f?"
 _MARKS = rf"{EXACT}\d(?:[ ]{MISPLACED}\d)? | {EXACT}{{4,6}}"
 _WEEK = "[✅❌⬜🧊🔲]{7}"
 _CONVERTIBLE_PARTS = regex.compile(
@@ -41,7 +41,7 @@ class ScreenReader:
 
     def __init__(self, language: Language) -> None:
         self._language = language
-        self._names = {char: plain(name(language, char)) for char in KEYS}
+        self._names = {char: plain(name(language, char)) for char in NAME_KEYS_BY_SYMBOL}
 
     def text(self, text: str) -> Html:
         """Convert ``text`` to words. Return it unchanged if the result would be empty or too long for a message."""

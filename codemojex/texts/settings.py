@@ -62,7 +62,7 @@ class SettingTexts(TextsMixin):
         """Describe the data that is stored about a player."""
         return self._say("privacy")
 
-    def privacy_ask(self) -> Html:
+    def forget_prompt(self) -> Html:
         """Ask the reader to confirm the deletion of their data."""
         return self._say("privacy-ask")
 
@@ -70,7 +70,7 @@ class SettingTexts(TextsMixin):
         """Return the labels of the buttons that delete and keep the data."""
         return plain(self._say("privacy-button-forget")), plain(self._say("privacy-button-keep"))
 
-    def privacy_kept(self) -> Html:
+    def forget_cancelled(self) -> Html:
         """Confirm that the reader has cancelled the deletion."""
         return self._say("privacy-kept")
 

@@ -35,14 +35,17 @@ def _synonyms() -> Iterator[tuple[str, str]]:
 
 def _names() -> Iterator[tuple[str, str]]:
     for code in languages():
-        yield from ((normalize_name(plain(language(code).say(key))), char) for char, key in KEYS.items())
+        yield from (
+            (normalize_name(plain(language(code).say(key))), char)
+            for char, key in NAME_KEYS_BY_SYMBOL.items()
+        )
 
 
 _NAMES_PER_ROW = 3
 _SEPARATOR = " · "
 
 # Maps each emoji to the catalog key of its name, which is derived from its English name.
-KEYS: Mapping[str, str] = MappingProxyType(
+NAME_KEYS_BY_SYMBOL: Mapping[str, str] = MappingProxyType(
     {
         symbol.char: f"symbol-{symbol.name.replace(' ', '-')}"
         for theme in THEMES.values()
@@ -53,7 +56,7 @@ KEYS: Mapping[str, str] = MappingProxyType(
 
 def name(language: Language, char: str) -> Html:
     """Return an emoji's name, or the emoji itself if it is in no current theme."""
-    key = KEYS.get(char)
+    key = NAME_KEYS_BY_SYMBOL.get(char)
     return as_html(char) if key is None else language.say(key)
 
 

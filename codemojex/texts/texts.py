@@ -16,7 +16,7 @@ from codemojex.texts.boards import BoardTexts
 from codemojex.texts.cards import CardTexts
 from codemojex.texts.challenges import ChallengeTexts
 from codemojex.texts.coach import CoachTexts
-from codemojex.texts.commands import commands_in
+from codemojex.texts.commands import describe_commands
 from codemojex.texts.games import GameTexts
 from codemojex.texts.greetings import GreetingTexts
 from codemojex.texts.language import Language, language
@@ -112,7 +112,7 @@ class Texts(
             [
                 _for_kind(kinds.DAILY_DONE, self.daily_done_buttons),
                 _for_kind(kinds.COACH_REVIEWS, lambda _: self.review_buttons()),
-                _for_kind(kinds.REMIND_ASK, lambda _: self.remind_ask_buttons()),
+                _for_kind(kinds.REMIND_ASK, lambda _: self.reminder_offer_buttons()),
                 _for_kind(kinds.REMINDER, lambda _: self.reminder_buttons()),
                 _for_kind(kinds.RANKED, lambda _: self.ranked_buttons()),
                 _for_kind(kinds.VOTE, self.vote_button),
@@ -169,7 +169,7 @@ class Texts(
 
     def commands(self, names: Iterable[str]) -> list[tuple[str, str]]:
         """Return each command name with its description, in plain text."""
-        return commands_in(self._language, names)
+        return describe_commands(self._language, names)
 
     def name(self, name: str | None, player_id: int) -> Html:
         """Return a player's name, safe to embed in any message; see `Language.name`."""

@@ -26,7 +26,7 @@ def likely(lang: Language) -> tuple[str, ...]:
     """Return the popular zones, starting with those of the country where the language is most used."""
     main_country = babel.Locale.parse(get_global("likely_subtags").get(lang.code, lang.code)).territory
     countries = get_global("zone_territories")
-    return tuple(sorted(zones.POPULAR, key=lambda zone: countries.get(zone) != main_country))
+    return tuple(sorted(zones.POPULAR_ZONES, key=lambda zone: countries.get(zone) != main_country))
 
 
 def find(text: str) -> str | None:

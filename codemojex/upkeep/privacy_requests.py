@@ -24,7 +24,7 @@ from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.people import players
 from codemojex.play.privacy import requests
 from codemojex.play.privacy.export import export
-from codemojex.play.privacy.forget import forget, forget_some
+from codemojex.play.privacy.forget import forget, forget_batch
 from codemojex.play.privacy.requests import Request, RequestKind
 from codemojex.store.clock import machine_time
 from codemojex.store.engine import Store, StoreDown
@@ -157,7 +157,7 @@ class PrivacyWorker:
             player = players.known_player(tx, request.player_id)
             if player is None:
                 return []
-            deleted = forget_some(tx, player, now)
+            deleted = forget_batch(tx, player, now)
             if deleted:
                 requests.advance(tx, request, deleted)
                 return []

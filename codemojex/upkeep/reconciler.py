@@ -58,7 +58,9 @@ class Reconciler:
         """
         marked = await self._store.transact(lambda tx: sweep.mark_sent_guesses_delivered(tx, _BATCH_SIZE))
         _warn_if_any("marked sent results as delivered", event_key="sweep.marked_delivered", count=marked)
-        dropped = await self._store.transact(lambda tx: sweep.drop_forgotten(tx, _BATCH_SIZE, now))
+        dropped = await self._store.transact(
+            lambda tx: sweep.drop_notices_to_forgotten_players(tx, _BATCH_SIZE, now)
+        )
         _warn_if_any("dropped messages to deleted players", event_key="sweep.messages_dropped", count=dropped)
         released = await self._store.transact(lambda tx: sweep.expire_future_claims(tx, now))
         _warn_if_any(
@@ -66,7 +68,7 @@ class Reconciler:
             event_key="sweep.messages_released",
             count=released,
         )
-        given_up = await self._store.transact(lambda tx: sweep.close_exhausted(tx, _BATCH_SIZE, now))
+        given_up = await self._store.transact(lambda tx: sweep.mark_exhausted_delivered(tx, _BATCH_SIZE, now))
         _warn_if_any(
             "gave up on messages sent twice without a reply; assuming delivery",
             event_key="sweep.messages_given_up",
@@ -85,7 +87,7 @@ class Reconciler:
                 while await move(_BATCH_SIZE) == _BATCH_SIZE:
                     pass
         await self._requeue_dead_letters()
-        await self._lanes.drop_unused()
+        await self._lanes.drop_unused_shards()
         await self._replace_orphans(now)
         if overdue := await self._overdue_notices(now):
             # Enqueueing a dead-lettered wake-up again would return `duplicate`, so it must be requeued.

@@ -24,7 +24,7 @@ from codemojex.play.admission import enqueued
 from codemojex.play.admission.guesses import GuessJob
 from codemojex.play.daily import reminders
 from codemojex.play.lifecycle import migration, schedules, settlement
-from codemojex.play.lifecycle.schedules import AutoStartConfig, Scheduled
+from codemojex.play.lifecycle.schedules import AutoStartConfig, ScheduledStart
 from codemojex.play.outbox.outbox import MAX_PENDING_BULK, NoticeRef
 from codemojex.play.results import points
 from codemojex.scoring.guess_lanes import GuessLanes, in_queue
@@ -41,7 +41,7 @@ log = structlog.get_logger(__name__)
 _BATCH_SIZE = 1_000
 _RESCHEDULE_BATCH_SIZE = 100  # rows per transaction; kept small because some rows need their own statement
 _SLOW_INTERVAL = timedelta(minutes=10)
-_SHUTDOWN_S = 0.5
+_SHUTDOWN_TIMEOUT_S = 0.5
 # Transient errors, which the next sweep retries.
 _TRANSIENT_ERRORS = (StoreDown, emq.NotSent, emq.Uncertain, emq.ServerRefused)
 
@@ -142,7 +142,7 @@ class Sweeper:
             await sleep_unless_stopped(self._stop, self._intervals.every_s)
         # During a rollback, this may be the last process that can render its own notices.
         with contextlib.suppress(StoreDown, TimeoutError):
-            async with asyncio.timeout(_SHUTDOWN_S):
+            async with asyncio.timeout(_SHUTDOWN_TIMEOUT_S):
                 await self._restore_unreadable(self._clock())
 
     def stop(self) -> None:
@@ -240,7 +240,7 @@ class Sweeper:
 
     async def _add_uncounted_points(self, now: datetime) -> None:
         """Add the results that version 0.1.0 wrote during a rolling upgrade to the points and totals."""
-        if await self._store.read(points.is_behind):
+        if await self._store.read(points.has_uncounted_results):
             await self._store.transact(lambda tx: points.catch_up(tx, self._intervals.tz, _BATCH_SIZE))
 
     async def _move_stranded_points(self, now: datetime) -> None:
@@ -297,7 +297,7 @@ class Sweeper:
     async def _start_scheduled(self, now: datetime) -> None:
         """Start the scheduled games and posts that are due."""
 
-        async def start(scheduled: Scheduled) -> None:
+        async def start(scheduled: ScheduledStart) -> None:
             refs = await self._store.transact(
                 lambda tx: schedules.run_scheduled(
                     tx, scheduled, now, mint, self._auto_start, self._intervals.tz

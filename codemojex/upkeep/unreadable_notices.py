@@ -36,7 +36,7 @@ def restore(tx: Connection, now: datetime) -> tuple[list[NoticeRef], bool]:
     # If no sender is running, the next one to start may be an older release.
     as_text = not senders or any(release_number(each.version) < _RELEASE for each in senders)
     batch = unreadable.lock_skipped_before(tx, _RELEASE, now, _BATCH_SIZE, with_text_form=as_text)
-    languages = addressees.languages_of(tx, {notice.chat_id for notice in batch})
+    languages = addressees.languages_by_chat(tx, {notice.chat_id for notice in batch})
     restored = []
     for notice in batch:
         if notice.card_id is not None:

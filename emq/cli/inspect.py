@@ -27,7 +27,7 @@ from ..queue.lanes import Lanes
 from ..queue.repeats import Repeat
 from ..queue.views import DeadLetter, JobRow, Rate, State
 from ..results import Counts
-from .shell import DEFAULT_URL, Json, Queue, Url, echo, lane_of, on, print_json, read_from, show, table
+from .shell import DEFAULT_URL, Json, Queue, Url, echo, on, parse_lane, print_json, read_from, show, table
 
 _MAX_PEEKED_IDS = 20_000
 """The maximum number of IDs that `emq peek` reads across all lanes."""
@@ -104,7 +104,7 @@ def peek(
     as_json: Json = False,
     number: Number = 10,
     lane: Annotated[
-        str, typer.Option(parser=lane_of, metavar="LANE", help="Show only this lane, like CUS:7.")
+        str, typer.Option(parser=parse_lane, metavar="LANE", help="Show only this lane, like CUS:7.")
     ] = "",
 ) -> None:
     """Show the jobs that would be claimed next, without claiming them."""

@@ -11,16 +11,28 @@ from typing import Annotated
 import typer
 
 from ..connection.connector import Connector
-from ..display import lane_name, number_of
+from ..display import format_count, lane_name
 from ..errors import EmqError, Gone, WrongState
 from ..queue.admin import Admin
 from ..queue.dead_letters import DeadLetters
 from ..queue.lanes import Lanes
 from ..results import Refused, Requeued
-from .shell import DEFAULT_URL, Json, Queue, Url, Yes, confirm, counting, echo, lane_of, on, print_result
+from .shell import (
+    DEFAULT_URL,
+    Json,
+    Queue,
+    Url,
+    Yes,
+    confirm,
+    echo,
+    on,
+    parse_lane,
+    print_result,
+    show_progress,
+)
 
 Lane = Annotated[
-    str, typer.Option(parser=lane_of, metavar="LANE", help="Apply only to this lane, like CUS:7.")
+    str, typer.Option(parser=parse_lane, metavar="LANE", help="Apply only to this lane, like CUS:7.")
 ]
 
 _SECONDS_PER_UNIT = {"s": 1, "m": 60, "h": 3_600, "d": 86_400}
@@ -48,7 +60,7 @@ def requeue(
     async def requeue_all(conn: Connector) -> list[str]:
         letters, failed, examined = DeadLetters(conn, queue), [], 0
         total, after = await letters.count(), ""
-        with counting("dead letters requeued", quiet=as_json) as progress:
+        with show_progress("dead letters requeued", quiet=as_json) as progress:
             while examined < total and (
                 page := await letters.ids(min(_REQUEUE_BATCH_SIZE, total - examined), after=after)
             ):
@@ -57,7 +69,7 @@ def requeue(
                 examined, after = examined + len(page), page[-1]
                 progress(examined - len(failed))
         if not as_json:
-            echo(f"Requeued {number_of(examined - len(failed), 'dead letter')} in {queue}.")
+            echo(f"Requeued {format_count(examined - len(failed), 'dead letter')} in {queue}.")
         return failed
 
     _raise_if_failed(on(url, requeue_all))
@@ -74,7 +86,7 @@ def remove(
 
     A worker that is running one of them can no longer complete it.
     """
-    confirm(f"Permanently delete {number_of(len(ids), 'job')} from {queue}?", yes)
+    confirm(f"Permanently delete {format_count(len(ids), 'job')} from {queue}?", yes)
     _raise_if_failed(on(url, lambda conn: _apply_to_jobs(ids, Admin(conn, queue).remove, "removed", as_json)))
 
 
@@ -86,7 +98,7 @@ def cancel(
     as_json: Json = False,
 ) -> None:
     """Cancel jobs, including any running handlers."""
-    confirm(f"Cancel {number_of(len(ids), 'job')} in {queue}?", yes)
+    confirm(f"Cancel {format_count(len(ids), 'job')} in {queue}?", yes)
     _raise_if_failed(
         on(url, lambda conn: _apply_to_jobs(ids, conn.queue(queue).cancel, "cancelled", as_json))
     )
@@ -107,13 +119,13 @@ def purge(
     before = datetime.fromtimestamp(max(0, time.time() - min_age_s), UTC)
 
     async def purge_dead_letters(conn: Connector) -> int:
-        with counting("dead letters deleted", quiet=as_json) as progress:
+        with show_progress("dead letters deleted", quiet=as_json) as progress:
             return await DeadLetters(conn, queue).purge(before=before, progress=progress)
 
     removed = on(url, purge_dead_letters)
     print_result(
         as_json,
-        f"Deleted {number_of(removed, 'dead letter')} from {queue}.",
+        f"Deleted {format_count(removed, 'dead letter')} from {queue}.",
         _target_fields(queue),
         "removed",
         jobs=removed,
@@ -141,7 +153,8 @@ def resume(queue: Queue, url: Url = DEFAULT_URL, lane: Lane = "", as_json: Json 
 def limit(
     queue: Queue,
     lane: Annotated[
-        str, typer.Argument(parser=lane_of, metavar="LANE", help="The lane, like CUS:7.", show_default=False)
+        str,
+        typer.Argument(parser=parse_lane, metavar="LANE", help="The lane, like CUS:7.", show_default=False),
     ],
     at_most: Annotated[
         int, typer.Argument(min=0, help="Maximum active jobs; 0 removes the limit.", show_default=False)
@@ -190,7 +203,7 @@ def rate(
             await Admin(conn, queue).rate(jobs, per_ms=per_ms)
 
     on(url, apply)
-    allowed, outcome = (f"{number_of(jobs, 'job')} per {per}", "rated") if jobs else ("none", "unrated")
+    allowed, outcome = (f"{format_count(jobs, 'job')} per {per}", "rated") if jobs else ("none", "unrated")
     message = f"Rate limit of {_target_name(queue, lane)}: {allowed}."
     print_result(
         as_json,
@@ -204,7 +217,7 @@ def rate(
 def recount(queue: Queue, url: Url = DEFAULT_URL, as_json: Json = False) -> None:
     """Recount each lane's active jobs and put stuck lanes back in rotation."""
     repaired = on(url, lambda conn: Lanes(conn, queue).recount())
-    message = f"Repaired {number_of(repaired, 'lane problem')} in {queue}."
+    message = f"Repaired {format_count(repaired, 'lane problem')} in {queue}."
     print_result(as_json, message, _target_fields(queue), "recounted", righted=repaired)
 
 
@@ -223,7 +236,7 @@ def drain(
     confirm(f"Permanently delete the waiting jobs in {_target_name(queue, lane)}?", yes)
 
     async def delete_waiting(conn: Connector) -> int:
-        with counting("jobs deleted", quiet=as_json) as progress:
+        with show_progress("jobs deleted", quiet=as_json) as progress:
             if lane:
                 return await Lanes(conn, queue).drain(lane, progress=progress)
             return await Admin(conn, queue).drain(scheduled=scheduled, lanes=lanes, progress=progress)
@@ -231,7 +244,7 @@ def drain(
     removed = on(url, delete_waiting)
     print_result(
         as_json,
-        f"Deleted {number_of(removed, 'job')} from {_target_name(queue, lane)}.",
+        f"Deleted {format_count(removed, 'job')} from {_target_name(queue, lane)}.",
         _target_fields(queue, lane),
         "removed",
         jobs=removed,
@@ -251,7 +264,7 @@ def obliterate(
     confirm(f"Permanently delete the queue {queue} and everything in it?", yes, always=True)
 
     async def delete_queue(conn: Connector) -> None:
-        with counting("keys deleted", quiet=as_json) as progress:
+        with show_progress("keys deleted", quiet=as_json) as progress:
             await Admin(conn, queue).obliterate(force=force, progress=progress)
 
     on(url, delete_queue)

@@ -8,11 +8,11 @@ from typing import Annotated
 import typer
 
 from ..connection.connector import Connector
-from ..display import number_of
+from ..display import format_count
 from ..errors import EmqError
 from ..keys import Keyspace
 from ..queue.repair import Orphan, repair_lanes, repair_orphans
-from .shell import DEFAULT_URL, Json, Queue, Url, counting, echo, on, print_json, print_result
+from .shell import DEFAULT_URL, Json, Queue, Url, echo, on, print_json, print_result, show_progress
 
 
 def repair(
@@ -32,7 +32,7 @@ def repair(
     async def scan(conn: Connector) -> tuple[list[Orphan], int]:
         keys = Keyspace(queue)
         lane_problems = await repair_lanes(conn, keys, apply)
-        with counting(f"orphaned jobs {outcome}", quiet=as_json) as progress:
+        with show_progress(f"orphaned jobs {outcome}", quiet=as_json) as progress:
             orphans = await repair_orphans(conn, keys, apply, progress)
         if not orphans and not lane_problems and queue not in [name async for name in conn.queues()]:
             raise EmqError(f"no such queue: {queue}. `emq queues` lists the queues at {conn.address}")
@@ -44,7 +44,9 @@ def repair(
         line = f"{orphan.id}  orphaned (was {orphan.old_state or 'unknown'}), {action} as {orphan.new_state}"
         print_result(as_json, line, asdict(orphan), outcome)
     if not as_json:
-        problems = f"{number_of(len(orphans), 'orphaned job')} and {number_of(lane_problems, 'lane problem')}"
+        problems = (
+            f"{format_count(len(orphans), 'orphaned job')} and {format_count(lane_problems, 'lane problem')}"
+        )
         advice = (
             " Nothing was changed; add --apply to repair." if (orphans or lane_problems) and not apply else ""
         )

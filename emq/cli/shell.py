@@ -35,7 +35,7 @@ Url = Annotated[str, typer.Option("--url", envvar="REDIS_URL", help="URL of the 
 Json = Annotated[bool, typer.Option("--json", help="Print one JSON object per line.")]
 
 
-def lane_of(value: str) -> str:
+def parse_lane(value: str) -> str:
     """Parse a lane: ``CUS:7`` means ``emq.group("CUS", 7)``. ``CUS:any text`` and group IDs also work."""
     namespace, colon, key = value.partition(":")
     with contextlib.suppress(EmqError):
@@ -111,7 +111,7 @@ def print_result(
 
 
 @contextlib.contextmanager
-def counting(label: str, *, quiet: bool = False) -> Iterator[Progress]:
+def show_progress(label: str, *, quiet: bool = False) -> Iterator[Progress]:
     """Show the progress of a long operation, and report how far it got if it is interrupted.
 
     Args:

@@ -18,11 +18,11 @@ from typing import TYPE_CHECKING, Any, ParamSpec
 from ..backoff import until_reached
 from ..errors import Closed, EmptyPipeline, EmqError
 from ..ids import set_node
-from ..keys import QUEUE_KEYS_PATTERN, queue_of, slot
+from ..keys import QUEUE_KEYS_PATTERN, queue_name_from_key, slot
 from ..nodes import NodeKeeper
 from ..scripts import Script
-from .delivery import Delivery, Frames, OnDemand
-from .eviction import warn_of_eviction
+from .delivery import Delivery, Frames, LazySequence
+from .eviction import warn_if_eviction_enabled
 from .migration import longest_wait_s
 from .native import Executor, NativeSupport, Wire, fill, is_missing, on_each_primary, scan
 from .resp import Call, Reply, ServerError, Word, checked, pack, pack_items, pack_script
@@ -159,7 +159,7 @@ async def open_connector(
     try:
         await executors.check_required()
         if check_eviction:
-            await warn_of_eviction(topology)
+            await warn_if_eviction_enabled(topology)
     except BaseException:
         await conn.close()
         raise
@@ -236,7 +236,7 @@ class Connector:
             await self._topology.refresh()  # SCAN is never redirected, so it would miss a new primary
         seen: set[str] = set()
         async for keys in scan(self._topology, QUEUE_KEYS_PATTERN, self._timeout_s):
-            for name in {queue_of(key) for key in keys} - seen:
+            for name in {queue_name_from_key(key) for key in keys} - seen:
                 if name is not None:
                     seen.add(name)
                     yield name
@@ -342,7 +342,7 @@ class Connector:
             return pack_script(script.sha, keys, (cursor if step.server is issuer else b"0", *args))
 
         while True:
-            step: Delivery = self._delivery(OnDemand(1, frame), slot(keys[0]), script)
+            step: Delivery = self._delivery(LazySequence(1, frame), slot(keys[0]), script)
             (reply,) = await step.run()
             cursor, issuer = checked(reply)[0], step.server
             yield reply
@@ -382,7 +382,7 @@ class Connector:
             return await self._flush_scripts(script, calls, unanswered)
         self._executors.last = "native"
         packed = [pack_items((script.twin,), *call) for call in calls]
-        frames = OnDemand(len(packed), packed.__getitem__, unanswered)
+        frames = LazySequence(len(packed), packed.__getitem__, unanswered)
         replies = await self._delivery(frames, slot(calls[0][0][0]), None).run()
         indexes = [index for index, reply in enumerate(replies) if is_missing(script.twin, reply)]
         if indexes:
@@ -397,7 +397,7 @@ class Connector:
         calls: Sequence[Call],
         unanswered: int | None,
     ) -> list[Reply]:
-        frames = OnDemand(
+        frames = LazySequence(
             len(calls), lambda index: pack_items(("EVALSHA", script.sha), *calls[index]), unanswered
         )
         return await self.flush_frames(script, calls[0][0][0] if calls else "", frames)

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Generic, TypeAlias, TypeVar, overload
 
 from ..errors import NotSent, Uncertain, Unreachable
 from .resp import Reply, ServerError, pack
-from .wire import Broken, Wire
+from .wire import ConnectionBroken, Wire
 
 if TYPE_CHECKING:
     from .server import Server
@@ -30,7 +30,7 @@ _FIRST_CHUNK_FRAMES = 125
 _MAX_CHUNK_GROWTH = 4
 
 
-class OnDemand(Sequence[T], Generic[T]):
+class LazySequence(Sequence[T], Generic[T]):
     """A sequence whose items are computed on each access.
 
     Args:
@@ -60,10 +60,10 @@ class OnDemand(Sequence[T], Generic[T]):
 
 def max_unanswered(frames: Frames) -> int | None:
     """Return the maximum number of ``frames`` awaiting a reply, or ``None`` if there is no limit."""
-    return frames.unanswered if isinstance(frames, OnDemand) else None
+    return frames.unanswered if isinstance(frames, LazySequence) else None
 
 
-def in_parts(frames: Frames) -> Iterator[bytes]:
+def chunk_frames(frames: Frames) -> Iterator[bytes]:
     """Yield ``frames`` in growing chunks, so that the server can start early.
 
     If unanswered frames are limited, each frame is its own chunk.
@@ -171,7 +171,7 @@ class Delivery:
         try:
             parts, expected = self._pack_attempt(attempt)
             replies = await wire.exchange(parts, expected, self._timeout_s, max_unanswered(self._frames))
-        except Broken as error:
+        except ConnectionBroken as error:
             self._store_replies(attempt, error.replies)
             # Whatever broke this connection, such as a firewall timeout, may have broken the idle ones.
             await server.close_idle()
@@ -202,7 +202,7 @@ class Delivery:
 
     def _pack_attempt(self, attempt: _Attempt) -> tuple[Iterable[bytes], int]:
         if not attempt.cause:
-            return in_parts(self._frames), len(self._frames)
+            return chunk_frames(self._frames), len(self._frames)
         commands = [self._frames[index] for index in attempt.indexes]
         if attempt.cause == "ASK":
             commands = [command for frame in commands for command in (_ASKING, frame)]

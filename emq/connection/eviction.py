@@ -24,7 +24,7 @@ log: logging.Logger = logging.getLogger("emq.connection")
 _warned: set[tuple[str, str]] = set()
 
 
-async def warn_of_eviction(topology: Topology) -> None:
+async def warn_if_eviction_enabled(topology: Topology) -> None:
     """Log a warning for each primary whose policy is not ``noeviction``, once per process."""
     await asyncio.gather(*map(_check_server, await topology.primaries()))
 

@@ -18,7 +18,7 @@ from .connector import Connector
 
 T = TypeVar("T")
 
-CLOSED = "this producer is closed; make another one"
+CLOSED_MESSAGE = "this producer is closed; make another one"
 
 
 _running: set[LoopThread] = set()
@@ -78,7 +78,7 @@ class LoopThread:
 
         if not self._call_soon(start):
             work.close()
-            raise Closed(CLOSED)
+            raise Closed(CLOSED_MESSAGE)
         try:
             done.wait()
         except BaseException:

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Literal, TypeAlias
 from ..errors import EmqError, NoNative, NotSent, Uncertain
 from ..scripts import NATIVE_COMMANDS
 from .resp import Reply, ServerError, checked, pack
-from .wire import Broken
+from .wire import ConnectionBroken
 
 if TYPE_CHECKING:
     from .server import Server
@@ -188,7 +188,7 @@ async def exchange(server: Server, frame: bytes, timeout_s: float) -> Reply:
     try:
         (reply,) = await wire.exchange([frame], 1, timeout_s)
         return reply
-    except Broken as error:
+    except ConnectionBroken as error:
         raise Uncertain(f"{server.shown} did not reply: {error}") from error
     finally:
         await server.give_back(wire)

@@ -30,7 +30,7 @@ _SCRIPT_ERROR_PREFIXES = ("EMQ", "WRONGTYPE ")
 # ACL errors inside a script lack the NOPERM code. Redis 7 uses the first prefix, and other servers use the second.
 _SCRIPT_ACL_ERROR_PREFIXES = ("The user executing the script", "ACL failure in script")
 
-MORE = object()
+INCOMPLETE = object()
 """Returned by a reader when the next reply is incomplete."""
 
 
@@ -61,7 +61,7 @@ def reader() -> Any:
     """Return a hiredis reader that leaves strings as bytes and returns errors as :class:`ServerError`."""
     # hiredis only calls replyError; the result need not be an exception.
     as_value: Any = ServerError.read
-    return hiredis.Reader(protocolError=hiredis.ProtocolError, replyError=as_value, notEnoughData=MORE)
+    return hiredis.Reader(protocolError=hiredis.ProtocolError, replyError=as_value, notEnoughData=INCOMPLETE)
 
 
 def pack(words: Sequence[Word]) -> bytes:

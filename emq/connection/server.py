@@ -22,7 +22,7 @@ from ..errors import HandshakeRefused, NotSent, Unreachable
 from .handshake import check_version
 from .redis_py import Parser, connection_options
 from .urls import Endpoint, Kind
-from .wire import Broken, Wire
+from .wire import ConnectionBroken, Wire
 
 
 class Server:
@@ -124,7 +124,7 @@ class Server:
             await check_version(
                 lambda frames: wire.exchange([b"".join(frames)], len(frames), self._timeout_s), self.shown
             )
-        except Broken as error:
+        except ConnectionBroken as error:
             raise Unreachable(
                 f"{self.shown} accepted a connection and dropped it: {error}. Nothing was sent."
             ) from error
@@ -142,17 +142,17 @@ def _settings(endpoint: Endpoint) -> dict[str, Any]:
     return {**endpoint.options, **connection_options()}
 
 
-def one_server(endpoint: Endpoint) -> Server:
+def standalone_server(endpoint: Endpoint) -> Server:
     """Return the connection pool for a ``redis://``, ``rediss://`` or ``unix://`` URL."""
     settings = _settings(endpoint)
     if endpoint.kind is Kind.UNIX:
         pool: ConnectionPool = ConnectionPool(connection_class=UnixDomainSocketConnection, **settings)
         return Server(pool, endpoint.shown, endpoint.socket_timeout_s)
     ((host, port),) = endpoint.hosts
-    return at_address(endpoint, host, port)
+    return server_at_address(endpoint, host, port)
 
 
-def at_address(endpoint: Endpoint, host: str, port: int) -> Server:
+def server_at_address(endpoint: Endpoint, host: str, port: int) -> Server:
     """Return the cluster node at an address, using the credentials of ``endpoint``."""
     connection_class = SSLConnection if endpoint.tls else Connection
     pool: ConnectionPool = ConnectionPool(

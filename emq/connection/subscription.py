@@ -13,7 +13,7 @@ import hiredis
 from ..errors import NotSent, Uncertain, Unreachable
 from ..keys import slot
 from .delivery import Delivery
-from .resp import MORE, ServerError, pack, reader, refusal
+from .resp import INCOMPLETE, ServerError, pack, reader, refusal
 from .wire import Wire
 
 if TYPE_CHECKING:
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 MAX_BUFFERED_MESSAGES = 10_000
 PING_INTERVAL_S = 10.0
-OWNER_CHECK_S = 1.0
+OWNER_CHECK_INTERVAL_S = 1.0
 
 
 class Subscription(asyncio.Protocol):
@@ -47,7 +47,7 @@ class Subscription(asyncio.Protocol):
         moved: Callable[[], Awaitable[bool]] | None = None,
     ) -> None:
         self._slot_has_moved = moved
-        self._next_owner_check_at = self._now() + OWNER_CHECK_S
+        self._next_owner_check_at = self._now() + OWNER_CHECK_INTERVAL_S
         self._server = server
         self._wire = wire
         writer = wire.connection._writer
@@ -88,7 +88,7 @@ class Subscription(asyncio.Protocol):
                 async with asyncio.timeout_at(self._next_owner_check_at if self._slot_has_moved else None):
                     await self._wakeup.wait()
             if self._slot_has_moved and self._now() >= self._next_owner_check_at:
-                self._next_owner_check_at = self._now() + OWNER_CHECK_S
+                self._next_owner_check_at = self._now() + OWNER_CHECK_INTERVAL_S
                 if await self._slot_has_moved():
                     self._mark_broken("the slot moved to another node")
         return self._messages.popleft()
@@ -103,7 +103,7 @@ class Subscription(asyncio.Protocol):
         self._received_at = self._now()
         try:
             self._reader.feed(data)
-            while (reply := self._reader.gets()) is not MORE:
+            while (reply := self._reader.gets()) is not INCOMPLETE:
                 self._handle_reply(reply)
         except hiredis.ProtocolError as error:
             self._mark_broken(f"the server sent something that is not RESP ({error})")

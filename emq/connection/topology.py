@@ -13,9 +13,9 @@ from ..keys import VERSION_KEY, slot
 from .delivery import Delivery
 from .handshake import check_version
 from .resp import Reply, ServerError, pack
-from .server import SentinelServer, Server, at_address, one_server
+from .server import SentinelServer, Server, server_at_address, standalone_server
 from .urls import Endpoint, Kind
-from .wire import Broken
+from .wire import ConnectionBroken
 
 _CLUSTER_SLOTS = pack(("CLUSTER", "SLOTS"))
 
@@ -142,7 +142,7 @@ class Cluster:
             for address in dict.fromkeys([*self._servers, *self._endpoint.hosts]):
                 try:
                     reply = await self._fetch_slot_map(self._server_at(*address))
-                except (NotSent, Broken) as error:
+                except (NotSent, ConnectionBroken) as error:
                     failure = error
                     continue
                 if isinstance(reply, list) and reply:
@@ -184,7 +184,7 @@ class Cluster:
     def _server_at(self, host: str, port: int) -> Server:
         server = self._servers.get((host, port))
         if server is None:
-            server = self._servers[host, port] = at_address(self._endpoint, host, port)
+            server = self._servers[host, port] = server_at_address(self._endpoint, host, port)
             self._addresses[server] = (host, port)
         return server
 
@@ -203,7 +203,7 @@ async def discover(endpoint: Endpoint) -> Topology:
     elif endpoint.kind is Kind.SENTINEL:
         topology = Single(SentinelServer(endpoint))
     else:
-        topology = Single(one_server(endpoint))
+        topology = Single(standalone_server(endpoint))
     try:
         server = await topology.server(slot(VERSION_KEY))
         await server.give_back(await server.take())

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 import hiredis
 
-from .resp import MORE, Reply, reader
+from .resp import INCOMPLETE, Reply, reader
 
 if TYPE_CHECKING:
     from redis.asyncio.connection import AbstractConnection
@@ -27,7 +27,7 @@ _HANGUP_EVENTS = (
 )
 
 
-class Broken(Exception):
+class ConnectionBroken(Exception):
     """The connection failed during an exchange. ``replies`` holds the replies that arrived before the failure."""
 
     def __init__(self, reason: str, replies: list[Reply]) -> None:
@@ -96,7 +96,7 @@ class Wire(asyncio.Protocol):
             self._timer = self._loop.call_later(timeout / 4, self._check_timeout, timeout)
             replies: list[Reply] = await done
             if self._unwritten or next(self._parts, None) is not None:
-                raise Broken("the server sent more replies than expected", replies)
+                raise ConnectionBroken("the server sent more replies than expected", replies)
             return replies
         except BaseException:
             self.abort()
@@ -127,7 +127,7 @@ class Wire(asyncio.Protocol):
         gets, collect = self._reader.gets, self._replies.append
         try:
             self._reader.feed(data)
-            while (reply := gets()) is not MORE:
+            while (reply := gets()) is not INCOMPLETE:
                 if not isinstance(reply, hiredis.PushNotification):
                     collect(reply)
         except hiredis.ProtocolError as error:
@@ -187,7 +187,7 @@ class Wire(asyncio.Protocol):
 
     def _fail(self, reason: str) -> None:
         if self._done is not None and not self._done.done():
-            self._done.set_exception(Broken(reason, self._replies))
+            self._done.set_exception(ConnectionBroken(reason, self._replies))
         if not self._lost:
             self.abort()
 

@@ -17,13 +17,13 @@ class Html(str):
     __slots__ = ()
 
 
-Inner: TypeAlias = "str | int | Html | Iterable[Inner] | None"
+Content: TypeAlias = "str | int | Html | Iterable[Content] | None"
 
 _VOID_ELEMENTS = frozenset(("input", "link", "meta"))
 """Elements that have no content and no closing tag."""
 
 
-def tag(element: str, /, *inner: Inner, **attributes: str | int | bool | None) -> Html:
+def tag(element: str, /, *inner: Content, **attributes: str | int | bool | None) -> Html:
     """Build an element. Text is escaped, and control characters are made visible.
 
     Args:
@@ -39,7 +39,7 @@ def tag(element: str, /, *inner: Inner, **attributes: str | int | bool | None) -
     return Html(start if element in _VOID_ELEMENTS else f"{start}{join(inner)}</{element}>")
 
 
-def join(inner: Inner) -> Html:
+def join(inner: Content) -> Html:
     """Concatenate markup and text, escaping the text."""
     if inner is None or isinstance(inner, Html):
         return inner or Html()
@@ -48,7 +48,7 @@ def join(inner: Inner) -> Html:
     return Html("".join(map(join, inner)))
 
 
-def table(columns: Sequence[str], rows: Sequence[Sequence[Inner]], empty_message: str = "") -> Html:
+def table(columns: Sequence[str], rows: Sequence[Sequence[Content]], empty_message: str = "") -> Html:
     """Build a table, whose rows become cards on a phone. ``empty_message`` is shown if there are no rows."""
     if not rows:
         return tag("p", empty_message, class_="empty")
@@ -152,7 +152,7 @@ def chart(
     )
 
 
-def spark(line: Points) -> Html:
+def sparkline(line: Points) -> Html:
     """Build a sparkline."""
     if len(line) < 2:
         return _svg([], "")
@@ -168,7 +168,7 @@ def spark(line: Points) -> Html:
     )
 
 
-def _svg(inner: Inner, label: str) -> Html:
+def _svg(inner: Content, label: str) -> Html:
     aria_attributes = {"role": "img", "aria_label": label} if label else {"aria_hidden": "true"}
     return tag("svg", inner, viewBox=f"0 0 {_WIDTH} {_HEIGHT}", preserveAspectRatio="none", **aria_attributes)
 

@@ -7,7 +7,7 @@ import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from urllib.parse import quote, urlencode
 
-from ..display import NO_WORKER, age, format_rate, lane_name, notes, number_of, text
+from ..display import NO_WORKER_HINT, age, format_count, format_rate, lane_name, notes, text
 from ..ids import parse
 from ..limits import REPEAT_CHARS
 from ..previews import Excerpt
@@ -16,9 +16,9 @@ from ..queue.verbs import ERROR_LENGTH
 from ..queue.views import DeadLetter, Failure, JobRow, LaneRow, State, history
 from ..results import Children
 from .history import History, Snapshot, latencies, rates, series
-from .markup import Html, Inner, Points, ago, button, chart, join, spark, table, tag
+from .markup import Content, Html, Points, ago, button, chart, join, sparkline, table, tag
 
-PAGE = 25
+JOBS_PER_PAGE = 25
 """The number of jobs per page."""
 _PREVIEW_CHARS, _DETAIL_CHARS = 300, 20_000
 
@@ -41,7 +41,7 @@ _EMPTY_MESSAGES = {
 }
 
 
-def live(part: str, /, *inner: Inner, element: str = "div", **attributes: str | None) -> Html:
+def live(part: str, /, *inner: Content, element: str = "div", **attributes: str | None) -> Html:
     """Build a live-updating part of a page. Its name must be unique, and it must contain no input fields."""
     return tag(element, *inner, id=f"live-{part}", data_live=True, **attributes)
 
@@ -86,7 +86,7 @@ def _card(name: str, sample: Snapshot, samples: Sequence[Snapshot]) -> Html:
         "a",
         tag("h2", name, tag("em", "paused") if sample.paused else None),
         tag("p", tag("strong", counts.waiting), " waiting", class_="figure"),
-        spark(series(samples, lambda sample: sample.counts.waiting)),
+        sparkline(series(samples, lambda sample: sample.counts.waiting)),
         tag(
             "p",
             tag("span", counts.active, " active"),
@@ -104,7 +104,7 @@ def _card(name: str, sample: Snapshot, samples: Sequence[Snapshot]) -> Html:
 
 def _no_worker_hints(name: str, sample: Snapshot) -> list[str]:
     """Return only the hints about a missing worker. The counts on a queue's card make the other hints redundant."""
-    return [note for note in _hints(name, sample) if NO_WORKER in note]
+    return [note for note in _hints(name, sample) if NO_WORKER_HINT in note]
 
 
 def _hints(name: str, sample: Snapshot) -> list[str]:
@@ -115,7 +115,7 @@ def _hints(name: str, sample: Snapshot) -> list[str]:
 _COMMAND = re.compile(r"`emq (\w+) [\w.-]+`")
 
 
-def _link_commands(name: str, note: str) -> list[Inner]:
+def _link_commands(name: str, note: str) -> list[Content]:
     before, *found = _COMMAND.split(note)
     if not found:
         return [before]
@@ -225,7 +225,7 @@ def overview(name: str, samples: Sequence[Snapshot], lanes: Sequence[LaneRow]) -
     )
 
 
-def definition_list(facts: Iterable[tuple[str, Inner]]) -> Html:
+def definition_list(facts: Iterable[tuple[str, Content]]) -> Html:
     """Render labelled values, omitting empty ones."""
     return tag("dl", [tag("div", tag("dt", fact), tag("dd", value)) for fact, value in facts if value])
 
@@ -247,7 +247,7 @@ def jobs(name: str, state: str, found: Sequence[JobRow]) -> Html:
     """Render one page of the jobs in a state."""
     time_column = {"active": "Lease expires", "scheduled": "Due"}.get(state)
     columns = ("Job", "Lane", "Enqueued", *([time_column] if time_column else []), "Claims", "Payload")
-    rows: list[Sequence[Inner]] = [
+    rows: list[Sequence[Content]] = [
         (
             job_link(name, job.id),
             job.group and lane_name(job.group),
@@ -268,7 +268,7 @@ def job_link(queue: str, id: str, label: str = "") -> Html:
 
 def _next_page_link(found: Sequence[JobRow | DeadLetter], name: str) -> Html | None:
     """Link to the next page, if there may be one."""
-    if len(found) < PAGE:
+    if len(found) < JOBS_PER_PAGE:
         return None
     return tag("p", tag("a", "Older jobs", href="?" + urlencode({name: found[-1].id}), class_="button"))
 
@@ -299,8 +299,8 @@ def dead(name: str, letters: Sequence[DeadLetter], count: int) -> Html:
 def _dead_letter_card(name: str, letter: DeadLetter) -> Html:
     facts = [
         f"lane {lane_name(letter.group)}" if letter.group else None,
-        number_of(letter.claims, "claim"),
-        f"{number_of(letter.stalled, 'lease')} expired" if letter.stalled else None,
+        format_count(letter.claims, "claim"),
+        f"{format_count(letter.stalled, 'lease')} expired" if letter.stalled else None,
     ]
     return join(
         [
@@ -329,7 +329,7 @@ def failures(attempts: Sequence[Failure], traceback: str) -> Html:
             tag("details", tag("summary", "Traceback"), tag("pre", traceback)) if traceback else None,
             tag(
                 "details",
-                tag("summary", number_of(len(rows), "failure")),
+                tag("summary", format_count(len(rows), "failure")),
                 table(("When", "Claim", "Reason"), rows, ""),
             )
             if rows
@@ -398,7 +398,7 @@ def job(name: str, id: str, state: State, row: Mapping[str, Excerpt]) -> Html:
         return tag("p", message, class_="empty")
     shown = {field: text(value, _PREVIEW_CHARS) for field, value in row.items()}
     payload = row.get("payload")
-    facts: list[tuple[str, Inner]] = [
+    facts: list[tuple[str, Content]] = [
         ("State", str(state).replace("_", " ")),
         ("Lane", lane_name(row["group"].decode(errors="replace")) if "group" in row else None),
         ("Enqueued", ago(parse(id).unix_ms)),

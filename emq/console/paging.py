@@ -9,7 +9,7 @@ from urllib.parse import urlencode
 
 from .markup import Html, tag
 
-ROWS = 100
+ROWS_PER_PAGE = 100
 
 _MAX_OFFSET_DIGITS = 12
 
@@ -37,7 +37,7 @@ class Pager:
     @property
     def end(self) -> int:
         """The offset of the next page."""
-        return self.offset + ROWS
+        return self.offset + ROWS_PER_PAGE
 
     def rows(self, items: Sequence[T]) -> Sequence[T]:
         """Return the items on this page."""
@@ -50,7 +50,7 @@ class Pager:
             count: the length of the list, or a lower bound if not ``exact``.
             from_end: paginate from the end, as for a log: the first page shows the newest lines.
         """
-        if not self.offset and count <= ROWS:
+        if not self.offset and count <= ROWS_PER_PAGE:
             return None
         first, last, back, forward = self.offset + 1, min(self.end, count), "Previous", "Next"
         if from_end:
@@ -58,7 +58,7 @@ class Pager:
         position = f"{first:,} to {last:,}" + (f" of {count:,}" if exact else "")
         return tag(
             "nav",
-            self._link(back, max(0, min(self.offset, count) - ROWS)) if self.offset else None,
+            self._link(back, max(0, min(self.offset, count) - ROWS_PER_PAGE)) if self.offset else None,
             tag("span", position if self.offset < count else "This page is past the end of the list."),
             self._link(forward, self.end) if self.end < count else None,
             class_="pager",

@@ -33,7 +33,7 @@ _REFRESH_INTERVAL_S = 2.0
 _REQUEST_TIMEOUT_S = 60.0
 _MIN_TOKEN_CHARS = 16
 _COOKIE_MAX_AGE_S = 30 * 86_400
-_FILES = {
+_STATIC_FILES = {
     "/console.css": "text/css; charset=utf-8",
     "/console.js": "text/javascript; charset=utf-8",
     "/console.svg": "image/svg+xml",
@@ -115,9 +115,9 @@ class _Console:
     async def _answer(self, exchange: Exchange) -> None:
         self._validate_request(exchange)
         url, headers = exchange.url, exchange.headers
-        if url.path in _FILES:
+        if url.path in _STATIC_FILES:
             file = Path(__file__).with_name(url.path[1:])
-            await exchange.send(200, file.read_bytes(), {"Content-Type": _FILES[url.path]})
+            await exchange.send(200, file.read_bytes(), {"Content-Type": _STATIC_FILES[url.path]})
             return
         query = dict(parse_qsl(url.query))
         if self._token and not self._logged_in(headers):

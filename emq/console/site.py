@@ -9,7 +9,7 @@ from typing import TypeAlias
 
 from ..connection.connector import Connector
 from ..connection.migration import INSPECTION_WAIT_S, migration_wait
-from ..display import lane_name, number_of, text
+from ..display import format_count, lane_name, text
 from ..errors import (
     EmqError,
     Gone,
@@ -26,8 +26,8 @@ from ..results import Requeued
 from . import pages
 from .forms import unquote
 from .history import History, Snapshot
-from .markup import Html, Inner, join, tag
-from .paging import ROWS, Pager
+from .markup import Content, Html, join, tag
+from .paging import ROWS_PER_PAGE, Pager
 
 _MAX_MESSAGES = 100
 _ACTION_WAIT_S = 5.0  # how long an action waits for a slot migration
@@ -191,11 +191,13 @@ class Site:
                 lanes = await queue.admin.browse_lanes(10) if sample.counts.in_lanes else []
                 return pages.overview(name, [*self.known.samples.get(name, ()), sample], lanes)
             case "pending" | "active" | "scheduled" | "parents":
-                found = await queue.admin.browse_ids(tab, pages.PAGE, before=request.query.get("before", ""))
+                found = await queue.admin.browse_ids(
+                    tab, pages.JOBS_PER_PAGE, before=request.query.get("before", "")
+                )
                 return pages.jobs(name, tab, [job async for job in previews.jobs(found)])
             case "dead":
                 ids = await queue.dead_letters.ids(
-                    pages.PAGE, after=request.query.get("after", ""), newest=True
+                    pages.JOBS_PER_PAGE, after=request.query.get("after", ""), newest=True
                 )
                 return pages.dead(
                     name, [letter async for letter in previews.dead_letters(ids)], sample.counts.dead
@@ -266,7 +268,7 @@ class Site:
         letters, outcomes, after = queue.dead_letters, list[object](), ""
         total = await letters.count()
         while len(outcomes) < total and (
-            page := await letters.ids(min(pages.PAGE * 8, total - len(outcomes)), after=after)
+            page := await letters.ids(min(pages.JOBS_PER_PAGE * 8, total - len(outcomes)), after=after)
         ):
             outcomes += await letters.requeue_many(page)
             after = page[-1]
@@ -278,8 +280,8 @@ async def _job_page(queue: Queue, query: Mapping[str, str]) -> Html:
     id, previews = query.get("id", "").strip(), Previews(queue)
     state, row = await queue.admin.state(id), await previews.job(id)
     child_pager, log_pager = Pager(query, "children"), Pager(query, "log")
-    children, count = await previews.children(id, child_pager.offset, ROWS)
-    log = await previews.log(id, log_pager.offset, ROWS, PAGE_LOG_BYTES)
+    children, count = await previews.children(id, child_pager.offset, ROWS_PER_PAGE)
+    log = await previews.log(id, log_pager.offset, ROWS_PER_PAGE, PAGE_LOG_BYTES)
     return join(
         [
             pages.job(queue.name, id, state, row),
@@ -295,7 +297,7 @@ def _requeue_summary(outcomes: Iterable[object]) -> str:
     results = [*map(str, outcomes)]
     requeued = results.count(str(Requeued.REQUEUED))
     others = sorted({word for word in results if word != str(Requeued.REQUEUED)})
-    message = f"Requeued {number_of(requeued, 'job')}."
+    message = f"Requeued {format_count(requeued, 'job')}."
     return f"{message} Skipped {len(results) - requeued:,}: {', '.join(others)}." if others else message
 
 
@@ -308,11 +310,11 @@ async def _remove_dead_letters(queue: Queue, ids: Sequence[str]) -> str:
         except (Gone, WrongState):  # already removed or requeued
             continue
     skipped_note = (
-        f" Skipped {number_of(len(ids) - removed, 'job')} no longer in the dead letters."
+        f" Skipped {format_count(len(ids) - removed, 'job')} no longer in the dead letters."
         if removed < len(ids)
         else ""
     )
-    return f"Removed {number_of(removed, 'job')}.{skipped_note}"
+    return f"Removed {format_count(removed, 'job')}.{skipped_note}"
 
 
 def _error_page(error: EmqError) -> Page:
@@ -341,7 +343,7 @@ def _not_found(message: str) -> Page:
     return Page("Not found", tag("p", message, class_="empty"), 404)
 
 
-def frame(title: str, *body: Inner) -> Html:
+def frame(title: str, *body: Content) -> Html:
     """Build an HTML document with the console's stylesheet and script."""
     root = tag(
         "html",

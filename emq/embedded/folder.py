@@ -95,13 +95,13 @@ class ServerFolder:
         except (FileNotFoundError, ValueError):
             return None
 
-    def withdraw_address(self) -> None:
+    def remove_address(self) -> None:
         """Remove the published address, so that no process joins this server."""
         self._address_file.unlink(missing_ok=True)
 
     def withdraw(self) -> None:
         """Remove the address and the socket. The caller must hold the server lock."""
-        self.withdraw_address()
+        self.remove_address()
         try:
             self.socket.unlink(missing_ok=True)
         except OSError as error:

@@ -13,8 +13,8 @@ import sys
 import time
 
 PR_SET_PDEATHSIG = 1
-CANNOT_RUN = 127
-PARENT_GONE = 75
+EXIT_CANNOT_RUN = 127
+EXIT_PARENT_GONE = 75
 POLL_INTERVAL_S = 0.2
 
 
@@ -29,7 +29,7 @@ def main(mode: str, parent: int, program: list[str]) -> None:
         _set_death_signal()
     # If the parent died before prctl, the kernel never sends the signal.
     if os.getppid() != parent:
-        sys.exit(PARENT_GONE)
+        sys.exit(EXIT_PARENT_GONE)
     if mode == "kernel":
         _exec(program)
     else:
@@ -43,7 +43,7 @@ def _set_death_signal() -> None:
     zero = ctypes.c_ulong(0)
     if libc.prctl(PR_SET_PDEATHSIG, ctypes.c_ulong(signal.SIGTERM), zero, zero, zero) != 0:
         print(f"the kernel refused PR_SET_PDEATHSIG: {os.strerror(ctypes.get_errno())}", file=sys.stderr)  # noqa: T201
-        sys.exit(CANNOT_RUN)
+        sys.exit(EXIT_CANNOT_RUN)
 
 
 def _exec(program: list[str]) -> None:
@@ -51,7 +51,7 @@ def _exec(program: list[str]) -> None:
         os.execv(program[0], program)  # noqa: S606
     except OSError as error:
         print(f"cannot run {program[0]}: {error.strerror}", file=sys.stderr)  # noqa: T201
-        os._exit(CANNOT_RUN)
+        os._exit(EXIT_CANNOT_RUN)
 
 
 def _watch_parent(parent: int, program: list[str]) -> int:

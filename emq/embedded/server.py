@@ -394,7 +394,7 @@ class EmbeddedServer:
 
     async def _acquire_server_lock(self, deadline: float) -> int:
         """Wait for the previous server to exit. After its owner is killed, it may still be writing its data."""
-        self._folder.withdraw_address()
+        self._folder.remove_address()
         while (lock := self._folder.lock(SERVER_LOCK)) is None:
             if time.monotonic() > deadline:
                 raise NoServer(

@@ -26,10 +26,10 @@ MAX_LARGE_HEADS = 64
 MAX_CHUNKS = 2_000
 """The maximum number of chunks in a chunked body. Each chunk costs CPU time to parse, however small it is."""
 
-HEAD_S = 10.0
+HEAD_TIMEOUT_S = 10.0
 """The timeout for receiving headers. It starts when the connection opens or, on a reused one, at the first byte."""
 
-IDLE_S = 130.0
+IDLE_TIMEOUT_S = 130.0
 """The keep-alive timeout. Common proxies time out sooner, so they never reuse a connection that is being closed."""
 
 PLAIN_TEXT = {"Content-Type": "text/plain; charset=utf-8"}
@@ -65,6 +65,6 @@ def response_head(status: int, headers: Mapping[str, str]) -> bytes:
     return "\r\n".join([*lines, "\r\n"]).encode()
 
 
-def last_response(status: int, body: bytes, headers: Mapping[str, str]) -> bytes:
+def closing_response(status: int, body: bytes, headers: Mapping[str, str]) -> bytes:
     """Encode a whole response, after which the connection closes."""
     return response_head(status, {**headers, "Content-Length": str(len(body))}) + body

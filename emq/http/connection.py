@@ -17,9 +17,9 @@ from typing import cast
 from ..limits import KIB
 from .budget import (
     HEAD_BYTES,
-    HEAD_S,
+    HEAD_TIMEOUT_S,
     HEADER_BYTES,
-    IDLE_S,
+    IDLE_TIMEOUT_S,
     LARGE_HEAD_BYTES,
     MAX_CHUNKS,
     MAX_HEADERS,
@@ -97,7 +97,7 @@ class Connection(asyncio.Protocol):
             keep_alive and self._reusable and not self._body_bytes_left and self._state is _State.REQUEST
         )
         self._state = _State.IDLE if reusable else _State.CLOSING
-        self._wait_for_client(IDLE_S)
+        self._wait_for_client(IDLE_TIMEOUT_S)
         if reusable and self._buffer:
             self._loop.call_soon(self.data_received, b"")  # after the response has been written
         return reusable
@@ -112,7 +112,7 @@ class Connection(asyncio.Protocol):
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast(asyncio.Transport, transport)
-        self._wait_for_client(HEAD_S)
+        self._wait_for_client(HEAD_TIMEOUT_S)
         self._parser.connection_made(transport)
 
     def connection_lost(self, exc: Exception | None) -> None:
@@ -160,7 +160,7 @@ class Connection(asyncio.Protocol):
             self._parser.data_received(head + self._take_body(rest))
         elif self._state is _State.IDLE:
             self._state = _State.HEAD
-            self._set_deadline(HEAD_S)
+            self._set_deadline(HEAD_TIMEOUT_S)
 
     def _check_head_size(self, head_bytes: int) -> None:
         if head_bytes > HEAD_BYTES:
@@ -224,7 +224,7 @@ class Connection(asyncio.Protocol):
     def _expire(self) -> None:
         # Browsers and proxies open connections in advance, and would mistake a 408 for their next request's response.
         timeout_error = Refusal(
-            HTTPStatus.REQUEST_TIMEOUT, f"the headers must arrive within {HEAD_S:g} seconds"
+            HTTPStatus.REQUEST_TIMEOUT, f"the headers must arrive within {HEAD_TIMEOUT_S:g} seconds"
         )
         self._close(timeout_error if self._state is _State.HEAD and self._buffer else None)
 

@@ -11,7 +11,7 @@ from typing import cast
 from urllib.parse import SplitResult, urlsplit
 
 from ..errors import MalformedArgument
-from .budget import HEAD_BYTES, PLAIN_TEXT, Budget, Refusal, last_response, response_head
+from .budget import HEAD_BYTES, PLAIN_TEXT, Budget, Refusal, closing_response, response_head
 from .connection import Connection
 from .listener import Listener, bind
 
@@ -67,7 +67,7 @@ class Exchange:
 
     async def send(self, status: int, body: bytes, headers: Mapping[str, str]) -> None:
         """Send the whole response."""
-        await self.write(last_response(status, body, {**self._server.headers, **headers}))
+        await self.write(closing_response(status, body, {**self._server.headers, **headers}))
 
     async def begin(self, headers: Mapping[str, str]) -> None:
         """Begin a response with status 200. Send its body with `write`."""
@@ -133,7 +133,7 @@ class _Server:
         return asyncio.StreamReaderProtocol(asyncio.StreamReader(HEAD_BYTES), self._on_connected)
 
     def render(self, refusal: Refusal) -> bytes:
-        return last_response(refusal.status, f"{refusal}\n".encode(), {**self.headers, **PLAIN_TEXT})
+        return closing_response(refusal.status, f"{refusal}\n".encode(), {**self.headers, **PLAIN_TEXT})
 
     def _on_connected(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         task = asyncio.create_task(self._serve(reader, writer))

@@ -8,7 +8,7 @@ from typing import Any, Literal
 
 from ..connection.connector import Connector
 from ..connection.resp import Reply, checked, pairs
-from ..digits import quoted
+from ..digits import short_repr
 from ..errors import Gone, MalformedArgument
 from ..ids import gate, is_valid, parse
 from ..keys import Keyspace
@@ -20,7 +20,7 @@ from .events import Events
 from .flow_outbox import empty_outboxes
 from .lanes import LANES_SLICE, Lanes, drain, set_rate
 from .repair import Orphan, repair_lanes, repair_orphans
-from .validation import encoded, positive
+from .validation import encoded, require_positive
 from .verbs import about
 from .views import FIELDS, Ages, JobRow, LaneRow, Rate, State, Throughput, job_row, rate_of
 
@@ -126,7 +126,7 @@ class Admin:
             ("ZRANGE", k.parents, 0, 0),
         )
         now = int(time[0]) * 1_000 + int(time[1]) // 1_000
-        lease_deadlines, scheduled = with_scores(active), with_scores(due)
+        lease_deadlines, scheduled = parse_scores(active), parse_scores(due)
         ring = [*ring, *resting]
         heads: list[bytes] = []
         for start in range(0, len(ring), LANES_SLICE):
@@ -180,7 +180,7 @@ class Admin:
     ) -> dict[str, int | None]:
         """Return the id and ``due_ms`` of each job that :meth:`browse` would return, without reading any payload."""
         k = self._keys
-        if positive(limit, "limit") > MAX_PAGE_SIZE:
+        if require_positive(limit, "limit") > MAX_PAGE_SIZE:
             raise MalformedArgument(f"limit must be at most {MAX_PAGE_SIZE:,}, not {limit}")
         if state not in ("pending", "active", "scheduled", "dead", "parents"):
             raise MalformedArgument(
@@ -225,13 +225,13 @@ class Admin:
                 group in paused,
                 group in ordered_groups,
             )
-            for group in groups[: positive(limit, "limit")]
+            for group in groups[: require_positive(limit, "limit")]
         ]
 
     async def throughput(self, seconds: float = 1.0) -> Throughput:
         """Return the jobs completed and dead-lettered per second, measured over ``seconds``."""
         if not 0 < seconds <= 3_600:
-            raise MalformedArgument(f"seconds must be above 0 and at most 3,600, not {quoted(seconds)}")
+            raise MalformedArgument(f"seconds must be above 0 and at most 3,600, not {short_repr(seconds)}")
         before, started_at = await self.counts(), asyncio.get_running_loop().time()
         await asyncio.sleep(seconds)
         after, elapsed_s = await self.counts(), asyncio.get_running_loop().time() - started_at
@@ -376,7 +376,7 @@ class Admin:
         Source: lua/add_log.lua
         """
         k = self._keys
-        args = (note(line), positive(keep, "keep"))
+        args = (note(line), require_positive(keep, "keep"))
         reply = await self._conn.run(script("add_log"), (k.job(id), k.logs(id), k.base), args)
         require_row(reply, id)
         return int(reply[0])
@@ -388,7 +388,10 @@ class Admin:
             Gone: there is no such job.
         """
         k = self._keys
-        request = (("HEXISTS", k.job(id), "payload"), ("LRANGE", k.logs(id), -positive(last, "last"), -1))
+        request = (
+            ("HEXISTS", k.job(id), "payload"),
+            ("LRANGE", k.logs(id), -require_positive(last, "last"), -1),
+        )
         exists, lines = await self._conn.pipeline(request)
         require_row(checked(exists), id)
         return [line.decode(errors="replace") for line in checked(lines)]
@@ -449,7 +452,7 @@ class Admin:
                 raise Gone(f"{before} is no longer in this state: start again from the first page")
             first = int(rank) + 1
         request = ("ZREVRANGE", source, first, first + limit - 1, "WITHSCORES")
-        return with_scores(await self._conn.command(*request))
+        return parse_scores(await self._conn.command(*request))
 
     @property
     def _lanes(self) -> Lanes:
@@ -481,7 +484,7 @@ def _ms_since_earliest(moments: Iterable[int], now: int) -> int | None:
     return elapsed_ms if elapsed_ms > 0 else None
 
 
-def with_scores(reply: list[Any]) -> dict[bytes, int]:
+def parse_scores(reply: list[Any]) -> dict[bytes, int]:
     """Convert a RESP2 or RESP3 ``WITHSCORES`` reply to a dict that maps each member to its score."""
     flat = not reply or not isinstance(reply[0], list)
     scored = zip(reply[::2], reply[1::2], strict=True) if flat else reply

@@ -8,7 +8,7 @@ from itertools import accumulate
 from typing import Literal, TypeAlias, TypeVar, cast
 
 from ..connection.connector import Connector
-from ..connection.delivery import Frames, OnDemand
+from ..connection.delivery import Frames, LazySequence
 from ..connection.resp import Call, Reply, ServerError, checked, pack_items
 from ..errors import (
     EmqError,
@@ -28,7 +28,7 @@ from ..results import (
 )
 from ..scripts import Script, script
 from .validation import (
-    positive,
+    require_positive,
 )
 
 T = TypeVar("T")
@@ -68,7 +68,7 @@ async def flush_each(
         Uncertain: some replies were lost; ``.verdicts`` has the known outcomes.
     """
     indexes = _unresolved_indexes(outcomes)
-    frames = OnDemand(len(indexes), lambda at: frame(indexes[at]))
+    frames = LazySequence(len(indexes), lambda at: frame(indexes[at]))
     return await _flush(partial(conn.flush_frames, lua_script, key), frames, indexes, outcomes, read)
 
 
@@ -111,7 +111,7 @@ async def flush_chunks(
             error.replies = _replies_per_item(error.replies, chunks)
             raise
 
-    frames = OnDemand(len(chunks), frame, MAX_UNANSWERED if most > 1 else None)
+    frames = LazySequence(len(chunks), frame, MAX_UNANSWERED if most > 1 else None)
     return await _flush(send_all, frames, indexes, outcomes, read)
 
 
@@ -221,8 +221,8 @@ async def claim_from(
         MalformedArgument: a number is out of range; nothing was sent.
         ServerRefused, NotSent, Uncertain: the first call failed.
     """
-    positive(size, "size")
-    positive(lease_ms, "lease_ms")
+    require_positive(size, "size")
+    require_positive(lease_ms, "lease_ms")
     claims: list[Claim] = []
     wait_ms = None
     while len(claims) < size:
@@ -275,7 +275,7 @@ def _read_claim(reply_fields: Sequence[bytes]) -> Claim:
 EXTEND_SLICE = 350
 """The maximum number of leases per script call. Calls are sent one at a time, so other clients wait only briefly."""
 
-NATIVE_SLICE = 1_000
+NATIVE_EXTEND_SLICE = 1_000
 """The maximum number of leases per call of the native command."""
 
 IdsAndTokens = tuple[Sequence[str], Sequence[str]]
@@ -295,7 +295,7 @@ async def extend_all(conn: Connector, keys: Keyspace, held: IdsAndTokens, lease_
     """
     batch_size, count = EXTEND_SLICE, len(held[0])
     if count > batch_size and await conn.look_for_native():
-        batch_size = NATIVE_SLICE
+        batch_size = NATIVE_EXTEND_SLICE
     slices = [_slice_pairs(held, at, at + batch_size) for at in range(0, count, batch_size)]
     lease = str(lease_ms) if len(slices) < 2 else await _shared_deadline(conn, keys, lease_ms)
     failed: list[str] = []

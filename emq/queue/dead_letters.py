@@ -13,7 +13,7 @@ from ..results import Refused, Requeued
 from ..scripts import script
 from .admin import Admin, require_row
 from .batches import Progress, flush_each
-from .validation import moment_ms, positive
+from .validation import require_positive, to_unix_ms
 from .verbs import about
 from .views import DeadLetter, State, dead_letter
 
@@ -53,7 +53,9 @@ class DeadLetters:
         k = self._keys
         command, first, last = ("ZREVRANGEBYLEX", "+", "-") if newest else ("ZRANGEBYLEX", "-", "+")
         start = f"({gate(after)}" if after else first
-        ids = await self._conn.command(command, k.dead, start, last, "LIMIT", 0, positive(limit, "limit"))
+        ids = await self._conn.command(
+            command, k.dead, start, last, "LIMIT", 0, require_positive(limit, "limit")
+        )
         return [id.decode(errors="replace") for id in ids if is_valid(id.decode(errors="replace"))]
 
     async def browse(
@@ -141,7 +143,7 @@ class DeadLetters:
 
         Source: lua/dead_purge.lua
         """
-        before_ms = moment_ms(before)
+        before_ms = to_unix_ms(before)
         first = encode("JOB", max(0, before_ms - EPOCH_MS) << 22)[3:]
         k, removed, after = self._keys, 0, ""
         while True:

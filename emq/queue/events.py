@@ -46,13 +46,13 @@ class Event:
     fields: Mapping[str, str] = field(default_factory=dict)
 
 
-def packed(event: Event) -> str:
+def encode_event(event: Event) -> str:
     """Encode an event as a JSON object: ``event``, ``job``, and then its fields as text."""
     data = {"event": event.name, "job": event.job, **{name: str(text) for name, text in event.fields.items()}}
     return json.dumps(data, separators=(",", ":"))
 
 
-def unpacked(data: bytes) -> Event | None:
+def decode_event(data: bytes) -> Event | None:
     """Decode an event, or return ``None``. If another client sent invalid JSON, extract only the name and job id."""
     text = data.decode(errors="replace")
     try:
@@ -98,7 +98,7 @@ class Events:
         if not events:
             return
         try:
-            await self._conn.pipeline([("PUBLISH", self._channel, packed(event)) for event in events])
+            await self._conn.pipeline([("PUBLISH", self._channel, encode_event(event)) for event in events])
         except (EmqError, OSError) as error:
             log.debug(
                 "cannot publish %d events on %s: %s",
@@ -139,7 +139,7 @@ class Events:
                     if ready is not None:
                         ready.set()
                     async for data in _iter_messages(subscription):
-                        event = unpacked(data)
+                        event = decode_event(data)
                         if event is not None:
                             yield event
             except Closed:

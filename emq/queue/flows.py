@@ -9,7 +9,7 @@ from operator import length_hint
 from typing import ClassVar, Literal, TypeAlias, cast
 
 from ..connection.connector import Connector
-from ..connection.delivery import OnDemand
+from ..connection.delivery import LazySequence
 from ..connection.resp import Reply, ServerError, Word, checked, pack_script, pairs
 from ..errors import (
     EmptyPipeline,
@@ -26,7 +26,14 @@ from ..results import Admission, Children, Refused, Verdict
 from ..scripts import script
 from .batches import CHUNK_BYTES, MAX_UNANSWERED, read_verdict
 from .flow_outbox import Outbox, finish_cancellations
-from .validation import NOT_A_GROUP, NOT_A_JOB, admitted, encoded_all, item_shape_error, positive
+from .validation import (
+    NOT_A_GROUP,
+    NOT_A_JOB,
+    encode_payloads,
+    item_shape_error,
+    raise_if_refused,
+    require_positive,
+)
 
 Item: TypeAlias = tuple[str, str | bytes]
 OnDeath: TypeAlias = Literal["fail", "ignore", "remove"]
@@ -116,7 +123,7 @@ class Flows:
         Source: lua/flow_link.lua
         """
         (verdict,) = await self.enqueue_many([flow])
-        return admitted(flow.job[0], verdict)
+        return raise_if_refused(flow.job[0], verdict)
 
     async def enqueue_many(self, flows: Iterable[Flow]) -> list[Verdict]:
         """Enqueue flows independently of each other. Resending a flow does not restart any of its jobs.
@@ -192,7 +199,7 @@ class Flows:
         Source: lua/flow_cancel.lua
         """
         async with contextlib.aclosing(Outbox(self._conn, self._keys.queue)) as outbox:
-            delivered = await outbox.deliver(positive(limit, "limit"))
+            delivered = await outbox.deliver(require_positive(limit, "limit"))
         await finish_cancellations(self._conn, self._keys.queue)
         return delivered
 
@@ -210,7 +217,7 @@ class Flows:
                 for index in indexes
             ]
             longest = max(len(calls[index].jobs) for index in indexes)
-            frames = OnDemand(
+            frames = LazySequence(
                 len(packed),
                 packed.__getitem__,
                 max(MAX_UNANSWERED, MAX_UNANSWERED * MAX_CALL_JOBS // longest),
@@ -361,7 +368,7 @@ def _build_tree(flow: Flow, queue: str) -> _Job | Refused:
             return Refused("size", f"a flow must have at most {FLOW_JOBS:,} jobs: split it")
         parts += [(child, job) for child in children]
     verdicts: list[Verdict | None] = [None] * len(jobs)
-    for job, body in zip(jobs.values(), encoded_all(payloads, verdicts), strict=True):
+    for job, body in zip(jobs.values(), encode_payloads(payloads, verdicts), strict=True):
         job.payload = body
     refused = next((verdict for verdict in verdicts if isinstance(verdict, Refused)), None)
     return refused or jobs[flow.job[0]]

@@ -19,7 +19,14 @@ from .batches import read_verdict
 from .events import Events
 from .flow_outbox import finish_cancellations
 from .lanes import Lanes
-from .validation import admitted, encoded_all, incomplete_item_error, item_shape_error, moment_ms, refusals
+from .validation import (
+    encode_payloads,
+    incomplete_item_error,
+    item_shape_error,
+    raise_if_refused,
+    refusals,
+    to_unix_ms,
+)
 from .verbs import QueueBase, about
 
 if TYPE_CHECKING:
@@ -162,12 +169,12 @@ class Queue(QueueBase):
             raise incomplete_item_error(id)
         if not keyed:
             (verdict,) = await self.enqueue_many([(id, payload)])
-            return admitted(id, verdict)
+            return raise_if_refused(id, verdict)
         if payload is None:
             id, payload = mint("JOB"), id
         verdicts = refusals([id])
         (answer,) = await self._enqueue_keyed([id], [payload], verdicts, [key], ttl_ms, debounce_ms)
-        admitted(id, answer.verdict)
+        raise_if_refused(id, answer.verdict)
         return answer
 
     @overload
@@ -231,7 +238,7 @@ class Queue(QueueBase):
         verdicts = refusals(ids)
         if not (keys is None and ttl_ms is None and debounce_ms is None):
             return await self._enqueue_keyed(ids, payloads, verdicts, keys, ttl_ms, debounce_ms)
-        bodies = encoded_all(payloads, verdicts)
+        bodies = encode_payloads(payloads, verdicts)
         keys = (self._keys.pending, self._keys.base)
         return await self._flush("enqueue", keys, (ids, bodies), verdicts, read_verdict, bodies)
 
@@ -249,7 +256,7 @@ class Queue(QueueBase):
 
         Source: lua/schedule.lua
         """
-        return await self._schedule(id, payload, "at", moment_ms(at_ms))
+        return await self._schedule(id, payload, "at", to_unix_ms(at_ms))
 
     async def enqueue_in(self, id: str, payload: str | bytes, delay_ms: int | timedelta) -> Admission:
         """Schedule a job ``delay_ms`` milliseconds from now, by the server's clock. See :meth:`enqueue_at`."""

@@ -8,7 +8,7 @@ from typing import Literal, overload
 
 from ..connection.connector import Connector
 from ..connection.resp import checked
-from ..digits import quoted
+from ..digits import short_repr
 from ..durations import as_ms
 from ..errors import EmptyPipeline, Gone, MalformedArgument
 from ..ids import gate_group, is_valid, surely_valid
@@ -19,13 +19,13 @@ from .batches import Progress, Source, claim_from, read_verdict
 from .flow_sweep import sweep
 from .validation import (
     NOT_A_GROUP,
-    admitted,
-    encoded_all,
+    encode_payloads,
     item_shape_error,
-    moment_ms,
-    positive,
+    raise_if_refused,
     refusals,
-    whole,
+    require_non_negative,
+    require_positive,
+    to_unix_ms,
 )
 from .verbs import MOVE_SLICE, QueueBase, about
 
@@ -37,7 +37,7 @@ LANES_SLICE = 500
 
 MAX_WEIGHT = 1_000
 
-_RECOUNT_STEP = 5_000  # keys scanned in each step of a recount
+_RECOUNT_SCAN_COUNT = 5_000  # keys scanned in each step of a recount
 
 Item = tuple[str, str, str | bytes]
 
@@ -68,7 +68,7 @@ async def drain(
 
 async def set_rate(conn: Connector, keys: Keyspace, group: str, jobs: int, per_ms: int) -> None:
     """Set the rate limit of a lane, or of the queue if ``group`` is empty."""
-    args = (group, whole(jobs, "jobs"), positive(per_ms, "per_ms"))
+    args = (group, require_non_negative(jobs, "jobs"), require_positive(per_ms, "per_ms"))
     await conn.run(script("rate"), (keys.meta, keys.grate, keys.base), args)
 
 
@@ -140,10 +140,10 @@ class Lanes(QueueBase):
         """
         if key is None and ttl_ms is None and debounce_ms is None:
             (verdict,) = await self.enqueue_many([(group, id, payload)])
-            return admitted(id, verdict)
+            return raise_if_refused(id, verdict)
         verdicts = _refusals([group], [id])
         (answer,) = await self._enqueue_keyed([id], [payload], verdicts, [key], ttl_ms, debounce_ms, [group])
-        admitted(id, answer.verdict)
+        raise_if_refused(id, answer.verdict)
         return answer
 
     @overload
@@ -208,7 +208,7 @@ class Lanes(QueueBase):
         verdicts = _refusals(groups, ids)
         if not (keys is None and ttl_ms is None and debounce_ms is None):
             return await self._enqueue_keyed(ids, payloads, verdicts, keys, ttl_ms, debounce_ms, groups)
-        bodies = encoded_all(payloads, verdicts)
+        bodies = encode_payloads(payloads, verdicts)
         keys, columns = (self._keys.ring, self._keys.base), (groups, ids, bodies)
         return await self._flush("lane_enqueue", keys, columns, verdicts, read_verdict, bodies)
 
@@ -226,7 +226,7 @@ class Lanes(QueueBase):
 
         Source: lua/schedule.lua
         """
-        return await self._schedule(id, payload, "at", moment_ms(at_ms), group)
+        return await self._schedule(id, payload, "at", to_unix_ms(at_ms), group)
 
     async def enqueue_in(
         self, group: str, id: str, payload: str | bytes, delay_ms: int | timedelta
@@ -353,7 +353,7 @@ class Lanes(QueueBase):
         Source: lua/lane_limit.lua
         """
         k = self._keys
-        args = (gate_group(group), positive(at_most, "a limit"), int(bool(ordered)))
+        args = (gate_group(group), require_positive(at_most, "a limit"), int(bool(ordered)))
         if ordered and at_most != 1:
             raise MalformedArgument(f"an ordered lane must have a limit of 1, not {at_most}")
         await self._conn.run(script("lane_limit"), (k.glimit, k.ring, k.base), args)
@@ -383,7 +383,7 @@ class Lanes(QueueBase):
         """
         if type(jobs_a_turn) is not int or not 1 <= jobs_a_turn <= MAX_WEIGHT:
             raise MalformedArgument(
-                f"a weight must be an integer from 1 to {MAX_WEIGHT:,}, not {quoted(jobs_a_turn)}"
+                f"a weight must be an integer from 1 to {MAX_WEIGHT:,}, not {short_repr(jobs_a_turn)}"
             )
         await self._conn.run(
             script("lane_weight"), (self._keys.gweight, self._keys.base), (gate_group(group), jobs_a_turn)
@@ -424,7 +424,7 @@ class Lanes(QueueBase):
         Source: lua/lane_reap.lua
         """
         k = self._keys
-        left, skip = positive(limit, "limit"), 0
+        left, skip = require_positive(limit, "limit"), 0
         while left > 0:
             args = (group, skip, min(left, MOVE_SLICE))
             moved, examined = await self._conn.run(
@@ -457,7 +457,7 @@ class Lanes(QueueBase):
         """
         k = self._keys
         steps = self._conn.scan_with(
-            script("recount"), (k.active, k.ring, k.base), (_RECOUNT_STEP, "" if apply else "dry")
+            script("recount"), (k.active, k.ring, k.base), (_RECOUNT_SCAN_COUNT, "" if apply else "dry")
         )
         problems = sum([int(corrected) async for _, corrected in steps])
         return problems + await sweep(self._conn, k, apply=apply)

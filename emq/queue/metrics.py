@@ -65,7 +65,7 @@ async def of_queue(queue: Queue) -> list[Metric]:
         ServerRefused, NotSent, Uncertain: the server refused a command or could not be reached.
     """
     admin = queue.admin
-    return _of_queue(queue.name, await admin.counts(), await admin.ages(), paused=await admin.paused())
+    return _queue_metrics(queue.name, await admin.counts(), await admin.ages(), paused=await admin.paused())
 
 
 def of_worker(queue: str, stats: WorkerStats) -> list[Metric]:
@@ -95,7 +95,7 @@ def of_worker(queue: str, stats: WorkerStats) -> list[Metric]:
     ]
 
 
-def _of_queue(queue: str, counts: Counts, ages: Ages, *, paused: bool) -> list[Metric]:
+def _queue_metrics(queue: str, counts: Counts, ages: Ages, *, paused: bool) -> list[Metric]:
     jobs = {state: getattr(counts, state) for state in _STATES}
     oldest = {state: age / 1_000 for state in _STATES if (age := getattr(ages, state)) is not None}
     finished = {how: getattr(counts, how) for how in ("completed", "failed", "dropped")}

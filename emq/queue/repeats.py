@@ -19,8 +19,8 @@ from ..keys import Keyspace
 from ..limits import REPEAT_CHARS, require_length
 from ..results import Refused
 from ..scripts import script
-from .admin import with_scores
-from .validation import encoded, positive
+from .admin import parse_scores
+from .validation import encoded, require_positive
 
 PAGE_SIZE = 1_000
 """The number of repeats that are read in one round trip."""
@@ -63,7 +63,7 @@ class Repeat:
         """
         if self.every_ms:
             return self.next_ms + self.every_ms * max(0, (now_ms - self.next_ms) // self.every_ms + 1)
-        return _after(self.cron, now_ms)
+        return _next_cron_time(self.cron, now_ms)
 
     def times(self, count: int) -> list[datetime]:
         """Return the repeat's next ``count`` due times, in UTC.
@@ -163,7 +163,7 @@ class Repeats:
         """
         require_length(expression, REPEAT_CHARS, "a cron expression")
         schedule = " ".join([*expression.split(), tz])
-        first = _after(schedule, await self._now())
+        first = _next_cron_time(schedule, await self._now())
         return await self._register(name, "cron", schedule, first, payload, group, overlap)
 
     async def cancel(self, name: str) -> bool:
@@ -189,7 +189,7 @@ class Repeats:
             cursor = None
             while cursor != b"0":  # paging by rank could miss a repeat that fires between two pages
                 cursor, entries = await self._conn.command("ZSCAN", index, cursor or 0, "COUNT", PAGE_SIZE)
-                times |= with_scores(entries)
+                times |= parse_scores(entries)
         return sorted(times.items(), key=lambda entry: (entry[1], entry[0]))
 
     async def fire(self) -> int:
@@ -263,7 +263,7 @@ class Repeats:
         commands = [("ZRANGE", times, 0, PAGE_SIZE - 1, "WITHSCORES") for times in (k.repeat, k.cron)]
         *indexes, time = [checked(reply) for reply in await self._conn.pipeline([*commands, ("TIME",)])]
         now = self._clock() if self._clock else _time_reply_ms(time)
-        times = [entry for index in indexes for entry in with_scores(index).items()]
+        times = [entry for index in indexes for entry in parse_scores(index).items()]
         return now, await self._records([(name, next_ms) for name, next_ms in times if next_ms <= now])
 
     async def _records(self, times: Sequence[tuple[bytes, int]]) -> list[_Entry]:
@@ -294,17 +294,17 @@ def read_repeat(name: bytes, next_ms: int, record: Sequence[bytes | None]) -> Re
 
 def _interval_ms(interval: int | timedelta) -> int:
     if not isinstance(interval, timedelta):
-        return positive(interval, "every_ms")
+        return require_positive(interval, "every_ms")
     if interval < timedelta(milliseconds=1):
         raise MalformedArgument(f"the interval must be at least one millisecond, not {interval!r}")
-    return positive(round(interval / timedelta(milliseconds=1)), "every_ms")
+    return require_positive(round(interval / timedelta(milliseconds=1)), "every_ms")
 
 
 def _time_reply_ms(time: Sequence[bytes]) -> int:
     return int(time[0]) * 1_000 + int(time[1]) // 1_000
 
 
-def _after(cron: str, now_ms: int) -> int:
+def _next_cron_time(cron: str, now_ms: int) -> int:
     """Return the first time after ``now_ms`` that matches ``cron``, a cron expression followed by a time zone."""
     try:
         from cronsim import CronSim, CronSimError

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from datetime import datetime
 from typing import cast
 
-from ..digits import quoted
+from ..digits import short_repr
 from ..errors import (
     MalformedArgument,
     MalformedPayload,
@@ -21,18 +21,20 @@ from ..results import (
 )
 
 
-def positive(number: int, what: str) -> int:
+def require_positive(number: int, what: str) -> int:
     """Return ``number``, which must be an integer above 0."""
     if type(number) is not int or not 0 < number < 10**15:
-        raise MalformedArgument(f"{what} must be an integer above 0 and below 10**15, not {quoted(number)}")
+        raise MalformedArgument(
+            f"{what} must be an integer above 0 and below 10**15, not {short_repr(number)}"
+        )
     return number
 
 
-def whole(number: int, what: str) -> int:
+def require_non_negative(number: int, what: str) -> int:
     """Return ``number``, which must be an integer of at least 0."""
     if type(number) is not int or not 0 <= number < 10**15:
         raise MalformedArgument(
-            f"{what} must be an integer of at least 0 and below 10**15, not {quoted(number)}"
+            f"{what} must be an integer of at least 0 and below 10**15, not {short_repr(number)}"
         )
     return number
 
@@ -42,7 +44,7 @@ _LIKELY_SECONDS = range(
 )  # likely seconds (2001 or later); as milliseconds, these are in the 1970s
 
 
-def moment_ms(moment: int | datetime) -> int:
+def to_unix_ms(moment: int | datetime) -> int:
     """Return a time as Unix milliseconds.
 
     Raises:
@@ -89,7 +91,7 @@ def _as_bytes(payload: object) -> bytes:
         raise MalformedPayload(f"a text payload must be encodable as UTF-8 ({error.reason})") from error
 
 
-def encoded_all(payloads: Sequence[object], verdicts: list[Verdict | None]) -> Sequence[bytes]:
+def encode_payloads(payloads: Sequence[object], verdicts: list[Verdict | None]) -> Sequence[bytes]:
     """Return payloads as bytes. For an invalid payload, return empty bytes and store a refusal in ``verdicts``."""
     bodies = [
         item.encode() if type(item) is str and item.isascii() and len(item) <= VALUE_BYTES else item
@@ -114,7 +116,7 @@ TOO_LARGE_MESSAGE = (
 )
 
 
-def admitted(id: str, verdict: Verdict) -> Admission:
+def raise_if_refused(id: str, verdict: Verdict) -> Admission:
     """Return the verdict of a single job, or raise ``ServerRefused`` if it was refused."""
     if isinstance(verdict, Refused):
         raise ServerRefused(verdict.code, f"{id!s:.40}: {verdict.message}")

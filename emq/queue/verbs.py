@@ -8,7 +8,7 @@ from typing import Any, Literal, TypeVar
 
 from ..connection.connector import Connector
 from ..connection.resp import Reply, checked, pack_script
-from ..digits import quoted
+from ..digits import short_repr
 from ..errors import (
     EmptyPipeline,
     Gone,
@@ -36,7 +36,15 @@ from .batches import (
     read_settlement,
     read_verdict,
 )
-from .validation import NOT_A_GROUP, admitted, encoded, encoded_all, positive, refusals, whole
+from .validation import (
+    NOT_A_GROUP,
+    encode_payloads,
+    encoded,
+    raise_if_refused,
+    refusals,
+    require_non_negative,
+    require_positive,
+)
 
 T = TypeVar("T")
 
@@ -66,12 +74,14 @@ class QueueBase:
     def __init__(
         self, conn: Connector, queue: str, *, chunk: int | None = None, remember_ms: int | None = None
     ) -> None:
-        self._chunk = CHUNK if chunk is None else positive(chunk, "chunk")
+        self._chunk = CHUNK if chunk is None else require_positive(chunk, "chunk")
         if self._chunk > MAX_CHUNK:
             raise MalformedArgument(f"chunk must be at most {MAX_CHUNK}, not {chunk}")
         self._conn = conn
         self._keys = Keyspace(queue)
-        self._remember_ms = whole(conn.remember_ms if remember_ms is None else remember_ms, "remember_ms")
+        self._remember_ms = require_non_negative(
+            conn.remember_ms if remember_ms is None else remember_ms, "remember_ms"
+        )
 
     def __repr__(self) -> str:
         return f"<{type(self).__name__} of {self.name} on {self.conn.address}>"
@@ -175,8 +185,8 @@ class QueueBase:
 
         Source: lua/retry.lua
         """
-        whole(delay_ms, "delay_ms")
-        positive(max_attempts, "max_attempts")
+        require_non_negative(delay_ms, "delay_ms")
+        require_positive(max_attempts, "max_attempts")
         k = self._keys
         text = error[:ERROR_LENGTH].encode(errors="replace")
         trace = traceback[-TRACEBACK_LENGTH:].encode(errors="replace")
@@ -200,7 +210,7 @@ class QueueBase:
 
         Source: lua/delay.lua
         """
-        whole(delay_ms, "delay_ms")
+        require_non_negative(delay_ms, "delay_ms")
         k = self._keys
         args = (id, _format_token(token), delay_ms)
         with about(id):
@@ -262,7 +272,7 @@ class QueueBase:
         Source: lua/extend_lock.lua, natively EMQ.EXTEND of native/emq.c
         """
         k = self._keys
-        args = (id, _format_token(token), positive(lease_ms, "lease_ms"))
+        args = (id, _format_token(token), require_positive(lease_ms, "lease_ms"))
         with about(id):
             if await self._conn.run(script("extend_lock"), (k.active, k.job(id)), args) == -1:
                 raise Gone(_GONE_MESSAGE)
@@ -289,7 +299,7 @@ class QueueBase:
         ids, tokens = [id for id, _ in pairs], [_format_token(token) for _, token in pairs]
         if not surely_valid(ids):
             ids = list(map(gate, ids))
-        return await extend_all(self._conn, self._keys, (ids, tokens), positive(lease_ms, "lease_ms"))
+        return await extend_all(self._conn, self._keys, (ids, tokens), require_positive(lease_ms, "lease_ms"))
 
     async def checkpoint(self, id: str, token: int, data: str | bytes, lease_ms: int) -> None:
         """Store a job's checkpoint and extend its lease to ``lease_ms`` milliseconds from now, atomically.
@@ -306,7 +316,7 @@ class QueueBase:
         Source: lua/checkpoint.lua
         """
         k = self._keys
-        args = (id, _format_token(token), positive(lease_ms, "lease_ms"), encoded(data))
+        args = (id, _format_token(token), require_positive(lease_ms, "lease_ms"), encoded(data))
         with about(id):
             if await self._conn.run(script("checkpoint"), (k.active, k.job(id), k.base), args) == 0:
                 raise Gone(_GONE_MESSAGE)
@@ -379,11 +389,11 @@ class QueueBase:
 
     async def _schedule(self, id: str, payload: str | bytes, mode: str, ms: int, *group: str) -> Admission:
         """Schedule one job, which enters the lane of ``group``, if given, when it is due."""
-        whole(ms, "a time or delay in ms")
+        require_non_negative(ms, "a time or delay in ms")
         verdicts = refusals([id])
         if not all(map(is_valid, group)):
             verdicts = [NOT_A_GROUP]
-        (body,) = encoded_all([payload], verdicts)
+        (body,) = encode_payloads([payload], verdicts)
         k, lua_script = self._keys, script("schedule")
 
         def frame(_: int) -> bytes:
@@ -392,7 +402,7 @@ class QueueBase:
             )
 
         (verdict,) = await flush_each(self._conn, lua_script, k.base, frame, verdicts, read_verdict)
-        return admitted(id, verdict)
+        return raise_if_refused(id, verdict)
 
     async def _enqueue_keyed(
         self,
@@ -417,9 +427,9 @@ class QueueBase:
             raise MalformedArgument(
                 "ttl_ms and debounce_ms cannot be combined: ttl_ms keeps the first job, and debounce_ms the last"
             )
-        ttl = 0 if ttl_ms is None else positive(ttl_ms, "ttl_ms")
-        debounce = "" if debounce_ms is None else whole(debounce_ms, "debounce_ms")
-        bodies, names = encoded_all(payloads, verdicts), list(map(encoded, keys))
+        ttl = 0 if ttl_ms is None else require_positive(ttl_ms, "ttl_ms")
+        debounce = "" if debounce_ms is None else require_non_negative(debounce_ms, "debounce_ms")
+        bodies, names = encode_payloads(payloads, verdicts), list(map(encoded, keys))
         k, lua_script, lanes = self._keys, script("key_enqueue"), groups or [""] * len(ids)
 
         def frame(index: int) -> bytes:
@@ -434,7 +444,7 @@ class QueueBase:
 
         Return the number of jobs moved, and the milliseconds until the next due job (-1 if the script reports none).
         """
-        remaining, total, next_due_ms = positive(limit, "limit"), 0, -1
+        remaining, total, next_due_ms = require_positive(limit, "limit"), 0, -1
         while remaining > 0:
             wanted = min(remaining, MOVE_SLICE)
             moved, dropped, *rest = await self._conn.run(
@@ -506,6 +516,6 @@ def _with_result(token: str, result: bytes) -> bytes:
 def _format_token(token: int) -> str:
     if type(token) is not int:
         raise MalformedArgument(
-            f"a fencing token must be the integer that the claim returned, not {quoted(token)}"
+            f"a fencing token must be the integer that the claim returned, not {short_repr(token)}"
         )
     return str(token)

@@ -235,7 +235,7 @@ class Completer:
             else:
                 await asyncio.sleep(0)
 
-    async def flush_through(self, jobs: QueueBase) -> None:
+    async def flush_from_thread(self, jobs: QueueBase) -> None:
         """Settle every unsettled job from another thread, over that thread's connection, while the loop is blocked.
 
         The replies are saved, so that the worker's loop can count them and publish their events when it resumes.

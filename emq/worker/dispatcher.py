@@ -17,9 +17,9 @@ from itertools import compress, repeat
 from ..queue.batches import CLAIM_SLICE
 from ..results import DONE, Again, Claim, Dead, Later, Outcome, Suspect
 from .completer import Completer, Ending, Release
-from .handlers import Outcomes, named, stack_of
+from .handlers import Outcomes, describe_jobs, format_task_stack
 from .job import HeldJob, JobRecords
-from .lease import Lease, held_of
+from .lease import Lease, held_flags
 from .lease_keeper import LeaseKeeper
 from .options import WorkerOptions
 from .policy import Policies
@@ -31,7 +31,7 @@ CANCEL_TIMEOUT_S = 1.0
 YIELD_AFTER_S = 0.001
 """How long one task may call handlers back to back before it yields to the event loop."""
 
-PREFETCH_S = 0.02
+PREFETCH_WINDOW_S = 0.02
 """The worker prefetches as many jobs as it expects to start within this time."""
 
 MAX_WAIT_S = 0.2
@@ -215,7 +215,7 @@ class Dispatcher:
             self._waiting.append(call)
             self._fill_slots()
 
-    def give_up_suspect(self, outcome: Later | Release) -> None:
+    def return_suspect(self, outcome: Later | Release) -> None:
         """Return the suspect to the queue without running it."""
         call, self.suspect = self.suspect, None
         if call is not None and isinstance(outcome, Release):
@@ -249,7 +249,7 @@ class Dispatcher:
 
     async def interrupt(self) -> None:
         """Cancel the running handlers, wait briefly for their cleanup, and give up every held job."""
-        self.give_up_suspect(Release.UNSTARTED)
+        self.return_suspect(Release.UNSTARTED)
         self.release_waiting()
         if self._overdue_timer is not None:
             self._overdue_timer.cancel()
@@ -275,10 +275,12 @@ class Dispatcher:
 
     @property
     def _prefetch_calls(self) -> int:
-        """How many calls may wait for a slot: as many as recent calls would finish in ``PREFETCH_S``."""
-        if self._call_duration_s > PREFETCH_S or not self._may_prefetch:
+        """How many calls may wait for a slot: as many as recent calls would finish in ``PREFETCH_WINDOW_S``."""
+        if self._call_duration_s > PREFETCH_WINDOW_S or not self._may_prefetch:
             return 0
-        return min(int(self.slots.size * PREFETCH_S / max(self._call_duration_s, 1e-6)), self._max_prefetched)
+        return min(
+            int(self.slots.size * PREFETCH_WINDOW_S / max(self._call_duration_s, 1e-6)), self._max_prefetched
+        )
 
     def _dead_letter_exhausted(
         self, claims: Sequence[Claim]
@@ -384,7 +386,7 @@ class Dispatcher:
 
     def _startable_jobs(self, jobs: Sequence[HeldJob]) -> list[HeldJob]:
         """Return the jobs whose leases are still held. The other jobs are not started."""
-        held = held_of([job.lease for job in jobs])
+        held = held_flags([job.lease for job in jobs])
         if not all(held):
             self._release_lost([job for job, is_held in zip(jobs, held, strict=True) if not is_held])
         return list(compress(jobs, held))
@@ -423,11 +425,11 @@ class Dispatcher:
             self._set_timer(slot, left_s, self._time_out)
             return
         reason = f"the handler took longer than {call.timeout_s * 1000:.0f} ms"
-        stack = stack_of(slot.task)
+        stack = format_task_stack(slot.task)
         log.warning(
             "%s for %s, and is cancelled. It waited here:\n%s",
             reason,
-            named(call.jobs),
+            describe_jobs(call.jobs),
             stack,
             extra={"event_key": "emq.worker.timeout"},
         )
@@ -443,7 +445,7 @@ class Dispatcher:
         jobs = self._running[slot].jobs
         log.error(
             "the handler of %s ignored its cancellation and was abandoned",
-            named(jobs),
+            describe_jobs(jobs),
             extra={"event_key": "emq.worker.handler_abandoned"},
         )
         slot.task.cancel()  # cancel again, in case the handler is stuck in its cleanup code
@@ -487,7 +489,7 @@ class Dispatcher:
         if slot.threads and slot.task.cancelling():
             log.warning(
                 "the handler of %s was cancelled, but its thread keeps a slot until it returns",
-                named(jobs),
+                describe_jobs(jobs),
                 extra={"event_key": "emq.worker.thread_still_running"},
             )
         try:
@@ -512,7 +514,7 @@ class Dispatcher:
         if len(jobs) == 1 and outcomes.get(jobs[0].id) is DONE and jobs[0].lease.held:
             self._completer.complete(jobs)
             return
-        still_held = held_of([job.lease for job in jobs])
+        still_held = held_flags([job.lease for job in jobs])
         if all(still_held) and list(outcomes.values()).count(DONE) == len(jobs):
             self._completer.complete(jobs)
             return
@@ -527,7 +529,7 @@ class Dispatcher:
 
     def _release(self, jobs: Sequence[HeldJob], reason: Release) -> None:
         endings: list[Ending] = []
-        for job, held in zip(jobs, held_of([job.lease for job in jobs]), strict=True):
+        for job, held in zip(jobs, held_flags([job.lease for job in jobs]), strict=True):
             self._drop(job, held)
             if held and reason is Release.INTERRUPTED and job.max_attempts == self._at_most_once_limit:
                 self._dead_letter(job, INTERRUPTED)

@@ -173,7 +173,7 @@ def _outcome_for_error(
     if not isinstance(error, Exception):
         log.error(
             "the handler of %s raised %s, which does not stop the worker",
-            named(jobs),
+            describe_jobs(jobs),
             type(error).__name__,
             extra={"event_key": "emq.worker.base_exception"},
         )
@@ -185,7 +185,7 @@ def _outcome_for_error(
         next_step = f"; retrying in {delay_ms / 1000:.1f} s"
     log.warning(
         "the handler of %s failed in attempt %d of %d%s",
-        named(jobs),
+        describe_jobs(jobs),
         job.attempt,
         job.max_attempts,
         next_step,
@@ -204,12 +204,12 @@ def _strip_worker_frames(error: BaseException) -> None:
         error.__traceback__ = trace
 
 
-def named(jobs: Sequence[HeldJob]) -> str:
+def describe_jobs(jobs: Sequence[HeldJob]) -> str:
     """Describe the jobs of one handler call, for a log message."""
     return jobs[0].id if len(jobs) == 1 else f"{len(jobs)} jobs from {jobs[0].id} on"
 
 
-def stack_of(task: asyncio.Task[Any]) -> str:
+def format_task_stack(task: asyncio.Task[Any]) -> str:
     """Format the stack of a suspended task as a traceback."""
     frames: list[tuple[FrameType, int]] = []
     awaited: object = task.get_coro()

@@ -21,7 +21,7 @@ from .completer import Release
 from .dispatcher import Dispatcher
 from .job import HeldJob
 
-POLL_S = 0.01
+POLL_INTERVAL_S = 0.01
 """The interval at which workers in one process poll each other. They may run on different event loops."""
 
 log: logging.Logger = logging.getLogger("emq.worker")
@@ -71,13 +71,13 @@ class Isolator:
                 if not has_lock and (has_lock := _lock.acquire(blocking=False)):
                     locked.callback(_lock.release)
                 elif self._stopping.is_set() or not job.lease.held:
-                    self._dispatcher.give_up_suspect(Release.UNSTARTED)
+                    self._dispatcher.return_suspect(Release.UNSTARTED)
                     return
                 elif time.monotonic() > deadline:
                     self._postpone(job)
                     return
                 else:
-                    await asyncio.sleep(POLL_S)
+                    await asyncio.sleep(POLL_INTERVAL_S)
             self._max_wait_ms = self._lease_ms
             await self._run_alone(job)
 
@@ -92,7 +92,7 @@ class Isolator:
             self._max_wait_ms,
             extra={"event_key": "emq.worker.isolation_postponed"},
         )
-        self._dispatcher.give_up_suspect(Later(self._max_wait_ms))
+        self._dispatcher.return_suspect(Later(self._max_wait_ms))
         self._max_wait_ms *= 2
 
     async def _run_alone(self, job: HeldJob) -> None:
@@ -104,10 +104,10 @@ class Isolator:
             log.warning(
                 "cannot isolate %s: %s", job.id, error, extra={"event_key": "emq.worker.isolation_failed"}
             )
-            self._dispatcher.give_up_suspect(Later(self._lease_ms // 10))
+            self._dispatcher.return_suspect(Later(self._lease_ms // 10))
             return
         if self._stopping.is_set():
-            self._dispatcher.give_up_suspect(Release.UNSTARTED)
+            self._dispatcher.return_suspect(Release.UNSTARTED)
             return
         log.warning(
             "running %s alone because its lease expired on an earlier run",

@@ -70,13 +70,13 @@ class JobRecords:
         try:
             yield
         except (Gone, Stale, NotActive) as error:
-            await note_cancelled(self._queue, [lease])
+            await mark_cancelled(self._queue, [lease])
             lease.lose()
             reason = f"{lease.id} was cancelled" if lease.cancelled else str(error)
             raise LeaseLost(f"{reason}; stop, and write nothing for it") from error
 
 
-async def note_cancelled(queue: Queue, leases: Sequence[Lease]) -> None:
+async def mark_cancelled(queue: Queue, leases: Sequence[Lease]) -> None:
     """Set ``cancelled`` on each lease whose job was cancelled. Do nothing if the server is unavailable."""
     with contextlib.suppress(EmqError, OSError):
         states = await queue.admin.states([lease.id for lease in leases])

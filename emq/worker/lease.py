@@ -169,7 +169,7 @@ class Lease:
             )
 
 
-def held_of(leases: Sequence[Lease]) -> list[bool]:
+def held_flags(leases: Sequence[Lease]) -> list[bool]:
     """Return whether each lease is still held, reading the clock once."""
     moment = now()
     return [(moment < lease._until and not lease._lost) or lease.held for lease in leases]

@@ -18,7 +18,7 @@ from ..connection.connector import Connector, open_connector
 from ..connection.native import Executor, Wire
 from ..errors import EmqError, ServerRefused, reason_of
 from ..queue.jobs import Jobs
-from .job import note_cancelled
+from .job import mark_cancelled
 from .lease import Lease, OnLost, current_loop, now
 from .options import LeaseStats
 
@@ -380,7 +380,7 @@ class _RenewalThread:
                 )
                 self._keeper.executor = conn.executor
                 if failed:
-                    await note_cancelled(jobs, [lease for lease in leases if lease.id in failed])
+                    await mark_cancelled(jobs, [lease for lease in leases if lease.id in failed])
         except Exception as error:  # if this thread ended, every lease would expire
             self._keeper.note(error, self._failures)
             self._failures += 1

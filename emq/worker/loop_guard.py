@@ -17,7 +17,7 @@ from ..results import Again
 from .completer import Completer, Ending, settle_unfinished
 from .dispatcher import Call, Dispatcher
 from .lease import Lease
-from .slots import slot_of
+from .slots import slot_for_task
 
 SAMPLE_INTERVAL_S = 0.1
 """How often the guard checks the loop."""
@@ -65,7 +65,7 @@ class LoopGuard:
                 async with asyncio.timeout(self._lease_s / 4):
                     conn = (await connect()).conn
                     queue = Queue(conn, self._queue.name, remember_ms=self._queue.remember_ms)
-                    await self._completer.flush_through(queue)
+                    await self._completer.flush_from_thread(queue)
 
     async def __call__(self, jobs: Queue, leases: Sequence[Lease]) -> Sequence[Lease]:
         """Fail the job that has blocked the loop for too long. Return the leases that must not be extended."""
@@ -106,7 +106,7 @@ class LoopGuard:
                 self._loop.call_soon_threadsafe(self._pong)
             return 0.0
         task, calls = asyncio.current_task(self._loop), self._dispatcher.running
-        if task is not None and (slot := slot_of(task)) is not None:
+        if task is not None and (slot := slot_for_task(task)) is not None:
             culprit = next((call for call in calls if call.slot is slot), None)
         else:  # possibly a task or callback that a handler created
             culprit = calls[0] if len(calls) == 1 else None

@@ -70,7 +70,7 @@ class Maintenance:
             if on_tick:
                 if await self._sweep():
                     continue
-                tick_at = time.monotonic() + self.jittered_s()
+                tick_at = time.monotonic() + self.tick_interval_s()
             await self._sleep_until(tick_at)
 
     async def reap_now(self) -> None:
@@ -87,7 +87,7 @@ class Maintenance:
             await self._pause(retry_s)
         return promoted > 0
 
-    def jittered_s(self) -> float:
+    def tick_interval_s(self) -> float:
         """Return the interval between ticks in seconds, with jitter."""
         return self._tick_s * random.uniform(0.75, 1.25)
 

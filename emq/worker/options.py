@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from typing import Any, TypeAlias
 
 from ..backoff import Backoff, exponential
-from ..digits import quoted
+from ..digits import short_repr
 from ..errors import MalformedArgument
 from ..results import Claim
 from .handlers import Middleware
@@ -30,7 +30,7 @@ Lifespan: TypeAlias = Callable[[], AbstractAsyncContextManager[object]]
 def require_count(name: str, value: object, least: int = 1) -> None:
     """Raise ``MalformedArgument`` unless ``value`` is an integer of at least ``least``."""
     if type(value) is not int or value < least:
-        raise MalformedArgument(f"{name} must be an integer of at least {least}, not {quoted(value)}")
+        raise MalformedArgument(f"{name} must be an integer of at least {least}, not {short_repr(value)}")
 
 
 def require_backoff(backoff: object) -> None:
@@ -124,7 +124,7 @@ class WorkerOptions:
             require_count("prefetch", self.prefetch, least=0)
         if type(self.rerun_interrupted) is not bool:
             raise MalformedArgument(
-                f"rerun_interrupted must be True or False, not {quoted(self.rerun_interrupted)}"
+                f"rerun_interrupted must be True or False, not {short_repr(self.rerun_interrupted)}"
             )
         require_backoff(self.backoff)
         if self.lifespan is not None:

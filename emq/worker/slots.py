@@ -36,7 +36,7 @@ class Slot:
         _slot_by_task[self.task] = self
 
 
-def slot_of(task: asyncio.Task[Any]) -> Slot | None:
+def slot_for_task(task: asyncio.Task[Any]) -> Slot | None:
     """Return the slot that a task belongs to. For tasks that a handler creates, this needs Python 3.12 or later."""
     if task not in _slot_by_task and hasattr(task, "get_context"):
         slot: Slot | None = task.get_context().get(_current_slot)

@@ -112,7 +112,7 @@ class Worker:
         self._outage = Outage(f"the worker of {queue.name}", log)
         self._keeper = LeaseKeeper(conn.url, queue.name, self._options.lease_ms, wire=conn.wire)
         self._maintenance = Maintenance(queue, self._options.beat_ms, self._outage, self._pause)
-        self._relay = Relay(queue, self._maintenance.jittered_s, self._outage)
+        self._relay = Relay(queue, self._maintenance.tick_interval_s, self._outage)
         self._publisher = EventPublisher(queue.events, self._options.events)
         self._completer = Completer(self._jobs, self._outage, self._pause, self._on_settled, self._publisher)
         policies = Policies(self._options, batch if handler is None else handler)
@@ -237,7 +237,7 @@ class Worker:
                 if self._stopping.is_set():
                     self.stop()
                 await self._claim_until_stopped(until_empty)
-                self._dispatcher.give_up_suspect(Release.UNSTARTED)
+                self._dispatcher.return_suspect(Release.UNSTARTED)
                 await self._dispatcher.idle()
                 await self._completer.drained()
                 await self._publisher.finish(SHORT_WAIT_S)
@@ -261,7 +261,7 @@ class Worker:
             if (suspect := self._dispatcher.suspect) is not None:
                 await self._isolator.run(suspect.jobs[0])
             elif isolation.in_progress():
-                await self._pause(isolation.POLL_S)
+                await self._pause(isolation.POLL_INTERVAL_S)
             elif not capacity:
                 # Threads that outlived their jobs may occupy every slot.
                 if idle and not self._dispatcher.slots.free and await self._is_empty():
@@ -325,7 +325,7 @@ class Worker:
             return False
         self._waiting = asyncio.ensure_future(
             self._conn.block_pop(
-                self._keys.own_wake, min(self._maintenance.jittered_s(), max_s), self._keys.wake
+                self._keys.own_wake, min(self._maintenance.tick_interval_s(), max_s), self._keys.wake
             )
         )
         try:
@@ -343,7 +343,7 @@ class Worker:
     async def _wait_for_settlement(self) -> None:
         """Wait until a held job is settled, or for about one tick."""
         with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout(self._maintenance.jittered_s()):
+            async with asyncio.timeout(self._maintenance.tick_interval_s()):
                 await self._dispatcher.changed.wait()
 
     async def _release_remaining(self) -> None:

@@ -73,7 +73,7 @@ async def _play_games(store):
     await table.settle()
 
     def open_room_and_daily(tx):
-        room = members.open_link(tx, table.ada, T0, random.Random(1))
+        room = members.get_or_create_room(tx, table.ada, T0, random.Random(1))
         members.join(tx, bo, room.code, T0)
         return daily.get_or_open(tx, T0, "UTC", T0, random.Random(1), NONCE, table.ada)
 
@@ -270,7 +270,7 @@ async def test_player_in_two_rooms_is_reported_if_the_index_is_missing(own_datab
 
 
 def _second_room(tx):
-    return members.open_link(tx, upsert_player(tx, CY, T0), T0, random.Random(2))
+    return members.get_or_create_room(tx, upsert_player(tx, CY, T0), T0, random.Random(2))
 
 
 async def test_duplicate_hint_or_pin_is_reported_if_the_constraint_is_missing(own_database_url):

@@ -6,7 +6,7 @@ from itertools import pairwise
 
 import pytest
 
-from bench.balance import CAREFUL, CARELESS, Crowd, Puzzle, cracked
+from bench.balance import CAREFUL, CARELESS, CodePool, Puzzle, count_wins_by_guess
 from codemojex.game.difficulty import MEASURED, SAMPLE_SIZE
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
@@ -14,7 +14,10 @@ from codemojex.game.modes import Mode
 
 def win_rate(player, level, games: int) -> float:
     """Return the share of games at this level that a player wins."""
-    return sum(cracked(player, Crowd(Puzzle(level.places, level.size)), games, level.guesses)) / games
+    return (
+        sum(count_wins_by_guess(player, CodePool(Puzzle(level.places, level.size)), games, level.guesses))
+        / games
+    )
 
 
 def test_careless_players_win_most_first_level_games():
@@ -34,6 +37,6 @@ def test_each_level_is_harder_than_the_previous_one(mode, margin):
 def test_stored_difficulty_table_matches_the_simulation():
     careful, _ = MEASURED[4, 6, Mode.PEGS]
 
-    simulated = cracked(CAREFUL, Crowd(Puzzle(4, 6)), 400)
+    simulated = count_wins_by_guess(CAREFUL, CodePool(Puzzle(4, 6)), 400)
 
     assert sum(simulated[:5]) / 400 == pytest.approx(sum(careful[:5]) / SAMPLE_SIZE, abs=0.06)

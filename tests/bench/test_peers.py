@@ -12,7 +12,7 @@ import pytest
 import emq
 from bench import floor
 from bench.peers import installing, page
-from bench.peers.driver import Broken, Driver, Missing
+from bench.peers.driver import Driver, DriverError, UnsupportedOperation
 from bench.peers.installing import DRIVERS, Program
 from bench.peers.measuring import RAW, TASKS, Contender, Lineup
 from bench.peers.roster import EMQ, PEERS
@@ -64,9 +64,9 @@ async def test_driver_reports_timings_unsupported_operations_and_errors(tmp_path
     async with Driver(program, "redis://127.0.0.1:1/0", tmp_path / "log") as driver:
         assert await driver.seconds("enqueue", 500) == 0.5
         assert await driver.seconds("drain", 50) >= 0.049  # the pauses between the first job and the last
-        with pytest.raises(Missing):
+        with pytest.raises(UnsupportedOperation):
             await driver.seconds("flows", 1)
-        with pytest.raises(Broken, match="no leases today"):
+        with pytest.raises(DriverError, match="no leases today"):
             await driver.seconds("extend", 1)
     assert "a library that chats" in (tmp_path / "log").read_text()
 
@@ -76,7 +76,7 @@ async def test_a_driver_that_exits_reports_its_last_line_of_output(tmp_path):
     program = Program((sys.executable, "-c", "raise SystemExit('no such library')"), {})
 
     async with Driver(program, "redis://127.0.0.1:1/0", tmp_path / "log") as driver:
-        with pytest.raises(Broken, match="no such library"):
+        with pytest.raises(DriverError, match="no such library"):
             await driver.seconds("enqueue", 1)
 
 
@@ -121,7 +121,7 @@ async def test_driver_ignores_broker_variables_and_must_use_the_benchmark_server
     ):
         assert await driver.seconds("flows", 50) == 1
         [idle] = await Lineup(conn, {"idle": driver}).compare("flows", jobs=50, rounds=1)
-    assert isinstance(idle.error, Broken)
+    assert isinstance(idle.error, DriverError)
 
 
 def test_a_table_is_sorted_by_median_rate_and_reports_failures():
@@ -131,8 +131,8 @@ def test_a_table_is_sorted_by_median_rate_and_reports_failures():
     contenders = [
         Contender("slow", unused, 1_000, [4.0, 1.0, 2.0], [0, 0, 0]),
         Contender(RAW, unused, 2_000, [1.0], [460_000]),
-        Contender("lacking", unused, error=Missing()),
-        Contender("broken", unused, error=Broken("no server")),
+        Contender("lacking", unused, error=UnsupportedOperation()),
+        Contender("broken", unused, error=DriverError("no server")),
     ]
 
     lines = page.rates("Drain", "", contenders, memory=True).splitlines()

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from codemojex.bot.raw_updates import ordering_keys, read_plain
+from codemojex.bot.raw_updates import ordering_keys, parse_plain_message
 from codemojex.play.admission.batches import submit_plain
 from codemojex.play.rooms.games import Limits
 from codemojex.store import schema
@@ -229,9 +229,9 @@ async def test_group_chatter_does_not_create_a_player(harness):
 def test_read_plain_returns_none_for_a_message_with_an_unusual_field(offline_harness, change):
     plain = offline_harness.message(ADA, NEAR)
 
-    assert read_plain(plain) is not None
-    assert read_plain({**plain, "message": plain["message"] | change}) is None
-    assert read_plain({**plain, "edited_message": {}}) is None
+    assert parse_plain_message(plain) is not None
+    assert parse_plain_message({**plain, "message": plain["message"] | change}) is None
+    assert parse_plain_message({**plain, "edited_message": {}}) is None
 
 
 def test_ordering_keys_are_the_sender_and_chat_ids_of_the_updates(offline_harness):

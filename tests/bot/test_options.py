@@ -10,7 +10,7 @@ from codemojex.game.modes import Mode
 from codemojex.game.refusals import BadMinutes, BadOption, ConflictingOptions
 from codemojex.play.rooms.game_options import RequestedOptions
 from codemojex.texts.language import language, languages
-from codemojex.texts.options import OPTIONS, named, option
+from codemojex.texts.options import OPTIONS, option, option_names
 
 
 def _read(words: str) -> RequestedOptions:
@@ -40,7 +40,9 @@ def test_options_are_parsed_in_any_order_and_language(words: str, expected: Requ
 def test_each_translated_name_maps_to_exactly_one_option() -> None:
     for code in languages():
         for kind, values in OPTIONS.items():
-            assert [option(name) for name in named(language(code), kind)] == [(kind, each) for each in values]
+            assert [option(name) for name in option_names(language(code), kind)] == [
+                (kind, each) for each in values
+            ]
 
 
 @pytest.mark.parametrize(

@@ -49,7 +49,7 @@ class FakeIntake:
 @pytest.fixture(autouse=True)
 def _shorten_delays(monkeypatch: pytest.MonkeyPatch) -> None:
     for name, value in {
-        "_FIRST_WAIT_S": 0.02,
+        "_INITIAL_BACKOFF_S": 0.02,
         "_LEADER_AFTER_S": 0.8,
         "_CONFLICT_RETRY_S": 0.05,
         "_STANDBY_S": (1.0, 1.4),
@@ -227,7 +227,7 @@ class RepeatingSource:
 async def test_standby_poller_takes_over_when_the_leader_stops(telegram, valkey_url, monkeypatch):
     # The standby timer never fires, so only the handover signal can cause a takeover.
     monkeypatch.setattr(polling, "_STANDBY_S", (1_000.0, 1_000.0))
-    monkeypatch.setattr(polling, "_LEADER_CHECK_S", 0.02)
+    monkeypatch.setattr(polling, "_LEADER_CHECK_INTERVAL_S", 0.02)
     ada, first, second = telegram.person("Ada"), FakeIntake(), FakeIntake()
     async with await emq.connect(valkey_url) as conn:
         handover = Handover(conn.command, 7)
@@ -250,7 +250,7 @@ async def test_standby_poller_takes_over_when_the_leaders_heartbeat_expires(
     # The standby timer never fires, so only an expired heartbeat can cause a takeover.
     for name, value in {
         "_STANDBY_S": (1_000.0, 1_000.0),
-        "_LEADER_CHECK_S": 0.02,
+        "_LEADER_CHECK_INTERVAL_S": 0.02,
         "_HEARTBEAT_INTERVAL_S": 0.05,
     }.items():
         monkeypatch.setattr(polling, name, value)

@@ -16,7 +16,7 @@ from codemojex.bot.handlers import guessing
 from codemojex.bot.profile import ProfileMonitor
 from codemojex.bot.webhook import Webhook, WebhookAddress
 from codemojex.local.telegram import LocalTelegram
-from codemojex.monitoring.readiness import of_updates
+from codemojex.monitoring.readiness import intake_readiness
 from tests.bot.test_webhook import SECRET, FakeIntake, free_port
 from tests.system.deployment import until
 
@@ -77,7 +77,7 @@ async def test_deleted_or_replaced_webhook_is_registered_again(telegram, bot, in
 
         assert telegram.world.webhook_pusher.webhook == ours
         assert [line["log_level"] for line in logs] == ["warning", "info"]
-        assert of_updates(webhook, time.monotonic()).ready
+        assert intake_readiness(webhook, time.monotonic()).ready
 
 
 async def test_normalized_webhook_url_counts_as_unchanged(telegram, bot):
@@ -92,17 +92,17 @@ async def test_normalized_webhook_url_counts_as_unchanged(telegram, bot):
 
 async def test_unreachable_webhook_is_not_ready_and_reports_pending_updates(telegram, bot):
     async with registered_webhook(bot, "http://127.0.0.1:9/hook") as (webhook, record):
-        assert of_updates(webhook, time.monotonic()).ready
+        assert intake_readiness(webhook, time.monotonic()).ready
         await telegram.person("Ada").send("hello")
 
         async def is_not_ready() -> bool:
             await record.check()
-            return not of_updates(webhook, time.monotonic()).ready
+            return not intake_readiness(webhook, time.monotonic()).ready
 
         await until(is_not_ready, "the delivery failure is detected")
 
         assert (
-            of_updates(webhook, time.monotonic()).reason
+            intake_readiness(webhook, time.monotonic()).reason
             == "Telegram cannot deliver updates: Connection refused; updates waiting: 1"
         )
         assert record.pending == 1

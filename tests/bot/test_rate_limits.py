@@ -70,7 +70,7 @@ def test_rate_of_zero_disables_the_limits():
 
 
 def test_least_recently_active_player_is_evicted_at_capacity(monkeypatch):
-    monkeypatch.setattr(rate_limits, "_MAX_TRACKED", 3)
+    monkeypatch.setattr(rate_limits, "_MAX_TRACKED_BUCKETS", 3)
     limiter = RateLimiter(rates(1.0))
     for actor in (1, 2, 3):
         assert _count_allowed(limiter, RateLimitKind.EXPORT, 5, actor) == 3

@@ -55,7 +55,7 @@ class FakeIntake:
 
 @pytest.fixture(autouse=True)
 def _shorten_delays(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(webhooks, "_FIRST_WAIT_S", 0.02)
+    monkeypatch.setattr(webhooks, "_INITIAL_BACKOFF_S", 0.02)
 
 
 @pytest.fixture

@@ -7,7 +7,7 @@ from functools import partial
 
 import pytest
 
-from bench.text_inputs import FILLERS, entries, filled, opening
+from bench.text_inputs import FILLERS, entries, filler_text, setup_updates
 from codemojex.store import schema
 from codemojex.texts import texts_in
 from codemojex.texts.markup import fits
@@ -20,8 +20,8 @@ from tests.play.makers import rows
     indirect=["database_url"],
 )
 async def test_worst_case_text_is_never_quarantined_and_every_reply_fits_in_a_message(harness, filler):
-    await harness.take(*opening(harness))
-    sent = [(entry.name, entry.update(harness, partial(filled, filler))) for entry in entries()]
+    await harness.take(*setup_updates(harness))
+    sent = [(entry.name, entry.update(harness, partial(filler_text, filler))) for entry in entries()]
 
     await harness.take(*(update for _, update in sent))
 

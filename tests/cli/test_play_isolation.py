@@ -8,8 +8,8 @@ import pytest
 
 from codemojex.concurrency import runtime
 from codemojex.config.settings import read_settings
-from codemojex.local.play_isolation import isolating_overrides
-from codemojex.process.connections import usage_of
+from codemojex.local.play_isolation import isolation_overrides
+from codemojex.process.connections import read_database_usage
 from codemojex.store import deployment
 from codemojex.store.usage import Usage
 from tests.commands import run_codemojex
@@ -30,7 +30,7 @@ async def test_play_and_swarm_refuse_a_database_claimed_by_a_bot(cli, store, dat
     for words in (["play"], ["play", "--ephemeral"], ["swarm", "--seconds", "1", "--database", database_url]):
         assert "real bot" in (await cli(*words, stdin="/new\n", code=1)).stderr
 
-    assert await usage_of(database_url) == Usage(bot_id=7, players=0)
+    assert await read_database_usage(database_url) == Usage(bot_id=7, players=0)
 
 
 def test_play_does_not_migrate_an_unclaimed_database_with_real_players(short_folder, old_database):
@@ -47,15 +47,15 @@ def test_play_uses_and_reopens_a_database_of_its_own(short_folder, database_url)
         done = run_codemojex("play", home=short_folder, stdin="/new\n", DATABASE_URL=database_url)
         assert done.returncode == 0, done.stderr
 
-    assert runtime.run(lambda: usage_of(database_url)) == Usage(players=1)
+    assert runtime.run(lambda: read_database_usage(database_url)) == Usage(players=1)
 
 
 async def test_play_uses_separate_queues_if_a_bot_uses_the_default_database(short_folder, old_database):
     exported = read_settings(
         _env_file=None, codemojex_home=short_folder, database_url=None, redis_url="redis://127.0.0.1:1"
     )
-    assert await isolating_overrides(exported) == {}
+    assert await isolation_overrides(exported) == {}
 
     shutil.copy(old_database, short_folder / "codemojex.sqlite3")
 
-    assert await isolating_overrides(exported) == {"guess_queue": "play.cm", "notify_queue": "play.cm.notify"}
+    assert await isolation_overrides(exported) == {"guess_queue": "play.cm", "notify_queue": "play.cm.notify"}

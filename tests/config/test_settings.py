@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from codemojex.config.settings import BadSettings, Settings, misspelt_names, read_settings
-from codemojex.telemetry.redaction import secrets_of
+from codemojex.telemetry.redaction import collect_secrets
 
 ROOT = Path(__file__).parents[2]
 LINE = re.compile(r"^([A-Z_]+)=(.*)$", re.MULTILINE)
@@ -181,7 +181,7 @@ def test_webhook_secret_is_hidden_from_repr_and_logs(monkeypatch):
     settings = read_settings(_env_file=None)
 
     assert "aSecretOfThisTest" not in repr(settings)
-    assert "aSecretOfThisTest" in secrets_of(settings)
+    assert "aSecretOfThisTest" in collect_secrets(settings)
 
 
 def test_missing_token_error_says_where_to_get_one():

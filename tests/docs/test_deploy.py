@@ -11,7 +11,7 @@ from typer.main import get_command
 from codemojex.cli.main import app
 from codemojex.config.settings import Settings, read_settings
 from codemojex.monitoring.listener import Listener
-from emq.console.server import _FILES, is_loopback
+from emq.console.server import _STATIC_FILES, is_loopback
 
 yaml = pytest.importorskip("yaml")
 
@@ -78,7 +78,7 @@ def test_probes_use_real_ports_and_paths():
         ports = {each["name"]: each["containerPort"] for each in container["ports"]}
         assert ports == {name: int(number), **public}
         probes = [container[f"{kind}Probe"]["httpGet"] for kind in ("startup", "liveness", "readiness")]
-        assert {probe["path"] for probe in probes} <= (set(_FILES) if is_console else routes)
+        assert {probe["path"] for probe in probes} <= (set(_STATIC_FILES) if is_console else routes)
         assert {probe["port"] for probe in probes} == {name}
 
 

@@ -31,7 +31,7 @@ def test_unit_environment_overrides_the_env_file(unit, monkeypatch, tmp_path):
     assert variables == {"OPS_LISTEN": settings.ops_listen, "CODEMOJEX_HOME": str(settings.codemojex_home)}
     assert "\nWorkingDirectory=/etc/codemojex\n" in text
     assert "\nEnvironmentFile=" not in text, "systemd lets it win over Environment="
-    assert re.findall(r"^ExecStart=\S+/codemojex (\w+)$", text, re.MULTILINE)[0] in main._SECTION_OF
+    assert re.findall(r"^ExecStart=\S+/codemojex (\w+)$", text, re.MULTILINE)[0] in main._SECTION_BY_COMMAND
 
 
 @pytest.mark.usefixtures("starts_processes")

@@ -65,7 +65,7 @@ def hurry() -> None:
         bot.NotifierOptions, send_timeout_s=1.5, claim_timeout_s=ABANDONED_S, poll_interval_s=1.0
     )
     emq.WorkerOptions = functools.partial(emq.WorkerOptions, beat_ms=200)  # type: ignore[misc,assignment]
-    notifier.REPEAT_AFTER_S = 0.5
+    notifier.RESEND_DELAY_S = 0.5
     polling._STANDBY_S = (0.5, 1.0)
     postgres.RESPONSE_TIMEOUT_S = 5.0
     polling._LEADER_AFTER_S = 2.0

@@ -9,7 +9,7 @@ import pytest
 
 import emq
 from codemojex.bot.admins import groups_needing_admins
-from codemojex.bot.raw_updates import read_plain
+from codemojex.bot.raw_updates import parse_plain_message
 from codemojex.scoring.bursts import BurstLimits, Bursts
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store import schema
@@ -68,7 +68,7 @@ async def test_malformed_chat_type_does_not_affect_other_updates_in_the_batch(st
 
     assert len(await harness.guesses()) == 1
     assert groups_needing_admins([malformed]) == []
-    assert read_plain(malformed) is None
+    assert parse_plain_message(malformed) is None
 
 
 class _ExpiredKeeper:

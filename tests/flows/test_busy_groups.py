@@ -11,7 +11,7 @@ import pytest
 from sqlalchemy import update
 
 from codemojex.local.telegram import EventKind, Message
-from codemojex.outbound.housekeeper import OLD_BOARD_KEPT_S
+from codemojex.outbound.housekeeper import OLD_BOARD_DELETE_DELAY_S
 from codemojex.outbound.limits.rate_limits import Budgets
 from codemojex.store.schema import notices
 from codemojex.testing.game import Game
@@ -137,7 +137,7 @@ async def test_old_board_accepts_replies_until_it_is_deleted(driver, game):
     await driver.tick(30)
     await driver.say("A", f"/guess {CODES[0]}")
 
-    await driver.tick(OLD_BOARD_KEPT_S - 5)
+    await driver.tick(OLD_BOARD_DELETE_DELAY_S - 5)
     await driver.say("B", CODES[1], reply_to=old)
     shrunk = next(message for message in group.messages if message.message_id == old.message_id)
     await driver.finish()
@@ -217,13 +217,13 @@ async def test_the_pin_survives_a_board_move_and_is_removed_when_the_game_ends(d
     first = driver.boards()[0].message_id
     await driver.tick(5)
     await driver.say("A", "/board")
-    await driver.tick(OLD_BOARD_KEPT_S)
+    await driver.tick(OLD_BOARD_DELETE_DELAY_S)
     await driver.finish()
     during = [message.message_id for message in group.group.pinned]
 
     await driver.say("A", SECRET)
     await driver.finish()
-    await driver.tick(OLD_BOARD_KEPT_S)
+    await driver.tick(OLD_BOARD_DELETE_DELAY_S)
 
     assert (during, group.group.pinned) == ([first], [])
     assert first not in [message.message_id for message in group.messages]

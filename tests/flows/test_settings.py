@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from codemojex.local.telegram import Event, EventKind
-from codemojex.play.rooms.preferences import SHARED
+from codemojex.play.rooms.preferences import GROUP_CHAT_SETTINGS
 from tests.wording import has_message, message_text, option_name
 
 NEAR = "🍌🍎🍇🍓🍒🍍"
@@ -87,7 +87,7 @@ async def test_group_menu_shows_four_settings_and_the_rest_behind_the_more_butto
     await group.ada.presses("/settings quiet on")
 
     assert first == ["level", "clock", "daily", "language", "more"]
-    assert {*first, *more} == {*SHARED, "more", ""}
+    assert {*first, *more} == {*GROUP_CHAT_SETTINGS, "more", ""}
     assert commands() == more
     assert (
         message_text("setting-is", name=message_text("setting-quiet"), word=message_text("setting-quiet-on"))

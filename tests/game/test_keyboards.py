@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 import regex
 
-from codemojex.game.keyboards import THEMES, Level, keyboard, keyboard_of, level_of
+from codemojex.game.keyboards import THEMES, Level, easiest_level_for, keyboard, restore_keyboard
 from codemojex.game.refusals import BadOption
 
 VECTORS = json.loads((Path(__file__).parent / "scores.json").read_text(encoding="utf-8"))
@@ -97,7 +97,7 @@ def test_each_level_has_a_longer_code_or_more_symbols_than_the_one_before():
     ],
 )
 def test_level_of_returns_the_easiest_level_that_fits_the_secret(secret, level):
-    assert level_of(secret) == level
+    assert easiest_level_for(secret) == level
 
 
 def test_the_hard_keyboard_contains_every_symbol_of_the_score_vectors():
@@ -113,7 +113,7 @@ def test_keyboard_refuses_an_unknown_theme():
 
 
 def test_keyboard_of_keeps_stored_symbols_whose_theme_no_longer_exists():
-    kept = keyboard_of("gone", Level.EASY, "🍎🐶\U0001f9ff")
+    kept = restore_keyboard("gone", Level.EASY, "🍎🐶\U0001f9ff")
 
     assert kept.chars == ("🍎", "🐶", "\U0001f9ff")
     assert [symbol.name for symbol in kept.symbols] == ["apple", "dog", "\U0001f9ff"]

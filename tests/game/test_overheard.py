@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from codemojex.game.keyboards import DEFAULT_THEME, Level, keyboard_of
-from codemojex.game.overheard import may_hold_guess, overhear
+from codemojex.game.keyboards import DEFAULT_THEME, Level, restore_keyboard
+from codemojex.game.overheard import extract_group_guess, may_contain_guess
 from codemojex.texts.symbols import vocabulary
 
-KEYBOARD = keyboard_of(DEFAULT_THEME, Level.FIRST, "🍎🍌🍇🍓🍒🍍")
+KEYBOARD = restore_keyboard(DEFAULT_THEME, Level.FIRST, "🍎🍌🍇🍓🍒🍍")
 CODE = "🍎🍌🍇🍓"
 
 
@@ -30,8 +30,8 @@ CODE = "🍎🍌🍇🍓"
     ],
 )
 def test_a_plain_guess_is_found(text):
-    assert may_hold_guess(text, vocabulary())
-    assert overhear(text, KEYBOARD, vocabulary()).symbols == tuple(CODE)
+    assert may_contain_guess(text, vocabulary())
+    assert extract_group_guess(text, KEYBOARD, vocabulary()).symbols == tuple(CODE)
 
 
 @pytest.mark.parametrize(
@@ -52,4 +52,4 @@ def test_a_plain_guess_is_found(text):
     ],
 )
 def test_conversation_is_not_a_guess(text):
-    assert overhear(text, KEYBOARD, vocabulary()) is None
+    assert extract_group_guess(text, KEYBOARD, vocabulary()) is None

@@ -96,7 +96,7 @@ async def header_count(case: Case) -> None:
     await assert_each_listener_refuses(400, headers="X: 1\r\n" * case.limit)
 
 
-@exceeds("codemojex.net.http_server.URL_BYTES")
+@exceeds("codemojex.net.http_server.MAX_URL_BYTES")
 async def long_url(case: Case) -> None:
     async with mini_app() as url:
         assert await flood(url + "x" * case.limit) == 431
@@ -123,7 +123,7 @@ async def console_body(case: Case) -> None:
         assert await flood(url) == 413
 
 
-@exceeds("codemojex.net.http_server.LOCAL_HEADER_BYTES")
+@exceeds("codemojex.net.http_server.MAX_LOCAL_HEADER_BYTES")
 async def page_header(case: Case) -> None:
     async with local_page() as url:
         assert await flood(url, case.limit) == 400
@@ -175,7 +175,7 @@ async def local_telegram_body(case: Case) -> None:
         assert await flood(f"{telegram.url}/bot{telegram.token}/sendMessage") == 413
 
 
-@exceeds("codemojex.net.bot_api.RESPONSE_BYTES")
+@exceeds("codemojex.net.bot_api.MAX_RESPONSE_BYTES")
 async def bot_api_response(case: Case) -> None:
     async def endless(request: web.BaseRequest) -> web.StreamResponse:
         response = web.StreamResponse()

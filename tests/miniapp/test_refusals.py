@@ -11,7 +11,7 @@ from urllib.parse import parse_qsl, urlencode
 import pytest
 from sqlalchemy import select
 
-from bench.worst_requests.listeners import status_of
+from bench.worst_requests.listeners import send_request
 from codemojex.local.telegram.init_data import sign
 from codemojex.miniapp import auth
 from codemojex.play.actions import runner
@@ -335,7 +335,7 @@ async def test_every_route_that_writes_is_rate_limited(game):
 async def status_without_a_body(api, player):
     """Announce a body that never comes. A server that waits for it answers 408."""
     head = f"POST /api/games HTTP/1.1\r\nHost: x\r\nAuthorization: tma {api.init_data(player)}\r\n"
-    return await status_of(api.port, f"{head}Content-Length: 10\r\n\r\n".encode())
+    return await send_request(api.port, f"{head}Content-Length: 10\r\n\r\n".encode())
 
 
 async def test_a_banned_player_is_refused_before_the_body_is_read(game, api, monkeypatch):

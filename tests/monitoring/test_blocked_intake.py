@@ -5,9 +5,9 @@ import time
 import pytest
 
 from codemojex.bot import commit_watch, polling
-from codemojex.bot.commit_watch import BLOCKED_S, EXPIRES_S, CommitWatch
+from codemojex.bot.commit_watch import BLOCKED_THRESHOLD_S, FAILURE_EXPIRY_S, CommitWatch
 from codemojex.bot.webhook import Webhook, WebhookAddress
-from codemojex.monitoring.readiness import SILENT_S, of_updates
+from codemojex.monitoring.readiness import SILENCE_TIMEOUT_S, intake_readiness
 from codemojex.store.errors import StoreDown
 from tests.bot.test_webhook import UPDATE, FakeIntake
 
@@ -23,24 +23,24 @@ async def test_poller_reports_a_database_failure_and_recovers(monkeypatch):
     book = FakeIntake()
     book.errors.append(StoreDown(DAMAGED))
     poller = polling.Poller(None, book)
-    poller.last_good_at = time.monotonic() - 2 * SILENT_S
+    poller.last_good_at = time.monotonic() - 2 * SILENCE_TIMEOUT_S
     states = []
 
     async def observe(*_):
-        states.append(of_updates(poller, time.monotonic()))
+        states.append(intake_readiness(poller, time.monotonic()))
 
-    monkeypatch.setattr(commit_watch, "BLOCKED_S", 0)
+    monkeypatch.setattr(commit_watch, "BLOCKED_THRESHOLD_S", 0)
     monkeypatch.setattr(polling, "sleep_unless_stopped", observe)
     await poller._commit([UPDATE])
 
     (blocked,) = states
     assert (blocked.ready, blocked.state) == (False, "blocked")
     assert DAMAGED in blocked.reason
-    assert of_updates(poller, time.monotonic()).ready
+    assert intake_readiness(poller, time.monotonic()).ready
 
 
 async def test_webhook_reports_a_database_failure_and_recovers(monkeypatch):
-    monkeypatch.setattr(commit_watch, "BLOCKED_S", 0)
+    monkeypatch.setattr(commit_watch, "BLOCKED_THRESHOLD_S", 0)
     book = FakeIntake()
     book.errors.append(StoreDown(DAMAGED))
     webhook = Webhook(None, book.handle, WebhookAddress("http://127.0.0.1/hook", "127.0.0.1", 0, "s"))
@@ -48,23 +48,23 @@ async def test_webhook_reports_a_database_failure_and_recovers(monkeypatch):
 
     with pytest.raises(StoreDown):
         await webhook._commit([UPDATE])
-    assert DAMAGED in of_updates(webhook, time.monotonic()).reason
+    assert DAMAGED in intake_readiness(webhook, time.monotonic()).reason
 
     await webhook._commit([UPDATE])
-    assert of_updates(webhook, time.monotonic()).ready
+    assert intake_readiness(webhook, time.monotonic()).ready
 
 
 def test_only_persistent_and_recent_failures_are_reported():
     now = 0
     watch = CommitWatch(lambda: now)
     fail(watch, StoreDown(DAMAGED))
-    now += BLOCKED_S
+    now += BLOCKED_THRESHOLD_S
     assert not watch.problem(now)
 
     fail(watch, ValueError("a player's text"))
     assert watch.problem(now).endswith(": ValueError")
 
-    now += EXPIRES_S + 1
+    now += FAILURE_EXPIRY_S + 1
     assert not watch.problem(now)
     fail(watch, StoreDown(DAMAGED))
     assert not watch.problem(now)
@@ -74,4 +74,4 @@ def test_hanging_commit_is_reported():
     watch = CommitWatch(lambda: 0)
     with watch.attempt():
         assert not watch.problem(1)
-        assert "has not finished" in watch.problem(2 * EXPIRES_S)
+        assert "has not finished" in watch.problem(2 * FAILURE_EXPIRY_S)

@@ -8,7 +8,7 @@ import pytest
 from aiohttp.test_utils import TestClient, TestServer
 
 from codemojex.config.settings import read_settings
-from codemojex.monitoring.listener import Listener, listening
+from codemojex.monitoring.listener import Listener, serve_ops_endpoints
 from codemojex.monitoring.readiness import PartState
 
 
@@ -89,7 +89,7 @@ async def test_listening_accepts_an_ipv6_address(monkeypatch):
     monkeypatch.setenv("OPS_LISTEN", "[::1]:0")
     settings = read_settings(_env_file=None)
     assert settings.ops_address == ("::1", 0)
-    async with listening(settings, settings.ops_address, asyncio.Event()) as listener:
+    async with serve_ops_endpoints(settings, settings.ops_address, asyncio.Event()) as listener:
         assert listener is not None
 
 

@@ -21,7 +21,7 @@ def make_prober(store: Any) -> Prober:
 async def database_state(store: Any) -> Any:
     prober = make_prober(store)
     await prober._database.refresh()
-    return prober._of_database()
+    return prober._database_state()
 
 
 @pytest.mark.parametrize("writes", [True, False])

@@ -12,17 +12,17 @@ from codemojex.bot.webhook import Webhook, WebhookAddress
 from codemojex.monitoring import readiness
 from codemojex.monitoring.readiness import (
     PartState,
-    of_indexes,
-    of_messages,
-    of_queue,
-    of_server,
-    of_updates,
-    of_worker,
+    database_readiness,
+    intake_readiness,
+    notifier_readiness,
+    queue_readiness,
+    server_readiness,
+    worker_readiness,
 )
 from emq.worker.options import WorkerStats
 
 NOW = 1_000.0
-HEALTHY = of_server("queue", "", NOW - 1)
+HEALTHY = server_readiness("queue", "", NOW - 1)
 
 
 def poller(last_good_at: float | None, trouble: str = "", *, standby: bool = False) -> Poller:
@@ -53,7 +53,7 @@ class Case:
     ids=lambda case: f"{case.state} {case.reason}",
 )
 def test_poller_is_ready_while_telegram_responds_and_it_is_not_on_standby(case):
-    state = of_updates(case.poller, NOW)
+    state = intake_readiness(case.poller, NOW)
 
     assert (state.name, state.ready, state.state) == ("updates", case.ready, case.state)
     assert case.reason in state.reason
@@ -63,17 +63,17 @@ def test_poller_is_ready_while_telegram_responds_and_it_is_not_on_standby(case):
 def test_webhook_is_ready_once_telegram_has_accepted_it():
     webhook = Webhook(None, None, WebhookAddress("https://example.org/x", "127.0.0.1", 0, "s"))  # type: ignore[arg-type]
 
-    assert of_updates(webhook, NOW).state == "starting"
+    assert intake_readiness(webhook, NOW).state == "starting"
     webhook.last_error = "bad webhook: port"
-    assert "bad webhook: port" in of_updates(webhook, NOW).reason
+    assert "bad webhook: port" in intake_readiness(webhook, NOW).reason
     webhook.is_set, webhook.last_error = True, ""
-    assert of_updates(webhook, NOW) == PartState("updates", True, "webhook set")
+    assert intake_readiness(webhook, NOW) == PartState("updates", True, "webhook set")
     webhook.last_error = "Connection refused"
-    unreached = of_updates(webhook, NOW)
+    unreached = intake_readiness(webhook, NOW)
     assert (unreached.ready, unreached.state) == (False, "unreached")
     assert "Connection refused" in unreached.reason
     webhook.checked_at, webhook.last_error = NOW - 61, ""
-    assert (of_updates(webhook, NOW).ready, of_updates(webhook, NOW).state) == (False, "silent")
+    assert (intake_readiness(webhook, NOW).ready, intake_readiness(webhook, NOW).state) == (False, "silent")
 
 
 @pytest.mark.parametrize(
@@ -87,42 +87,46 @@ def test_webhook_is_ready_once_telegram_has_accepted_it():
     ],
 )
 def test_a_worker_is_ready_while_its_claims_are_answered(stats, ready, state):
-    found = of_worker([WorkerStats(claimed_at=NOW), stats], NOW)
+    found = worker_readiness([WorkerStats(claimed_at=NOW), stats], NOW)
     assert (found.ready, found.state) == (ready, state)
     assert bool(found.reason) is not ready
 
 
 def test_queue_is_not_ready_while_enqueues_fail_but_is_ready_when_paused():
-    refuses = of_queue(HEALTHY, [], 4.2)
+    refuses = queue_readiness(HEALTHY, [], 4.2)
     assert (refuses.ready, refuses.state) == (False, "refuses")
     assert "4 s" in refuses.reason
 
-    paused = of_queue(HEALTHY, ["cm"], 0.0)
+    paused = queue_readiness(HEALTHY, ["cm"], 0.0)
     assert (paused.ready, paused.state) == (True, "paused")
     assert "codemojex queue resume cm" in paused.reason
 
-    unavailable = of_server("queue", "connection refused", None)
-    assert of_queue(unavailable, ["cm"], 9.0) == unavailable
-    assert of_queue(HEALTHY, [], 0.0) == HEALTHY
+    unavailable = server_readiness("queue", "connection refused", None)
+    assert queue_readiness(unavailable, ["cm"], 9.0) == unavailable
+    assert queue_readiness(HEALTHY, [], 0.0) == HEALTHY
 
 
 def test_notifier_is_not_ready_after_a_minute_of_failed_sends():
-    assert (of_messages(0.0).ready, of_messages(59.0).ready, of_messages(61.0).ready) == (True, True, False)
-    assert "61 s" in of_messages(61.0).reason
+    assert (
+        notifier_readiness(0.0).ready,
+        notifier_readiness(59.0).ready,
+        notifier_readiness(61.0).ready,
+    ) == (True, True, False)
+    assert "61 s" in notifier_readiness(61.0).reason
 
 
 def test_database_is_not_ready_only_if_a_missing_index_is_unique():
-    slow = of_indexes(HEALTHY, {"ix_a": False})
+    slow = database_readiness(HEALTHY, {"ix_a": False})
     assert (slow.ready, slow.state) == (True, "lacks indexes")
-    broken = of_indexes(HEALTHY, {"ix_a": False, "uq_b": True})
+    broken = database_readiness(HEALTHY, {"ix_a": False, "uq_b": True})
     assert not broken.ready
     assert "ix_a, uq_b; run `codemojex db upgrade`" in broken.reason
-    assert of_indexes(HEALTHY, {}) == HEALTHY
+    assert database_readiness(HEALTHY, {}) == HEALTHY
 
 
 def test_as_dict_includes_the_time_of_the_last_success():
-    good = of_server("database", "", NOW - 1.5).as_dict(NOW)
-    never = of_server("database", "away", None).as_dict(NOW)
+    good = server_readiness("database", "", NOW - 1.5).as_dict(NOW)
+    never = server_readiness("database", "away", None).as_dict(NOW)
 
     assert good["last_good_s"] == 1.5
     assert good["last_good_at"].endswith("+00:00")
@@ -133,7 +137,7 @@ def test_as_dict_includes_the_time_of_the_last_success():
         "last_good_at": None,
         "last_good_s": None,
     }
-    assert not readiness.ready([HEALTHY, of_server("database", "away", None)])
+    assert not readiness.ready([HEALTHY, server_readiness("database", "away", None)])
     assert readiness.ready([HEALTHY])
 
 
@@ -142,7 +146,7 @@ def test_poller_stuck_in_a_commit_is_not_reported_as_a_telegram_failure():
     stuck.commits = CommitWatch(lambda: NOW - 131)
 
     with stuck.commits.attempt():
-        state = of_updates(stuck, NOW)
+        state = intake_readiness(stuck, NOW)
 
     assert (state.ready, state.state) == (False, "blocked")
     assert "Telegram" not in state.reason
@@ -150,5 +154,5 @@ def test_poller_stuck_in_a_commit_is_not_reported_as_a_telegram_failure():
 
 @pytest.mark.parametrize(("streams", "state"), [(9, "serving"), (10, "full")])
 def test_mini_app_at_capacity_reports_full_and_stays_ready(streams, state):
-    found = readiness.of_miniapp(streams, capacity=10)
+    found = readiness.miniapp_readiness(streams, capacity=10)
     assert (found.ready, found.state, bool(found.reason)) == (True, state, state == "full")

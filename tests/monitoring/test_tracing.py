@@ -7,9 +7,9 @@ import time
 
 from prometheus_client import CollectorRegistry
 
-from codemojex.monitoring.metrics import Durations
+from codemojex.monitoring.metrics import LatencyCollector
 from codemojex.store import wal
-from codemojex.telemetry.histogram import BOUNDS_S, Histogram
+from codemojex.telemetry.histogram import BUCKET_BOUNDS_S, Histogram
 from codemojex.testing.game import Game
 from tests.play.makers import NEAR
 from tests.system.deployment import until
@@ -38,7 +38,7 @@ async def test_guess_is_logged_and_timed_at_every_stage(game: Game) -> None:
 
     # Each stage has recorded its latency.
     registry = CollectorRegistry()
-    registry.register(Durations(game.app.watched))
+    registry.register(LatencyCollector(game.app.watched))
     for stage in ("admission", "queue_wait", "scoring", "answer"):
         name = f"codemojex_{stage}_seconds"
         assert registry.get_sample_value(f"{name}_count") == 1, stage
@@ -63,9 +63,9 @@ async def test_a_flow_step_waits_for_the_notifier_to_finish_after_its_commit(gam
 def test_histogram_counts_a_duration_in_the_smallest_bucket_that_fits():
     histogram = Histogram()
 
-    histogram.add(BOUNDS_S[0])
-    histogram.add(BOUNDS_S[0] * 1.01, times=2)
-    histogram.add(BOUNDS_S[-1] * 2)
+    histogram.add(BUCKET_BOUNDS_S[0])
+    histogram.add(BUCKET_BOUNDS_S[0] * 1.01, times=2)
+    histogram.add(BUCKET_BOUNDS_S[-1] * 2)
     histogram.add(-3)  # clock skew between machines
 
     assert histogram.counts[:2] == [2, 2]

@@ -13,7 +13,7 @@ from telegram.error import BadRequest, InvalidToken, NetworkError, TimedOut
 
 from codemojex.local.telegram import Fault, FaultKind, LocalTelegram
 from codemojex.net import bot_api
-from codemojex.net.bot_api import NO_CONNECTION, AiohttpRequest, NotTelegram
+from codemojex.net.bot_api import NOT_SENT_ERRORS, AiohttpRequest, NotTelegram
 from codemojex.process import bot
 from tests.log_events import events
 
@@ -70,7 +70,7 @@ async def test_request_is_not_resent_after_a_lost_connection(telegram):
         with pytest.raises(NetworkError) as cut:
             await bot.send_message(ada.id, "second")
 
-    assert not isinstance(cut.value.__cause__, NO_CONNECTION)
+    assert not isinstance(cut.value.__cause__, NOT_SENT_ERRORS)
     assert [message.text for message in ada.messages] == ["first", "second"]
 
 
@@ -79,7 +79,7 @@ async def test_missing_response_raises_timed_out(telegram):
     with pytest.raises(TimedOut) as late:
         async with bot_at(telegram.url, read_s=0.2):
             pass
-    assert not isinstance(late.value.__cause__, NO_CONNECTION)
+    assert not isinstance(late.value.__cause__, NOT_SENT_ERRORS)
 
 
 async def test_name_lookup_timeout_counts_as_not_sent(monkeypatch):
@@ -92,7 +92,7 @@ async def test_name_lookup_timeout_counts_as_not_sent(monkeypatch):
         async with asyncio.timeout(30), bot_at("http://localhost", connect_s=0.01):
             pass
 
-    assert isinstance(raised.value.__cause__, NO_CONNECTION)
+    assert isinstance(raised.value.__cause__, NOT_SENT_ERRORS)
 
 
 async def test_refused_connection_counts_as_not_sent_and_hides_the_token():
@@ -106,7 +106,7 @@ async def test_refused_connection_counts_as_not_sent_and_hides_the_token():
         async with bot_at(f"http://127.0.0.1:{port}"):
             pass
 
-    assert isinstance(refused.value.__cause__, NO_CONNECTION)
+    assert isinstance(refused.value.__cause__, NOT_SENT_ERRORS)
     assert TOKEN not in f"{refused.value} {refused.value.__cause__}"
     assert bot_api.describe_error(refused.value) == f"NetworkError: Connection refused at 127.0.0.1:{port}"
 
@@ -146,8 +146,8 @@ async def test_unreachable_telegram_at_startup_is_logged_less_and_less_often(mon
             if len(tries) < 20:
                 raise NetworkError("Connection refused at 127.0.0.1:1")
 
-    monkeypatch.setattr(bot, "_FIRST_WAIT_S", 0.0)
-    monkeypatch.setattr(bot, "_LONGEST_WAIT_S", 0.0)
+    monkeypatch.setattr(bot, "_INITIAL_BACKOFF_S", 0.0)
+    monkeypatch.setattr(bot, "_MAX_BACKOFF_S", 0.0)
 
     with structlog.testing.capture_logs() as lines:
         await bot._initialize_with_retry(UnreachableBot())
@@ -191,5 +191,5 @@ async def test_a_request_that_finds_the_pool_full_fails_as_not_sent():
 
         unanswered.cancel()
         connections.pop().close()
-    assert isinstance(raised.value.__cause__, NO_CONNECTION)
+    assert isinstance(raised.value.__cause__, NOT_SENT_ERRORS)
     assert connections == []

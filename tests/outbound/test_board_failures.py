@@ -11,7 +11,7 @@ from structlog.testing import capture_logs
 
 import emq
 from codemojex.outbound.messages import Unsent
-from codemojex.outbound.notifier import REPEAT_AFTER_S
+from codemojex.outbound.notifier import RESEND_DELAY_S
 from codemojex.outbound.send import deliver
 from codemojex.play.outbox import cards
 from codemojex.store import schema
@@ -65,7 +65,7 @@ async def test_edit_is_repeated_after_a_lost_response_without_a_second_message(h
     async with harness.running() as notifier:
         await until(lambda: notifier.counts.unknown == 1)
         assert await match.delivered() == [False]
-        harness.clock.advance(REPEAT_AFTER_S)
+        harness.clock.advance(RESEND_DELAY_S)
         await harness.wait_settled(*refs)
 
     row = await harness.row(refs[0])

@@ -8,7 +8,7 @@ from codemojex.game.modes import Mode
 from codemojex.outbound.next_message import MAX_GROUP_SIZE
 from codemojex.play.outbox import cards
 from codemojex.store import schema
-from codemojex.texts.cards import MAX_FEED
+from codemojex.texts.cards import MAX_FEED_LINES
 from codemojex.texts.language import language
 from tests.outbound.harness import Harness, until
 from tests.outbound.matches import EDIT, MANY, SEND, deliver_now, group_match, shown_match
@@ -72,7 +72,7 @@ async def test_pending_results_are_delivered_in_one_edit(harness: Harness) -> No
 
 
 def test_board_feed_has_room_for_a_full_group_of_results() -> None:
-    assert MAX_GROUP_SIZE <= MAX_FEED
+    assert MAX_GROUP_SIZE <= MAX_FEED_LINES
 
 
 async def test_blind_mode_board_does_not_show_points(harness: Harness) -> None:

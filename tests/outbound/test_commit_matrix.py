@@ -124,7 +124,7 @@ async def board_edit_that_deletes_the_guess(harness: Harness) -> Case:
     group, match = await group_match(harness, [ada])
     group.promote_bot()
     await harness.store.transact(
-        lambda tx: preferences.choose(tx, group.id, preferences.SHARED["clean"], "on")
+        lambda tx: preferences.choose(tx, group.id, preferences.GROUP_CHAT_SETTINGS["clean"], "on")
     )
     await show_card(harness, match)
     await match.guess(NEAR, ada, message_id=(await ada.say(group, NEAR)).message_id)
@@ -145,7 +145,7 @@ async def later_board_move(harness: Harness) -> Case:
     ada = await harness.person()
     group, match = await group_match(harness, [ada])
     await harness.store.transact(
-        lambda tx: preferences.choose(tx, group.id, preferences.SHARED["quiet"], "on")
+        lambda tx: preferences.choose(tx, group.id, preferences.GROUP_CHAT_SETTINGS["quiet"], "on")
     )
     await show_card(harness, match)
     await match.guess(NEAR, ada, message_id=1_000)

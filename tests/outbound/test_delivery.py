@@ -21,7 +21,7 @@ from telegram.error import (
 from codemojex.net.bot_api import NotTelegram
 from codemojex.outbound.messages import (
     Blocked,
-    Moved,
+    GroupMigrated,
     Outgoing,
     Rejected,
     SendOutcome,
@@ -78,7 +78,7 @@ def with_cause(error: TelegramError, cause: Exception) -> TelegramError:
         (BadRequest("Chat not found"), Blocked),
         (BadRequest("Message is not modified"), Sent),
         (BadRequest("Message to edit not found"), Rejected),
-        (ChatMigrated(-1001), Moved),
+        (ChatMigrated(-1001), GroupMigrated),
         (TelegramError("Invalid server response"), Unknown),
     ],
     ids=lambda value: f"{value!r}:{getattr(value, '__cause__', None)!r}"[:60],

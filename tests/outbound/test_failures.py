@@ -14,13 +14,13 @@ from structlog.testing import capture_logs
 from codemojex.local.telegram.rate_limits import MAX_HOLD_S
 from codemojex.outbound import claims
 from codemojex.outbound.claims import UNREACHABLE
-from codemojex.outbound.notifier import REPEAT_AFTER_S
+from codemojex.outbound.notifier import RESEND_DELAY_S
 from codemojex.outbound.options import NotifierOptions
 from codemojex.outbound.send import TokenRefused
 from codemojex.play.outbox.outbox import ANSWER_LOST
 from codemojex.play.people import players
 from codemojex.process.bot import NOTIFIER_GRACE_S
-from codemojex.process.run import _FORCED_EXIT_S
+from codemojex.process.run import _FORCED_EXIT_TIMEOUT_S
 from codemojex.store import postgres, schema
 from codemojex.upkeep.queries import sweep
 from tests.log_events import events
@@ -167,7 +167,7 @@ async def test_a_server_error_delays_no_other_chat_while_a_send_is_held(harness:
 def test_timeouts_are_longer_than_telegrams_maximum_hold_on_a_send() -> None:
     options = NotifierOptions(tz="UTC")
     assert 2 * MAX_HOLD_S <= options.send_timeout_s <= options.claim_timeout_s - 5
-    assert MAX_HOLD_S < options.grace_s < NOTIFIER_GRACE_S < _FORCED_EXIT_S < 10
+    assert MAX_HOLD_S < options.grace_s < NOTIFIER_GRACE_S < _FORCED_EXIT_TIMEOUT_S < 10
 
 
 async def test_unparsable_markup_is_resent_as_plain_text(harness: Harness) -> None:
@@ -267,7 +267,7 @@ async def test_message_is_resent_once_without_merging_after_a_lost_response(harn
 
         after = await harness.write_text(ada.id, "news")
         notifier.wake([ada.id])
-        harness.clock.advance(REPEAT_AFTER_S)
+        harness.clock.advance(RESEND_DELAY_S)
         await harness.wait_settled(ref, after)
 
     assert harness.sent_to(ada.id) == ["hello", "hello", "news"]
@@ -283,7 +283,7 @@ async def test_message_is_sent_at_most_twice_if_all_responses_are_lost(harness: 
 
     async with harness.running() as notifier:
         await until(lambda: notifier.counts.unknown == 1)
-        harness.clock.advance(REPEAT_AFTER_S)
+        harness.clock.advance(RESEND_DELAY_S)
         await harness.wait_settled(ref)
         await until(lambda: notifier.counts.unknown == 2)  # the chat's backoff has been set
         harness.tg.faults.heal()
@@ -303,7 +303,7 @@ async def test_connection_that_breaks_before_the_response_uses_an_attempt(harnes
 
     async with harness.running() as notifier:
         await until(lambda: notifier.counts.unknown == 1)
-        harness.clock.advance(REPEAT_AFTER_S)
+        harness.clock.advance(RESEND_DELAY_S)
         await harness.wait_settled(ref)
 
     assert harness.sent_to(ada.id) == ["hello"]
@@ -317,7 +317,7 @@ async def test_response_that_times_out_counts_as_lost(harness: Harness) -> None:
 
     async with harness.running(dataclasses.replace(OPTIONS, send_timeout_s=2)) as notifier:
         await until(lambda: notifier.counts.unknown == 1)
-        harness.clock.advance(REPEAT_AFTER_S)
+        harness.clock.advance(RESEND_DELAY_S)
         await harness.wait_settled(ref)
 
     assert harness.sent_to(ada.id) == ["hello"]
@@ -539,7 +539,7 @@ async def test_logs_contain_neither_message_text_nor_the_token(harness: Harness)
         odd = await harness.write(ada.id, "riddle", {"text": "the secret is out"})
         async with harness.running() as notifier:
             await until(lambda: notifier.counts.unknown == 1)
-            harness.clock.advance(REPEAT_AFTER_S)
+            harness.clock.advance(RESEND_DELAY_S)
             await harness.wait_settled(*refs)
 
     assert await harness.is_skipped(odd)

@@ -205,15 +205,15 @@ def test_spare_rate_budget_is_spent_only_if_that_delays_no_message() -> None:
     schedule.next(0.0)
     schedule.done(-1, 0.0, spent=True, more=False)
 
-    assert schedule.try_spend_spare(-1, 1.0)
-    assert not schedule.try_spend_spare(-1, 1.0)
-    assert schedule.try_spend_spare(-1, 8.0)
+    assert schedule.try_spend_spare_budget(-1, 1.0)
+    assert not schedule.try_spend_spare_budget(-1, 1.0)
+    assert schedule.try_spend_spare_budget(-1, 8.0)
     schedule.wake([7])
-    assert not schedule.try_spend_spare(-2, 8.0)
+    assert not schedule.try_spend_spare_budget(-2, 8.0)
     assert schedule.next(8.0) == 7
-    assert schedule.try_spend_spare(-2, 9.0)
+    assert schedule.try_spend_spare_budget(-2, 9.0)
     schedule.hold(-3, 20.0)
-    assert not schedule.try_spend_spare(-3, 9.0)
+    assert not schedule.try_spend_spare_budget(-3, 9.0)
 
 
 def test_state_of_idle_chats_is_pruned() -> None:

@@ -222,7 +222,7 @@ async def test_a_new_notice_is_not_delayed_once_version_0_2_has_stopped(harness,
 
 @pytest.mark.usefixtures("put_out_is_new")
 async def test_last_upgraded_process_restores_its_notices_on_shutdown(harness, monkeypatch):
-    monkeypatch.setattr("codemojex.upkeep.sweeper._SHUTDOWN_S", 60)
+    monkeypatch.setattr("codemojex.upkeep.sweeper._SHUTDOWN_TIMEOUT_S", 60)
     await start_sender(harness, "0.2.0")
     ref = await harness.write((await harness.person()).id, "put_out", {})
     stopping = sweeper(harness)

@@ -32,7 +32,7 @@ def play_history(tx: Connection, seed: int, count: int) -> datetime:
     """Play ``count`` games of every room kind, mode and ending, about one a day, and return when the last ended."""
     rng, now = random.Random(seed), T0
     everyone = [players.upsert_player(tx, person, now) for person in PEOPLE]
-    friends = members.open_link(tx, everyone[0], now, rng)
+    friends = members.get_or_create_room(tx, everyone[0], now, rng)
     for player in everyone[1:]:
         members.join(tx, player, friends.code, now)
     for _ in range(count):

@@ -190,7 +190,7 @@ async def friends_room(store: Store, people: Sequence[Person] = (ADA, BO, CY), *
 
     def create_room(tx):
         known = [players.upsert_player(tx, person, T0) for person in people]
-        room = members.open_link(tx, known[0], T0, random.Random(people[0].id))
+        room = members.get_or_create_room(tx, known[0], T0, random.Random(people[0].id))
         for player in known[1:]:
             members.join(tx, player, room.code, T0)
         return room

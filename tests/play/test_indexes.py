@@ -29,7 +29,7 @@ from codemojex.play.privacy.export import export
 from codemojex.play.results import points
 from codemojex.play.rooms import challenges, games, members, preferences, rivalries, rooms
 from codemojex.play.rooms.games import EndReason
-from codemojex.play.rooms.preferences import PERSONAL, SHARED
+from codemojex.play.rooms.preferences import GROUP_CHAT_SETTINGS, PERSONAL
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.play.views import boards, leaderboards, scorecards, stats
 from codemojex.play.views.points import points_board
@@ -179,25 +179,25 @@ async def _people(table):
         finish_days(tx, ADA.id, day)
         streaks.of(tx, ADA.id, day)
         unsettled.of(tx, ADA.id)
-        scorecards.of_group(tx, table.game, ADA.id)
+        scorecards.group_scorecard(tx, table.game, ADA.id)
         reminders.choose(tx, ADA.id, None, T0, "UTC")
         reminders.any_due(tx, T0)
         reminders.remind(tx, mint, T0, "UTC", 9)
         stats.stats(tx, ADA.id, day)
         points_board(tx, GROUP, leaderboards.Period.WEEK, day, ADA.id)
-        points.is_behind(tx)
+        points.has_uncounted_results(tx)
         points.catch_up(tx, "UTC", 9)
         stats.history(tx, ADA.id, 1)
         leaderboards.global_leaderboard(tx, leaderboards.Period.ALL, T0, "UTC", ADA.id)
         leaderboards.group_leaderboard(tx, GROUP, leaderboards.Period.MONTH, T0, "UTC", ADA.id)
-        room = members.open_link(tx, table.ada, T0, random.Random(1))
-        members.chats_of(tx, room.id)
+        room = members.get_or_create_room(tx, table.ada, T0, random.Random(1))
+        members.member_chat_ids(tx, room.id)
         members.join(tx, table.ada, room.code, T0)
         members.active_room(tx, ADA.id, T0)
         members.leave(tx, table.ada, T0)
-        addressees.languages_of(tx, [ADA.id, -1])
+        addressees.languages_by_chat(tx, [ADA.id, -1])
         preferences.choose(tx, ADA.id, PERSONAL["language"], "ru")
-        preferences.choose(tx, GROUP, SHARED["level"], "hard", 7)
+        preferences.choose(tx, GROUP, GROUP_CHAT_SETTINGS["level"], "hard", 7)
         preferences.chosen(tx, GROUP)
         once.record_if_new(tx, ADA.id, "edited", T0)
 
@@ -209,7 +209,7 @@ async def _rivals(table):
     await table.settle()
 
     def accept(tx):
-        code = challenges.code_of(tx, table.ada, table.game, T0, random.Random(1))
+        code = challenges.get_or_create_code(tx, table.ada, table.game, T0, random.Random(1))
         room = rooms.enter(tx, ChatRef(BO.id, "private", "Bo"), T0)
         game = challenges.accept(tx, players.upsert_player(tx, BO, T0), room, code, T0, random.Random(1)).game
         challenges.challenge_code_of(tx, game.id)
@@ -281,7 +281,7 @@ async def test_app_queries_use_indexes_when_planned_on_a_new_postgresql_database
     app = App(new_runner(store, dispatched := Dispatched()), dispatched)
     solo, group = await app.solo(), await app.group()
     with plans.record_statements(store) as sent:
-        await app.batch(app_views.games_of, [(in_app.ADA, solo), (in_app.in_group(in_app.ADA), group)])
+        await app.batch(app_views.game_snapshots, [(in_app.ADA, solo), (in_app.in_group(in_app.ADA), group)])
         await app.batch(app_views.versions, [(in_app.ADA, solo)])
         await store.read(lambda tx: app_keys.find_admitted(tx, [(1, 1)]))
 

@@ -12,7 +12,7 @@ from codemojex.config.settings import read_settings
 from codemojex.process import data_folder
 from codemojex.process.claimant import Claimant
 from codemojex.process.connections import open_queue_server, with_own_folder
-from codemojex.process.queue_guard import open_guarded
+from codemojex.process.queue_guard import open_guarded_connections
 from codemojex.process.queue_owners import QueueOwners
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store import deployment
@@ -103,7 +103,7 @@ async def test_an_upgraded_deployment_keeps_its_jobs_dead_letters_and_paused_lan
         await GuessLanes(conn, "cm").pause(5)
 
     async with contextlib.AsyncExitStack() as stack:
-        guard = await open_guarded(stack, upgraded, webhook=True, simulated=False)
+        guard = await open_guarded_connections(stack, upgraded, webhook=True, simulated=False)
         await guard.claim()
 
         assert guard.settings == upgraded
@@ -121,7 +121,7 @@ async def test_upgraded_bots_share_an_embedded_server_only_if_their_queue_names_
     async with open_queue_server(theirs) as (conn, _), contextlib.AsyncExitStack() as stack:
         await QueueOwners(conn, theirs).claim(8)
 
-        guard = await open_guarded(stack, upgraded, webhook=False, simulated=False)
+        guard = await open_guarded_connections(stack, upgraded, webhook=False, simulated=False)
 
         assert guard.settings.home == (await with_own_folder(upgraded)).home == upgraded.home / folder
         assert guard.settings.store_url == upgraded.store_url

@@ -44,7 +44,7 @@ class FakePart:
 
 @pytest.fixture(autouse=True)
 def _shorten_delays(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(supervisor, "_FIRST_WAIT_S", 0.01)
+    monkeypatch.setattr(supervisor, "_INITIAL_BACKOFF_S", 0.01)
 
 
 async def test_failed_part_is_restarted_without_affecting_the_others():
@@ -108,7 +108,7 @@ async def test_part_that_does_not_stop_is_cancelled_after_the_grace_period():
 
 
 async def test_server_guard_retries_until_the_queue_server_starts(monkeypatch):
-    monkeypatch.setattr(server_guard, "_LONGEST_WAIT_S", 0.01)
+    monkeypatch.setattr(server_guard, "_MAX_BACKOFF_S", 0.01)
     tries = [NoServer("no room"), NoServer("no room"), None]
     found = asyncio.Event()
 

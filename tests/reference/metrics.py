@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import fields
 
 from codemojex.monitoring import metric_definitions as definitions
-from emq.queue.metrics import Metric, _of_queue, of_worker
+from emq.queue.metrics import Metric, _queue_metrics, of_worker
 from emq.queue.views import Ages
 from emq.results import Counts
 from emq.worker.options import WorkerStats
@@ -37,22 +37,22 @@ def render() -> str:
         INTRO,
         "## Deployment",
         "Every process reports the same values, so aggregate them with `max`.",
-        _game_table(definitions.DEPLOYMENT),
+        _game_table(definitions.DEPLOYMENT_METRICS),
         "## Every process",
-        _game_table(definitions.PROCESS),
+        _game_table(definitions.PROCESS_METRICS),
         STANDARD,
         "## Bot",
-        _game_table(definitions.BOT),
+        _game_table(definitions.BOT_METRICS),
         "## Mini App",
         "A bot exports these while `MINIAPP_URL` is set.",
-        _game_table(definitions.MINIAPP),
+        _game_table(definitions.MINIAPP_METRICS),
         "## Worker",
-        _game_table(definitions.WORKER),
+        _game_table(definitions.WORKER_METRICS),
         "## Notifier",
-        _game_table(definitions.NOTIFIER),
+        _game_table(definitions.NOTIFIER_METRICS),
         "## emq queues",
         "These metrics also have a `queue` label. They are read from the server, so aggregate them with `max`.",
-        _emq_table(_of_queue("", counts, ages, paused=False)),
+        _emq_table(_queue_metrics("", counts, ages, paused=False)),
         "## emq workers",
         "These metrics also have a `queue` label.",
         _emq_table(of_worker("", WorkerStats())),

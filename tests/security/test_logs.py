@@ -13,7 +13,7 @@ import structlog
 
 from codemojex.config.settings import read_settings
 from codemojex.telemetry.logs import start_logs
-from codemojex.telemetry.redaction import secrets_of
+from codemojex.telemetry.redaction import collect_secrets
 
 TOKEN = "7000000001:plantedTokenOfNoBotInTheWorld0000"
 HOOK_SECRET = "plantedWebhookSecret-0001"
@@ -46,16 +46,16 @@ URLS = {
 
 @pytest.mark.parametrize("url", URLS)
 def test_passwords_are_found_in_every_url_that_has_one(url):
-    found = set(secrets_of(_settings(database_url=url))) - {TOKEN, HOOK_SECRET}
+    found = set(collect_secrets(_settings(database_url=url))) - {TOKEN, HOOK_SECRET}
     assert found >= URLS[url]
     assert bool(found) is bool(URLS[url])
-    assert found == set(secrets_of(_settings(redis_url=url))) - {TOKEN, HOOK_SECRET}
+    assert found == set(collect_secrets(_settings(redis_url=url))) - {TOKEN, HOOK_SECRET}
 
 
 def test_passwords_in_the_api_and_webhook_urls_are_secrets():
     url = "https://me:hush-1@10.0.0.1"
-    assert "hush-1" in secrets_of(_settings(telegram_api_url=url))
-    assert "hush-1" in secrets_of(_settings(webhook_url=url))
+    assert "hush-1" in collect_secrets(_settings(telegram_api_url=url))
+    assert "hush-1" in collect_secrets(_settings(webhook_url=url))
 
 
 AWKWARD_PASSWORD = "hu\"s'h\\ é/%1"

@@ -15,7 +15,7 @@ from sentry_sdk.transport import Transport
 
 from codemojex.config.settings import BadSettings, Settings, read_settings
 from codemojex.telemetry.logs import id_fields, start_logs
-from codemojex.telemetry.redaction import secrets_of
+from codemojex.telemetry.redaction import collect_secrets
 from codemojex.telemetry.sentry import SentryHandler
 
 TOKEN = "7000000001:plantedTokenOfNoBotInTheWorld0000"
@@ -58,7 +58,7 @@ def _fail(asked: str) -> None:
 def test_sentry_event_has_the_stack_trace_but_no_secrets_or_player_data() -> None:
     start_logs(_settings(), io.StringIO())
     transport = RecordingTransport()
-    logging.getLogger().addHandler(SentryHandler(DSN, secrets_of(_settings(sentry_dsn=DSN)), transport))
+    logging.getLogger().addHandler(SentryHandler(DSN, collect_secrets(_settings(sentry_dsn=DSN)), transport))
     log = structlog.get_logger("codemojex.planted")
 
     # Log sensitive data in a field, the message, a chained traceback with locals, and another library's logger.

@@ -8,8 +8,8 @@ from dataclasses import replace
 
 import pytest
 
-from bench.worst_requests.cases import FILLS, variants
-from bench.worst_requests.listeners import ordinary_requests, status_of
+from bench.worst_requests.cases import FILLERS, variants
+from bench.worst_requests.listeners import ordinary_requests, send_request
 from codemojex.testing.setup import Setup
 
 STRIDE = 19
@@ -22,13 +22,13 @@ def game_setup():
 
 async def test_malformed_input_in_any_part_of_any_request_causes_no_server_error(game):
     """Each route gets a different sample of the variants, so that together they cover all of them."""
-    assert len(FILLS) % STRIDE
+    assert len(FILLERS) % STRIDE
     async with ordinary_requests(game) as requests:
         # The simulated Telegram and its page have no budget, and leave malformed requests to aiohttp's error log.
         for offset, request in enumerate(each for each in requests if not each.listener.startswith("local")):
-            assert await status_of(request.port, request.encode()) < 500, request
+            assert await send_request(request.port, request.encode()) < 500, request
             for part, variant in itertools.islice(variants(request), offset % STRIDE, None, STRIDE):
-                assert await status_of(request.port, variant.encode()) < 500, (
+                assert await send_request(request.port, variant.encode()) < 500, (
                     request.listener,
                     request.path,
                     part,
@@ -45,7 +45,7 @@ async def test_a_content_type_is_not_parsed_as_an_email_header(game, content_typ
         for request in requests:
             if request.fields is not None and not request.is_form and request.listener != "local Telegram":
                 variant = replace(request, headers={**request.headers, "Content-Type": content_type})
-                statuses[request.listener, request.path] = await status_of(request.port, variant.encode())
+                statuses[request.listener, request.path] = await send_request(request.port, variant.encode())
 
     assert {listener for listener, _ in statuses} == {"Mini App", "webhook", "local page"}
     assert set(statuses.values()) == {415}
@@ -56,7 +56,7 @@ async def test_metrics_are_served_for_any_requested_format_version(game, version
     async with ordinary_requests(game) as requests:
         accept = {"Accept": f"application/openmetrics-text;version={version}"}
         scrapes = [replace(each, headers=accept) for each in requests if each.path == "/metrics"]
-        statuses = await asyncio.gather(*(status_of(each.port, each.encode()) for each in scrapes))
+        statuses = await asyncio.gather(*(send_request(each.port, each.encode()) for each in scrapes))
 
     assert statuses == [200, 200]
 
@@ -66,4 +66,4 @@ async def test_a_header_that_is_not_text_causes_no_server_error(game, name):
     async with ordinary_requests(game) as requests:
         for request in requests:
             variant = replace(request, headers={**request.headers, name: "\udcff"})
-            assert await status_of(request.port, variant.encode()) < 500, request
+            assert await send_request(request.port, variant.encode()) < 500, request

@@ -21,7 +21,7 @@ def bot(id: int) -> SimpleNamespace:
 
 
 async def test_check_owner_accepts_the_first_bot_and_rejects_another(store):
-    await store.transact(lambda tx: deployment.prove_writable(tx, T0))
+    await store.transact(lambda tx: deployment.record_write_check(tx, T0))
     await check_owner(store, bot(7))
 
     # The same bot may start again, but another may not.

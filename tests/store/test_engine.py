@@ -229,7 +229,7 @@ async def test_deadlocked_transactions_both_commit(postgres_url):
 
 
 async def test_locked_sqlite_file_raises_store_down_after_the_last_attempt(sqlite_url, monkeypatch):
-    monkeypatch.setattr("codemojex.store.sqlite.BUSY_MS", 20)
+    monkeypatch.setattr("codemojex.store.sqlite.BUSY_TIMEOUT_MS", 20)
     store = open_store(sqlite_url)
     other = sqlite3.connect(sqlite_url.partition(":///")[2], isolation_level=None)
     other.execute("BEGIN IMMEDIATE")

@@ -171,7 +171,7 @@ async def test_read_only_sqlite_file_is_reported(sqlite_url):
 
 
 async def test_locked_sqlite_file_error_says_how_to_find_the_holder(sqlite_url, monkeypatch):
-    monkeypatch.setattr("codemojex.store.sqlite.BUSY_MS", 20)
+    monkeypatch.setattr("codemojex.store.sqlite.BUSY_TIMEOUT_MS", 20)
     path = make_url(sqlite_url).database
     other = await asyncio.to_thread(sqlite3.connect, path, isolation_level=None, check_same_thread=False)
     other.execute("BEGIN IMMEDIATE")

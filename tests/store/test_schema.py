@@ -312,8 +312,8 @@ def test_the_migrations_are_found_in_the_tree_and_in_an_installed_package(tmp_pa
     tree = Path(__file__).parents[2] / "alembic"
     installed = tmp_path / "store" / "alembic"
     installed.mkdir(parents=True)
-    assert revision._folder() == tree
+    assert revision._migrations_dir() == tree
 
     monkeypatch.setattr(revision, "__file__", str(tmp_path / "store" / "revision.py"))
 
-    assert revision._folder() == installed
+    assert revision._migrations_dir() == installed

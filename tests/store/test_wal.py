@@ -16,7 +16,7 @@ from sqlalchemy.util import greenlet_spawn
 
 from codemojex.store import wal
 from codemojex.store.engine import StoreDown, open_store
-from codemojex.store.sqlite import WAL_BYTES
+from codemojex.store.sqlite import WAL_SIZE_LIMIT_BYTES
 from tests.commits import out_of_files
 
 ROW_BYTES = 256 * 1024
@@ -128,25 +128,27 @@ async def test_after_a_failed_sync_nothing_is_confirmed_until_the_store_is_reope
 async def test_wal_stays_bounded_while_two_stores_write_continuously(store, log, other, sqlite_url):
     second = open_store(sqlite_url)
     try:
-        peaks = await asyncio.gather(*(write(each, log, WAL_BYTES) for each in [store, second] * 2))
+        peaks = await asyncio.gather(
+            *(write(each, log, WAL_SIZE_LIMIT_BYTES) for each in [store, second] * 2)
+        )
     finally:
         await second.aclose()
 
-    assert max(peaks) < 2 * WAL_BYTES
-    assert count(other) == 4 * WAL_BYTES // ROW_BYTES
+    assert max(peaks) < 2 * WAL_SIZE_LIMIT_BYTES
+    assert count(other) == 4 * WAL_SIZE_LIMIT_BYTES // ROW_BYTES
     assert other.execute("PRAGMA integrity_check").fetchall() == [("ok",)]
 
 
 async def test_long_reader_does_not_block_writers_and_the_wal_shrinks_afterwards(store, log, other):
     other.execute("BEGIN")
     assert count(other) == 0
-    assert await write(store, log, 2 * WAL_BYTES) > 2 * WAL_BYTES
+    assert await write(store, log, 2 * WAL_SIZE_LIMIT_BYTES) > 2 * WAL_SIZE_LIMIT_BYTES
     assert count(other) == 0
     other.execute("COMMIT")
 
-    await write(store, log, WAL_BYTES // 2)
+    await write(store, log, WAL_SIZE_LIMIT_BYTES // 2)
 
-    assert log.stat().st_size <= WAL_BYTES
+    assert log.stat().st_size <= WAL_SIZE_LIMIT_BYTES
 
 
 async def test_no_connection_can_write_during_a_checkpoint(store, log, other, monkeypatch):
@@ -168,7 +170,7 @@ async def test_no_connection_can_write_during_a_checkpoint(store, log, other, mo
         return connection
 
     monkeypatch.setattr(sqlite3, "connect", traced)
-    await write(store, log, WAL_BYTES)
+    await write(store, log, WAL_SIZE_LIMIT_BYTES)
 
     assert set(outcomes) == {"SQLITE_BUSY"}
     assert await store.read(lambda tx: tx.scalar(text("PRAGMA wal_autocheckpoint"))) == 0

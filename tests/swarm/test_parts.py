@@ -17,12 +17,12 @@ from codemojex.local.telegram.chat_methods import pin_message
 from codemojex.local.telegram.message_methods import edit_text, send_message
 from codemojex.swarm.command import table
 from codemojex.swarm.crowd import GameKind, Guess
-from codemojex.swarm.groups import GroupWatch
+from codemojex.swarm.groups import GroupWatcher
 from codemojex.swarm.options import Shares, SwarmOptions
 from codemojex.swarm.players import GUESSES, ChatPlayer, GameChat, Players
 from codemojex.swarm.report import Calls, DatabaseCounts, Latency, Report, Snapshot
-from codemojex.swarm.setup import BotMessage, GameButtons, OwnSetup, read_bot_message
-from codemojex.swarm.tapping import Tappers
+from codemojex.swarm.setup import BotMessage, GameButtons, InProcessSetup, read_bot_message
+from codemojex.swarm.tapping import TapScheduler
 from codemojex.swarm.traffic import TrafficMeter
 
 SYMBOLS = tuple("🍎🍌🍇🍓🍒🍍🥝🍑")
@@ -143,7 +143,7 @@ def test_chat_is_exhausted_once_all_guesses_are_used_and_resets_on_a_new_game():
 
 async def test_players_guess_only_in_open_games_and_wait_for_each_answer():
     async with LocalTelegram() as telegram:
-        setup = OwnSetup(telegram)
+        setup = InProcessSetup(telegram)
         crowd = Players(setup, SwarmOptions(players=6, members=3, shares=Shares(1, 1, 1)))
         await crowd.gather()
         assert not await crowd.guess()
@@ -181,9 +181,9 @@ def _bot_says(
 
 async def test_a_tapped_guess_is_answered_by_its_result_and_not_by_its_draft():
     telegram = LocalTelegram()
-    setup = OwnSetup(telegram)
+    setup = InProcessSetup(telegram)
     crowd = Players(setup, SwarmOptions(players=1, shares=Shares(1, 0, 0), taps=True))
-    tappers = Tappers(setup, crowd)
+    tappers = TapScheduler(setup, crowd)
     await crowd.gather()
     await crowd.open(1)
     [player] = crowd.all_players()
@@ -208,9 +208,9 @@ async def test_a_tapped_guess_is_answered_by_its_result_and_not_by_its_draft():
 async def test_group_activity_counts_pins_and_the_distance_to_the_nearest_result():
     now = [0.0]
     telegram = LocalTelegram(options=Options(clock=lambda: now[0]))
-    setup = OwnSetup(telegram, admin=True)
+    setup = InProcessSetup(telegram, admin=True)
     crowd = Players(setup, SwarmOptions(players=2, members=2, shares=Shares(0, 1, 0)))
-    watch = GroupWatch(setup, crowd)
+    watch = GroupWatcher(setup, crowd)
     await crowd.gather()
     [chat] = crowd.groups()
     await crowd._on_message(chat, _bot_says(telegram, chat.chat_id, "board", reply_markup=_keyboard(1)))

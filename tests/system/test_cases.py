@@ -24,7 +24,7 @@ from codemojex.game.keyboards import keyboard
 from codemojex.game.parsing import parse_guess
 from codemojex.game.refusals import TooLong
 from codemojex.local.telegram import LocalTelegram
-from codemojex.monitoring.readiness import STANDING_BY, of_updates
+from codemojex.monitoring.readiness import STANDBY_REASON, intake_readiness
 from codemojex.store import schema
 from codemojex.texts import texts_in
 from tests.bot.harness import ADA, BO, NEAR, SECRET, IntakeHarness
@@ -325,7 +325,7 @@ async def test_second_bot_stands_by_logs_once_and_takes_over(watched):
 
     # It is still on standby, reports why, and has logged that once.
     assert (await standby.ready()).of("updates") == (False, "standing by")
-    assert answer.reason("updates") == STANDING_BY
+    assert answer.reason("updates") == STANDBY_REASON
     assert (await leader.ready()).status == 200
     assert second.output.count("polling.standby") == 1
     assert "polling.standby" not in first.output
@@ -353,13 +353,13 @@ async def test_telegrams_conflict_response_puts_the_poller_on_standby(harness):
 
         polling = asyncio.create_task(poller.run())
         await until(lambda: _is(poller.standby), "it stands by")
-        state = of_updates(poller, time.monotonic())
+        state = intake_readiness(poller, time.monotonic())
         poller.stop()
         await polling
         await source.close()
 
     assert (state.ready, state.state) == (False, "standing by")
-    assert state.reason == STANDING_BY
+    assert state.reason == STANDBY_REASON
 
 
 async def _is(value: bool) -> bool:

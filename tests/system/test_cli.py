@@ -183,7 +183,7 @@ def test_help_lists_every_command_in_section_order(short_folder):
 
     listed = re.findall(r"^│ (\w+) ", run.stdout, re.MULTILINE)
     assert run.returncode == 0
-    assert tuple(listed) == tuple(main._SECTION_OF)
+    assert tuple(listed) == tuple(main._SECTION_BY_COMMAND)
     assert codemojex("--version", home=short_folder).stdout.strip() == version("codemojex")
 
 

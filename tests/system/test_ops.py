@@ -7,7 +7,7 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from codemojex.monitoring.console import ask_process
+from codemojex.monitoring.console import fetch_process_report
 from codemojex.store.engine import open_store
 from codemojex.store.schema import games
 from tests.bot.test_webhook import free_port
@@ -76,7 +76,7 @@ async def test_metrics_count_a_guess_without_revealing_secrets(watched):
     assert of_worker["process_resident_memory_bytes"] > 10_000_000
 
     # The console reads the same values.
-    report = await ask_process("127.0.0.1", urlsplit(bot.url).port)
+    report = await fetch_process_report("127.0.0.1", urlsplit(bot.url).port)
     assert ("updates", "webhook set", "", True) in report.parts
     assert ("enqueued", 1) in report.verdicts
 

@@ -61,8 +61,8 @@ async def test_shard_count_can_change_while_guesses_are_queued(
             await until(lambda: scored(0, 0, 0), "Ada's guesses are scored too")
 
         # An empty shard that no process uses is dropped.
-        monkeypatch.setattr(guess_lanes, "_UNUSED_S", -1)
-        await one.drop_unused()
+        monkeypatch.setattr(guess_lanes, "_SHARD_EXPIRY_S", -1)
+        await one.drop_unused_shards()
         await one.discover_shards()
         assert [shard.name for shard in one.queues] == [queue]
 

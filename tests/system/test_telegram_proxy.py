@@ -15,9 +15,9 @@ from telegram.error import NetworkError
 from codemojex.bot.polling import UpdateSource
 from codemojex.config.settings import BadSettings, Settings, read_settings, unknown_names
 from codemojex.local.telegram import LocalTelegram
-from codemojex.net.bot_api import NO_CONNECTION, describe_error
+from codemojex.net.bot_api import NOT_SENT_ERRORS, describe_error
 from codemojex.process.connections import make_bot
-from codemojex.telemetry.redaction import redacted, secrets_of
+from codemojex.telemetry.redaction import collect_secrets, redact_secrets
 
 HOST = "telegram.invalid"  # only the proxy can resolve it
 USER, PASSWORD, ENCODED = b"ada", b"p@ss/word", "p%40ss%2Fword"
@@ -132,7 +132,7 @@ async def test_proxy_failure_counts_as_not_sent_and_hides_the_password(telegram,
     assert "Connection refused" in describe_error(stopped)
     assert HOST not in describe_error(stopped)  # the proxy refused the connection, not Telegram
     for error in (refused, stopped):
-        assert isinstance(error.__cause__, NO_CONNECTION)
+        assert isinstance(error.__cause__, NOT_SENT_ERRORS)
         assert f"{scheme}://{address}" in describe_error(error)
         assert "hunter2" not in describe_error(error)
 
@@ -174,4 +174,7 @@ def test_invalid_proxy_error_names_the_setting_without_its_value(monkeypatch, na
 @pytest.mark.parametrize("url", [f"socks5://ada:{ENCODED}@b", f"ada:{ENCODED}@b:3128"])
 def test_proxy_passwords_are_redacted_from_logs(monkeypatch, name, url):
     monkeypatch.setenv(name, url)
-    assert redacted(f"{ENCODED} {PASSWORD.decode()}", secrets_of(read_settings())) == "[secret] [secret]"
+    assert (
+        redact_secrets(f"{ENCODED} {PASSWORD.decode()}", collect_secrets(read_settings()))
+        == "[secret] [secret]"
+    )

@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 
 from codemojex.bot.handlers import command_table
 from codemojex.play.people.languages import LANGUAGES
-from codemojex.play.rooms.preferences import SHARED
+from codemojex.play.rooms.preferences import GROUP_CHAT_SETTINGS
 from codemojex.texts import Texts, texts_in
 from codemojex.texts.greetings import HelpTab
 from codemojex.texts.language import language
@@ -95,8 +95,10 @@ TAP_REFUSALS += ("no_such_game", "not_your_game")
 
 def test_toasts_fit_telegrams_limit_of_200_characters(texts: Texts) -> None:
     refused = [texts.refused(refusal) for refusal in SAMPLE_REFUSALS if refusal.reason in TAP_REFUSALS]
-    settings = [texts.setting_changed(name, word) for name, each in SHARED.items() for word in each.words]
-    others = [texts.privacy_kept(), texts.forgotten()]
+    settings = [
+        texts.setting_changed(name, word) for name, each in GROUP_CHAT_SETTINGS.items() for word in each.words
+    ]
+    others = [texts.forget_cancelled(), texts.forgotten()]
 
     toasts = [plain(answer) for answer in [*refused, *settings, *others] if answer is not None]
     toasts += [texts.toast("🍇🍓", PINS), texts.guess_accepted(makers.SECRET)]

@@ -16,7 +16,7 @@ from codemojex.play.lifecycle.votes import Vote
 from codemojex.play.people.languages import LANGUAGES
 from codemojex.play.views.cards import CardView
 from codemojex.texts import Texts, texts_in
-from codemojex.texts.cards import MAX_FEED
+from codemojex.texts.cards import MAX_FEED_LINES
 from codemojex.texts.markup import count_entities, fits, short_name
 from tests.texts import makers
 from tests.texts.test_messages import visible_text
@@ -169,7 +169,7 @@ def test_card_shows_a_count_of_the_players_who_do_not_fit() -> None:
 @given(name=st.text(min_size=1, max_size=80), code=st.sampled_from(LANGUAGES), mode=st.sampled_from(Mode))
 @settings(deadline=None)
 def test_fifty_guesses_fit_on_a_card_with_any_player_names(name: str, code: str, mode: Mode) -> None:
-    feed = [makers.line(name, n, exact=1, misplaced=2) for n in range(MAX_FEED)]
+    feed = [makers.line(name, n, exact=1, misplaced=2) for n in range(MAX_FEED_LINES)]
     crowd = [makers.row(name, n, rank=n + 1, exact=1, misplaced=2) for n in range(40)]
 
     card = makers.card(
@@ -178,7 +178,7 @@ def test_fifty_guesses_fit_on_a_card_with_any_player_names(name: str, code: str,
     text = texts_in(code).card(card, makers.NOON).text
 
     assert fits(text)
-    assert visible_text(text).count(GUESS) == MAX_FEED
+    assert visible_text(text).count(GUESS) == MAX_FEED_LINES
 
 
 @given(st.text(max_size=200))

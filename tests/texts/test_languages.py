@@ -17,15 +17,15 @@ from codemojex.game.tutorial import Lesson
 from codemojex.miniapp.errors import STATUSES
 from codemojex.play.people.languages import LANGUAGES
 from codemojex.play.rooms.games import EndReason
-from codemojex.play.rooms.preferences import PERSONAL, SHARED, Setting
+from codemojex.play.rooms.preferences import GROUP_CHAT_SETTINGS, PERSONAL, Setting
 from codemojex.play.views.leaderboards import Period
 from codemojex.texts import Texts, texts_in
 from codemojex.texts.endings import _MULTIPLAYER_REASONS
 from codemojex.texts.greetings import HelpTab
 from codemojex.texts.language import language
 from codemojex.texts.options import OPTIONS
-from codemojex.texts.refusals import REFUSALS, STEPS
-from codemojex.texts.symbols import KEYS
+from codemojex.texts.refusals import NEXT_STEP_COMMANDS, REFUSALS
+from codemojex.texts.symbols import NAME_KEYS_BY_SYMBOL
 from codemojex.texts.times import KEYWORDS
 from tests.texts.catalogs import nodes, referenced, variables
 
@@ -33,7 +33,7 @@ HERE = Path(codemojex.texts.__file__).parent
 ENGLISH, RUSSIAN = language("en"), language("ru")
 NUMBERS = [*range(30), 101, 111, 112, 121, 1_000, 1_440, 10**6]
 
-SETTINGS = [*PERSONAL.items(), *SHARED.items()]
+SETTINGS = [*PERSONAL.items(), *GROUP_CHAT_SETTINGS.items()]
 
 
 def value_keys(name: str, setting: Setting) -> list[str]:
@@ -67,9 +67,9 @@ COMPUTED_KEYS = {
     *(f"top-{period}" for period in Period),
     *(f"option-{value}" for values in OPTIONS.values() for value in values),
     *(f"daily-word-{word}" for word in KEYWORDS),
-    *KEYS.values(),
+    *NAME_KEYS_BY_SYMBOL.values(),
     *(f"help-tab-{tab}" for tab in HelpTab),
-    *(f"step-{step}" for steps in (*STEPS.values(), ("new", "daily", "help")) for step in steps),
+    *(f"step-{step}" for steps in (*NEXT_STEP_COMMANDS.values(), ("new", "daily", "help")) for step in steps),
     *(f"guide-{lesson}" for lesson in Lesson),
     *(f"refused-not-coached-{where}" for where in ("daily", "link", "group")),
     *(
@@ -243,9 +243,11 @@ def test_ranks_use_the_ordinals_of_each_language(n: int, english: str, russian: 
 
 def test_every_emoji_of_every_theme_has_a_name_of_its_own_in_each_language() -> None:
     symbols = [symbol for theme in THEMES.values() for symbol in theme.symbols]
-    assert [ENGLISH.say(KEYS[symbol.char]) for symbol in symbols] == [symbol.name for symbol in symbols]
+    assert [ENGLISH.say(NAME_KEYS_BY_SYMBOL[symbol.char]) for symbol in symbols] == [
+        symbol.name for symbol in symbols
+    ]
     assert [ENGLISH.say(f"theme-{name}") for name in THEMES] == [theme.title for theme in THEMES.values()]
-    assert len({RUSSIAN.say(KEYS[symbol.char]) for symbol in symbols}) == len(symbols)
+    assert len({RUSSIAN.say(NAME_KEYS_BY_SYMBOL[symbol.char]) for symbol in symbols}) == len(symbols)
 
 
 @pytest.mark.parametrize(

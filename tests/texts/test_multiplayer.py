@@ -9,9 +9,9 @@ import pytest
 from codemojex.game.modes import Mode
 from codemojex.play.daily.daily import SharedDaily
 from codemojex.play.rooms.members import Member
-from codemojex.play.rooms.preferences import PERSONAL, SHARED
+from codemojex.play.rooms.preferences import GROUP_CHAT_SETTINGS, PERSONAL
 from codemojex.play.rooms.rooms import Room, RoomKind
-from codemojex.play.views.scorecards import of_daily
+from codemojex.play.views.scorecards import daily_scorecard
 from codemojex.texts import Texts, texts_in
 from tests.texts import makers
 from tests.texts.test_messages import visible_text
@@ -82,8 +82,8 @@ def test_a_daily_ending_names_the_date_and_the_first_winner() -> None:
 
 
 def test_a_shared_daily_shows_counts_but_no_symbols() -> None:
-    cracked = of_daily(SharedDaily("2026-11-29", 8, 6, ((1, 2), (6, 0)), True, 3, 7))
-    missed = of_daily(SharedDaily("2026-11-29", 8, 5, ((0, 5),) * 8, False, 0, 7))
+    cracked = daily_scorecard(SharedDaily("2026-11-29", 8, 6, ((1, 2), (6, 0)), True, 3, 7))
+    missed = daily_scorecard(SharedDaily("2026-11-29", 8, 5, ((0, 5),) * 8, False, 0, 7))
 
     assert TEXTS.shared(cracked).startswith("Codemojex #333 · 2/8 · 🔥 3 days\n🟢1 🔶2\n🟢🟢🟢🟢🟢🟢\n\n")
     assert RUSSIAN.shared(cracked).startswith("Codemojex № 333 · 2/8 · 🔥 3 дня\n")
@@ -165,7 +165,7 @@ def test_setting_labels_show_the_name_and_the_value() -> None:
 @pytest.mark.parametrize("texts", [TEXTS, RUSSIAN])
 def test_every_setting_fits_on_its_button(texts) -> None:
     """Two buttons share a row on a phone, and Telegram truncates longer labels."""
-    for name, setting in (*PERSONAL.items(), *SHARED.items()):
+    for name, setting in (*PERSONAL.items(), *GROUP_CHAT_SETTINGS.items()):
         for word in setting.words:
             assert len(texts.setting_button(name, word)) <= 30, (name, word)
 

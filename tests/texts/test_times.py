@@ -62,8 +62,8 @@ def test_zones_are_found_by_name_city_country_or_offset(expected, typed):
 def test_every_offered_zone_exists_and_is_found_by_its_label(code):
     lang = language(code)
     listed = [line.partition(":")[0] for line in plain(lang.say("zone-places")).splitlines()]
-    assert {*listed, *rules.POPULAR} <= rules.names()
-    assert [zones.find(zones.name(lang, zone)) for zone in rules.POPULAR] == list(rules.POPULAR)
+    assert {*listed, *rules.POPULAR_ZONES} <= rules.names()
+    assert [zones.find(zones.name(lang, zone)) for zone in rules.POPULAR_ZONES] == list(rules.POPULAR_ZONES)
 
 
 @pytest.mark.parametrize(

@@ -35,7 +35,7 @@ async def plan_everything(store, at: datetime, monkeypatch) -> Table:
         outbox.write(tx, mint, at, ADA.id, "text", {"text": "Hello"})
         reminders.choose(tx, ADA.id, 19 * 60, at, "UTC")
         schedules._schedule(tx, table.room.id, ScheduleKind.ROUND, at + schedules.ROUND_PAUSE)
-        preferences.choose(tx, GROUP, preferences.SHARED["daily"], "09:00")
+        preferences.choose(tx, GROUP, preferences.GROUP_CHAT_SETTINGS["daily"], "09:00")
         schedules.plan_daily(tx, table.room, at, "UTC")
 
     await store.transact(plan)

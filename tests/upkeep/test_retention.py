@@ -95,7 +95,9 @@ async def test_folding_old_games_does_not_change_stats_or_leaderboards(store, mo
     monkeypatch.setattr(retention, "_PLAYERS_PER_STEP", 2)  # so that the daily needs several steps
     solo = await open_table(store)
     shared = await _play(solo, (NEAR, ADA), (SECRET, ADA))
-    code = await store.transact(lambda tx: challenges.code_of(tx, solo.ada, shared, T0, random.Random(1)))
+    code = await store.transact(
+        lambda tx: challenges.get_or_create_code(tx, solo.ada, shared, T0, random.Random(1))
+    )
     await _play(await open_table(store), (FAR, ADA), (SECRET, ADA))
     await _play(await open_table(store), (FAR, ADA), cause=EndReason.GAVE_UP)
     last = await _play(await open_table(store), (SECRET, ADA))
@@ -172,7 +174,9 @@ async def test_deleting_old_data_does_not_change_stats_or_leaderboards(store, mo
 
     # The summaries do not grow with the history.
     rated = sum(row.games for row in await rows(store, schema.sums, scope=GLOBAL_SCOPE, player_id=ADA.id))
-    assert len(await rows(store, schema.rating_changes, player_id=ADA.id)) == min(rated, trend.GAMES)
+    assert len(await rows(store, schema.rating_changes, player_id=ADA.id)) == min(
+        rated, trend.TREND_GAME_COUNT
+    )
     assert {row.period for row in await rows(store, schema.points) if row.period.startswith("2026")} == {
         "2026-12"
     }
@@ -217,7 +221,7 @@ async def _old_data(store):
         await _play(await open_table(store), (NEAR, ADA), (SECRET, ADA))
     await _deliver_all(store)
     await store.transact(lambda tx: updates.quarantine_update(tx, 1, "ValueError", "{}", T0))
-    await store.transact(lambda tx: updates.quarantine_update(tx, 2, updates.HELD, "held", T0))
+    await store.transact(lambda tx: updates.quarantine_update(tx, 2, updates.HELD_MARKER, "held", T0))
 
 
 async def test_default_settings_delete_nothing(store):

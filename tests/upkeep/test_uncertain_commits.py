@@ -40,7 +40,7 @@ async def notice_kinds(store: Store) -> list[str]:
 
 @pytest.mark.parametrize("script", [*SCRIPTS, "LLLL", ".F.F", ".L"])
 async def test_a_winning_guess_is_scored_and_settled_once(store, valkey_url, queue, script, monkeypatch):
-    monkeypatch.setattr("codemojex.scoring.worker._FIRST_WAIT_S", 0.001)
+    monkeypatch.setattr("codemojex.scoring.worker._INITIAL_BACKOFF_S", 0.001)
     table = await open_table(store)
     receipts = await table.admit((NEAR, ADA), (SECRET, ADA))
 

@@ -8,7 +8,7 @@ from codemojex.bot.commands import Menu, command, only_in_private
 from codemojex.bot.turn import Turn
 from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions import challenges, records
-from codemojex.play.actions.challenges import Accepted, RematchPending, RematchStarted, StillPlaying
+from codemojex.play.actions.challenges import ChallengeAccepted, RematchPending, RematchStarted, StillPlaying
 from codemojex.texts.deep_links import challenge_payload
 
 _GAME_ID = re.compile(r"[1-9][0-9]{0,17}")
@@ -32,13 +32,15 @@ def rematch(turn: Turn) -> None:
             raise UnknownArgument(turn.command, turn.args[-1])
 
 
-def _reply(turn: Turn, result: Accepted | RematchStarted | RematchPending | StillPlaying, retry: str) -> None:
+def _reply(
+    turn: Turn, result: ChallengeAccepted | RematchStarted | RematchPending | StillPlaying, retry: str
+) -> None:
     """Reply with the result. ``retry`` is the command to offer if another game must be finished first."""
     texts = turn.texts
     if not isinstance(result, RematchPending) and result.left_room is not None:
         turn.reply(texts.leave_confirmation(result.left_room))
     match result:
-        case Accepted(challenge):
+        case ChallengeAccepted(challenge):
             turn.show(texts.challenged(challenge))
         case RematchStarted(rivalry):
             turn.show(texts.rematch_started(rivalry))

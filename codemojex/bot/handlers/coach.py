@@ -6,7 +6,7 @@ from codemojex.bot.commands import command
 from codemojex.bot.turn import Turn
 from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions import coach
-from codemojex.play.actions.coach import Asked, NeedsConsent
+from codemojex.play.actions.coach import NeedsConsent, QuestionAccepted
 from codemojex.texts.buttons import menu
 from codemojex.texts.markup import plain
 
@@ -14,7 +14,7 @@ from codemojex.texts.markup import plain
 @command("coach", order=80, players_only=True, cost=coach.ask.cost)
 def ask_coach(turn: Turn) -> None:
     """Ask for help or a review. ``yes`` and ``no`` answer the request for consent; a number is a game to review."""
-    result: Asked | NeedsConsent
+    result: QuestionAccepted | NeedsConsent
     match turn.words:
         case ["no"]:
             turn.show(turn.texts.coach_declined())
@@ -30,12 +30,14 @@ def ask_coach(turn: Turn) -> None:
             raise UnknownArgument("/coach", turn.words[0], ("yes", "no"))
     if isinstance(result, NeedsConsent):
         yes, no = turn.texts.coach_buttons()
-        turn.reply(turn.texts.coach_ask(result.game.level), menu([(yes, "/coach yes"), (no, "/coach no")]))
+        turn.reply(
+            turn.texts.coach_consent_prompt(result.game.level), menu([(yes, "/coach yes"), (no, "/coach no")])
+        )
     else:
         _acknowledge(turn, result)
 
 
-def _acknowledge(turn: Turn, asked: Asked) -> None:
+def _acknowledge(turn: Turn, asked: QuestionAccepted) -> None:
     """Say where the answer will arrive. A command typed in private is not acknowledged, as the answer follows."""
     texts = turn.texts
     text = texts.coach_thinking() if turn.private else texts.coach_in_private(reachable=asked.reachable)

@@ -6,7 +6,7 @@ from codemojex.bot.commands import Menu, command
 from codemojex.bot.turn import Turn
 from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions import daily
-from codemojex.play.actions.daily import Finished
+from codemojex.play.actions.daily import DailyAlreadyFinished
 from codemojex.texts import times, zones
 from codemojex.texts.deep_links import daily_link
 
@@ -78,7 +78,7 @@ def _unknown_argument_error(turn: Turn) -> UnknownArgument:
 def play(turn: Turn) -> None:
     """Start or resume the daily, or show the result of a finished one."""
     result = daily.start(turn.ctx)
-    if not isinstance(result, Finished):
+    if not isinstance(result, DailyAlreadyFinished):
         return
     if result.summary is None:
         turn.reply(turn.texts.daily_already_finished())

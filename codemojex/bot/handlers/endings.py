@@ -39,7 +39,7 @@ def give_up(turn: Turn) -> None:
     if result is GiveUp.NEEDS_CONFIRMATION:
         yes, no = turn.texts.give_up_buttons()
         confirm = "/giveup yes" if game_id is None else f"/giveup yes {game_id}"
-        turn.show(turn.texts.give_up_ask(), menu([(yes, confirm), (no, "/giveup no")]))
+        turn.show(turn.texts.give_up_prompt(), menu([(yes, confirm), (no, "/giveup no")]))
     elif result is GiveUp.ENDED and turn.pressed is not None:
         turn.show(turn.texts.given_up())
 

@@ -14,7 +14,7 @@ from codemojex.game.spelling import closest
 from codemojex.play.actions import chats, games
 from codemojex.play.actions.friend_rooms import join
 from codemojex.play.actions.types import RateLimitKind
-from codemojex.texts.deep_links import DAILY, challenge_in, code_in, group_link, has_code
+from codemojex.texts.deep_links import DAILY, group_link, has_code, parse_challenge_code, parse_room_code
 from codemojex.texts.greetings import HelpTab
 from codemojex.texts.options import closest_name, option
 
@@ -44,9 +44,9 @@ def start(turn: Turn) -> None:
 def follow_link(turn: Turn, payload: str) -> None:
     """Join the room, accept the challenge or start the daily that a link names. Otherwise greet the player."""
     chats.register(turn.ctx)
-    if (room := code_in(payload)) is not None:
+    if (room := parse_room_code(payload)) is not None:
         friend_rooms.enter(turn, room)
-    elif (challenge := challenge_in(payload)) is not None:
+    elif (challenge := parse_challenge_code(payload)) is not None:
         challenges.accept_challenge(turn, challenge)
     elif payload == DAILY:
         daily.play(turn)

@@ -17,11 +17,11 @@ from codemojex.bot.filters import (
 )
 from codemojex.bot.handlers import friend_rooms, greetings
 from codemojex.bot.turn import Turn
-from codemojex.game.overheard import may_hold_guess
+from codemojex.game.overheard import may_contain_guess
 from codemojex.game.parsing import looks_like_guess
 from codemojex.game.refusals import NoSuchRoom
 from codemojex.play.actions import guesses
-from codemojex.play.actions.guesses import NotAGuess, Typed
+from codemojex.play.actions.guesses import NotAGuess, TypedText
 from codemojex.texts.deep_links import pasted_code, pasted_payload
 from codemojex.texts.symbols import vocabulary
 
@@ -57,7 +57,7 @@ def group_text(turn: Turn) -> None:
         addressed = is_reply or text != turn.text
         (guesses.submit if addressed else guesses.submit_overheard)(turn.ctx, typed)
         return
-    submitted = may_hold_guess(text, typed.vocabulary) and guesses.submit_overheard(turn.ctx, typed)
+    submitted = may_contain_guess(text, typed.vocabulary) and guesses.submit_overheard(turn.ctx, typed)
     if is_reply and not submitted:
         _submit_words(turn)
 
@@ -68,10 +68,10 @@ def attachment(turn: Turn) -> None:
         turn.reply(turn.texts.only_text())
 
 
-def _typed_input(turn: Turn, skip: int = 0) -> Typed:
+def _typed_input(turn: Turn, skip: int = 0) -> TypedText:
     message = turn.message
     forwarded = message.forward_origin is not None
-    return Typed(turn.text[skip:], message.message_id, turn.update.update_id, forwarded, vocabulary())
+    return TypedText(turn.text[skip:], message.message_id, turn.update.update_id, forwarded, vocabulary())
 
 
 def _reply_to_unknown_command(turn: Turn) -> None:

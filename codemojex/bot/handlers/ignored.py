@@ -15,7 +15,7 @@ def warn_about_edit(turn: Turn) -> None:
     """Warn a sender who seems to be correcting a guess or a command by editing it."""
     text = turn.text
     is_correction = text.startswith("/") or looks_like_guess(text) if turn.private else _has_code_length(text)
-    if is_correction and not turn.quiet and chats.first_warning(turn.ctx, "edited"):
+    if is_correction and not turn.quiet and chats.record_first_warning(turn.ctx, "edited"):
         turn.reply(turn.texts.edited_hint())
 
 

@@ -31,11 +31,11 @@ def privacy_(turn: Turn) -> None:
         case ["forget", "yes"]:
             _request(turn, RequestKind.FORGET, turn.texts.forgotten())
         case ["forget", "no"]:
-            turn.show(turn.texts.privacy_kept())
+            turn.show(turn.texts.forget_cancelled())
         case ["forget", *_]:
             forget, keep = turn.texts.privacy_buttons()
             buttons = menu([(forget, "/privacy forget yes"), (keep, "/privacy forget no")])
-            turn.show(turn.texts.privacy_ask(), buttons)
+            turn.show(turn.texts.forget_prompt(), buttons)
         case _:
             turn.reply(turn.texts.privacy())
 

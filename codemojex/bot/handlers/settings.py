@@ -10,7 +10,7 @@ from codemojex.bot.turn import Turn
 from codemojex.game.calendar import format_clock, minute_of_day
 from codemojex.game.refusals import NotASetting
 from codemojex.play.actions import settings
-from codemojex.play.actions.settings import Current
+from codemojex.play.actions.settings import CurrentSettings
 from codemojex.play.actions.types import PERSONAL, Setting, settings_of
 from codemojex.texts import Texts, texts_in
 from codemojex.texts.buttons import grid, menu
@@ -76,7 +76,7 @@ def _is_on_more_page(turn: Turn, name: str) -> bool:
     return not turn.private and name not in _FIRST_PAGE_SETTINGS
 
 
-def _show_all(turn: Turn, texts: Texts, current: Current, *, more: bool = False) -> None:
+def _show_all(turn: Turn, texts: Texts, current: CurrentSettings, *, more: bool = False) -> None:
     if not current.editable:
         turn.show(texts.settings_read_only(current.values))
         return

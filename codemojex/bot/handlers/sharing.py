@@ -10,7 +10,7 @@ from codemojex.bot.filters import Handler, InlineQueryHandler
 from codemojex.bot.turn import Turn
 from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions import sharing
-from codemojex.play.actions.sharing import Shared
+from codemojex.play.actions.sharing import SharedResult
 from codemojex.play.actions.types import InlineAnswer
 from codemojex.texts.deep_links import daily_link, share_link
 from codemojex.texts.language import rows
@@ -47,7 +47,7 @@ def inline_query(turn: Turn) -> None:
     turn.answer(InlineAnswer(query.id, [*offers, texts.offer_puzzle(daily_link(turn.bot))]))
 
 
-def _show_result(turn: Turn, shared: Shared, requested: ShareFormat | None) -> None:
+def _show_result(turn: Turn, shared: SharedResult, requested: ShareFormat | None) -> None:
     texts, card, link, share_format = (
         turn.texts,
         shared.card,
@@ -66,7 +66,7 @@ def _show_result(turn: Turn, shared: Shared, requested: ShareFormat | None) -> N
         turn.show(text, markup)
 
 
-def _link(turn: Turn, shared: Shared) -> str:
+def _link(turn: Turn, shared: SharedResult) -> str:
     return share_link(turn.bot, shared.challenge_code, shared.card.day)
 
 

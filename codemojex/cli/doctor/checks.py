@@ -142,7 +142,7 @@ async def _check_queues(settings: Settings) -> list[Finding]:
             if findings[0].level is Level.FAILED:
                 return findings
             try:
-                await QueueOwners(conn, settings).check(await connections.claimant_of(settings))
+                await QueueOwners(conn, settings).check(await connections.load_claimant(settings))
             except ForeignQueue as error:
                 return [*findings, Finding("queue owner", Level.FAILED, error.cause, error.fix)]
             lanes = await GuessLanes.of(conn, settings)

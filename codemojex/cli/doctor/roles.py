@@ -14,7 +14,7 @@ from codemojex.play.outbox import unreadable
 from codemojex.process.connections import open_database
 from codemojex.store.errors import StoreError
 from codemojex.store.heartbeats import release_number
-from emq.display import number_of
+from emq.display import format_count
 
 
 async def check_roles(settings: Settings) -> tuple[list[Finding], dict[str, Any]]:
@@ -41,7 +41,7 @@ def _version_findings(statuses: Sequence[RoleStatus]) -> Iterator[Finding]:
     if roles_by_version.keys() <= {emq.__version__}:
         return
     parts = [
-        f"{version} ({', '.join(number_of(count, role) for role, count in roles_by_version[version].items())})"
+        f"{version} ({', '.join(format_count(count, role) for role, count in roles_by_version[version].items())})"
         for version in sorted(roles_by_version, key=release_number)
     ]
     detail = f"running {' and '.join(parts)}; this command is {emq.__version__}"
@@ -54,9 +54,7 @@ def _version_findings(statuses: Sequence[RoleStatus]) -> Iterator[Finding]:
 
 def _skipped_notice_findings(count: int) -> Iterator[Finding]:
     if count:
-        detail = (
-            f"{number_of(count, 'pending message')} that a notifier could not render; other messages are sent"
-        )
+        detail = f"{format_count(count, 'pending message')} that a notifier could not render; other messages are sent"
         fix = (
             "after a rollback, run the newer version to send them; otherwise report the `notice.render_failed` log "
             "lines as a bug, and discard them with `codemojex notices list` and `notices drop CHAT`"

@@ -9,7 +9,7 @@ from sqlalchemy import Connection, func, select
 
 from codemojex.cli.doctor.findings import Finding, Level
 from codemojex.config.settings import Settings
-from codemojex.process.connections import usage_of
+from codemojex.process.connections import read_database_usage
 from codemojex.store import deployment
 from codemojex.store.errors import StoreError
 from codemojex.store.schema import guesses
@@ -50,8 +50,11 @@ async def check_previous_database(settings: Settings) -> list[Finding]:
     """Warn if DATABASE_URL names an empty database while the default SQLite file has players."""
     default = settings.model_copy(update={"database_url": None})
     try:
-        previous = await usage_of(default.store_url)
-        if not previous.has_players_of(settings.bot_id) or (await usage_of(settings.store_url)).players:
+        previous = await read_database_usage(default.store_url)
+        if (
+            not previous.may_have_players_for(settings.bot_id)
+            or (await read_database_usage(settings.store_url)).players
+        ):
             return []
     except StoreError:
         return []  # the database check reports any problem with the configured database

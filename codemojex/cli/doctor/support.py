@@ -6,7 +6,7 @@ import platform
 
 import emq
 from codemojex.cli.doctor.findings import Finding, Level
-from codemojex.config.installation import REINSTALL, installed_version
+from codemojex.config.installation import REINSTALL_HINT, installed_version
 from codemojex.config.settings import Settings
 from codemojex.config.support import SYSTEMS, version_problem
 from codemojex.process.connections import open_database
@@ -47,7 +47,7 @@ def _standalone_emq_findings() -> list[Finding]:
     if version is None:
         return []
     detail = f"standalone emq {version} is also installed and shares its files with the game"
-    return [Finding("installation", Level.NOTE, detail, f"if you change or uninstall it, {REINSTALL}")]
+    return [Finding("installation", Level.NOTE, detail, f"if you change or uninstall it, {REINSTALL_HINT}")]
 
 
 async def _check_database_version(settings: Settings) -> list[Finding]:

@@ -6,7 +6,7 @@ from codemojex.local.telegram.chats import Chat
 from codemojex.local.telegram.model import EventKind, Message, Raw
 from codemojex.local.telegram.parameters import Values, array, boolean, chat_id, integer, required
 from codemojex.local.telegram.refusals import bad_request
-from codemojex.local.telegram.world import World, is_service
+from codemojex.local.telegram.world import World, is_service_message
 
 PIN_FIELDS = {"chat_id": chat_id, "message_id": integer, "disable_notification": boolean}
 UNPIN_FIELDS = {"chat_id": chat_id, "message_id": integer}
@@ -18,7 +18,7 @@ def pin_message(world: World, values: Values) -> bool:
     message = chat.messages.get(required(values, "message_id"))
     if message is None:
         raise bad_request("message to pin not found")
-    if is_service(message):
+    if is_service_message(message):
         raise bad_request("service messages can't be pinned")
     _require_modification(message.message_id not in chat.pinned)
     chat.pinned = sorted([*chat.pinned, message.message_id])

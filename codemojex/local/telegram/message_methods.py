@@ -176,7 +176,7 @@ def reply_markup(chat: Chat, values: Values) -> Raw | None:
 def reachable_chat(world: World, values: Values) -> Chat:
     """Return the request's target chat, or raise `Refusal` if the bot may not write there."""
     target_id = required(values, "chat_id")
-    if target_id not in world.chats and world.has_met(target_id):
+    if target_id not in world.chats and world.knows_user(target_id):
         raise forbidden("bot can't initiate conversation with a user")
     chat = world.chat(target_id)
     chat.check_writable()

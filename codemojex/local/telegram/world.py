@@ -59,7 +59,7 @@ class Counters:
         """Start an unused counter at 1 instead of at the default start value."""
         self._next.setdefault(name, 1)
 
-    def past(self, name: str, number: int) -> None:
+    def advance_past(self, name: str, number: int) -> None:
         """Advance a counter so that it returns only numbers above ``number``."""
         if self._next.get(name, self._start) <= number:
             self._mark_used(name, number)
@@ -94,7 +94,7 @@ _FIRST_HIDDEN_ID = 1_000_000_000
 _CONTENT_FIELDS = ("text", "dice", "photo", "document")
 
 
-def is_service(message: Message) -> bool:
+def is_service_message(message: Message) -> bool:
     """Return whether this is a service message, such as a member joining, a new topic or an upgrade."""
     return not any(name in message.raw for name in _CONTENT_FIELDS)
 
@@ -107,7 +107,7 @@ def is_delivered_to_bot(chat: Chat, message: Message, bot_id: int, username: str
     """
     if not chat.bot.present or message.sender_id == bot_id:
         return False
-    if chat.kind in ("private", "channel") or chat.bot.admin or chat.sees_all or is_service(message):
+    if chat.kind in ("private", "channel") or chat.bot.admin or chat.sees_all or is_service_message(message):
         return True
     replied = message.raw.get("reply_to_message") or {}
     if "via_bot" in message.raw:
@@ -222,7 +222,7 @@ class World:
             raise bad_request("chat not found")
         return chat
 
-    def has_met(self, user_id: int) -> bool:
+    def knows_user(self, user_id: int) -> bool:
         """Return whether the user has opened the bot's Mini App, or has been in a group that the bot knows."""
         if user_id in self.app_users:
             return True
@@ -297,7 +297,7 @@ class World:
         """
         if "update_id" not in update:
             update = {"update_id": self.counters.next("update"), **update}
-        self.counters.past("update", int(update["update_id"]))
+        self.counters.advance_past("update", int(update["update_id"]))
         for kind, payload in update.items():
             if isinstance(payload, dict):
                 self._register(payload if "chat" in payload else payload.get("message"), kind)
@@ -309,7 +309,7 @@ class World:
             return
         chat = self.open_chat(raw["chat"])
         if "message_id" in raw and "date" in raw and kind != "my_chat_member":
-            self.counters.past(chat.box, int(raw["message_id"]))
+            self.counters.advance_past(chat.box, int(raw["message_id"]))
             self.keep(chat, Message(raw))
 
     # -- events -------------------------------------------------------------------------------

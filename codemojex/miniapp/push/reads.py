@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from codemojex.game.refusals import GameRefused
 from codemojex.play.actions.miniapp import views
-from codemojex.play.actions.miniapp.access import refusal_of
+from codemojex.play.actions.miniapp.access import access_refusal
 from codemojex.play.actions.miniapp.types import GameSnapshot, RoomSnapshot, Version
 from codemojex.play.actions.types import Actor, Session
 
@@ -35,16 +35,16 @@ class Snapshot(NamedTuple):
 
 def outlines(session: Session, watches: Sequence[Watch]) -> list[Outline | GameRefused]:
     """Return an `Outline` for each `Watch`, or `Banned` or `UnderMaintenance` if its actor is refused."""
-    rooms = views.rooms_of(session, {watch.actor.id for watch in watches})
+    rooms = views.room_snapshots(session, {watch.actor.id for watch in watches})
     return [
-        refusal_of(session, watch.actor) or Outline(version, rooms.get(watch.actor.id))
+        access_refusal(session, watch.actor) or Outline(version, rooms.get(watch.actor.id))
         for watch, version in zip(watches, views.versions(session, watches), strict=True)
     ]
 
 
 def snapshots(session: Session, watches: Sequence[Watch]) -> list[Snapshot | GameRefused]:
     """Return a `Snapshot` for each `Watch`, or the refusal if its actor has no access."""
-    games = iter(views.games_of(session, [(actor, id) for actor, id in watches if id is not None]))
+    games = iter(views.game_snapshots(session, [(actor, id) for actor, id in watches if id is not None]))
     found: list[Snapshot | GameRefused] = []
     for watch, outline in zip(watches, outlines(session, watches), strict=True):
         game = None if watch.game_id is None else next(games)

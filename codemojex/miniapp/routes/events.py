@@ -17,10 +17,10 @@ from codemojex.miniapp.responses import HEADERS, dumps
 from codemojex.play.actions.types import RateLimitKind
 from codemojex.store.errors import StoreDown
 
-PING_S = 15.0
+PING_INTERVAL_S = 15.0
 """The ping interval on an idle stream. Pings stop proxies from closing it, and let clients detect a dead connection."""
 
-WRITE_S = 30.0
+WRITE_TIMEOUT_S = 30.0
 """How long a client may leave its socket's buffers full before it is disconnected."""
 
 _HEADERS = {
@@ -89,7 +89,7 @@ class _Sender:
 
     async def _next_chunk(self) -> bytes:
         """Wait for the next events or ping. Return empty bytes once the stream is closed."""
-        ping_at = time.monotonic() + PING_S
+        ping_at = time.monotonic() + PING_INTERVAL_S
         while (remaining_s := ping_at - time.monotonic()) > 0:
             woken = await self._stream.wait(remaining_s)
             if self._stream.closed:
@@ -116,5 +116,5 @@ def _encode_event(name: str, data: object) -> bytes:
 
 
 async def _write(response: web.StreamResponse, data: bytes) -> None:
-    async with asyncio.timeout(WRITE_S):
+    async with asyncio.timeout(WRITE_TIMEOUT_S):
         await response.write(data)

@@ -71,10 +71,10 @@ async def set_reminder(call: Call) -> web.Response:
 
 
 def _launch_target(start_param: str) -> serializers.Json | None:
-    if (code := deep_links.challenge_in(start_param)) is not None:
+    if (code := deep_links.parse_challenge_code(start_param)) is not None:
         return {"kind": "challenge", "code": code}
-    if (code := deep_links.code_in(start_param)) is not None:
+    if (code := deep_links.parse_room_code(start_param)) is not None:
         return {"kind": "room", "code": code}
-    if deep_links.group_token_in(start_param) is not None:
+    if deep_links.parse_group_token(start_param) is not None:
         return {"kind": "group", "code": None}
     return {"kind": "daily", "code": None} if start_param == deep_links.DAILY else None

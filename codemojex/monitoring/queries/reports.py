@@ -7,9 +7,9 @@ from datetime import datetime, timedelta
 
 from sqlalchemy import Connection, func, select
 
-from codemojex.play.admission.updates import HELD
+from codemojex.play.admission.updates import HELD_MARKER
 from codemojex.play.outbox.outbox import DROPPED, PENDING
-from codemojex.play.player_counts.pseudonyms import LOWEST_CHAT
+from codemojex.play.people.pseudonyms import MIN_CHAT_ID
 from codemojex.store.deployment import size
 from codemojex.store.predicates import IS_OPEN
 from codemojex.store.schema import deployment, games, guesses, notices, players, poison, rooms, updates
@@ -170,7 +170,7 @@ def waiting_chats(tx: Connection, limit: int) -> list[WaitingChat]:
 def dropped_notices(tx: Connection, limit: int) -> list[DroppedNotice]:
     """Return the dropped notices, newest first, except those of forgotten players."""
     query = select(*(notices.c[name] for name in ("id", "chat_id", "kind", "failed_at", "failure")))
-    condition = DROPPED & (notices.c.chat_id >= LOWEST_CHAT)
+    condition = DROPPED & (notices.c.chat_id >= MIN_CHAT_ID)
     return [
         DroppedNotice(*row)
         for row in tx.execute(query.where(condition).order_by(notices.c.id.desc()).limit(limit))
@@ -180,7 +180,7 @@ def dropped_notices(tx: Connection, limit: int) -> list[DroppedNotice]:
 def poisoned_updates(tx: Connection, limit: int) -> list[PoisonedUpdate]:
     """Return the quarantined updates, newest first."""
     query = select(poison.c.update_id, poison.c.player_id, poison.c.at, poison.c.error)
-    quarantined = query.where(poison.c.error != HELD).order_by(poison.c.id.desc()).limit(limit)
+    quarantined = query.where(poison.c.error != HELD_MARKER).order_by(poison.c.id.desc()).limit(limit)
     return [PoisonedUpdate(*row) for row in tx.execute(quarantined)]
 
 

@@ -20,7 +20,7 @@ from codemojex.play.rooms.rooms import Room
 
 
 @dataclass(frozen=True, slots=True)
-class Accepted:
+class ChallengeAccepted:
     """The player has started a game with a friend's secret code.
 
     Attributes:
@@ -59,7 +59,7 @@ class StillPlaying:
 
 
 @action(cost=(RateLimitKind.COMMAND, RateLimitKind.JOIN_CODE), private_only=True)
-def accept(ctx: Context, code: str) -> Accepted | StillPlaying:
+def accept(ctx: Context, code: str) -> ChallengeAccepted | StillPlaying:
     """Start a solo game with a friend's secret, leaving the daily and any active room.
 
     Raises:
@@ -80,7 +80,7 @@ def accept(ctx: Context, code: str) -> Accepted | StillPlaying:
 
 
 @action(private_only=True)
-def rematch(ctx: Context, game_id: int) -> Accepted | RematchStarted | RematchPending | StillPlaying:
+def rematch(ctx: Context, game_id: int) -> ChallengeAccepted | RematchStarted | RematchPending | StillPlaying:
     """Accept the rival's pending rematch if there is one. Otherwise start a game that is sent to them when it ends.
 
     Args:
@@ -89,13 +89,15 @@ def rematch(ctx: Context, game_id: int) -> Accepted | RematchStarted | RematchPe
     Raises:
         NoSuchChallenge: the player has no rival in that game, or the rival was forgotten.
     """
-    rival_id = rivalries.rival_in(ctx.tx, game_id, ctx.player_id())
+    rival_id = rivalries.find_opponent_id(ctx.tx, game_id, ctx.player_id())
     rivalry = None if rival_id is None else rivalries.between(ctx.tx, ctx.actor.id, rival_id)
     if rivalry is None:
         raise NoSuchChallenge(str(game_id))
     player, room = ctx.player(), ctx.room()
     if (running := ctx.running(room)) is not None:
-        return _resume(ctx, running, same=rivalries.rival_in(ctx.tx, running.id, player.id) == rival_id)
+        return _resume(
+            ctx, running, same=rivalries.find_opponent_id(ctx.tx, running.id, player.id) == rival_id
+        )
     pending = rivalries.pending_rematches(ctx.tx, player.id, rivalry.rival_id)
     if rivalry.rival_id in pending:
         return _accept(ctx, _rival_challenge_code(ctx, rivalry.rival_id, pending[rivalry.rival_id]))
@@ -107,10 +109,10 @@ def rematch(ctx: Context, game_id: int) -> Accepted | RematchStarted | RematchPe
     return RematchStarted(rivalry, _switch_to_solo(ctx))
 
 
-def _accept(ctx: Context, code: str) -> Accepted:
+def _accept(ctx: Context, code: str) -> ChallengeAccepted:
     challenge = challenges.accept(ctx.tx, ctx.player(), ctx.room(), code, ctx.now, ctx.rules.rng)
     ctx.send_card(challenge.game, ctx.actor.id, fresh=True)
-    return Accepted(challenge, _switch_to_solo(ctx))
+    return ChallengeAccepted(challenge, _switch_to_solo(ctx))
 
 
 def _resume(ctx: Context, game: GameView, *, same: bool) -> StillPlaying:
@@ -128,7 +130,7 @@ def _rival_challenge_code(ctx: Context, rival_id: int, game_id: int) -> str:
     rival = players.known_player(ctx.tx, rival_id)
     if rival is None:
         raise NoSuchChallenge(str(game_id))
-    return challenges.code_of(ctx.tx, rival, _require_game(ctx, game_id), ctx.now, ctx.rules.rng)
+    return challenges.get_or_create_code(ctx.tx, rival, _require_game(ctx, game_id), ctx.now, ctx.rules.rng)
 
 
 def _require_game(ctx: Context, game_id: int) -> GameView:

@@ -49,7 +49,7 @@ def bot_in_group(ctx: Context, *, added: bool, sees_all: bool) -> str | None:
         rooms.upsert_group(ctx.tx, chat, ctx.now)
     if is_new_group and added:
         languages.adopt_language(ctx.tx, chat.id, None if person is None else person.language)
-        language = addressees.languages_of(ctx.tx, [chat.id])[chat.id]
+        language = addressees.languages_by_chat(ctx.tx, [chat.id])[chat.id]
     rooms.set_sees_all(ctx.tx, chat.id, sees_all)
     return language
 
@@ -83,6 +83,6 @@ def migrate(ctx: Context, old_id: int, new_id: int) -> None:
 
 
 @action(keeps_cache=True)
-def first_warning(ctx: Context, subject: str) -> bool:
+def record_first_warning(ctx: Context, subject: str) -> bool:
     """Return True only the first time that the actor is to be warned about ``subject`` in this chat."""
     return once.record_if_new(ctx.tx, ctx.actor.chat.id, once.subject_for(subject, ctx.actor.id), ctx.now)

@@ -18,7 +18,7 @@ _RATE_LIMIT_COST = (RateLimitKind.COMMAND, RateLimitKind.COACH)
 
 
 @dataclass(frozen=True, slots=True)
-class Asked:
+class QuestionAccepted:
     """A valid question to the coach. It was stored only if the bot can message the player (``reachable``)."""
 
     reachable: bool
@@ -32,7 +32,9 @@ class NeedsConsent:
 
 
 @action(cost=_RATE_LIMIT_COST)
-def ask(ctx: Context, *, agreed: bool = False, replaces: int | None = None) -> Asked | NeedsConsent:
+def ask(
+    ctx: Context, *, agreed: bool = False, replaces: int | None = None
+) -> QuestionAccepted | NeedsConsent:
     """Ask for help in the current game, or for a review of the last one if none is open.
 
     Args:
@@ -50,14 +52,14 @@ def ask(ctx: Context, *, agreed: bool = False, replaces: int | None = None) -> A
         return _review(ctx, _last_game(ctx))
     _check_help_allowed(ctx, game, room)
     _check_mode(game)
-    if room.alone and not agreed and not coaching.is_helped(ctx.tx, game.id, player_id):
+    if room.alone and not agreed and not coaching.was_helped(ctx.tx, game.id, player_id):
         return NeedsConsent(game)
     edits = replaces if room.alone else None
     return _store_question(ctx, Question(game.id, player_id, True, ctx.actor.topic_in(player_id), edits))
 
 
 @action(cost=_RATE_LIMIT_COST)
-def review(ctx: Context, game_id: int | None = None) -> Asked:
+def review(ctx: Context, game_id: int | None = None) -> QuestionAccepted:
     """Ask for a review of a finished game, by default the last one.
 
     Raises:
@@ -75,7 +77,7 @@ def _last_game(ctx: Context) -> GameView | None:
     return games.latest(ctx.tx, room)
 
 
-def _review(ctx: Context, game: GameView | None) -> Asked:
+def _review(ctx: Context, game: GameView | None) -> QuestionAccepted:
     player_id = ctx.actor.id
     if game is None or not coaching.is_over(ctx.tx, game, player_id, ctx.today):
         raise NothingToReview
@@ -100,9 +102,9 @@ def _check_mode(game: GameView) -> None:
         raise ModeNotCoached
 
 
-def _store_question(ctx: Context, question: Question) -> Asked:
+def _store_question(ctx: Context, question: Question) -> QuestionAccepted:
     reachable = ctx.actor.private or rooms.has_private_chat(ctx.tx, question.player_id)
     if reachable:
         coaching.ask(ctx.tx, question, ctx.rules.mint, ctx.now)
         ctx.effects.requests = True
-    return Asked(reachable)
+    return QuestionAccepted(reachable)

@@ -19,7 +19,7 @@ _VALID_MINUTES = range(24 * 60)
 
 
 @dataclass(frozen=True, slots=True)
-class Finished:
+class DailyAlreadyFinished:
     """The player has already finished today's daily.
 
     Attributes:
@@ -31,7 +31,7 @@ class Finished:
 
 
 @action(private_only=True)
-def start(ctx: Context) -> GameView | Finished:
+def start(ctx: Context) -> GameView | DailyAlreadyFinished:
     """Start or resume today's daily: send its card, and route the player's guesses to it.
 
     Raises:
@@ -41,7 +41,9 @@ def start(ctx: Context) -> GameView | Finished:
     ctx.room()  # results are sent to this chat, so it must be known
     game = daily.get_or_open(ctx.tx, ctx.at, rules.tz, ctx.now, rules.rng, secrets.token_hex(16), player)
     if daily.has_finished(ctx.tx, player.id, ctx.today):
-        return Finished(daily.done_notice_data(ctx.tx, player.id, ctx.now, rules.tz, ctx.today), game)
+        return DailyAlreadyFinished(
+            daily.done_notice_data(ctx.tx, player.id, ctx.now, rules.tz, ctx.today), game
+        )
     daily.begin(ctx.tx, player, ctx.today)
     ctx.send_card(game, player.id)
     return game
@@ -97,7 +99,7 @@ def set_zone(ctx: Context, zone: str) -> Reminder:
 
 
 @action(private_only=True)
-def set_clock(ctx: Context, minute: int, likely: Sequence[str] = zones.POPULAR) -> Reminder:
+def set_clock(ctx: Context, minute: int, likely: Sequence[str] = zones.POPULAR_ZONES) -> Reminder:
     """Infer the player's time zone from the minute of the day that their clock shows. Raises as `remind_at` does.
 
     Args:

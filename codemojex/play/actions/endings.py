@@ -116,7 +116,7 @@ def _announce_vote(
     ctx.effects.answers += [MessageDeletion(*message) for message in outdated]
     if room.kind is RoomKind.LINK:
         voted = votes.voters(ctx.tx, game.id)
-        for chat in members.chats_of(ctx.tx, room.id):
+        for chat in members.member_chat_ids(ctx.tx, room.id):
             chat_data = (own_data if chat == own_chat else data) | {"voted": chat in voted}
             ctx.write(kinds.VOTE.to(chat, chat_data, player_id=player.id, game_id=game.id))
     else:

@@ -54,7 +54,7 @@ class Joined:
 
 
 @dataclass(frozen=True, slots=True)
-class Left:
+class LeaveResult:
     """What the player left: the daily, a room, or neither."""
 
     daily: bool = False
@@ -152,15 +152,15 @@ def join(ctx: Context, code: str) -> Joined:
 
 
 @action(private_only=True)
-def leave(ctx: Context) -> Left:
+def leave(ctx: Context) -> LeaveResult:
     """Leave today's daily if the player is playing it; otherwise leave their friends' room."""
     player = ctx.find_player()
     if player is None:
-        return Left()
+        return LeaveResult()
     if daily.started_day(ctx.tx, player.id) == ctx.today:
         daily.end(ctx.tx, player.id)
-        return Left(daily=True)
-    return Left(room=leave_room(ctx))
+        return LeaveResult(daily=True)
+    return LeaveResult(room=leave_room(ctx))
 
 
 def leave_room(ctx: Context) -> Room | None:
@@ -173,7 +173,7 @@ def leave_room(ctx: Context) -> Room | None:
 
 def _enter_own_room(ctx: Context) -> Room:
     """Open the player's room, creating it if necessary, and route their guesses there."""
-    room = members.open_link(ctx.tx, ctx.register(), ctx.now, ctx.rules.rng)
+    room = members.get_or_create_room(ctx.tx, ctx.register(), ctx.now, ctx.rules.rng)
     daily.end(ctx.tx, ctx.actor.id)
     return room
 

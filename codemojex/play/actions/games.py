@@ -181,7 +181,7 @@ def open_game(ctx: Context, room: Room, opener: Player, options: GameOptions) ->
 def _send_cards_to_members(ctx: Context, room: Room, game: GameView, opener: Player) -> bool:
     """Send each player a card, and return whether the actor left an unfinished daily. Only the actor leaves it."""
     actor_id = ctx.actor.id
-    player_ids = members.chats_of(ctx.tx, room.id) if room.kind is RoomKind.LINK else [actor_id]
+    player_ids = members.member_chat_ids(ctx.tx, room.id) if room.kind is RoomKind.LINK else [actor_id]
     in_daily: set[int] = set()
     if opener.daily is not None or len(player_ids) > 1:
         in_daily = daily.still_playing(ctx.tx, player_ids, ctx.today)
@@ -204,7 +204,7 @@ def _room_for_new_game(ctx: Context) -> tuple[Room, Membership | None]:
     if room.group_id is None:
         joined = members.membership(ctx.tx, ctx.actor.id)
         return (room, joined) if joined is None or joined.is_dormant(ctx.now) else (joined.room, None)
-    if not ctx.actor.admin and preferences.opened_by_admins(ctx.tx, [room.group_id]):
+    if not ctx.actor.admin and preferences.admin_only_group_ids(ctx.tx, [room.group_id]):
         raise OnlyAdminsStartGames
     return room, None
 

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field, replace
 from datetime import timedelta
 
 from codemojex.game import words
-from codemojex.game.overheard import overhear
+from codemojex.game.overheard import extract_group_guess
 from codemojex.game.parsing import MAX_CODE_POINTS, looks_like_guess
 from codemojex.game.pins import Slots, read_guess
 from codemojex.game.refusals import Forwarded, GameOver, NotAName
@@ -26,7 +26,7 @@ _LATE_GUESS_WINDOW = timedelta(seconds=10)
 
 
 @dataclass(frozen=True, slots=True)
-class Typed:
+class TypedText:
     """Text that may be a guess.
 
     Attributes:
@@ -44,7 +44,7 @@ class Typed:
 
 
 @dataclass(frozen=True, slots=True)
-class Submitted:
+class SubmittedGuess:
     """An admitted guess, with the player's pins filled in. The worker scores it later."""
 
     symbols: tuple[str, ...]
@@ -67,7 +67,7 @@ class NotAGuess:
 
 
 @action(cost=(RateLimitKind.GUESS,), keeps_cache=True)
-def submit(ctx: Context, typed: Typed, game_id: int | None = None) -> Submitted:
+def submit(ctx: Context, typed: TypedText, game_id: int | None = None) -> SubmittedGuess:
     """Submit emojis, or their names, to the player's current game or to ``game_id``.
 
     Raises:
@@ -79,7 +79,7 @@ def submit(ctx: Context, typed: Typed, game_id: int | None = None) -> Submitted:
 
 
 @action(keeps_cache=True)
-def submit_words(ctx: Context, typed: Typed) -> Submitted | NotAGuess:
+def submit_words(ctx: Context, typed: TypedText) -> SubmittedGuess | NotAGuess:
     """Submit free text if it clearly is a guess. Raises as `submit` does."""
     game = ctx.running(ctx.target_room())
     if game is None:
@@ -98,7 +98,7 @@ def submit_words(ctx: Context, typed: Typed) -> Submitted | NotAGuess:
 
 
 @action(cost=(RateLimitKind.GUESS,), keeps_cache=True)
-def submit_overheard(ctx: Context, typed: Typed) -> Submitted | None:
+def submit_overheard(ctx: Context, typed: TypedText) -> SubmittedGuess | None:
     """Submit a group message if it is plainly a guess for the group's game. Return None for conversation.
 
     Raises:
@@ -113,7 +113,7 @@ def submit_overheard(ctx: Context, typed: Typed) -> Submitted | None:
         return None
     if len(typed.text) > MAX_CODE_POINTS and looks_like_guess(typed.text):
         return _submit(ctx, typed)  # the refusal explains how long a guess is
-    parsed = overhear(typed.text, game.keyboard, typed.vocabulary)
+    parsed = extract_group_guess(typed.text, game.keyboard, typed.vocabulary)
     if parsed is None or not _is_meant_as_guess(ctx, parsed.symbols, game):
         return None
     code = "".join(parsed.symbols)
@@ -122,15 +122,15 @@ def submit_overheard(ctx: Context, typed: Typed) -> Submitted | None:
     return _submit(ctx, replace(typed, text=code))
 
 
-def admit(ctx: Context, game: GameView, symbols: tuple[str, ...], source: Source) -> Submitted:
+def admit(ctx: Context, game: GameView, symbols: tuple[str, ...], source: Source) -> SubmittedGuess:
     """Pass a guess to `Guesses.submit`, and enqueue it after the commit. The caller has checked permission."""
     receipt = ctx.session.guesses.submit(game, ctx.player_in(game), symbols, source)
     if not receipt.duplicate:
         ctx.effects.guesses.append(receipt.item)
-    return Submitted(symbols, receipt)
+    return SubmittedGuess(symbols, receipt)
 
 
-def _submit(ctx: Context, typed: Typed, game_id: int | None = None) -> Submitted:
+def _submit(ctx: Context, typed: TypedText, game_id: int | None = None) -> SubmittedGuess:
     if typed.forwarded:
         raise Forwarded
     if game_id is None:
@@ -144,11 +144,11 @@ def _submit(ctx: Context, typed: Typed, game_id: int | None = None) -> Submitted
     return admit(ctx, game, symbols, source)
 
 
-def _parse_words(typed: Typed, game: GameView, pins: Slots) -> Reading:
+def _parse_words(typed: TypedText, game: GameView, pins: Slots) -> Reading:
     return words.read(typed.text, game.keyboard.chars, (len(pins), pins.count(None)), typed.vocabulary)
 
 
-def _as_emojis(typed: Typed, game: GameView, pins: Slots) -> str:
+def _as_emojis(typed: TypedText, game: GameView, pins: Slots) -> str:
     """Replace symbol names with their emojis. Raise `NotAName` for a word that is not a symbol name."""
     if len(typed.text) > MAX_CODE_POINTS or looks_like_guess(typed.text):
         return typed.text
@@ -166,11 +166,11 @@ def _is_meant_as_guess(ctx: Context, symbols: tuple[str, ...], game: GameView) -
     return len(symbols) == ctx.pinned(game).count(None) and set(symbols) <= set(game.keyboard.chars)
 
 
-def _is_late_guess(ctx: Context, typed: Typed, room: Room) -> bool:
+def _is_late_guess(ctx: Context, typed: TypedText, room: Room) -> bool:
     game = None if typed.forwarded else games.latest(ctx.tx, room)
     if game is None or game.closed_at is None or ctx.at > game.closed_at + _LATE_GUESS_WINDOW:
         return False
-    parsed = overhear(typed.text, game.keyboard, typed.vocabulary)
+    parsed = extract_group_guess(typed.text, game.keyboard, typed.vocabulary)
     if parsed is None or parsed.with_words:
         return False
     return len(parsed.symbols) == game.places and set(parsed.symbols) <= set(game.keyboard.chars)

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 from codemojex.game.pins import Slots
 from codemojex.play.actions.action import action
-from codemojex.play.actions.guesses import Submitted, admit
+from codemojex.play.actions.guesses import SubmittedGuess, admit
 from codemojex.play.admission.guesses import Source
 from codemojex.play.aids import drafts
 from codemojex.play.context import Context
@@ -39,7 +39,9 @@ def edit_draft(ctx: Context, game_id: int, key: drafts.Key, version: int | None)
 
 
 @action(cost=(RateLimitKind.TAP,))
-def submit_draft(ctx: Context, game_id: int, version: int | None, update_id: int | None = None) -> Submitted:
+def submit_draft(
+    ctx: Context, game_id: int, version: int | None, update_id: int | None = None
+) -> SubmittedGuess:
     """Submit the draft with the player's pins, and start the next version of it.
 
     Raises:

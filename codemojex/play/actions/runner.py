@@ -38,7 +38,7 @@ _GUESS_BATCH_SIZE = 100
 # batch of guesses stays together through the queue, the worker and the event streams.
 _BATCH_INTERVAL_S = 0.04
 # On PostgreSQL a batch of actions mostly waits for round trips, so several batches run concurrently.
-_POSTGRES_BATCHES = 3
+_POSTGRES_CONCURRENT_BATCHES = 3
 
 
 class Runner:
@@ -52,7 +52,7 @@ class Runner:
         self._limiter = RateLimiter(rates(rules.acts_per_second, guesses))
         self._gate, self._gate_loaded_at = Gate(), -math.inf
         self._may_have_committed = False
-        concurrency = _POSTGRES_BATCHES if store.file is None else 1
+        concurrency = _POSTGRES_CONCURRENT_BATCHES if store.file is None else 1
         writes = partial(self._commit, _call_each)
         self._writes = SharedTransactions(writes, _ACTION_BATCH_SIZE, concurrency=concurrency)
         self._reads = SharedTransactions(self._read_each, _ACTION_BATCH_SIZE, _BATCH_INTERVAL_S, concurrency)

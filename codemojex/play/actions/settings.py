@@ -15,7 +15,7 @@ from codemojex.play.rooms.preferences import Setting
 
 
 @dataclass(frozen=True, slots=True)
-class Current:
+class CurrentSettings:
     """The settings in force in a chat.
 
     Attributes:
@@ -28,15 +28,15 @@ class Current:
 
 
 @dataclass(frozen=True, slots=True)
-class Changed:
+class ChangedSettings:
     """The settings after a change, and the chat's language, which the change may have affected."""
 
-    current: Current
+    current: CurrentSettings
     language: str
 
 
 @action()
-def show(ctx: Context) -> Current:
+def show(ctx: Context) -> CurrentSettings:
     """Return the settings of the actor's chat."""
     return _current_settings(ctx, _chat_id(ctx))
 
@@ -49,7 +49,7 @@ def show_one(ctx: Context, name: str) -> str:
 
 
 @action()
-def change(ctx: Context, name: str, value: str) -> Changed:
+def change(ctx: Context, name: str, value: str) -> ChangedSettings:
     """Change a setting of the actor's chat or topic.
 
     Raises:
@@ -64,7 +64,9 @@ def change(ctx: Context, name: str, value: str) -> Changed:
     preferences.choose(ctx.tx, chat_id, setting, word, ctx.actor.thread_id)
     if setting.name == "daily":
         schedules.plan_daily(ctx.tx, ctx.room(), ctx.now, ctx.rules.tz)
-    return Changed(_current_settings(ctx, chat_id), addressees.languages_of(ctx.tx, [chat_id])[chat_id])
+    return ChangedSettings(
+        _current_settings(ctx, chat_id), addressees.languages_by_chat(ctx.tx, [chat_id])[chat_id]
+    )
 
 
 def _chat_id(ctx: Context) -> int:
@@ -87,10 +89,10 @@ def _editable_setting(ctx: Context, chat_id: int, name: str) -> Setting:
     return setting
 
 
-def _current_settings(ctx: Context, chat_id: int) -> Current:
+def _current_settings(ctx: Context, chat_id: int) -> CurrentSettings:
     defaults = ctx.rules.defaults
     configured = {"level": defaults.level, "mode": defaults.mode, "theme": defaults.theme}
     chosen = {name: str(word) for name, word in configured.items() if word is not None}
     chosen |= preferences.chosen(ctx.tx, chat_id, ctx.actor.thread_id)
     values = {name: chosen.get(name, each.default) for name, each in preferences.settings_of(chat_id).items()}
-    return Current(values, _may_edit(ctx))
+    return CurrentSettings(values, _may_edit(ctx))

@@ -18,7 +18,7 @@ from codemojex.play.views.scorecards import Scorecard
 
 
 @dataclass(frozen=True, slots=True)
-class Shared:
+class SharedResult:
     """A shareable result, which reveals no symbols.
 
     Attributes:
@@ -30,7 +30,7 @@ class Shared:
 
 
 @action()
-def share(ctx: Context, game: int | str | None = None) -> Shared | None:
+def share(ctx: Context, game: int | str | None = None) -> SharedResult | None:
     """Return the player's result in a game, by default the one that they finished last.
 
     Args:
@@ -55,7 +55,7 @@ def share(ctx: Context, game: int | str | None = None) -> Shared | None:
 
 
 @action(cost=(RateLimitKind.TAP,))
-def shareable(ctx: Context) -> list[Shared]:
+def shareable(ctx: Context) -> list[SharedResult]:
     """Return the player's last game if it was solo, and today's daily if finished. Registers no new player."""
     player = players.known_player(ctx.tx, ctx.actor.id)
     if player is None:
@@ -65,7 +65,7 @@ def shareable(ctx: Context) -> list[Shared]:
     return [each for each in (solo, _share_daily(ctx, ctx.today)) if each is not None]
 
 
-def _share_latest(ctx: Context) -> Shared | None:
+def _share_latest(ctx: Context) -> SharedResult | None:
     """Return the player's most recent result. A daily is dated by their last guess, not by the end of its day."""
     finished = challenges.find_finished(ctx.tx, ctx.actor.id)
     day = daily.last_finished(ctx.tx, ctx.actor.id, None if finished is None else finished.game.closed_at)
@@ -74,27 +74,29 @@ def _share_latest(ctx: Context) -> Shared | None:
     return None if finished is None else _build_shared_result(ctx, ctx.player(), finished)
 
 
-def _share_daily(ctx: Context, day: str) -> Shared | None:
+def _share_daily(ctx: Context, day: str) -> SharedResult | None:
     puzzle = daily.shareable_result(ctx.tx, ctx.actor.id, day)
-    return None if puzzle is None else Shared(scorecards.of_daily(puzzle))
+    return None if puzzle is None else SharedResult(scorecards.daily_scorecard(puzzle))
 
 
-def _share_game(ctx: Context, game_id: int) -> Shared | None:
+def _share_game(ctx: Context, game_id: int) -> SharedResult | None:
     finished = challenges.find_finished(ctx.tx, ctx.actor.id, game_id)
     return None if finished is None else _build_shared_result(ctx, ctx.player(), finished)
 
 
-def _build_shared_result(ctx: Context, player: Player, finished: FinishedGame) -> Shared:
-    card = scorecards.of_game(ctx.tx, finished, player.id)
+def _build_shared_result(ctx: Context, player: Player, finished: FinishedGame) -> SharedResult:
+    card = scorecards.game_scorecard(ctx.tx, finished, player.id)
     if not finished.alone:
-        return Shared(card)
-    return Shared(card, challenges.code_of(ctx.tx, player, finished.game, ctx.now, ctx.rules.rng))
+        return SharedResult(card)
+    return SharedResult(
+        card, challenges.get_or_create_code(ctx.tx, player, finished.game, ctx.now, ctx.rules.rng)
+    )
 
 
-def _share_watched_game(ctx: Context, game_id: int) -> Shared | None:
+def _share_watched_game(ctx: Context, game_id: int) -> SharedResult | None:
     """Return the result of a closed game in the actor's group that they watched but did not play."""
     game = None if ctx.actor.private or not games.is_valid_id(game_id) else games.game(ctx.tx, game_id)
     if game is None or game.open or game.room_id != ctx.room().id:
         return None
-    card = scorecards.of_group(ctx.tx, game, ctx.actor.id)
-    return Shared(card) if card.used else None
+    card = scorecards.group_scorecard(ctx.tx, game, ctx.actor.id)
+    return SharedResult(card) if card.used else None

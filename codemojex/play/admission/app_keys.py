@@ -25,7 +25,7 @@ Telegram's ids are positive, and draft ids stay above this value for the first 4
 """
 
 
-class Admitted(NamedTuple):
+class AdmittedGuess(NamedTuple):
     """The guess that was already admitted under an idempotency key."""
 
     receipt: Receipt
@@ -43,10 +43,10 @@ def source(player_id: int, key: str, at: datetime) -> Source:
     )
 
 
-def find_admitted(tx: Connection, ids: Collection[tuple[int, int]]) -> dict[tuple[int, int], Admitted]:
+def find_admitted(tx: Connection, ids: Collection[tuple[int, int]]) -> dict[tuple[int, int], AdmittedGuess]:
     """Return the guesses already admitted under these (chat id, message id) pairs, with ``duplicate`` receipts."""
     return {
-        (row.chat_id, row.message_id): Admitted(
+        (row.chat_id, row.message_id): AdmittedGuess(
             Receipt(row.id, row.number, True, row.game_id, row.player_id), row.symbols
         )
         for row in fetch(tx, _ADMITTED_GUESSES, {"ids": ids})

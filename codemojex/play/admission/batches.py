@@ -16,7 +16,7 @@ from typing import Any
 
 from sqlalchemy import Connection, bindparam, literal, select, update
 
-from codemojex.game.keyboards import Level, keyboard_of
+from codemojex.game.keyboards import Level, restore_keyboard
 from codemojex.game.parsing import check_guess
 from codemojex.game.refusals import AlreadySolved, DayOver, GuessRefused, OutOfGuesses
 from codemojex.play.admission.guesses import Guesses, Receipt, Source, Submission
@@ -85,13 +85,17 @@ class BatchSnapshot:
         known = senders(tx, people, lock=True)
         days = {sender.daily for sender in known.values() if sender.daily is not None}
         rooms = _load_rooms(tx, {message.chat.id for message in messages}, days)
-        return cls(known, rooms, len(known) < len(people) and pseudonyms.any_progress(tx), tz=tz)
+        return cls(known, rooms, len(known) < len(people) and pseudonyms.any_restorable_progress(tx), tz=tz)
 
     def read(self, message: PlainMessage) -> Reading:
         """Return the guess that a message submits, or the reason why the fast path refuses or skips it."""
         person, chat = message.person, message.chat
         private, sender = chat.id > 0, self.senders.get(person.id, _UNKNOWN_SENDER)
-        if (private or self.returning) if sender is _UNKNOWN_SENDER else not sender.is_ordinary(person):
+        if (
+            (private or self.returning)
+            if sender is _UNKNOWN_SENDER
+            else not sender.qualifies_for_fast_path(person)
+        ):
             return Skipped.NEEDS_HANDLER
         room = self.rooms.get(chat.id)
         # If the first destination refuses the guess, the regular handler tries the next one.
@@ -99,7 +103,7 @@ class BatchSnapshot:
         target = self._destination_room(destination, sender, room)
         if room is None or not _is_unchanged(room, chat) or target is None or target.game_id is None:
             return Skipped.NEEDS_HANDLER
-        keyboard = keyboard_of(target.theme, Level(target.level), target.keyboard)
+        keyboard = restore_keyboard(target.theme, Level(target.level), target.keyboard)
         if not private and (guess_intent := intent(message.symbols, keyboard)) is not Intent.GUESS:
             return Skipped.CHATTER if guess_intent is Intent.CHATTER else Skipped.NEEDS_HANDLER
         try:

@@ -33,7 +33,7 @@ class SenderState:
     joined: bool = False
     pinned: bool = False
 
-    def is_ordinary(self, person: Person) -> bool:
+    def qualifies_for_fast_path(self, person: Person) -> bool:
         """Return whether the player is reachable, has an unchanged profile, and has no pins and no friends' room."""
         return self.reachable and not (self.joined or self.pinned) and self.profile == profile_of(person)
 

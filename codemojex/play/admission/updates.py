@@ -114,7 +114,7 @@ def quarantine_update(
     tx.execute(query)
 
 
-HELD = "waits for a lock that somebody keeps"
+HELD_MARKER = "waits for a lock that somebody keeps"
 """The stored ``error`` that marks a row of `poison` as held for later processing.
 
 Earlier releases write and match this exact text, so it must not be reworded.
@@ -124,18 +124,18 @@ Earlier releases write and match this exact text, so it must not be reworded.
 def hold_update(tx: Connection, key: UpdateKey, raw: str, now: datetime) -> None:
     """Hold an update in the database until it can be processed, so that it can be acknowledged now."""
     record(tx, key, "waiting", now)
-    quarantine_update(tx, key.update_id, HELD, raw, now)
+    quarantine_update(tx, key.update_id, HELD_MARKER, raw, now)
 
 
 def held_updates(tx: Connection) -> list[str]:
     """Return the held updates, oldest first."""
-    found = tx.execute(select(poison.c.raw).where(poison.c.error == HELD).order_by(poison.c.id))
+    found = tx.execute(select(poison.c.raw).where(poison.c.error == HELD_MARKER).order_by(poison.c.id))
     return list(found.scalars())
 
 
 def release_held(tx: Connection, ids: Collection[int]) -> None:
     """Release these updates if they are held, so that they can be processed as new ones."""
-    held = delete(poison).where(poison.c.error == HELD, in_list(poison.c.update_id, "ids"))
+    held = delete(poison).where(poison.c.error == HELD_MARKER, in_list(poison.c.update_id, "ids"))
     found = list(tx.execute(held.returning(poison.c.update_id), {"ids": ids}).scalars())
     tx.execute(delete(updates).where(in_list(updates.c.update_id, "ids")), {"ids": found})
 
@@ -147,10 +147,10 @@ def replay(tx: Connection, ids: Collection[int] = ()) -> int:
         ids: the updates to replay; all if empty.
     """
     # Skip forgotten players' updates, whose content was erased.
-    statement = update(poison).where(poison.c.error != HELD, poison.c.raw != "")
+    statement = update(poison).where(poison.c.error != HELD_MARKER, poison.c.raw != "")
     if ids:
         statement = statement.where(poison.c.update_id.in_(ids))
-    return tx.execute(statement.values(error=HELD)).rowcount
+    return tx.execute(statement.values(error=HELD_MARKER)).rowcount
 
 
 _SELECT_KEYS = select(updates.c.update_id, updates.c.chat_id, updates.c.message_id)

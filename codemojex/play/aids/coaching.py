@@ -36,7 +36,7 @@ class Question:
         helps: the player is still playing, so the answer counts as help rather than a review.
         thread_id: the topic of their private chat to answer in, or 0.
         edits: the id of the message in that chat that the answer replaces.
-        in_app: it was asked in the Mini App, which reads the answer with `review_of`. No message is sent.
+        in_app: it was asked in the Mini App, which reads the answer with `review_state`. No message is sent.
     """
 
     game_id: int
@@ -130,7 +130,7 @@ def answer(tx: Connection, job_id: str, draft: NewNotice, mint: Mint, now: datet
     return [] if answered is None or answered.in_app else outbox.write_many(tx, mint, now, [draft])
 
 
-def review_of(tx: Connection, game_id: int, player_id: int) -> ReviewState:
+def review_state(tx: Connection, game_id: int, player_id: int) -> ReviewState:
     """Return the state of a player's review of a game."""
     row = tx.execute(_REVIEW, {"game": game_id, "player": player_id}).one_or_none()
     if row is None:
@@ -152,7 +152,7 @@ def helped_players(tx: Connection, game_ids: Collection[int]) -> set[tuple[int, 
     return {(row.game_id, row.player_id) for row in tx.execute(_HELPED_PLAYERS, {"games": game_ids})}
 
 
-def is_helped(tx: Connection, game_id: int, player_id: int) -> bool:
+def was_helped(tx: Connection, game_id: int, player_id: int) -> bool:
     """Return whether the coach helped a player during a game."""
     return (game_id, player_id) in helped_players(tx, [game_id])
 

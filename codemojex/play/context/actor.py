@@ -39,7 +39,7 @@ class Actor:
         return cls(person.id, ChatRef(person.id, "private", title), person)
 
     @classmethod
-    def of_app(
+    def for_app(
         cls, person: Person, group: ChatRef | None = None, *, admin: bool = False, reachable: bool = False
     ) -> Actor:
         """Return ``person`` acting in the Mini App.

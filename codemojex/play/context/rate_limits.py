@@ -40,7 +40,7 @@ class RateLimitKind(StrEnum):
 
 
 _DEFAULT_GUESS_RATE = RateLimit(1.0, 3)
-_MAX_TRACKED = 50_000
+_MAX_TRACKED_BUCKETS = 50_000
 
 _Key = tuple[int, RateLimitKind]
 
@@ -122,5 +122,5 @@ class RateLimiter:
         for key, bucket in check.after.items():
             self._buckets.pop(key, None)
             self._buckets[key] = bucket
-        for key in list(islice(self._buckets, max(0, len(self._buckets) - _MAX_TRACKED))):
+        for key in list(islice(self._buckets, max(0, len(self._buckets) - _MAX_TRACKED_BUCKETS))):
             del self._buckets[key]

@@ -11,7 +11,7 @@ from datetime import datetime
 from codemojex.play.people import pseudonyms
 from codemojex.play.rooms.game_options import RequestedOptions
 from codemojex.play.rooms.games import Limits
-from codemojex.play.views.boards import SharedBoard
+from codemojex.play.views.boards import CachedBoard
 from codemojex.store.clock import machine_time
 
 
@@ -41,7 +41,7 @@ class Rules:
     clock: Callable[[], datetime] = machine_time
     tz: str = field(kw_only=True)
     acts_per_second: float = 0.0
-    boards: dict[tuple[int, bool], SharedBoard] = field(default_factory=dict, repr=False)
+    boards: dict[tuple[int, bool], CachedBoard] = field(default_factory=dict, repr=False)
     key: bytes = field(default_factory=lambda: secrets.token_bytes(32), repr=False)
     app_url: str | None = None
 

@@ -163,7 +163,7 @@ def result_of(tx: Connection, player_id: int, day: str) -> FinishedDaily | None:
     if progress is None or not _is_finished(progress):
         return None
     key = player_id, progress.game_id
-    return puzzles.finished_dailies_of(tx, [key]).get(key)
+    return puzzles.load_finished_dailies(tx, [key]).get(key)
 
 
 def shareable_result(tx: Connection, player_id: int, day: str) -> SharedDaily | None:

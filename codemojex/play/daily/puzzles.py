@@ -147,7 +147,7 @@ def finish_puzzles(
     recent: dict[int, list[Finish]] = {}
     for finish in known:
         recent.setdefault(finish.player_id, []).append(finish)
-    finished_dailies = finished_dailies_of(tx, list(last_results))
+    finished_dailies = load_finished_dailies(tx, list(last_results))
     notices = []
     for key, result in last_results.items():
         calendar = streaks.marks(recent[result.player_id], local_date(now, tz))
@@ -180,7 +180,7 @@ def _add_to_tallies(tx: Connection, new: Iterable[Finish]) -> None:
         tx.execute(_upsert_tallies(tx.dialect.name), {"tallies": rows})
 
 
-def finished_dailies_of(
+def load_finished_dailies(
     tx: Connection, keys: Collection[tuple[int, int]]
 ) -> dict[tuple[int, int], FinishedDaily]:
     """Return the results of finished dailies. Unfinished ones and those with an unscored guess are left out.

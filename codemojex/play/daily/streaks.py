@@ -15,10 +15,10 @@ from codemojex.game.streaks import Run, extend_run
 from codemojex.store.schema import AnyRow, days
 from codemojex.store.statements import in_list, rows_from_json, upsert
 
-WEEKS = 5
+CALENDAR_WEEKS = 5
 """The number of weeks in a calendar, including the current one."""
 _ONE_DAY = timedelta(days=1)
-_CALENDAR_SPAN = WEEKS * 7 * _ONE_DAY
+_CALENDAR_SPAN = CALENDAR_WEEKS * 7 * _ONE_DAY
 
 
 @dataclass(frozen=True, slots=True)
@@ -112,13 +112,13 @@ def of(tx: Connection, player_id: int, today: str) -> Streak:
 
 
 def calendar(tx: Connection, player_id: int, today: str) -> str:
-    """Return a `Mark` for each day from the player's first finish in the last `WEEKS` weeks to ``today``."""
+    """Return a `Mark` for each day from the player's first finish in the last `CALENDAR_WEEKS` weeks to ``today``."""
     until = date.fromisoformat(today)
     return marks(recent_finishes(tx, [player_id], until), until)
 
 
 def recent_finishes(tx: Connection, player_ids: Collection[int], today: date) -> list[Finish]:
-    """Return these players' finishes in the last `WEEKS` weeks, ordered by player and day."""
+    """Return these players' finishes in the last `CALENDAR_WEEKS` weeks, ordered by player and day."""
     rows = tx.execute(_FINISHES_SINCE, {"players": player_ids, "since": (today - _CALENDAR_SPAN).isoformat()})
     return [_as_finish(row) for row in rows]
 

@@ -25,7 +25,7 @@ def endings(tx: Connection, game: AnyRow, standings: Standings) -> list[NewNotic
     """
     if game.challenge_id is None and game.rematch_of is None:
         return []
-    rival_id = rivalries.rival_in(tx, game.id, game.opened_by)
+    rival_id = rivalries.find_opponent_id(tx, game.id, game.opened_by)
     rivalry = None if rival_id is None else rivalries.between(tx, game.opened_by, rival_id)
     player = players.known_player(tx, game.opened_by)
     if rivalry is None or player is None:

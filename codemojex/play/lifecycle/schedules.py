@@ -43,7 +43,7 @@ class ScheduleKind(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Scheduled:
+class ScheduledStart:
     """A scheduled start in a room."""
 
     room_id: int
@@ -84,10 +84,10 @@ def schedule_next_rounds(tx: Connection, played: Sequence[AnyRow], now: datetime
     return {game.id for game in wanted}
 
 
-def due(tx: Connection, now: datetime) -> list[Scheduled]:
+def due(tx: Connection, now: datetime) -> list[ScheduledStart]:
     """Return the starts that are due, oldest first."""
     return [
-        Scheduled(row.room_id, ScheduleKind(row.kind), row.due_at)
+        ScheduledStart(row.room_id, ScheduleKind(row.kind), row.due_at)
         for row in tx.execute(_DUE_SCHEDULES, {"now": now})
     ]
 
@@ -108,7 +108,7 @@ def plan_daily(tx: Connection, room: Room, now: datetime, tz: str) -> None:
 
 
 def run_scheduled(
-    tx: Connection, scheduled: Scheduled, now: datetime, mint: Mint, opening: AutoStartConfig, tz: str
+    tx: Connection, scheduled: ScheduledStart, now: datetime, mint: Mint, opening: AutoStartConfig, tz: str
 ) -> list[NoticeRef]:
     """Carry out a scheduled start, unless another process already has, and return the resulting notices.
 

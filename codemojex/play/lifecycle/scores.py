@@ -22,7 +22,7 @@ from codemojex.play.outbox import cards, kinds, outbox, payloads
 from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.outbox.outbox import Mint, NoticeRef
 from codemojex.play.people.players import full_name
-from codemojex.play.people.pseudonyms import LOWEST_CHAT
+from codemojex.play.people.pseudonyms import MIN_CHAT_ID
 from codemojex.play.results.result import Result
 from codemojex.play.results.standings import Standings, standings
 from codemojex.play.rooms.games import GameState
@@ -78,7 +78,7 @@ def result_notice(result: Result, standings: Standings) -> NewNotice:
     )
 
 
-def result_drafts(results: Sequence[Result], standings: Mapping[int, Standings]) -> list[NewNotice]:
+def result_notices(results: Sequence[Result], standings: Mapping[int, Standings]) -> list[NewNotice]:
     """Return the notices for these guesses, in order. Only modes that report points need ``standings``."""
     return [result_notice(result, standings.get(result.game_id, Standings())) for result in results]
 
@@ -197,7 +197,7 @@ def score(tx: Connection, ids: Sequence[str], now: datetime, mint: Mint, tz: str
     # In a friends' room, each player's card shows the others' progress.
     room_games = {row.game_id for row in rows if row.kind == RoomKind.LINK}
     refs += cards.refresh_games(
-        tx, mint, now, room_games | app_boards(to_notify), _sole_app_guessers(results)
+        tx, mint, now, room_games | group_games_with_app_guesses(to_notify), _sole_app_guessers(results)
     )
     return ScoredBatch(
         scored=[result.id for result in results],
@@ -208,9 +208,9 @@ def score(tx: Connection, ids: Sequence[str], now: datetime, mint: Mint, tz: str
     )
 
 
-def app_boards(results: Iterable[Result]) -> set[int]:
+def group_games_with_app_guesses(results: Iterable[Result]) -> set[int]:
     """Return the ids of group games with a Mini App guess in ``results``, because no notice updates their boards."""
-    return {result.game_id for result in results if result.in_app and LOWEST_CHAT <= result.chat_id < 0}
+    return {result.game_id for result in results if result.in_app and MIN_CHAT_ID <= result.chat_id < 0}
 
 
 def _sole_app_guessers(results: Sequence[Result]) -> set[tuple[int, int]]:
@@ -255,10 +255,10 @@ def _write_notices(
     """Write the notices of these results and of the dailies that they finish, and refresh cards and posts."""
     dailies = [result for result in results if result.day is not None]
     if not dailies:
-        return outbox.write_many(tx, mint, now, result_drafts(results, standings_by_game))
+        return outbox.write_many(tx, mint, now, result_notices(results, standings_by_game))
     standings_by_game = standings_by_game | puzzles.lock_standings(tx, dailies)
     finished = puzzles.finish_puzzles(tx, dailies, standings_by_game, now, tz)
-    refs = outbox.write_many(tx, mint, now, result_drafts(results, standings_by_game) + finished)
+    refs = outbox.write_many(tx, mint, now, result_notices(results, standings_by_game) + finished)
     finishers = {(draft.player_id, draft.game_id) for draft in finished if draft.player_id and draft.game_id}
     # Sending the last result removes the daily card's buttons. Mini App results are not sent, so refresh those cards.
     in_app = {(result.player_id, result.game_id) for result in dailies if result.in_app}

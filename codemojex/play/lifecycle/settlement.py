@@ -22,7 +22,7 @@ from codemojex.play.lifecycle import duels, schedules
 from codemojex.play.lifecycle.scores import (
     RESULTS,
     result_data,
-    result_drafts,
+    result_notices,
     score_remaining,
     stored_result,
 )
@@ -31,7 +31,7 @@ from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.outbox.outbox import Mint, NoticeRef
 from codemojex.play.results import seasons
 from codemojex.play.results.result import Result
-from codemojex.play.results.seasons import Ended
+from codemojex.play.results.seasons import EndedGame
 from codemojex.play.results.standings import PlayerStanding, Standings, standings
 from codemojex.play.rooms.games import EndReason, GameState
 from codemojex.play.rooms.rooms import RoomKind
@@ -418,20 +418,22 @@ def _final_notices(
     final_standings, winner_id = batch.standings[game.id], batch.winners.get(game.id)
     winner = None if winner_id is None else final_standings.of(winner_id)
     return [
-        *result_drafts([result for result in batch.unreported if result.game_id == game.id], batch.standings),
+        *result_notices(
+            [result for result in batch.unreported if result.game_id == game.id], batch.standings
+        ),
         *(draft for draft in daily_results if draft.game_id == game.id),
         *endings(tx, game, batch.causes[game.id], winner, final_standings, followed=game.id in followed),
     ]
 
 
-def _record_results(tx: Connection, batch: _ClosedBatch, now: datetime, tz: str) -> seasons.Recorded:
+def _record_results(tx: Connection, batch: _ClosedBatch, now: datetime, tz: str) -> seasons.RecordedResults:
     """Store each player's result, and update their ratings, seasons and points."""
     ended = []
     for game in batch.games:
         cause, last_guess_at = batch.causes[game.id], batch.last_guess_at.get(game.id, now)
         over_at = _ended_at(game, cause, last_guess_at, now)
         ended.append(
-            Ended(
+            EndedGame(
                 game,
                 batch.winners.get(game.id),
                 over_at,
@@ -481,7 +483,7 @@ def _is_shown_in_app(draft: NewNotice, ended: Collection[tuple[int | None, int |
     return draft.guess_id is None and (draft.game_id, draft.chat_id) in ended
 
 
-def _with_rating(draft: NewNotice, recorded: seasons.Recorded) -> NewNotice:
+def _with_rating(draft: NewNotice, recorded: seasons.RecordedResults) -> NewNotice:
     """Add the recipient's rating change to the ending of a rated game."""
     change = recorded.ratings.get((draft.game_id, draft.chat_id)) if draft.kind == kinds.ENDED.name else None
     return draft if change is None else replace(draft, data={**draft.data, **change})

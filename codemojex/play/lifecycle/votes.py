@@ -126,7 +126,7 @@ def tally(voter_ids: set[int], eligible: set[int]) -> Vote:
 def count_votes(tx: Connection, game_ids: Collection[int]) -> dict[int, Vote]:
     """Return the vote counts of these group games, by game id. Games without votes are omitted."""
     found = {}
-    for game_id, voter_ids in voters_of(tx, game_ids).items():
+    for game_id, voter_ids in voters_by_game(tx, game_ids).items():
         vote = tally(voter_ids, eligible_voters(_participants(tx, game_id)))
         if vote.votes:
             found[game_id] = vote
@@ -135,10 +135,10 @@ def count_votes(tx: Connection, game_ids: Collection[int]) -> dict[int, Vote]:
 
 def voters(tx: Connection, game_id: int) -> set[int]:
     """Return the ids of the players who have voted to give up a game."""
-    return voters_of(tx, [game_id]).get(game_id, set())
+    return voters_by_game(tx, [game_id]).get(game_id, set())
 
 
-def voters_of(tx: Connection, game_ids: Collection[int]) -> dict[int, set[int]]:
+def voters_by_game(tx: Connection, game_ids: Collection[int]) -> dict[int, set[int]]:
     """Return the voters' ids by game id, in at most one statement. Games without votes are omitted."""
     voted: dict[int, set[int]] = {}
     for game_id, player_id in tx.execute(_VOTERS, {"games": game_ids}) if game_ids else ():
@@ -171,7 +171,7 @@ def _cast_vote(
     locked = lock_game(tx, game.id, now)
     if not locked.open:
         raise NothingToGiveUp
-    present = members.chats_of(tx, room.id) if room.kind is RoomKind.LINK else None
+    present = members.member_chat_ids(tx, room.id) if room.kind is RoomKind.LINK else None
     eligible = eligible_voters(_participants(tx, game.id), present)
     if player is None:
         if eligible:
@@ -198,7 +198,7 @@ def _participants(tx: Connection, game_id: int) -> Iterable[int]:
 
 def _is_opener_gone(tx: Connection, opener_id: int, room: Room) -> bool:
     """Return whether a game's opener was forgotten or has left the room."""
-    left = room.kind is RoomKind.LINK and opener_id not in members.chats_of(tx, room.id)
+    left = room.kind is RoomKind.LINK and opener_id not in members.member_chat_ids(tx, room.id)
     return is_pseudonym(opener_id) or left
 
 

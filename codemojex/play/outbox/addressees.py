@@ -22,7 +22,7 @@ def for_chats(tx: Connection, chat_ids: Collection[int]) -> dict[int, Addressee]
     return dict.fromkeys(chat_ids, Addressee()) | addressees(tx, chat_ids)
 
 
-def note_unreachable(tx: Connection, chat_id: int, since: datetime, now: datetime) -> None:
+def mark_chat_unreachable(tx: Connection, chat_id: int, since: datetime, now: datetime) -> None:
     """Mark a chat as unreachable because it refused a message that was sent at ``since``.
 
     If the chat has sent an update since then, it has unblocked the bot and stays reachable.
@@ -41,7 +41,7 @@ def note_unreachable(tx: Connection, chat_id: int, since: datetime, now: datetim
         rooms.mark_unreachable(tx, chat_id, now)
 
 
-def languages_of(tx: Connection, ids: Collection[int]) -> dict[int, str]:
+def languages_by_chat(tx: Connection, ids: Collection[int]) -> dict[int, str]:
     """Return the language of each chat. An unknown chat defaults to English.
 
     Args:

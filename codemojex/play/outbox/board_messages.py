@@ -34,7 +34,7 @@ def posted_at(tx: Connection, card: Card) -> datetime | None:
     return at
 
 
-def thread_of(tx: Connection, chat_id: int, game_id: int) -> int:
+def board_thread_id(tx: Connection, chat_id: int, game_id: int) -> int:
     """Return the thread in which a game's board is shown, or 0."""
     card = schema.cards.c
     board = card.kind == CardKind.BOARD, card.chat_id == chat_id, card.game_id == game_id

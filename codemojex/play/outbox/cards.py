@@ -414,7 +414,7 @@ def _joined_card(row: AnyRow) -> Card | None:
 _joined_card_fields = attrgetter(*(f"shown_{name}" for name in Card._fields))
 
 
-def with_pending_notices(tx: Connection, chat_id: int) -> list[Card]:
+def cards_with_pending_notices(tx: Connection, chat_id: int) -> list[Card]:
     """Return a chat's cards for the games that have pending notices in that chat."""
     return [as_card(row) for row in tx.execute(_WITH_PENDING_NOTICES, {"chat": chat_id})]
 

@@ -183,7 +183,7 @@ def bulk_capacity(tx: Connection) -> int:
     return MAX_PENDING_BULK - tx.execute(select(func.count()).select_from(pending.subquery())).scalar_one()
 
 
-def any_in_doubt(tx: Connection) -> bool:
+def has_unconfirmed_sends(tx: Connection) -> bool:
     """Return whether any pending notice was sent before and may have arrived."""
     return (
         tx.execute(select(notices.c.id).where(SENDABLE, notices.c.sends > 0).limit(1))

@@ -16,7 +16,7 @@ from sqlalchemy import ColumnElement, Connection, and_, func, or_, select, updat
 
 from codemojex.play.outbox import cards, kinds, outbox, payloads
 from codemojex.play.outbox.outbox import Notice, as_notice, dump_data
-from codemojex.play.people.pseudonyms import LOWEST_CHAT
+from codemojex.play.people.pseudonyms import MIN_CHAT_ID
 from codemojex.store.schema import UNREADABLE_NOTICES, notices
 
 # A notice that failed longer ago than this is not restored, so that an upgrade does not send stale messages.
@@ -53,7 +53,7 @@ def _skipped_before(release: int, now: datetime) -> ColumnElement[bool]:
         UNREADABLE_NOTICES,
         notices.c.unreadable_by < release,
         or_(notices.c.failure.is_(None), notices.c.failed_at > now - _MAX_FAILED_AGE),
-        notices.c.chat_id >= LOWEST_CHAT,
+        notices.c.chat_id >= MIN_CHAT_ID,
     )
 
 

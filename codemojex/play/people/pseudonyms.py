@@ -20,20 +20,20 @@ from codemojex.store.predicates import IS_OPEN
 from codemojex.store.schema import drafts, games, guesses, hints, pseudonyms, votes
 
 # Telegram's user and chat ids have at most 52 bits, so no real id is below this value.
-LOWEST_CHAT = -(1 << 53)
+MIN_CHAT_ID = -(1 << 53)
 _ID_RANGE = 1 << 60
 # The opener of games that start automatically.
-SYSTEM_PLAYER_ID = LOWEST_CHAT - 1 - _ID_RANGE
+SYSTEM_PLAYER_ID = MIN_CHAT_ID - 1 - _ID_RANGE
 
 
 def pseudonym() -> int:
     """Return a random id outside Telegram's range."""
-    return LOWEST_CHAT - 1 - secrets.randbelow(_ID_RANGE)
+    return MIN_CHAT_ID - 1 - secrets.randbelow(_ID_RANGE)
 
 
 def is_pseudonym(id: int) -> bool:
     """Return whether an id is a pseudonym, to which no message can be sent."""
-    return id < LOWEST_CHAT
+    return id < MIN_CHAT_ID
 
 
 def mark_of(player_id: int, key: bytes) -> str:
@@ -79,7 +79,7 @@ def has_progress(tx: Connection, mark: str) -> bool:
     return tx.execute(_GAMES_BY_MARK, {"mark": mark}).first() is not None
 
 
-def any_progress(tx: Connection) -> bool:
+def any_restorable_progress(tx: Connection) -> bool:
     """Return whether any forgotten player has restorable progress."""
     return bool(tx.execute(_ANY_LINK).scalar_one())
 

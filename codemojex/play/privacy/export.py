@@ -60,7 +60,7 @@ from codemojex.store.schema import (
     votes,
 )
 
-PAGE = 200
+EXPORT_PAGE_SIZE = 200
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,7 +76,9 @@ class ExportPart:
     after: str | None
 
 
-def export(tx: Connection, player_id: int, after: str | None = None, limit: int = PAGE) -> ExportPart:
+def export(
+    tx: Connection, player_id: int, after: str | None = None, limit: int = EXPORT_PAGE_SIZE
+) -> ExportPart:
     """Return the next ``limit`` rows stored about a person, starting at the cursor ``after``.
 
     Scores of open games are left out, because the game's mode may still hide them.

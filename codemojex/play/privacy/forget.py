@@ -1,6 +1,6 @@
 """Delete a person's data. In games shared with others, their guesses remain under a pseudonym.
 
-A long history is deleted in steps: `forget_some` removes a few finished games at a time, until `forget` can do the rest
+A long history is deleted in steps: `forget_batch` removes a few finished games at a time, until `forget` does the rest
 at once.
 
 Each statement uses an index on a person, chat or game, or reads only pending rows. Sent replies keep no text, so they
@@ -255,7 +255,7 @@ def _refresh_live_views(tx: Connection, player_id: int) -> None:
 FORGET_BATCH_SIZE = 100  # small, so that other writers are blocked only briefly
 
 
-def forget_some(tx: Connection, player: Player, now: datetime) -> int:
+def forget_batch(tx: Connection, player: Player, now: datetime) -> int:
     """Erase one batch of a person's history. Return the row count, or 0 once `forget` can erase the rest.
 
     Each step uses a new pseudonym, so that nothing links all those games to one person.

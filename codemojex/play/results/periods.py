@@ -8,7 +8,7 @@ from codemojex.play.rooms.rooms import RoomKind
 
 GLOBAL_SCOPE = 0
 """The scope of the global leaderboard. A group's scope is its chat id."""
-SHARED = (RoomKind.GROUP, RoomKind.TOPIC)
+GROUP_ROOM_KINDS = (RoomKind.GROUP, RoomKind.TOPIC)
 """Rooms in which players see each other's guesses; their games count on the group's leaderboard."""
 ALL_TIME = "all"
 

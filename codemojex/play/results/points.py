@@ -18,7 +18,7 @@ from typing import Any, NamedTuple
 from sqlalchemy import Connection, Table, and_, bindparam, case, delete, or_, select, true, update
 
 from codemojex.game.calendar import local_day
-from codemojex.play.results.periods import GLOBAL_SCOPE, SHARED, periods_of, week_of
+from codemojex.play.results.periods import GLOBAL_SCOPE, GROUP_ROOM_KINDS, periods_of, week_of
 from codemojex.play.rooms.games import EndReason
 from codemojex.store.schema import UNCOUNTED, finishes, games, points, rooms, totals
 from codemojex.store.statements import in_list, pair_in_list, rows_from_json, upsert
@@ -67,7 +67,7 @@ def record(tx: Connection, results: Iterable[Result], tz: str) -> None:
             tx.execute(_upsert_sums(tx.dialect.name, table), {"rows": rows})
 
 
-def is_behind(tx: Connection) -> bool:
+def has_uncounted_results(tx: Connection) -> bool:
     """Return whether `catch_up` has results to count."""
     return tx.execute(_ANY_UNCOUNTED).first() is not None
 
@@ -101,7 +101,9 @@ def _upsert_sums(dialect: str, table: Table) -> Any:
 
 _ANY_UNCOUNTED = select(finishes.c.game_id).where(UNCOUNTED).limit(1)
 _UNCOUNTED_RESULTS = (
-    select(finishes.c.game_id, finishes.c.player_id, case((rooms.c.kind.in_(SHARED), rooms.c.chat_id)))
+    select(
+        finishes.c.game_id, finishes.c.player_id, case((rooms.c.kind.in_(GROUP_ROOM_KINDS), rooms.c.chat_id))
+    )
     .add_columns(finishes.c.closed_at, games.c.closed_reason, finishes.c.points)
     .add_columns(finishes.c.guesses, finishes.c.won, finishes.c.cracked)
     .join_from(finishes, games, games.c.id == finishes.c.game_id)

@@ -22,7 +22,7 @@ from codemojex.game.rating import INITIAL_RATING, PROVISIONAL_GAMES, Attempt, Pu
 from codemojex.play.outbox import kinds, payloads
 from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.results import points
-from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE, SHARED, month_of
+from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE, GROUP_ROOM_KINDS, month_of
 from codemojex.play.results.standings import PlayerStanding, Standings
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import RoomKind
@@ -31,7 +31,7 @@ from codemojex.store.statements import in_list, upsert
 
 
 @dataclass(frozen=True, slots=True)
-class Ended:
+class EndedGame:
     """A game that this transaction has closed.
 
     Attributes:
@@ -64,7 +64,7 @@ class _Rating:
     coached: set[int | None] = field(default_factory=set)
 
 
-class Recorded(NamedTuple):
+class RecordedResults(NamedTuple):
     """The outcome of `record`.
 
     Attributes:
@@ -76,7 +76,7 @@ class Recorded(NamedTuple):
     ratings: dict[tuple[int | None, int], payloads.RatingChange]
 
 
-def record(tx: Connection, ended: Sequence[Ended], tz: str) -> Recorded:
+def record(tx: Connection, ended: Sequence[EndedGame], tz: str) -> RecordedResults:
     """Store each player's result in these games, and update their ratings, seasons and points.
 
     Forgotten players are skipped.
@@ -84,22 +84,22 @@ def record(tx: Connection, ended: Sequence[Ended], tz: str) -> Recorded:
     Args:
         tz: DAILY_TZ, an IANA time zone name.
     """
-    rated_games = [ending for ending in ended if ending.game.kind not in SHARED]
+    rated_games = [ending for ending in ended if ending.game.kind not in GROUP_ROOM_KINDS]
     ratings = _load_ratings(tx, rated_games)
     finish_rows: list[dict[str, Any]] = []
     sums: dict[tuple[int, str, int], dict[str, Any]] = {}
-    recorded = Recorded([], {})
+    recorded = RecordedResults([], {})
     for ending in sorted(ended, key=lambda ending: ending.over_at):
         month = month_of(ending.game.day or local_day(ending.over_at, tz))
         for standing in _registered_standings(ending):
             rated = ratings.get(standing.player_id)
             delta = (
                 None
-                if rated is None or ending.game.kind in SHARED
+                if rated is None or ending.game.kind in GROUP_ROOM_KINDS
                 else _apply_rating(rated, ending, standing)
             )
             finish_rows.append(_finish_row(ending, standing, delta))
-            if ending.game.kind in SHARED:
+            if ending.game.kind in GROUP_ROOM_KINDS:
                 _add_to_sums(
                     sums, ending.game.chat_id, month, standing, won=standing.player_id == ending.winner_id
                 )
@@ -127,11 +127,11 @@ def record(tx: Connection, ended: Sequence[Ended], tz: str) -> Recorded:
     return recorded
 
 
-def _registered_standings(ending: Ended) -> list[PlayerStanding]:
+def _registered_standings(ending: EndedGame) -> list[PlayerStanding]:
     return [standing for standing in ending.standings.players if standing.player_id > 0]
 
 
-def _load_ratings(tx: Connection, ended: Sequence[Ended]) -> dict[int, _Rating]:
+def _load_ratings(tx: Connection, ended: Sequence[EndedGame]) -> dict[int, _Rating]:
     """Return the current ratings of the players of these games."""
     player_ids = {standing.player_id for ending in ended for standing in _registered_standings(ending)}
     params = {"players": player_ids, "games": [ending.game.id for ending in ended]}
@@ -142,7 +142,7 @@ def _load_ratings(tx: Connection, ended: Sequence[Ended]) -> dict[int, _Rating]:
     return found
 
 
-def _apply_rating(rated: _Rating, ending: Ended, standing: PlayerStanding) -> int | None:
+def _apply_rating(rated: _Rating, ending: EndedGame, standing: PlayerStanding) -> int | None:
     """Apply a game to a player's rating and return the change, or None if the game is unrated."""
     game = ending.game
     if game.challenge_id is not None:  # the challenger knows the code
@@ -160,7 +160,7 @@ def _apply_rating(rated: _Rating, ending: Ended, standing: PlayerStanding) -> in
     return delta
 
 
-def _finish_row(ending: Ended, standing: PlayerStanding, delta: int | None) -> dict[str, Any]:
+def _finish_row(ending: EndedGame, standing: PlayerStanding, delta: int | None) -> dict[str, Any]:
     return {
         "game_id": ending.game.id,
         "player_id": standing.player_id,
@@ -176,10 +176,10 @@ def _finish_row(ending: Ended, standing: PlayerStanding, delta: int | None) -> d
     }
 
 
-def _points_result(ending: Ended, standing: PlayerStanding) -> points.Result:
+def _points_result(ending: EndedGame, standing: PlayerStanding) -> points.Result:
     return points.Result(
         player_id=standing.player_id,
-        group_id=ending.game.chat_id if ending.game.kind in SHARED else None,
+        group_id=ending.game.chat_id if ending.game.kind in GROUP_ROOM_KINDS else None,
         closed_at=ending.closed_at,
         reason=ending.reason,
         score=standing.net,

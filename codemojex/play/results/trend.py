@@ -9,7 +9,7 @@ from sqlalchemy import Connection, FromClause, Subquery, bindparam, delete, func
 from codemojex.store.schema import AnySelect, finishes, rating_changes
 from codemojex.store.statements import in_list
 
-GAMES = 10
+TREND_GAME_COUNT = 10
 
 
 def of(tx: Connection, player_id: int) -> int:
@@ -18,7 +18,7 @@ def of(tx: Connection, player_id: int) -> int:
 
 
 def preserve(tx: Connection, game_ids: Collection[int], player_ids: Collection[int]) -> None:
-    """Save the rating changes of results that are about to be deleted, keeping the latest `GAMES` per player."""
+    """Save each player's latest `TREND_GAME_COUNT` rating changes from results that are about to be deleted."""
     tx.execute(_SAVE_CHANGES, {"games": game_ids, "players": player_ids})
     tx.execute(_TRIM_CHANGES, {"players": player_ids})
 
@@ -29,7 +29,7 @@ def _rating_changes_query(source: FromClause) -> AnySelect:
 
 def _latest_changes(source: FromClause) -> Subquery:
     own = _rating_changes_query(source).where(source.c.player_id == bindparam("player"))
-    return own.order_by(source.c.closed_at.desc(), source.c.game_id.desc()).limit(GAMES).subquery()
+    return own.order_by(source.c.closed_at.desc(), source.c.game_id.desc()).limit(TREND_GAME_COUNT).subquery()
 
 
 _recent_changes = _latest_changes(
@@ -48,5 +48,5 @@ _newer_count = select(func.count()).where(
     tuple_(_other.closed_at, _other.game_id) > tuple_(_saved.closed_at, _saved.game_id),
 )
 _TRIM_CHANGES = delete(rating_changes).where(
-    in_list(_saved.player_id, "players"), _newer_count.scalar_subquery() >= GAMES
+    in_list(_saved.player_id, "players"), _newer_count.scalar_subquery() >= TREND_GAME_COUNT
 )

@@ -79,7 +79,9 @@ def _can_reopen(game: GameView) -> bool:
     return keyboard(game.theme, game.level).chars == game.keyboard.chars
 
 
-def code_of(tx: Connection, player: Player, game: GameView, now: datetime, rng: RandomSource) -> str:
+def get_or_create_code(
+    tx: Connection, player: Player, game: GameView, now: datetime, rng: RandomSource
+) -> str:
     """Return the challenge code for a solo game that ``player`` has finished. It is the same on every call."""
     existing_code = select(challenges.c.code).where(challenges.c.game_id == game.id)
     root = tx.execute(_ROOT_GAME_ID, {"game": game.id}).scalar_one_or_none() or game.id

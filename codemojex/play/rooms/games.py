@@ -10,7 +10,7 @@ from typing import Any
 
 from sqlalchemy import Connection, bindparam, case, exists, select, update
 
-from codemojex.game.keyboards import DEFAULT_THEME, Keyboard, Level, keyboard, keyboard_of
+from codemojex.game.keyboards import DEFAULT_THEME, Keyboard, Level, keyboard, restore_keyboard
 from codemojex.game.modes import DEFAULT_MODE, Mode
 from codemojex.game.parsing import check_guess
 from codemojex.game.refusals import BadMinutes, BadOption, GameRunning, GuessRefused
@@ -319,7 +319,7 @@ def as_view(row: AnyRow) -> GameView:
         mode=Mode(row.mode),
         level=level,
         theme=row.theme,
-        keyboard=keyboard_of(row.theme, level, row.keyboard),
+        keyboard=restore_keyboard(row.theme, level, row.keyboard),
         commitment=row.commitment,
         guess_limit=row.guess_limit,
         state=GameState(row.state),

@@ -58,7 +58,7 @@ class Membership:
         return not self.playing and now - self.used_at >= DORMANT_AFTER
 
 
-def open_link(tx: Connection, player: Player, now: datetime, rng: RandomSource) -> Room:
+def get_or_create_room(tx: Connection, player: Player, now: datetime, rng: RandomSource) -> Room:
     """Return the player's friends' room, creating and joining one if they are in none."""
     _lock_player(tx, player.id)
     current = joined_room(tx, player.id)
@@ -191,10 +191,10 @@ def active_room(tx: Connection, player_id: int, now: datetime) -> Room | None:
 
 def present(tx: Connection, room_id: int) -> list[Member]:
     """Return the members of a friends' room, in the order in which they joined."""
-    return present_in(tx, [room_id]).get(room_id, [])
+    return members_by_room(tx, [room_id]).get(room_id, [])
 
 
-def present_in(tx: Connection, room_ids: Collection[int]) -> dict[int, list[Member]]:
+def members_by_room(tx: Connection, room_ids: Collection[int]) -> dict[int, list[Member]]:
     """Return the current members by room id, in at most one statement. Empty rooms are omitted."""
     found: dict[int, list[Member]] = {}
     for row in fetch(tx, _CURRENT_MEMBERS, {"rooms": room_ids}) if room_ids else ():
@@ -202,7 +202,7 @@ def present_in(tx: Connection, room_ids: Collection[int]) -> dict[int, list[Memb
     return found
 
 
-def chats_of(tx: Connection, room_id: int) -> list[int]:
+def member_chat_ids(tx: Connection, room_id: int) -> list[int]:
     """Return the members' private chat ids, which equal their player ids."""
     return [member.player_id for member in present(tx, room_id)]
 

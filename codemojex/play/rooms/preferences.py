@@ -1,6 +1,6 @@
 """The options in `/settings` for a player, a group or a topic, and their stored values.
 
-To add one, add an entry to `PERSONAL` or `SHARED` and the catalog messages `setting-NAME` and
+To add one, add an entry to `PERSONAL` or `GROUP_CHAT_SETTINGS` and the catalog messages `setting-NAME` and
 `setting-NAME-about`. Add `setting-NAME-WORD` for each value that needs a label.
 """
 
@@ -93,7 +93,7 @@ PERSONAL = _by_name(
 )
 """The settings of a player."""
 
-SHARED = _by_name(
+GROUP_CHAT_SETTINGS = _by_name(
     Setting("level", _identity_mapping(Level), Level.FIRST, of_topic=True),
     Setting("mode", _identity_mapping(Mode), DEFAULT_MODE, column="mode", of_topic=True),
     Setting(
@@ -121,7 +121,7 @@ SHARED = _by_name(
 
 def settings_of(chat_id: int) -> Mapping[str, Setting]:
     """Return the settings available in a chat. Groups have negative ids."""
-    return PERSONAL if chat_id > 0 else SHARED
+    return PERSONAL if chat_id > 0 else GROUP_CHAT_SETTINGS
 
 
 def chosen(tx: Connection, chat_id: int, thread_id: int = 0) -> dict[str, str]:
@@ -173,7 +173,7 @@ def choose(tx: Connection, chat_id: int, setting: Setting, word: str, thread_id:
     tx.execute(statement.values(settings=json.dumps(values)))
 
 
-def opened_by_admins(tx: Connection, ids: Collection[int]) -> set[int]:
+def admin_only_group_ids(tx: Connection, ids: Collection[int]) -> set[int]:
     """Return the ids of the given groups in which only admins may start games."""
     return {row.id for row in tx.execute(_GROUP_SETTINGS, {"ids": ids}) if is_chosen(row, "start", "admins")}
 
@@ -182,7 +182,7 @@ def is_chosen(group: _HasSettings, name: str, word: str, thread_id: int = 0) -> 
     """Return whether a group or topic has chosen ``word``, which must not be the default."""
     if group.settings is None:
         return False
-    return _chosen_value(json.loads(group.settings), SHARED[name], thread_id) == word
+    return _chosen_value(json.loads(group.settings), GROUP_CHAT_SETTINGS[name], thread_id) == word
 
 
 _GROUP_SETTINGS = select(chats.c.id, chats.c.settings).where(
@@ -196,6 +196,6 @@ def _table(chat_id: int) -> Table:
 
 @cache
 def _settings_query(table: Table) -> Any:
-    settings = PERSONAL if table is players else SHARED
+    settings = PERSONAL if table is players else GROUP_CHAT_SETTINGS
     columns = [table.c[each.column] for each in settings.values() if each.column is not None]
     return select(table.c.settings, *columns).where(table.c.id == bindparam("id"))

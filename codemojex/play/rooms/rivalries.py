@@ -70,7 +70,7 @@ class Standing:
     sent: bool
 
 
-def rival_in(tx: Connection, game_id: int, player_id: int) -> int | None:
+def find_opponent_id(tx: Connection, game_id: int, player_id: int) -> int | None:
     """Return the player's opponent in a challenge game or a rematch.
 
     Returns:

@@ -89,13 +89,13 @@ def enter(tx: Connection, chat: ChatRef, now: datetime) -> Room:
 
 def find(tx: Connection, chat: ChatRef) -> Room | None:
     """Return the room of ``chat`` if it exists. Unlike `enter`, this writes nothing."""
-    chat_id = supergroups_of(tx, [chat.id]).get(chat.id, chat.id)
+    chat_id = supergroup_ids(tx, [chat.id]).get(chat.id, chat.id)
     thread_id = 0 if chat.type == "private" else chat.thread_id or 0
     row = tx.execute(_ROOM_BY_CHAT, {"chat": chat_id, "thread": thread_id}).one_or_none()
     return None if row is None else as_room(row)
 
 
-def supergroups_of(tx: Connection, chat_ids: Iterable[int]) -> dict[int, int]:
+def supergroup_ids(tx: Connection, chat_ids: Iterable[int]) -> dict[int, int]:
     """Map the id of each migrated group to its supergroup id. No query runs if all the chats are private."""
     groups = {chat_id for chat_id in chat_ids if chat_id < 0}
     return {row.id: row.moved_to for row in tx.execute(_MIGRATED_CHATS, {"chats": groups})} if groups else {}

@@ -82,7 +82,7 @@ _MIN_PLAYERS_TO_CACHE = 500
 _CACHE_TTL = timedelta(seconds=15)
 
 
-class SharedBoard(NamedTuple):
+class CachedBoard(NamedTuple):
     """A cached board, with the time at which it was read and the standings that it shows."""
 
     at: datetime
@@ -94,7 +94,7 @@ def board(
     tx: Connection,
     game_id: int,
     viewer_id: int | None = None,
-    cache: dict[tuple[int, bool], SharedBoard] | None = None,
+    cache: dict[tuple[int, bool], CachedBoard] | None = None,
     now: datetime | None = None,
 ) -> BoardView:
     """Return the board of a game as ``viewer_id`` may see it.
@@ -124,7 +124,7 @@ def board(
     if cache is not None and now is not None and len(rows) >= _MIN_PLAYERS_TO_CACHE:
         for old in [key for key, each in cache.items() if abs(now - each.at) >= _CACHE_TTL]:
             del cache[old]
-        cache[game_id, view.open] = SharedBoard(now, rows, game_standings)
+        cache[game_id, view.open] = CachedBoard(now, rows, game_standings)
     mine = None if viewer_id is None else _standing(tx, view, game_standings, viewer_id)
     return BoardView(view, rows, mine)
 
@@ -220,7 +220,7 @@ def feed(tx: Connection, game: GameView, carried: Collection[str], limit: int, p
     return Feed(lines, rows[0].last if rows else 0)
 
 
-def guesses_on(tx: Connection, games_by_card: Mapping[int, GameView]) -> dict[int, list[FeedLine]]:
+def guesses_by_card(tx: Connection, games_by_card: Mapping[int, GameView]) -> dict[int, list[FeedLine]]:
     """Return each card owner's guesses in admission order, by card id.
 
     Args:

@@ -15,7 +15,7 @@ from codemojex.play.outbox.cards import Card
 from codemojex.play.outbox.once import NO_TIPS
 from codemojex.play.rooms.games import COLUMNS, GameView, as_view
 from codemojex.play.rooms.rooms import RoomKind
-from codemojex.play.views.boards import BoardRow, FeedLine, boards, guesses_on
+from codemojex.play.views.boards import BoardRow, FeedLine, boards, guesses_by_card
 from codemojex.store.predicates import is_crack
 from codemojex.store.records import fetch
 from codemojex.store.schema import (
@@ -33,7 +33,7 @@ from codemojex.store.schema import (
 )
 from codemojex.store.statements import in_list
 
-OUT_OF_SIGHT = 3
+OFF_SCREEN_MESSAGE_COUNT = 3
 """A group's card counts as scrolled off screen once this many messages follow it."""
 # With a phone's keyboard open, only one message fits below the card's newest result and its buttons.
 _PRIVATE_OFF_SCREEN_MESSAGE_COUNT = 2
@@ -100,7 +100,7 @@ def card_views(tx: Connection, requested: Collection[Card]) -> dict[int, CardVie
     """
     rows = fetch(tx, _CARD_ROWS, {"cards": [card.id for card in requested]})
     games = {row.id: as_view(row) for row in rows}
-    own_guesses = guesses_on(tx, {row.card: games[row.id] for row in rows if row.player_id is not None})
+    own_guesses = guesses_by_card(tx, {row.card: games[row.id] for row in rows if row.player_id is not None})
     shared_ids = {row.id for row in rows if row.kind not in (RoomKind.PRIVATE, RoomKind.DAILY)}
     boards_by_game = boards(tx, [games[id] for id in shared_ids]) if shared_ids else {}
     open_group_game_ids = [
@@ -127,7 +127,7 @@ def card_views(tx: Connection, requested: Collection[Card]) -> dict[int, CardVie
             day=row.day,
             vote=vote_counts.get(game.id),
             out_of_sight=row.received + row.sent
-            >= (OUT_OF_SIGHT if row.player_id is None else _PRIVATE_OFF_SCREEN_MESSAGE_COUNT),
+            >= (OFF_SCREEN_MESSAGE_COUNT if row.player_id is None else _PRIVATE_OFF_SCREEN_MESSAGE_COUNT),
             topic=row.topic,
             learning=row.learning,
             hints=row.hints,
@@ -181,11 +181,11 @@ def _card_query() -> AnySelect:
 
 
 def _count_later_messages(table: FromClause, *conditions: ColumnElement[bool]) -> ColumnElement[int]:
-    """Count the messages in ``table`` that come after a card, up to `OUT_OF_SIGHT`."""
+    """Count the messages in ``table`` that come after a card, up to `OFF_SCREEN_MESSAGE_COUNT`."""
     row = table.c
     lower = row.chat_id == cards.c.chat_id, row.message_id > cards.c.message_id
     later = select(row.message_id).where(*lower, row.thread_id == cards.c.topic, *conditions)
-    limited = later.distinct().limit(OUT_OF_SIGHT).correlate(cards).subquery()
+    limited = later.distinct().limit(OFF_SCREEN_MESSAGE_COUNT).correlate(cards).subquery()
     return select(func.count()).select_from(limited).scalar_subquery()
 
 

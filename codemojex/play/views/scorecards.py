@@ -9,7 +9,7 @@ from sqlalchemy import Connection, bindparam, select
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 from codemojex.play.daily.puzzles import SharedDaily
-from codemojex.play.results.periods import SHARED
+from codemojex.play.results.periods import GROUP_ROOM_KINDS
 from codemojex.play.rooms.challenges import FinishedGame
 from codemojex.play.rooms.games import GameView
 from codemojex.store.schema import guesses, rooms
@@ -46,7 +46,7 @@ class Scorecard:
     first: bool = False
 
 
-def of_daily(daily: SharedDaily) -> Scorecard:
+def daily_scorecard(daily: SharedDaily) -> Scorecard:
     """Return the scorecard of a player's daily."""
     return Scorecard(
         rows=daily.guesses[-MAX_ROWS:],
@@ -60,11 +60,11 @@ def of_daily(daily: SharedDaily) -> Scorecard:
     )
 
 
-def of_game(tx: Connection, finished: FinishedGame, player_id: int) -> Scorecard:
+def game_scorecard(tx: Connection, finished: FinishedGame, player_id: int) -> Scorecard:
     """Return the scorecard of a player's game, or that of their group if they played in one."""
     game = finished.game
-    if tx.execute(_ROOM_KIND, {"room": game.room_id}).scalar_one() in SHARED:
-        return of_group(tx, game, player_id, finished.hints)
+    if tx.execute(_ROOM_KIND, {"room": game.room_id}).scalar_one() in GROUP_ROOM_KINDS:
+        return group_scorecard(tx, game, player_id, finished.hints)
     return Scorecard(
         rows=finished.guesses[-MAX_ROWS:],
         used=len(finished.guesses),
@@ -78,7 +78,7 @@ def of_game(tx: Connection, finished: FinishedGame, player_id: int) -> Scorecard
     )
 
 
-def of_group(tx: Connection, game: GameView, player_id: int, hints: int = 0) -> Scorecard:
+def group_scorecard(tx: Connection, game: GameView, player_id: int, hints: int = 0) -> Scorecard:
     """Return the scorecard of a group's closed game, for the member ``player_id`` to share."""
     latest = tx.execute(_LATEST_GUESSES, {"game": game.id}).all()
     return Scorecard(

@@ -196,7 +196,7 @@ class PlayedGame:
     challenge: bool = False
 
 
-PAGE = 6
+HISTORY_PAGE_SIZE = 6
 
 
 def history(
@@ -205,16 +205,20 @@ def history(
     """Return a page of a player's finished games, newest first, and whether there are more.
 
     Args:
-        page: 1-based; each page has `PAGE` games.
+        page: 1-based; each page has `HISTORY_PAGE_SIZE` games.
         private: only the player sees the list, so its first page also has their unsettled dailies.
     """
-    params = {"player": player_id, "max_rows": PAGE + 1, "before": PAGE * (page - 1)}
+    params = {
+        "player": player_id,
+        "max_rows": HISTORY_PAGE_SIZE + 1,
+        "before": HISTORY_PAGE_SIZE * (page - 1),
+    }
     rows = tx.execute(_HISTORY, params).all()
-    found = [_as_played_game(row) for row in rows[:PAGE]]
+    found = [_as_played_game(row) for row in rows[:HISTORY_PAGE_SIZE]]
     if private and page == 1:
         found += map(_played_daily, unsettled.of(tx, player_id))
         found.sort(key=lambda game: game.closed_at, reverse=True)
-    return found, len(rows) > PAGE
+    return found, len(rows) > HISTORY_PAGE_SIZE
 
 
 def _played_daily(result: UnsettledDaily) -> PlayedGame:

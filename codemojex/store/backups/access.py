@@ -20,12 +20,12 @@ from sqlalchemy.exc import DBAPIError
 
 from codemojex.store import postgres, revision
 from codemojex.store.backups.errors import BadBackup, InUse
-from codemojex.store.driver_errors import Fault, describe_outage, fault_of, reason_of
+from codemojex.store.driver_errors import Fault, classify_error, describe_outage, reason_of
 from codemojex.store.errors import StoreDown
 from codemojex.store.urls import database_url, display_url
 
 # How long to wait for a disconnecting client to release the database.
-DISCONNECT_S = 2.0
+DISCONNECT_TIMEOUT_S = 2.0
 
 _DISABLE_TIMEOUTS_SQL = """
 SET LOCAL statement_timeout = 0;
@@ -65,7 +65,7 @@ def store_errors(url: URL) -> Iterator[None]:
         yield
     except (DBAPIError, psycopg.Error, sqlite3.Error) as caught:
         error = caught if isinstance(caught, DBAPIError) else DBAPIError(None, None, caught)
-        if fault_of(error) in (Fault.STATEMENT, Fault.OPTION):
+        if classify_error(error) in (Fault.STATEMENT, Fault.OPTION):
             raise BadBackup(
                 f"The database at {display_url(url)} reported an error: {reason_of(error)}."
             ) from None
@@ -80,7 +80,7 @@ def transaction(url: URL, *, exclusive: bool = False) -> Iterator[Connection]:
         exclusive: raise `InUse` if a SQLite file is open elsewhere, and keep other processes out of it.
             For PostgreSQL, see `require_no_clients`.
     """
-    options: dict[str, Any] = {"isolation_level": None, "timeout": DISCONNECT_S}
+    options: dict[str, Any] = {"isolation_level": None, "timeout": DISCONNECT_TIMEOUT_S}
     if not sqlite_path(url):
         options = {name: value for name, value in postgres.OPTIONS.items() if name not in url.query}
         options["prepare_threshold"] = None
@@ -91,13 +91,13 @@ def transaction(url: URL, *, exclusive: bool = False) -> Iterator[Connection]:
             tx.exec_driver_sql("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ")
             tx.exec_driver_sql(_DISABLE_TIMEOUTS_SQL)
         elif exclusive:
-            lock_file(driver_of(tx), url)
+            lock_file(raw_connection(tx), url)
         else:
             tx.exec_driver_sql("BEGIN")
         yield tx
 
 
-def driver_of(tx: Connection) -> Any:
+def raw_connection(tx: Connection) -> Any:
     """Return the sqlite3 or psycopg connection that underlies ``tx``."""
     return tx.connection.driver_connection
 
@@ -115,14 +115,14 @@ def lock_file(connection: sqlite3.Connection, url: URL) -> None:
 
 def is_pooled(tx: Connection) -> bool:
     """Return whether a pooler is in front of PostgreSQL. Poolers give their clients a made-up process ID."""
-    return bool(tx.exec_driver_sql("SELECT pg_backend_pid()").scalar() != driver_of(tx).info.backend_pid)
+    return bool(tx.exec_driver_sql("SELECT pg_backend_pid()").scalar() != raw_connection(tx).info.backend_pid)
 
 
 def require_no_clients(tx: Connection) -> None:
     """Raise `InUse` if a PostgreSQL database has other clients. On SQLite, an exclusive transaction ensures that."""
     if tx.dialect.name != "postgresql":
         return
-    deadline = time.monotonic() + DISCONNECT_S
+    deadline = time.monotonic() + DISCONNECT_TIMEOUT_S
     while others := tx.exec_driver_sql(_COUNT_OTHER_CLIENTS_SQL).scalar_one():
         if time.monotonic() >= deadline:
             hint = "; restart the pooler to close its idle ones" if is_pooled(tx) else ""

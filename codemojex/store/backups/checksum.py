@@ -30,7 +30,7 @@ def is_present(file: Path) -> bool:
     return any(tail[-size:].startswith(_LABEL) for size in _PAGE_SIZES)
 
 
-def is_wrong(file: Path) -> bool:
+def is_mismatched(file: Path) -> bool:
     """Return whether a valid SQLite file has a checksum that does not match it."""
     with file.open("rb") as opened:
         page_size, label = _read_header(opened)

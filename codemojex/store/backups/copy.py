@@ -13,7 +13,7 @@ from sqlalchemy import URL, Connection
 from codemojex.store import revision
 from codemojex.store.backups import tables
 from codemojex.store.backups.access import (
-    driver_of,
+    raw_connection,
     require_folder,
     require_no_clients,
     sqlite_path,
@@ -35,7 +35,7 @@ _BOOKKEEPING_TABLES = {tables.VERSION, tables.HEARTBEATS, deployment.name}
 
 
 @dataclass(frozen=True, slots=True)
-class Copied:
+class CopyResult:
     """The result of a copy.
 
     Attributes:
@@ -49,7 +49,7 @@ class Copied:
 
 def copy_database(
     source_url: str, target_url: str, audit: Audit, *, replace: bool = False, progress: Progress = no_progress
-) -> Copied:
+) -> CopyResult:
     """Copy all data to another database. The source is never modified. The target changes only if the copy verifies.
 
     Args:
@@ -88,7 +88,7 @@ def copy_database(
                 raise BadBackup(
                     f"The copy was rolled back: its audit differs from the source's ({', '.join(sorted(new))})."
                 )
-    return Copied(rows, violations)
+    return CopyResult(rows, violations)
 
 
 @contextmanager
@@ -119,7 +119,9 @@ def _open_locked_source(url: URL) -> Iterator[Connection]:
         )
     with transaction(url, exclusive=True) as tx:
         if tx.dialect.name == "postgresql":
-            driver_of(tx).execute(sql.SQL("LOCK TABLE {} IN SHARE MODE").format(tables.identifiers(names)))
+            raw_connection(tx).execute(
+                sql.SQL("LOCK TABLE {} IN SHARE MODE").format(tables.identifiers(names))
+            )
         yield tx
 
 

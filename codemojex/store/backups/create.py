@@ -41,7 +41,7 @@ def back_up(url: str, file: Path, *, replace: bool = False) -> Backup:
     access.require_folder(file)
     if revision.is_missing(source):
         raise BadBackup(f"There is no database to back up at {display_url(source)}.")
-    if path and Path(os.path.realpath(file)) in sqlite_files.files_of(path):
+    if path and Path(os.path.realpath(file)) in sqlite_files.database_files(path):
         raise BadBackup(f"{file} is part of the database itself; choose another file.")
     if file.exists() and not _is_replaceable(file):
         raise BadBackup(f"{file} already exists and is not a codemojex backup; choose another file.")

@@ -20,7 +20,7 @@ from codemojex.store.version_table import read_revision
 
 
 @dataclass(frozen=True, slots=True)
-class Restored:
+class RestoreResult:
     """The result of a restore.
 
     Attributes:
@@ -36,7 +36,7 @@ class Restored:
     maintenance: bool = False
 
 
-def restore(url: str, file: Path, *, replace: bool = False) -> Restored:
+def restore(url: str, file: Path, *, replace: bool = False) -> RestoreResult:
     """Replace the database's contents with a backup. A failure or crash leaves them unchanged.
 
     Args:
@@ -75,29 +75,29 @@ def _read_header(file: Path) -> bytes:
         raise BadBackup(f"Cannot read {file}: {error.strerror}.") from None
 
 
-def _restore_sqlite_file(target: URL, file: Path, replace: bool) -> Restored:
+def _restore_sqlite_file(target: URL, file: Path, replace: bool) -> RestoreResult:
     with sqlite_files.open_backup(file) as backup:
         found = _known_revision(target, file, read_revision(backup))
         _require_complete(backup, file, found)
         players, maintenance = tables.count_rows(backup, "players"), _in_maintenance(backup, found)
         if path := access.sqlite_path(target):
-            replaced = sqlite_files.restore(access.driver_of(backup), path, replace=replace)
-            return Restored(found, players, replaced.damaged_files, replaced.players, maintenance)
+            replaced = sqlite_files.restore(access.raw_connection(backup), path, replace=replace)
+            return RestoreResult(found, players, replaced.damaged_files, replaced.players, maintenance)
         with _transaction_with_tables_dropped(target, replace) as (tx, replaced_players):
             transfer(backup, tx, found)
-        return Restored(found, players, replaced_players=replaced_players, maintenance=maintenance)
+        return RestoreResult(found, players, replaced_players=replaced_players, maintenance=maintenance)
 
 
-def _restore_archive(target: URL, file: Path, replace: bool) -> Restored:
+def _restore_archive(target: URL, file: Path, replace: bool) -> RestoreResult:
     found = _known_revision(target, file, pg_archives.validate(file))
     with _transaction_with_tables_dropped(target, replace) as (tx, replaced_players):
-        pg_archives.load(file, access.driver_of(tx))
+        pg_archives.load(file, access.raw_connection(tx))
         _require_complete(tx, file, found)
         if tables.HEARTBEATS in tables.existing(tx):
             tx.exec_driver_sql("DELETE FROM heartbeats")
         tables.analyze(tx)
         players, maintenance = tables.count_rows(tx, "players"), _in_maintenance(tx, found)
-        return Restored(found, players, replaced_players=replaced_players, maintenance=maintenance)
+        return RestoreResult(found, players, replaced_players=replaced_players, maintenance=maintenance)
 
 
 @contextmanager

@@ -22,14 +22,14 @@ MAGIC = b"SQLite format 3\0"
 _DAMAGE_ERRORS = ("SQLITE_CORRUPT", "SQLITE_NOTADB", "SQLITE_ERROR")
 
 
-class Replaced(NamedTuple):
+class ReplacedDatabase(NamedTuple):
     """The database before a restore: its number of players, or the folder it was moved to if it was damaged."""
 
     players: int | None = None
     damaged_files: Path | None = None
 
 
-def files_of(path: Path) -> list[Path]:
+def database_files(path: Path) -> list[Path]:
     """Return the paths of a database's WAL, shared-memory and journal files, followed by the database file."""
     return [Path(f"{path}{suffix}") for suffix in ("-wal", "-shm", "-journal", "")]
 
@@ -70,7 +70,7 @@ def open_backup(file: Path) -> Iterator[Connection]:
     """Open a backup for reading. Raises `DamagedBackup` unless it is intact."""
     if damage := find_damage(file):
         raise DamagedBackup(file, damage)
-    if checksum.is_wrong(file):
+    if checksum.is_mismatched(file):
         raise DamagedBackup(file, "checksum mismatch")
     engine = create_engine(
         access.sqlite_url(file), creator=lambda: _connect_read_only(file), poolclass=NullPool
@@ -86,11 +86,13 @@ def _connect_read_only(file: Path) -> sqlite3.Connection:
     return sqlite3.connect(f"{file.as_uri()}?{mode}", uri=True)
 
 
-def restore(backup: sqlite3.Connection, path: Path, *, replace: bool) -> Replaced:
+def restore(backup: sqlite3.Connection, path: Path, *, replace: bool) -> ReplacedDatabase:
     """Overwrite the database at ``path``, or move it aside if it is damaged."""
     url = access.sqlite_url(path)
     with access.store_errors(url):
-        with closing(sqlite3.connect(path, isolation_level=None, timeout=access.DISCONNECT_S)) as target:
+        with closing(
+            sqlite3.connect(path, isolation_level=None, timeout=access.DISCONNECT_TIMEOUT_S)
+        ) as target:
             if _lock_and_check(target, path):
                 if not replace and target.execute("SELECT 1 FROM sqlite_master LIMIT 1").fetchall():
                     raise NotEmpty(url)
@@ -99,10 +101,10 @@ def restore(backup: sqlite3.Connection, path: Path, *, replace: bool) -> Replace
                     ((players,),) = target.execute("SELECT count(*) FROM players")
                 target.execute("COMMIT")
                 _overwrite(target, backup)
-                return Replaced(players)
+                return ReplacedDatabase(players)
         if not replace:
             raise BadBackup(f"The database at {path} is damaged; add --replace to move it aside and restore.")
-        return Replaced(damaged_files=_replace_damaged(backup, path))
+        return ReplacedDatabase(damaged_files=_replace_damaged(backup, path))
 
 
 def _overwrite(target: sqlite3.Connection, backup: sqlite3.Connection) -> None:
@@ -140,7 +142,7 @@ def _replace_damaged(backup: sqlite3.Connection, path: Path) -> Path:
             temp_file.chmod(before.st_mode)
             os.chown(temp_file, before.st_uid, before.st_gid)
         folder = Path(mkdtemp(prefix=f"{path.name}.damaged-{datetime.now(UTC):%Y%m%d}-", dir=path.parent))
-        for file in files_of(path):
+        for file in database_files(path):
             with suppress(FileNotFoundError):
                 file.rename(folder / file.name)
     return folder

@@ -10,7 +10,7 @@ from psycopg import sql
 from sqlalchemy import Connection, MetaData, NullPool, Table, create_engine, func, inspect, select, table
 
 from codemojex.store import revision, version_table
-from codemojex.store.backups.access import driver_of, require_no_clients
+from codemojex.store.backups.access import raw_connection, require_no_clients
 from codemojex.store.backups.errors import BadBackup
 from codemojex.store.schema import metadata
 from codemojex.store.urls import display_url
@@ -51,7 +51,7 @@ def identifiers(names: Iterable[str]) -> sql.Composed:
 
 def analyze(tx: Connection) -> None:
     """Gather PostgreSQL's planner statistics, which newly loaded tables lack."""
-    driver_of(tx).execute(sql.SQL("ANALYZE {}").format(identifiers(existing(tx))))
+    raw_connection(tx).execute(sql.SQL("ANALYZE {}").format(identifiers(existing(tx))))
 
 
 def create_all(tx: Connection, wanted: str) -> None:
@@ -74,7 +74,7 @@ def drop_all(tx: Connection) -> None:
     elif names:
         require_no_clients(tx)
         try:
-            driver_of(tx).execute(sql.SQL("DROP TABLE {}").format(identifiers(names)))
+            raw_connection(tx).execute(sql.SQL("DROP TABLE {}").format(identifiers(names)))
         except psycopg.errors.DependentObjectsStillExist as error:
             example = (error.diag.message_detail or "").partition("\n")[0]
             raise BadBackup(

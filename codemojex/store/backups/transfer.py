@@ -12,7 +12,7 @@ from sqlalchemy import Connection, DateTime, MetaData, TableClause, column, func
 from sqlalchemy.schema import AddConstraint, DropConstraint
 
 from codemojex.store.backups import tables
-from codemojex.store.backups.access import driver_of, store_errors
+from codemojex.store.backups.access import raw_connection, store_errors
 from codemojex.store.backups.errors import BadBackup
 from codemojex.store.schema import AnyRow, UtcDateTime
 from codemojex.store.urls import display_url
@@ -92,7 +92,7 @@ def _insert(target: Connection, table_clause: TableClause, rows: Iterable[AnyRow
         sql.Identifier(table_clause.name), tables.identifiers(keys)
     )
     try:
-        with driver_of(target).cursor() as cursor, cursor.copy(statement) as copy:
+        with raw_connection(target).cursor() as cursor, cursor.copy(statement) as copy:
             for row in rows:
                 copy.write_row(tuple(row))
     except psycopg.DataError as error:

@@ -64,7 +64,7 @@ class AppRun(Run[AppPlayers]):
         self._display.say(f"Connecting players: {self._crowd.ready:,} of {self._options.count:,} …")
 
     async def _send(self) -> float:
-        before = await self._system.processor_s()
+        before = await self._system.cpu_s_by_role()
         self._send_started_at = time.time()
         gc.disable()  # with thousands of streams, a GC pass pauses the players for 100 ms and frees nothing
         try:
@@ -73,7 +73,7 @@ class AppRun(Run[AppPlayers]):
             gc.enable()
         await self._offer(seconds)  # send the guesses that became due during the last sleep
         self._endings = dict(self._crowd.endings)
-        after = await self._system.processor_s()
+        after = await self._system.cpu_s_by_role()
         self._cpu_s = {role: after[role] - used for role, used in before.items() if role in after}
         return seconds
 
@@ -85,7 +85,7 @@ class AppRun(Run[AppPlayers]):
         return self._next_due_s - now
 
     async def _entries(self, monitor: Monitor) -> list[GuessTimes]:
-        return await monitor.app_entries(self._crowd.guesses)
+        return await monitor.app_guess_times(self._crowd.guesses)
 
     async def _refused(self, monitor: Monitor) -> int:
         return 0  # these players send only valid guesses, so a refusal is a failure

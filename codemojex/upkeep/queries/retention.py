@@ -32,10 +32,10 @@ from sqlalchemy import (
     select,
 )
 
-from codemojex.play.admission.updates import HELD
+from codemojex.play.admission.updates import HELD_MARKER
 from codemojex.play.outbox.outbox import PENDING
 from codemojex.play.results import points, trend
-from codemojex.play.results.periods import GLOBAL_SCOPE, SHARED
+from codemojex.play.results.periods import GLOBAL_SCOPE, GROUP_ROOM_KINDS
 from codemojex.store.deployment import record_deletions
 from codemojex.store.predicates import IS_CLOSED, IS_OPEN
 from codemojex.store.schema import (
@@ -100,7 +100,7 @@ def delete_old_poison(tx: Connection, older_than: datetime) -> int:
     """
     referenced = exists().where(updates.c.update_id == poison.c.update_id)
     return tx.execute(
-        delete(poison).where(poison.c.at < older_than, poison.c.error != HELD, ~referenced)
+        delete(poison).where(poison.c.at < older_than, poison.c.error != HELD_MARKER, ~referenced)
     ).rowcount
 
 
@@ -260,7 +260,7 @@ def _sum_upserts(dialect: str, *, by_player: bool) -> Sequence[Any]:
             dialect,
             func.max(rooms.c.chat_id),
             finishes.c.won,
-            condition & rooms.c.kind.in_(SHARED),
+            condition & rooms.c.kind.in_(GROUP_ROOM_KINDS),
             rooms.c.chat_id,
         ),
     ]

@@ -27,7 +27,12 @@ from codemojex.audit import GRACE_PERIOD, NOTICE_GRACE_PERIOD
 from codemojex.play.admission.enqueued import read_jobs, select_jobs
 from codemojex.play.admission.guesses import GuessJob
 from codemojex.play.daily import daily
-from codemojex.play.lifecycle.scores import RESULTS, app_boards, result_drafts, stored_result
+from codemojex.play.lifecycle.scores import (
+    RESULTS,
+    group_games_with_app_guesses,
+    result_notices,
+    stored_result,
+)
 from codemojex.play.outbox import addressees, cards, outbox
 from codemojex.play.outbox.outbox import (
     ANSWER_LOST,
@@ -39,7 +44,7 @@ from codemojex.play.outbox.outbox import (
     Mint,
     NoticeRef,
 )
-from codemojex.play.people.pseudonyms import LOWEST_CHAT
+from codemojex.play.people.pseudonyms import MIN_CHAT_ID
 from codemojex.play.results.standings import standings
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store.locks import lock_guess_ids
@@ -175,8 +180,8 @@ def write_missing_notices(tx: Connection, limit: int, now: datetime, mint: Mint)
         return []
     ids = [result.id for result in results]
     rankings = standings(tx, {result.game_id for result in results}, ids)
-    refs = outbox.write_many(tx, mint, now, result_drafts(results, rankings))
-    return refs + cards.refresh_games(tx, mint, now, app_boards(results))
+    refs = outbox.write_many(tx, mint, now, result_notices(results, rankings))
+    return refs + cards.refresh_games(tx, mint, now, group_games_with_app_guesses(results))
 
 
 # The partial index excludes guesses whose notices were dropped, which accumulate as players block the bot.
@@ -203,9 +208,9 @@ def mark_sent_guesses_delivered(tx: Connection, limit: int) -> int:
     return len(ids)
 
 
-def drop_forgotten(tx: Connection, limit: int, now: datetime) -> int:
+def drop_notices_to_forgotten_players(tx: Connection, limit: int, now: datetime) -> int:
     """Drop up to ``limit`` pending notices to forgotten players, and return how many."""
-    query = select(notices.c.id).where(PENDING, notices.c.chat_id < LOWEST_CHAT).limit(limit)
+    query = select(notices.c.id).where(PENDING, notices.c.chat_id < MIN_CHAT_ID).limit(limit)
     ids = sorted(tx.execute(query).scalars())
     outbox.drop(tx, ids, FORGOTTEN, now)
     return len(ids)
@@ -217,7 +222,7 @@ def expire_future_claims(tx: Connection, now: datetime) -> int:
     return tx.execute(update(notices).where(selected).values(sending_at=now - GRACE_PERIOD)).rowcount
 
 
-def close_exhausted(tx: Connection, limit: int, now: datetime) -> int:
+def mark_exhausted_delivered(tx: Connection, limit: int, now: datetime) -> int:
     """Mark notices as delivered if their last allowed attempt got no response in time, and return how many."""
     exhausted = PENDING & EXHAUSTED & (notices.c.sending_at < now - GRACE_PERIOD)
     ids = sorted(tx.execute(select(notices.c.id).where(exhausted).limit(limit)).scalars())
@@ -246,7 +251,7 @@ def retry(tx: Connection, chat_ids: Collection[int], notice_ids: Collection[str]
     selected = or_(notices.c.chat_id.in_(chat_ids), notices.c.id.in_(notice_ids))
     has_content = notices.c.card_id.is_not(None) | (notices.c.data != outbox.dump_data({}))
     retryable = (
-        has_content & ~EXHAUSTED & notices.c.kind.not_in(NEVER_RESENT) & (notices.c.chat_id >= LOWEST_CHAT)
+        has_content & ~EXHAUSTED & notices.c.kind.not_in(NEVER_RESENT) & (notices.c.chat_id >= MIN_CHAT_ID)
     )
     columns = notices.c.id, notices.c.chat_id, notices.c.card_id, retryable.label("fresh")
     rows = tx.execute(select(*columns).where(DROPPED, selected).order_by(notices.c.id)).all()

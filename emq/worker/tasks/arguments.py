@@ -20,7 +20,7 @@ from .standard_types import Parameters
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
-PREFIX = b'{"task":"'
+PAYLOAD_PREFIX = b'{"task":"'
 """The prefix of every task's payload."""
 
 _raw_decode = json.JSONDecoder().raw_decode
@@ -34,7 +34,7 @@ def parse_payload(payload: bytes) -> tuple[str, dict[str, object]]:
     """
     try:
         # `json.loads` spends half its time detecting the encoding and skipping whitespace.
-        call, end = _raw_decode(text := payload.decode()) if payload.startswith(PREFIX) else (None, 0)
+        call, end = _raw_decode(text := payload.decode()) if payload.startswith(PAYLOAD_PREFIX) else (None, 0)
         if call is None or end != len(text):
             call = json.loads(payload)
         name, arguments = call["task"], call["arguments"]

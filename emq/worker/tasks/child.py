@@ -24,7 +24,7 @@ from typing import Any
 from ...results import DONE
 from ..subprocesses import die_with_parent
 from .arguments import parse_payload
-from .child_protocol import LENGTH, Location, encode_raised, encode_returned, framed
+from .child_protocol import LENGTH_PREFIX, Location, encode_raised, encode_returned, frame_message
 from .definition import Task
 
 
@@ -41,10 +41,10 @@ def main() -> None:
         try:
             task = _load(Location(*location))
         except BaseException as error:
-            channel.sendall(framed(encode_raised(error)))
+            channel.sendall(frame_message(encode_raised(error)))
             continue
-        channel.sendall(framed(encode_returned(DONE)))
-        channel.sendall(framed(_run(task, _receive(channel))))
+        channel.sendall(frame_message(encode_returned(DONE)))
+        channel.sendall(frame_message(_run(task, _receive(channel))))
 
 
 def _reset_after_fork(channel: socket.socket) -> None:
@@ -100,7 +100,7 @@ async def _await_value(value: Awaitable[object]) -> object:
 
 
 def _receive(channel: socket.socket) -> bytes:
-    (size,) = LENGTH.unpack(_read(channel, LENGTH.size))
+    (size,) = LENGTH_PREFIX.unpack(_read(channel, LENGTH_PREFIX.size))
     return bytes(_read(channel, size))
 
 

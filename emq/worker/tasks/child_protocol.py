@@ -16,7 +16,7 @@ from typing import Any, NamedTuple
 from ...results import DONE, Again, Dead, Later, Result, described
 from .returns import RefusedResult
 
-LENGTH = struct.Struct("!Q")
+LENGTH_PREFIX = struct.Struct("!Q")
 
 
 class Location(NamedTuple):
@@ -32,9 +32,9 @@ class ChildTraceback(Exception):
     """Shows the child's traceback as the cause of the exception that is raised in the worker."""
 
 
-def framed(message: bytes) -> bytes:
+def frame_message(message: bytes) -> bytes:
     """Prefix a message with its length."""
-    return LENGTH.pack(len(message)) + message
+    return LENGTH_PREFIX.pack(len(message)) + message
 
 
 def encode_returned(outcome: object) -> bytes:

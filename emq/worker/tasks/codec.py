@@ -11,7 +11,7 @@ from typing import Any
 
 from ...errors import MalformedArgument
 from .conversions import check_conversion
-from .standard_types import JSON_TYPES, Items, Reader, UnsupportedType, reader, to_json
+from .standard_types import JSON_TYPES, DecodedSequence, Reader, UnsupportedType, reader, to_json
 
 dumps: Callable[[object], str] = json.JSONEncoder(
     default=to_json, ensure_ascii=False, allow_nan=False, separators=(",", ":")
@@ -108,8 +108,8 @@ def _equal(sent: Any, decoded: Any) -> bool:
     representations of the same instant during the hour that repeats when daylight saving time ends.
     """
     kind = type(decoded)
-    if kind in (list, tuple, Items):
-        comparable = isinstance(sent, (list, tuple) if kind is Items else kind)
+    if kind in (list, tuple, DecodedSequence):
+        comparable = isinstance(sent, (list, tuple) if kind is DecodedSequence else kind)
         return comparable and len(sent) == len(decoded) and all(map(_equal, sent, decoded))
     if kind is dict:
         comparable = isinstance(sent, dict) and sent.keys() == decoded.keys()

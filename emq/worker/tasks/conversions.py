@@ -5,7 +5,7 @@ from __future__ import annotations
 from enum import Enum
 from typing import Any
 
-from .standard_types import ANYTHING, JSON_TYPES, KEYS, Reader, to_json
+from .standard_types import ANY_READER, JSON_TYPES, KEYS, Reader, to_json
 
 
 def check_conversion(value: object, parsed: object, reader: Reader) -> str | None:
@@ -25,7 +25,7 @@ def check_conversion(value: object, parsed: object, reader: Reader) -> str | Non
     pending: list[tuple[Any, Any, Reader]] = [(value, parsed, reader)]
     while pending:
         sent, loaded, reader = pending.pop()
-        if reader is ANYTHING and not isinstance(sent, JSON_TYPES):
+        if reader is ANY_READER and not isinstance(sent, JSON_TYPES):
             change = change or f"{type(sent).__name__} arrives as {type(loaded).__name__}"
         while isinstance(sent, Enum):
             sent = sent.value
@@ -41,7 +41,7 @@ def check_conversion(value: object, parsed: object, reader: Reader) -> str | Non
             members: Any = sent if isinstance(sent, dict) else to_json(sent)
             if len(members) != len(loaded):
                 raise ValueError("two keys of a dict are the same in JSON, such as 1 and '1'; use str keys")
-            if reader.part(KEYS) is ANYTHING and (
+            if reader.part(KEYS) is ANY_READER and (
                 non_string_keys := [key for key in members if not isinstance(key, str)]
             ):
                 change = change or f"a key of type {type(non_string_keys[0]).__name__} arrives as str"

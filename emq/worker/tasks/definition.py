@@ -10,12 +10,12 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, overload
 
 from ...backoff import Backoff, fixed
-from ...digits import quoted
+from ...digits import short_repr
 from ...durations import Duration, to_ms
 from ...errors import MalformedArgument
 from ...ids import mint
 from ...queue.jobs import Queue
-from ...queue.validation import moment_ms
+from ...queue.validation import to_unix_ms
 from ..job import HeldJob
 from .arguments import Arguments
 from .handles import SyncTaskHandle, TaskHandle
@@ -66,7 +66,9 @@ class Task(Sender[EnqueueParams, R], Generic[CallParams, EnqueueParams, R]):
         if name is not None and not (isinstance(name, str) and name and name.isprintable()):
             raise MalformedArgument(f"name must be a non-empty, printable string, not {name!r:.60}")
         if attempts is not None and (type(attempts) is not int or attempts < 1):
-            raise MalformedArgument(f"attempts must be a whole number of at least 1, not {quoted(attempts)}")
+            raise MalformedArgument(
+                f"attempts must be a whole number of at least 1, not {short_repr(attempts)}"
+            )
         if isinstance(function, Task):  # the same function under another name, or with other options
             function = function.function
         functools.update_wrapper(self, function)
@@ -120,7 +122,7 @@ class Task(Sender[EnqueueParams, R], Generic[CallParams, EnqueueParams, R]):
         options = SendOptions(
             id=id,
             delay_ms=None if delay is None else to_ms(delay, "delay"),
-            at_ms=None if at is None else moment_ms(at),
+            at_ms=None if at is None else to_unix_ms(at),
             key=key,
             ttl_ms=None if ttl is None else to_ms(ttl, "ttl", allow_zero=False),
             debounce_ms=None if debounce is None else to_ms(debounce, "debounce"),

@@ -12,9 +12,9 @@ from ...results import Again, Claim, Dead
 from ..handlers import EachHandler
 from ..job import HeldJob
 from ..policy import JobPolicy
-from .arguments import PREFIX, parse_payload
+from .arguments import PAYLOAD_PREFIX, parse_payload
 from .definition import Task
-from .processes import START_WITHIN_S, ProcessPool, locate
+from .processes import START_TIMEOUT_S, ProcessPool, locate
 from .returns import RefusedResult
 
 log: logging.Logger = logging.getLogger("emq.worker")
@@ -95,7 +95,7 @@ def _iter_tasks(items: Iterable[object]) -> Iterator[Task[..., ..., Any]]:
 def _policy(task: Task[..., ..., Any]) -> JobPolicy:
     timeout_ms = task.timeout_ms
     if timeout_ms is not None and task.process:
-        timeout_ms += START_WITHIN_S * 1_000  # the pool enforces the exact limit, from the start of the call
+        timeout_ms += START_TIMEOUT_S * 1_000  # the pool enforces the exact limit, from the start of the call
     return JobPolicy(task.attempts, timeout_ms, task.backoff)
 
 
@@ -104,10 +104,12 @@ class _PolicyLookup:
 
     def __init__(self, names: Iterable[str], policies: dict[str, JobPolicy]) -> None:
         self._by_name = policies
-        self._by_prefix = {PREFIX + name.encode(): policies.get(name) for name in names if "\\" not in name}
+        self._by_prefix = {
+            PAYLOAD_PREFIX + name.encode(): policies.get(name) for name in names if "\\" not in name
+        }
 
     def policy_for(self, claim: Claim) -> JobPolicy | None:
-        prefix = claim.payload[: claim.payload.find(b'"', len(PREFIX))]
+        prefix = claim.payload[: claim.payload.find(b'"', len(PAYLOAD_PREFIX))]
         if prefix in self._by_prefix:
             return self._by_prefix[prefix]
         try:

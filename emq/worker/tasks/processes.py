@@ -20,10 +20,10 @@ from typing import Any
 from ...errors import MalformedArgument, ProcessDied
 from ...results import Again
 from ..subprocesses import describe_exit
-from .child_protocol import LENGTH, Location, decode_reply, framed
+from .child_protocol import LENGTH_PREFIX, Location, decode_reply, frame_message
 from .definition import Task
 
-START_WITHIN_S = 60
+START_TIMEOUT_S = 60
 """How long a child may take to start and import a task. This does not count towards the task's timeout."""
 
 # Set sys.path before the import, so that the child loads the same emq as the worker.
@@ -121,13 +121,13 @@ class _Child:
     async def prepare(self, location: Location) -> _Child:
         """Have the child import a task. If that fails, kill the child."""
         try:
-            async with asyncio.timeout(START_WITHIN_S):
+            async with asyncio.timeout(START_TIMEOUT_S):
                 await self.send(json.dumps([location, sys.argv]).encode())
                 reply = await self.receive()
         except BaseException as error:
             await self.kill()
             if isinstance(error, TimeoutError):
-                raise ProcessDied(f"the task's process did not start within {START_WITHIN_S} s") from None
+                raise ProcessDied(f"the task's process did not start within {START_TIMEOUT_S} s") from None
             raise
         try:
             decode_reply(reply)
@@ -138,10 +138,10 @@ class _Child:
 
     async def send(self, message: bytes) -> None:
         with contextlib.suppress(ConnectionError):  # `receive` reports how the child died
-            await asyncio.get_running_loop().sock_sendall(self._channel, framed(message))
+            await asyncio.get_running_loop().sock_sendall(self._channel, frame_message(message))
 
     async def receive(self) -> bytes:
-        (size,) = LENGTH.unpack(await self._read(LENGTH.size))
+        (size,) = LENGTH_PREFIX.unpack(await self._read(LENGTH_PREFIX.size))
         return bytes(await self._read(size))
 
     async def kill(self) -> None:

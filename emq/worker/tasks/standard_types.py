@@ -38,7 +38,7 @@ class Reader(NamedTuple):
 
     takes: Collection[type]
     read: Callable[[Any], Any]
-    part: Callable[[Any], Reader] = lambda _: ANYTHING
+    part: Callable[[Any], Reader] = lambda _: ANY_READER
 
     def __call__(self, loaded: object) -> Any:
         """Return the converted value. A mismatch can raise any exception, because dataclasses may validate."""
@@ -76,7 +76,7 @@ class Parameters:
         return values
 
 
-class Items(list[Any]):
+class DecodedSequence(list[Any]):
     """A decoded ``Sequence``: a list that also compares equal to a tuple, since the sender may have passed one."""
 
     def __eq__(self, other: object) -> bool:
@@ -108,10 +108,10 @@ def to_json(value: object) -> object:
     )
 
 
-ANYTHING: Reader = Reader(JSON_TYPES, lambda loaded: loaded)
+ANY_READER: Reader = Reader(JSON_TYPES, lambda loaded: loaded)
 _SCALARS: dict[object, Reader] = {
-    Any: ANYTHING,
-    object: ANYTHING,
+    Any: ANY_READER,
+    object: ANY_READER,
     type(None): Reader([type(None)], lambda loaded: loaded),
     bool: Reader([bool], bool),
     int: Reader([int], int),
@@ -128,7 +128,7 @@ _SCALARS: dict[object, Reader] = {
 }
 _COLLECTIONS: dict[object, Callable[[list[Any]], object]] = {
     list: list,
-    abc.Sequence: Items,
+    abc.Sequence: DecodedSequence,
     set: set,
     frozenset: frozenset,
 }
@@ -166,7 +166,7 @@ def _reader(annotation: Any, records: dict[type, Parameters] | None) -> Reader:
     if origin is tuple:
         return _tuple_reader([_reader(one, records) for one in inner])
     if origin in (dict, abc.Mapping) and (not inner or inner[0] is str):
-        key, value = (_SCALARS[str], _reader(inner[1], records)) if inner else (ANYTHING, ANYTHING)
+        key, value = (_SCALARS[str], _reader(inner[1], records)) if inner else (ANY_READER, ANY_READER)
         return Reader(
             [dict],
             lambda loaded: {name: value(one) for name, one in loaded.items()},

@@ -14,7 +14,7 @@ import pytest
 
 from codemojex.config.errors import CommandError
 from codemojex.local.access import load_address
-from codemojex.local.saved_games import adopt
+from codemojex.local.saved_games import import_legacy_games
 from codemojex.local.telegram import LocalTelegram, Message
 from codemojex.local.web import People, Storage
 from codemojex.store import revision
@@ -76,7 +76,7 @@ async def test_web_page_keeps_its_address_people_and_messages(release, tmp_path)
     saved, address = read_json(page), read_json(page.with_name("page.key"))
     [saved_group] = saved["groups"]
 
-    adopt(tmp_path, tmp_path)
+    import_legacy_games(tmp_path, tmp_path)
 
     people = People(LocalTelegram())
     Storage(people, tmp_path / "play/page.json").restore()
@@ -107,10 +107,10 @@ def test_saved_games_in_both_the_old_and_new_home_folders_stay_playable(home, st
 def test_adopt_leaves_the_originals_and_runs_once(home):
     originals = files_in(home)
 
-    assert adopt(home, home) is not None
+    assert import_legacy_games(home, home) is not None
     shutil.rmtree(home / "play")  # the user starts over
 
-    assert adopt(home, home) is None
+    assert import_legacy_games(home, home) is None
     assert not (home / "play").exists()
     assert originals.items() <= files_in(home).items()
 
@@ -120,7 +120,7 @@ def test_adopt_includes_commits_still_in_the_write_ahead_log(home):
         connection.execute("UPDATE players SET locale = 'ru'")
         assert (home / f"{DATABASE}-wal").stat().st_size
 
-        adopt(home, home)
+        import_legacy_games(home, home)
 
     assert execute(home / "play", "SELECT DISTINCT locale FROM players") == [("ru",)]
 
@@ -129,7 +129,7 @@ def test_adopt_ignores_a_home_that_play_never_used(release, tmp_path):
     (tmp_path / DATABASE).write_bytes(read(data_of(release) / "sqlite/database.gz"))
     before = files_in(tmp_path)
 
-    assert adopt(tmp_path, tmp_path) is None
+    assert import_legacy_games(tmp_path, tmp_path) is None
 
     assert files_in(tmp_path) == before
 
@@ -148,7 +148,7 @@ def test_adopt_skips_a_database_shared_with_a_bot(home, statement):
     execute(home, statement)
     before = files_in(home)
 
-    assert str(home / DATABASE) in adopt(home, home)
+    assert str(home / DATABASE) in import_legacy_games(home, home)
 
     assert not (home / "play").exists()
     assert before.items() <= files_in(home).items()
@@ -157,7 +157,7 @@ def test_adopt_skips_a_database_shared_with_a_bot(home, statement):
 def test_adopt_copies_web_state_when_the_games_are_in_an_external_database(home):
     (home / DATABASE).unlink()
 
-    adopt(home, home)
+    import_legacy_games(home, home)
 
     assert {file.name for file in (home / "play").iterdir()} == {"page.json", "page.key", "telegram.json"}
 
@@ -166,7 +166,7 @@ def test_adopt_refuses_while_the_old_release_is_playing(home):
     with (home / "play.lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         with pytest.raises(CommandError):
-            adopt(home, home)
+            import_legacy_games(home, home)
 
     assert not (home / "play").exists()
 
@@ -176,9 +176,9 @@ def test_failed_copy_leaves_nothing_behind_and_is_retried(home):
     (home / DATABASE).write_bytes(b"damaged" * 1_000)
     before = set(home.iterdir())
 
-    assert "not a database" in adopt(home, home)
+    assert "not a database" in import_legacy_games(home, home)
     assert set(home.iterdir()) == before
 
     (home / DATABASE).write_bytes(intact)
-    adopt(home, home)
+    import_legacy_games(home, home)
     assert execute(home / "play", "SELECT count(*) FROM games") == [(2,)]

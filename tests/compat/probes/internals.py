@@ -13,7 +13,7 @@ from codemojex.cli.main import app as codemojex_app
 from codemojex.config.settings import Settings
 from codemojex.miniapp.errors import STATUSES
 from codemojex.miniapp.routes import ROUTES
-from codemojex.monitoring.listener import listening
+from codemojex.monitoring.listener import serve_ops_endpoints
 from codemojex.play.rooms import preferences
 from emq.cli.main import app as emq_app
 
@@ -54,7 +54,7 @@ def miniapp_error_statuses():
 async def monitoring(game, stop):
     """Serve `/live`, `/ready` and `/metrics` for a running game. The address appears in its log."""
     async with (
-        listening(game.app.settings, ("127.0.0.1", 0), stop) as listener,
+        serve_ops_endpoints(game.app.settings, ("127.0.0.1", 0), stop) as listener,
         listener.watch(game.app.watched),
     ):
         yield

@@ -14,7 +14,7 @@ from sqlalchemy import make_url
 from codemojex.testing.servers import conninfo
 from tests.compat.rolling.cluster import Cluster
 
-_TICK_S, _CHECK_S, _PATIENCE_S = 0.05, 1.0, 90.0
+_TICK_S, _CHECK_INTERVAL_S, _PATIENCE_S = 0.05, 1.0, 90.0
 
 # Plain SQL, because it must work on the tables of both releases.
 # A notice marked as unreadable counts as pending: a sweep of the new release must bring it back.
@@ -64,7 +64,7 @@ class Observer:
                 for future in waiting:
                     if not future.done():
                         future.set_result(busy)
-            if time.monotonic() - checked_at > _CHECK_S:
+            if time.monotonic() - checked_at > _CHECK_INTERVAL_S:
                 await self.check()
                 checked_at = time.monotonic()
             await asyncio.sleep(_TICK_S)

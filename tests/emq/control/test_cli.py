@@ -20,7 +20,7 @@ import typer
 
 import emq
 from emq.cli.main import app, main
-from emq.cli.shell import counting
+from emq.cli.shell import show_progress
 from emq.ids import encode
 from emq.keys import Keyspace
 from tests.emq.core.makers import Maker, ids
@@ -145,7 +145,7 @@ async def test_drain_shows_progress_on_a_terminal_unless_json_is_requested(
 
 def test_error_during_a_long_operation_includes_the_progress_so_far() -> None:
     def end_after(jobs: int) -> None:
-        with counting("jobs removed") as seen:
+        with show_progress("jobs removed") as seen:
             seen(jobs)
             raise emq.NotSent("gone away")
 

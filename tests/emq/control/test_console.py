@@ -14,7 +14,7 @@ from emq import console
 from emq.console.markup import Html, chart, tag
 from emq.console.pages import TABS
 from emq.console.site import Page, Request, Section
-from emq.display import NO_WORKER
+from emq.display import NO_WORKER_HINT
 from emq.errors import MalformedArgument
 from tests.emq.core.makers import Maker
 from tests.emq.lanes.consistency import A, fill
@@ -194,4 +194,4 @@ async def test_overview_card_warns_when_no_worker_is_running(make: Maker, queue:
     minted_a_minute_ago = emq.ids.Minter(clock=lambda: emq.ids.unix_ms() - 60_000).mint("JOB")
     await make.conn.queue(queue).enqueue(minted_a_minute_ago, b"")
 
-    assert NO_WORKER in (await get(console.Site(make.conn, [queue]), "queue")).body
+    assert NO_WORKER_HINT in (await get(console.Site(make.conn, [queue]), "queue")).body

@@ -14,7 +14,7 @@ from emq.connection.subscription import Subscription
 from emq.errors import Closed, MalformedId
 from emq.keys import Keyspace
 from emq.queue.admin import Admin
-from emq.queue.events import Event, Events, packed, unpacked
+from emq.queue.events import Event, Events, decode_event, encode_event
 from tests.emq.core.makers import ids
 from tests.emq.lanes.consistency import A, fill
 from tests.emq.runtime.conftest import enqueued, until
@@ -72,12 +72,12 @@ async def test_a_published_event_arrives_with_all_its_fields(
 def test_event_is_valid_json_for_any_field_values(text: str) -> None:
     event = Event("failed", "JOB0KHTOWnGLuA", {"error": text})
 
-    encoded = packed(event)
+    encoded = encode_event(event)
 
     assert list(json.loads(encoded)) == ["event", "job", "error"]
     assert encoded.startswith('{"event":"failed","job":"JOB0KHTOWnGLuA"')
     assert "\n" not in encoded
-    assert unpacked(encoded.encode()) == event
+    assert decode_event(encoded.encode()) == event
 
 
 @pytest.mark.parametrize(
@@ -91,12 +91,12 @@ def test_event_is_valid_json_for_any_field_values(text: str) -> None:
 def test_events_from_other_publishers_are_parsed_leniently(
     data: bytes, expected: tuple[str, dict[str, str]]
 ) -> None:
-    assert unpacked(data) == Event(expected[0], "JOB0KHTOWnGLuA", expected[1])
+    assert decode_event(data) == Event(expected[0], "JOB0KHTOWnGLuA", expected[1])
 
 
 @pytest.mark.parametrize("data", [b"", b"nonsense", b"[1,2]", b'{"job":"x"}', b"\xff\xfe", b'{"event":5}'])
 def test_decoding_returns_none_for_a_message_that_is_not_an_event(data: bytes) -> None:
-    assert unpacked(data) is None
+    assert decode_event(data) is None
 
 
 async def test_worker_publishes_an_event_for_each_outcome(
@@ -312,7 +312,7 @@ async def test_slow_listener_drops_the_oldest_events_from_a_bounded_buffer(
         await events.publish_many(many)
         await until(lambda: len(subscription._messages) == 10_000)
 
-        first = unpacked(await subscription.next() or b"")
+        first = decode_event(await subscription.next() or b"")
         await subscription.aclose()
 
     assert first is not None

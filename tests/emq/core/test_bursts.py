@@ -12,7 +12,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 import emq
-from emq.connection.delivery import OnDemand, in_parts
+from emq.connection.delivery import LazySequence, chunk_frames
 from emq.connection.resp import pack
 from emq.connection.wire import Wire
 from emq.ids import encode, is_valid, surely_valid
@@ -61,9 +61,9 @@ def test_surely_valid_rejects_ids_that_are_valid_only_when_joined(halves: tuple[
 
 @pytest.mark.parametrize("count", [0, 1, 124, 125, 126, 5_000])
 def test_in_parts_preserves_frame_order_and_yields_a_small_part_first(count: int) -> None:
-    frames = OnDemand(count, lambda index: b"%d," % index)
+    frames = LazySequence(count, lambda index: b"%d," % index)
 
-    parts = list(in_parts(frames))
+    parts = list(chunk_frames(frames))
 
     assert b"".join(parts) == b"".join(b"%d," % index for index in range(count))
     assert not parts or parts[0].count(b",") <= 125
@@ -71,7 +71,7 @@ def test_in_parts_preserves_frame_order_and_yields_a_small_part_first(count: int
 
 
 def test_on_demand_sequence_supports_indexing_slicing_and_bounds_checks() -> None:
-    made = OnDemand(3, lambda index: index)
+    made = LazySequence(3, lambda index: index)
 
     assert (list(made), made[-1], made[1:]) == ([0, 1, 2], 2, [1, 2])
     with pytest.raises(IndexError):
@@ -118,9 +118,9 @@ async def test_exchange_respects_the_limit_on_unanswered_commands(valkey_url: st
         server = await conn._topology.server(0)
         wire = await server.take()
         wire._transport = watched = RecordingTransport(wire)
-        frames = OnDemand(20, lambda index: pack(("ECHO", index)), unanswered)
+        frames = LazySequence(20, lambda index: pack(("ECHO", index)), unanswered)
 
-        replies = await wire.exchange(in_parts(frames), 20, 5.0, unanswered)
+        replies = await wire.exchange(chunk_frames(frames), 20, 5.0, unanswered)
         wire._transport = watched.under
         await server.give_back(wire)
 

@@ -43,7 +43,7 @@ def test_a_url_with_a_bad_number_is_malformed(url: str, digits: str) -> None:
 @pytest.mark.parametrize("cron", ["{} * * * *", "*/{} * * * *", "* 1-{} * * *", "* * * * 1#{}"])
 def test_a_cron_field_with_a_bad_number_is_malformed(cron: str, digits: str) -> None:
     with pytest.raises(MalformedArgument):
-        repeats._after(f"{cron.format(digits)} UTC", 10**12)
+        repeats._next_cron_time(f"{cron.format(digits)} UTC", 10**12)
 
 
 @each_non_number

@@ -88,5 +88,5 @@ def test_the_table_of_batch_sizes_matches_the_code() -> None:
         "Drain": lanes.DRAIN_SLICE,
         "Reap or promote": verbs.MOVE_SLICE,
         "Extend by script": batches.EXTEND_SLICE,
-        "Extend natively": batches.NATIVE_SLICE,
+        "Extend natively": batches.NATIVE_EXTEND_SLICE,
     }

@@ -10,7 +10,7 @@ import hiredis
 import pytest
 
 import emq
-from emq.connection.server import one_server
+from emq.connection.server import standalone_server
 from emq.connection.urls import parse_url
 from emq.errors import HandshakeRefused, Unreachable
 from emq.keys import VERSION
@@ -42,7 +42,7 @@ async def test_the_handshake_needs_no_client_commands() -> None:
         return REPLIES.get(command, b"+OK\r\n")
 
     async with scripted_server(record) as address:
-        server = one_server(parse_url(f"redis://{address}"))
+        server = standalone_server(parse_url(f"redis://{address}"))
         await server.take()
         await server.close()
 
@@ -79,7 +79,7 @@ async def test_a_slow_handshake_does_not_block_other_connections() -> None:
         return REPLIES[command]
 
     async with scripted_server(wait_for_the_other) as address:
-        server = one_server(parse_url(f"redis://{address}"))
+        server = standalone_server(parse_url(f"redis://{address}"))
         try:
             wires = await asyncio.gather(server.take(), server.take())
             assert [wire.dead for wire in wires] == [False, False]

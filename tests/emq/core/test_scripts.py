@@ -17,7 +17,7 @@ import pytest
 import emq
 from emq.keys import NODE_KEYS, Keyspace
 from emq.keys import slot as slot_of
-from emq.nodes import FIRST_CANDIDATES, NodeKeeper
+from emq.nodes import FIRST_REQUEST_CANDIDATES, NodeKeeper
 from emq.previews import Previews
 from emq.queue.admin import Admin
 from emq.queue.dead_letters import DeadLetters
@@ -365,7 +365,7 @@ async def test_method_sends_the_keys_and_arguments_in_the_script_header(
     }
     if owner == "NodeKeeper":
         named["nodes"], named["base"] = NODE_KEYS
-    items = {"enqueue": 1, "complete": 1, "deliver": 1, "keep": 1 + FIRST_CANDIDATES}.get(method, 2)
+    items = {"enqueue": 1, "complete": 1, "deliver": 1, "keep": 1 + FIRST_REQUEST_CANDIDATES}.get(method, 2)
     assert ran == verb
     assert list(sent_keys) == [named[slot] for slot in head.keys.values()]
     assert len(sent_args) == len(head.args) + items * head.width

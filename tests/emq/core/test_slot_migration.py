@@ -240,7 +240,7 @@ async def test_obliterate_restarts_its_scan_on_the_new_node(
 async def test_a_listener_follows_its_queue_to_the_new_node(
     conn: emq.Connector, keys: Keyspace, migration: Migration, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(subscription, "OWNER_CHECK_S", 0.02)
+    monkeypatch.setattr(subscription, "OWNER_CHECK_INTERVAL_S", 0.02)
     queue, (id,), ready = conn.queue(keys.queue), ids(1), asyncio.Event()
 
     async def handle(job: emq.HeldJob) -> None:

@@ -8,7 +8,7 @@ from pathlib import Path
 from types import TracebackType
 from typing import Any
 
-from emq.connection.resp import MORE, Word, pack, reader
+from emq.connection.resp import INCOMPLETE, Word, pack, reader
 from emq.scripts import script
 
 
@@ -40,7 +40,7 @@ class Raw:
         replies: list[Any] = []
         while len(replies) < len(commands):
             reply = self._reader.gets()
-            if reply is MORE:
+            if reply is INCOMPLETE:
                 data = self._wire.recv(1 << 20)
                 assert data, "the server hung up"
                 self._reader.feed(data)

@@ -17,7 +17,7 @@ from urllib.parse import unquote, urlsplit
 
 import pytest
 
-from emq.embedded.launcher import CANNOT_RUN, PARENT_GONE
+from emq.embedded.launcher import EXIT_CANNOT_RUN, EXIT_PARENT_GONE
 from emq.embedded.server import EmbeddedServer
 from emq.errors import NoServer
 from tests.emq.runtime.host import Host, owned
@@ -558,12 +558,12 @@ def test_launcher_does_not_start_the_server_if_its_parent_has_exited(mode: str) 
 
     launched = launch(mode, gone.pid, shutil.which("true") or "")
 
-    assert launched.wait(60) == PARENT_GONE
+    assert launched.wait(60) == EXIT_PARENT_GONE
 
 
 @pytest.mark.parametrize("mode", ["kernel", "watch"])
 def test_launcher_exits_with_the_exec_failure_code_for_a_non_executable_file(mode: str) -> None:
-    assert launch(mode, os.getpid(), "/etc/hostname").wait(60) == CANNOT_RUN
+    assert launch(mode, os.getpid(), "/etc/hostname").wait(60) == EXIT_CANNOT_RUN
 
 
 def test_launcher_in_watch_mode_stops_the_server_when_the_parent_dies() -> None:

@@ -26,7 +26,7 @@ def new_process(monkeypatch: pytest.MonkeyPatch) -> None:
     """Reset the process-wide minter and node state, which other tests may have changed."""
     monkeypatch.delenv("EMQ_NODE", raising=False)
     monkeypatch.setattr(ids, "_process_minter", None)
-    monkeypatch.setattr(nodes, "_process", nodes._Process())
+    monkeypatch.setattr(nodes, "_process", nodes._ProcessIdentity())
 
 
 @pytest.fixture

@@ -52,7 +52,7 @@ def test_a_damaged_state_file_is_treated_as_missing(tmp_path: Path, content: byt
 @pytest.mark.usefixtures("full_disk")
 def test_full_disk_raises_cannot_do_error_caused_by_the_os_error(tmp_path: Path) -> None:
     counters = Counters(tmp_path / "state.json")
-    for act in (lambda: counters.next("update"), lambda: counters.past("update", 10**12)):
+    for act in (lambda: counters.next("update"), lambda: counters.advance_past("update", 10**12)):
         with pytest.raises(
             CannotDo, match=r"state\.json cannot be written: No space left on device"
         ) as raised:

@@ -30,7 +30,7 @@ def dispatched():
 @pytest.fixture
 async def runner(store, dispatched, monkeypatch):
     monkeypatch.setattr(
-        "codemojex.play.actions.runner._POSTGRES_BATCHES", 1
+        "codemojex.play.actions.runner._POSTGRES_CONCURRENT_BATCHES", 1
     )  # so that any players share a batch
     runner = new_runner(store, dispatched)
     await runner.load_gate()

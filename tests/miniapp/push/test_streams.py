@@ -284,7 +284,7 @@ async def test_streams_are_limited_for_each_player_and_for_the_process(game, api
 
 
 async def test_an_idle_stream_is_pinged_and_proxies_are_asked_not_to_buffer(game, api, monkeypatch):
-    monkeypatch.setattr(events, "PING_S", 0.01)
+    monkeypatch.setattr(events, "PING_INTERVAL_S", 0.01)
     headers = {"Authorization": f"tma {api.init_data(await game.person('Ada'))}"}
 
     async with api.http.get(f"{api.url}api/events", headers=headers) as response:
@@ -310,7 +310,7 @@ async def test_a_client_that_stops_reading_is_disconnected_without_delaying_othe
         await give_up.wait()
         assert not writing.done()
         writing.cancel()
-        monkeypatch.setattr(events, "WRITE_S", 0.01)
+        monkeypatch.setattr(events, "WRITE_TIMEOUT_S", 0.01)
         await write(response, b":" * 2**17)
 
     give_up = asyncio.Event()

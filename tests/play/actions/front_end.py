@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 
 import emq
 from codemojex.game.keyboards import Level
-from codemojex.play.actions.guesses import Typed
+from codemojex.play.actions.guesses import TypedText
 from codemojex.play.actions.runner import Runner
 from codemojex.play.context import Actor, AfterCommit, Rules
 from codemojex.play.people.players import Person
@@ -19,7 +19,7 @@ from tests.play.makers import NEAR, T0
 ADA, BO = (Actor.in_private(Person(id, name)) for id, name in ((101, "Ada"), (102, "Bo")))
 GROUP = ChatRef(-1_001, "supergroup", "Fruit")
 HARD = RequestedOptions(Level.HARD)
-GUESS = Typed(NEAR, message_id=1)
+GUESS = TypedText(NEAR, message_id=1)
 
 
 @dataclass

@@ -27,7 +27,7 @@ from codemojex.game.refusals import (
 from codemojex.play import actions
 from codemojex.play.actions import coach, daily, friend_rooms, games, guesses, keyboard, privacy, settings
 from codemojex.play.actions.action import Action
-from codemojex.play.actions.guesses import Typed
+from codemojex.play.actions.guesses import TypedText
 from codemojex.play.context import Actor
 from codemojex.play.people import access
 from codemojex.play.privacy.requests import RequestKind
@@ -99,7 +99,9 @@ async def test_a_friend_can_guess_only_while_in_the_room(runner):
 
 async def test_the_coach_neither_helps_in_the_open_daily_nor_reviews_it(runner, dispatched):
     game = await runner.run(ADA, daily.start)
-    await runner.run(ADA, guesses.submit, Typed("".join(game.keyboard.chars[: game.places]), message_id=1))
+    await runner.run(
+        ADA, guesses.submit, TypedText("".join(game.keyboard.chars[: game.places]), message_id=1)
+    )
 
     with pytest.raises(NotCoached) as refused:
         await runner.run(ADA, coach.ask, agreed=True)
@@ -115,7 +117,7 @@ async def test_the_coach_helps_in_a_solo_game_only_with_consent(runner, dispatch
 
     assert await runner.run(ADA, coach.ask) == coach.NeedsConsent(game)
     assert dispatched.calls == []
-    assert await runner.run(ADA, coach.ask, agreed=True) == coach.Asked(reachable=True)
+    assert await runner.run(ADA, coach.ask, agreed=True) == coach.QuestionAccepted(reachable=True)
     assert dispatched.calls == ["requests"]
 
 
@@ -200,7 +202,7 @@ async def test_invalid_guesses_count_against_the_rate_limit_for_mistakes(store, 
 
     for refusal in [WrongLength] * 10 + [TooManyRequests]:
         with pytest.raises(refusal):
-            await runner.run(ADA, guesses.submit, Typed("🍎", message_id=1))
+            await runner.run(ADA, guesses.submit, TypedText("🍎", message_id=1))
 
 
 async def test_lost_commit_acknowledgement_triggers_a_reread(runner, dispatched, monkeypatch):

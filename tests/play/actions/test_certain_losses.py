@@ -70,7 +70,7 @@ class Table:
         await self.runner.store.transact(work)
 
     async def guess(self, actor, code):
-        await self.act(actor, guesses.submit, guesses.Typed(code, next(self._ids)), self.game.id)
+        await self.act(actor, guesses.submit, guesses.TypedText(code, next(self._ids)), self.game.id)
 
     def moves(self, kind):
         """Return everything that might get the player out of a loss, by name."""

@@ -208,7 +208,7 @@ async def test_leaving_the_daily_routes_guesses_to_the_private_room(store):
 
 async def test_daily_takes_precedence_over_a_friends_room(store):
     def enter(tx):
-        return members.open_link(tx, upsert_player(tx, ADA, T0), T0, random.Random(1))
+        return members.get_or_create_room(tx, upsert_player(tx, ADA, T0), T0, random.Random(1))
 
     link = await store.transact(enter)
     await _today(store)

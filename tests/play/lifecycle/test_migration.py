@@ -15,7 +15,7 @@ from codemojex.play.outbox import cards, once, outbox
 from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.rooms import games, preferences, rooms
 from codemojex.play.rooms.games import GameOptions
-from codemojex.play.rooms.preferences import SHARED
+from codemojex.play.rooms.preferences import GROUP_CHAT_SETTINGS
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema
 from tests.play.makers import ADA, BO, FAR, NEAR, NO_RATE_LIMIT, NONCE, SECRET, T0, mint, open_table, rows
@@ -42,7 +42,9 @@ async def test_room_keeps_its_game_and_settings_under_the_new_id(store):
     table = await _group(store)
     settings = {"language": "ru", "mode": "blind", "level": "hard"}
     for name, word in settings.items():
-        await store.transact(lambda tx, it=(SHARED[name], word): preferences.choose(tx, OLD, *it))
+        await store.transact(
+            lambda tx, it=(GROUP_CHAT_SETTINGS[name], word): preferences.choose(tx, OLD, *it)
+        )
 
     moved = await _move(store)
 

@@ -102,7 +102,7 @@ async def populate(store):
         refs = outbox.write_many(tx, mint, T0, [reply, voted])
         outbox.mark_delivered(tx, [ref.id for ref in refs], 11, T0)
         outbox.write_many(tx, mint, T0, [NewNotice(BO.id, "joined", {"name": zed.name, "id": ZED.id})])
-        members.open_link(tx, zed, T0, random.Random(1))
+        members.get_or_create_room(tx, zed, T0, random.Random(1))
         preferences.choose(tx, ZED.id, PERSONAL["language"], "ru")
         daily.begin(tx, zed, "2026-12-01")
         finish_days(tx, ZED.id, "2026-12-01")
@@ -182,7 +182,7 @@ async def test_unscored_crack_of_a_forgotten_player_wins_under_the_pseudonym(sto
 async def test_forget_keeps_daily_guesses_and_drops_the_membership_and_pending_notices(store):
     def open_both(tx):
         zed, bo = [players.upsert_player(tx, person, T0) for person in (ZED, BO)]
-        room = members.open_link(tx, zed, T0, random.Random(1))
+        room = members.get_or_create_room(tx, zed, T0, random.Random(1))
         members.join(tx, bo, room.code, T0)
         puzzle = daily.get_or_open(tx, T0, "UTC", T0, random.Random(1), NONCE, zed)
         admission = Guesses(tx, T0, mint, NO_RATE_LIMIT)

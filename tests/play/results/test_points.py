@@ -112,7 +112,7 @@ async def test_concurrent_sweeps_count_results_from_the_previous_release_exactly
     await crowd.transact(lambda tx: [tx.execute(statement) for statement in undo])
 
     async def sweep():
-        while await crowd.read(points.is_behind):
+        while await crowd.read(points.has_uncounted_results):
             await crowd.transact(lambda tx: points.catch_up(tx, TZ, 3))
 
     await asyncio.gather(sweep(), sweep(), sweep())

@@ -23,7 +23,7 @@ LATER = T0 + timedelta(hours=1)
 
 async def _open(store, person=ADA, seed=1):
     def open_(tx):
-        return members.open_link(tx, upsert_player(tx, person, T0), T0, random.Random(seed))
+        return members.get_or_create_room(tx, upsert_player(tx, person, T0), T0, random.Random(seed))
 
     return await store.transact(open_)
 
@@ -71,7 +71,7 @@ async def test_join_ignores_case_and_surrounding_spaces(store, typed):
     room = await _open(store)
     assert await _join(store, BO, typed(room.code)) == room
     assert await _names(store, room) == ["Ada Lovelace", "Bo"]
-    assert await store.read(lambda tx: members.chats_of(tx, room.id)) == [ADA.id, BO.id]
+    assert await store.read(lambda tx: members.member_chat_ids(tx, room.id)) == [ADA.id, BO.id]
 
 
 async def test_joining_again_only_marks_the_member_as_active(store):
@@ -146,7 +146,7 @@ class _FixedRandom:
 
 async def test_code_collision_is_retried_and_never_shares_a_room(store):
     def open_(tx, person):
-        return members.open_link(tx, upsert_player(tx, person, T0), T0, _FixedRandom())
+        return members.get_or_create_room(tx, upsert_player(tx, person, T0), T0, _FixedRandom())
 
     room = await store.transact(lambda tx: open_(tx, ADA))
     assert room.code == ALPHABET[:5] + ALPHABET[-1]

@@ -103,7 +103,7 @@ def test_language_lookup_maps_telegram_codes_and_falls_back_to_english(code, lan
 
 
 async def _languages(store, *ids):
-    return await store.read(lambda tx: addressees.languages_of(tx, ids))
+    return await store.read(lambda tx: addressees.languages_by_chat(tx, ids))
 
 
 async def test_chosen_language_overrides_the_telegram_language(store):

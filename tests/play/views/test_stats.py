@@ -9,7 +9,7 @@ from codemojex.game.rating import INITIAL_RATING
 from codemojex.play.people.players import upsert_player
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.views import stats
-from codemojex.play.views.stats import PAGE, StatsView
+from codemojex.play.views.stats import HISTORY_PAGE_SIZE, StatsView
 from codemojex.store import schema
 from tests.play.makers import ADA, BO, FAR, MISS, NEAR, SECRET, T0, finish_days, group, open_table
 
@@ -58,7 +58,10 @@ async def test_fastest_crack_prefers_the_hardest_level_in_a_tie():
 
 
 async def test_history_is_paginated_newest_first(store):
-    tables = [await _play(await open_table(store), (SECRET, ADA), seconds=n) for n in range(6, 6 + PAGE + 1)]
+    tables = [
+        await _play(await open_table(store), (SECRET, ADA), seconds=n)
+        for n in range(6, 6 + HISTORY_PAGE_SIZE + 1)
+    ]
 
     first, more = await store.read(lambda tx: stats.history(tx, ADA.id, 1))
     rest, end = await store.read(lambda tx: stats.history(tx, ADA.id, 2))

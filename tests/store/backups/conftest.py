@@ -19,13 +19,13 @@ def file(tmp_path):
 @pytest.fixture(autouse=True)
 def patient(monkeypatch):
     """Give closed connections ample time to disappear on a busy machine."""
-    monkeypatch.setattr(access, "DISCONNECT_S", 30)
+    monkeypatch.setattr(access, "DISCONNECT_TIMEOUT_S", 30)
 
 
 @pytest.fixture
 def impatient(patient, monkeypatch):
     """Do not wait for other clients to disconnect."""
-    monkeypatch.setattr(access, "DISCONNECT_S", 0)
+    monkeypatch.setattr(access, "DISCONNECT_TIMEOUT_S", 0)
 
 
 @pytest.fixture

@@ -28,7 +28,7 @@ def samples(texts: Texts, name: str) -> list[Html]:
     ]
     return [
         *(
-            texts.coach_ask(Level.EASY),
+            texts.coach_consent_prompt(Level.EASY),
             *texts.coach_buttons(),
             texts.coach_declined(),
             texts.coach_thinking(),

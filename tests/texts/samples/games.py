@@ -36,7 +36,7 @@ def samples(texts: Texts, name: str) -> list[Html]:
         *(texts.unpinned(pins) for pins in (PINS, (None,) * 6)),
         *(texts.hint("🍎", left) for left in (0, 1)),
         *(texts.hint("🍎", 1, Mode.PEGS, in_group=each) for each in (False, True)),
-        *(texts.give_up_ask(), *texts.give_up_buttons(), texts.given_up(), texts.give_up_cancelled()),
+        *(texts.give_up_prompt(), *texts.give_up_buttons(), texts.given_up(), texts.give_up_cancelled()),
         texts.confirm_guess(makers.SECRET)[0],
         texts.hint_in_private(),
         *(texts.hint_needs_start(bot) for bot in ("codemojex_bot", None)),

@@ -3,20 +3,26 @@
 from __future__ import annotations
 
 from codemojex.play.privacy.requests import RequestKind
-from codemojex.play.rooms.preferences import PERSONAL, SHARED
+from codemojex.play.rooms.preferences import GROUP_CHAT_SETTINGS, PERSONAL
 from codemojex.texts import Texts
 from codemojex.texts.markup import Html
 
 
 def samples(texts: Texts, name: str) -> list[Html]:
-    all_settings = [*PERSONAL.values(), *SHARED.values()]
+    all_settings = [*PERSONAL.values(), *GROUP_CHAT_SETTINGS.values()]
     return [
         texts.notice("document", {"name": "export.json"}),
         *(texts.settings(group=group) for group in (True, False)),
-        texts.settings_read_only({setting.name: setting.default for setting in SHARED.values()}),
+        texts.settings_read_only({setting.name: setting.default for setting in GROUP_CHAT_SETTINGS.values()}),
         *(texts.setting(setting.name, "14:05") for setting in all_settings),
         *(texts.setting_changed(each.name, word) for each in all_settings for word in each.words),
-        *(texts.privacy(), texts.privacy_ask(), texts.privacy_kept(), texts.forgotten(), texts.exported()),
+        *(
+            texts.privacy(),
+            texts.forget_prompt(),
+            texts.forget_cancelled(),
+            texts.forgotten(),
+            texts.exported(),
+        ),
         *(
             texts.exported(1, more=True),
             texts.exported(2),

@@ -12,7 +12,7 @@ from codemojex.play.views.miniapp.seats import Claim, Seat
 from codemojex.play.views.miniapp.snapshots import GameKind, GameSnapshot
 
 
-def refusal_of(session: Session, actor: Actor) -> GameRefused | None:
+def access_refusal(session: Session, actor: Actor) -> GameRefused | None:
     """Return `UnderMaintenance` or `Banned` if the actor may not use the game now."""
     try:
         session.check_access(actor.id, private=actor.private, in_app=True)
@@ -21,37 +21,37 @@ def refusal_of(session: Session, actor: Actor) -> GameRefused | None:
     return None
 
 
-def seats_of(session: Session, wanted: Sequence[tuple[Actor, int]]) -> list[Seat | GameRefused]:
+def find_seats(session: Session, wanted: Sequence[tuple[Actor, int]]) -> list[Seat | GameRefused]:
     """Return the seat of each actor in the game with the given id, or the reason why they have none."""
     found = seats.find(session.tx, [Claim(actor.id, actor.chat.id, game_id) for actor, game_id in wanted])
-    return [refusal_of(session, actor) or seat for (actor, _), seat in zip(wanted, found, strict=True)]
+    return [access_refusal(session, actor) or seat for (actor, _), seat in zip(wanted, found, strict=True)]
 
 
-def seat_in(ctx: Context, game_id: int) -> Seat:
+def require_seat(ctx: Context, game_id: int) -> Seat:
     """Return the actor's seat in a game.
 
     Raises:
         NoSuchGame, NotYourGame: see `seats.find`.
     """
-    [seat] = seats_of(ctx.session, [(ctx.actor, game_id)])
+    [seat] = find_seats(ctx.session, [(ctx.actor, game_id)])
     if isinstance(seat, GameRefused):
         raise seat
     return seat
 
 
 def snapshot(ctx: Context, game_id: int) -> GameSnapshot:
-    """Return a game as the actor sees it now. Raises as `seat_in` does."""
-    return games.snapshots(ctx.tx, [seat_in(ctx, game_id)], ctx.now, ctx.rules.tz)[0]
+    """Return a game as the actor sees it now. Raises as `require_seat` does."""
+    return games.snapshots(ctx.tx, [require_seat(ctx, game_id)], ctx.now, ctx.rules.tz)[0]
 
 
 def in_private(ctx: Context) -> Context:
     """Return a context for the same request in the actor's private chat. Use it in a ``with`` block."""
     if ctx.actor.person is None:
         raise NotAPlayer
-    return _with_actor(ctx, Actor.of_app(ctx.actor.person, reachable=ctx.actor.reachable))
+    return _with_actor(ctx, Actor.for_app(ctx.actor.person, reachable=ctx.actor.reachable))
 
 
-def at_seat(ctx: Context, seat: Seat) -> Context:
+def context_for_seat(ctx: Context, seat: Seat) -> Context:
     """Return a context for the same request in the chat and topic where a game is played."""
     if seat.kind is not GameKind.GROUP or seat.chat_id is None:
         return in_private(ctx)

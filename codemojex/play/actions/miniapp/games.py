@@ -24,11 +24,11 @@ from codemojex.game.refusals import (
 from codemojex.play.actions import challenges, endings, games, hints, sharing
 from codemojex.play.actions import daily as daily_actions
 from codemojex.play.actions.action import action
-from codemojex.play.actions.challenges import Accepted, RematchPending, RematchStarted, StillPlaying
-from codemojex.play.actions.daily import Finished
+from codemojex.play.actions.challenges import ChallengeAccepted, RematchPending, RematchStarted, StillPlaying
+from codemojex.play.actions.daily import DailyAlreadyFinished
 from codemojex.play.actions.games import IfRunning, Queued
-from codemojex.play.actions.miniapp.access import at_seat, in_private, seat_in, snapshot
-from codemojex.play.actions.sharing import Shared
+from codemojex.play.actions.miniapp.access import context_for_seat, in_private, require_seat, snapshot
+from codemojex.play.actions.sharing import SharedResult
 from codemojex.play.aids import hints as given_hints
 from codemojex.play.aids import notes as stored_notes
 from codemojex.play.context import Context
@@ -89,7 +89,7 @@ def daily(ctx: Context) -> GameSnapshot:
     """Start or resume today's daily. If the player has finished it, the snapshot has their ending."""
     with in_private(ctx) as chat_ctx:
         started = daily_actions.start(chat_ctx)
-    return snapshot(ctx, started.game.id if isinstance(started, Finished) else started.id)
+    return snapshot(ctx, started.game.id if isinstance(started, DailyAlreadyFinished) else started.id)
 
 
 @action(cost=challenges.accept.cost)
@@ -102,8 +102,8 @@ def accept(ctx: Context, code: str) -> Entered:
 @action()
 def rematch(ctx: Context, game_id: int) -> Entered:
     """Continue the rivalry of a duel or a rematch, whichever side played it. See `challenges.rematch` for refusals."""
-    if rivalries.rival_in(ctx.tx, game_id, ctx.actor.id) is None:
-        seat_in(ctx, game_id)
+    if rivalries.find_opponent_id(ctx.tx, game_id, ctx.actor.id) is None:
+        require_seat(ctx, game_id)
     with in_private(ctx) as chat_ctx:
         return _enter_challenge(chat_ctx, lambda: challenges.rematch(chat_ctx, game_id))
 
@@ -116,10 +116,10 @@ def hint(ctx: Context, game_id: int, number: int) -> GameSnapshot:
         HintOutOfOrder: it is not their next hint.
         NoHintsLeft, GameOver, DayOver, OutOfGuesses, AlreadySolved: see `hints.ask`.
     """
-    seat = seat_in(ctx, game_id)
+    seat = require_seat(ctx, game_id)
     if number > given_hints.MAX_HINTS:
         raise NoHintsLeft(given_hints.MAX_HINTS)
-    with at_seat(ctx, seat) as chat_ctx:
+    with context_for_seat(ctx, seat) as chat_ctx:
         # Storing the player locks their row, so a repeated request sees the hint that the first request took.
         taken = len(given_hints.revealed_symbols(ctx.tx, game_id, chat_ctx.player_in(seat.game).id))
         if not 1 <= number <= taken + 1:
@@ -135,7 +135,7 @@ def save_notes(ctx: Context, game_id: int, notes: Notes) -> None:
 
     Notes on a closed game, or from a person who is not registered, are ignored. See `check_notes` for refusals.
     """
-    game = seat_in(ctx, game_id).game
+    game = require_seat(ctx, game_id).game
     checked = check_notes(notes, game.keyboard)
     if game.open and (player := ctx.find_player()) is not None:
         stored_notes.save(ctx.tx, game_id, player.id, checked)
@@ -148,24 +148,24 @@ def give_up(ctx: Context, game_id: int) -> GameSnapshot:
     Raises:
         CannotGiveUpDaily, NotYoursToGiveUp: see `votes.give_up`.
     """
-    seat = seat_in(ctx, game_id)
+    seat = require_seat(ctx, game_id)
     if seat.kind is GameKind.DAILY:
         raise CannotGiveUpDaily
     if seat.game.open:
-        with at_seat(ctx, seat) as chat_ctx, suppress(VoteCounted, NothingToGiveUp):
+        with context_for_seat(ctx, seat) as chat_ctx, suppress(VoteCounted, NothingToGiveUp):
             endings.give_up(chat_ctx, confirmed=True, game_id=game_id)
     return snapshot(ctx, game_id)
 
 
 @action()
-def share(ctx: Context, game_id: int) -> Shared:
+def share(ctx: Context, game_id: int) -> SharedResult:
     """Return the player's result in a game.
 
     Raises:
         NothingToShare: they have not finished it.
     """
-    seat = seat_in(ctx, game_id)
-    with at_seat(ctx, seat) as chat_ctx:
+    seat = require_seat(ctx, game_id)
+    with context_for_seat(ctx, seat) as chat_ctx:
         shared = sharing.share(chat_ctx, seat.day or game_id)
     if shared is None:
         raise NothingToShare
@@ -199,7 +199,7 @@ def set_reminder(ctx: Context, enabled: bool, time_zone: str | None = None) -> b
 
 
 _STATUS_BY_RESULT_TYPE = {
-    Accepted: EntryStatus.ACCEPTED,
+    ChallengeAccepted: EntryStatus.ACCEPTED,
     RematchStarted: EntryStatus.STARTED,
     RematchPending: EntryStatus.PENDING,
     StillPlaying: EntryStatus.STILL_PLAYING,
@@ -207,7 +207,7 @@ _STATUS_BY_RESULT_TYPE = {
 
 
 def _enter_challenge(
-    ctx: Context, attempt: Callable[[], Accepted | RematchStarted | RematchPending | StillPlaying]
+    ctx: Context, attempt: Callable[[], ChallengeAccepted | RematchStarted | RematchPending | StillPlaying]
 ) -> Entered:
     result = attempt()
     # The app starts a game whenever it opens, so a game without guesses must not block the challenge.

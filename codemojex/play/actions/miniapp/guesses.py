@@ -9,9 +9,9 @@ from datetime import datetime
 from codemojex.game.parsing import check_guess, without_selectors
 from codemojex.game.refusals import GameRefused, GuessRefused, KeyReused
 from codemojex.play.actions.action import action
-from codemojex.play.actions.miniapp.access import at_seat, refusal_of, seats_of
+from codemojex.play.actions.miniapp.access import access_refusal, context_for_seat, find_seats
 from codemojex.play.admission import app_keys
-from codemojex.play.admission.app_keys import Admitted
+from codemojex.play.admission.app_keys import AdmittedGuess
 from codemojex.play.admission.guesses import Receipt, Submission
 from codemojex.play.admission.senders import SenderState, senders
 from codemojex.play.context import Actor, Context, Session
@@ -63,7 +63,7 @@ def submit_many(session: Session, guesses: Sequence[AppGuess]) -> list[Receipt |
         return []
     # The lock on the players also serializes two processes that receive the same key.
     known = senders(session.tx, {each.actor.id for each in guesses}, lock=True)
-    seats = seats_of(session, [(each.actor, each.game_id) for each in guesses])
+    seats = find_seats(session, [(each.actor, each.game_id) for each in guesses])
     sources = [app_keys.source(each.actor.id, each.key, each.at or session.now) for each in guesses]
     keys = [(source.chat_id, source.message_id) for source in sources]
     admitted = app_keys.find_admitted(session.tx, set(keys))
@@ -88,7 +88,7 @@ def submit_many(session: Session, guesses: Sequence[AppGuess]) -> list[Receipt |
         for (key, (index, seat, submission)), outcome in zip(batch.items(), outcomes, strict=True):
             results[index] = outcome
             if isinstance(outcome, Receipt):
-                admitted[key] = Admitted(replace(outcome, duplicate=True), submission.symbols)
+                admitted[key] = AdmittedGuess(replace(outcome, duplicate=True), submission.symbols)
                 _update_routing(session, seat, known)
     receipts = {each.id: each for each in results.values() if isinstance(each, Receipt)}
     session.effects.guesses += [receipt.item for receipt in receipts.values()]
@@ -100,17 +100,17 @@ def _normalized_symbols(guess: AppGuess) -> tuple[str, ...]:
 
 
 def _check_app_guess(
-    session: Session, guess: AppGuess, seat: Seat | GameRefused, first: Admitted | None, registered: bool
+    session: Session, guess: AppGuess, seat: Seat | GameRefused, first: AdmittedGuess | None, registered: bool
 ) -> Seat | Receipt | Refusal:
     """Return the seat if the guess is to be submitted, and otherwise its result."""
     if first is not None:
         same = first.receipt.game_id == guess.game_id and tuple(first.symbols) == _normalized_symbols(guess)
-        return refusal_of(session, guess.actor) or (first.receipt if same else KeyReused())
+        return access_refusal(session, guess.actor) or (first.receipt if same else KeyReused())
     if isinstance(seat, Seat):
         try:
             check_guess(_normalized_symbols(guess), seat.game.keyboard)
             if not registered:
-                at_seat(Context(session, guess.actor), seat).check_may_join(seat.game)
+                context_for_seat(Context(session, guess.actor), seat).check_may_join(seat.game)
         except (GuessRefused, GameRefused) as refusal:
             return refusal
     return seat

@@ -30,7 +30,7 @@ def request(ctx: Context, game_id: int) -> dict[str, Any] | None:
         raise ModeNotCoached
     if current.ending is None or not current.ending.can_review:
         raise NothingToReview
-    state = coaching.review_of(ctx.tx, game_id, player_id)
+    state = coaching.review_state(ctx.tx, game_id, player_id)
     if state.failed:
         coaching.clear_failure(ctx.tx, game_id, player_id)
         raise ReviewFailed
@@ -44,4 +44,4 @@ def request(ctx: Context, game_id: int) -> dict[str, Any] | None:
 @action(cost=(), keeps_cache=True, read_only=True)
 def result(ctx: Context, game_id: int) -> dict[str, Any] | None:
     """Return the actor's review if it is ready. Not rate limited, because the front end polls it after `request`."""
-    return coaching.review_of(ctx.tx, game_id, ctx.actor.id).data
+    return coaching.review_state(ctx.tx, game_id, ctx.actor.id).data

@@ -13,7 +13,7 @@ from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 from codemojex.game.refusals import DayOver, GameRefused
 from codemojex.play.actions.action import action
-from codemojex.play.actions.miniapp.access import seats_of, snapshot
+from codemojex.play.actions.miniapp.access import find_seats, snapshot
 from codemojex.play.admission import routing
 from codemojex.play.context import Actor, Context, Session
 from codemojex.play.context.rate_limits import RateLimitKind
@@ -134,15 +134,17 @@ def stats(ctx: Context) -> AppStats:
     return AppStats(view.games, view.cracked, view.rating, view.streak.days, view.streak.best, distribution)
 
 
-def games_of(session: Session, watched: Sequence[tuple[Actor, int]]) -> list[GameSnapshot | GameRefused]:
+def game_snapshots(
+    session: Session, watched: Sequence[tuple[Actor, int]]
+) -> list[GameSnapshot | GameRefused]:
     """Return what `game` returns or raises for each actor and game id, in a constant number of statements."""
-    seats = seats_of(session, watched)
+    seats = find_seats(session, watched)
     allowed = [seat for seat in seats if isinstance(seat, Seat)]
     found = iter(game_views.snapshots(session.tx, allowed, session.now, session.rules.tz))
     return [next(found) if isinstance(seat, Seat) else seat for seat in seats]
 
 
-def rooms_of(session: Session, player_ids: Collection[int]) -> dict[int, RoomSnapshot]:
+def room_snapshots(session: Session, player_ids: Collection[int]) -> dict[int, RoomSnapshot]:
     """Return each player's friends' room by player id, in at most two statements. Players without one are omitted."""
     return room_views.snapshots(session.tx, player_ids)
 

@@ -55,7 +55,7 @@ def read(
         (seat.player_id, seat.game.id): seat for seat in seats if _has_finished_daily(seat, guesses[seat.key])
     }
     for player_game, solved in (
-        puzzles.finished_dailies_of(tx, finished_dailies.keys()).items() if finished_dailies else ()
+        puzzles.load_finished_dailies(tx, finished_dailies.keys()).items() if finished_dailies else ()
     ):
         seat = finished_dailies[player_game]
         found[seat.key] = _daily_ending(seat, solved, _rating_change(finished.get(seat.key)), now, tz)

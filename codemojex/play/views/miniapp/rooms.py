@@ -6,7 +6,7 @@ from collections.abc import Collection
 
 from sqlalchemy import Connection, select
 
-from codemojex.play.rooms.members import present_in
+from codemojex.play.rooms.members import members_by_room
 from codemojex.play.views.miniapp.snapshots import RoomMember, RoomSnapshot
 from codemojex.store.predicates import IS_OPEN
 from codemojex.store.records import fetch
@@ -17,7 +17,7 @@ from codemojex.store.statements import in_list
 def snapshots(tx: Connection, player_ids: Collection[int]) -> dict[int, RoomSnapshot]:
     """Return each player's friends' room, by player id. Players without a room are omitted."""
     rows = fetch(tx, _JOINED_ROOMS, {"players": player_ids}) if player_ids else []
-    present = present_in(tx, {row.id for row in rows})
+    present = members_by_room(tx, {row.id for row in rows})
     # Each list is built once, so that the cost stays low when every member of a large room watches it.
     names = {
         id: [RoomMember(each.name, you=False) for each in room_members]

@@ -13,7 +13,7 @@ from codemojex.play.rooms import members
 from codemojex.play.rooms.game_access import may_use_game
 from codemojex.play.rooms.games import COLUMNS, GameView, as_view, is_valid_id
 from codemojex.play.rooms.members import Member
-from codemojex.play.rooms.rooms import RoomKind, supergroups_of
+from codemojex.play.rooms.rooms import RoomKind, supergroup_ids
 from codemojex.play.views.miniapp.snapshots import GameKind
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, games, guesses, players, rooms
@@ -68,7 +68,7 @@ def find(tx: Connection, claims: Sequence[Claim]) -> list[Seat | GameRefused]:
     ids = {claim.game_id for claim in claims if is_valid_id(claim.game_id)}
     rows = {row.id: row for row in fetch(tx, _GAMES, {"games": ids})} if ids else {}
     views = {id: as_view(row) for id, row in rows.items()}
-    present = members.present_in(tx, {row.room_id for row in rows.values() if row.kind == RoomKind.LINK})
+    present = members.members_by_room(tx, {row.room_id for row in rows.values() if row.kind == RoomKind.LINK})
     memberships = {
         (room_id, member.player_id) for room_id, room_members in present.items() for member in room_members
     }
@@ -85,7 +85,7 @@ def find(tx: Connection, claims: Sequence[Claim]) -> list[Seat | GameRefused]:
     mismatched_chat_ids = (
         each.chat_id for each in claims if group_id_by_game.get(each.game_id) not in (None, each.chat_id)
     )
-    moved = supergroups_of(tx, mismatched_chat_ids)
+    moved = supergroup_ids(tx, mismatched_chat_ids)
 
     def seat(claim: Claim) -> Seat | GameRefused:
         row = rows.get(claim.game_id)

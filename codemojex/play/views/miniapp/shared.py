@@ -23,7 +23,7 @@ from codemojex.store.statements import in_list
 
 MAX_PLAYERS: Final = 20
 """The number of top players shown. A viewer who ranks lower is appended to the list."""
-MAX_FEED: Final = 20
+MAX_FEED_GUESSES: Final = 20
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,7 +51,7 @@ class SharedGames:
         for row in fetch(tx, _LATEST_GUESSES, {"games": groups}) if groups else ():
             latest.setdefault(row.game_id, []).append(row)
         return cls(
-            boards, latest, votes.voters_of(tx, [id for id, seat in by_game.items() if seat.game.open])
+            boards, latest, votes.voters_by_game(tx, [id for id, seat in by_game.items() if seat.game.open])
         )
 
     def players(self, seat: Seat) -> tuple[PlayerRow, ...]:
@@ -115,7 +115,7 @@ _LATEST_GUESSES = (
     .join(players, players.c.id == guesses.c.player_id)
     .where(
         in_list(guesses.c.game_id, "games"),
-        guesses.c.ordinal > _last_ordinal - MAX_FEED,
+        guesses.c.ordinal > _last_ordinal - MAX_FEED_GUESSES,
         is_published(),
         ~guesses.c.late,
     )

@@ -48,7 +48,7 @@ async def restarted(report: dict[str, Any], servers: Servers, downtime: timedelt
         """Continue the recorded Telegram: same bot, same chats, later ids."""
         telegram = LocalTelegram(report["token"], options=options)
         for counter in ("update", "message"):
-            telegram.world.counters.past(counter, _ABOVE_RECORDED_IDS)
+            telegram.world.counters.advance_past(counter, _ABOVE_RECORDED_IDS)
         people = [telegram.person(each.first_name, each.id, each.language, known=True) for each in players]
         for person, row in zip(people, players, strict=True):
             person.user = dataclasses.replace(person.user, last_name=row.last_name, username=row.username)

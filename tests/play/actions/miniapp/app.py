@@ -18,7 +18,7 @@ from tests.play.actions.front_end import GROUP, HARD, Dispatched
 from tests.play.makers import SECRET, T0, rows
 
 ADA, BO, CY = (
-    Actor.of_app(Person(id, name), reachable=True) for id, name in ((101, "Ada"), (102, "Bo"), (103, "Cy"))
+    Actor.for_app(Person(id, name), reachable=True) for id, name in ((101, "Ada"), (102, "Bo"), (103, "Cy"))
 )
 REVIEW = {"guesses": [{"symbols": SECRET}]}
 

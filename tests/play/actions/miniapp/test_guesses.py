@@ -19,7 +19,7 @@ from codemojex.game.refusals import (
 from codemojex.game.words import Vocabulary
 from codemojex.play.actions import chats, pins
 from codemojex.play.actions import guesses as chat_guesses
-from codemojex.play.actions.guesses import Typed
+from codemojex.play.actions.guesses import TypedText
 from codemojex.play.actions.miniapp import games, guesses, rooms, views
 from codemojex.play.actions.miniapp.guesses import AppGuess
 from codemojex.play.admission import app_keys
@@ -128,7 +128,7 @@ async def test_a_batch_judges_each_guess_on_its_own(app):
 
 
 async def test_a_batch_takes_as_many_statements_as_one_guess(app, statements):
-    actors = [Actor.of_app(Person(id, "Player")) for id in range(1, 7)]
+    actors = [Actor.for_app(Person(id, "Player")) for id in range(1, 7)]
     batch = [AppGuess(actor, await app.solo(actor), "key", NEAR) for actor in actors]
     gate = await app.runner.load_gate()
 
@@ -162,9 +162,9 @@ async def test_chat_guesses_go_to_the_game_last_played_in_the_app(app):
 
     assert await current() == daily
     await app.guess(ADA, solo, NEAR)
-    assert (await app.run(in_chat(ADA), chat_guesses.submit, Typed(FAR, 1))).receipt.game_id == solo
+    assert (await app.run(in_chat(ADA), chat_guesses.submit, TypedText(FAR, 1))).receipt.game_id == solo
     await app.guess(ADA, daily, wrong[0])
     await app.guess(in_group(ADA), await app.group(), NEAR)
-    assert (await app.run(in_chat(ADA), chat_guesses.submit, Typed(wrong[1], 2))).receipt.game_id == daily
+    assert (await app.run(in_chat(ADA), chat_guesses.submit, TypedText(wrong[1], 2))).receipt.game_id == daily
     assert await app.solo() == solo == await current()
     assert (await app.run(ADA, games.daily)).game.id == daily == await current()

@@ -14,7 +14,7 @@ from codemojex.play.actions import daily as chat_daily
 from codemojex.play.actions import games as chat_games
 from codemojex.play.actions import guesses as chat_guesses
 from codemojex.play.actions import hints as chat_hints
-from codemojex.play.actions.guesses import Typed
+from codemojex.play.actions.guesses import TypedText
 from codemojex.play.actions.miniapp import games, rooms
 from codemojex.play.lifecycle import settlement
 from codemojex.play.outbox import cards
@@ -128,7 +128,7 @@ async def test_timeout_of_an_app_game_is_announced_in_the_chat(app):
 async def test_the_first_chat_guess_shows_a_card_with_the_app_guesses(app):
     await app.guess(ADA, await app.solo(), FAR)
 
-    await app.run(in_chat(ADA), chat_guesses.submit, Typed(NEAR, 1))
+    await app.run(in_chat(ADA), chat_guesses.submit, TypedText(NEAR, 1))
     await app.work()
 
     [waiting] = (await app.store.read(lambda tx: cards.pending_by_chat(tx, [ADA.id], 10)))[ADA.id]
@@ -152,7 +152,7 @@ async def test_a_chat_card_is_edited_only_at_the_end_of_a_game_continued_in_the_
 
 async def test_a_chat_guess_gets_its_result_when_the_game_is_given_up_in_the_app(app):
     game_id = await app.solo()
-    await app.run(in_chat(ADA), chat_guesses.submit, Typed(NEAR, 1))
+    await app.run(in_chat(ADA), chat_guesses.submit, TypedText(NEAR, 1))
 
     await app.run(ADA, games.give_up, game_id)
 

@@ -101,10 +101,10 @@ async def test_a_large_group_shows_its_leaders_the_player_and_the_latest_guesses
     await app.guess(in_group(ADA), game_id, NEAR)
     await app.guess(in_group(BO), game_id, FAR)
 
-    seen = await app.guess(in_group(CY), game_id, *WRONG[: shared.MAX_FEED])
+    seen = await app.guess(in_group(CY), game_id, *WRONG[: shared.MAX_FEED_GUESSES])
 
     assert [row.name for row in seen.players] == ["Ada", "Cy"]
-    assert ["".join(each.symbols) for each in seen.feed] == list(WRONG[: shared.MAX_FEED])
+    assert ["".join(each.symbols) for each in seen.feed] == list(WRONG[: shared.MAX_FEED_GUESSES])
 
 
 async def test_only_a_games_own_players_can_use_it(app):
@@ -205,7 +205,7 @@ async def test_session_reflects_settings_and_earlier_games(app):
 
 async def test_snapshots_take_a_constant_number_of_statements(app, statements):
     watched = []
-    for actor in (Actor.of_app(Person(id, "Player")) for id in range(1, 4)):
+    for actor in (Actor.for_app(Person(id, "Player")) for id in range(1, 4)):
         solo, daily = await app.solo(actor), await app.daily(actor)
         await app.guess(actor, solo, SECRET)
         await app.guess(actor, daily, (await app.codes(daily))[0])
@@ -218,10 +218,10 @@ async def test_snapshots_take_a_constant_number_of_statements(app, statements):
         return sum(statement.startswith("SELECT") for statement in sent)
 
     await app.runner.load_gate()
-    assert await count(views.games_of, watched[:4]) == await count(views.games_of, watched) == 9
-    assert await count(views.games_of, [(ADA, await app.solo())]) == 3
+    assert await count(views.game_snapshots, watched[:4]) == await count(views.game_snapshots, watched) == 9
+    assert await count(views.game_snapshots, [(ADA, await app.solo())]) == 3
     assert await count(views.versions, watched) == 2
-    assert await app.batch(views.games_of, watched) == [await app.see(*pair) for pair in watched]
+    assert await app.batch(views.game_snapshots, watched) == [await app.see(*pair) for pair in watched]
 
 
 async def test_version_changes_with_the_snapshot_but_not_when_others_play_the_daily(app):
@@ -239,7 +239,7 @@ async def test_version_changes_with_the_snapshot_but_not_when_others_play_the_da
         lambda: app.run(CY, rooms.leave),
         lambda: app.run(ADA, games.give_up, room),
     ]
-    watched = [(ADA, room), (ADA, daily), (Actor.of_app(Person(999, "Stranger")), None)]
+    watched = [(ADA, room), (ADA, daily), (Actor.for_app(Person(999, "Stranger")), None)]
     seen = [await app.batch(views.versions, watched)]
 
     await app.guess(BO, daily, secret)
