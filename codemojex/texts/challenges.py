@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from codemojex.game.duels import DuelResult, DuelScore, Outcome, outcome
+from codemojex.play.outbox import payloads
 from codemojex.play.rooms.challenges import Challenge
 from codemojex.play.rooms.rivalries import Rivalry
 from codemojex.texts.buttons import menu
@@ -34,7 +35,7 @@ class ChallengeTexts(TextsMixin):
         """Return the button that starts a postponed challenge."""
         return menu([(self._say("challenge-again"), command)])
 
-    def duel(self, data: Mapping[str, Any]) -> Html:
+    def duel(self, data: payloads.Duel) -> Html:
         """Compare the two players' results. Notices written by 0.1.0 have neither hints nor a score."""
         mine, theirs, name = DuelResult(**data["mine"]), DuelResult(**data["theirs"]), self._rival_name(data)
         comparison = rows(
@@ -54,11 +55,11 @@ class ChallengeTexts(TextsMixin):
         """Explain that it is the rival's turn."""
         return self._say("rematch-pending", name=self._language.name(rivalry.name, rivalry.rival_id))
 
-    def rematch_sent(self, data: Mapping[str, Any]) -> Html:
+    def rematch_sent(self, data: payloads.Person) -> Html:
         """Confirm that the reader's code has gone to the rival."""
         return self._say("rematch-sent", name=self._rival_name(data))
 
-    def rematch_offered(self, data: Mapping[str, Any]) -> Html:
+    def rematch_offered(self, data: payloads.Rematch) -> Html:
         """Invite the reader to play the code that the rival has just finished."""
         head = self._say("rematch-offered", name=self._rival_name(data))
         return rows(head, self._result_to_beat(DuelResult(**data["theirs"])))
@@ -93,7 +94,7 @@ class ChallengeTexts(TextsMixin):
         ]
         return menu(*buttons, [(self._say("played-back"), "/stats")])
 
-    def _rival_name(self, data: Mapping[str, Any]) -> Html:
+    def _rival_name(self, data: payloads.Person) -> Html:
         return self._language.name(data["name"], data["id"])
 
     def _result_to_beat(self, result: DuelResult) -> Html:

@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from codemojex.game.keyboards import Level
+from codemojex.play.outbox import payloads
 from codemojex.texts import options
 from codemojex.texts.buttons import menu
 from codemojex.texts.language import Language, TextsMixin, blocks, rows
@@ -43,7 +44,7 @@ class CoachTexts(TextsMixin):
         return self._say("coach-private" if reachable else "coach-start-first")
 
 
-def tip(language: Language, data: Mapping[str, Any]) -> Html:
+def tip(language: Language, data: payloads.CoachTip) -> Html:
     """Render a tip for an open game: the number of possible codes, and one deduction."""
     return rows(language.say("coach-left", data["left"]), _fact(language, data["fact"]))
 
@@ -60,7 +61,7 @@ def _fact(language: Language, fact: Mapping[str, Any] | None) -> Html:
     return language.say("coach-some", number, symbols=symbols)
 
 
-def review(language: Language, data: Mapping[str, Any]) -> Html:
+def review(language: Language, data: payloads.CoachReview) -> Html:
     """Render a review: the main lesson, skill and luck, and each guess in a collapsed quote."""
     guesses = data["guesses"]
     skill, luck = skill_and_luck(guesses)

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from datetime import date
 from typing import Any
 
 from codemojex.play.daily.streaks import CALENDAR_WEEKS, Mark
+from codemojex.play.outbox import payloads
 from codemojex.texts.buttons import menu
 from codemojex.texts.language import Language, TextsMixin, blocks, rows
 from codemojex.texts.markup import Html
@@ -42,7 +42,7 @@ class DailyTexts(TextsMixin):
         """Say that the daily is played in a private chat, with a ``link`` to it."""
         return self._say("daily-in-group", link=link)
 
-    def daily_done_buttons(self, data: Mapping[str, Any]) -> dict[str, Any]:
+    def daily_done_buttons(self, data: payloads.DailyDone) -> dict[str, Any]:
         """Return the buttons of a ``daily_done`` notice."""
         share = f"/share {data['day']}" if "day" in data else "/share"
         review = f"/coach {data['game']}" if data.get("game") else "/coach"
@@ -67,10 +67,10 @@ def title(language: Language, day: date, places: int) -> Html:
     return language.say("daily-title-big" if weekend else "daily-title", day=language.day(day), places=places)
 
 
-def done(language: Language, data: Mapping[str, Any]) -> Html:
+def done(language: Language, data: payloads.DailyDone) -> Html:
     """Render a ``daily_done`` notice: the result, the rank, the streak and the time of the next puzzle."""
     streak_lines = [streak(language, data["streak"], data["best_streak"])] if data["streak"] else []
-    if "guesses" not in data:  # written by early 0.1.0
+    if "guesses" not in set(data):  # written by early 0.1.0
         return rows(_headline(language, data["number"], 0), *streak_lines)
     cracked = data["cracked"]
     head = [_headline(language, len(data["guesses"]) if cracked else None, data.get("hints", 0))]
@@ -105,7 +105,7 @@ def with_hints(language: Language, result: str, hints: int) -> Html:
     return Html(f"{result} {language.say('share-hints', hints)}" if hints else result)
 
 
-def _next_puzzle(language: Language, data: Mapping[str, Any]) -> Html:
+def _next_puzzle(language: Language, data: payloads.DailyDone) -> Html:
     """Say when the next puzzle starts."""
     at, now = data["next_at"], data["now"]
     if at is None:

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from datetime import date
-from typing import Any
+from typing import Any, cast
 
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode, feedback
 from codemojex.game.scoring import max_points
+from codemojex.play.outbox import payloads
 from codemojex.play.results.periods import GROUP_ROOM_KINDS
 from codemojex.play.rooms.games import NEXT, EndReason
 from codemojex.play.rooms.rooms import RoomKind
@@ -23,7 +24,7 @@ _MULTIPLAYER_REASONS = frozenset({EndReason.GAVE_UP, EndReason.OUT_OF_GUESSES})
 Button = tuple[str, str]
 
 
-def ended(language: Language, data: Mapping[str, Any]) -> Html:
+def ended(language: Language, data: payloads.Ending) -> Html:
     """Announce the end of a game: the outcome, the code, the reader's result and their rating.
 
     Args:
@@ -41,7 +42,7 @@ def ended(language: Language, data: Mapping[str, Any]) -> Html:
     return rows(*lines, *([language.say("ended-next")] if data.get("next") else []))
 
 
-def _rating(language: Language, data: Mapping[str, Any]) -> list[Html]:
+def _rating(language: Language, data: payloads.Ending) -> list[Html]:
     if "rating" not in data:
         return []
     change = data["moved"]
@@ -50,11 +51,11 @@ def _rating(language: Language, data: Mapping[str, Any]) -> list[Html]:
     return [language.say(key, rating=data["rating"], change=abs(change)), *advice]
 
 
-def _room_kind(data: Mapping[str, Any]) -> RoomKind:
+def _room_kind(data: payloads.Ending) -> RoomKind:
     return RoomKind(data.get("room", RoomKind.PRIVATE))
 
 
-def _own_result(language: Language, data: Mapping[str, Any]) -> list[Html]:
+def _own_result(language: Language, data: payloads.Ending) -> list[Html]:
     """Describe the reader's best guess and rank, unless they won."""
     if not data["best"] or data["you_won"]:
         return []
@@ -64,7 +65,7 @@ def _own_result(language: Language, data: Mapping[str, Any]) -> list[Html]:
     return parts
 
 
-def _best_guess(language: Language, data: Mapping[str, Any]) -> Html:
+def _best_guess(language: Language, data: payloads.Ending) -> Html:
     """Describe the reader's best guess. Notices written by earlier releases contain only points."""
     shown = feedback(Mode(data["mode"]), data["best"], data.get("exact"), data.get("misplaced"), over=True)
     if shown.exact is not None:
@@ -72,7 +73,7 @@ def _best_guess(language: Language, data: Mapping[str, Any]) -> Html:
     return language.say("ended-best", best=data["best"], most=max_points(len(data["secret"])))
 
 
-def _headline(language: Language, data: Mapping[str, Any]) -> Html:
+def _headline(language: Language, data: payloads.Ending) -> Html:
     kind, reason = _room_kind(data), data["reason"]
     if kind is RoomKind.DAILY:
         return _daily_headline(language, data)
@@ -86,8 +87,8 @@ def _headline(language: Language, data: Mapping[str, Any]) -> Html:
     return language.say(key if language.has_message(key) else "ended-over")
 
 
-def _daily_headline(language: Language, data: Mapping[str, Any]) -> Html:
-    headline = language.say("ended-daily", day=language.day(date.fromisoformat(data["day"])))
+def _daily_headline(language: Language, data: payloads.Ending) -> Html:
+    headline = language.say("ended-daily", day=language.day(date.fromisoformat(cast(str, data["day"]))))
     if data["you_won"]:
         return Html(f"{headline} {language.say('ended-daily-you')}")
     if data["winner_id"] is None:
@@ -95,11 +96,11 @@ def _daily_headline(language: Language, data: Mapping[str, Any]) -> Html:
     return Html(f"{headline} {language.say('ended-daily-first', winner=_winner_name(language, data))}")
 
 
-def _winner_name(language: Language, data: Mapping[str, Any]) -> Html:
-    return language.name(data["winner"], data["winner_id"])
+def _winner_name(language: Language, data: payloads.Ending) -> Html:
+    return language.name(data["winner"], cast(int, data["winner_id"]))
 
 
-def buttons(language: Language, data: Mapping[str, Any], share: Sequence[Button]) -> dict[str, Any]:
+def buttons(language: Language, data: payloads.Ending, share: Sequence[Button]) -> dict[str, Any]:
     """Return the buttons under an ending: play again, change level, share and review.
 
     Args:
@@ -119,7 +120,7 @@ def buttons(language: Language, data: Mapping[str, Any], share: Sequence[Button]
     return menu(*next_game, results if played else [])
 
 
-def _level_buttons(language: Language, data: Mapping[str, Any]) -> list[Button]:
+def _level_buttons(language: Language, data: payloads.Ending) -> list[Button]:
     """Return a button for the level below the game's and one for the level above, where they exist."""
     levels = list(Level)
     if data.get("level") not in levels:

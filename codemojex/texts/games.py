@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from codemojex.game.keyboards import Keyboard, Level
 from codemojex.game.modes import Mode
 from codemojex.game.pins import no_pins
 from codemojex.game.scoring import HINT_COST
+from codemojex.play.outbox import payloads
 from codemojex.play.rooms.games import GameOptions
 from codemojex.texts import options as options_
 from codemojex.texts import symbols
@@ -90,7 +91,7 @@ class GameTexts(TextsMixin):
         """Show the votes to give up, and how many are needed."""
         return self._say("vote", votes, needed=needed)
 
-    def vote_button(self, data: Mapping[str, Any]) -> dict[str, Any] | None:
+    def vote_button(self, data: payloads.Vote) -> dict[str, Any] | None:
         """Return the button that adds a vote, unless the only reader has voted already."""
         if "game" not in data or data.get("voted"):  # notices from earlier releases name no game
             return None

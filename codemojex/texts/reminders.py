@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from datetime import datetime
 from typing import Any
 
 from codemojex.game.calendar import format_clock, minute_of_day
 from codemojex.game.zones import offset
 from codemojex.play.daily.reminders import Reminder
+from codemojex.play.outbox import payloads
 from codemojex.texts import times, zones
 from codemojex.texts.buttons import grid, menu
 from codemojex.texts.language import Language, TextsMixin, blocks, rows
@@ -115,7 +115,7 @@ class ReminderTexts(TextsMixin):
         return self._say("button-remind-stop"), "/daily remind off"
 
 
-def reminder(language: Language, data: Mapping[str, Any]) -> Html:
+def reminder(language: Language, data: payloads.Reminder) -> Html:
     """Remind a player of the open puzzle."""
     lines = [language.say("reminder", left=language.time_left(data["ends_at"], data["now"]))]
     if data["streak"]:

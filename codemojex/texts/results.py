@@ -5,11 +5,9 @@ The mode decides what is shown: a blind result omits the points even if the noti
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import Any
-
 from codemojex.game.modes import Mode, feedback
 from codemojex.game.scoring import max_points
+from codemojex.play.outbox import payloads
 from codemojex.texts import marks
 from codemojex.texts.language import Language, rows
 from codemojex.texts.markup import Html
@@ -19,15 +17,19 @@ _FEW_GUESSES_LEFT = 5  # with several players, the guesses left are shown only a
 _SEPARATOR = " · "
 
 
-def result(language: Language, data: Mapping[str, Any]) -> Html:
+def result(language: Language, data: payloads.GuessResult) -> Html:
     """Describe a scored guess: its feedback in words and as a bar, and the guesses that remain."""
     shown = feedback(Mode(data["mode"]), data.get("total"), data.get("exact"), data.get("misplaced"))
     if shown.exact is not None:
         return _marks_result(language, data, shown.exact, shown.misplaced)
-    return _blind_result(language, data) if shown.points is None else _points_result(language, data)
+    return (
+        _blind_result(language, data)
+        if shown.points is None
+        else _points_result(language, data, shown.points)
+    )
 
 
-def late(language: Language, data: Mapping[str, Any]) -> Html:
+def late(language: Language, data: payloads.GuessResult) -> Html:
     """Describe a guess that was admitted after the winning one."""
     return language.say("result-late", symbols="".join(data["symbols"]))
 
@@ -38,8 +40,8 @@ def bar(total: int, places: int, cells: int = _BAR_CELLS) -> str:
     return "▰" * full + "▱" * (cells - full)
 
 
-def _points_result(language: Language, data: Mapping[str, Any]) -> Html:
-    total, places = data["total"], len(data["symbols"])
+def _points_result(language: Language, data: payloads.GuessResult, total: int) -> Html:
+    places = len(data["symbols"])
     maximum = max_points(places)
     values = {"total": total, "most": maximum, "percent": data["percent"]}
     parts = [language.say("result-classic", symbols="".join(data["symbols"]), **values)]
@@ -49,25 +51,25 @@ def _points_result(language: Language, data: Mapping[str, Any]) -> Html:
         parts.append(
             language.say("result-best-now") if is_new_best else language.say("result-best", best=best)
         )
-    if data["rank"] and data["of"] > 1:
+    if data["rank"] and (data["of"] or 0) > 1:
         parts.append(language.say("rank", data["rank"], of=data["of"]))
     footer = [language.say("result-crack")] if total == maximum else _guesses_left(language, data)
     return _layout(parts, bar(total, places), footer)
 
 
-def _marks_result(language: Language, data: Mapping[str, Any], exact: int, misplaced: int | None) -> Html:
+def _marks_result(language: Language, data: payloads.GuessResult, exact: int, misplaced: int | None) -> Html:
     places = len(data["symbols"])
     text = marks.in_words(language, "result", exact, misplaced, symbols="".join(data["symbols"]))
     footer = [language.say("result-crack")] if exact == places else _guesses_left(language, data)
     return rows(text, *footer)
 
 
-def _blind_result(language: Language, data: Mapping[str, Any]) -> Html:
+def _blind_result(language: Language, data: payloads.GuessResult) -> Html:
     text = language.say("result-blind", symbols="".join(data["symbols"]))
     return Html(_SEPARATOR.join([text, *_guesses_left(language, data)]))
 
 
-def _guesses_left(language: Language, data: Mapping[str, Any]) -> list[Html]:
+def _guesses_left(language: Language, data: payloads.GuessResult) -> list[Html]:
     """Say how many guesses are left: always to a solo player, and otherwise only when few remain."""
     left = data["limit"] - data["number"]
     if left <= 0:

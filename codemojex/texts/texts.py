@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 from functools import lru_cache
-from typing import Any, TypeVar
+from typing import Any, TypeVar, cast
 
 from codemojex.game.keyboards import Keyboard
 from codemojex.game.modes import Mode
 from codemojex.game.refusals import GameRefused, GuessRefused
-from codemojex.play.outbox import kinds
+from codemojex.play.outbox import kinds, payloads
 from codemojex.play.people.languages import SCREEN_READER_SUFFIX, language_for
 from codemojex.texts import coach, daily, endings, refusals, reminders, results
 from codemojex.texts.boards import BoardTexts
@@ -157,7 +157,7 @@ class Texts(
         """
         if kind == kinds.ENDED.name:
             share = self.share_buttons(data.get("day") or game_id)
-            return endings.buttons(self._language, data, share)
+            return endings.buttons(self._language, cast(payloads.Ending, data), share)
         if kind in (kinds.DUEL.name, kinds.REMATCH.name):
             return self.rematch_button(kind, data, game_id)
         render = self._buttons.get(kind)

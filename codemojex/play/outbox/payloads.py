@@ -1,6 +1,6 @@
 """The data of each kind of notice, as this release writes it. It is stored as JSON.
 
-Readers must not rely on these types, because another release may have written the row. Add fields, but never rename
+An earlier release may have written the row, so read any field that it lacked with ``get``. Add fields, but never rename
 one or change its meaning.
 """
 
@@ -166,13 +166,13 @@ class Joined(Person):
 class Rematch(Person):
     """A rival and the result to beat, which has the fields of `DuelResult`."""
 
-    theirs: Mapping[str, int]
+    theirs: Mapping[str, Any]
 
 
 class Duel(Rematch):
     """Both results of a duel. ``score`` has the fields of `DuelScore`."""
 
-    mine: Mapping[str, int]
+    mine: Mapping[str, Any]
     score: Mapping[str, int]
 
 
