@@ -248,7 +248,7 @@ class Batch:
         alone: list[_PendingUpdate] = []
         deferred: list[_PendingUpdate] = []
         alone_keys: set[int] = set()  # people and chats with an update in `alone`
-        deferred_keys: set[int] = set()  # people and chats with an update in `later`
+        deferred_keys: set[int] = set()  # people and chats with an update in `deferred`
         for pending in waiting:
             reading = _read_guess(pending, snapshot)
             needs_handler = reading is Skipped.NEEDS_HANDLER

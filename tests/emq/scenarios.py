@@ -25,32 +25,32 @@ SCENARIOS: dict[str, tuple[str, ...]] = {
     ),
     "Pending jobs are ordered by id.": ("conformance/enqueue: a burst of thousands keeps its order",),
     "A claim returns token 1 and the payload, and makes the job active.": (
-        "conformance/claim: claim returns the oldest job with token 1 and a lease",
+        "conformance/claim: claim returns the oldest job with fencing token 1 and a lease",
     ),
     "A wrong token is refused and the right one completes, also after the scripts were flushed.": (
         "conformance/settle: stale token cannot settle a job",
         "conformance/burst_server_errors: enqueue many reloads a flushed script",
     ),
     "A completed job has no row and is no longer active.": (
-        "conformance/settle: a completed job is gone from everywhere and counted",
+        "conformance/settle: completed job is removed from every set and counted",
     ),
     "A retried job is scheduled with its error, comes back and has the next token.": (
-        "conformance/settle: retry schedules the job with its delay its error and the next token",
+        "conformance/settle: retry schedules the job stores its error and advances the token",
     ),
     "A job is dead-lettered after its last attempt, and dead letters are browsed in id order.": (
-        "conformance/settle: a job is dead at its last attempt and not before",
-        "control/dead_letters: dead letters are paged in id order",
+        "conformance/settle: job is dead lettered after its last attempt and not before",
+        "control/dead_letters: dead letters are paginated in id order",
     ),
     "An expired lease is reaped, and the job is claimed again with token 2.": (
         "conformance/reap_and_promote: reap requeues an expired lease counts it and wakes a worker",
-        "conformance/claim: each claim of a job has the next token",
+        "conformance/claim: each claim of a job increments its fencing token",
     ),
     "A scheduled job cannot be claimed until it is promoted.": (
         "conformance/enqueue: enqueue in and enqueue at schedule the job and reserve its id",
         "conformance/reap_and_promote: scheduled jobs are promoted when due and not before",
     ),
     "A job that always fails is retried with growing delays, then dies with its last error.": (
-        "runtime/worker: a job that always fails is dead after its last attempt",
+        "runtime/worker: job that always fails is dead lettered after its last attempt",
         "runtime/worker: exponential backoff doubles up to its cap",
     ),
     "An extended lease outlives its first deadline; extending a stale or missing job is an error.": (
@@ -60,7 +60,7 @@ SCENARIOS: dict[str, tuple[str, ...]] = {
         "conformance/extend: extend locks returns the ids it could not extend",
     ),
     "Expired leases count as attempts: the first requeues the job, the last dead-letters it.": (
-        "runtime/worker: job that used its attempts on expired leases dies without running",
+        "runtime/worker: job that used its attempts on expired leases is dead lettered without running",
         "conformance/worker: expired leases count towards the attempts",
     ),
     # -- lanes -----------------------------------------------------------------------------------
@@ -72,7 +72,7 @@ SCENARIOS: dict[str, tuple[str, ...]] = {
     ),
     "A limit of one holds back the second claim until a completion.": (
         "conformance/lane_admin: lane limit caps jobs in flight until one is settled",
-        "conformance/lane_admin: a limit of one keeps the order of a lane",
+        "conformance/lane_admin: lane limit of one preserves job order",
     ),
     "Lanes report their depth.": ("conformance/lane_admin: depths reports every lane with pending jobs",),
     "A job whose lease expired returns to its lane.": (
@@ -120,7 +120,7 @@ SCENARIOS: dict[str, tuple[str, ...]] = {
         "conformance/lane_claim: a batch serves many lanes under one deadline",
     ),
     "A delayed job keeps its attempts, is hidden until promoted, and gets the next token.": (
-        "conformance/lane_settle: a delayed job comes back as the same attempt under the next token",
+        "conformance/lane_settle: delayed job is reclaimed with the same attempt number and a new token",
         "conformance/lane_settle: a delayed job frees its lane and keeps its attempts",
     ),
     "The old token of a delayed job is invalid.": (

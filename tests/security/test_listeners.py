@@ -163,7 +163,7 @@ async def test_tls_is_refused_at_once(echo):
 async def test_slow_headers_get_408_and_a_silent_client_is_disconnected(echo, monkeypatch):
     reused = await echo.connect()
     assert await reused.status(GET) == 200
-    monkeypatch.setattr(connection, "HEAD_S", 0.3)
+    monkeypatch.setattr(connection, "HEAD_TIMEOUT_S", 0.3)
 
     silent = await echo.connect()
 
@@ -173,7 +173,7 @@ async def test_slow_headers_get_408_and_a_silent_client_is_disconnected(echo, mo
 
 @served()
 async def test_trickling_bytes_does_not_extend_the_deadline(echo, monkeypatch):
-    monkeypatch.setattr(connection, "HEAD_S", 0.1)
+    monkeypatch.setattr(connection, "HEAD_TIMEOUT_S", 0.1)
     client = await echo.connect(GET[:-2] + b"X: ")
     await until(lambda: echo.connections.open)
     for _ in range(2_000):  # far below the limit on bytes
@@ -189,7 +189,7 @@ async def test_trickling_bytes_does_not_extend_the_deadline(echo, monkeypatch):
 async def test_the_deadline_does_not_apply_to_the_handler(echo, monkeypatch):
     client = await echo.connect()
     assert await client.status(GET) == 200
-    monkeypatch.setattr(connection, "HEAD_S", 0.01)
+    monkeypatch.setattr(connection, "HEAD_TIMEOUT_S", 0.01)
     client.writer.write(HELD)
     await until(lambda: echo.held)
 
@@ -200,7 +200,7 @@ async def test_the_deadline_does_not_apply_to_the_handler(echo, monkeypatch):
 
 @served()
 async def test_an_idle_connection_is_closed(echo, monkeypatch):
-    monkeypatch.setattr(connection, "IDLE_S", 0.01)
+    monkeypatch.setattr(connection, "IDLE_TIMEOUT_S", 0.01)
     client = await echo.connect(GET)
 
     assert [await client.response() for _ in range(2)] == [(200, b""), None]
