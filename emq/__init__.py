@@ -99,9 +99,9 @@ if TYPE_CHECKING:
     from .queue.views import Ages, DeadLetter, Failure, State, Throughput
     from .worker.tasks import SyncTaskHandle, Task, TaskHandle, from_thread, task, tasks
 
-__version__ = "0.3.0"  # also the version of the game
+__version__ = "0.3.0"  # the Codemojex game reports this version too
 
-__path__.append(os.path.join(__path__[0], "compat", "modules"))  # import paths of earlier releases
+__path__.append(os.path.join(__path__[0], "compat", "modules"))  # keeps earlier releases' imports working
 
 __all__ = [
     "DONE",
@@ -228,7 +228,7 @@ _LAZY_IMPORTS = {
     "tasks": "worker.tasks",
 }
 
-if not TYPE_CHECKING:  # so that type checkers report unknown names
+if not TYPE_CHECKING:  # hide `__getattr__`, or type checkers would accept any name imported from emq
 
     def __getattr__(name: str) -> object:
         if name not in _LAZY_IMPORTS:

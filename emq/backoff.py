@@ -1,4 +1,4 @@
-"""Retry delay strategies, and reconnecting during a server outage."""
+"""Backoff functions that compute retry delays, and helpers that retry operations during a server outage."""
 
 from __future__ import annotations
 

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 MAX_DIGITS = 20
-"""Enough for any 64-bit integer."""
+"""The default limit on the digits in a number. It is enough for any 64-bit integer."""
 
 
 def read_number(text: str | bytes | None, max_digits: int = MAX_DIGITS) -> int | None:

@@ -1,4 +1,4 @@
-"""Durations given as seconds or as a `timedelta`."""
+"""Validates durations, given as a number or a `timedelta`, and converts them to milliseconds."""
 
 from __future__ import annotations
 

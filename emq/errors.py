@@ -23,7 +23,7 @@ class Picklable(Exception):
     """An exception that can be pickled, whatever arguments its constructor takes."""
 
     def __reduce__(self) -> tuple[Any, ...]:
-        """Bypass the constructor, which pickle would call with only the message."""
+        """Make unpickling bypass the constructor, which pickle would otherwise call with only the message."""
         return _revived, (type(self), self.args, dict(self.__dict__))
 
 
@@ -206,7 +206,10 @@ class LeaseLost(EmqError):
 
 
 class NodeLapsed(EmqError):
-    """The lease on a node id has expired. This applies to a node id set with ``until`` or leased for another minter."""
+    """An id cannot be minted, because the lease on the minter's node id has expired.
+
+    This is raised only for a node id that was set with ``until``, or leased for a minter other than the process's own.
+    """
 
 
 class NoNode(EmqError):
@@ -221,6 +224,6 @@ class NoServer(EmqError):
     """No server program could be found or started for the embedded queue."""
 
 
-# Names from early 0.1.0.
+# Backward-compatible aliases for the names that these classes had early in version 0.1.0.
 Kind = WrongKind
 Portable = Picklable

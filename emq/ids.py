@@ -93,7 +93,7 @@ def surely_valid(ids: Sequence[str], namespace: Literal["JOB"] | None = None) ->
             text = "\n".join(batch) + "\n"
         except TypeError:
             return False
-        # An id containing a newline could match twice, but it also makes the text too long.
+        # Check the length too: two ids joined by a newline in one string would otherwise pass as two valid lines.
         if len(text) != (LENGTH + 1) * len(batch) or matches(text) is None:
             return False
     return True
@@ -366,7 +366,7 @@ class Minter:
         return ids
 
     def _next_counter(self) -> int:
-        """Return ``ms << 12 | seq`` for the next id.
+        """Return the next id's timestamp and sequence number, combined as ``ms << 12 | seq``.
 
         A signal handler may interrupt this thread and mint an id. Handlers run only at function calls, so there must be
         no call between the read of ``_last`` here and the write in the caller.
@@ -399,7 +399,7 @@ class Minter:
             self._used_nodes.add(node)
 
     def _forked(self) -> None:
-        # The lock may have been held by a thread that does not exist in the child.
+        # Replace the lock after a fork: it may have been held by a thread that does not exist in the child.
         self._lock = threading.RLock()
         free = [node for node in NODES if node not in self._used_nodes]
         self._switch_node(secrets.choice(free or NODES))

@@ -102,7 +102,7 @@ class Keyspace:
         return self.job(id) + ":logs"
 
     def heard(self, id: str, what: str) -> str:
-        """Return the key of a parent's ``processed``, ``failed`` or ``unsuccessful`` children."""
+        """Return the key of the hash that records a parent's ``processed``, ``failed`` or ``unsuccessful`` children."""
         return f"{self.job(id)}:{what}"
 
     def dedup(self, dedup_id: str) -> str:

@@ -59,7 +59,7 @@ def truncated(value: bytes, limit: int, size: int | None = None) -> bytes:
     marker = f"… [truncated from {size:,} bytes]".encode()
     end = limit - len(marker)
     for _ in range(_MAX_CHAR_BYTES - 1):
-        if value[end] & 0xC0 == 0x80:  # inside a UTF-8 sequence
+        if value[end] & 0xC0 == 0x80:  # a UTF-8 continuation byte; do not cut a character in half
             end -= 1
     return value[:end] + marker
 

@@ -39,7 +39,8 @@ RELEASE_TIMEOUT_S = 0.5
 """How long shutdown waits for the server to confirm the release."""
 
 FIRST_REQUEST_CANDIDATES = 8
-"""The number of alternative node ids in the first lease request. One is free unless hundreds of processes run."""
+"""How many alternative node ids the first lease request offers, in case the current one is taken. At least one of them
+is almost certainly free, unless hundreds of processes are running."""
 
 RunScript: TypeAlias = Callable[[Script, Sequence[str], Sequence[Word]], Awaitable[Reply]]
 

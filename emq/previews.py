@@ -31,7 +31,7 @@ JSON_LOG_BYTES = 8 * MIB
 """The size budgets for a page of log lines: the first for display, the second for JSON output."""
 
 _BATCH_SIZE = 100  # rows per flush, and values per script call
-_MAX_CALLS_IN_FLIGHT = 4  # calls in flight; the server may run all of them before it serves another client
+_MAX_CALLS_IN_FLIGHT = 4  # kept low, because the server may run all of them before it serves another client
 
 
 class Excerpt(bytes):

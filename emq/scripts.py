@@ -1,4 +1,4 @@
-"""Load the Lua scripts: one file per transition, read once and called by its SHA-1.
+"""Loads the Lua scripts. Each script is one file, which is read once; the server runs it by its SHA-1 digest.
 
 A line ``-- include: name`` in a script, or in an included file, is replaced by ``lua/shared/name.lua``.
 """

@@ -121,7 +121,7 @@ class _Blocking(Generic[Target]):
 
 
 class _BlockingEnqueuer(_Blocking[Side], Generic[Side, Item]):
-    """The methods that a queue, its lanes and its flows share."""
+    """The base class of the blocking `Queue`, `Lanes` and `Flows`, which provides ``send_until_landed``."""
 
     def send_until_landed(self, items: Iterable[Item], *, within_s: float | None = None) -> list[Verdict]:
         """Enqueue a batch with `emq.send_until_landed`. The initial connection is also retried."""

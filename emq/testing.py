@@ -91,7 +91,7 @@ async def run_until_empty(
 ) -> WorkerStats:
     """Run a real worker until no job can be claimed, and return its totals, such as ``completed`` and ``dead``.
 
-    A failed job is retried at once, unless ``options`` or the job's task sets a backoff.
+    A failed job is retried immediately, unless ``options`` or the job's task sets a backoff.
 
     Args:
         queue, handler, batch, options: as for `emq.Worker`.
@@ -105,7 +105,8 @@ async def run_until_empty(
     left_ms = math.inf if skip_delays is True else to_ms(skip_delays or 0, "skip_delays")
     options = options or WorkerOptions(backoff=fixed(0))
     total, idle_skips = WorkerStats(), 0
-    # Each skip needs a new worker, but the lifespan is entered once.
+    # A worker runs only once, so a new one starts after each skipped delay. Enter the lifespan here, so that all of
+    # those workers share it.
     async with (options.lifespan or contextlib.nullcontext)() as state:
         options = replace(options, lifespan=lambda: contextlib.nullcontext(state))
         while True:
@@ -125,7 +126,9 @@ async def run_until_empty(
 
 
 async def _skip_to_next_job(queue: Queue, max_ms: float) -> int | None:
-    """Make all scheduled jobs due earlier, until the first is due now. Return the shift, at most ``max_ms``.
+    """Move every scheduled job's due time earlier by the same amount, so that the first job is due now.
+
+    Return that amount in milliseconds, which is limited to ``max_ms``.
 
     Return ``None`` if no job is scheduled.
     """

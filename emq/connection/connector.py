@@ -1,4 +1,4 @@
-"""`connect` and `Connector`: commands, scripts and pipelines on the queue server.
+"""`connect` opens a `Connector`, which runs commands, scripts and pipelines on the queue server.
 
 A :class:`Connector` belongs to the event loop on which it was opened. A process may have several, on different loops
 and threads.
@@ -64,7 +64,7 @@ class Connecting(Coroutine[Any, Any, "Connector"]):
         if self._conn is not None:
             await self._conn.close()
 
-    if not TYPE_CHECKING:  # type checkers report this mistake themselves
+    if not TYPE_CHECKING:  # explains a missing `await` at run time; type checkers report it themselves
 
         def __getattr__(self, name: str) -> object:
             if hasattr(Connector, name):
@@ -75,7 +75,7 @@ class Connecting(Coroutine[Any, Any, "Connector"]):
                 )
             raise AttributeError(f"{type(self).__name__!r} object has no attribute {name!r}")
 
-    # These methods make it a coroutine, as `asyncio.create_task` requires.
+    # These methods implement the coroutine protocol, so that `asyncio.create_task` accepts this object.
 
     def send(self, value: Any) -> Any:
         return self._opening.send(value)
@@ -233,7 +233,7 @@ class Connector:
         """
         self._check_usable()
         if self._topology.clustered:
-            await self._topology.refresh()  # SCAN is never redirected, so it would miss a new primary
+            await self._topology.refresh()  # SCAN is never redirected, so look for new primaries first
         seen: set[str] = set()
         async for keys in scan(self._topology, QUEUE_KEYS_PATTERN, self._timeout_s):
             for name in {queue_name_from_key(key) for key in keys} - seen:

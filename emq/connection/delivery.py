@@ -88,7 +88,7 @@ _UNAVAILABLE_CODES = ("TRYAGAIN", "CLUSTERDOWN")
 
 @dataclass(frozen=True, slots=True)
 class _Attempt:
-    """Some of the commands, to be sent to one server in one exchange.
+    """A subset of a batch's commands, to be sent to one server in one exchange.
 
     Attributes:
         resends: the number of consecutive NOSCRIPT replies and redirections that these commands have received.
@@ -173,14 +173,15 @@ class Delivery:
             replies = await wire.exchange(parts, expected, self._timeout_s, max_unanswered(self._frames))
         except ConnectionBroken as error:
             self._store_replies(attempt, error.replies)
-            # Whatever broke this connection, such as a firewall timeout, may have broken the idle ones.
+            # Close the idle connections too: whatever broke this one, such as a firewall timeout, may have broken them.
             await server.close_idle()
             raise self._uncertain_error(error) from error
         finally:
             await server.give_back(wire)
         to_resend = self._store_replies(attempt, replies)
         if self._demoted:
-            # Behind Sentinel, a proxy or DNS, a new connection may reach the new primary.
+            # The server replied READONLY, so it is no longer the primary. Refresh the topology, because behind
+            # Sentinel, a proxy or DNS, a new connection may reach the new primary.
             with contextlib.suppress(NotSent):
                 await self._topology.refresh()
         if attempt.held and not to_resend:

@@ -37,7 +37,8 @@ async def _check_server(server: Server) -> None:
     if not policy or policy == "noeviction" or (server.shown, policy) in _warned:
         return
     _warned.add((server.shown, policy))
-    # Jobs have no expiry; completed ids, results, rate limits and node ids do.
+    # A volatile-* policy evicts only keys with an expiry: completed ids, results, rate limits and node ids, but not
+    # jobs.
     risk = "forget completed ids, so resent jobs run twice" if policy.startswith("volatile-") else "lose jobs"
     log.warning(
         "the queue server at %s has maxmemory-policy %s: when full, it can %s. Set maxmemory-policy to noeviction",

@@ -65,6 +65,7 @@ class _HubSignal:
         self._loop.run_callback_threadsafe(self._event.set)
 
     def wait(self) -> None:
-        # The hub is unaware of the other thread, so it would report a wait without a timeout as a deadlock.
+        # Wait with a timeout: the gevent hub does not know that another thread will set the event, so it would report
+        # an unlimited wait as a deadlock.
         while not self._event.wait(3_600):
             pass

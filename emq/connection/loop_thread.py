@@ -89,7 +89,8 @@ class LoopThread:
         return started[0].result()
 
     def leave(self) -> None:
-        """Start closing without waiting. The garbage collector may call this on any thread, including this one."""
+        """Start closing without waiting. The garbage collector may call this on any thread, including the loop's
+        own."""
         with self._lock:
             self._call_soon(self._close_requested.set)
             self._closing = True
@@ -105,7 +106,7 @@ class LoopThread:
         ended.wait()
 
     def _call_soon(self, callback: Callable[[], object]) -> bool:
-        """Schedule a callback and return true. Once closing has begun, return false, because it might never run."""
+        """Schedule a callback and return true. Once closing has begun, schedule nothing and return false."""
         with self._lock:
             if not self._closing:
                 self._loop.call_soon_threadsafe(callback)

@@ -83,7 +83,8 @@ class NativeSupport:
                     async with asyncio.timeout(_PROBE_TIMEOUT_S):
                         await self._probe()
                 except (EmqError, OSError):
-                    # A primary could not be checked, but the command itself may go to one that works.
+                    # A primary could not be checked. Use scripts instead of failing, because the command may be bound
+                    # for another primary that is working.
                     self._native, self._probed = False, []
                     self._next_probe_at = time.monotonic() + _PROBE_RETRY_S
             return self._native

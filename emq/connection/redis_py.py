@@ -31,7 +31,8 @@ def connection_options() -> dict[str, Any]:
     if "driver_info" in accepted:
         from redis.driver_info import DriverInfo
 
-        options["driver_info"] = DriverInfo(name="", lib_version="")  # 7.2 and 7.3 replace None with defaults
+        # Pass empty strings, because redis-py 7.2 and 7.3 replace None with their default values.
+        options["driver_info"] = DriverInfo(name="", lib_version="")
     else:
         options |= {"lib_name": None, "lib_version": None}
     if "maint_notifications_config" in accepted:

@@ -24,7 +24,7 @@ Call: TypeAlias = (
 # hiredis's type stub wrongly declares a one-element tuple.
 _pack: Callable[[tuple[Word, ...]], bytes] = cast(Any, hiredis.pack_command)
 
-# fakeredis' server puts ERR in front of an error that a script raised or returned.
+# The fakeredis server puts ERR in front of a script's errors. ERR is removed if one of these prefixes follows it.
 _SCRIPT_ERROR_PREFIXES = ("EMQ", "WRONGTYPE ")
 
 # ACL errors inside a script lack the NOPERM code. Redis 7 uses the first prefix, and other servers use the second.
@@ -123,7 +123,7 @@ def pack_words(*words: str | int) -> str:
 
 
 def refusal(error: ServerError) -> Exception:
-    """Return the exception for an error reply. Only this function maps the scripts' error codes."""
+    """Return the exception for an error reply. This is the only place that maps script error codes to exceptions."""
     if error.code == "EMQSTALE":
         return Stale(error.message)
     if error.code == "EMQIDLE":

@@ -113,7 +113,7 @@ class Server:
                 return HandshakeRefused(code, f"{message} (at {self.shown})")
         reason = str(error).rstrip(".")
         if isinstance(error, MasterNotFoundError):
-            reason = "no reachable sentinel knows a master of that name"  # redis-py's message contains reprs
+            reason = "no reachable sentinel knows a master of that name"  # redis-py's own text is unreadable
         return Unreachable(
             f"cannot connect to the queue server at {self.shown}: {reason}. "
             "Check that it is running and that the address is correct. Nothing was sent."

@@ -1,4 +1,4 @@
-"""One connection that runs one exchange at a time, and knows which bytes were sent and which replies arrived.
+"""Runs one request-reply exchange at a time on a connection, tracking the bytes sent and the replies received.
 
 redis-py opens the connection (TCP, TLS, unix, AUTH, HELLO, SELECT). Its transport then feeds a :class:`Wire`, which
 lets emq distinguish "not sent" from "uncertain" when the connection breaks.
@@ -84,7 +84,7 @@ class Wire(asyncio.Protocol):
             unanswered: the maximum number of parts awaiting a reply. If it is set, each part must be one command.
 
         Raises:
-            Broken: the connection failed or timed out; the wire is closed.
+            ConnectionBroken: the connection failed or timed out; the wire is closed.
         """
         self._replies, self._expected, self._last_activity_at = [], expected, self._loop.time()
         self._done = done = self._loop.create_future()
@@ -149,7 +149,7 @@ class Wire(asyncio.Protocol):
         self._fail("the server closed the connection")
 
     def connection_lost(self, exc: Exception | None) -> None:
-        """Called by the transport when the connection is lost. redis-py's streams wait for this when they close."""
+        """Handle a lost connection, and forward the event to redis-py's streams, which wait for it when they close."""
         self._lost = True
         self._stream_protocol.connection_lost(exc)
         self._fail(f"the connection was lost ({exc or 'closed'})")

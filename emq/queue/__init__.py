@@ -1,1 +1,1 @@
-"""The queue API. Each state transition is one method and one Lua script."""
+"""The queue API. Each change of a job's state is made by one method, which runs one Lua script."""

@@ -307,7 +307,7 @@ class Admin:
 
         Args:
             apply: also return the orphans to the queue, and recount the lanes. Dead jobs stay dead. Scheduled jobs
-                become pending at once, because their due time was lost. The default is a dry run.
+                become pending immediately, because their due time was lost. The default is a dry run.
             progress: called after each step with the number of orphans so far.
 
         Source: lua/repair.lua

@@ -1,4 +1,4 @@
-"""Send many items in short script calls, and match each reply to its item as a verdict, settlement or claim."""
+"""Splits large batches into short script calls, and converts each reply to a verdict, settlement or claim."""
 
 from __future__ import annotations
 
@@ -34,11 +34,12 @@ from .validation import (
 T = TypeVar("T")
 
 CHUNK = 100
-"""The default number of items per script call. It keeps other clients from waiting more than 1 or 2 ms."""
+"""The default number of items per script call. A call of this size blocks other clients for only 1 or 2 ms."""
 
 MAX_CHUNK = 1_000
 CHUNK_BYTES = 1 << 16
-"""The maximum payload bytes per script call, which also limits other clients' wait. A larger payload is sent alone."""
+"""The maximum total payload size per script call, in bytes, so that one call does not block other clients for long. A
+payload above this size is sent in a call of its own."""
 
 MAX_UNANSWERED = 2
 """The maximum number of calls in flight: the call that the server is running, and the next one."""
@@ -84,7 +85,7 @@ async def flush_chunks(
     payloads: Sequence[bytes] = (),
     first: Sequence[int] = (),
 ) -> list[T]:
-    """As :func:`flush_each`, for a script that takes many items and returns a list with one reply per item.
+    """Like :func:`flush_each`, for a script that takes many items and returns a list with one reply per item.
 
     Args:
         keys: the KEYS of every call.
@@ -194,7 +195,8 @@ Source: TypeAlias = Literal["pending", "lanes", "turn", "lanes+pending", "pendin
 """The source argument of lua/claim.lua."""
 
 MAX_LANE_JOBS = 100
-"""The maximum lane jobs per claim call, except for a claim of one turn. A lane job takes twice the server time."""
+"""The maximum number of jobs that one claim call takes from lanes, unless it claims a lane's whole turn. Claiming a job
+from a lane takes twice as much server time as claiming a job that has no lane."""
 
 CLAIM_SLICE: Mapping[Source, int] = {
     "pending": 200,
@@ -242,7 +244,7 @@ async def claim_from(
 async def _claim_slice(
     conn: Connector, keys: Keyspace, source: Source, size: int, lease_ms: int, review: bool
 ) -> tuple[list[Claim], int | None]:
-    """Make one claim call, and repeat it as long as it only removes invalid entries."""
+    """Run the claim script. Run it again if it claimed nothing because it reached its limit of invalid entries."""
     script_keys, args = (
         (keys.pending, keys.ring, keys.active, keys.base),
         (lease_ms, size, source, int(review)),

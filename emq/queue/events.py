@@ -187,7 +187,7 @@ class EventPublisher:
         self._buffer: deque[tuple[str, Sequence[str], Mapping[str, str]]] = deque()
         self._buffered_count = 0
         self._added = asyncio.Event()
-        self._flush_lock = asyncio.Lock()  # makes a shutdown wait for a flush in progress
+        self._flush_lock = asyncio.Lock()  # makes a shutdown wait for any flush that is in progress
 
     def publish(self, name: str, job: str, **fields: str) -> None:
         """Buffer one event."""

@@ -166,7 +166,7 @@ class Outbox:
         return len(malformed)
 
     def _collect_receipts(self) -> list[_Receipt]:
-        """Return the receipts of finished deliveries, and block the queues of failed and unfinished ones."""
+        """Return the receipts of finished deliveries. Add each queue with a failed or unfinished one to ``blocked``."""
         finished = [queue for queue, task in self._sending.items() if task.done()]
         receipts = {queue: self._sending.pop(queue).result() for queue in finished}
         self.blocked.update(self._sending, (queue for queue, receipt in receipts.items() if receipt.error))
@@ -180,7 +180,7 @@ class Outbox:
         k = Keyspace(queue)
         deliver_script, keys = script(self._script), (k.pending, k.base)
         try:
-            with migration_wait(0):  # the outbox keeps the signals for the next pass
+            with migration_wait(0):  # do not wait for a migrating slot; the next pass resends the signals
                 replies = await flush_chunks(
                     self._conn, deliver_script, keys, columns, outcomes, _identity, payloads=columns[-1]
                 )

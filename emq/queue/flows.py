@@ -294,7 +294,7 @@ class _Call:
         return [word for job in self.jobs for word in job.args()]
 
     def next_jobs(self, reply: Reply) -> list[_Job]:
-        """Return the jobs to send next: the unfinished children of a parent that was sent alone."""
+        """Return the jobs to send next: if this call sent a parent without its children, the unfinished children."""
         children = self.jobs[0].children
         if len(self.jobs) > 1 or reply is None or reply == 0 or isinstance(reply, ServerError):
             return []

@@ -73,7 +73,7 @@ async def set_rate(conn: Connector, keys: Keyspace, group: str, jobs: int, per_m
 
 
 def _refusals(groups: Sequence[str], ids: Sequence[str]) -> list[Verdict | None]:
-    """Like :func:`refusals`, and also refuse invalid groups."""
+    """Return a refusal for each item whose job id or group is invalid, and ``None`` for the others."""
     verdicts = refusals(ids)
     if surely_valid(groups):
         return verdicts
@@ -487,7 +487,7 @@ class Lanes(QueueBase):
     async def groups(self) -> list[str]:
         """Return every group that may have a waiting job. Groups in the round-robin ring come first, in ring order."""
         k = self._keys
-        # Read several keys, because a lane may be missing from any one of them.
+        # No single key is guaranteed to list every lane, so combine the groups from all of these keys.
         commands = (
             ("LRANGE", k.ring, 0, -1), ("SMEMBERS", k.groups), ("SMEMBERS", k.paused), ("HKEYS", k.gactive),
             ("HKEYS", k.glimit),

@@ -187,7 +187,7 @@ class Repeats:
         times: dict[bytes, int] = {}
         for index in (self._keys.cron, self._keys.repeat):  # an interval overrides a stale cron entry
             cursor = None
-            while cursor != b"0":  # paging by rank could miss a repeat that fires between two pages
+            while cursor != b"0":  # use ZSCAN: paging by rank could miss a repeat that fires between pages
                 cursor, entries = await self._conn.command("ZSCAN", index, cursor or 0, "COUNT", PAGE_SIZE)
                 times |= parse_scores(entries)
         return sorted(times.items(), key=lambda entry: (entry[1], entry[0]))
@@ -208,7 +208,8 @@ class Repeats:
         for name, due_ms, reply in due_repeats:
             try:
                 record = checked(reply)
-                # A repeat without a record was cancelled, and the script removes its name.
+                # A repeat with no stored settings was cancelled. Call the script anyway, because it removes the name
+                # from the schedule.
                 next_due_ms = read_repeat(name, due_ms, record).after(now) if any(record) else due_ms + 1
             except EmqError as error:
                 self._warn_once(name, error)

@@ -463,7 +463,7 @@ _GONE_MESSAGE = "there is no such job: it was completed or removed"
 
 @contextlib.contextmanager
 def about(id: str) -> Iterator[None]:
-    """Prefix the job's id to the message of any job-related error that the block raises."""
+    """Prepend the job's id to the message of any job-related error that the block raises."""
     try:
         yield
     except (Gone, Stale, NotActive, WrongState, Locked) as error:

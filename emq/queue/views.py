@@ -194,7 +194,8 @@ DEAD_FIELDS = (*FIELDS, "spent", "lapses", "stalled", "dead_at", "history", "tra
 def dead_letter(id: str, row: Mapping[str, bytes]) -> DeadLetter:
     """Build a :class:`DeadLetter` from the fields of a job's hash."""
     group = _text(row.get("group", b""))
-    # Another client that dead-letters a job leaves the traceback of an earlier failure.
+    # If another client dead-lettered the job, the stored traceback is from an earlier failure, so it is omitted. In
+    # that case `spent` differs from `attempts`.
     traceback_is_current = row.get("spent") == row.get("attempts")
     return DeadLetter(
         id=id,

@@ -15,7 +15,8 @@ from ..queue.jobs import Queue
 from .dispatcher import Dispatcher
 
 POLL_INTERVAL_S = 0.25
-"""The polling interval. Handler calls that have run for less time are not checked, so fast jobs cause no requests."""
+"""The interval between checks for cancelled jobs. A handler call is checked only once it has run for this long, so fast
+jobs cause no requests."""
 
 BATCH_SIZE = 1_000
 
@@ -40,6 +41,6 @@ async def _check_running_jobs(queue: Queue, dispatcher: Dispatcher) -> None:
         if missing := [entry for entry, deadline in zip(batch, deadlines, strict=True) if deadline is None]:
             states = await queue.admin.states([job.id for _, job in missing])
             for (call, job), state in zip(missing, states, strict=True):
-                if call.jobs and state in ("cancelled", "absent"):  # a call without jobs has ended meanwhile
+                if call.jobs and state in ("cancelled", "absent"):  # no jobs means that the call has ended
                     job.lease.cancelled = state == "cancelled"
                     job.lease.lose()

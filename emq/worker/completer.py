@@ -34,12 +34,12 @@ class Release(Enum):
 
 
 class Ending(NamedTuple):
-    """How one claimed job is to be settled.
+    """A request to settle one claimed job: to complete, retry, delay, release or dead-letter it.
 
     Attributes:
         delay_ms: for ``Again``, the milliseconds until the next attempt.
         max_attempts: for ``Again``, the attempt after which the job is dead.
-        lease: extended until the server has answered.
+        lease: the job's lease, which the worker keeps extending until the server has answered this request.
         maybe_settled: the ending was sent before and the reply was lost, so the job may already be settled.
     """
 
@@ -88,7 +88,7 @@ async def settle_unfinished(jobs: QueueBase, ending: Ending) -> Literal["schedul
 
 
 async def _send(jobs: QueueBase, endings: Sequence[Ending]) -> list[tuple[Ending, Answer]]:
-    """Send any mix of completions, releases and retries. Return each ending with the server's reply or an error."""
+    """Send completions, releases and retries. Return each ending paired with the server's reply or an error."""
     answered: list[tuple[Ending, Answer]] = []
     if done := [ending for ending in endings if isinstance(ending.outcome, Done | Result)]:
         results = {ending.id: ending.outcome.value for ending in done if isinstance(ending.outcome, Result)}
@@ -129,7 +129,7 @@ async def _send_one(jobs: QueueBase, ending: Ending, semaphore: asyncio.Semaphor
             return ending, Settlement.GONE
         except Stale:
             return ending, Settlement.STALE
-        except NotSent as error:  # before ServerRefused, because a refused handshake is both
+        except NotSent as error:  # must come first, because HandshakeRefused is also a ServerRefused
             return ending, error
         except ServerRefused as error:
             return ending, Refused(error.code, error.message)
@@ -142,7 +142,7 @@ def _done_ending(job: HeldJob) -> Ending:
 
 
 class Completer:
-    """Settles jobs one flush at a time. Jobs that end during a flush go into the next.
+    """Sends job outcomes to the server in batches, called flushes. Jobs that end during a flush go into the next one.
 
     An ending that could not be sent, or whose reply was lost, is sent again. A job that turns out to be settled or
     held by another worker is dropped.
@@ -288,7 +288,10 @@ class Completer:
         return to_resend, self._outage.failed("settling", first_error)
 
     def _best_answer(self, ending: Ending, own: Answer) -> Answer:
-        """If both the loop and the loop guard sent an ending, return the reply to the request that arrived first."""
+        """Choose between the worker's own reply and the loop guard's reply, if both of them sent this ending.
+
+        The request that reached the server second gets ``GONE`` or ``STALE``, so the other reply is the real result.
+        """
         other = self._guard_answers.pop(ending[:2], own)
         return other if own in (Settlement.GONE, Settlement.STALE) or isinstance(own, Exception) else own
 
@@ -316,7 +319,7 @@ class Completer:
             counts.completed += 1
             return None
         if isinstance(answer, Closed):
-            raise answer  # nothing can be settled any more
+            raise answer  # the connector is closed, so resending cannot succeed
         if isinstance(answer, Refused) and answer.transient:
             return ServerRefused(answer.code, answer.message)
         if isinstance(answer, EmqError | OSError) and not isinstance(answer, ValueError):

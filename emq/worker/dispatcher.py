@@ -38,11 +38,13 @@ MAX_WAIT_S = 0.2
 """A claimed job that has not started within this time is released."""
 
 SLOW_CLAIM_S = 0.8
-"""Claim time beyond this counts against `MAX_WAIT_S`, because the jobs may have been cancelled in the meantime."""
+"""If a claim takes longer than this, the excess is deducted from the time that its jobs may wait to start
+(`MAX_WAIT_S`), because they may have been cancelled while the reply was delayed."""
 
 CLAIM_BATCH_SIZE = CLAIM_SLICE["lanes+pending"]
 MAX_PREFETCHED = 2 * CLAIM_BATCH_SIZE
-"""The default prefetch limit: two claims, so that the server prepares one while the worker runs the other."""
+"""The default prefetch limit: two full claims of jobs, so that the worker can run one batch while it claims the
+next."""
 
 ISOLATE_AFTER_EXPIRIES = 2
 """A job runs alone after this many expired leases. A single expiry usually means a killed worker, not a bad job."""
@@ -69,7 +71,7 @@ class Call:
     blocked_s: float = 0.0  # how long other code has blocked the event loop during this call
     lost: int = 0
     timer: asyncio.TimerHandle | None = None
-    override: Again | Release | None = None  # replaces whatever a cancelled handler returns
+    override: Again | Release | None = None  # set on timeout or shutdown; replaces the handler's outcome
 
     @property
     def time_left_s(self) -> float:
@@ -84,7 +86,7 @@ class Call:
 
 
 class Dispatcher:
-    """Runs a bounded number of handler calls at once, each with at most ``per_call`` jobs.
+    """Runs a bounded number of handler calls concurrently, each with at most ``per_call`` jobs.
 
     While handlers are fast it prefetches jobs, so that they do not wait for claims. A job that does not start promptly
     is released, because another worker may be idle.
@@ -182,14 +184,16 @@ class Dispatcher:
             start: if false, release the jobs instead.
         """
         self.claimed += len(claims)
-        if not start or leased_at < self._released_at:  # older jobs were released during this claim
+        # If older jobs were released while this claim was in flight, release these too, to preserve the job order.
+        if not start or leased_at < self._released_at:
             self._completer.release([Ending(claim.id, claim.token, Release.UNSTARTED) for claim in claims])
             return
         claims, limits, timeouts = self._dead_letter_exhausted(claims)
         if not claims:
             return
         self._context = copy_context()
-        # A crash would dead-letter prefetched jobs that run at most once.
+        # Unless `prefetch` is set, do not prefetch jobs that run at most once: a crash would dead-letter them although
+        # they never started.
         self._may_prefetch = self._options.prefetch is not None or self._at_most_once_limit not in limits
         if (index := self._first_suspect(claims, limits)) is not None:
             (self.suspect,) = self._build_calls(
@@ -267,7 +271,7 @@ class Dispatcher:
                 self._abandon(slot)
 
     def ending(self, job: HeldJob, outcome: Outcome) -> Ending:
-        """Return the settlement for an outcome. The lease is kept until the server confirms it."""
+        """Return the `Ending` that settles a job with ``outcome``. The lease is kept until the server confirms it."""
         delay_ms = 0
         if isinstance(outcome, Again):
             delay_ms = self._policies.delay_of(job) if outcome.delay_ms is None else outcome.delay_ms
@@ -313,7 +317,7 @@ class Dispatcher:
         self._completer.settle([Ending(job.id, job.token, Dead(reason))])
 
     def _first_suspect(self, claims: Sequence[Claim], limits: Sequence[int]) -> int | None:
-        """Return the index of the first job that must run alone. A job that runs at most once never has to."""
+        """Return the index of the first job that must run in isolation, or ``None``. At-most-once jobs are exempt."""
         if Suspect in map(type, claims):
             for index, (claim, limit) in enumerate(zip(claims, limits, strict=True)):
                 if (
@@ -392,7 +396,10 @@ class Dispatcher:
         return list(compress(jobs, held))
 
     def _start_next(self, slot: Slot) -> Call | None:
-        """Start the next waiting call, unless it is overdue: an earlier handler may have blocked the loop."""
+        """Start the next waiting call and return it, or return ``None`` if there is none to start.
+
+        If the call has waited too long, as when an earlier handler blocked the loop, release all waiting jobs instead.
+        """
         try:
             call = self._waiting.popleft()
         except IndexError:
@@ -441,7 +448,7 @@ class Dispatcher:
         self._set_timer(slot, min(CANCEL_TIMEOUT_S, self._options.lease_ms / 2000), self._abandon)
 
     def _abandon(self, slot: Slot) -> None:
-        """Take the jobs and the slot away from a handler that ignores its cancellation."""
+        """Stop waiting for a handler that ignores its cancellation: end its call and close its slot."""
         jobs = self._running[slot].jobs
         log.error(
             "the handler of %s ignored its cancellation and was abandoned",
@@ -477,7 +484,8 @@ class Dispatcher:
             return
         if call.timer is not None:
             call.timer.cancel()
-        # One slow call stops prefetching at once; fast calls restore it gradually.
+        # Update the duration estimate that controls prefetching. It rises immediately after one slow call, but falls
+        # only gradually after fast calls.
         took_s = time.monotonic() - call.started_at
         self._call_duration_s = (
             0.8 * self._call_duration_s + 0.2 * took_s
@@ -498,7 +506,7 @@ class Dispatcher:
             else:
                 self._settle_cancelled(jobs, call.override, bool(slot.threads))
         finally:
-            self.changed.set()  # last, so that the settlement is sent before the next claim
+            self.changed.set()  # wake the claim loop last, so that the settlement is sent before a claim
 
     def _settle_cancelled(self, jobs: Sequence[HeldJob], outcome: Again | Release, has_threads: bool) -> None:
         if isinstance(outcome, Release):
@@ -562,7 +570,8 @@ def _same_context(one: Context, other: Context) -> bool:
     """Return whether two contexts hold the same objects. Compare by identity, because ``==`` could run user code."""
     if (size := len(one)) != len(other):
         return False
-    return size == 1 or all(other.get(var) is value for var, value in one.items())  # 1: only the slot is set
+    # A context of size 1 holds only the worker's own slot variable, so there is nothing to compare.
+    return size == 1 or all(other.get(var) is value for var, value in one.items())
 
 
 def _held_jobs(

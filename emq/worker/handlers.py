@@ -200,7 +200,7 @@ def _strip_worker_frames(error: BaseException) -> None:
     trace = error.__traceback__
     while trace is not None and trace.tb_frame.f_globals.get("__name__", "").startswith("emq.worker."):
         trace = trace.tb_next
-    if trace is not None:  # otherwise the error is the worker's own
+    if trace is not None:  # if every frame is the worker's, keep the whole traceback
         error.__traceback__ = trace
 
 

@@ -63,7 +63,7 @@ class Isolator:
             _dispatchers.discard(self._dispatcher)
 
     async def run(self, job: HeldJob) -> None:
-        """Run the dispatcher's suspect alone, or return it to the queue."""
+        """Run the suspect job once no other job is running in this process, or else return it to the queue."""
         deadline = time.monotonic() + self._max_wait_ms / 1000
         with contextlib.ExitStack() as locked:
             has_lock = False
@@ -85,7 +85,10 @@ class Isolator:
         return self._dispatcher.slots.free > 0 and not any(other.busy for other in list(_dispatchers))
 
     def _postpone(self, job: HeldJob) -> None:
-        """Postpone the suspect and double the next wait. A running job may depend on a job that is still queued."""
+        """Postpone the suspect job, and double how long the next suspect may wait for running jobs to finish.
+
+        Waiting forever could deadlock: claims stop during the wait, and a running job may depend on a queued one.
+        """
         log.warning(
             "%s must run alone but other jobs are still running; postponed by %d ms",
             job.id,

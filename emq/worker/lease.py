@@ -1,4 +1,4 @@
-"""A lease: whether this worker still holds a job, judged by the local clock."""
+"""The `Lease` class, which uses the local clock to track whether this worker still holds a claimed job."""
 
 from __future__ import annotations
 
@@ -63,7 +63,7 @@ class Lease:
         on_lost: OnLost | None,
         loop: asyncio.AbstractEventLoop | None = None,
         *,
-        home: asyncio.AbstractEventLoop | None = None,  # alias of loop; a decorator would slow down every job
+        home: asyncio.AbstractEventLoop | None = None,  # old name of `loop`; an alias decorator is too slow
     ) -> None:
         self.id: str = id
         self.token: int = token
@@ -86,7 +86,7 @@ class Lease:
             return False
         if now() < self._until:
             return True
-        with _lock:  # the keeper may have renewed it since
+        with _lock:  # check again under the lock, because the keeper may have just renewed the lease
             self._lost = self._lost or now() >= self._until
             return not self._lost
 
@@ -181,7 +181,7 @@ def _wake(future: asyncio.Future[None]) -> None:
 
 
 def _after_fork() -> None:
-    # The lock may have been held by a thread that does not exist in the child.
+    # Replace the lock after a fork: it may have been held by a thread that does not exist in the child.
     global _lock
     _lock = threading.Lock()
 

@@ -113,10 +113,10 @@ STOP_TIMEOUT_S = 5.0
 _POLL_INTERVAL_S = 0.005
 
 Guard: TypeAlias = Callable[[Jobs, Sequence[Lease]], Awaitable[Sequence[Lease]]]
-"""Awaited on the keeper's thread before each extension. Returns the leases to give up."""
+"""A hook that runs on the keeper's thread before each extension, and returns the leases to stop extending."""
 
 Watch: TypeAlias = Callable[[Callable[[], Awaitable[Jobs]]], Coroutine[None, None, None]]
-"""Runs on the keeper's thread until the keeper stops. It receives a function that returns the keeper's queue."""
+"""A coroutine function that runs on the keeper's thread until the keeper stops. Its argument returns the queue."""
 
 
 class LeaseKeeper:
@@ -320,7 +320,7 @@ class _RenewalThread:
                 await self._sleep_until(self._tracked.next_wake(not_before))
                 leases = self._tracked.renewable()
                 if leases:
-                    self._connection()  # connect early, so that even a slow connection is ready in time
+                    self._connection()  # connect now, so that a slow connection is ready when a renewal is due
                 due = min((lease.renew_at for lease in leases), default=math.inf)
                 if max(due, not_before) <= now():
                     await self._renew(leases)
@@ -381,7 +381,7 @@ class _RenewalThread:
                 self._keeper.executor = conn.executor
                 if failed:
                     await mark_cancelled(jobs, [lease for lease in leases if lease.id in failed])
-        except Exception as error:  # if this thread ended, every lease would expire
+        except Exception as error:  # catch everything: if this thread ended, every lease would expire
             self._keeper.note(error, self._failures)
             self._failures += 1
             if sent_at and not isinstance(error, ServerRefused):

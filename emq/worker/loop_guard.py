@@ -1,4 +1,4 @@
-"""Limits the damage of a blocked event loop to the job that blocks it."""
+"""Detects a handler that blocks the worker's event loop, and protects the worker's other jobs from it."""
 
 from __future__ import annotations
 

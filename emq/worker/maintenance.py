@@ -1,4 +1,4 @@
-"""Keeps a queue moving: reaps expired leases, promotes due jobs, fires repeats and checks waiting parents."""
+"""A worker's periodic upkeep: it reaps expired leases, promotes due jobs, fires repeats and checks waiting parents."""
 
 from __future__ import annotations
 
@@ -27,7 +27,9 @@ log: logging.Logger = logging.getLogger("emq.worker")
 
 
 class Maintenance:
-    """Reaps and promotes on every tick, and also promotes when the next job is due, however busy the worker is.
+    """Requeues jobs with expired leases (reaping) and makes due jobs claimable (promotion), even in a busy worker.
+
+    Both steps run at a regular interval, called a tick. Promotion also runs whenever the next scheduled job is due.
 
     Each promotion reports when the next job or repeat is due. Scheduling a job before that time wakes an idle worker,
     which runs a promotion and so learns the new due time. If no worker is idle, the next tick finds the job.
@@ -103,13 +105,13 @@ class Maintenance:
                 return
 
     async def _sweep(self) -> bool:
-        """Check a page of waiting parents, if a sweep is due. Return whether the next page should follow at once."""
+        """Check a page of waiting parents, if a sweep is due. Return whether to check the next page immediately."""
         if not self._sweep_cursor and time.monotonic() < self._next_sweep_at:
             return False
         self._next_sweep_at = time.monotonic() + SWEEP_INTERVAL_TICKS * self._tick_s
         try:
             self._sweep_cursor, problems = await sweep_page(self._conn, self._keys, self._sweep_cursor)
-        except Exception as error:  # no job depends on this, and the other steps report an outage
+        except Exception as error:  # the sweep is optional, and reaping and promotion already report outages
             log.debug(
                 "cannot check the waiting parents of %s: %s",
                 self._keys.queue,
@@ -123,7 +125,7 @@ class Maintenance:
         """Return the number of jobs reaped, and the seconds to wait after a failure."""
         try:
             reaped = await self._jobs.reap(BATCH_SIZE)
-        except Exception as error:  # no error here may stop the worker
+        except Exception as error:  # an error here must not stop the worker
             return 0, self._outage.failed("reaping", error)
         self._outage.succeeded("reaping")
         self.reaped += reaped
@@ -135,10 +137,10 @@ class Maintenance:
             promoted, left_ms = await self._jobs.promote_and_look(BATCH_SIZE)
             if left_ms == 0 and promoted < BATCH_SIZE and not await self._repeats.fire():
                 left_ms = None  # this worker cannot fire the due repeat; the next tick checks again
-        except Exception as error:  # no error here may stop the worker
+        except Exception as error:  # an error here must not stop the worker
             return 0, self._outage.failed("promoting", error)
         self._outage.succeeded("promoting")
-        # Server time is in whole milliseconds, so waking a fraction early would find nothing.
+        # Add 1 ms, because server time is in whole milliseconds, and waking slightly early would find no job due.
         self._due_at = math.inf if left_ms is None else time.monotonic() + (left_ms + 1) / 1000
         self.promoted += promoted
         return promoted, 0.0

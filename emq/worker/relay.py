@@ -25,7 +25,7 @@ log: logging.Logger = logging.getLogger("emq.worker")
 
 
 class Relay:
-    """Empties a queue's outboxes periodically, and when woken.
+    """Delivers the child results and cancellations in a queue's outboxes, periodically and on :meth:`wake`.
 
     Args:
         queue: the children's queue.
@@ -59,11 +59,11 @@ class Relay:
                         await self._woken.wait()
 
     def wake(self) -> None:
-        """Request a pass without waiting for it."""
+        """Ask :meth:`run` to deliver the outboxes now, without waiting for the delivery."""
         self._woken.set()
 
     async def deliver(self) -> bool:
-        """Make one pass. Return whether everything that this worker may deliver was delivered."""
+        """Deliver both outboxes once. Return whether every signal that this worker is permitted to send was sent."""
         async with self._lock:
             cancels = await self._drain(self._cancels, "cancelling the descendants of cancelled jobs")
             results = await self._drain(self._results, "delivering child results to parent queues")

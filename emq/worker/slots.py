@@ -57,7 +57,8 @@ class SlotPool:
         self._on_free = on_free
         self._occupied: set[Slot] = set()
         self._threads = ThreadPoolExecutor(size, "emq-job")
-        # A handler that starts several threads at once must not take the thread of another slot.
+        # A slot's additional concurrent threads come from a separate pool, so that they never use up the threads
+        # reserved for other slots.
         self._extra_threads = ThreadPoolExecutor(None, "emq-job-extra")
 
     @property

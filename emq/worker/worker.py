@@ -251,7 +251,8 @@ class Worker:
         woken = False
         while not self._stopping.is_set():
             self._dispatcher.changed.clear()
-            # Check before the claim, because a job that is retried during it may be due at once.
+            # Decide whether the worker is idle before claiming. A job that fails while the claim is in flight may be
+            # due for retry immediately, so an empty claim alone does not prove that no work remains.
             idle = until_empty and not self._dispatcher.held and not len(self._completer)
             if idle:
                 await self._maintenance.reap_now()
@@ -263,7 +264,8 @@ class Worker:
             elif isolation.in_progress():
                 await self._pause(isolation.POLL_INTERVAL_S)
             elif not capacity:
-                # Threads that outlived their jobs may occupy every slot.
+                # Threads that outlived their jobs may occupy every slot. The worker cannot claim then, so it checks the
+                # job counts to find out whether the queue is empty.
                 if idle and not self._dispatcher.slots.free and await self._is_empty():
                     return
                 await self._dispatcher.changed.wait()
@@ -302,11 +304,12 @@ class Worker:
             self._claiming = asyncio.create_task(
                 self._jobs.claim_any_and_look(size, lease_ms=self._options.lease_ms, first=first, review=True)
             )
-            claims, wait_ms = await asyncio.shield(self._claiming)  # if interrupted, its jobs are released
+            # Shield the claim, so that an interrupted worker can still read the reply and release the claimed jobs.
+            claims, wait_ms = await asyncio.shield(self._claiming)
             self._claiming = None
         except Closed:
             raise
-        except Exception as error:  # no error here may stop the worker
+        except Exception as error:  # an error here must not stop the worker
             self._claim_reply_lost = self._claim_reply_lost or isinstance(error, Uncertain)
             await self._pause(self._outage.failed("claiming", error))
             return True
@@ -316,7 +319,7 @@ class Worker:
         self._outage.succeeded("claiming")
         start = not self._stopping.is_set() and not isolation.in_progress()
         self._dispatcher.dispatch(claims, leased_at, start=start)
-        self._after_suspect = self._dispatcher.suspect is not None  # suspects tend to be adjacent
+        self._after_suspect = self._dispatcher.suspect is not None  # the next job is likely a suspect too
         return bool(claims)
 
     async def _wait_for_work(self, max_s: float = math.inf) -> bool:
@@ -375,7 +378,10 @@ class Worker:
                 self._dispatcher.dispatch(claims, time.monotonic(), start=False)
 
     async def _stop_helpers(self, helpers: Sequence[asyncio.Task[object]]) -> None:
-        """Signal all helpers before awaiting any, so that a second cancellation leaves none running."""
+        """Stop the background tasks and the lease keeper.
+
+        All are told to stop before any is awaited, so that none keeps running if this coroutine is cancelled too.
+        """
         for helper in helpers:
             helper.cancel()
         self._keeper.signal()

@@ -1,4 +1,4 @@
-"""Tasks: typed functions whose calls are jobs."""
+"""Tasks: functions decorated with ``@emq.task``, whose calls can be enqueued as jobs and run by a worker."""
 
 from .decorator import task
 from .definition import Task

@@ -1,4 +1,4 @@
-"""The arguments of a task: ``{"task": name, "arguments": {parameter: value}}`` in a job's payload."""
+"""Encodes and decodes a task call as a job payload: ``{"task": name, "arguments": {parameter: value}}``."""
 
 from __future__ import annotations
 
@@ -33,7 +33,8 @@ def parse_payload(payload: bytes) -> tuple[str, dict[str, object]]:
         Dead: it is not a task call.
     """
     try:
-        # `json.loads` spends half its time detecting the encoding and skipping whitespace.
+        # Try `raw_decode` first, because `json.loads` spends half its time on detecting the encoding and skipping
+        # whitespace.
         call, end = _raw_decode(text := payload.decode()) if payload.startswith(PAYLOAD_PREFIX) else (None, 0)
         if call is None or end != len(text):
             call = json.loads(payload)

@@ -48,7 +48,10 @@ def main() -> None:
 
 
 def _reset_after_fork(channel: socket.socket) -> None:
-    """Undo the setup in a process that a task forked. An open channel would hide a crash from the worker."""
+    """Close the channel and restore SIGTERM handling in a process that a task has forked.
+
+    If the fork kept the channel open, the worker would not notice when the task's own process crashed.
+    """
     channel.close()
     signal.signal(signal.SIGTERM, signal.SIG_DFL)
 

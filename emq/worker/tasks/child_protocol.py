@@ -77,7 +77,7 @@ def _to_fields(value: object) -> list[object]:
             with contextlib.suppress(Exception):
                 arguments = json.dumps(
                     value.__reduce__()[1]
-                )  # unlike `args`, this has an OSError's file name
+                )  # unlike `args`, `__reduce__` includes an OSError's file name
             return ["error", described(value), type(value).__module__, type(value).__qualname__, arguments]
     return ["done"]
 

@@ -71,14 +71,14 @@ class Codec:
             TypeError: it has no JSON form.
             ValueError: it does not match the annotation, or it would change in a way that is not allowed.
         """
-        if type(value) is self._annotation:  # the most common values always survive JSON
-            if type(value) is int and value.bit_length() <= 64:  # `str` rejects very long ones
+        if type(value) is self._annotation:  # fast path: small integers and ASCII strings always round-trip
+            if type(value) is int and value.bit_length() <= 64:  # `str` rejects very long integers
                 return str(value)
             if type(value) is str and value.isascii():
                 return dumps(value)
         try:
             text = dumps(value if self._dump is None else self._dump(value))
-            text.encode()  # refuses lone surrogates
+            text.encode()  # raises an error if the text contains a lone surrogate
             decoded = self.reader(json.loads(text))
             try:
                 if _equal(value, decoded):
@@ -93,7 +93,7 @@ class Codec:
                 return text
         except TypeError as error:
             raise TypeError(f"{self._subject}: {error}") from error
-        except Exception as error:  # also from validators, and from nesting that is too deep
+        except Exception as error:  # includes errors from validators and from too deep nesting
             raise MalformedArgument(f"{self._subject}: {error}") from error
         raise MalformedArgument(
             f"{self._subject} would arrive as {_short_repr(decoded)}, which is not equal to {_short_repr(value)}; "

@@ -183,12 +183,12 @@ class Task(Sender[EnqueueParams, R], Generic[CallParams, EnqueueParams, R]):
 
     @cached_property
     def arguments(self) -> Arguments:
-        """The serializer of the arguments."""
+        """The object that encodes and decodes the task's arguments."""
         return Arguments(self.function, self.name, self.strict)
 
     @cached_property
     def returns(self) -> Returns:
-        """The serializer of the return value."""
+        """The object that encodes and decodes the task's return value."""
         return Returns(self.function, self.name)
 
 

@@ -1,4 +1,4 @@
-"""The worker's handler for a set of tasks."""
+"""Builds the worker handler that decodes each job's payload and runs the task that the payload names."""
 
 from __future__ import annotations
 
@@ -85,7 +85,7 @@ def _iter_tasks(items: Iterable[object]) -> Iterator[Task[..., ..., Any]]:
             yield item
         elif not isinstance(item, ModuleType):
             raise MalformedArgument(f"{item!r:.80} is not a task; decorate it with @emq.task")
-        # isinstance() would evaluate lazy proxies, such as Django's settings.
+        # Check type(value), because isinstance() would evaluate lazy proxies, such as Django's settings.
         elif found := [value for value in vars(item).values() if issubclass(type(value), Task)]:
             yield from found
         else:
@@ -95,7 +95,7 @@ def _iter_tasks(items: Iterable[object]) -> Iterator[Task[..., ..., Any]]:
 def _policy(task: Task[..., ..., Any]) -> JobPolicy:
     timeout_ms = task.timeout_ms
     if timeout_ms is not None and task.process:
-        timeout_ms += START_TIMEOUT_S * 1_000  # the pool enforces the exact limit, from the start of the call
+        timeout_ms += START_TIMEOUT_S * 1_000  # allow for startup; the process pool enforces the exact limit
     return JobPolicy(task.attempts, timeout_ms, task.backoff)
 
 

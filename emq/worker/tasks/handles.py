@@ -1,4 +1,4 @@
-"""Handles of enqueued task calls."""
+"""Task handles: objects for checking the status of an enqueued call, waiting for its result or cancelling it."""
 
 from __future__ import annotations
 

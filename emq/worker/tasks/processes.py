@@ -91,7 +91,7 @@ class ProcessPool:
     async def _get_ready_child(self, location: Location) -> _Child:
         """Return a child that has imported the task."""
         while self._idle:
-            with contextlib.suppress(ProcessDied):  # it died while idle, which is not this job's failure
+            with contextlib.suppress(ProcessDied):  # an idle child died; try the next without failing the job
                 return await self._idle.pop().prepare(location)
         return await _Child().prepare(location)
 
@@ -115,7 +115,7 @@ class _Child:
             )
             on_failure.pop_all()
         self._channel.setblocking(False)
-        # Also runs at garbage collection and at exit.
+        # The finalizer kills the child and closes its sockets. It runs on `kill`, at garbage collection or at exit.
         self._finalize = weakref.finalize(self, _reap, os.getpid(), self._process, self._channel, lifeline)
 
     async def prepare(self, location: Location) -> _Child:
@@ -176,7 +176,7 @@ def _kill_group(process: subprocess.Popen[bytes]) -> None:
 
 
 def _reap(owner_pid: int, process: subprocess.Popen[bytes], *sockets: socket.socket) -> None:
-    if os.getpid() == owner_pid:  # not in a fork of the worker
+    if os.getpid() == owner_pid:  # a process forked from the worker must not kill the worker's children
         _kill_group(process)
         with contextlib.suppress(subprocess.TimeoutExpired):
             process.wait(1)

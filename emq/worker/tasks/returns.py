@@ -1,4 +1,4 @@
-"""The return value of a task, stored as the JSON result of its job."""
+"""Encodes a task's return value as the JSON result of its job, and decodes it for the caller."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from .annotations import resolve
 from .codec import Codec
 
 _OUTCOME_TYPES = (Result, Again, Later, Dead, Done)
-_REFUSED_PREFIX = b"emq: result refused: "  # no JSON text begins like this
+_REFUSED_PREFIX = b"emq: result refused: "  # cannot be mistaken for JSON, which never begins like this
 
 
 class RefusedResult(Result):

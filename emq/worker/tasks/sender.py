@@ -117,7 +117,7 @@ class Sender(Generic[EnqueueParams, R]):
 
 def require_sync(queue: object) -> sync.Queue:
     """Return ``queue`` if it is a blocking queue, and raise ``MalformedArgument`` otherwise."""
-    from ... import sync  # async programs do not need it
+    from ... import sync  # imported here, because async programs do not need it
 
     if not isinstance(queue, sync.Queue):
         raise MalformedArgument(

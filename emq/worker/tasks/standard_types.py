@@ -1,4 +1,4 @@
-"""The JSON form of standard library types. Queued payloads depend on it, so it must not change."""
+"""Converts standard library types to and from JSON. The format must not change, because queued jobs use it."""
 
 from __future__ import annotations
 

@@ -34,11 +34,11 @@ async def run_in_thread(function: Callable[[], object]) -> object:
         _worker_loop.set(loop)
         try:
             return function()
-        except StopIteration as error:  # a future cannot hold it, so the job would hang
+        except StopIteration as error:  # a future cannot raise StopIteration, so the job would hang
             raise RuntimeError("the task raised StopIteration") from error
 
     value = await asyncio.to_thread(call)
-    # A plain decorator around an async function looks like a plain function.
+    # An async function wrapped by a synchronous decorator looks synchronous but returns an awaitable, so await it.
     return await value if inspect.isawaitable(value) else value
 
 
