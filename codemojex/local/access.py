@@ -1,7 +1,7 @@
 """Access control for the local servers: require the token in the URL path, and refuse cross-origin requests.
 
-Any user of the machine can connect to loopback, and any web page can send requests there. Neither knows the token, and
-a foreign page's requests carry a different Origin or Host.
+Any user of the machine can connect to a loopback port, and any web page can send requests to it. The token stops both,
+and requests from another site's page are also refused because of their Origin or Host header.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ log = structlog.get_logger(__name__)
 
 
 class Access:
-    """Accepts only requests that have ``token`` in their path and come from a local program or the page itself."""
+    """Accepts a request only if its path has ``token`` and it comes from a local program or this server's page."""
 
     def __init__(self, token: str) -> None:
         self.token = token

@@ -1,4 +1,7 @@
-"""A client for the Mini App's HTTP API that retries and reconnects as the page does. Used by tests and the swarm."""
+"""A client for the Mini App's HTTP API, used by tests and by the swarm's simulated players.
+
+It retries requests and reopens event streams in the same way as the Mini App's page.
+"""
 
 from __future__ import annotations
 
@@ -80,7 +83,10 @@ class ApiError(Exception):
 
 
 def open_http() -> aiohttp.ClientSession:
-    """Create a connection pool for any number of clients. It has no limit, because each stream holds a connection."""
+    """Create an HTTP connection pool that any number of clients can share.
+
+    The pool has no size limit, because each event stream occupies a connection for as long as it is open.
+    """
     return aiohttp.ClientSession(
         connector=aiohttp.TCPConnector(limit=0), cookie_jar=aiohttp.DummyCookieJar(), timeout=_REQUEST_TIMEOUT
     )
@@ -130,7 +136,7 @@ class MiniAppClient:
     async def call(
         self, method: str, path: str, body: Any = None, headers: Mapping[str, str] | None = None
     ) -> Any:
-        """Send a request, retrying while its outcome is uncertain, and return the response's JSON.
+        """Send a request and return the response's JSON. Retry after a network error, a timeout, 429 or 5xx.
 
         Raises:
             ApiError: the API refused the request, or still failed after ``retry_s``.
@@ -170,7 +176,8 @@ class MiniAppClient:
         """Yield events, reopening the stream whenever it ends. Wrap the call in `contextlib.aclosing`.
 
         Raises:
-            ApiError, aiohttp.ClientError, TimeoutError: as in `call`, but each event restarts the ``retry_s`` period.
+            ApiError, aiohttp.ClientError, TimeoutError: for the same reasons as `call`. The ``retry_s`` period restarts
+                whenever an event arrives.
         """
         backoff = _Backoff(self._retry_s)
         while True:

@@ -1,4 +1,4 @@
-"""`codemojex play`: the whole system in one process, with a local Telegram and a terminal or web client."""
+"""Implement `codemojex play`: run the bot, a simulated Telegram and a terminal or web client in one process."""
 
 from __future__ import annotations
 
@@ -69,14 +69,14 @@ class CurrentGame:
 
     @classmethod
     async def load(cls, app: App, person: Person, defaults: RequestedOptions) -> CurrentGame:
-        """Load the person's saved state. ``defaults`` are the options for a game that specifies none."""
+        """Load the person's saved state. ``defaults`` select the keyboard to show while no game is running."""
         player_level = await app.store.read(lambda tx: game_options.last_level_of_player(tx, person.id))
         current = cls(app, person, keyboard(defaults.theme or DEFAULT_THEME, defaults.level or player_level))
         await current.refresh()
         return current
 
     def keys(self) -> list[Key]:
-        """Return (letter, emoji, name) for each symbol of the running game, or of the next game if none is running."""
+        """Return (letter, emoji, name) for each symbol on the current game's keyboard, or on the default keyboard."""
         return assign_letters(self._board.chars, self.words())
 
     def pins(self) -> Slots:
@@ -161,7 +161,7 @@ async def play_locally(options: PlayOptions) -> int:
         async with _running_telegram(
             home, Options(privacy=not options.web, main_web_app=app_url)
         ) as telegram:
-            # Read only the environment, because a .env file belongs to a deployment.
+            # Ignore any .env file, because it holds the settings of a real bot. Environment variables still apply.
             settings = read_settings(
                 _env_file=None,
                 codemojex_home=home,
@@ -189,7 +189,7 @@ async def _play(
 ) -> int:
     """Run the system together with the terminal or web client. When either ends, stop the other."""
     loop, web = asyncio.get_running_loop(), options.web
-    # Create the player first: the bot may have pending messages from the previous run.
+    # Create the player before the bot starts, because it may send them messages left over from the previous run.
     person = None if web else _create_terminal_player(telegram)
     started: asyncio.Future[tuple[wiring.App, Supervisor]] = loop.create_future()
     system = asyncio.create_task(
@@ -211,7 +211,7 @@ async def _play(
     await asyncio.wait(startup, return_when=asyncio.FIRST_COMPLETED, timeout=_START_TIMEOUT_S)
     if system.done():
         await system  # re-raises the startup error, if any
-        return int(not web)  # no error: it was stopped before it had started
+        return int(not web)  # no error: the system was stopped during startup
     if not started.done():
         system.cancel()
         await asyncio.gather(system, return_exceptions=True)
@@ -237,7 +237,7 @@ async def _play(
 
 
 def _create_terminal_player(telegram: LocalTelegram) -> Person:
-    """Create the terminal's player. Like a phone, it reports the system language to Telegram."""
+    """Create the simulated Telegram user who plays at the terminal. Their language comes from the system locale."""
     code = locale_language(os.environ)
     return telegram.person(
         console(code).you(), id=saved_games.TERMINAL_PLAYER_ID, language_code=code, known=True
@@ -309,7 +309,10 @@ async def _busy(telegram: LocalTelegram, app: wiring.App) -> bool:
 
 @contextlib.contextmanager
 def _home_folder(ephemeral: bool) -> Iterator[Path]:
-    """Yield a temporary folder or a subfolder of the home folder. The home folder itself may hold a real bot's data."""
+    """Yield the folder for saved games: a temporary one if ``ephemeral``, or else a subfolder of the home folder.
+
+    The home folder itself is not used, because it may hold a real bot's data.
+    """
     if not ephemeral:
         settings = read_settings(_env_file=None)
         old_home = settings.codemojex_home.expanduser()  # early 0.1.0 ignored XDG_DATA_HOME

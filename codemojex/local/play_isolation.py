@@ -28,7 +28,8 @@ async def isolation_overrides(env_settings: Settings) -> dict[str, str]:
             f"DATABASE_URL names a real bot's database ({display_url(database_url(env_settings.database_url))}); "
             "to play locally, run `DATABASE_URL= REDIS_URL= codemojex play`."
         )
-    # A real bot uses this queue server, or probably does because its SQLite file is in the home folder.
+    # Use separate queue names, because a real bot uses this queue server, or probably does (the home folder has its
+    # SQLite database).
     return {
         "guess_queue": f"play.{env_settings.guess_queue}",
         "notify_queue": f"play.{env_settings.notify_queue}",

@@ -1,4 +1,4 @@
-"""The options of `codemojex play`, and the game they describe."""
+"""Validate the options of `codemojex play` and convert them to a `GameSetup`."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ from codemojex.texts import Texts
 from codemojex.texts.console import console
 from codemojex.texts.symbols import vocabulary
 
-# Maps each --keyboard value of early 0.1.0 to the equivalent current level. The key None is the default value.
+# Maps each --keyboard value of early 0.1.0 to the equivalent current level. None means that the option was omitted.
 _LEGACY_LEVELS = {
     None: Level.HARD,
     Level.EASY: Level.NORMAL,
@@ -40,7 +40,7 @@ class PlayOptions:
     """The unvalidated options of `codemojex play`. The secret may be given as emojis, letters or names.
 
     Attributes:
-        level: if empty, the level that fits the secret, or else the player's current level.
+        level: the difficulty level. If empty, it is derived from the secret, or else from the player's current level.
     """
 
     secret: str = ""
@@ -94,7 +94,7 @@ def _parse_current_or_legacy_secret(
 
 
 def _split_non_names_into_letters(secret: str) -> str:
-    """Split each word that is not a full name into letters, so that "ban" is three symbols and not a banana."""
+    """Split each word that is not a symbol's full name into letters, so that "ban" means b, a, n and not "banana"."""
     names = {word for name in vocabulary().names for word in name.split()}
     return re.sub("[a-z]+", lambda word: word[0] if word[0] in names else " ".join(word[0]), secret.lower())
 

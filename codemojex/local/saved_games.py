@@ -1,4 +1,4 @@
-"""The folder where `codemojex play` saves its games.
+"""Lock the folder where `codemojex play` saves its games, and import games saved by an earlier version.
 
 Games are saved in ``play/`` under the home folder. Early 0.1.0 saved them in the home folder itself, where a real bot
 also keeps its database. Such games are copied, never moved, and only if no real bot has used the database.
@@ -32,7 +32,9 @@ _ADOPTED_MARKER_FILE = "play.adopted"
 
 @contextlib.contextmanager
 def locked(folder: Path) -> Iterator[None]:
-    """Lock ``folder``. Each `play` has its own Telegram, so with two of them, replies would reach the wrong one.
+    """Lock ``folder``, so that only one `play` process uses it at a time.
+
+    Each process runs its own simulated Telegram. If two shared a database, replies could go to the wrong process.
 
     Raises:
         CommandError: another process holds the lock.
@@ -84,7 +86,7 @@ def _adopt(old_home: Path, home: Path) -> str:
 
 
 def _is_used_by_real_bot(database: Path) -> bool:
-    """Return whether a bot has claimed the database, or it has a player that `play` did not create."""
+    """Return whether the database records a real bot's id, or has a player that `play` did not create."""
     with contextlib.closing(sqlite3.connect(database)) as connection:
         tables = {name for (name,) in connection.execute("SELECT name FROM sqlite_master")}
         if "deployment" in tables and any(
@@ -101,7 +103,7 @@ def _copy(source: Path, target: Path) -> None:
     with tempfile.TemporaryDirectory(dir=target.parent) as scratch:
         staged = Path(scratch, FOLDER)
         staged.mkdir(mode=0o700)
-        if (source / _DATABASE_FILE).exists():  # absent if DATABASE_URL was set
+        if (source / _DATABASE_FILE).exists():  # there is no SQLite file if DATABASE_URL was set
             sqlite.copy(str(source / _DATABASE_FILE), str(staged / _DATABASE_FILE))
         for name in (_COUNTERS_FILE, "page.json", "page.key"):
             if (source / name).exists():

@@ -1,4 +1,4 @@
-"""Check the Mini App's responses and events against what their recipient may know."""
+"""Check that the Mini App's responses and events reveal nothing that their recipient must not know."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _GROUP_ROOM_KINDS = ("group", "topic")
 
 
 class ApiLeakScan:
-    """Finds an open game's secret or nonce, scores and ranks that its mode hides, and other players' symbols.
+    """Detects leaks about an open game: its secret or nonce, scores and ranks that its mode hides, or others' guesses.
 
     A sequence of symbols is not a leak if the recipient knows it from elsewhere: a keyboard, their own input, a guess
     made in a group, or the code of a game that they have finished.
@@ -37,7 +37,7 @@ class ApiLeakScan:
         self._sent_sequences: dict[int, set[str]] = defaultdict(set)
 
     def refresh(self, tx: Connection) -> None:
-        """Read the games and guesses. Call it after receiving the responses to check."""
+        """Load the games and guesses from the database. Call this after the responses arrive and before `check`."""
         self._games |= {game.id: game for game in facts.all_games(tx)}
         self._guesses |= facts.guess_times(tx)
         self._finish_times |= facts.daily_finish_times(tx)
@@ -90,7 +90,7 @@ class ApiLeakScan:
 
 
 def _hidden_fields(game: StoredGame, snapshot: dict[str, Any]) -> Iterator[str]:
-    """Yield a description of each field that an open game's snapshot reveals but must hide."""
+    """Yield a description of each field in an open game's snapshot that has a value but should be hidden."""
     spec = Mode(game.mode).spec
     hidden = [name for name in _SCORE_FIELDS if name not in spec.reveals]
     hidden += ["ending"] if spec.live_ranking else ["ending", "rank"]

@@ -22,7 +22,7 @@ class Received:
         player_id: the player who received it.
         request: the method and path.
         sent: the request's body.
-        response: a stream event has status 200 and no headers.
+        response: the HTTP response. A stream event is recorded as a response with status 200 and no headers.
     """
 
     at: datetime
@@ -55,7 +55,7 @@ class RecordingClient(MiniAppClient):
 
     @contextlib.asynccontextmanager
     async def stream(self, game_id: int | None = None) -> AsyncIterator[AsyncIterator[StreamEvent]]:
-        """Open an event stream and record its events, or its refusal."""
+        """Open an event stream and record its events, or the error response if the API refuses to open it."""
         async with contextlib.AsyncExitStack() as stack:
             try:
                 events = await stack.enter_async_context(super().stream(game_id))

@@ -1,4 +1,4 @@
-"""A chat in a test: its current messages, its history and its games."""
+"""`Chat`: lets a test read a chat's messages, wait for new ones and inspect the games played there."""
 
 from __future__ import annotations
 
@@ -102,7 +102,7 @@ class Chat:
         """Return the first event that satisfies ``wanted``, waiting for it if necessary.
 
         Args:
-            said: completes the failure message "<chat> did not ...".
+            said: the expected event as a verb phrase, for the failure message "<chat> did not <said>".
 
         Raises:
             AssertionError: none occurred within ``within_s`` seconds.

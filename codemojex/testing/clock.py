@@ -14,7 +14,7 @@ class MovableClock:
 
     def __init__(self, at: datetime | None = None) -> None:
         system_now = datetime.now(UTC)
-        # Each offset from the system clock, and when it took effect.
+        # A list of (system time at which the offset took effect, offset from the system clock), oldest first.
         self._offsets = [(system_now, timedelta(0) if at is None else at - system_now)]
 
     def __call__(self) -> datetime:

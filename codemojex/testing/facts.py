@@ -74,7 +74,10 @@ class StoredGuess:
 
 @dataclass(frozen=True, slots=True)
 class StoredFinish:
-    """A player's result in a closed game. ``points`` is net of hints; ``rank`` is None without points."""
+    """A player's result in a closed game.
+
+    ``points`` is the score after hint costs are deducted. ``rank`` is None if the player has no points.
+    """
 
     name: str
     player_id: int
@@ -85,7 +88,7 @@ class StoredFinish:
     won: bool
 
 
-# Aliases for the names used in early 0.1.0.
+# Backward-compatible aliases for the names used in early 0.1.0.
 Played = StoredGame
 Guessed = StoredGuess
 Finished = StoredFinish
@@ -119,7 +122,7 @@ def finishes_of(tx: Connection, game_id: int) -> list[StoredFinish]:
 
 @awaitable_in_async
 def any_unqueued(tx: Connection) -> bool:
-    """Return whether any waiting guess has not been marked as enqueued."""
+    """Return whether any guess that awaits scoring has not been marked as enqueued."""
     return tx.execute(select(exists().where(is_waiting(), guesses.c.enqueued_at.is_(None)))).scalar_one()
 
 
@@ -151,14 +154,14 @@ def guess_times(tx: Connection) -> dict[tuple[int, int, str], datetime]:
 
 
 def daily_finish_times(tx: Connection) -> dict[tuple[int, int], datetime]:
-    """Map (player id, game id) to the time of the guess that cracked a daily puzzle or was the last allowed."""
+    """Map (player id, game id) to when the player finished a daily puzzle, by cracking it or using the last guess."""
     final = or_(guesses.c.symbols == games.c.secret, guesses.c.number >= games.c.guess_limit)
     query = (
         select(guesses.c.player_id, guesses.c.game_id, guesses.c.admitted_at)
         .join(games, games.c.id == guesses.c.game_id)
         .join(rooms, rooms.c.id == games.c.room_id)
         .where(rooms.c.day.is_not(None), final)
-        .order_by(guesses.c.number.desc())  # so that the earliest one is kept
+        .order_by(guesses.c.number.desc())  # the last row wins in the dict, so the earliest guess is kept
     )
     return {(row.player_id, row.game_id): row.admitted_at for row in tx.execute(query)}
 

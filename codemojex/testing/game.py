@@ -1,4 +1,4 @@
-"""`Game`: the whole system under test, with the local Telegram, bot, worker, queue and database."""
+"""`Game`: a test's interface to the running bot, worker, queue, database and local Telegram."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ class Game:
         app: the running application.
         clock: the shared clock.
         log: the bot's and the worker's log.
-        games: all games, as of the last `rest`.
+        games: all stored games, as read by the most recent call to `rest`.
         transcript: all messages and actions so far.
         miniapps: the Mini App's address, and everything that its API has sent.
     """
@@ -87,7 +87,8 @@ class Game:
         """Create a group with the bot and these people.
 
         Args:
-            names, admins: first names. The first admin owns the group; without admins, a silent extra member does.
+            names, admins: the first names of the members and the admins. The first admin owns the group. If there are
+                no admins, an extra person is created as the owner.
             language: the language of any newly created people.
         """
         participants = [await self.person(name, language=language) for name in (*admins, *names)]
@@ -120,7 +121,7 @@ class Game:
     async def rest(self) -> None:
         """Wait until the system is idle: updates handled, results sent, due games closed and presses answered.
 
-        Every open Mini App then shows the stored state.
+        Also wait until every open Mini App shows the state that is in the database.
 
         Raises:
             AssertionError: it is still busy after a minute.
@@ -131,7 +132,7 @@ class Game:
 
     @contextlib.asynccontextmanager
     async def hurry(self) -> AsyncIterator[None]:
-        """Let actions in this block return without waiting for replies, and wait for idle at its end."""
+        """Make actions in this block return without waiting for the bot. On exit, wait until the system is idle."""
         self._skip_waiting = True
         try:
             yield
@@ -140,20 +141,24 @@ class Game:
         await self.rest()
 
     async def pass_time(self, **step: float) -> None:
-        """Advance the clock, as in ``pass_time(minutes=15)``, and run whatever becomes due."""
-        await self.rest()  # finish earlier actions at the earlier time
+        """Advance the clock, as in ``pass_time(minutes=15)``, and run the sweep to handle anything that is now due."""
+        await self.rest()  # let earlier actions finish before the clock moves
         self.clock.forward(timedelta(**step))
         await self.sweep()
 
     async def sweep(self) -> None:
-        """Run the sweep now, without waiting for its interval."""
+        """Run the periodic maintenance sweep immediately, then wait until the system is idle."""
         assert self.app.sweeper is not None
         await self.app.sweeper.once()
         await self.rest()
 
     @contextlib.asynccontextmanager
     async def paused(self) -> AsyncIterator[None]:
-        """Pause scoring in this block, where actions do not wait for results. Waits for idle at its end."""
+        """Pause scoring for the duration of the block.
+
+        Actions in the block return without waiting for results. On exit, scoring resumes and the context manager waits
+        until the system is idle.
+        """
         async with self.hurry(), queues.paused(self.app.settings):
             yield
             await self.taken()
@@ -247,7 +252,8 @@ class Game:
                 return "a button press is unanswered"
         if unfinished := await self.app.store.read(self._check_database):
             return unfinished
-        # The notifier counts, logs, reacts and pins after the database shows the message as sent.
+        # The database is not enough: after marking a message as sent, the notifier still updates metrics, writes logs,
+        # and sets reactions and pins.
         notifier = self.app.notifier
         return "the notifier is still working" if notifier and notifier.in_flight() else None
 

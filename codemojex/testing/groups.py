@@ -35,7 +35,7 @@ class SharedChat(Chat):
         super().__init__(game, group.id, title, 0 if topic is None else topic.id)
         self._group, self._topic = group, topic
         self.participants: dict[str, Participant] = {}
-        self.seats = self.participants  # an alias for the name used in early 0.1.0
+        self.seats = self.participants  # a backward-compatible alias from early 0.1.0
 
     @property
     def group(self) -> TelegramGroup:
@@ -60,17 +60,17 @@ class SharedChat(Chat):
         return self.participants[name]
 
     def add(self, alone: Participant) -> Participant:
-        """Add a person who is already a member of the group, and return them as a participant here."""
+        """Return a new participant in this chat for a person who is already a member of the Telegram group."""
         participant = self.participants[alone.name] = Participant(self._game, alone.person, self, alone)
         return participant
 
-    sit = add  # an alias for the name used in early 0.1.0
+    sit = add  # a backward-compatible alias from early 0.1.0
 
     async def board(self) -> str:
         """Return the current text of the last game's board.
 
         Raises:
-            AssertionError: it is not shown.
+            AssertionError: the chat has no board message for that game.
         """
         await self._game.rest()
         shown = await self._game.app.store.read(lambda tx: facts.board_of(tx, self.played.id))
@@ -89,7 +89,7 @@ class SharedChat(Chat):
         )
 
     def reactions(self) -> dict[str, list[str]]:
-        """Map the text of each message that the bot reacted to, to its reaction emojis."""
+        """Return the bot's reaction emojis, keyed by the text of the message that it reacted to."""
         bot = self._game.telegram.world.bot.id
         found = {each.text: self.group.reactions(each).get(bot, []) for each in self.group.messages}
         return {text: emojis for text, emojis in found.items() if emojis}

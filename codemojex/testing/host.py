@@ -1,4 +1,4 @@
-"""The part of `Game` that chats and participants use. `Game` creates them, so they cannot import it."""
+"""A protocol for the part of `Game` that chats and participants use. Importing `Game` there would be circular."""
 
 from __future__ import annotations
 

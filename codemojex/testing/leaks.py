@@ -16,7 +16,7 @@ from codemojex.testing.game import Game
 from codemojex.testing.logs import Log, kept_log
 from codemojex.testing.secret_search import Leak, pattern_of, unescaped
 
-# `Leak`, `Log` and `kept_log` are public here too.
+# `Leak`, `Log` and `kept_log` are defined in other modules and re-exported here.
 __all__ = ["Leak", "LeakScan", "Log", "kept_log"]
 
 
@@ -25,7 +25,7 @@ _TIMESTAMP = re.compile(r"(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?)Z")
 
 @dataclass(frozen=True, slots=True)
 class _Output:
-    """A piece of output, with its system time and destination."""
+    """A text to scan (from a request, log line or queue key), with the system time and place at which it appeared."""
 
     at: datetime
     where: str
@@ -36,10 +36,10 @@ class _Output:
 class LeakScan:
     """Searches the output since the last scan for the secret of a game that was open at the time.
 
-    It matches the symbols in order (literal or JSON-escaped), their names in any language, and the nonce. A code is not
-    leaked to a player who has already finished it, whether in the daily puzzle or before challenging a friend.
+    It matches the symbols in order (literal or JSON-escaped), their names in any language, and the nonce. Sending a
+    code to a player who has already finished it, in the daily puzzle or before challenging a friend, is not a leak.
 
-    It also reports initData in any of that output, and what `ApiLeakScan` finds in the Mini App's responses.
+    It also reports any initData in that output, and the leaks that `ApiLeakScan` finds in the Mini App's responses.
     """
 
     def __init__(self, game: Game) -> None:
@@ -93,7 +93,10 @@ class LeakScan:
 
 
 def _code_reveal_times(played: Sequence[StoredGame]) -> dict[tuple[int | None, str], datetime]:
-    """Map (chat id, commitment) to when that player's solo game revealed its code. Others may still be playing it."""
+    """Map (chat id, commitment) to the time at which a solo game in that chat ended and revealed its code.
+
+    Another player may still be playing the same code as a challenge.
+    """
     finished_solo_games = [
         (game, game.closed_at) for game in played if game.closed_at is not None and game.kind == "private"
     ]
@@ -105,7 +108,11 @@ def _destination(request: Request) -> str:
 
 
 def _patterns(game: StoredGame) -> list[re.Pattern[str]]:
-    """Return patterns for a secret. If it is in keyboard order, which is public, only the nonce is matched."""
+    """Return the patterns that match a game's secret and its nonce.
+
+    If the secret's symbols are adjacent and in order on the keyboard, only the nonce is matched, because every keyboard
+    would otherwise be reported as a leak.
+    """
     nonce = re.compile(game.nonce, re.IGNORECASE)
     return [nonce] if game.secret in game.keyboard else [pattern_of(game.secret), nonce]
 

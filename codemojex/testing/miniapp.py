@@ -1,4 +1,4 @@
-"""`MiniApp`: one player's open Mini App. Each action returns once every open app shows its effects."""
+"""`MiniApp`: simulates one player's open Mini App. Each action waits until every open app shows its effects."""
 
 from __future__ import annotations
 
@@ -17,16 +17,16 @@ from codemojex.testing.snapshots import Board, Guess, Room
 __all__ = ["ApiError", "MiniApp"]
 
 ReadStored = Callable[[int | None], Awaitable[tuple[Board | None, Room | None] | None]]
-"""Returns what a stream for this game must show, or None if the player has no access."""
+"""A function that reads the board and room that the app should show for a game id. It returns None without access."""
 
 
 class MiniApp:
-    """The page without a browser: it sends the page's requests and shows what the event stream delivers.
+    """Simulates the Mini App's page without a browser: sends its API requests and keeps the state from its events.
 
     Create one with `Participant.open_app`. An action that the API refuses raises `ApiError`.
 
     Attributes:
-        client: sends any request as this player.
+        client: an API client that is authenticated as this player, for requests that have no method here.
         session: the JSON of ``GET api/session`` when the app was last loaded.
         room: the player's room, or None.
         disconnected: why the server ended the event stream, like ``banned``. None while the stream is open.
@@ -73,7 +73,7 @@ class MiniApp:
 
     @property
     def played(self) -> StoredGame:
-        """The game on screen as it is stored, with its secret."""
+        """The database record of the game on screen, including its secret."""
         return next(each for each in self._game.games if each.id == self.board.id)
 
     @property
@@ -136,7 +136,7 @@ class MiniApp:
     async def review(self) -> dict[str, Any]:
         """Return the coach's review of the game."""
         while (review := (await self._act("POST", self._path("review")))["review"]) is None:
-            pass  # each request waits for the coach on the server
+            pass  # no sleep is needed, because the server holds each request while it waits for the review
         return dict(review)
 
     async def share(self) -> dict[str, Any]:
@@ -191,7 +191,10 @@ class MiniApp:
     # -- internals -------------------------------------------------------------------------------
 
     async def lag(self) -> str | None:
-        """Describe how the app differs from the stored state, or return None. `Game.rest` waits for None."""
+        """Describe how the app's state differs from the database, or return None if they match.
+
+        `Game.rest` polls this method until it returns None.
+        """
         while self._listener is not None and not self._listener.done():
             stored = await self._read_stored(self._game_id)
             if stored is None:

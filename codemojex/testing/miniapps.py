@@ -31,7 +31,8 @@ from codemojex.testing.snapshots import Board, Room
 from codemojex.testing.waiting import until_none
 from codemojex.texts.language import language
 
-# The server detects a ban or an expiry only on a timer, and a new rating or name only at the next change.
+# The server does not push every change immediately: it detects a ban or an expiry on a timer, and sends a new rating
+# or name only with the next game update.
 # After this timeout, a test stops waiting for the server and forces the streams to reload their state.
 _PUSH_TIMEOUT_S = 0.1
 
@@ -89,7 +90,7 @@ class MiniApps:
         return app
 
     async def catch_up(self) -> None:
-        """Wait until every open app shows the stored state, and scan what they received."""
+        """Wait until every open app shows the stored state, then scan the new responses and events for leaks."""
         if self._apps:
             await until_none(partial(self._describe_lag, time.monotonic()))
         await self.scan()
@@ -102,7 +103,7 @@ class MiniApps:
             self.leaks += [leak for each in new for leak in self._scan.check(each)]
 
     def init_data_in(self, where: str, text: str) -> Iterator[Leak]:
-        """Yield a leak for each initData whose hash, the part that authenticates it, is in ``text``."""
+        """Yield a leak for each initData whose hash appears in ``text``. The hash is what authenticates a player."""
         return (Leak(0, where, "initData") for each in self._init_data_hashes if each in text)
 
     async def ends_well(self, log: str) -> None:
@@ -143,7 +144,10 @@ class MiniApps:
     async def _read_stored_state(
         self, init_data: str, game_id: int | None
     ) -> tuple[Board | None, Room | None] | None:
-        """Implement `ReadStored` without a request, which would count against the player's rate limits."""
+        """Read the board and room that this player's app should show, or return None if they have no access.
+
+        This reads the database directly, because an API request would count against the player's rate limits.
+        """
         services = self._server().services
         authenticator = Authenticator(self._game.telegram.token, self._game.app.clock)
         try:

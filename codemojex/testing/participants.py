@@ -39,7 +39,7 @@ class Participant:
         chat: the chat that they act in and see.
         alone: the same person in their private chat with the bot.
         toast: the bot's answer to their last button press here.
-        link: the URL that this answer opens, or an empty string.
+        link: the URL that the bot's answer to that press opens, or an empty string.
     """
 
     def __init__(
@@ -123,7 +123,7 @@ class Participant:
 
         Args:
             button: its label, or its callback data.
-            on: the message, as the person saw it. The default is the last one with this button.
+            on: the version of the message that the person saw. The default is the last message with this button.
             inaccessible: simulate a message that is too old for the bot to access.
             expired: simulate a press that expires before the bot answers.
 

@@ -67,7 +67,7 @@ def codemojex_queue() -> Iterator[str]:
 def codemojex_databases(
     request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
 ) -> Iterator[Databases]:
-    """A source of empty databases, one for each test."""
+    """A factory that provides an empty database for each test."""
     from codemojex.testing.servers import Databases
 
     server = str(request.config.getoption("--codemojex-database"))
@@ -78,7 +78,7 @@ def codemojex_databases(
 
 @pytest.fixture
 def game_setup(request: pytest.FixtureRequest) -> Setup:
-    """The options from ``@pytest.mark.game``. For each keyword, the closest mark wins."""
+    """The options from ``@pytest.mark.game``. A mark on the test overrides the same keyword on its class or module."""
     from codemojex.testing.setup import Setup
 
     options: dict[str, Any] = {}

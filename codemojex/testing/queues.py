@@ -32,7 +32,7 @@ async def contents(settings: Settings) -> AsyncIterator[tuple[str, str]]:
     """Yield each key of the test's queues with its contents as text."""
     client = redis.Redis.from_url(settings.redis_url or "")
     try:
-        # The other queues' names start with the guess queue's.
+        # This pattern also matches the test's other queues, because their names start with the guess queue's name.
         async for key in client.scan_iter(match=f"emq:{{{settings.guess_queue}*", count=1_000):
             yield key.decode(), _as_text(await _read(client, key))
     finally:

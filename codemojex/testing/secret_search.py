@@ -1,4 +1,4 @@
-"""Find a secret code in text, however it is written."""
+"""Find a secret code in text, whether it is written as emojis, escape sequences or symbol names."""
 
 from __future__ import annotations
 

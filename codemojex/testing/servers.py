@@ -1,4 +1,4 @@
-"""The queue server and the databases that the tests of one process share."""
+"""Create the queue server and the databases that are shared by the tests in one process."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from codemojex.store import revision
 from codemojex.store.schema import metadata
 from codemojex.testing.queues import contents, paused
 
-# `contents` and `paused` are public here too.
+# `contents` and `paused` are defined in `codemojex.testing.queues` and re-exported here.
 __all__ = [
     "SQLITE",
     "Databases",
@@ -32,7 +32,7 @@ SQLITE = "sqlite"
 
 
 class Databases:
-    """A source of empty databases with the current schema.
+    """Provides each test with an empty database that has the current schema.
 
     Args:
         server: ``sqlite``, or the URL of a PostgreSQL server whose user may create databases.
@@ -57,7 +57,7 @@ class Databases:
                 for file in self._folder.glob(f"{path.name}*"):
                     file.unlink()
         else:
-            # Creating a database takes half a second; emptying one is almost free.
+            # Reuse one database: creating one takes half a second, while emptying it is much faster.
             self._prepared_database = self._prepared_database or self._create(self._server)
             try:
                 yield self._prepared_database
@@ -97,7 +97,7 @@ def postgres_database(server: URL, template: str = "template0") -> Iterator[str]
     with psycopg.connect(conninfo(server), autocommit=True) as connection:
         connection.execute(create)
         try:
-            # The server is never killed here, so no commit has to wait for the disk.
+            # These tests never crash the server, so commits can safely skip waiting for the disk.
             no_fsync = {"options": "-csynchronous_commit=off"}
             url = server.set(drivername="postgresql+psycopg", database=name).update_query_dict(no_fsync)
             yield url.render_as_string(hide_password=False)
@@ -118,7 +118,7 @@ def empty(database: str) -> None:
 
 def queue_server() -> contextlib.AbstractContextManager[str]:
     """Start a temporary queue server for a ``with`` block, which receives its URL."""
-    from emq import testing  # needs pytest, which the rest of this module does not
+    from emq import testing  # imported late because it needs pytest, unlike the rest of this module
 
     return testing.queue_server()
 

@@ -44,7 +44,7 @@ class Setup:
         at: the clock's initial time. The default is now.
         privacy: enable Telegram's privacy mode, which hides group messages not addressed to the bot.
         strict: enforce Telegram's rate limits; the local Telegram responds with 429 beyond them.
-        settings: variables from ``.env.example``, in lower case.
+        settings: overrides for the settings in ``.env.example``, with their names in lower case.
         miniapp_host: the origin of a local web client that frames the Mini App, for browser tests.
         miniapp: serve the Mini App on a free port, for `Participant.open_app`.
     """

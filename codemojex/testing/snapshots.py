@@ -1,4 +1,4 @@
-"""What the Mini App shows, as the API's JSON objects. ``docs/contributing/miniapp-api.md`` describes the fields.
+"""Typed models of the JSON that the Mini App's API sends. See ``docs/contributing/miniapp-api.md`` for the fields.
 
 A list of symbols becomes one string of emojis. Undeclared fields are also available as attributes.
 """
@@ -87,7 +87,7 @@ class Member(_Snapshot):
 
 
 class Room(_Snapshot):
-    """A friends' room. ``game_id`` is its open game."""
+    """A room in which friends play together. ``game_id`` is the id of its open game, if any."""
 
     code: str
     link: str

@@ -1,4 +1,4 @@
-"""Poll for a condition that has no signal to wait on."""
+"""Poll until the system under test is idle."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Awaitable, Callable
 
 _TIMEOUT_S = 60.0
-# Poll with backoff, because Telegram, the queue and the database share no signal.
+# Polling is needed because no single notification covers Telegram, the queue and the database. The interval grows.
 _INITIAL_POLL_INTERVAL_S, _MAX_POLL_INTERVAL_S = 0.002, 0.015
 
 

@@ -1,4 +1,4 @@
-"""A local Telegram for tests and `codemojex play`: the Bot API on loopback, as strict as the real one.
+"""A simulated Telegram for tests and `codemojex play`. It serves the Bot API on loopback and validates every request.
 
 ``LocalTelegram`` serves one bot over HTTP. Simulated people talk to it in private chats, groups and topics, and a test
 can inject faults::

@@ -60,7 +60,7 @@ def answer_callback(world: World, values: Values) -> bool:
     if callback is None or callback.expired:
         raise bad_request("query is too old and response timeout expired or query ID is invalid")
     if not callback.answered:
-        # The client stops its spinner at the first answer and ignores later ones.
+        # A Telegram client shows only the first answer to a button press and ignores later ones.
         callback.answered = True
         alert = bool(values.get("show_alert"))
         chat = world.chat(callback.chat_id)

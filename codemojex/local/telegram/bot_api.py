@@ -197,7 +197,7 @@ class BotApi:
         delayed = options.latency_s or options.hold_floods or (fault and fault.kind is FaultKind.HOLD)
         if method.run is None or not delayed:
             return await serve_coroutine
-        # A request that is in transit or held takes effect even if the client disconnects.
+        # Shield the task: as in Telegram, a delayed request takes effect even if the client disconnects meanwhile.
         task = asyncio.create_task(serve_coroutine)
         self._in_flight.add(task)
         task.add_done_callback(self._in_flight.discard)
@@ -241,7 +241,7 @@ class BotApi:
             return _error_reply(Refusal(500, f"Internal Server Error: {error}"))
 
     async def _apply_rate_limits(self, chat_id: int) -> None:
-        """Count a request against the rate limits, and sleep through short flood waits if ``hold_floods`` is set."""
+        """Count a request against the rate limits. With ``hold_floods``, wait briefly instead of refusing it."""
         options, held_s = self.world.options, 0
         while True:
             try:
@@ -351,7 +351,7 @@ async def _read_parameters(request: BaseRequest) -> Raw:
     kind = media_type(request)
     try:
         if kind == "multipart/form-data":
-            if len(request.headers["Content-Type"]) > _MAX_CONTENT_TYPE_LENGTH:  # `post` parses it slowly
+            if len(request.headers["Content-Type"]) > _MAX_CONTENT_TYPE_LENGTH:  # slow to parse if long
                 raise bad_request("can't parse the form")
             for name, value in (await request.post()).items():
                 params[name] = value if isinstance(value, str) else _parse_upload(value)

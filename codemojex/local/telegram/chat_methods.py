@@ -1,4 +1,4 @@
-"""Bot API methods that pin and delete messages. A bot can delete up to 100 at once, if they are under two days old."""
+"""Bot API methods that pin and delete messages. Only messages that are less than two days old can be deleted."""
 
 from __future__ import annotations
 
@@ -64,7 +64,7 @@ def _post_pin_message(world: World, chat: Chat, message: Message, *, quiet: bool
 
 _DAY_S = 86_400
 _MAX_DELETE_BATCH_SIZE = 100
-# These service messages of a supergroup cannot be deleted.
+# A service message that has one of these fields cannot be deleted from a group.
 _UNDELETABLE_FIELDS = ("forum_topic_created", "migrate_from_chat_id")
 
 DELETE_FIELDS = {"chat_id": chat_id, "message_id": integer}

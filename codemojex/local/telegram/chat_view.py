@@ -18,7 +18,7 @@ def text_contains(text: str) -> Callable[[Event], bool]:
 
 
 class ChatView:
-    """One chat as its users see it."""
+    """Gives read access to one chat's messages, and collects the bot's actions in that chat in ``inbox``."""
 
     def __init__(self, world: World, chat_id: int, name: str) -> None:
         self._world = world
@@ -66,7 +66,7 @@ class ChatView:
         return {} if chat is None else dict(chat.reactions.get(message_id, {}))
 
     def events(self) -> AsyncIterator[Event]:
-        """Return an endless stream of the bot's actions in this chat, starting now."""
+        """Return an endless stream of the bot's future actions in this chat."""
         return self._streams.open()
 
     async def heard(
@@ -131,7 +131,7 @@ class ChatView:
 
 
 class SharedChatView(ChatView):
-    """A group or channel as its members see it."""
+    """The base class of groups and channels: a `ChatView` of a chat with several members."""
 
     def forward(self, post: Message, by: int) -> None:
         """Forward a new post to the linked discussion group. This does nothing unless the chat is a channel."""

@@ -50,12 +50,12 @@ class Chat:
     """The status of every current and former member, by user id."""
     bot: Status = Status.MEMBER
     known: bool = True
-    """False until the bot first joins the chat."""
+    """Whether the bot has ever been in this chat. If not, its requests get "chat not found"."""
     sees_all: bool = False
-    """True if privacy mode was off when the bot joined."""
+    """Whether the bot receives every message in this chat, because privacy mode was off when it joined."""
     topics: dict[int, TopicState] = field(default_factory=dict)
     reactions: dict[int, dict[int, list[str]]] = field(default_factory=dict)
-    """Message id -> user id -> emojis."""
+    """The reaction emojis, by message id and then by user id."""
     pinned: list[int] = field(default_factory=list)
     """Ids of the pinned messages, the newest last."""
     migrated_to: int | None = None
@@ -120,7 +120,7 @@ class Chat:
         raise forbidden(f"bot is not a member of the {self.kind} chat")
 
     def check_writable(self) -> None:
-        """Like `check_reachable`, but in a channel the bot must also be an admin."""
+        """Check that the bot may write here: the chat must be reachable and, in a channel, the bot must be an admin."""
         self.check_reachable()
         if self.kind == "channel" and not self.bot.admin:
             raise bad_request("need administrator rights in the channel chat")

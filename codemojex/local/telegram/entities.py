@@ -20,7 +20,7 @@ MAX_TEXT_LENGTH = 4096
 MAX_CAPTION_LENGTH = 1024
 """The maximum length of a caption in code points."""
 MAX_ENTITIES = 100
-"""Telegram silently drops entities beyond this many. The simulator rejects the message instead."""
+"""The maximum number of entities in a message. Telegram drops the excess; the simulator rejects the message."""
 
 _REMOVED_CHARS = re.compile("[\r\u2028-\u202e]")
 _CONTROL_CHARS = re.compile("[\x00-\x09\x0b-\x1f]")
@@ -402,7 +402,10 @@ class _HtmlParser:
 
 
 def _apply_attribute(tag: str, name: str, value: str | None, current: str) -> str:
-    """Return the tag's argument after applying one attribute. Attributes that Telegram ignores leave it unchanged."""
+    """Return the tag's argument (such as a link's URL or a code block's language) after reading one attribute.
+
+    For an attribute that Telegram ignores, return ``current`` unchanged.
+    """
     if tag == "blockquote" and name == "expandable":
         return "1"
     if value is None:

@@ -134,7 +134,7 @@ class FaultInjector:
     def hold(
         self, seconds: float, method: str | None = None, chat_id: int | None = None, times: int = 1
     ) -> Fault:
-        """Hold the next matching requests like a flood wait, then carry them out even if the client timed out."""
+        """Delay the next matching requests by ``seconds``, then carry them out even if the client has timed out."""
         return self.faults.add(Fault(FaultKind.HOLD, method, chat_id, times, seconds=seconds))
 
     def drop_next(self, method: str | None = None, chat_id: int | None = None, times: int = 1) -> Fault:

@@ -1,4 +1,4 @@
-"""Uploaded files, kept in memory, and the request parameters that refer to them."""
+"""Store uploaded files in memory, and parse the request parameters that refer to them."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ MAX_BYTES = 50_000_000
 
 @dataclass(frozen=True, slots=True)
 class Upload:
-    """A file in a request."""
+    """A file that was uploaded with a Bot API request."""
 
     name: str
     mime: str
@@ -109,7 +109,7 @@ def make_upload(name: str, mime: str | None, content: bytes) -> Upload:
 def resolve_attachments(params: Raw) -> Raw:
     """Return the parameters with each ``attach://name`` replaced by the file uploaded under that name.
 
-    The ``media`` parameter is an object, so the reference is replaced in its ``media`` field.
+    The ``media`` parameter is a JSON object, and its ``attach://`` reference is in the nested ``media`` field.
     """
     resolved = dict(params)
     for name, value in params.items():

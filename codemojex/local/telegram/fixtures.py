@@ -10,7 +10,7 @@ from codemojex.local.telegram.model import Raw, User
 from codemojex.local.telegram.people import Person
 from codemojex.local.telegram.world import World
 
-# Real ids exceed 32 bits, so code that truncates them should fail here rather than in production.
+# These ids exceed 32 bits, as real ones do, so that code that truncates ids fails in tests and not in production.
 _FIRST_PERSON_ID = 5_000_000_000
 _FIRST_GROUP_ID = 4_000_000_000
 
@@ -66,7 +66,7 @@ class Fixtures:
         Args:
             id: the id that the group had in an earlier run. By default, a new id.
             owner: the creator, who is also an admin. By default, the first of ``admins``, or else a new person.
-            supergroup: create a supergroup. A forum is always one, and a basic group can ``upgrade()`` later.
+            supergroup: create a supergroup instead of a basic group. ``forum`` implies this.
             privacy: whether the bot sees only messages addressed to it. By default, the BotFather setting.
             bot: if False, the bot is not a member until ``add_bot()`` is called.
             known: the bot joined in an earlier run, so it receives no updates about joining.
@@ -107,7 +107,7 @@ class Fixtures:
 
     @property
     def groups(self) -> dict[int, Group]:
-        """All groups, by id. An upgraded group is followed by its supergroup."""
+        """All groups, by id. For an upgraded group, both the old group and its supergroup are included."""
         groups: dict[int, Group] = {}
         for group in self._groups.values():
             groups[group.id] = group

@@ -1,4 +1,4 @@
-"""Test controls for groups, supergroups, forums and channels: members, admins, topics and upgrades."""
+"""Simulated groups and channels, with methods to change their members, admins and topics and to upgrade them."""
 
 from __future__ import annotations
 
@@ -119,14 +119,14 @@ class Group(SharedChat):
         self.chat.media_forbidden = forbidden
 
     def join(self, person: Person, by: Person | None = None) -> None:
-        """Add a person to the group. Without ``by``, they join by themselves."""
+        """Add a person to the group. ``by`` is the member who adds them; without it, they join on their own."""
         if self.status(person).present:
             raise CannotDo(f"{person.name} is in {self.name} already")
         self._set_status(person, Status.MEMBER, by or person)
         self._post_service_message({"new_chat_members": [person.user.raw()]}, by or person)
 
     def leave(self, person: Person, by: Person | None = None) -> None:
-        """Remove a person from the group. Without ``by``, they leave by themselves."""
+        """Remove a person from the group. ``by`` is the member who kicks them; without it, they leave on their own."""
         if not self.status(person).present:
             raise CannotDo(f"{person.name} is not in {self.name}")
         self._set_status(person, Status.LEFT if by is None else Status.KICKED, by or person)

@@ -1,4 +1,4 @@
-"""Event logs and streams: the numbered history of the bot's actions, and live subscriptions."""
+"""Keep a numbered log of the bot's actions, and stream new events to subscribers."""
 
 from __future__ import annotations
 
@@ -69,7 +69,7 @@ class EventStream:
 
 
 class EventStreams:
-    """The open event streams, held by weak reference."""
+    """Broadcasts events to the open streams. It holds weak references, so a stream never needs to be closed."""
 
     def __init__(self) -> None:
         self._refs: list[weakref.ref[EventStream]] = []

@@ -1,7 +1,7 @@
 """Sign the launch data (initData) that Telegram passes to a Mini App.
 
 This follows the algorithm in Telegram's Mini Apps documentation and shares no code with the
-validator in `codemojex.miniapp`, so that each checks the other.
+validator in `codemojex.miniapp`, so that a mistake in either one makes the tests fail.
 """
 
 import hmac

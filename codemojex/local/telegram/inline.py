@@ -1,4 +1,4 @@
-"""Inline queries, the bot's answers to them, and Telegram's answer cache."""
+"""Track inline queries until the bot answers them, and cache the answers as Telegram does."""
 
 from __future__ import annotations
 

@@ -48,7 +48,7 @@ def inline_keyboard(markup: Any, *, private: bool) -> Raw | None:
 
 
 def check_web_app(info: Any, button: str) -> None:
-    """Validate a WebAppInfo object. As in Telegram's test environment, loopback does not need HTTPS.
+    """Validate a WebAppInfo object. Its URL must use HTTPS unless the host is a loopback address.
 
     Args:
         button: the kind of button, for the error message.

@@ -1,4 +1,4 @@
-"""Bot API methods that send, edit and react to messages, and their validation."""
+"""Bot API methods that send, edit and react to messages, and helpers that validate their parameters."""
 
 from __future__ import annotations
 
@@ -89,9 +89,9 @@ def _parse_reaction_emoji(reaction: Any) -> str:
 def thread_fields(chat: Chat, thread_id: int | None, replied: Message | None) -> Raw:
     """Return the fields that put a message in a topic, make it a reply, or both.
 
-    A topic message that is not a reply appears as a reply to the topic's opening message. In a supergroup, a reply
-    outside topics also has a ``message_thread_id``, that of its reply thread. It lacks ``is_topic_message``, and that
-    id cannot be used to send messages.
+    A message in a topic that is not a reply appears as a reply to the topic's opening message. In a supergroup, a reply
+    outside any topic also has a ``message_thread_id``, which identifies its reply thread. Such a reply has no
+    ``is_topic_message`` field, and the bot cannot send messages to that thread id.
     """
     if thread_id is None and replied is not None:
         thread_id = replied.thread_id

@@ -120,7 +120,7 @@ class EventKind(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Event:
-    """Something that happened in a chat and is visible to its members."""
+    """A visible change in a chat, such as a new message, an edit, a reaction or the answer to a button press."""
 
     kind: EventKind
     at: datetime
@@ -128,7 +128,7 @@ class Event:
     chat_id: int
     message: Message | None = None
     detail: str = ""
-    """The chat action, or the text of a callback answer."""
+    """The name of the chat action (like ``typing``), the text of a callback answer, or a reaction's emojis."""
     flag: bool = False
     """For a message, whether it was sent silently. For a callback answer, whether it is shown as an alert."""
     by: int | None = None

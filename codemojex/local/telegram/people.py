@@ -1,4 +1,4 @@
-"""Simulated people. Their actions become updates for the bot, and the bot's actions reach their inboxes."""
+"""Simulated Telegram users. The bot receives their actions as updates, and its replies arrive in their inboxes."""
 
 from __future__ import annotations
 
@@ -32,7 +32,9 @@ _DICE_MAX_VALUES = {"🎲": 6, "🎯": 6, "🎳": 6, "🏀": 5, "⚽": 5, "🎰"
 
 
 def typed_content(text: str) -> Raw:
-    """Return the content of a typed message: trimmed, with its commands marked. A lone dice emoji becomes a dice roll.
+    """Return the content of a message that a person types: the trimmed text, with entities for its commands.
+
+    A text that consists of one dice emoji becomes a dice roll.
 
     Raises:
         CannotDo: the text is empty or too long.
@@ -181,7 +183,7 @@ class Person(ChatView):
         hidden: bool = False,
         topic: Topic | None = None,
     ) -> Message:
-        """Forward a message to a chat. Pass ``hidden`` if its author hides their account in forwards."""
+        """Forward a message to a chat. With ``hidden``, the copy names the author but omits their account."""
         content = {**forwarded_content(message, hidden=hidden), **self._thread_fields(where, topic, None)}
         return self._post(where, content, None, None)
 
@@ -211,7 +213,7 @@ class Person(ChatView):
             message: a `Message` is used as given, so a button that an edit has since removed can still be pressed. An
                 id refers to the current version, in ``where`` or the private chat.
             inaccessible: the message is too old for the bot to see: no text, no keyboard, date 0.
-            expired: the bot's answer will come too late.
+            expired: simulate an expired callback query, so that the bot's answer is refused.
 
         Returns:
             The id of the callback query.
@@ -227,7 +229,7 @@ class Person(ChatView):
         query_id = str(self._world.counters.next("callback"))
         self._world.callbacks[query_id] = Callback(chat.id, self.id, expired=expired)
         query = {"id": query_id, "from": self.user.raw(), "chat_instance": chat.instance, "data": data}
-        # For a message sent via the bot, Telegram does not reveal the chat.
+        # For a message sent via inline mode, Telegram gives the bot only an inline message id, not the chat.
         query |= (
             {"inline_message_id": inline_id(pressed_message)}
             if "via_bot" in pressed_message.raw

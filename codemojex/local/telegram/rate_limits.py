@@ -1,4 +1,4 @@
-"""Telegram's rate limits: one per chat and, optionally, one for the whole bot."""
+"""Simulate Telegram's rate limits: one per chat and, optionally, one for the whole bot."""
 
 from __future__ import annotations
 
@@ -13,7 +13,8 @@ MAX_HOLD_S = 8
 
 _PRIVATE_BURST = 3
 _GROUP_LIMIT, _GROUP_WINDOW_S = 20, 60.0
-# Allows for jitter: requests are counted on arrival, not when they were sent.
+# Requests are counted on arrival, so network jitter can make a correctly paced one look early. A request may therefore
+# be early by this much: in tokens for a token bucket, and in seconds for a sliding window.
 _JITTER_TOLERANCE = 0.5
 
 

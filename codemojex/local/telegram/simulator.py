@@ -1,4 +1,4 @@
-"""The state and controls of the local Telegram, without its HTTP listener."""
+"""`Simulator`: the methods through which tests inspect and change the simulated Telegram."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ _TOKEN_ALPHABET = string.ascii_letters + string.digits
 
 
 class Simulator(Fixtures, FaultInjector):
-    """Everything that a test or the control API can inspect and change. `LocalTelegram` serves it over HTTP."""
+    """A simulated Telegram's people, chats, faults and request log. `LocalTelegram` adds the HTTP server."""
 
     def __init__(
         self, token: str | None, state: Path | None, faults: Iterable[Fault], options: Options | None
@@ -92,7 +92,7 @@ class Simulator(Fixtures, FaultInjector):
         self.world.options = replace(self.world.options, privacy=on)
 
     def events(self) -> AsyncIterator[Event]:
-        """Return an endless stream of the events in all chats, including people's actions, starting now."""
+        """Return an endless stream of the future events in all chats, including people's actions."""
         return self._streams.open()
 
     def allow_topics(self) -> None:

@@ -1,8 +1,8 @@
-"""Unconfirmed updates, delivered by getUpdates or to a webhook.
+"""Queue updates for the bot, and deliver them through getUpdates or to a webhook.
 
-An update is removed only when it is confirmed, by a later getUpdates with a higher offset or by a 2xx response. A
-second poller ends the first with 409. A webhook receives each chat's updates in order, and a failed delivery is retried
-with backoff without delaying other chats.
+An update is removed only when it is confirmed, by a later getUpdates with a higher offset or by a 2xx response. A new
+getUpdates request ends a waiting one with 409. A webhook receives each chat's updates in order, and a failed delivery
+is retried with backoff without delaying other chats.
 
 Not simulated: a method call in a webhook's response, and the expiry of updates after 24 hours.
 """
@@ -60,7 +60,10 @@ _MAX_BATCH_SIZE = 100
 class _PendingUpdate:
     update: Raw
     sticky: bool = False
-    """True for an undelivered injected update. Its id may be below the bot's offset, which must not confirm it yet."""
+    """True for an injected update until getUpdates has returned it.
+
+    Its id may be below the bot's offset, which would otherwise confirm and remove it before the bot has seen it.
+    """
 
 
 class UpdateQueue:
@@ -102,7 +105,7 @@ class UpdateQueue:
         return True
 
     def allow(self, kinds: Iterable[str]) -> None:
-        """Queue only these kinds from now on. Updates that are already queued stay."""
+        """Queue only these kinds of updates from now on. Updates that are already queued are kept."""
         self.allowed = [kind for kind in kinds if kind in KINDS]
         self._excluded_kinds = KINDS - set(self.allowed) if self.allowed else _OPT_IN_KINDS
 
@@ -238,7 +241,7 @@ class WebhookPusher:
         self._updates = updates
         self._retries = retries
         self._lanes: dict[int, deque[tuple[int, Raw]]] = {}
-        """The undelivered updates of each chat, in order. The first of each is in flight."""
+        """The undelivered updates of each chat, in order. Only the first update of each chat is being delivered."""
         self._tasks: set[asyncio.Task[None]] = set()
         self._connection_slots = asyncio.Semaphore(1)
         self._session: aiohttp.ClientSession | None = None
@@ -355,5 +358,5 @@ def _ordering_key(update: Raw, position: int) -> int:
         for candidate in (payload, payload.get("message")):
             if isinstance(candidate, dict) and isinstance(candidate.get("chat"), dict):
                 return int(candidate["chat"]["id"])
-    # Larger than any chat id.
+    # The offset makes the key larger than any chat id, so the two cannot collide.
     return 2**62 + position

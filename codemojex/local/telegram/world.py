@@ -1,7 +1,7 @@
-"""The state of the local Telegram: chats, messages, visibility and counters.
+"""The in-memory state of the local Telegram: its chats, messages and id counters, and which messages the bot receives.
 
-With a state file, counters never repeat a number, even after a restart: the file holds a ceiling for each,
-written before any number below it is used.
+With a state file, counters never repeat a number, even after a restart. Each counter reserves a range of numbers by
+saving the range's upper limit (its ceiling) before using them, and continues from that ceiling after a restart.
 """
 
 from __future__ import annotations
@@ -83,7 +83,7 @@ class Counters:
 
 
 def _read_ceilings(path: Path) -> dict[str, int]:
-    """Read the ceilings from a state file. A damaged file is treated as missing."""
+    """Read each counter's reserved upper limit from the state file. A damaged file is treated as missing."""
     try:
         return {str(name): int(ceiling) for name, ceiling in json.loads(path.read_text("utf-8")).items()}
     except (FileNotFoundError, NotADirectoryError, ValueError, TypeError, AttributeError):
@@ -155,7 +155,10 @@ class Options:
     hold_floods: bool = False
     """Hold a rate-limited request for up to 8 s, as the Bot API server does, instead of returning 429."""
     latency_s: float = 0.0
-    """The round-trip time of a Bot API request. Half passes before it takes effect. Webhook calls are not delayed."""
+    """The simulated round-trip time of a Bot API request.
+
+    Half of it passes before the request takes effect, and half afterwards. Webhook deliveries are not delayed.
+    """
     sleep: Callable[[float], Awaitable[object]] = asyncio.sleep
     """The sleep function for simulated latency, delays and flood waits. Replace it together with ``clock``."""
 
@@ -242,8 +245,9 @@ class World:
     def post(self, chat: Chat, sender: Raw | None, content: Raw, at: int | None = None) -> Message:
         """Append a message and give it the next id.
 
-        A supergroup numbers its own messages, so those hidden by privacy mode leave gaps. In a basic group,
-        ids count only what the bot receives in any chat, so hidden messages are numbered separately.
+        A supergroup has its own id sequence, so messages that privacy mode hides leave gaps in the ids that the bot
+        sees. Basic groups and private chats share one sequence without such gaps, so a hidden message in a basic group
+        takes its id from a separate counter.
         """
         raw: Raw = {
             "message_id": 0,

@@ -1,4 +1,4 @@
-"""A terminal client for the local Telegram, acting as one person. It also works on a dumb terminal or a pipe."""
+"""A terminal client in which one person chats with the bot. It also works on a dumb terminal or a pipe."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ async def chat(
     """Chat as ``person`` on ``stdin`` and ``stdout``. Return the exit code, which is 0 when the input ends.
 
     Args:
-        settled: returns once everything sent so far has been answered.
+        settled: an async function that waits until the bot has answered everything sent so far.
         keyboard: (letter, emoji, name) of each symbol, or a callable that returns the current list.
         choices: the Tab completions for command arguments.
         tty: if True, draw a prompt, colours and a toolbar, or prompt line by line on a dumb terminal. If False, send

@@ -15,7 +15,7 @@ from codemojex.local.terminal.letters import Letters
 _PRESS_COMMAND = re.compile(r"/press(?:@\w+)?(?:\s+(\S.*?))?\s*", re.IGNORECASE)
 _BUTTON_NUMBER = re.compile(r"\s*([1-9][0-9]?)\s*")
 
-# This link opens the client's chat picker, which is useless in a terminal with only one chat.
+# Buttons with this link are hidden: it opens Telegram's chat picker, and the terminal has only one chat.
 _SHARE_URL = "https://t.me/share/url"
 
 
@@ -85,7 +85,7 @@ class Buttons:
     def read(self, line: str) -> Press | str | None:
         """Parse a line as a button press. Return the press, an error text if no button matches, or None otherwise.
 
-        A bare number is a press only while the numbered buttons belong to the bot's latest message.
+        A number without ``/press`` counts as a press only if the numbered buttons are on the bot's latest message.
         """
         bare_number, command = _BUTTON_NUMBER.fullmatch(line), _PRESS_COMMAND.fullmatch(line)
         numbered = self._numbered_message
@@ -126,7 +126,10 @@ def _callback_buttons(message: Message) -> list[tuple[str, str]]:
 
 
 def _latest_with_buttons(before: Message | None, message: Message, has_buttons: bool) -> Message | None:
-    """Return the latest message with buttons, given a new or changed ``message``. None if its buttons were removed."""
+    """Return the latest message that has buttons, after ``message`` was sent, edited or deleted.
+
+    ``before`` is the previous result. Return None if that same message has now lost its buttons.
+    """
     if has_buttons and (before is None or message.message_id >= before.message_id):
         return message
     return (
@@ -137,7 +140,8 @@ def _latest_with_buttons(before: Message | None, message: Message, has_buttons: 
 MAX_MESSAGE_LENGTH = 4096
 """The maximum length of a Telegram message in code points."""
 
-# A pasted deep link is sent as /start, as if it were opened. /join takes a code, but people paste whole links there.
+# A pasted deep link is sent as /start with its payload, as if it had been opened. This also applies after /join,
+# which expects a room code, because people paste the whole link there.
 _DEEP_LINK = re.compile(
     r"(?:/join(?:@\w+)?\s+)?(?:https?://)?(?:t|telegram)\.me/\w+\?start(?:app)?=([A-Za-z0-9_-]{1,64})"
 )
@@ -146,7 +150,7 @@ _DEEP_LINK = re.compile(
 def explain_typo(line: str, letters: Letters, commands: Iterable[tuple[str, str]]) -> str | None:
     """Return an error text if the line looks like a mistyped guess and should not be sent, or else None.
 
-    A command name without its slash is sent, because the bot has its own reply for that.
+    A command name without its slash is not treated as a typo, because the bot has its own reply for that.
     """
     if len(line) > MAX_MESSAGE_LENGTH or line.strip().lower() in {
         *dict(commands),

@@ -45,7 +45,7 @@ class ShownMessage:
 
     Attributes:
         lines: the zero-based indexes of the message's lines to show, or None for all.
-        follows: show this edit like a new reply, as when a game card gains a guess.
+        follows: whether to show this edit as if it were a new message, as when a guess is added to a game card.
         buttons: rows of labels with their numbers.
         remarks: the terminal's own notes, shown below the message.
     """
@@ -84,7 +84,7 @@ class InboxReader:
         return self._read_count == len(self._person.inbox)
 
     def read_new(self) -> Iterator[ShownMessage]:
-        """Yield the events since the previous call. Of several edits to one message, only the last is included."""
+        """Yield the events since the previous call. If a message was edited several times, skip all but the last."""
         events = self._person.inbox[self._read_count :]
         self._read_count += len(events)
         for event in _without_superseded_edits(events):
@@ -102,7 +102,7 @@ class InboxReader:
         if message is None or event.kind not in (EventKind.MESSAGE, EventKind.EDITED):
             return None
         if "pinned_message" in message.raw:
-            return None  # a terminal has no pinned bar, and the message itself is already on screen
+            return None  # skip pin notifications, because the pinned message has already been printed
         before, self._last_versions[message.message_id] = self._last_versions.get(message.message_id), message
         if event.kind is EventKind.MESSAGE:
             card, self._deleted_card = self._deleted_card, None
@@ -117,7 +117,10 @@ class InboxReader:
         return self._show_edit(event, before, message)
 
     def _visible_lines(self, message: Message) -> frozenset[int] | None:
-        """Return the indexes of the lines to show, or None for all. Hide an empty draft: the user types guesses."""
+        """Return the indexes of the lines to show, or None for all.
+
+        The line with the empty draft guess is hidden, because guesses are typed at the prompt.
+        """
         lines = message.text.split("\n")
         if not self.buttons.is_composer(message) or not any(map(is_empty_draft, lines)):
             return None
@@ -152,7 +155,7 @@ class InboxReader:
     def _new_card_lines(self, before: str, after: str) -> frozenset[int]:
         """Return the indexes of a game card's new lines above the draft. The draft is shown at the prompt instead.
 
-        The lines under a new guess explain it, so they count as new even if they also applied to the previous guess.
+        The lines below a new guess explain its result, so they are included even if the edit did not change them.
         """
         lines = after.split("\n")
         end = next((index for index, line in enumerate(lines) if line.startswith(DRAFT_PREFIX)), len(lines))

@@ -1,4 +1,4 @@
-"""Letters and names for symbols, so that the game can be played without an emoji keyboard."""
+"""Translate typed letters and symbol names into emojis, so that the game can be played without an emoji keyboard."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _COMMAND_WITH_SYMBOLS = re.compile(
 
 
 def unpinned() -> Slots:
-    """Return empty slots for the default code length."""
+    """Return the pins of a default-length guess in which no place is pinned."""
     return (None,) * 6
 
 
@@ -154,7 +154,10 @@ class Letters:
         )
 
     def _is_near_guess_length(self, symbols: int) -> bool:
-        """Return whether the count differs from a guess's length by at most 1. Other text is treated as a word."""
+        """Return whether ``symbols`` is within 1 of a guess's length, counted with or without the pinned places.
+
+        Typed text of any other length is treated as ordinary words and not as a guess.
+        """
         return (
             symbols > 0
             and min(abs(symbols - wanted) for wanted in (self.places(), self.unpinned_count())) <= 1

@@ -1,4 +1,4 @@
-"""The scrolling transcript: messages with their sender and time, and Telegram's entities as text styles."""
+"""Format chat messages for the terminal: add the sender and time, and convert Telegram's entities to text styles."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ _STYLES = {
 }
 
 
-# A score bar in a message. Its colour depends on how full it is.
+# Matches a score bar, like ▰▰▱▱. The bar is coloured according to how full it is.
 _SCORE_BAR = re.compile("(▰*)(▱*)")
 _LOW_SCORE, _HIGH_SCORE = 0.4, 0.75
 _BUTTON_GAP = "  "
@@ -226,7 +226,7 @@ class Output:
         self._print_block(Text(text, "dim"), None, _NOTE_GUTTER)
 
     def letters(self) -> None:
-        """Print how to play without an emoji keyboard, as a supplement to the bot's /help."""
+        """Print instructions for typing guesses as letters. They are shown after the bot's reply to /help."""
         row, words = self._letters.current_keys(), self._letters.words()
         cells = [f"{letter} {char} {name}" for letter, char, name in row]
         cell_width = max(map(cell_len, cells), default=0) + 2
@@ -263,7 +263,7 @@ class Output:
                 clock, marker = " " * _CLOCK_WIDTH, gutter.rest
 
     def _clock(self, at: datetime | None) -> str:
-        """Return the time column, which is blank unless the minute has changed."""
+        """Return the text of the time column: HH:MM, or spaces if that minute has already been printed."""
         minute = "" if at is None else f"{at:%H:%M}"
         if not minute or minute == self._minute:
             return " " * _CLOCK_WIDTH

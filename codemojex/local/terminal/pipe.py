@@ -1,4 +1,4 @@
-"""The chat as plain lines of text, for a pipe or a dumb terminal."""
+"""Run the chat in plain text, line by line, for a pipe or a dumb terminal."""
 
 from __future__ import annotations
 
@@ -103,7 +103,7 @@ async def read_lines(stdin: TextIO) -> AsyncIterator[str]:
     read_ahead, stopped = threading.Semaphore(_MAX_LINES_AHEAD), threading.Event()
 
     def enqueue(line: str | None) -> None:
-        # The loop is closed if the chat was cancelled. The remaining input is then discarded.
+        # If the chat was cancelled, the event loop is closed and raises RuntimeError. The line is then discarded.
         with contextlib.suppress(RuntimeError):
             loop.call_soon_threadsafe(queue.put_nowait, line)
 
@@ -206,7 +206,7 @@ async def _submit_unless_blank(person: Person, line: str, letters: Letters, read
 
 
 class _Legend:
-    """The legend of letters and their emojis. Tracks whether it has changed since it was last shown."""
+    """Renders the list of letters and their emojis, and tracks whether it has changed since it was last shown."""
 
     def __init__(self, letters: Letters) -> None:
         self._letters = letters

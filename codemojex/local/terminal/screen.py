@@ -1,4 +1,4 @@
-"""The chat on a real terminal: a prompt that stays at the bottom, with the keyboard below it and Tab completion."""
+"""Run the chat on an interactive terminal, with a fixed prompt, the game's emojis below it and Tab completion."""
 
 from __future__ import annotations
 
@@ -67,7 +67,7 @@ def footer(letters: Letters, typed: str, quit_pending: bool) -> StyleAndTextTupl
 
 
 def preview(letters: Letters, typed: str) -> StyleAndTextTuples:
-    """Render the typed text as emojis, with the pins in their places, if it can be read as a guess."""
+    """Render the typed guess as emojis, with the pinned symbols filled in. Return nothing if it is not a guess."""
     symbols = letters.symbols(typed)
     if not symbols or len(symbols) > letters.places() + 1:
         return []
@@ -138,7 +138,7 @@ _EXIT_TIMEOUT_S = 5.0
 _REDRAW_INTERVAL_S = 1.0
 """How often the prompt is redrawn, to show changes to the pins, letters or language."""
 _QUIT_WINDOW_S = 3.0
-"""A second Ctrl-C within this time quits."""
+"""The client quits if Ctrl-C is pressed twice within this many seconds."""
 
 
 class Screen:

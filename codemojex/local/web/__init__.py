@@ -1,4 +1,4 @@
-"""A web chat client for the local Telegram, which can act as several people."""
+"""A browser-based chat client for the local Telegram, in which the user can switch between several people."""
 
 from codemojex.local.web.listener import Listener
 from codemojex.local.web.rendering import Symbols

@@ -1,4 +1,4 @@
-"""User actions on the web page. The local Telegram validates each one as it would for any client."""
+"""Handle the requests that the web page posts, such as sending a message or pressing a button."""
 
 from __future__ import annotations
 
@@ -113,7 +113,7 @@ class WriteAccess(_Request):
 
 
 class Actions:
-    """The page's actions, by name. Each takes a validated request and returns the JSON response."""
+    """Dispatches the page's requests by action name. Each handler takes a validated request and returns JSON."""
 
     def __init__(self, roster: People, feed: Feed) -> None:
         self._roster, self._feed = roster, feed
@@ -260,6 +260,9 @@ class Actions:
         return person, group
 
     def _version_with_button(self, view: Person | Group, message_id: int, data: str) -> Message | int:
-        """Return the latest version of the message that had this button, which a concurrent edit may have removed."""
+        """Return the latest version of the message that has this button, or the message id if there is none.
+
+        An earlier version is needed if the bot removed the button while the press was on its way.
+        """
         versions = reversed(view.history(message_id))
         return next((version for version in versions if version.callback_data(data) == data), message_id)

@@ -1,4 +1,4 @@
-"""A numbered feed of chat events, so that a page misses nothing when it reconnects."""
+"""A feed of numbered chat events, from which a page can fetch the events that it missed while disconnected."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ _MEMBERSHIP_FIELDS = ("new_chat_members", "left_chat_member", "migrate_to_chat_i
 
 
 class Feed:
-    """Records the events of every chat in a local Telegram, starting now.
+    """Records every chat event in a local Telegram from the moment the feed is created.
 
     Each entry is a JSON object with a sequence number ``n`` and a ``kind``: ``message`` (new or edited), ``deleted``,
     ``pinned`` (all pinned ids), ``reactions``, ``answer`` (to a button press), ``person`` or ``chat``.
 
     Attributes:
-        run_id: identifies this run. Event numbers restart in each run.
+        run_id: a random id that lets a page detect a server restart, after which the sequence numbers start over.
     """
 
     def __init__(self, telegram: LocalTelegram) -> None:
@@ -43,7 +43,7 @@ class Feed:
         return [entry for entry in self._entries if entry["n"] > number] if number < self.last else []
 
     async def wait(self, number: int) -> None:
-        """Return once there is an entry after ``number``."""
+        """Wait until there is an entry with a sequence number above ``number``."""
         while self.last <= number:
             await self._wakeup.wait()
 

@@ -25,7 +25,8 @@ class Listener:
         try:
             self.socket = socket.create_server((HOST, address.port))
         except OSError:
-            # Use a new key too: open tabs may have leaked the old one to the program that now has the port.
+            # The saved port is unavailable, so use another. Replace the key too, because open browser tabs may have
+            # sent the old key to the program that now listens on that port.
             address = Address.generate()
             self.socket = socket.create_server((HOST, address.port))
         self.port: int = self.socket.getsockname()[1]

@@ -81,7 +81,7 @@ class Symbols:
 
     Attributes:
         names: the name of every symbol that may appear, for screen readers.
-        keys: the symbols that the palette offers until a chat shows a keyboard.
+        keys: the symbols that the palette offers while the chat has no message with an emoji keyboard.
     """
 
     names: Mapping[str, str]
@@ -114,7 +114,10 @@ def render_person(person: Person) -> Raw:
 
 
 def render_private_chat(telegram: LocalTelegram, person: Person) -> Raw:
-    """Render a person's private chat without creating it, because the bot could then message them first."""
+    """Render a person's private chat, even if it does not exist yet.
+
+    This must not create the chat, because the bot could then send messages before the person has pressed Start.
+    """
     return {
         "id": person.id,
         "kind": "private",

@@ -1,4 +1,4 @@
-"""The web client's loopback server: static files, state, user actions and a socket for live events."""
+"""The web client's HTTP server. It serves the page and its state, handles actions and streams events over WebSocket."""
 
 from __future__ import annotations
 
@@ -22,7 +22,8 @@ from codemojex.local.web.storage import People
 from codemojex.net.http_server import app_runner, media_type
 
 _STATIC_DIR = Path(__file__).parent / "static"
-# The Mini App loads this stand-in for Telegram's script from another origin, and must not learn the page's key.
+# The path of the replacement for Telegram's Mini App script. It is served without the secret key, because the Mini App
+# loads it from another origin and must not learn the key.
 _APP_SCRIPT_PATH = "/js/telegram-web-app.js"
 _HEARTBEAT_S = 20.0
 _SHUTDOWN_TIMEOUT_S = 2.0
@@ -116,7 +117,7 @@ class Site:
         return await handler(request)
 
     async def _add_headers(self, request: web.Request, response: web.StreamResponse) -> None:
-        """Add the security headers. The page may frame only the host of the bot's Mini App."""
+        """Add the security headers. They allow iframes only from the host that serves the bot's Mini App."""
         response.headers.update(_SECURITY_HEADERS)
         policy = _CONTENT_SECURITY_POLICY
         if (app_url := self.roster.telegram.world.options.main_web_app) is not None:
@@ -166,7 +167,7 @@ class Site:
         except ValueError:
             raise web.HTTPBadRequest(text="`after` must be a number\n") from None
         if request.query.get("life") != self.feed.run_id:
-            after = NO_ENTRY  # the sequence number belongs to an earlier run
+            after = NO_ENTRY  # the page's sequence number is from before a server restart, so make it reload
         socket = web.WebSocketResponse(heartbeat=_HEARTBEAT_S, max_msg_size=MAX_BODY_BYTES)
         await socket.prepare(request)
         self._sockets[socket] = request

@@ -20,7 +20,7 @@ from codemojex.local.web.rendering import MAX_SHOWN_MESSAGES, clip_name
 log = structlog.get_logger(__name__)
 
 FIRST_PERSON_ID = 5_000_000_101
-"""The first id for the page's people. Ids are the same in every run, so that saved games continue."""
+"""The id of the first person in the web client. Ids are the same in every run, so that saved games can be resumed."""
 
 DEFAULT_NAMES = ("Ada", "Bo", "Cy")
 DEFAULT_GROUP_TITLE = "Code breakers"
@@ -32,7 +32,7 @@ PERSON_IDS = range(FIRST_PERSON_ID, FIRST_PERSON_ID + _MAX_PEOPLE)
 
 
 class People:
-    """The people and groups of a local Telegram, as the page shows them."""
+    """Creates and lists the people and groups that are available in the web client."""
 
     def __init__(self, telegram: LocalTelegram) -> None:
         self.telegram = telegram
@@ -164,7 +164,11 @@ class Storage:
         self._restore_chat(group.chat, raw["chat"])
 
     def _restore_chat(self, chat: Chat, saved: Raw) -> None:
-        """Restore messages and reactions. Assign the bot's to its new id, so that it can still edit its messages."""
+        """Restore a chat's messages and reactions.
+
+        The bot's id changes in each run, so its messages are reassigned to the new id. Otherwise it could not edit
+        them.
+        """
         bot = self._roster.telegram.world.bot
         for raw in saved["messages"]:
             message = Message(_replace_bot(bot.raw(), raw))
@@ -178,7 +182,7 @@ class Storage:
             }
 
     def _update_app_button_url(self, button: Raw, chat: Chat) -> None:
-        """Point a saved button at this run's Mini App. Its port and the bot's token change in each run."""
+        """Update a saved button's Mini App URL, which depends on a port and a bot token that change in each run."""
         app_url = self._roster.telegram.world.options.main_web_app
         if "web_app" in button and app_url is not None:
             button["web_app"]["url"] = app_url

@@ -1,4 +1,4 @@
-// The entry point: connects the route in the URL, the server's events and the user's actions.
+// The web client's entry point. It creates the views and connects them to the URL, server events and user actions.
 
 import { h, icon } from "./dom.js";
 import { Actions } from "./actions.js";
@@ -220,7 +220,7 @@ store.addEventListener("change", ({ detail }) => {
   if (detail.what === "place") {
     drawHeader();
     sheets.draw();
-    composer.open(); // before the thread, because its height determines the space left for messages
+    composer.open(); // open the composer first, because its height sets the space left for messages
     thread.open();
   }
   if (detail.what === "message" && detail.chat === store.chatId) thread.put(detail.id, detail.fresh);

@@ -24,7 +24,7 @@ export function bubble(message, view, handlers) {
     : message.keyboard.length || message.reply
       ? ""
       : emojiSize(message.text);
-  // As in Telegram, a message with buttons is not marked as edited, because it changes all the time.
+  // As in Telegram, a message with buttons gets no "edited" label, because bots edit such messages constantly.
   const edited = message.edited && message.keyboard.length === 0;
   const classes = ["row", mine ? "mine" : "theirs", size, edited ? "edited-one" : ""];
   const row = h("div", { class: classes.filter(Boolean).join(" "), data: { id: message.id } });
@@ -120,7 +120,7 @@ function fileAttachment(document) {
   );
 }
 
-/** Build a photo. Its caption serves as the description. */
+/** Build the element for a photo. Its alt text refers to the caption, if there is one. */
 function picture({ photo, text }) {
   if (!photo.here) return h("p", { class: "text" }, "This picture is no longer available");
   const { id, width, height } = photo;

@@ -59,7 +59,7 @@ export class Commands {
 
   #option(command, index) {
     const choose = (event) => {
-      event.preventDefault(); // the text box keeps the focus
+      event.preventDefault(); // keep the focus in the text box
       this.pick(command.name);
     };
     return h(

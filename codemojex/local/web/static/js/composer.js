@@ -52,7 +52,7 @@ export class Composer {
 
   // -- public ----------------------------------------------------------------------------------
 
-  /** Switch to the current person and chat. Each combination keeps its own draft. */
+  /** Show the composer for the current person and chat. Unsent text is saved separately for each such pair. */
   open() {
     this.setTarget(null);
     this.drafts.set(this.draftKey, this.text.value);

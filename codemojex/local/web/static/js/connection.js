@@ -1,4 +1,4 @@
-// The connection to the server: actions are posted one at a time, and the feed arrives on a reconnecting WebSocket.
+// Talks to the server: posts actions one at a time, and receives events over a WebSocket that reconnects by itself.
 
 const MIN_BACKOFF_MS = 150;
 const MAX_BACKOFF_MS = 3_000;

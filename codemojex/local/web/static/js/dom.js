@@ -1,4 +1,4 @@
-// DOM helpers. Text always becomes text nodes: no part of the page parses markup.
+// DOM helpers. Strings are always inserted as text nodes and never parsed as HTML, so they cannot inject markup.
 
 const SVG_NAMESPACE = "http://www.w3.org/2000/svg";
 

@@ -1,4 +1,4 @@
-// Inline mode: the bot's results for a message that starts with its username.
+// Shows the bot's inline results while the user types a message that starts with the bot's @username.
 
 import { h } from "./dom.js";
 
@@ -12,7 +12,7 @@ export class InlineResults {
     this.queryText = null;
   }
 
-  /** Send the text after the bot's username as a query once typing pauses. For any other text, hide the results. */
+  /** Send the text after the bot's @username as a query once typing pauses. Without that prefix, hide the results. */
   follow(username, text) {
     const match = new RegExp(`^@${username}(?:\\s+([\\s\\S]*))?$`, "iu").exec(text);
     const typed = match && (match[1] ?? "").trim();

@@ -4,7 +4,7 @@ import { h, icon, moveFocus } from "./dom.js";
 import { avatar } from "./formatting.js";
 
 const TOAST_DURATION_MS = 3_500;
-// Matches a draft guess: only emojis and empty slots, with no letters or digits.
+// Matches a draft guess (emojis and empty slots, with no letters or digits), which a toast shows in a larger size.
 const DRAFT_PATTERN = /^[^\p{L}\p{N}]{1,40}$/u;
 
 /** Shows a message for a few seconds. A new message replaces the current one. */

@@ -1,4 +1,4 @@
-// One open Mini App: a header, an iframe, and the client's side of Telegram's postMessage protocol.
+// Shows one Mini App in an iframe below a header, and implements the client's side of Telegram's postMessage protocol.
 
 import { h, icon } from "./dom.js";
 
@@ -102,7 +102,7 @@ export class Sheet {
     this.#handle(message.eventType, message.eventData ?? {});
   }
 
-  /** Handle one request. Like Telegram Web, ignore haptics, swipes and unknown events. */
+  /** Handle one request from the Mini App. Like Telegram Web, ignore haptics, swipes and unknown events. */
   async #handle(type, data) {
     switch (type) {
       case "web_app_request_theme":
@@ -149,7 +149,7 @@ export class Sheet {
       "safe_area_changed",
       insets((side) => Number.parseFloat(style.getPropertyValue(`--app-inset-${side}`)) || 0),
     );
-    // The header is above the frame, so none of the client's controls cover the app.
+    // The insets are 0 because the header is outside the iframe, so none of the client's controls cover the app.
     this.#send(
       "content_safe_area_changed",
       insets(() => 0),
@@ -175,7 +175,7 @@ function button(name, label, click) {
   return h("button", { ...attributes, on: { click } }, icon(name));
 }
 
-/** Return the app's URL with the launch parameters. Only our stand-in script reads `hostOrigin`. */
+/** Return the app's URL with the launch parameters. `hostOrigin` is non-standard; our telegram-web-app.js reads it. */
 function launchUrl(launch) {
   const url = new URL(launch.url);
   if (launch.start_param) url.searchParams.set("tgWebAppStartParam", launch.start_param);

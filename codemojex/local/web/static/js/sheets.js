@@ -1,10 +1,10 @@
-// The Mini Apps that are open in this window, one per person, and the handlers for their requests.
+// Manages the Mini Apps that are open in this window, one per person, and handles their requests.
 
 import { webAddress } from "./entities.js";
 import { askChat, askConsent } from "./overlay.js";
 import { Sheet } from "./sheet.js";
 
-// Each app holds an event stream, and a browser opens only six connections to one server.
+// Limit the open apps: each holds a connection for its event stream, and a browser allows only six per server.
 const MAX_OPEN_APPS = 4;
 const PHONE_LAYOUT = matchMedia("(max-width: 759px)");
 
@@ -30,7 +30,7 @@ export class Sheets {
     const sheet = new Sheet(launch, this.store.bot.name, this.store.people.get(person).name, {
       close: () => {
         this.#remove(person);
-        // The bot may have replaced the button that opened the app.
+        // Return the focus to the button that opened the app or, if an edit has replaced it, to the message list.
         (opener?.isConnected ? opener : document.getElementById("log")).focus();
       },
       openLink: (address) => this.#openLink(person, address),
@@ -47,7 +47,7 @@ export class Sheets {
   /** Show the current person's app. The other apps are hidden but keep running. */
   draw() {
     for (const [person, sheet] of this.open) {
-      // After a restart, the Mini App is on a different port.
+      // Close apps that were opened before a server restart, because the Mini App is now on a different port.
       if (this.runId !== this.store.runId) this.#remove(person);
       else sheet.setVisible(person === this.store.me);
     }
@@ -74,7 +74,7 @@ export class Sheets {
     else if (PHONE_LAYOUT.matches && !url.searchParams.has("startapp")) this.#remove(person); // the app hides the chat
   }
 
-  /** Resolve to null if the message was sent, and otherwise to Telegram's error code. */
+  /** Ask for a chat and send a prepared message to it. Resolves to null on success, or to Telegram's error code. */
   async #sharePrepared(person, id) {
     const preview = await this.actions.act("preview", { person, id });
     if (!preview) return "MESSAGE_EXPIRED";

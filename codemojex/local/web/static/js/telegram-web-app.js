@@ -1,5 +1,5 @@
 // A stand-in for Telegram's Mini App script, so that local play loads nothing from the internet.
-// It runs inside the Mini App, talks to sheet.js, and has only the members that the Mini App uses.
+// It runs inside the Mini App's iframe, exchanges messages with sheet.js, and implements only what the Mini App uses.
 
 (() => {
   /** @typedef {(...values: any[]) => void} Callback */

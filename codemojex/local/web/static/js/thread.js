@@ -1,4 +1,4 @@
-// The open chat's message list. It follows new messages while it is scrolled to the bottom.
+// The open chat's message list. While it is scrolled to the bottom, it scrolls automatically to show new messages.
 
 import { h } from "./dom.js";
 import { bubble } from "./bubbles.js";
