@@ -1,10 +1,10 @@
 --[[
 claim: lease the oldest waiting jobs until one shared deadline, each with a new fencing token.
 
-Lanes are served round-robin. A turn is as many jobs as the lane's weight, 1 by default, within the lane's limit. The source
-'turn' claims only the turn of the lane at the head of the ring. With both sources, each supplies half of the batch,
-rounded up for the first, and either makes up for the other's shortfall. Lanes then supply at most 100 jobs, because
-they are the slower source.
+Lanes are served round-robin. In its turn, a lane supplies as many jobs as its weight (1 by default), up to its
+concurrency limit. The source 'turn' claims a single turn of the lane at the head of the ring. When lanes and pending
+are both sources, each supplies half of the batch, rounded up for the one named first. If one has too few jobs, the
+other supplies more. In such a mixed claim, lanes supply at most 100 jobs, because claiming from them is slower.
 
 KEYS   1 pending    zset    waiting jobs without a lane, all at score 0
        2 ring       list    groups that can be served
@@ -110,11 +110,12 @@ else
   end
 end
 
--- Wake the next worker if jobs remain. Otherwise delete the wake tokens: EchoMQ's always, because they refer only to
--- lanes, and emq's unless scheduled jobs or signals remain. Errors are ignored, because the claimed jobs must be
--- reported.
+-- If jobs remain, wake the next worker. Otherwise delete the wake tokens. EchoMQ's tokens refer only to lanes, so they
+-- are always deleted. emq's token is kept if there are scheduled jobs or undelivered flow signals. Errors are ignored,
+-- because the jobs are already claimed and must be returned to the caller.
 local has_ungrouped, lanes = redis.pcall('ZCARD', pending), redis.pcall('LLEN', ring)
-if has_ungrouped ~= 0 or lanes ~= 0 or (rates and rates.rested) then -- a worker must learn when to retry the lane
+-- If a lane has just reached its rate limit, a worker must also wake up to learn when to retry that lane.
+if has_ungrouped ~= 0 or lanes ~= 0 or (rates and rates.rested) then
   wake(base)
 elseif redis.pcall('EXISTS', base .. 'schedule', base .. 'flow:outbox') == 0 then
   redis.pcall('DEL', base .. 'wake', base .. 'wake:emq')
@@ -127,7 +128,7 @@ end
 for i = 1, review == '1' and #served or 0 do
   if served[i][3] ~= '1' then
     -- include: review
-    pcall(review_claim, base, served[i]) -- the job is claimed by now, and must be reported
+    pcall(review_claim, base, served[i]) -- ignore errors: the job is already claimed and must be returned
   end
 end
 if #served == 0 then

@@ -1,8 +1,8 @@
 --[[
 complete: finish claimed jobs. An error on one job does not affect the others.
 
-Each job leaves a `completed` marker for `remember` ms, so that sending it again is a duplicate. Active jobs are checked one
-by one and deleted together.
+Each job leaves a `completed` marker for `remember` ms, so that enqueuing its id again is detected as a duplicate.
+Active jobs are validated one by one, and then deleted in one batch.
 
 KEYS   1 active     zset    job id -> lease deadline, server ms
        2 base       string  emq:{q}:
@@ -50,15 +50,17 @@ if not whole(remember) then
   return redis.error_reply('EMQARG remember must be a whole number of ms')
 end
 
--- Read all leases with one command. If an id is repeated its entry may be stale, but `check` finds the row gone first.
+-- Read all leases with one command. For an id that appears twice, the second result may be out of date. That is
+-- harmless, because `check` sees that the job is already deleted before it looks at the lease.
 local ids = {}
 for i = 2, #ARGV, 2 do
   ids[#ids + 1] = ARGV[i]
 end
-local leases = redis.pcall('ZMSCORE', active, unpack(ids)) -- an error reply has no indexed entries
+local leases = redis.pcall('ZMSCORE', active, unpack(ids)) -- after an error, every leases[i] is nil
 
--- Return the reply for a job that cannot be completed. Otherwise return false, followed by its place, its group, its
--- parent, its `spent` field and its result. Parents and jobs with a natural key have `spent` from the start.
+-- Check whether the i-th job can be completed. If not, return the reply for it. Otherwise return false, followed by the
+-- job's place, group, parent, `spent` field and result. Parents and jobs with a natural key are created with `spent`
+-- set, so the caller treats that field as a sign that there may be extra keys to delete.
 local function check(i)
   local id, token, result = ids[i], ARGV[i * 2 + 1], nil
   local job = redis.call('HMGET', base .. 'job:' .. id, 'attempts', 'group', 'parent', 'spent')
@@ -91,7 +93,7 @@ end
 
 local signal_parent
 
--- Signal the parent while the child still exists, so that a step that is refused half-way can be repeated.
+-- Signal the parent before deleting the child, so that the call can be retried if an error interrupts it.
 local function notify_parent(id, result)
   if not signal_parent then
     -- Included only in this branch: the server redefines a script's functions on every call, and most jobs have no
@@ -112,7 +114,7 @@ local function finish(id, group, place, has_extra_keys, result)
     -- include: discard
     dedup = redis.call('HGET', row, 'dedup')
     discard(base, id, remember)
-    redis.pcall('ZREM', base .. 'parents', id) -- still listed if EchoMQ released it
+    redis.pcall('ZREM', base .. 'parents', id) -- EchoMQ does not remove a parent from this set
   else
     redis.call('DEL', row, base .. 'job:' .. id .. ':logs')
   end

@@ -1,8 +1,8 @@
 --[[
 dead_purge: delete the dead letters that died before a given time. Parents are signalled according to on_death.
 
-`dead_at` is valid only if the job's last claim dead-lettered it. For a job that EchoMQ dead-lettered, the timestamp in
-its id is used instead.
+A job's `dead_at` field is trusted only if it was written by the job's latest claim. EchoMQ does not write that field,
+so for a job that EchoMQ dead-lettered, the timestamp in the job's id is used instead.
 
 KEYS   1 dead       zset    dead jobs, all at score 0
        2 base       string  emq:{q}:

@@ -1,7 +1,7 @@
 --[[
 dead_requeue: return a dead job to its lane or to pending, with all attempts available again. Its history is kept.
 
-A parent with unfinished children waits for them again, so the dead ones must be requeued too.
+A parent with unfinished children goes back to waiting for them, so its dead children must be requeued too.
 
 KEYS   1 dead       zset    dead jobs, all at score 0
        2 row        hash    the job
@@ -58,9 +58,8 @@ if (children_left(base, id) or 0) > 0 then
   redis.call('ZREM', dead, id)
   return 1
 end
--- Update the ring first, and remove a job from its old set last. If a missing permission stops the script, every job is
--- then still
--- in a set, and no lane with jobs is missing from the ring.
+-- Update the ring first, and remove a job from its old set last. That way, if a permission error stops the script,
+-- every job is still in some set, and no lane with jobs is missing from the ring.
 if group then
   ring_add_for_job(base, group, in_flight, was_empty)
 else

@@ -1,7 +1,7 @@
 --[[
 enqueue: add jobs to pending, in order. A known id changes nothing, and an error on one job does not affect the others.
 
-Writes are not deferred to the end: if they failed there, earlier jobs would have rows but be in no set.
+Adding the ids to `pending` is not deferred to the end: if that failed, the jobs would have rows but be in no set.
 
 KEYS   1 pending  zset    waiting jobs, all at score 0
        2 base     string  emq:{q}:
@@ -26,7 +26,8 @@ for i = 1, count do
   local id = args[2 * i - 1]
   rows[i] = base .. 'job:' .. id
 end
--- If no job exists yet, the only possible duplicate is an id that is repeated in this call, which `admit` detects.
+-- If none of these ids exists yet, the only possible duplicate is an id that is repeated in this call, which `admit`
+-- detects.
 local all_unknown = none_known(rows)
 
 local function enqueue(i)
@@ -45,9 +46,9 @@ end
 
 local was_empty = false
 
--- Add all ids to `pending` with one command. Return true if none was there already, so that only the rows remain to be
--- written. Otherwise `admit` checks each job. In both cases the rows are written last, and an id without a row is never
--- served.
+-- Fast path: add all ids to `pending` with one command. Return true if all were new, so that only their rows remain to
+-- be written. If this returns false, the caller checks each job with `admit`. Writing the rows last is safe, because an
+-- id without a row is never claimed.
 local function add_all()
   local members = {}
   for i = 1, count do

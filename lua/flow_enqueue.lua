@@ -1,8 +1,9 @@
 --[[
 flow_enqueue: add jobs of one flow, all or none. Parents are held and the others become pending.
 
-A parent comes before its children. Existing jobs are unchanged and finished children are not added again, so a flow can be
-sent again at any stage. A child that has only a completed or cancelled marker is signalled to its parent.
+In the arguments, a parent comes before its children. Existing jobs are left unchanged and finished children are not
+added again, so a flow can be resent at any stage. If only a completed or cancelled marker remains of a child, that
+outcome is signalled to its parent.
 
 KEYS   1 pending    zset    waiting jobs, all at score 0
        2 base       string  emq:{q}:
@@ -47,7 +48,8 @@ for i = 1, #ARGV, 7 do
   end
 end
 
--- Record whether a job exists, or has ended and left a marker. Return false if the id belongs to a different job.
+-- Set `job.exists` if the job is stored, or `job.ended` if only its completed or cancelled marker remains. Return false
+-- if the id belongs to a job that is not this part of the flow.
 local function inspect(job, row)
   local id = job.id
   local found = redis.call('HMGET', row, 'payload', 'state', 'parent', 'result')
@@ -106,7 +108,7 @@ local function add_parent(job)
   redis.call('HSET', base .. 'job:' .. id, 'spent', '0')
 end
 
--- A child in another queue is recorded under its parent by flow_link instead.
+-- Add a child to its parent's `children` hash. If the parent is in another queue, flow_link.lua does this instead.
 local function link(job)
   local id = job.parent
   if id ~= '' and job.queue == '' then
@@ -122,7 +124,8 @@ local function signal_ended(job)
   signal_ancestors(base, job.parent, 'died', send_signal(base, queue, job.parent, job.id, policy, text, now), now)
 end
 
-local skipped, new, any_claimable = {}, {}, false -- by id: ended jobs and their descendants; jobs added now
+-- Both tables are keyed by job id. `skipped` has the ended jobs and their descendants; `new` has the jobs added here.
+local skipped, new, any_claimable = {}, {}, false
 for i = 1, #jobs do
   local job = jobs[i]
   local id, parent = job.id, job.parent

@@ -1,8 +1,8 @@
 --[[
 flow_sweep: check a page of waiting parents for changes that another client made without emq's bookkeeping.
 
-A parent that no longer waits leaves `parents`. A few children of each waiting parent are sampled, and one in this queue
-that ended without a signal is signalled now.
+A job that is no longer waiting for children is removed from `parents`. For each parent that still waits, a few children
+are sampled. If a sampled child in this queue ended without signalling its parent, the signal is sent now.
 
 KEYS   1 parents    zset    parents that wait for their children, all at score 0
        2 base       string  emq:{q}:
@@ -80,7 +80,7 @@ local function check_children(id)
   end
 end
 
--- Remove from `parents` a job that another client released, failed or deleted.
+-- Delete the leftover keys of a parent that another client made claimable or deleted. A dead parent keeps its keys.
 local function unlist(id, state)
   if not state then
     discard(base, id)
@@ -94,7 +94,7 @@ local signals_pending = redis.call('EXISTS', base .. 'flow:outbox') == 1
 for _, id in ipairs(page) do
   local state = is_branded(id) and redis.call('HGET', base .. 'job:' .. id, 'state')
   if state ~= 'awaiting_children' then
-    -- The parent is no longer in `parents` if a child handled earlier in this call has just failed it.
+    -- Do not count a parent that this call has itself just failed and removed from `parents`.
     problems = problems + (redis.call('ZSCORE', parents, id) and 1 or 0)
     if apply and redis.call('ZREM', parents, id) == 1 and is_branded(id) then
       unlist(id, state)

@@ -1,9 +1,9 @@
 --[[
 key_enqueue: add a job with a natural key, which only one job can hold at a time.
 
-If the key is taken, the first job wins, unless the call debounces. With debouncing, a waiting holder gets the new
-payload and a new due time. If the holder is running, the new job takes the key and does not start until the holder has
-ended.
+If another job holds the key, no job is added, unless the call uses debouncing. With debouncing, a holder that is still
+waiting gets the new payload and a new due time. If the holder is running, the new job takes over the key, but does not
+start until the running job has ended.
 
 KEYS   1 row       hash    the job
        2 pending   zset    waiting jobs, all at score 0
@@ -65,8 +65,8 @@ local function holder_state_of(id)
   return (job[2] == 'pending' or job[2] == 'scheduled') and job[3] == (job[4] or '0') and 'waiting' or 'running'
 end
 
--- Without a quiet period, a job that waits for its predecessor is already due. Record that for the script that ends the
--- predecessor.
+-- With no debounce delay, a job that waits for its predecessor is already due. Set its `due` field, so that the script
+-- that ends the predecessor makes this job claimable immediately.
 local function mark_due(row)
   if quiet == 0 and redis.call('HEXISTS', row, 'after') == 1 then
     redis.call('HSET', row, 'due', digits(now))
@@ -106,7 +106,7 @@ if quiet > 0 or holder_state then
   redis.call('ZADD', schedule, digits(now + quiet), id)
   redis.call('HSET', row, 'state', 'scheduled', 'attempts', '0', 'payload', payload)
   if holder_state then
-    redis.call('HSET', row, 'after', holder) -- see promote
+    redis.call('HSET', row, 'after', holder) -- promote.lua holds this job back until the holder has ended
     mark_due(row)
   end
   wake_if_first(base, schedule, id)

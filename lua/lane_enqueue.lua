@@ -1,7 +1,7 @@
 --[[
 lane_enqueue: add jobs to their lanes, in order.
 
-A known id changes nothing, and an error on one job does not affect the others.
+A job whose id already exists is skipped, and an error on one job does not affect the others.
 
 KEYS   1 ring     list    groups that can be served
        2 base     string  emq:{q}:
@@ -31,7 +31,7 @@ for i = 2, #ARGV, 3 do
   local id = ARGV[i]
   rows[#rows + 1] = base .. 'job:' .. id
 end
--- If no job exists yet, the only possible duplicate is an id that is repeated in this call.
+-- If none of these ids exists yet, the only possible duplicate is an id that is repeated in this call.
 local all_unknown, seen = none_known(rows), {}
 
 local function enqueue(i)

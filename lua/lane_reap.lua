@@ -38,9 +38,8 @@ local expired = redis.call('ZRANGEBYSCORE', active, '-inf', digits(now), 'LIMIT'
 if #expired > 0 then
   redis.call('PERSIST', active)
 end
--- Update the ring first, and remove a job from its old set last. If a missing permission stops the script, every job is
--- then still
--- in a set, and no lane with jobs is missing from the ring.
+-- Update the ring first, and remove a job from its old set last. That way, if a permission error stops the script,
+-- every job is still in some set, and no lane with jobs is missing from the ring.
 local moved = 0
 for i = 1, #expired do
   local id = expired[i]

@@ -48,9 +48,8 @@ local is_waiting = redis.call('ZSCORE', base .. 'pending', id)
   or (source and redis.call('ZSCORE', base .. 'g:' .. source .. ':pending', id))
 -- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
 redis.call('PERSIST', row)
--- Update the ring first, and remove a job from its old set last. If a missing permission stops the script, every job is
--- then still
--- in a set, and no lane with jobs is missing from the ring.
+-- Update the ring first, and remove a job from its old set last. That way, if a permission error stops the script,
+-- every job is still in some set, and no lane with jobs is missing from the ring.
 if is_waiting then
   ring_add_for_job(base, group, in_flight, was_empty)
 end

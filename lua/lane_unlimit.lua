@@ -23,7 +23,7 @@ local group = ARGV[1]
 -- include: lane_counters
 
 redis.call('ZCARD', lane) -- fail on a wrong type before any write
-redis.call('HLEN', glimit) -- likewise
+redis.call('HLEN', glimit) -- fail on a wrong type before any write
 -- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
 redis.call('PERSIST', glimit)
 -- Update the ring first, so that a missing permission cannot leave a lane that is never served.

@@ -1,8 +1,9 @@
 --[[
 obliterate: run one step of deleting all of a paused queue's keys.
 
-The sets are deleted first, so that no job can move, then every key that the scan finds, and the pause flag last. The
-outboxes are kept for the client to deliver. They get a signal for each deleted child whose parent is in another queue.
+The job sets are deleted first, so that no job can change state. Every key that the scan finds is deleted next, and the
+pause flag last. `flow:outbox` and `flow:cancels` are kept, so that the client can deliver their entries. For each
+deleted child whose parent is in another queue, a signal is added to `flow:outbox`.
 
 KEYS   1 meta       hash    `paused`
        2 active     zset    jobs in flight

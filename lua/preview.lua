@@ -1,8 +1,9 @@
 --[[
 preview: read the beginning and the size of stored values, so that a client can display values of any size.
 
-The server copies each whole value into the script. It stops after 4 MiB so that other clients get a turn, and the caller
-asks again for the remaining items. The tail is the last 64 bytes of a cut value, where it may have a truncation marker.
+The server copies each whole value into the script, so the script stops after reading 4 MiB to avoid blocking other
+clients. The caller then requests the remaining items. `tail` is the last 64 bytes of a value longer than `width`, and
+lets the caller see whether the stored value ends with a truncation marker.
 
 KEYS   1 row        hash    a job's row, or any other hash or list of the queue
        2 base       string  emq:{q}:

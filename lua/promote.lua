@@ -1,8 +1,8 @@
 --[[
 promote: move the scheduled jobs that are due to their lanes or to pending, and report when the next job or repeat is due.
 
-A debounced job stays scheduled until its predecessor has ended. So does a job whose lane key has the wrong type; the other
-jobs move, and the reply is the server's WRONGTYPE.
+A debounced job stays scheduled until its predecessor has ended. A job whose lane key has the wrong type also stays
+scheduled. In that case the other jobs are still moved, and the reply is the server's WRONGTYPE error.
 
 KEYS   1 schedule   zset    job id -> due time, server ms
        2 pending    zset    waiting jobs, all at score 0
@@ -34,7 +34,8 @@ local limit = ARGV[1]
 -- include: unfinished
 -- include: unblock
 
--- The script that ends a job releases its debounced successor at once. This recheck covers clients that do not.
+-- How often to recheck a debounced job that waits for its predecessor. Normally the script that ends the predecessor
+-- makes the job claimable immediately, but other clients may not do so.
 local RECHECK_MS = 5000
 
 limit = positive(limit)
@@ -48,9 +49,8 @@ local due = redis.call('ZRANGEBYSCORE', schedule, '-inf', digits(now), 'LIMIT', 
 if #due > 0 then
   redis.call('PERSIST', schedule)
 end
--- Update the ring first, and remove a job from its old set last. If a missing permission stops the script, every job is
--- then still
--- in a set, and no lane with jobs is missing from the ring.
+-- Update the ring first, and remove a job from its old set last. That way, if a permission error stops the script,
+-- every job is still in some set, and no lane with jobs is missing from the ring.
 local moved, dropped, has_ungrouped, failure = 0, 0, false, nil
 for i = 1, #due do
   local id = due[i]

@@ -31,7 +31,8 @@ local limit = ARGV[1]
 -- include: lane
 -- include: lane_counters
 
--- Return whether a job is also in the set for its state. Another client may have put a settled job back into `active`.
+-- Return whether a job in `active` was already settled, that is, it is also in the set that matches its `state` field.
+-- This can happen if another client puts a settled job back into `active`.
 local function is_settled(id, group)
   local state = redis.call('HGET', base .. 'job:' .. id, 'state')
   if state == 'scheduled' then
@@ -58,9 +59,8 @@ local expired = redis.call('ZRANGEBYSCORE', active, '-inf', digits(now), 'LIMIT'
 if #expired > 0 then
   redis.call('PERSIST', active)
 end
--- Update the ring first, and remove a job from its old set last. If a missing permission stops the script, every job is
--- then still
--- in a set, and no lane with jobs is missing from the ring.
+-- Update the ring first, and remove a job from its old set last. That way, if a permission error stops the script,
+-- every job is still in some set, and no lane with jobs is missing from the ring.
 local moved, dropped, missing, has_ungrouped, failure = 0, 0, 0, false, nil
 for i = 1, #expired do
   local id = expired[i]

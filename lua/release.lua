@@ -1,10 +1,9 @@
 --[[
 release: return claimed jobs to the set they were claimed from, without counting the attempt.
 
-Waiting jobs are ordered by id, so each job takes its original place. Its token becomes invalid, and the next claim gets
-a larger
-one. A job that has been reaped is already waiting; only its attempt is uncounted. An error on one job does not affect
-the others.
+Waiting jobs are ordered by id, so each job returns to its original position. Its token becomes invalid, and the next
+claim gets a larger one. A job that has been reaped is already waiting, so it is not moved, but its attempt is still
+excluded from the count. An error on one job does not affect the others.
 
 KEYS   1 active     zset    job id -> lease deadline, server ms
        2 pending    zset    waiting jobs without a lane, all at score 0
@@ -44,7 +43,8 @@ if started ~= '0' and started ~= '1' then
   return redis.error_reply('EMQARG started must be 0 or 1')
 end
 
--- Return the reply for a job that cannot be released, or else false, its place and its row.
+-- Check whether a job can be released. If not, return the reply for it. Otherwise return false, its place and its
+-- fields.
 local function check(id, token)
   local row = base .. 'job:' .. id
   local job = redis.call('HMGET', row, 'attempts', 'spent', 'group', 'uncounted', 'permit', 'lane_permit')
@@ -109,7 +109,7 @@ local function release(i)
   if place == 'active' then
     redis.call('ZREM', active, id)
     if group then
-      pcall(decrement_in_flight, base, group) -- the job is released by now, so this must not report it as refused
+      pcall(decrement_in_flight, base, group) -- ignore errors: the job is already released
     end
     has_ungrouped = has_ungrouped or not group
   end

@@ -1,7 +1,7 @@
 --[[
 repair: one step of a scan for orphaned jobs, whose rows belong to no set, optionally putting them back.
 
-Each job is checked and repaired in the same step, so one that a worker is moving never looks orphaned.
+Each job is checked and repaired atomically, so a job that a worker is moving between sets never looks orphaned.
 
 KEYS   1 pending    zset    waiting jobs without a lane, all at score 0
        2 base       string  emq:{q}:

@@ -199,7 +199,7 @@ typedef struct {
     String *id, *token; /* borrowed from the command's arguments */
     String *row;        /* owned; null until check_jobs builds the key name */
     Verdict verdict;
-    int stamped;   /* the row carries this epoch already */
+    int stamped;   /* the row's lease_epoch field already equals `epoch` */
     int read_only; /* the caller may not write the row */
 } Job;
 
@@ -238,7 +238,8 @@ static int deny(Ctx *ctx, User *caller, String *row, const char *message) {
     return refuse(ctx, message);
 }
 
-/* Set a job's verdict, with the scripts' three checks in the same order. Return 0 if its key has the wrong type. */
+/* Set a job's verdict. Like the scripts, check that its row exists, that its token is current and that it is active, in
+ * that order. Return 0 if its key has the wrong type. */
 static int check_job(Ctx *ctx, Job *job, Key *leases) {
     Key *row = OpenKey(ctx, job->row, OPEN_READ);
     int type = KeyType(row);
@@ -293,7 +294,7 @@ static int check_jobs(const Batch *batch, User *caller) {
     return ok;
 }
 
-/* Return whether the caller may write every row that will be stamped. */
+/* Return whether the caller may write the row of every job whose lease will be extended. If not, reply with NOPERM. */
 static int check_write_access(const Batch *batch, User *caller) {
     for (long at = 0; at < batch->count; at++) {
         Job *job = &batch->jobs[at];
@@ -303,8 +304,8 @@ static int check_write_access(const Batch *batch, User *caller) {
     return 1;
 }
 
-/* Return whether the ZADD succeeded, or else reply with its error. It is the first write, so 0 means that nothing
- * changed. */
+/* Return 1 if the ZADD succeeded. Otherwise reply with its error and return 0. The ZADD is the command's first write,
+ * so a failure changes nothing. */
 static int check_write_reply(Ctx *ctx, Reply *reply) {
     if (!reply) return refuse(ctx, "ERR the server did not take the write");
     int ok = CallReplyType(reply) == REPLY_INTEGER;
@@ -313,8 +314,8 @@ static int check_write_reply(Ctx *ctx, Reply *reply) {
     return ok;
 }
 
-/* Store the epoch in a row, as HSET would but without the cost of a command. The caller has checked that it is a
- * hash. */
+/* Store the epoch (this server's run_id) in a job's row. This has the effect of HSET without the overhead of running a
+ * command. The caller has checked that the row is a hash. */
 static void stamp_row(Ctx *ctx, String *name) {
     Key *row = OpenKey(ctx, name, OPEN_WRITE);
     HashSet(row, 0, epoch_field, epoch, (void *)0);
@@ -323,8 +324,8 @@ static void stamp_row(Ctx *ctx, String *name) {
     NotifyKeyspaceEvent(ctx, NOTIFY_HASH, "hset", name);
 }
 
-/* Move every live lease to one deadline. The append-only file, replicas without this module, keyspace events and WATCH
- * all see a ZADD and some HSETs. */
+/* Set the same new deadline on every job whose verdict is LIVE. The change is propagated as a plain ZADD and HSETs, so
+ * the append-only file, replicas, keyspace events and WATCH work without this module. */
 static int extend_live(const Batch *batch, String *deadline) {
     Ctx *ctx = batch->ctx;
     String **words = Alloc(((size_t)batch->count * 2 + 1) * sizeof *words);
@@ -361,7 +362,7 @@ static int extend(const Batch *batch) {
 
 /* ---- The commands ------------------------------------------------------------------------------------------- */
 
-/* In a cluster, the rows must be in the same slot as the base. */
+/* Return whether the job rows are in the same cluster slot as the base key. If not, reply with an error. */
 static int shares_slot(const Batch *batch) {
     if (!(GetContextFlags(batch->ctx) & IN_CLUSTER) || has_closed_tag(batch->base)) return 1;
     return refuse(batch->ctx, "EMQARG in a cluster the base must have a closed hash tag, like emq:{q}:");

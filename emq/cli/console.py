@@ -66,7 +66,7 @@ async def serve(site: Site, url: str, listen: str, token: str, as_json: bool) ->
             until_reached(connect, f"the queue server at {display_url}", _console_log, None)
         )
         stop_task = asyncio.create_task(stopping.wait())
-        # Connect first if that is quick, so that the first page does not report a false outage.
+        # Wait briefly for the connection before printing the URL, so that the first page does not show a false outage.
         await asyncio.wait(
             (connect_task, stop_task), timeout=_INITIAL_CONNECT_WAIT_S, return_when=asyncio.FIRST_COMPLETED
         )

@@ -304,7 +304,7 @@ MAX_LANES_SHOWN = 10
 
 
 class QueueSampler:
-    """Samples a queue, and computes its rates since the previous sample."""
+    """Reads a queue's statistics for `emq watch`, and computes its throughput since the previous reading."""
 
     def __init__(self, conn: Connector, queue: str) -> None:
         self._admin = Admin(conn, queue)
@@ -313,7 +313,7 @@ class QueueSampler:
         self._previous: tuple[float, Counts] | None = None
 
     async def take(self) -> dict[str, object]:
-        """Take the next sample."""
+        """Return the queue's current counts, job ages, throughput and largest lanes."""
         now = asyncio.get_running_loop().time()
         counts, ages = await self._admin.counts(), await self._admin.ages()
         rates = {"completed_per_s": 0.0, "failed_per_s": 0.0}

@@ -123,7 +123,7 @@ def build_module(*, rebuild: bool = False) -> Path:
 
 @dataclass(frozen=True, slots=True)
 class PrimaryStatus:
-    """The module's status on one primary.
+    """Whether the native module is loaded on one primary server.
 
     Attributes:
         shown: the server's address, without credentials.
@@ -153,7 +153,7 @@ async def native_status(conn: Connector) -> list[PrimaryStatus]:
 
 
 async def load_module(conn: Connector, path: Path) -> list[PrimaryStatus]:
-    """Load the module into each primary that lacks it. ``path`` refers to the servers' file systems.
+    """Load the module into each primary that lacks it. ``path`` must exist on the servers' machines.
 
     Raises:
         NotSent, Uncertain: a primary did not respond.

@@ -293,7 +293,10 @@ def _target_fields(queue: str, lane: str = "") -> dict[str, str | None]:
 def _report_requeued(
     ids: list[str], outcomes: Sequence[Requeued | Refused], as_json: bool, *, every: bool = True
 ) -> list[str]:
-    """Print each success (as text only if ``every`` is set) and return a message for each failure."""
+    """Print each requeued job, and return a message for each failure.
+
+    In text mode, requeued jobs are printed only if ``every`` is set.
+    """
     failed = []
     for id, outcome in zip(ids, outcomes, strict=True):
         line = f"{id} {outcome}"
@@ -308,7 +311,7 @@ def _report_requeued(
 async def _apply_to_jobs(
     ids: Sequence[str], end: Callable[[str], Awaitable[None]], outcome: str, as_json: bool
 ) -> list[str]:
-    """Call ``end`` for each job and return a message for each failure."""
+    """Remove or cancel each job by calling ``end``. Print each success, and return a message for each failure."""
     failed = []
     for id in ids:
         try:

@@ -1,4 +1,4 @@
-"""`emq server`: a queue server for this machine."""
+"""`emq server`: run a local queue server in the foreground."""
 
 from __future__ import annotations
 

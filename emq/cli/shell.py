@@ -171,7 +171,10 @@ def show(title: str, columns: Sequence[str], rows: Sequence[Sequence[object]]) -
 
 
 def confirm(question: str, yes: bool, *, always: bool = False) -> None:
-    """Confirm an irreversible action. Without a terminal, the prompt appears only if ``always`` is set."""
+    """Ask the user to confirm an irreversible action, unless ``yes`` is set.
+
+    If stdin is not a terminal, the question is skipped unless ``always`` is set.
+    """
     if not yes and (always or sys.stdin.isatty()):
         typer.confirm(question, abort=True, err=True)
 

@@ -21,7 +21,7 @@ from .runner.supervisor import Supervisor
 from .shell import DEFAULT_URL, Json, Url, host_and_port, print_json
 
 MAX_PROCESSES = 1_024
-"""The number of node ids. Every process must lease its own."""
+"""Each process must lease its own node id, and only this many node ids exist."""
 
 
 class LogLevel(StrEnum):
@@ -34,7 +34,7 @@ class LogLevel(StrEnum):
 
 
 def _reject_overflow(value: float | None) -> float | None:
-    """Reject a number that would overflow. Typer's ``max`` would clutter the help with the bound."""
+    """Reject an option value that is too large. Typer's ``max`` is not used, because it shows the limit in the help."""
     largest = MAX_DELAY_MS // 1_000
     if value is not None and (value > largest or math.isnan(value)):
         raise typer.BadParameter(f"must be at most {largest:,}, not {value}")

@@ -1,6 +1,6 @@
 """Accept arguments under the names that they had in early 0.1.0.
 
-The decorator marks its wrapper with an attribute, from which the compatibility tests derive the earlier signature.
+The decorator sets an attribute on its wrapper. The compatibility tests read it to reconstruct the old signature.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Support the early 0.1.0 signatures that took a connector and a queue name instead of a queue object.
 
-The decorator marks its wrapper with an attribute, from which the compatibility tests derive the earlier signature.
+The decorator sets an attribute on its wrapper. The compatibility tests read it to reconstruct the old signature.
 """
 
 from __future__ import annotations

@@ -1,4 +1,7 @@
-"""Explicit node id leases. `emq.connect` leases one for the process, so only a separate `Minter` needs its own."""
+"""Lets a program lease a node id explicitly.
+
+`emq.connect` already leases one for the process, so this is needed only for a separately created `Minter`.
+"""
 
 from __future__ import annotations
 
@@ -72,7 +75,10 @@ class NodeLease:
         return self._minter.node
 
     async def take(self) -> None:
-        """Lease the minter's node id, or another if it is in use. Raises ``NoNode`` if all node ids are in use."""
+        """Lease the minter's node id, or a different one if another process holds it.
+
+        Raises ``NoNode`` if all node ids are in use.
+        """
         if self._managed_by_connector:
             return
         until = now() + self._ttl_s

@@ -25,7 +25,7 @@ function listen() {
 
 if (pulse) {
   listen();
-  // Browsers allow six connections per server, so hidden tabs release theirs.
+  // Browsers allow only six connections per server, so close the event stream while this tab is hidden.
   document.addEventListener("visibilitychange", () => (document.hidden ? stream.close() : listen()));
 }
 

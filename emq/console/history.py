@@ -66,7 +66,7 @@ class History:
         self._next_discovery_at = 0.0
 
     def includes(self, name: str) -> bool:
-        """Return whether the console may show and change this queue."""
+        """Return whether the console is allowed to show and modify the queue ``name``."""
         return self._auto_discover or name in self.samples
 
     async def run(self) -> None:
@@ -74,7 +74,7 @@ class History:
         while True:
             began = time.monotonic()
             await self.sample_all()
-            # Back off if sampling is slow.
+            # Wait longer if sampling was slow, to limit the load on the server.
             await asyncio.sleep(max(SAMPLE_INTERVAL_S, 5 * (time.monotonic() - began)))
 
     async def sample_all(self) -> None:
@@ -111,7 +111,7 @@ class History:
         self.broken.pop(name, None)
         return Snapshot(time.time(), counts, ages, *controls, held)
 
-    # `Site.known` is public, so the earlier names of its members keep working.
+    # Backward-compatible aliases, kept because applications can access this object as `Site.known`.
     look, look_at_all = sample, sample_all
     looks, trouble = property(attrgetter("samples")), property(attrgetter("error"))
 

@@ -85,7 +85,7 @@ def ago(ms: int | None) -> Html | None:
 
 
 def button(label: str, do: str, *, confirm: str = "", **attributes: str) -> Html:
-    """Build a submit button for the action ``do``. ``confirm`` is a confirmation question."""
+    """Build a submit button for the action ``do``. If ``confirm`` is given, the user is asked that question first."""
     if not confirm:
         return tag("button", label, name="do", value=do, **attributes)
     name = f"sure-{do}"
@@ -153,7 +153,7 @@ def chart(
 
 
 def sparkline(line: Points) -> Html:
-    """Build a sparkline."""
+    """Build a small line chart without axes or labels."""
     if len(line) < 2:
         return _svg([], "")
     span = max(_MIN_SPAN_S, line[-1][0] - line[0][0])

@@ -111,7 +111,7 @@ def _hints(name: str, sample: Snapshot) -> list[str]:
     return notes(name, sample.counts, sample.ages, paused=sample.paused, rated=sample.rate is not None)
 
 
-# The hints mention CLI commands. The console replaces each with a link or a button's name.
+# Matches a CLI command in a hint, so that the console can replace it with a link or the name of a button.
 _COMMAND = re.compile(r"`emq (\w+) [\w.-]+`")
 
 
@@ -392,7 +392,7 @@ def repeats(found: Sequence[Repeat]) -> Html:
 
 
 def job(name: str, id: str, state: State, row: Mapping[str, Excerpt]) -> Html:
-    """Return a job's fields and the buttons that act on it."""
+    """Render a job's fields and its action buttons."""
     if state is State.ABSENT:
         message = f"No job {id} in {name}. It may have finished or been removed."
         return tag("p", message, class_="empty")
@@ -460,12 +460,12 @@ def _payload(payload: Excerpt) -> Html:
 
 
 def log(lines: Sequence[str]) -> Html | None:
-    """Return the section with a job's log, unless it is empty."""
+    """Render a job's log, or return None if it is empty."""
     return tag("section", tag("h2", "Log"), tag("pre", "\n".join(lines))) if lines else None
 
 
 def children(name: str, finished: Children) -> Html | None:
-    """Return the section with a job's finished children, unless there are none."""
+    """Render a job's finished children, or return None if there are none."""
     if not finished.results and not finished.failures:
         return None
     rows = [

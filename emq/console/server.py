@@ -185,7 +185,7 @@ class _Console:
             raise Refusal(HTTPStatus.FORBIDDEN, "Forms can be submitted only from the console's own pages.")
 
     def _cookie_name(self, headers: Mapping[str, str]) -> str:
-        """Return the cookie's name, which is unique per port because browsers share cookies across ports."""
+        """Return the login cookie's name. It includes the port, because browsers share cookies across ports."""
         return "emq-console-" + "".join(filter(str.isdigit, headers.get("host", "").rpartition(":")[2]))
 
     def _logged_in(self, headers: Mapping[str, str]) -> bool:

@@ -83,7 +83,7 @@ class Section:
 
 
 class Site:
-    """The console's pages, independent of HTTP. :func:`emq.console.serving` serves them.
+    """Routes console requests to pages and actions. :func:`emq.console.serving` serves a site over HTTP.
 
     Args:
         conn: the connector, or None until the server has been reached; see :attr:`History.conn`.
@@ -102,7 +102,10 @@ class Site:
         self._sections = {section.path: section for section in (*sections, *self._sections.values())}
 
     async def answer(self, request: Request) -> Page:
-        """Return the requested page or an error page. After an action, redirect with the result message's key."""
+        """Return the requested page or an error page.
+
+        After an action, return a redirect (status 303) whose body is the key of the stored result message.
+        """
         path = request.path or (next(iter(self._sections)),)
         section = self._sections.get(path[0])
         if section is None:
@@ -117,7 +120,7 @@ class Site:
         return Page("", Html(self._store_message(response)), 303) if isinstance(response, str) else response
 
     def document(self, request: Request, page: Page) -> Html:
-        """Wrap a page with the menu and the result of the last action."""
+        """Build the full HTML document for a page, with the menu and the result message of the last action."""
         current_path = request.path[0] if request.path else next(iter(self._sections))
         menu = [
             tag(

@@ -15,7 +15,10 @@ from fakeredis import TcpFakeServer
 
 
 class _Connection(socket.socket):
-    """A socket with a blocking ``sendall``. fakeredis's non-blocking one fails if a pipeline's replies back up."""
+    """A socket whose ``sendall`` blocks until all data is sent.
+
+    fakeredis uses non-blocking sockets, on which ``sendall`` fails once unread replies fill the send buffer.
+    """
 
     def sendall(self, data: Any, flags: int = 0) -> None:
         """Send all of ``data``, waiting for the client to read."""
@@ -42,7 +45,7 @@ class _SocketServer(TcpFakeServer):
 def main(path: str) -> None:
     """Serve until a signal ends this process."""
     os.umask(0o177)
-    Path(path).unlink(missing_ok=True)  # left by a killed server
+    Path(path).unlink(missing_ok=True)  # a killed server may have left its socket file
     with _SocketServer(path, server_version=(7, 0)) as server:  # type: ignore[arg-type]  # annotated for TCP
         server.serve_forever()
 

@@ -1,4 +1,4 @@
-"""An embedded server's folder: its files, socket address and two locks.
+"""Manages an embedded server's folder: its data, log, socket, address file and two lock files.
 
 The server process inherits ``server.lock``, so that lock is free exactly when no server is running in the folder.
 The process that started the server holds ``owner.lock``. If that is free, any remaining server is about to exit.
@@ -17,7 +17,7 @@ from urllib.parse import quote
 
 from ..errors import NoServer
 
-# The limit is 107 bytes on Linux and 103 on macOS.
+# A Unix socket path can be at most 107 bytes long on Linux, and 103 on macOS.
 MAX_SOCKET_PATH_BYTES = 103
 MAX_LOG_BYTES = 1_000_000
 _READ_CHUNK_BYTES = 65_536
@@ -57,7 +57,7 @@ class ServerFolder:
 
     def lock(self, name: str) -> int | None:
         """Take the lock ``name`` and return its descriptor for :func:`release_lock`, or None if it is already held."""
-        import fcntl  # missing on Windows, where this module must still import
+        import fcntl  # imported here, so that this module can be imported on Windows, which lacks fcntl
 
         file = os.open(self.path / name, os.O_RDWR | os.O_CREAT, 0o600)
         try:
@@ -96,7 +96,7 @@ class ServerFolder:
             return None
 
     def remove_address(self) -> None:
-        """Remove the published address, so that no process joins this server."""
+        """Delete the address file, so that no other process starts using this server."""
         self._address_file.unlink(missing_ok=True)
 
     def withdraw(self) -> None:
@@ -112,8 +112,8 @@ class ServerFolder:
     def truncate_trailing_zeros(self) -> int:
         """Remove trailing NUL bytes from the append-only files and return their count. Requires the server lock.
 
-        A power failure leaves them where space was allocated but not yet written. Every command ends with a line feed,
-        so no complete command is lost, and the server discards a partial one.
+        A power failure leaves such bytes where disk space was allocated but not yet written. Removing them loses no
+        complete command, because every command ends with a line feed. The server discards a partial command.
         """
         return sum(_truncate_zeros(file) for file in self.data.glob("*.aof"))
 
@@ -170,7 +170,8 @@ def release_lock(lock: int) -> None:
 
 
 def _after_fork() -> None:
-    # A lock lasts until its last copy is closed, and a child may outlive the process that holds it.
+    # Close the lock descriptors that this child process inherited. A lock is held until every copy of its descriptor is
+    # closed, so a child that outlived its parent would otherwise keep it held.
     for lock in _held_locks:
         with contextlib.suppress(OSError):
             os.close(lock)

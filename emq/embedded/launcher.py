@@ -27,7 +27,7 @@ def main(mode: str, parent: int, program: list[str]) -> None:
     os.umask(0o077)
     if mode == "kernel":
         _set_death_signal()
-    # If the parent died before prctl, the kernel never sends the signal.
+    # Exit if the parent has already died, because the kernel would then never send the parent-death signal.
     if os.getppid() != parent:
         sys.exit(EXIT_PARENT_GONE)
     if mode == "kernel":

@@ -56,7 +56,7 @@ class ServerExited(NoServer):
 async def start_first_usable(
     folder: ServerFolder, programs: list[Program], *, lock: int, persist: bool, port: int = 0
 ) -> RunningServer:
-    """Start the first of ``programs`` that runs on this machine. The server inherits the descriptor ``lock``.
+    """Try ``programs`` in order until one can run on this machine. The server inherits the descriptor ``lock``.
 
     Raises:
         ServerExited, NoServer: no server became ready. The message quotes the log of the last attempt.
@@ -315,7 +315,8 @@ class EmbeddedServer:
             extra={"event_key": "emq.embedded.folder_deleted"},
         )
         if self._running is not None:
-            self._running.child.kill()  # on SIGTERM it would delete the next server's socket
+            # Use SIGKILL, because on SIGTERM the server deletes its socket path, which a new server may be using.
+            self._running.child.kill()
             await terminate(self._running.child)
             self._running = None
         self._release_ownership()

@@ -1,4 +1,4 @@
-"""The limits that HTTP listeners apply, and a small server for the console and the metrics.
+"""Connection and request limits for HTTP listeners, and a small HTTP server for the console and metrics.
 
 This package is internal. It uses only the standard library, so that it works wherever emq is installed.
 """

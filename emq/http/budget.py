@@ -37,7 +37,7 @@ PLAIN_TEXT = {"Content-Type": "text/plain; charset=utf-8"}
 
 @dataclass(frozen=True, slots=True)
 class Budget:
-    """The limits that differ between listeners.
+    """The configurable limits of one HTTP listener.
 
     Attributes:
         connections: the maximum number of open connections. Each uses a file descriptor.
@@ -51,7 +51,10 @@ class Budget:
 
 
 class Refusal(Exception):
-    """A request that is rejected with an error status. The message is for the client, and never quotes the request."""
+    """Raised to reject a request with an HTTP error status.
+
+    The message is sent to the client, and must not quote the request.
+    """
 
     def __init__(self, status: HTTPStatus, message: str) -> None:
         super().__init__(message)

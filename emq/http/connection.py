@@ -1,7 +1,7 @@
 """An asyncio protocol between a socket and an HTTP parser that enforces size and time limits on requests.
 
-The parser gets one request at a time, and only once its headers are complete and within their limits. The server must
-call `Connection.finish` when it has the response.
+The parser receives one request at a time, after its headers have fully arrived and passed the size checks. The server
+must call `Connection.finish` when the response is ready.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ from .budget import (
 )
 
 _END_OF_HEAD = re.compile(rb"\n\r?\n")
-# Only for counting the body's bytes. The parser rejects a request whose framing is ambiguous.
+# Used only to find the length of the body. Rejecting conflicting length headers is left to the parser.
 _FRAMING_HEADER = re.compile(rb"\n(?:content-length:[ \t]*0*(\d{1,19})|transfer-encoding:)", re.IGNORECASE)
 _CHUNK_FRAMING_BYTES = 8
 _CLOSE_TIMEOUT_S = 1.0
@@ -59,13 +59,13 @@ class Connections:
 
 class _State(Enum):
     HEAD = auto()  # new, or receiving headers
-    REQUEST = auto()  # the parser has the headers
+    REQUEST = auto()  # the headers have been passed to the parser
     IDLE = auto()  # answered, and open for another request
     CLOSING = auto()
 
 
 class Connection(asyncio.Protocol):
-    """One client's connection.
+    """A client connection that enforces size and time limits before passing data to the HTTP parser.
 
     Args:
         parser: the protocol that parses and answers requests.
@@ -99,11 +99,12 @@ class Connection(asyncio.Protocol):
         self._state = _State.IDLE if reusable else _State.CLOSING
         self._wait_for_client(IDLE_TIMEOUT_S)
         if reusable and self._buffer:
-            self._loop.call_soon(self.data_received, b"")  # after the response has been written
+            # Process the buffered next request later, once this response has been written.
+            self._loop.call_soon(self.data_received, b"")
         return reusable
 
     def evict(self, refusal: Refusal) -> None:
-        """Close a waiting connection. A client that expects a response gets ``refusal``."""
+        """Close a connection that is waiting for client data. Send ``refusal`` if the client expects a response."""
         self._close(refusal if self._state in (_State.HEAD, _State.REQUEST) else None)
 
     def abort(self) -> None:
@@ -173,7 +174,8 @@ class Connection(asyncio.Protocol):
             if len(large) >= MAX_LARGE_HEADS:
                 raise too_many_connections()
             large.add(self)
-            self._reusable = False  # the parser keeps a request's headers until the next request
+            # Close after the response, or the parser would keep these large headers in memory while idle.
+            self._reusable = False
 
     def _begin_request(self, head: bytes) -> None:
         _check_headers(head)
@@ -189,7 +191,8 @@ class Connection(asyncio.Protocol):
                 # Pass on one byte over the limit, so that the server detects an oversized body.
                 self._body_bytes_left = min(int(framing[1]), limit + 1)
             if framing[1] is None or self._body_bytes_left > limit:
-                self._reusable = False  # the end of this request is not tracked
+                # The end of a chunked or oversized body is not tracked, so the next request could not be found.
+                self._reusable = False
 
     def _take_body(self, data: bytes) -> bytes:
         """Return the part of ``data`` that belongs to the current request, and keep the rest for later."""
@@ -206,7 +209,8 @@ class Connection(asyncio.Protocol):
         if not self._body_bytes_left:
             self._connections.waiting.pop(self, None)
         if len(self._buffer) + len(rest) > LARGE_HEAD_BYTES:
-            self._reusable = False  # a client that pipelines requests must resend the unanswered ones
+            # Too much pipelined data to buffer. Close after this response; the client must resend the other requests.
+            self._reusable = False
         if self._reusable:
             self._buffer += rest
         return body
@@ -222,7 +226,8 @@ class Connection(asyncio.Protocol):
         self._deadline = None if seconds is None else self._loop.call_later(seconds, self._expire)
 
     def _expire(self) -> None:
-        # Browsers and proxies open connections in advance, and would mistake a 408 for their next request's response.
+        # Send a 408 only if part of a request has arrived. Browsers and proxies open connections in advance, and would
+        # mistake an unsolicited 408 for the response to their next request.
         timeout_error = Refusal(
             HTTPStatus.REQUEST_TIMEOUT, f"the headers must arrive within {HEAD_TIMEOUT_S:g} seconds"
         )

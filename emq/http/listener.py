@@ -1,4 +1,4 @@
-"""Accept connections, but never more than the budget allows.
+"""Accepts TCP connections up to a configured limit.
 
 An event loop's own server accepts a connection before it can be refused, so a burst can exhaust the process's
 file descriptors. uvloop's server also accepts only one connection per loop iteration, so new clients of a busy process
@@ -22,7 +22,7 @@ from .connection import Connection, Connections, too_many_connections
 
 log: logging.Logger = logging.getLogger("emq.http")
 
-_BACKLOG = 2_048  # after a restart, every client reconnects at once
+_BACKLOG = 2_048  # large, because all clients reconnect simultaneously after a restart
 _ACCEPT_BATCH_SIZE = 32
 _POLL_INTERVAL_S = 0.05
 
@@ -87,7 +87,7 @@ class Listener:
             self._watch(each)
 
     async def stop(self) -> None:
-        """Release the address, and refuse the requests whose bodies are incomplete. Other connections stay open."""
+        """Close the listening sockets, and reject requests whose bodies are incomplete. Other connections stay open."""
         sockets, self._sockets = self._sockets, []
         for each in sockets:
             if not self._polling:
@@ -98,11 +98,11 @@ class Listener:
             connection.evict(Refusal(HTTPStatus.SERVICE_UNAVAILABLE, "the server is shutting down"))
 
     async def close(self) -> None:
-        """Release the address, and close every connection."""
+        """Close the listening sockets and every connection."""
         await self.stop()
         for connection in list(self.connections.open):
             connection.abort()
-        await asyncio.sleep(0)  # transports close in the next iteration
+        await asyncio.sleep(0)  # let the transports close in the next loop iteration
 
     def _watch(self, server_socket: socket.socket) -> None:
         if server_socket not in self._sockets:
@@ -121,7 +121,7 @@ class Listener:
             self._log_full()
             for connection in list(islice(self.connections.waiting, min(limit // 8 + 1, _ACCEPT_BATCH_SIZE))):
                 connection.evict(too_many_connections())
-            return  # their file descriptors are released before the next call
+            return  # accept on the next call, once the evicted connections have closed
         for _ in range(min(free_slots, _ACCEPT_BATCH_SIZE) or _ACCEPT_BATCH_SIZE):
             try:
                 client, _ = server_socket.accept()

@@ -1,5 +1,5 @@
 local occupied = false -- whether `pending` is known to have jobs; no client can remove them during the script
-local call = redis.call -- looked up once: there may be hundreds of jobs
+local call = redis.call -- cached for speed, because one script call may add hundreds of jobs
 
 -- Add a job to `pending`, and wake a worker if that was empty. Return false, without writing, if the job already has a
 -- row and is waiting.

@@ -3,7 +3,7 @@ local function is_branded(id)
   if #id ~= 14 or not string.find(id, '^[A-Z][A-Z][A-Z][0-9A][0-9A-Za-z]+$') then
     return false
   end
-  if string.byte(id, 4) ~= 65 then -- a digit, as in every id minted before the year 2087
+  if string.byte(id, 4) ~= 65 then -- the fourth character is a digit, not 'A', so the value is in range
     return true
   end
   local highest = 'AzL8n0Y58m7'

@@ -1,4 +1,4 @@
--- Cancels the descendants of a job. Needs withdraw, signal, branded and wake.
+-- Cancels the descendants of a job. A script must first include withdraw.lua, signal.lua, branded.lua and wake.lua.
 
 -- One script call visits at most this many descendants. The remainder are deferred to `flow:cancels`.
 local visits_left = 100
@@ -7,7 +7,8 @@ local visits_left = 100
 local function cancel_child(base, parent, id, remember)
   local job = read_job(base, id)
   if not job.state then
-    note_end(base .. 'job:' .. id, 'cancelled', remember) -- its producer may be about to add it
+    -- The child may not have been enqueued yet. A `cancelled` marker prevents it from being added later.
+    note_end(base .. 'job:' .. id, 'cancelled', remember)
   end
   if not job.live then
     return job.state ~= 'completed'

@@ -26,7 +26,8 @@ local function add_in_flight(base, in_flight, known)
     end
   end
   if #counts > 0 then
-    -- The server searches a small hash linearly for each field. A long temporary field converts it to a hash table.
+    -- The server stores a small hash as a list, which it searches linearly for each field. When writing many fields,
+    -- add a long temporary one, which makes the server convert the hash to a faster hash table.
     local long = #counts > 100 and string.rep('-', 65) or nil
     counts[#counts + 1], counts[#counts + 2] = long, long
     redis.pcall('HSET', base .. 'gactive', unpack(counts))
@@ -36,8 +37,8 @@ local function add_in_flight(base, in_flight, known)
   end
 end
 
--- Return the state of the lanes at the head of the ring. `weight` is the jobs per turn, and `room` is how many more may
--- be in flight.
+-- Return the state of the lanes at the head of the ring. A lane's `weight` is its number of jobs per turn, and its
+-- `room` is the number of additional jobs that it may have in flight.
 local function read_lanes(base, groups)
   local paused = redis.call('SMISMEMBER', base .. 'paused', unpack(groups))
   local limits = redis.call('HMGET', base .. 'glimit', unpack(groups))
@@ -93,8 +94,9 @@ local function interleave(lanes, turns, served)
   end
 end
 
--- Claim at most `want` jobs in total from the lanes at the head of the ring. Return the number of misses, the number of
--- members without a row, and the remainder of a turn that `want` cut short.
+-- Claim at most `want` jobs in total from the lanes at the head of the ring. Return the number of misses (see
+-- `claim_lanes`), the number of ids without a row, and '<jobs left> <group>' if the batch filled up during a lane's
+-- turn.
 local function claim_round(base, ring, active, deadline, lanes, turns, want)
   local visited, to_requeue, misses, dropped, remainder = 0, {}, 0, 0, nil
   local leases, in_flight, known, partly_claimed, drained_keys, emptied = {}, {}, {}, {}, {}, {}

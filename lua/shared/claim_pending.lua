@@ -1,4 +1,5 @@
--- Remove a group from the ring if claiming its job from outside its lane has brought it to its limit.
+-- Remove a group from the ring if it has reached its concurrency limit. A job with a group counts toward that limit
+-- even if it was claimed from `pending` rather than from its lane.
 local function ring_remove_if_full(base, group)
   local limit = tonumber(redis.pcall('HGET', base .. 'glimit', group) or '')
   local in_flight = tonumber(redis.pcall('HGET', base .. 'gactive', group) or '')

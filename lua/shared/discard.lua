@@ -1,9 +1,10 @@
--- Delete a job's row and the keys that belong to it. `keep_children` keeps its list of children for a cancellation to
--- use.
+-- Delete a job's row and its related keys. If `keep_children` is set, its `children` hash is kept, so that the caller
+-- can cancel the children.
 --
 -- EchoMQ counts a child's signal without checking that the parent exists, and enqueues the parent when the counter
--- reaches zero. So the record of finished children is left to expire, and repeated signals are ignored until then. A
--- parent with unfinished children leaves a counter that is too large for them to bring to zero.
+-- reaches zero. Two precautions keep it from enqueuing a deleted parent. The records of finished children get a time to
+-- live instead of being deleted, so repeated signals are still ignored. If some children are unfinished, the counter is
+-- set so high that their signals cannot bring it to zero.
 local function discard(base, id, remember, keep_children)
   local row = base .. 'job:' .. id
   local counter = base .. 'job:' .. id .. ':dependencies'

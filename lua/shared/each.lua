@@ -1,5 +1,6 @@
--- Return the result or the error of `step` for each of 1 to `count`, in order. An error does not affect the other items.
--- One pcall runs until the next error, because a pcall per item would cost more than some steps.
+-- Call `step(i)` for i from 1 to `count`, and return a list with each call's result or error. An error does not affect
+-- the other items. The loop runs inside one pcall that is restarted after an error, because a pcall per item is too
+-- slow.
 local function each(count, step)
   local results = {}
   local function run_remaining()

@@ -1,5 +1,5 @@
--- Leave a temporary marker for a job that has ended, so that its id stays taken. Return whether it was written.
--- The job has already ended, so a refused write must not fail the call. The id is then free at once.
+-- Write a temporary marker for a job that has ended, so that its id cannot be enqueued again. Return whether it was
+-- written. Errors are ignored, because the job has already ended; without the marker, the id can be reused immediately.
 local function note_end(row, state, remember)
   if remember == '0' then
     return false

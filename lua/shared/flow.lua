@@ -18,7 +18,8 @@ local function children_left_if_awaited(base, id, child, recount)
     if not recount then
       return nil
     end
-    -- EchoMQ added the flow again. It reset the counter and kept this record, which may be expiring.
+    -- EchoMQ has enqueued the flow again, which resets the counter but keeps the old `processed` hash. That hash may
+    -- have a time to live, so remove the expiry.
     redis.call('PERSIST', base .. 'job:' .. id .. ':processed')
   end
   return left
@@ -38,7 +39,8 @@ local function fail_parent(base, id, child, text, now)
   end
   redis.call('HSET', base .. 'job:' .. id .. ':failed', child, text)
   if lost and state then
-    -- The counter stays above zero, so nothing releases the parent. The record keeps a re-sent flow from adding the child.
+    -- The counter stays above zero, so the parent never becomes claimable. The entry in `unsuccessful` prevents the
+    -- child from being added again if the flow is resent.
     redis.call('HSET', row, 'abandoned', reason)
     redis.call('HSET', base .. 'job:' .. id .. ':unsuccessful', child, text)
   end
@@ -54,8 +56,9 @@ local function make_claimable(base, group, id)
   end
 end
 
--- Apply a signal to a parent in this queue. Return the parent's reason if it died. `recount` is true if the child has
--- certainly sent no signal since it was last enqueued.
+-- Apply a child's signal to a parent in this queue. If that dead-letters the parent, return the reason. `recount`
+-- counts the signal even if the child is already in `processed`; pass it only if the child cannot have sent a signal
+-- since it was last enqueued.
 local function apply_signal(base, id, child, policy, text, now, recount)
   local left = children_left_if_awaited(base, id, child, recount)
   if not left then
@@ -85,13 +88,14 @@ local function apply_signal(base, id, child, policy, text, now, recount)
   return nil
 end
 
--- One script call fails at most this many parents, so that a deep flow cannot block the server. The failure then
--- continues through the outbox.
+-- One script call dead-letters at most this many parents, so that a deep flow cannot block the server. Any further
+-- failure signals are queued in the outbox and applied later.
 local failures_left = 500
 
 -- include: signal
 
--- Signal a parent: directly if it is in this queue and that succeeds, or else through the outbox. See `apply_signal`.
+-- Send a signal to a parent. If the parent is in this queue, try `apply_signal` directly. If it is in another queue, or
+-- that attempt fails, add the signal to the outbox for later delivery.
 local function send_signal(base, queue, id, child, policy, text, now, recount)
   local heard, reason = false, nil
   if queue == string.sub(base, 6, -3) and (policy ~= 'fp' or failures_left > 0) then

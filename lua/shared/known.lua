@@ -1,5 +1,6 @@
--- Return whether an id is taken by a job or by the marker of one that has ended. A partial row left by another client
--- is neither, and must not become part of a new job. A key of the wrong type is an error, not a duplicate.
+-- Return whether an id is in use, either by a job or by a completed or cancelled marker. A partial row left by another
+-- client does not count, and is deleted so that its fields do not end up in a new job. A key of the wrong type raises
+-- an error.
 local function is_known(row)
   if redis.call('EXISTS', row) == 0 then
     return false
@@ -12,8 +13,8 @@ local function is_known(row)
   return false
 end
 
--- Return whether none of these rows exists, with one command. An error returns false, so that the caller checks each
--- row.
+-- Return true if none of these rows exists, using a single command. Return false on an error, so that the caller checks
+-- each row separately.
 local function none_known(rows)
   return redis.pcall('EXISTS', unpack(rows)) == 0
 end

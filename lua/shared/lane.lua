@@ -1,6 +1,7 @@
--- A group is in the ring exactly while its lane has jobs, is not paused and is below its limit. The ring can be long, so
--- scripts that know what they changed do not search it. `groups` separately lists the lanes with jobs, so that one that
--- another client removed from the ring can be found.
+-- The ring is the round-robin list of lanes to claim from. A group is in it while its lane has jobs, is not paused and
+-- is below its limit. Searching a long ring is slow, so scripts infer membership from their own changes where they can.
+-- The `groups` set separately lists all lanes with jobs, so that a lane can be found even if another client removed it
+-- from the ring.
 
 -- include: wake
 
@@ -21,8 +22,8 @@ local function in_flight_of(base, group)
   return tonumber(redis.call('HGET', base .. 'gactive', group) or '') or 0
 end
 
--- Append a lane to the ring. Wake one emq worker, and one EchoMQ consumer for each lane. The LLEN comes first so that a
--- wrong type fails before any write.
+-- Append a lane to the ring, and wake workers. emq needs one wake token in total, and EchoMQ needs one per lane. The
+-- LLEN comes first so that a key of the wrong type fails before any write.
 local function ring_add(base, group)
   local tokens = redis.call('LLEN', base .. 'wake')
   redis.call('RPUSH', base .. 'ring', group)
@@ -34,9 +35,9 @@ end
 
 local searches_left = 4 -- ring searches that this call may still make; 0 once a lane has been found in the ring
 
--- Restores a lane that has work but is missing from the ring, for example after another client removed it.
--- LPOS is linear, so a call checks only a few lanes, and none in a ring of more than 200. After finding a missing lane,
--- it checks every lane.
+-- Put back a lane that has jobs but is missing from the ring, for example because another client removed it. LPOS takes
+-- linear time, so one script call checks only a few lanes, and none if the ring has more than 200 entries. Once a
+-- missing lane is found, the call keeps checking until it finds a lane that is present.
 local function ring_restore(base, group, in_flight)
   searches_left = searches_left - 1
   if searches_left < 0 or not is_open(base, group, in_flight) then
@@ -49,8 +50,8 @@ local function ring_restore(base, group, in_flight)
   end
 end
 
--- Put a lane in the ring, if it may be served, because it is receiving a job. `was_out` means that the lane is known to
--- be absent from the ring, because it was empty or at its limit.
+-- Call this when adding a job to a lane: it puts the lane in the ring, unless the lane is paused or at its limit.
+-- `was_out` means that the lane is known to be absent from the ring, because it was empty or at its limit.
 local function ring_add_for_job(base, group, in_flight, was_out)
   if not was_out then
     ring_restore(base, group, in_flight)

@@ -1,4 +1,4 @@
--- Update the bookkeeping of a lane whose last job has left.
+-- Remove a lane that has become empty from the ring and from `groups`.
 local function ring_remove(base, group)
   redis.call('LREM', base .. 'ring', 0, group)
   redis.pcall('SREM', base .. 'groups', group)

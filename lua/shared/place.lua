@@ -1,5 +1,5 @@
--- Return where a job that is being settled is: 'active', or 'lane' or 'pending' after its lease was reaped. Return nil if
--- it is anywhere else, which means that the caller no longer holds it.
+-- Return which set holds a job that is being settled: 'active' normally, or 'lane' or 'pending' if its lease expired
+-- and it was requeued. Return nil if it is in none of these, which means that the caller no longer holds the job.
 local function place_of(base, id, group)
   if redis.call('ZSCORE', base .. 'active', id) then
     return 'active'
@@ -25,8 +25,8 @@ local function take_out(base, id, group, place)
   redis.call('ZREM', from, id)
 end
 
--- Return the function behind `ring_update`. A server defines a script's functions on every call, so the lane functions
--- are defined only for a job that has a group.
+-- Build the implementation of `ring_update`. The server redefines a script's functions on every call, which takes time,
+-- so the lane functions are defined only when a job has a group.
 local function define_ring_update()
   -- include: lane
   -- include: lane_counters

@@ -1,10 +1,10 @@
--- Return the limiter for a rate, 'jobs ms'. Its `room` is how many claims it allows now. Claims are counted in buckets
--- of a fiftieth of the period. A bucket expires with its last claim, so the limit holds for every period, wherever it
--- starts.
+-- Return a limiter for `rate`, a string of the form '<jobs> <period in ms>'. The limiter's `room` is the number of
+-- claims allowed now. Claims are counted in buckets that each cover a fiftieth of the period. A bucket expires one
+-- period after it ends, so the limit holds in every sliding window of that length.
 local function limiter_for(key, rate)
   local jobs, period = string.match(rate, '^(%d+) (%d+)$')
   if not jobs then
-    return nil -- another client's format
+    return nil -- ignore a rate in an unknown format, written by another client
   end
   local limiter, expiries, counts = { room = tonumber(jobs) }, {}, {}
   for expiry, count in string.gmatch(redis.call('GET', key) or '', '(%d+) (%d+)') do
@@ -15,7 +15,8 @@ local function limiter_for(key, rate)
   end
   limiter.free_at = expiries[1]
 
-  -- Count jobs that were handed out. Each row records its token and bucket in `field`, so that a release can refund it.
+  -- Count the claimed jobs against the limit. Store each job's token and bucket in its row under `field`, so that
+  -- release.lua can refund the claim.
   function limiter.record_claims(claimed, field)
     local count = #claimed
     local step = math.ceil(period / 50)
@@ -40,7 +41,8 @@ end
 -- A lane that has reached its rate limit moves from the ring to `resting`, until the limit allows another claim.
 local lane_rates = { rested = false }
 
--- Move lanes whose wait is over back to the ring. A lane that is paused, full or empty returns when that changes.
+-- Move lanes from `resting` back to the ring once their rate limit allows a claim. A lane that is paused, empty or at
+-- its concurrency limit only leaves `resting`; it re-enters the ring when that condition ends.
 function lane_rates.resume_due()
   local groups = redis.call('ZRANGEBYSCORE', base .. 'resting', '-inf', digits(now), 'LIMIT', 0, 100)
   for i = 1, #groups do

@@ -1,9 +1,8 @@
--- Decide whether the previous claim of a job that was just claimed again counts as an attempt, and amend the reply.
--- Each expired lease adds a strike. The expiry is normally excused (not counted as an attempt), because any job in the
--- dead worker may have caused the crash. If the job ran alone, this expiry counts, and so do its earlier ones. A job's
--- strikes are cleared when it runs alone and is settled.
--- The reply includes the excused expiries, because a job that is limited to one attempt must not run again after an
--- expiry.
+-- For a job that has just been claimed again, decide whether its previous claim counts as an attempt, and update its
+-- entry in the reply. Each expired lease adds a strike. An expiry is normally excused (not counted as an attempt),
+-- because any job in the worker may have caused the crash. If the job was running alone, this expiry and its earlier
+-- ones all count. A job's strikes are cleared once it runs alone and is settled. The reply includes the number of
+-- excused expiries, because a job that is limited to one attempt must not run again after an expiry.
 local function review_claim(base, served)
   local id, previous = served[1], tonumber(served[3]) - 1
   local row = base .. 'job:' .. id

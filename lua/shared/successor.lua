@@ -1,8 +1,9 @@
 -- include: branded
 -- include: join_lane
 
--- Make the job that `free_key` returned claimable. Call this after `ring_update`, because both jobs may share a lane,
--- and with pcall: if it is refused, the job is still due and `promote` moves it.
+-- Make a debounced successor, as returned by `free_key`, claimable. Call this after `ring_update`, because the
+-- successor may be in the same lane as the job that ended. Use pcall: after an error the successor is still due, so
+-- promote.lua moves it later.
 local function promote_successor(base, id)
   if not redis.call('ZSCORE', base .. 'schedule', id) then
     return

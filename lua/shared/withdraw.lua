@@ -21,7 +21,7 @@ end
 -- Take a job out of the queue, wherever it is. The job is removed if `remember` is '', and cancelled otherwise.
 local function withdraw(base, id, job, remember)
   local place = place_of(base, id, job.group)
-  -- Delete the row first. If the script is then refused, it leaves only an id without a row, which is dropped later.
+  -- Delete the row first. If a later command fails, only an id without a row remains, which is dropped later.
   discard(base, id, remember, remember ~= '' or job.state == 'cancelled')
   if remember ~= '' then
     note_end(base .. 'job:' .. id, 'cancelled', remember)

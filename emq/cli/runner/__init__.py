@@ -1,1 +1,1 @@
-"""The processes behind `emq work`: a worker process, and a supervisor for several of them."""
+"""Implements the processes that `emq work` runs: the worker process, and a supervisor that manages several workers."""

@@ -20,7 +20,7 @@ USAGE_ERROR = 2
 
 
 def main() -> None:
-    """Run a worker process for the supervisor whose sockets are named on the command line."""
+    """Run a supervised worker. The command-line arguments are the descriptors of two sockets to the supervisor."""
     channel = socket.socket(fileno=int(sys.argv[1]))
     channel.set_inheritable(False)
     die_with_parent(int(sys.argv[2]))

@@ -10,10 +10,10 @@ from ...worker.options import WorkerOptions
 from ..shell import start_logging
 
 CLEANUP_TIMEOUT_S = 2.0
-"""The time after the grace period in which handlers are cancelled and their jobs released."""
+"""The time allowed after the grace period for cancelling handlers and releasing their jobs."""
 
 LIFESPAN_TIMEOUT_S = 5.0
-"""The additional time for a lifespan's shutdown code."""
+"""The extra shutdown time allowed for the application's lifespan context manager to exit."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,7 +37,8 @@ class Config:
     metrics: tuple[str, int] | None
     log_level: str | None
     supervised: bool
-    rerun_interrupted: bool = False  # a supervisor that was started before an upgrade does not send it
+    # This field needs a default, because a supervisor that is still running an older release does not send it.
+    rerun_interrupted: bool = False
 
     @property
     def shutdown_s(self) -> float:
@@ -60,7 +61,7 @@ class Config:
         )
 
     def start_logging(self) -> None:
-        """Log to stderr unless the application has configured logging. An explicit level applies either way."""
+        """Log to stderr unless the application has configured logging. ``--log-level`` applies in both cases."""
         process = " [%(process)d]" if self.supervised else ""
         start_logging(logging.INFO, f"%(asctime)s{process} %(levelname)s %(name)s: %(message)s")
         if self.log_level is not None:

@@ -1,4 +1,4 @@
-"""Runs one worker for each queue of a process."""
+"""Runs several workers in one process, one for each queue named on the command line."""
 
 from __future__ import annotations
 
@@ -75,7 +75,10 @@ class WorkerGroup:
         await asyncio.gather(*done)
 
     async def _drain(self, queue: Queue) -> None:
-        """Drain a queue, and keep draining it while other queues are busy: their jobs may wait for jobs in this one."""
+        """Process a queue until it is empty, then keep checking it for new jobs while other workers are busy.
+
+        A job that is running in another queue may enqueue a job in this one and wait for it.
+        """
         await self._run_worker(queue, until_empty=True)
         while self._busy:
             await asyncio.sleep(RECHECK_INTERVAL_S)
@@ -97,6 +100,6 @@ class WorkerGroup:
 async def _has_jobs(queue: Queue) -> bool:
     try:
         counts = await queue.counts()
-    except (EmqError, OSError):  # the busy workers report the outage
+    except (EmqError, OSError):  # the running workers already log the outage
         return False
     return bool(counts.waiting or counts.scheduled)

@@ -36,7 +36,7 @@ def run_process(config: Config, on_ready: Callable[[], object] = lambda: None) -
         LoadError: the handler, a middleware or the lifespan cannot be imported.
         EmqError: the server refused the connection, the metrics port is in use, or the lifespan failed.
     """
-    restore_default_signals()  # no job is held yet
+    restore_default_signals()  # no job has been claimed yet, so a signal can safely kill the process
     handler, options = load_handler(config.handler), load_options(config)
     config.start_logging()
     shutdown = Shutdown(config.shutdown_s, escalate=not config.supervised)

@@ -41,7 +41,8 @@ class Shutdown:
         loop = asyncio.get_running_loop()
 
         def handle(signum: int, frame: FrameType | None) -> None:
-            forked = os.getpid() != self._pid  # a child forked by a job handler holds no jobs
+            # A child process forked by a job handler holds no jobs, so the signal can simply kill it.
+            forked = os.getpid() != self._pid
             if forked or self._escalate:
                 restore_default_signals()
             if forked:
@@ -51,7 +52,8 @@ class Shutdown:
             with contextlib.suppress(RuntimeError):  # the loop is closed
                 loop.call_soon_threadsafe(stop)
 
-        # Not loop.add_signal_handler: the deadline must start even while a handler blocks the loop.
+        # Avoid loop.add_signal_handler, because the shutdown timer must start even while a job handler is blocking the
+        # event loop.
         _set_handlers(handle)
 
     def start_deadline(self) -> None:

@@ -29,7 +29,10 @@ STABLE_UPTIME_S = 10.0
 """A process that crashes after running for at least this long is restarted with the shortest delay."""
 
 KILL_AFTER_S = 1.0
-"""The delay from a process's shutdown deadline to SIGKILL. It overruns only if it is frozen or code holds the GIL."""
+"""How long after a worker's shutdown deadline the supervisor sends SIGKILL.
+
+A worker misses its deadline only if the process is frozen or some code never releases the GIL.
+"""
 
 # Start a new interpreter instead of forking, so that no connection or thread is shared.
 # The child receives this process's sys.path, so that it imports the same emq.
@@ -101,7 +104,7 @@ class Supervisor:
     def _signal_all(self, signum: int) -> None:
         for process in self._processes:
             if process.returncode is None:
-                # Not process.send_signal, which can reap the process before asyncio reads its exit code.
+                # Avoid process.send_signal, which can reap the process before asyncio reads its exit code.
                 with contextlib.suppress(ProcessLookupError):
                     os.kill(process.pid, signum)
 
@@ -130,7 +133,7 @@ class Supervisor:
             await self._wait_to_restart(run, RESTART_DELAY_MS(crashes) / 1_000)
 
     def _record_shutdown(self, run: _ProcessRun) -> None:
-        # A process that is still importing has no signal handler yet, and holds no jobs.
+        # A signal kills a process that is still starting up. That is not a failure, because it has claimed no jobs.
         if run.code and run.ready_at is not None:
             self.failed = True
             log.error("shutdown failed: %s", run, extra={"event_key": "emq.work.shutdown_failed"})
@@ -184,7 +187,7 @@ class Supervisor:
                     self._first_started.set()
 
     def _config_for_process(self, index: int) -> Config:
-        """Give each process its own metrics port, which stays the same across restarts."""
+        """Return the settings of process ``index``, with its own metrics port that stays the same across restarts."""
         if self._config.metrics is None:
             return self._config
         host, port = self._config.metrics

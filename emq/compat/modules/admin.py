@@ -1,4 +1,4 @@
-"""The import path ``emq.admin``."""
+"""A backward-compatible alias that keeps imports from ``emq.admin`` working."""
 
 from emq.queue.admin import Admin
 

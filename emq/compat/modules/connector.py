@@ -1,4 +1,4 @@
-"""The import path ``emq.connector``."""
+"""A backward-compatible alias that keeps imports from ``emq.connector`` working."""
 
 from emq.connection.connector import Connector, connect
 

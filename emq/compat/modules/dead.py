@@ -1,4 +1,4 @@
-"""The import path ``emq.dead``."""
+"""A backward-compatible alias that keeps imports from ``emq.dead`` working."""
 
 from emq.queue.dead_letters import DeadLetters
 

@@ -1,4 +1,4 @@
-"""The import path ``emq.events``."""
+"""A backward-compatible alias that keeps imports from ``emq.events`` working."""
 
 from emq.queue.events import Event, Events
 

@@ -1,4 +1,4 @@
-"""The import path ``emq.groups``."""
+"""A backward-compatible alias that keeps imports from ``emq.groups`` working."""
 
 from emq.ids import group, group_number
 

@@ -1,4 +1,4 @@
-"""The import path ``emq.handlers``."""
+"""A backward-compatible alias that keeps imports from ``emq.handlers`` working."""
 
 from emq.worker.handlers import BatchHandler, EachHandler, HeldJob
 

@@ -1,4 +1,4 @@
-"""The import path ``emq.jobs``."""
+"""A backward-compatible alias that keeps imports from ``emq.jobs`` working."""
 
 from emq.queue import batches
 from emq.queue.jobs import Jobs

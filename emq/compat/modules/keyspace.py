@@ -1,4 +1,4 @@
-"""The import path ``emq.keyspace``."""
+"""A backward-compatible alias that keeps imports from ``emq.keyspace`` working."""
 
 from emq.keys import Keyspace, slot
 

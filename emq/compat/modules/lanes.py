@@ -1,4 +1,4 @@
-"""The import path ``emq.lanes``."""
+"""A backward-compatible alias that keeps imports from ``emq.lanes`` working."""
 
 from emq.queue.lanes import Lanes
 

@@ -1,4 +1,4 @@
-"""The import path ``emq.lease``."""
+"""A backward-compatible alias that keeps imports from ``emq.lease`` working."""
 
 from emq.clock import now
 from emq.worker.lease import Lease

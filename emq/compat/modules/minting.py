@@ -1,4 +1,4 @@
-"""The import path ``emq.minting``."""
+"""A backward-compatible alias that keeps imports from ``emq.minting`` working."""
 
 from emq.ids import Minter, mint, mint_many, process_minter, set_node
 

@@ -1,4 +1,4 @@
-"""The import path ``emq.options``."""
+"""A backward-compatible alias that keeps imports from ``emq.options`` working."""
 
 from emq.worker.options import LeaseStats, WorkerOptions, WorkerStats
 

@@ -1,4 +1,4 @@
-"""The import path ``emq.outcomes``."""
+"""A backward-compatible alias that keeps imports from ``emq.outcomes`` working."""
 
 from emq.results import DONE, Again, Dead, Done, Later, Outcome
 

@@ -1,4 +1,4 @@
-"""The import path ``emq.verdicts``."""
+"""A backward-compatible alias that keeps imports from ``emq.verdicts`` working."""
 
 from emq.results import DUPLICATE, ENQUEUED, Admission, Claim, Counts, Refused, Requeued, Settlement, Verdict
 

@@ -1,4 +1,4 @@
-"""The import path ``emq.views``."""
+"""A backward-compatible alias that keeps imports from ``emq.views`` working."""
 
 from emq.queue.views import Ages, DeadLetter, Failure, State, Throughput
 
