@@ -2,8 +2,8 @@
 
 `parsing` and `pins` have already checked its symbols and length.
 
-A player's rate limit is a token bucket driven by message timestamps. After downtime the bot receives a backlog at once,
-which must not look like a flood.
+A player's rate limit is a token bucket driven by message timestamps. After downtime the bot receives many old messages
+together, and using their arrival time would make them look like a flood.
 """
 
 from __future__ import annotations
@@ -22,13 +22,17 @@ from codemojex.game.refusals import (
     TooFast,
 )
 
-# A stored time that is further ahead of a request than this came from a wrong clock, and would block every refill.
+# A bucket's stored time is ignored if it is more than this far ahead of the request. Such a time came from a wrong
+# clock, and would keep the bucket from refilling.
 _MAX_CLOCK_SKEW = timedelta(minutes=1)
 
 
 @dataclass(frozen=True, slots=True)
 class RateLimit:
-    """A rate limit: up to ``burst`` requests at once, then ``per_second``. A ``per_second`` of 0 disables it."""
+    """A rate limit: a burst of up to ``burst`` requests, then ``per_second`` requests a second.
+
+    A ``per_second`` of 0 disables it.
+    """
 
     per_second: float
     burst: int
@@ -77,7 +81,7 @@ def take_token(bucket: TokenBucket, at: datetime, per_second: float, burst: int)
 
 @dataclass(frozen=True, slots=True)
 class GameFacts:
-    """The state of a game that admission depends on.
+    """The facts about a game that are needed to decide whether to admit a guess.
 
     Attributes:
         open: whether the game accepts guesses.
@@ -152,7 +156,7 @@ class Guess:
 
 @dataclass(frozen=True, slots=True)
 class Decision:
-    """The outcome of `judge`.
+    """The decision to admit or refuse a guess, as returned by `judge`.
 
     Attributes:
         refusal: why the guess is refused; None if it is admitted.

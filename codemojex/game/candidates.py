@@ -1,9 +1,9 @@
 """Count exactly the codes that are still possible after a series of guesses.
 
 A set of codes is an integer with one bit per code, for up to 13 million codes. There is such a set for each symbol at
-each place, so bitwise addition compares an answer with all codes at once. A NumPy array would take a byte per code.
-Codes with different first symbols differ only in the names of the remaining symbols, so they share the sets of a code
-that is one place shorter. That keeps the tables at about a fifth of their size.
+each place, so a few bitwise additions compute the feedback to a guess for all codes together. A NumPy array would take
+a byte per code. Codes with different first symbols differ only in the names of the remaining symbols, so they share the
+sets of a code that is one place shorter. That keeps the tables at about a fifth of their size.
 """
 
 from __future__ import annotations
@@ -182,7 +182,8 @@ class Candidates:
     def sample(self, limit: int, rng: RandomSource) -> list[Code]:
         """Return a uniform random sample of up to ``limit`` codes. If that covers all codes, they are in order."""
         count = len(self)
-        # Each round drops a random half of the codes. Stop while somewhat more remain than were requested.
+        # Each round drops a random half of the codes. Choose the number of rounds so that somewhat more than `limit`
+        # codes are expected to remain.
         halvings = (count // (2 * limit + 6 * isqrt(limit) + 8)).bit_length()
         drawn: list[Code] = []
         while len(drawn) < min(limit, count):
@@ -212,7 +213,10 @@ def all_codes(symbols: int, places: int) -> Candidates:
 
 @lru_cache
 def _scoring_places(places: int) -> list[list[list[int]]]:
-    """Return, for each binary digit and guessed place, the secret's places whose points have that digit set.
+    """Return a lookup table of the points that a guessed symbol earns, split into binary digits.
+
+    ``result[digit][place]`` lists the places in the secret for which a symbol guessed at ``place`` earns points that
+    have this binary digit set.
 
     Points are counted in units of `_POINTS_STEP`, and the lowest digit comes first.
     """

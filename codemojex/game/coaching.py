@@ -1,7 +1,7 @@
 """Review a player's guesses using only the feedback they were shown, never the secret.
 
 A guess is valued by the information its feedback gives, in bits, and by its chance of being the secret. The best
-alternative is sought in a random sample of possible and impossible codes. When very many codes are possible,
+alternative is sought in a random sample of possible and impossible codes. When very many codes remain,
 guesses are evaluated against a sample of them. The count of possible codes is always exact.
 """
 
@@ -132,7 +132,10 @@ def _guess_value(table: Table, guess: Code, answer_type: type[Answer]) -> float:
 
 
 def _luck(table: Table, turn: GuessResult) -> int:
-    """Return the chance of worse feedback, which leaves more codes possible, scaled to `MAX_SCORE`. Ties count half."""
+    """Return the chance that the feedback could have left more codes possible than it did, scaled to `MAX_SCORE`.
+
+    Feedback that leaves equally many codes counts half.
+    """
     actual = matching(table, table.all_codes, turn.guess, turn.answer).bit_count()
     sizes = [codes.bit_count() for codes in _partition_by_answer(table, turn.guess, type(turn.answer))]
     worse = sum(size for size in sizes if size > actual) + sum(size for size in sizes if size == actual) / 2

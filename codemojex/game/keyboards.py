@@ -1,4 +1,4 @@
-"""Levels, and their keyboards: a theme's first 6, 8, 12 or 18 symbols. The themes themselves are in ``themes``."""
+"""Difficulty levels and their keyboards. A keyboard is the first 6, 8, 12 or 18 symbols of a theme in `themes`."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 """The table of game modes. All mode-specific behaviour is derived from it.
 
-To add a mode, add a `Mode` member, its row in `MODES`, and its catalog messages. It stays unrated until
+To add a mode, add a `Mode` member, its row in `MODES`, and its catalog messages. Its games are unrated until
 ``python -m bench.balance`` has measured its difficulty.
 """
 
@@ -49,7 +49,7 @@ class ModeSpec:
 
     @cached_property
     def live_ranking(self) -> bool:
-        """Whether an open game shows its ranking. It must not if the order depends on a hidden field."""
+        """Whether an open game shows its ranking. False if the order would reveal a hidden field."""
         return self.rank.keys() <= self.reveals
 
     @property

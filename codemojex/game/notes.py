@@ -1,4 +1,7 @@
-"""A player's private notes on a game: symbols crossed out, and symbols locked to a position. They affect no rule."""
+"""A player's private notes on a game: symbols crossed out, and symbols locked to a position.
+
+Notes are only a memory aid. They do not restrict or change the player's guesses.
+"""
 
 from __future__ import annotations
 

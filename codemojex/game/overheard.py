@@ -13,7 +13,7 @@ from codemojex.game.parsing import MAX_CODE_POINTS, clusters, is_emoji
 from codemojex.game.words import Vocabulary
 
 MAX_WORDS: Final = 5
-"""The number of words that may surround a guess."""
+"""The maximum number of words that a message may contain besides its guess."""
 
 _WORD = regex.compile(r"\p{L}[\p{L}\p{M}\p{N}_'’-]*")
 
@@ -71,7 +71,7 @@ def _bare_emojis(text: str) -> tuple[str, ...]:
 
 
 def _named_symbols(text: str, vocabulary: Vocabulary) -> tuple[str, ...]:
-    """Return the emojis that a text contains or names in full; without a keyboard, no shorthand applies."""
+    """Return the emojis that a text contains or names in full. Prefixes, key letters and key numbers are ignored."""
     return words.read(text, (), LENGTHS, vocabulary).symbols
 
 

@@ -1,10 +1,11 @@
 """Player ratings, comparable across levels.
 
-The opponent is the puzzle. Its strength was measured by simulating a careful player on each kind of puzzle. A
-result is the share of those simulated games that needed more guesses, and the puzzle's rating is the one at
-which the careful player stays at `INITIAL_RATING`. Ratings follow Elo's formula (Arpad Elo, The Rating of Chessplayers,
-1978). The K-factor falls with the number of games, as in the US Chess system (Mark Glickman and Thomas Doan,
-The US Chess Rating System).
+Each game is rated as a match against the puzzle, whose strength was measured by simulating a careful player. A player's
+result is the share of those simulated games that needed more guesses than the player did. The puzzle's rating is chosen
+so that the simulated player stays at `INITIAL_RATING`.
+
+Ratings follow Elo's formula (Arpad Elo, The Rating of Chessplayers, 1978). The K-factor falls with the number of games,
+as in the US Chess system (Mark Glickman and Thomas Doan, The US Chess Rating System).
 
 Each level has a cap: the rating that perfect play earns there. A level cannot raise a rating above its cap and
 does not change a rating that is already higher. Easy games therefore neither lead to the top of the leaderboard
@@ -49,7 +50,7 @@ class Attempt:
         used: the number of guesses, plus one for each hint.
         cracked: whether the last guess was correct.
         stopped: other players or a shared clock ended the game, so the player could not continue.
-        coached: the coach helped during the game, which forfeits a gain but never a loss.
+        coached: the coach helped during the game, so the rating can fall but cannot rise.
     """
 
     used: int
@@ -91,7 +92,8 @@ class _Strength(NamedTuple):
     Attributes:
         rating: the puzzle's rating, against which a careful player stays at `INITIAL_RATING`.
         highest: the rating that perfect play converges to.
-        results: for a win in each number of guesses, the share of careful players who need more. Ties count half.
+        results: for a win in each number of guesses, the share of careful players who need more guesses than that. Ties
+            count half.
     """
 
     rating: int

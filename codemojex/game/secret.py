@@ -50,5 +50,5 @@ def verify(symbols: Sequence[str], nonce: str, committed: str) -> bool:
 
 
 def fingerprint(commitment: str) -> str:
-    """Return the beginning of a commitment, which is short enough to show on a board."""
+    """Return the first 16 digits of a commitment, for display on a board."""
     return commitment[:16]

@@ -1,7 +1,7 @@
 """Daily streaks: consecutive days on which a player finished the daily, with one missed day in seven forgiven.
 
-The freeze is automatic: it covers a missed day when the player returns on the next one. A streak depends only
-on which days were finished, so recounting always gives the same result.
+A forgiven day is said to be covered by a freeze. It applies automatically if the player finishes the next day's puzzle.
+A streak depends only on which days were finished, so recounting always gives the same result.
 """
 
 from __future__ import annotations
@@ -40,8 +40,8 @@ class Run:
 def extend_run(run: Run | None, day: date) -> Run:
     """Return the streak after the player finishes a later ``day``.
 
-    A second miss within seven days drops only the days before the first miss. This ensures that finishing a
-    day never shortens a streak, even if its score arrives late.
+    After a second missed day within seven days, the streak loses only the days before the first missed day. This
+    ensures that finishing a day never shortens a streak, even if its score arrives late.
     """
     missed = day - _ONE_DAY
     if run is None or run.day < missed - _ONE_DAY:

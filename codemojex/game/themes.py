@@ -1,4 +1,4 @@
-"""The themes. Each has eighteen symbols, the most distinct first, and a level uses as many as its keyboard needs.
+"""The emoji themes. Each has eighteen symbols, the most distinctive first, and a level uses the first few or all.
 
 Every symbol is one code point with default emoji presentation, from Emoji version 11 or older. None is one of the six
 that Telegram animates as dice, or is easily confused with another in its theme. ``tests/game/test_keyboards.py`` checks

@@ -11,7 +11,7 @@ from math import comb
 from typing import Final
 
 MAX_TIPS: Final = 3
-"""The number of guesses that get a tip."""
+"""Only this many of a player's first guesses get a tip."""
 
 _MAX_CANDIDATE_SETS: Final = 1_000  # every render of the board needs the tip, so the search must stay small
 
@@ -76,7 +76,7 @@ def advice(keyboard: Sequence[str], answers: Sequence[ScoredGuess]) -> Advice | 
 
 
 def _find_new_deduction(keyboard: Sequence[str], answers: Sequence[ScoredGuess]) -> Advice | None:
-    """Find a symbol of the last guess that its result, with the earlier ones, proves to be in or out of the code.
+    """Find a symbol of the last guess that all results together newly prove to be in the code, or absent from it.
 
     A candidate is a set of symbols that the code may consist of. An integer holds many candidates, one bit for each.
     """
@@ -107,7 +107,7 @@ def _candidates_by_key(keys: int, places: int) -> tuple[int, ...]:
 
 def _matching(candidates: int, containing: Mapping[str, int], answer: ScoredGuess) -> int:
     """Return the candidates that have as many symbols in common with the guess as its result says."""
-    sharing = [candidates]  # sharing[n]: those that contain n of the symbols seen so far
+    sharing = [candidates]  # sharing[n]: the candidates that contain n of the symbols seen so far
     for symbol in answer.symbols:
         with_symbol = containing[symbol]
         sharing = [

@@ -1,7 +1,7 @@
 """Read a guess typed without emojis: as names, prefixes of names, or the symbols' letters or numbers.
 
-Conversation must not become a guess, so a message is one of three things: only a guess; a whole guess among other
-words, which the player should confirm; or chatter. `parsing` and `pins` decide whether the guess is valid.
+Conversation must not become a guess, so each message is classified as a guess, as conversation, or as a complete guess
+among other words, which the player must confirm. `parsing` and `pins` decide whether the guess is valid.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ _MIN_PREFIX_LENGTH: Final = 3
 _TOKEN = regex.compile(r"[\p{L}\p{M}]+(?:['’]\p{L}+)*|[0-9]+|\X")
 _PHRASE_SIMILARITY: Final = 0.8
 """How much two words must resemble a two-word name to be read as a typo of it."""
-# The "2." of a numbered guess or list: before a word or an emoji, or once before a guess made of digits.
+# Matches list numbering such as "2.", either before a word or an emoji, or at the start of a guess typed as digits.
 _NUMBERING = regex.compile(r"(?<![0-9])[0-9]{1,2}[.):](?=\s*[^\s0-9.):])|^\W*[0-9]{1,2}[.):](?=\s[\s0-9,]+$)")
 _PLURALS: Final = (("s", ""), ("es", ""), ("ies", "y"))
 _KEYCAPS = str.maketrans("", "", "\ufe0f\u20e3")
@@ -64,7 +64,7 @@ class TextKind(Enum):
 
 @dataclass(frozen=True, slots=True)
 class Reading:
-    """The result of reading a message.
+    """A parsed message: whether it is a guess, and which symbols it names.
 
     Attributes:
         symbols: the symbols that it names, in order, including any that are not on the keyboard.
@@ -113,7 +113,10 @@ def read(text: str, keyboard: Sequence[str], lengths: Collection[int], vocabular
 def symbols(
     text: str, keyboard: Sequence[str], lengths: Collection[int], vocabulary: Vocabulary
 ) -> tuple[str, ...] | None:
-    """Return all symbols that ``text`` names, or None if it has other words. For input that is never conversation."""
+    """Return all symbols that ``text`` names, or None if it has other words.
+
+    Use this for input that is known to be a guess and cannot be conversation.
+    """
     reader = _Reader(keyboard, lengths, vocabulary, joined=True, any_length=True)
     reader.read(_tokens(text[:MAX_CODE_POINTS]))
     return None if reader.unknown_words else tuple(reader.symbols)
@@ -162,7 +165,7 @@ class _Reader:
     ) -> None:
         self._keyboard, self._lengths, self._vocabulary = keyboard, lengths, vocabulary
         self._split_into_keys = joined  # read "abcd" as four key letters rather than as a word
-        self._any_length = any_length  # do so even for a single word of the wrong length, such as "ab"
+        self._any_length = any_length  # split a single word into keys whatever its length, as with "ab"
         self._allow_typos = typos  # read a misspelled word as the closest name
         self._names = {name: char for name, char in vocabulary.names.items() if char in keyboard}
         self.symbols: list[str] = []

@@ -21,7 +21,7 @@ _POPULAR_CITIES_BY_REGION = {
 POPULAR_ZONES = tuple(
     f"{region}/{city}" for region, cities in _POPULAR_CITIES_BY_REGION.items() for city in cities.split()
 )
-"""The zones offered on buttons. Of zones that show the same time, the first is the default."""
+"""The zones offered on buttons. If several show the same local time, the first one listed is the default."""
 
 _OFFSET = re.compile(
     r"(?:utc|gmt)? ?([-+\N{MINUS SIGN}]) ?([0-9]{1,2})(?:[:.]?(00|15|30|45))?", re.IGNORECASE
@@ -54,7 +54,7 @@ def offset(zone: str, at: datetime) -> int:
 
 
 def read_offset(text: str) -> int | None:
-    """Parse into minutes an offset such as ``UTC+3``, ``GMT-5`` or ``+5:30``; None for any other text."""
+    """Parse an offset such as ``UTC+3``, ``GMT-5`` or ``+5:30`` into minutes. Return None for any other text."""
     found = _OFFSET.fullmatch(text)
     if found is None:
         return None

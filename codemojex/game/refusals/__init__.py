@@ -118,5 +118,5 @@ __all__ = [
     "WrongLengthWithPins",
 ]
 
-# Programs that call `Guesses.submit` may catch these under their earlier names.
+# Backward-compatible aliases, for programs that call `Guesses.submit` and catch these exceptions by their old names.
 NotSix, NotFilling = WrongLength, WrongLengthWithPins

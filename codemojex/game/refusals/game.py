@@ -8,7 +8,7 @@ from typing import ClassVar
 
 
 class GameRefused(Exception):
-    """Base class for refusals of anything but a guess. ``reason`` and ``tell`` are as in `GuessRefused`."""
+    """Base class for refusals of anything but a guess. See `GuessRefused` for ``reason`` and ``tell``."""
 
     reason: ClassVar[str] = "refused"
     tell: bool = True
@@ -47,7 +47,7 @@ class NoSuchChallenge(GameRefused):
 
 
 class NotRegistered(GameRefused):
-    """The person is not a stored player, usually after deleting their data, and the request starts no game."""
+    """The request needs a registered player and cannot register one. Usually the person has deleted their data."""
 
     reason = "forgotten"
 

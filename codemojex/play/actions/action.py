@@ -1,4 +1,4 @@
-"""The decorator that turns a function into a use case."""
+"""The `action` decorator, which adds access checks to a function and declares its rate limits."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ R = TypeVar("R")
 
 @dataclass
 class Action(Generic[P, R]):
-    """A use case. Every call checks access first; see `action` for the attributes."""
+    """A function wrapped so that every call first checks the actor's access. See `action` for the attributes."""
 
     apply: Callable[Concatenate[Context, P], R]
     cost: Sequence[RateLimitKind]
@@ -30,7 +30,7 @@ class Action(Generic[P, R]):
         update_wrapper(self, self.apply)
 
     def __call__(self, ctx: Context, /, *args: P.args, **kwargs: P.kwargs) -> R:
-        """Check access, then apply the use case.
+        """Check access, then call the wrapped function.
 
         Raises:
             UnderMaintenance, Banned: see `Session.check_access`.
@@ -64,13 +64,14 @@ def action(
     keeps_cache: bool = False,
     read_only: bool = False,
 ) -> _Decorator:
-    """Declare a use case.
+    """Return a decorator that wraps a function in an `Action`, so that `Runner.run` can run it.
 
     Args:
         cost: the rate limits that a call counts against.
         private_only: the action is refused in groups.
         open_to_banned: banned players may call the action in their private chat.
-        keeps_cache: the action changes nothing that the session's `ReadCache` holds.
+        keeps_cache: the action changes nothing that the session's `ReadCache` holds, so the cache is not cleared
+            afterwards.
         read_only: the action writes nothing for an actor in the Mini App, so it needs no write transaction.
     """
 

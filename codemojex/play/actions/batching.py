@@ -13,13 +13,14 @@ T = TypeVar("T")
 R = TypeVar("R")
 
 MAX_WAITING = 2_000
-"""Requests beyond this backlog are refused at once: their clients would time out before the database caught up."""
+"""The maximum backlog. Further requests are refused immediately, because their clients would time out waiting."""
 
 
 class SharedTransactions(Generic[T, R]):
     """Commits requests in batches. A request that fails, or that needs a locked row, does not hold up the others.
 
-    Batches run in their own task, so cancelling a request never separates a commit from its effects.
+    Batches run in their own task, so cancelling a request cannot stop a committed batch's effects from being
+    dispatched.
 
     Args:
         commit: applies requests in one transaction, and returns a result for each.

@@ -1,4 +1,4 @@
-"""Record what happens to chats: first contact, blocking, joining and leaving groups, and migration."""
+"""Record chat events: a user first contacts or blocks the bot, the bot joins or leaves a group, a group migrates."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def bot_in_group(ctx: Context, *, added: bool, sees_all: bool) -> str | None:
         return None
     chat, person, language = ctx.actor.chat, ctx.actor.person, None
     is_new_group = not rooms.is_bot_in_group(ctx.tx, chat.id)
-    if is_new_group:  # also on a promotion: the bot may have joined before this database was created
+    if is_new_group:  # even if not `added`: the bot may have joined before this database was created
         rooms.upsert_group(ctx.tx, chat, ctx.now)
     if is_new_group and added:
         languages.adopt_language(ctx.tx, chat.id, None if person is None else person.language)
@@ -84,5 +84,5 @@ def migrate(ctx: Context, old_id: int, new_id: int) -> None:
 
 @action(keeps_cache=True)
 def record_first_warning(ctx: Context, subject: str) -> bool:
-    """Return True only the first time that the actor is to be warned about ``subject`` in this chat."""
+    """Record a warning to the actor about ``subject`` in this chat, and return whether it is the first one."""
     return once.record_if_new(ctx.tx, ctx.actor.chat.id, once.subject_for(subject, ctx.actor.id), ctx.now)

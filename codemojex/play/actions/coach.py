@@ -26,7 +26,7 @@ class QuestionAccepted:
 
 @dataclass(frozen=True, slots=True)
 class NeedsConsent:
-    """Help would forfeit this game's rating gain, and the player has not agreed to that yet."""
+    """With the coach's help this game could not raise the player's rating, and the player has not agreed to that."""
 
     game: GameView
 

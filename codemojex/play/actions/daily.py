@@ -1,4 +1,4 @@
-"""Play the daily, and choose when to be reminded of it."""
+"""Actions that start the daily puzzle and configure the player's reminder for it."""
 
 from __future__ import annotations
 
@@ -100,7 +100,9 @@ def set_zone(ctx: Context, zone: str) -> Reminder:
 
 @action(private_only=True)
 def set_clock(ctx: Context, minute: int, likely: Sequence[str] = zones.POPULAR_ZONES) -> Reminder:
-    """Infer the player's time zone from the minute of the day that their clock shows. Raises as `remind_at` does.
+    """Infer the player's time zone from the minute of the day that their clock shows.
+
+    Raises the same errors as `remind_at`.
 
     Args:
         likely: the zones to try, in order, if neither their current zone nor DAILY_TZ shows that time.
@@ -125,7 +127,7 @@ def _check_minute(minute: int) -> None:
 
 
 def _prepare_subscriber(ctx: Context) -> int:
-    """Store the chat that reminders go to, and return the player's id. Raises as `Context.player` does."""
+    """Store the chat that reminders go to, and return the player's id. Raises the errors of `Context.player`."""
     player = ctx.player()
     ctx.room()
     return player.id

@@ -1,4 +1,4 @@
-"""Give up a game, and verify a finished one."""
+"""Actions that give up a game, and look up the last finished game so that players can verify its secret."""
 
 from __future__ import annotations
 
@@ -104,7 +104,7 @@ def _find_game_room(ctx: Context, game_id: int | None) -> Room:
 def _announce_vote(
     ctx: Context, room: Room, game: GameView, vote: Vote, replaces: int | None, reply_to: int | None
 ) -> None:
-    """Send the vote count to everyone in the game, and delete the earlier counts."""
+    """Send the vote count to everyone in the game, and delete the messages that showed earlier counts."""
     player, own_chat = ctx.player(), ctx.actor.chat.id
     data = payloads.Vote(
         votes=vote.votes, needed=vote.needed, game=game.id, name=player.name, player_id=player.id

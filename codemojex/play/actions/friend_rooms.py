@@ -1,6 +1,6 @@
-"""Rooms that friends join by a code. Each member plays the same secret in their private chat.
+"""Create, join and leave friends' rooms, whose members each guess the same secret in their own private chat.
 
-The member who has been in a room longest owns it. An owner's action raises `RoomNotYours` for other members.
+The member who has been in a room longest owns it. Owner-only actions raise `RoomNotYours` for other members.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ MAX_AWAITED_MEMBERS = 50
 
 @dataclass(frozen=True, slots=True)
 class Lobby:
-    """A room as one of its members sees it.
+    """A friends' room and its members, as shown to one of those members.
 
     Attributes:
         present: the members, the owner first.
@@ -132,7 +132,7 @@ def join(ctx: Context, code: str) -> Joined:
         NoSuchRoom: no room has this code.
     """
     if ctx.find_player() is None and not members.has_room(ctx.tx, code):
-        raise NoSuchRoom(code)  # before registering, because any word of six letters is tried as a code
+        raise NoSuchRoom(code)  # do not register the sender: any six-letter word is tried as a code
     player = ctx.register()
     previous_room = members.joined_room(ctx.tx, player.id)
     room = members.join(ctx.tx, player, code, ctx.now)

@@ -60,7 +60,7 @@ class Started:
 
 @dataclass(frozen=True, slots=True)
 class Resumed:
-    """The game that was already open. Its card is sent again. ``left_daily`` is as in `Started`."""
+    """The game that was already open. Its card is sent again. See `Started` for ``left_daily``."""
 
     game: GameView
     left_daily: bool = False
@@ -116,7 +116,7 @@ def start(
 
 @action()
 def preview(ctx: Context, requested: RequestedOptions) -> GameOptions:
-    """Return the options that `start` would use. Refuses non-admins and invalid options as `start` does."""
+    """Return the options that `start` would use. Raises the same permission and option errors as `start`."""
     requested.check()
     player = ctx.find_player()
     room, _ = _room_for_new_game(ctx)
@@ -159,7 +159,8 @@ def open_game(ctx: Context, room: Room, opener: Player, options: GameOptions) ->
     """Open a game and send its cards. The caller has checked permission.
 
     Args:
-        opener: differs from the actor when a game starts because the last awaited friend has joined.
+        opener: the player recorded as starting the game. This is the actor, unless the game starts automatically
+            because the last awaited friend has joined.
     """
     rules, secret = ctx.rules, ctx.rules.fixed_secret
     if secret is not None and fits(secret, options.level, options.theme):
@@ -179,7 +180,10 @@ def open_game(ctx: Context, room: Room, opener: Player, options: GameOptions) ->
 
 
 def _send_cards_to_members(ctx: Context, room: Room, game: GameView, opener: Player) -> bool:
-    """Send each player a card, and return whether the actor left an unfinished daily. Only the actor leaves it."""
+    """Send each player a card, and return whether the actor left an unfinished daily.
+
+    Other members who are playing the daily stay in it, and get a notice about the new game.
+    """
     actor_id = ctx.actor.id
     player_ids = members.member_chat_ids(ctx.tx, room.id) if room.kind is RoomKind.LINK else [actor_id]
     in_daily: set[int] = set()

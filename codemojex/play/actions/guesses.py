@@ -1,4 +1,4 @@
-"""Submit a typed guess."""
+"""Actions that parse a typed message and submit it as a guess."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from codemojex.play.rooms import games
 from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.rooms import Room
 
-# For this long after a group's game ends, matching emojis are a late guess rather than chatter.
+# For this long after a group's game ends, emojis that fit its keyboard are treated as a late guess, not as chatter.
 _LATE_GUESS_WINDOW = timedelta(seconds=10)
 
 
@@ -80,7 +80,7 @@ def submit(ctx: Context, typed: TypedText, game_id: int | None = None) -> Submit
 
 @action(keeps_cache=True)
 def submit_words(ctx: Context, typed: TypedText) -> SubmittedGuess | NotAGuess:
-    """Submit free text if it clearly is a guess. Raises as `submit` does."""
+    """Submit free text if it is clearly a guess. Raises the same errors as `submit`."""
     game = ctx.running(ctx.target_room())
     if game is None:
         return NotAGuess()
@@ -103,7 +103,7 @@ def submit_overheard(ctx: Context, typed: TypedText) -> SubmittedGuess | None:
 
     Raises:
         GameOver: the message is a guess for a game that has just ended.
-        GuessRefused: as for `submit`.
+        GuessRefused: for the same reasons as in `submit`.
     """
     room = ctx.room()
     game = ctx.running(room)

@@ -42,7 +42,7 @@ def edit_draft(ctx: Context, game_id: int, key: drafts.Key, version: int | None)
 def submit_draft(
     ctx: Context, game_id: int, version: int | None, update_id: int | None = None
 ) -> SubmittedGuess:
-    """Submit the draft with the player's pins, and start the next version of it.
+    """Submit the draft with the player's pins, and replace it with an empty draft that has the next version number.
 
     Raises:
         StaleDraft: this version was already submitted.
@@ -54,7 +54,7 @@ def submit_draft(
     source = Source(ctx.actor.chat.id, draft.message_id, ctx.now, thread_id, update_id)
     submitted = admit(ctx, game, symbols, source)
     drafts.bump(ctx.tx, draft)
-    ctx.redraw(game, Priority.DRAFT)  # the result usually arrives first, and shows the new draft too
+    ctx.redraw(game, Priority.DRAFT)  # usually the guess's result redraws the card before this does
     return submitted
 
 

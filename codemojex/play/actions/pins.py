@@ -14,7 +14,7 @@ from codemojex.play.rooms.games import GameView
 
 @action()
 def show(ctx: Context) -> Slots:
-    """Return the pins unchanged."""
+    """Redraw the player's card, and return their current pins."""
     game = ctx.current_game()
     ctx.redraw(game)
     return drafts.pinned(ctx.tx, game, ctx.actor.id)

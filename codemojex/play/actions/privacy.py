@@ -14,12 +14,14 @@ def request(ctx: Context, kind: RequestKind, confirmation: str = "") -> Request 
     """Store a privacy request. If the same one is already in progress, return that instead.
 
     Args:
-        confirmation: the message to send once the player is forgotten, when their language is no longer known.
+        confirmation: the message to send after the deletion. It is translated in advance, because the player's language
+            is deleted too.
 
     Raises:
         NotRegistered: there is nothing to export.
     """
-    # A person who is not registered may still have left traces, and the erasure request needs a player row.
+    # A person who is not registered may still appear in stored updates or messages. Register them, because a deletion
+    # request needs a player row.
     player = ctx.register() if kind is RequestKind.FORGET else ctx.player()
     in_progress = requests.ask(ctx.tx, Request(player.id, kind, confirmation), ctx.now)
     ctx.effects.requests = True

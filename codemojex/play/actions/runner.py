@@ -1,4 +1,4 @@
-"""Runs actions: access checks, rate limits, the transaction, and the effects after its commit."""
+"""Run actions in transactions, enforce rate limits and bans, and dispatch side effects after each commit."""
 
 from __future__ import annotations
 
@@ -32,17 +32,17 @@ T = TypeVar("T")
 GATE_MAX_AGE_S = 2.0
 """How long a process caches the bans and the maintenance mode, and so how long a change takes to apply."""
 
-_ACTION_BATCH_SIZE = 8  # small, because each action runs its own statements, which block the loop on SQLite
+_ACTION_BATCH_SIZE = 8  # small, because on SQLite each action's statements block the event loop
 _GUESS_BATCH_SIZE = 100
-# The pause between batches of guesses or reads. Larger batches save CPU time, because much of it is per batch, and a
-# batch of guesses stays together through the queue, the worker and the event streams.
+# The pause between batches of guesses or reads. A pause makes batches larger, which saves CPU time: much of the cost is
+# per batch, and a batch of guesses stays together through the queue, the worker and the event streams.
 _BATCH_INTERVAL_S = 0.04
 # On PostgreSQL a batch of actions mostly waits for round trips, so several batches run concurrently.
 _POSTGRES_CONCURRENT_BATCHES = 3
 
 
 class Runner:
-    """The entry point for front ends. Front ends in one process share a runner, and so its rate limits."""
+    """Runs actions for the front ends. All front ends in a process share one runner, and therefore its rate limits."""
 
     def __init__(self, store: Store, rules: Rules, after: AfterCommit) -> None:
         self.store = store
@@ -86,9 +86,9 @@ class Runner:
         return _raise_if_refused(result)
 
     async def submit(self, guess: AppGuess) -> Receipt:
-        """Admit a guess from the Mini App, and return its receipt once it is on disk. Raises as `run` does.
+        """Admit a guess from the Mini App, and return its receipt once it is on disk.
 
-        Concurrent guesses share their statements as well as their transaction.
+        Concurrent guesses share one transaction and the same SQL statements. Raises the same errors as `run`.
         """
         at = self.charge(guess.actor, app_guesses.submit.cost)
         return _raise_if_refused(await self._guesses.run(guess.actor.id, replace(guess, at=at)))
@@ -117,7 +117,7 @@ class Runner:
         return self._charge(actor.id, cost)
 
     async def read(self, work: Callable[[Session], R], *, durable: bool = False) -> R:
-        """Run ``work`` on a snapshot of the database. It must not write, and it checks access itself.
+        """Run ``work`` on a snapshot of the database. ``work`` must not write, and must check access itself.
 
         Args:
             durable: see `Store.read`. Set it if a player is shown the result.
@@ -134,7 +134,7 @@ class Runner:
         """Run ``work`` in one transaction. After the commit, apply its rate limit charges and effects.
 
         Args:
-            work: may run any number of actions, and charges their cost itself. After a conflict it is called
+            work: may run any number of actions, and must charge their rate limits itself. After a conflict it is called
                 again with a new session.
             gate: from `load_gate`.
         """
@@ -146,7 +146,7 @@ class Runner:
         try:
             session, result = await self.store.transact(attempt)
         except Exception:
-            self._may_have_committed = True  # the failure may have been in the reply to COMMIT
+            self._may_have_committed = True  # the COMMIT may have succeeded and only its reply been lost
             raise
         if self._may_have_committed:
             self._may_have_committed = False
@@ -168,7 +168,8 @@ class Runner:
         try:
             return await self.transact(lambda session: apply(session, requests), gate)
         except StoreDown:
-            # Look for committed work now: unlike a Telegram update, the request may never be retried in this process.
+            # The transaction may have committed, so search the database for undispatched work now. Unlike a Telegram
+            # update, this request may never be retried in this process.
             self.after.reread()
             raise
 

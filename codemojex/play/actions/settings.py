@@ -19,7 +19,7 @@ class CurrentSettings:
     """The settings in force in a chat.
 
     Attributes:
-        values: by name, defaults included.
+        values: the value of each setting by its name, including defaults.
         editable: the actor may change them.
     """
 
@@ -43,7 +43,7 @@ def show(ctx: Context) -> CurrentSettings:
 
 @action()
 def show_one(ctx: Context, name: str) -> str:
-    """Return the value of a setting that the actor is about to change. Raises as `change` does."""
+    """Return the value of a setting that the actor is about to change. Raises the same errors as `change`."""
     chat_id = _chat_id(ctx)
     return _current_settings(ctx, chat_id).values[_editable_setting(ctx, chat_id, name).name]
 

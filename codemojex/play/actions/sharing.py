@@ -66,7 +66,7 @@ def shareable(ctx: Context) -> list[SharedResult]:
 
 
 def _share_latest(ctx: Context) -> SharedResult | None:
-    """Return the player's most recent result. A daily is dated by their last guess, not by the end of its day."""
+    """Return the player's most recent result. A daily counts as finished at their last guess, not at midnight."""
     finished = challenges.find_finished(ctx.tx, ctx.actor.id)
     day = daily.last_finished(ctx.tx, ctx.actor.id, None if finished is None else finished.game.closed_at)
     if day is not None and (puzzle := _share_daily(ctx, day)) is not None:

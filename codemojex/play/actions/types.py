@@ -1,4 +1,4 @@
-"""Values that front ends pass to actions or find in their results.
+"""Re-exports of the argument and result types of actions, and of related constants and helpers.
 
 Front ends import them from here, because the modules that define them also write to the database.
 """

@@ -1,1 +1,1 @@
-"""Player input: guesses, the updates that carried them, and their routing to a game."""
+"""Route incoming guesses to a game, validate and store them, and record which updates were processed."""

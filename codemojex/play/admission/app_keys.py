@@ -19,7 +19,7 @@ from codemojex.store.schema import guesses
 from codemojex.store.statements import pair_in_list_by_index
 
 HIGHEST_APP_MESSAGE_ID: Final = -(1 << 52)
-"""The app's message ids are the 2**52 numbers from this one down, which JSON can carry exactly.
+"""The app uses the 2**52 message ids from this value downwards. JSON numbers represent all of them exactly.
 
 Telegram's ids are positive, and draft ids stay above this value for the first 450 billion drafts.
 """
@@ -33,7 +33,7 @@ class AdmittedGuess(NamedTuple):
 
 
 def source(player_id: int, key: str, at: datetime) -> Source:
-    """Return the source of the guess that a player sends with ``key``."""
+    """Return the `Source` for an app guess, with a message id derived from the player's id and ``key``."""
     digest = hashlib.sha256(f"{player_id}:{key}".encode(errors="surrogatepass")).digest()
     return Source(
         player_id,

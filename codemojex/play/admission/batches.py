@@ -1,8 +1,8 @@
 """The fast path for plain guesses: finds the players and games of a whole batch in a few statements.
 
-It handles only the common case: the sender is unchanged, or new in a group, and has no pins and no friends' room. The
-chat is unchanged, and the guess goes to its open game or to the daily. `actions.guesses` handles every other guess, one
-at a time.
+It handles only the common case. The sender's profile matches their stored row, or they are a new player in a group.
+They have no pins and no friends' room. The chat matches its stored row, and the guess goes to the chat's open game or
+to the daily. `actions.guesses` handles every other guess, one at a time.
 """
 
 from __future__ import annotations
@@ -68,7 +68,7 @@ class BatchSnapshot:
         senders: the registered senders, by id.
         rooms: the rooms with their open games, by chat id or, for a daily, by day.
         tz: DAILY_TZ.
-        returning: an unknown sender may be a forgotten player with guesses to restore.
+        returning: true if an unregistered sender may be a forgotten player whose guesses must be restored.
     """
 
     senders: Mapping[int, SenderState] = field(default_factory=dict)
@@ -185,12 +185,13 @@ def _create_players(tx: Connection, people: Collection[Person], now: datetime) -
 
 @cache
 def _insert_players(dialect: str) -> Any:
-    """Build the insert of new players. It ignores conflicts, because another transaction may create the same one."""
+    """Build the INSERT for new players. It ignores conflicts, as another transaction may create the same player."""
     return upsert(dialect, players).on_conflict_do_nothing()
 
 
 def _rooms_with_games_query() -> AnySelect:
-    # A subquery, because PostgreSQL underestimates the open games of a new database and would scan them for each room.
+    # Use a subquery instead of a join. In a new database PostgreSQL underestimates the number of open games, and would
+    # scan them all for each room.
     other = games.alias("other")
     open_game = select(other.c.id).where(other.c.room_id == rooms.c.id, other.c.state == IS_OPEN)
     return (

@@ -1,8 +1,9 @@
-"""Admission: turns a message into a guess exactly once, in a well-defined order.
+"""Admit guesses: check each one, store it exactly once, and give it a position in its game's order.
 
-`game.admission` decides whether a guess counts. A batch takes as many statements as a single guess, and each guess
-is judged as if the earlier ones were already written. Game rows are locked before anything is read or minted, so a
-game's guesses are serialized. ``ordinal`` records that order; ids follow it only if one process mints them.
+`game.admission` decides whether a guess counts. A batch takes as many SQL statements as a single guess, and each guess
+is judged as if the earlier ones were already written. Game rows are locked before any row is read or any id is
+generated, so a game's guesses are serialized. ``ordinal`` records that order. Guess ids have the same order only if a
+single process generates them.
 
 Permission to play a game is checked by the callers, in `play.actions`.
 """
@@ -46,9 +47,9 @@ class GuessJob(NamedTuple):
 
     Attributes:
         id: the job id, which is also the id of the guess.
-        player_id: selects the lane.
+        player_id: determines the job's lane in the queue.
         payload: names the game and holds nothing secret; the same bytes on every attempt.
-        game_id: selects the shard.
+        game_id: determines the queue shard that receives the job.
     """
 
     id: str
@@ -217,7 +218,7 @@ class Guesses:
                 _insert_guesses(self.tx.dialect.name), {"admitted": admitted, "now": self.now}
             )
             if written.rowcount < len(admitted):
-                # An id collision has the same effect, if another process shares this one's node id.
+                # Rows are also skipped if a guess id collides, which can happen when two processes share a node id.
                 raise TryAgain("a message was admitted by another transaction")
 
 
@@ -308,7 +309,8 @@ def _stored_state_query(dialect: str) -> Any:
     # Take the first match: older versions accepted repeated guesses, so there may be several.
     tried = select(guesses.c.id).where(this_game, this_player, guesses.c.symbols == submitted.symbols)
     tried = tried.order_by(guesses.c.number).limit(1)
-    # Subqueries, not joins: PostgreSQL estimates 100 input rows, and would scan all guesses to join them.
+    # Use subqueries instead of joins, because PostgreSQL estimates 100 input rows, and would scan all guesses to join
+    # them.
     return (
         select(players.c.pace_tokens, players.c.pace_at, players.c.pace_told)
         .add_columns(first.scalar_subquery().label("first"), tried.scalar_subquery().label("tried"))
@@ -327,7 +329,7 @@ _EARLIER_GUESSES = select(
 
 @cache
 def _cracks_query(dialect: str) -> Any:
-    """Build the query for whether each submission is correct or its player already cracked the code.
+    """Build a query that reports whether each submission is correct, and whether its player already cracked the code.
 
     The query does not return the secret.
     """

@@ -18,7 +18,7 @@ from codemojex.store.schema import guesses
 
 
 class Destination(Enum):
-    """A room that can take a guess."""
+    """The kinds of room that a guess can be routed to."""
 
     DAILY = auto()
     """The daily that the player has started. It takes guesses until they finish it."""
@@ -29,7 +29,7 @@ class Destination(Enum):
 
 
 def destinations(sender: SenderState, at: datetime, tz: str, *, private: bool) -> list[Destination]:
-    """Return the candidates for a guess sent at the given time, in order of precedence."""
+    """Return the possible destinations of a guess sent at the given time, in order of precedence."""
     found = []
     if private and sender.daily is not None and sender.daily == local_day(at, tz):
         found.append(Destination.DAILY)
@@ -42,7 +42,7 @@ def destinations(sender: SenderState, at: datetime, tz: str, *, private: bool) -
 def find_room(
     tx: Connection, player_id: int, chat: Room, at: datetime, tz: str, sender: SenderState | None = None
 ) -> Room:
-    """Return the first of `destinations` that takes the player's guesses.
+    """Return the room that the player's guess goes to: their unfinished daily, their active room, or ``chat``.
 
     Args:
         chat: the room of the chat that the guess was sent in.

@@ -1,4 +1,4 @@
-"""The facts about a player that decide where their guesses go."""
+"""Load the stored player state that determines which game a guess is routed to."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ class SenderState:
     pinned: bool = False
 
     def qualifies_for_fast_path(self, person: Person) -> bool:
-        """Return whether the player is reachable, has an unchanged profile, and has no pins and no friends' room."""
+        """Return whether the player is reachable, has no pins or friends' room, and is stored with this profile."""
         return self.reachable and not (self.joined or self.pinned) and self.profile == profile_of(person)
 
 

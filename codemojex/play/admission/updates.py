@@ -1,4 +1,4 @@
-"""The record of processed updates, written in the same transaction as their effects."""
+"""Record each processed Telegram update in the transaction that handles it, so that duplicates are skipped."""
 
 from __future__ import annotations
 
@@ -25,7 +25,8 @@ class UpdateKey:
 
     Attributes:
         kind: such as ``message``; untrusted text.
-        chat_id, message_id: for messages only. Telegram has delivered one message under two update ids.
+        chat_id, message_id: for messages only. They are needed because Telegram has been seen to deliver one message
+            under two update ids.
         thread_id: the message's topic, or 0.
     """
 
@@ -154,7 +155,7 @@ def replay(tx: Connection, ids: Collection[int] = ()) -> int:
 
 
 _SELECT_KEYS = select(updates.c.update_id, updates.c.chat_id, updates.c.message_id)
-# A union, so that each half uses its own index.
+# Use UNION ALL instead of OR, so that each condition uses its own index.
 _PROCESSED_UPDATES = _SELECT_KEYS.where(in_list(updates.c.update_id, "ids")).union_all(
     _SELECT_KEYS.where(pair_in_list(updates.c.chat_id, updates.c.message_id, "messages"))
 )

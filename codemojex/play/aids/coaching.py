@@ -1,4 +1,4 @@
-"""Questions to the coach, and the guesses and feedback that it reasons from.
+"""Store players' questions to the coach, load the guesses needed to answer them, and store the answers.
 
 A row of `coachings` is a request, and remains as the record that a player was helped. It is marked as answered in
 the transaction that writes the answer, so it is answered once. Nothing here reads a secret.
@@ -78,8 +78,8 @@ class ReviewState:
 
     Attributes:
         data: the data of a ``coach_reviews`` notice, once the review exists.
-        pending: the coach has a question to answer.
-        failed: it was requested in the app, and the coach could not compute it.
+        pending: the player's question has not been answered yet.
+        failed: the review was requested in the app, and the coach could not compute it.
     """
 
     data: dict[str, Any] | None = None
@@ -106,7 +106,7 @@ def ask(tx: Connection, question: Question, mint: Mint, now: datetime) -> None:
 
 
 def pending_jobs(tx: Connection, limit: int) -> list[GuessJob]:
-    """Return the jobs of unanswered questions, oldest first. Their ids are stable."""
+    """Return the jobs of unanswered questions, oldest first. A question's job id is the same on every call."""
     found = tx.execute(_UNANSWERED_JOBS, {"limit": limit})
     return [guess_job(row.job_id, row.player_id, row.game_id) for row in found]
 

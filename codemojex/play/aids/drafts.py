@@ -155,7 +155,7 @@ def build_guess(
         )
     guess = merge(draft.symbols, slots, game.keyboard)
     if version is None and not draft.symbols and _last_submitted_symbols(tx, draft) == "".join(guess):
-        raise StaleDraft  # All positions are pinned, and shared buttons have no version to reveal a double tap.
+        raise StaleDraft  # Assume a double tap: all positions are pinned, and shared buttons have no version.
     return guess, draft
 
 

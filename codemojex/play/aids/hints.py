@@ -40,7 +40,7 @@ def ask(tx: Connection, game: GameView, player: Player, now: datetime, rng: Rand
     Raises:
         GameOver, DayOver: the game no longer takes guesses, or any further guess would be late.
         NoHintsLeft: they have used all their hints.
-        OutOfGuesses, AlreadySolved: they could not use a hint.
+        OutOfGuesses, AlreadySolved: they have no further guess to make, so a hint would be useless.
     """
     # The lock ensures that no hint is given, or charged, after the game is settled.
     locked = lock_game(tx, game.id, now)

@@ -15,7 +15,7 @@ _UNLOCKED_PLACEHOLDER = "_"
 
 
 def save(tx: Connection, game_id: int, player_id: int, notes: Notes) -> None:
-    """Replace a player's notes on a game. They must have passed `check_notes`."""
+    """Replace a player's notes on a game. The notes must have passed `check_notes`."""
     values = {
         "game_id": game_id,
         "player_id": player_id,
@@ -27,7 +27,7 @@ def save(tx: Connection, game_id: int, player_id: int, notes: Notes) -> None:
 
 
 def as_notes(crossed_out: str | None, locked: str | None, places: int) -> Notes:
-    """Convert the columns of a row of `notes`. They are None if the player has made no notes."""
+    """Build `Notes` from the columns of a `notes` row. The columns are None if the player has made no notes."""
     slots = tuple(
         None if symbol == _UNLOCKED_PLACEHOLDER else symbol
         for symbol in locked or _UNLOCKED_PLACEHOLDER * places

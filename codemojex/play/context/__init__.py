@@ -1,4 +1,4 @@
-"""The environment of an action: its actor, transaction, rules and effects."""
+"""The objects that an action works with: the actor, the transaction, the configuration and the pending effects."""
 
 from codemojex.play.context.actor import Actor
 from codemojex.play.context.context import Context

@@ -1,4 +1,4 @@
-"""The identity that a front end has authenticated."""
+"""`Actor`: the authenticated user who makes a request, and the chat that they make it in."""
 
 from __future__ import annotations
 
@@ -62,9 +62,12 @@ class Actor:
 
     @property
     def reply_thread(self) -> int:
-        """The `NewNotice.thread_id` for replies. Unlike a topic, a comment thread has no game of its own."""
+        """The `NewNotice.thread_id` for replies: the negated post id in a comment thread, otherwise the topic.
+
+        It differs from `thread_id` because a comment thread, unlike a topic, has no game of its own.
+        """
         return -self.post_id or self.thread_id
 
     def topic_in(self, chat_id: int) -> int:
-        """Return the topic for messages to ``chat_id``: the actor's in their private chat, otherwise 0."""
+        """Return the actor's topic if ``chat_id`` is the private chat that they are writing in, otherwise 0."""
         return self.thread_id if self.private and chat_id == self.chat.id else 0

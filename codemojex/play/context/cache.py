@@ -12,12 +12,14 @@ from codemojex.play.rooms.rooms import Room
 
 @dataclass(slots=True)
 class ReadCache:
-    """Cached reads. Guesses leave them valid; every other action, and a rollback, must clear them.
+    """Rows already read in this transaction.
+
+    Submitting a guess leaves them valid. The cache must be cleared after any other write, and after a rollback.
 
     Attributes:
         expected: ids of the people who may guess in this transaction; their `SenderState` rows are read together.
         senders: by player id.
-        players: by id and whether they were seen in private.
+        players: by player id and whether the request proved that the bot can message them privately.
         rooms: by chat and topic.
         games: the open game, or None, by room id.
     """

@@ -74,9 +74,10 @@ class Context:
         return local_day(self.at, self.rules.tz)
 
     def register(self) -> Player:
-        """Return the actor as a player, creating their row if necessary. Only an explicit start may call this.
+        """Return the actor as a player, creating their row if necessary.
 
-        A player who was forgotten gets their guesses in open games back, so deleting their data does not reset a game.
+        Call this only when the person has explicitly asked to take part. A player who was forgotten gets their guesses
+        in open games back, so deleting their data does not reset a game.
 
         Raises:
             NotAPlayer: the actor is anonymous.
@@ -100,7 +101,7 @@ class Context:
         return None if player is None else self._cache_player(player)
 
     def player(self) -> Player:
-        """Return what `find_player` does, but raise `NotRegistered` instead of returning None."""
+        """Return the actor as a player and update their row. Raise `NotRegistered` if they are not registered."""
         player = self.find_player()
         if player is None:
             raise NotRegistered
@@ -112,19 +113,19 @@ class Context:
         return self.actor.id
 
     def player_in(self, game: GameView) -> Player:
-        """Return the actor as a player, registering them if a move in ``game`` may do so; see `check_may_join`."""
+        """Return the actor as a player. An unregistered actor is registered first, if `check_may_join` allows it."""
         if (player := self.find_player()) is not None:
             return player
         self.check_may_join(game)
         return self.register()
 
     def check_may_join(self, game: GameView) -> None:
-        """Check that a move in this game may register the actor. The first move in a group's game joins it.
+        """Check that an unregistered actor may join this game by making a move. Only open group games allow that.
 
         Raises:
             GameOver: the game has ended.
             NotRegistered: it is not a group's game. Or the move comes from the Mini App of a forgotten player,
-                which may be resending an old one.
+                which may be resending an old move.
         """
         actor = self.actor
         if actor.private or (actor.in_app and pseudonyms.has_progress(self.tx, self.rules.mark(actor.id))):
@@ -214,7 +215,7 @@ class Context:
     def write(self, *messages: NewNotice) -> None:
         """Put messages into the outbox. Those for the actor's private chat go to the topic they wrote in.
 
-        An actor in the Mini App gets none.
+        If the actor is in the Mini App, messages for their private chat are dropped.
         """
         routed = [
             replace(message, thread_id=self.actor.topic_in(message.chat_id) or message.thread_id)
@@ -283,7 +284,10 @@ class Context:
         return self.actor.in_app and chat_id == self.actor.id
 
     def _mark_unreachable_if_new(self) -> None:
-        """Mark a player without a private chat as unreachable, so a room created by the app is not mistaken for one."""
+        """Mark the player as unreachable if they have no private chat with the bot.
+
+        Otherwise the private room that the Mini App creates would suggest that the bot can message them.
+        """
         if not rooms.has_private_chat(self.tx, self.actor.id):
             players.mark_unreachable(self.tx, self.actor.id, self.now)
 

@@ -1,4 +1,4 @@
-"""Work that must wait until a transaction has committed."""
+"""Collect side effects during a transaction, such as jobs to enqueue, and dispatch them after it commits."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ class Effects:
         guesses: admitted guesses, to be enqueued.
         notices: messages in the outbox, to be delivered.
         answers: best-effort calls that bypass the outbox, such as deleting an outdated message.
-        requests: a privacy request or a question to the coach was stored.
+        requests: true if a privacy request or a question to the coach was stored.
     """
 
     guesses: list[GuessJob] = field(default_factory=list)

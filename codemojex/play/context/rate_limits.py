@@ -26,7 +26,7 @@ class RateLimitKind(StrEnum):
     TAP = "tap"
     """A tap on a game's keyboard, or an inline query."""
     JOIN_CODE = "code"
-    """An attempt at a room or challenge code, which must not be open to brute force."""
+    """An attempt at a room or challenge code, limited to prevent brute-force guessing."""
     EXPORT = "export"
     """Exporting or deleting all of a player's data."""
     COACH = "count"
@@ -73,7 +73,10 @@ def rates(per_second: float, guesses: RateLimit = _DEFAULT_GUESS_RATE) -> Mappin
 
 @dataclass(slots=True)
 class RateCheck:
-    """Tentative charges, which count only after `RateLimiter.commit`, so a retried transaction is charged once."""
+    """Rate limit charges that are not yet applied.
+
+    They count only after `RateLimiter.commit`, so a retried transaction is charged once.
+    """
 
     rates: Mapping[RateLimitKind, RateLimit]
     before: Mapping[_Key, TokenBucket]
@@ -97,7 +100,7 @@ class RateCheck:
     def charge_refusal(
         self, actor: int, kinds: Sequence[RateLimitKind], at: datetime, refusal: Refusal
     ) -> Refusal:
-        """Count a refused guess as a mistake. Return the refusal to report: `TooManyRequests` after too many."""
+        """Charge a refused guess to the `MISTAKE` limit. Return ``refusal``, or `TooManyRequests` if over the limit."""
         if RateLimitKind.GUESS in kinds and not isinstance(refusal, TooFast):
             try:
                 self.charge(actor, [RateLimitKind.MISTAKE], at)
@@ -107,7 +110,7 @@ class RateCheck:
 
 
 class RateLimiter:
-    """The token buckets of recently active people."""
+    """Keeps a token bucket for each recently active person and kind of request."""
 
     def __init__(self, rates: Mapping[RateLimitKind, RateLimit]) -> None:
         self._rates = rates

@@ -1,4 +1,4 @@
-"""The transaction that one or more actions share."""
+"""`Session`: a database transaction and the state shared by the actions that run in it."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 """The daily: one game for all players, opened on first request and closed when its day ends.
 
-A message belongs to the day of its own date in DAILY_TZ, however late it arrives. One player's crack does not end
-the game for the others.
+A message belongs to the day on which it was sent, in DAILY_TZ, however late it arrives. When one player cracks the
+code, the game continues for the others.
 """
 
 from __future__ import annotations
@@ -44,7 +44,7 @@ __all__ = [
     "still_playing",
 ]
 
-# A message sent before midnight may arrive this much later.
+# A daily stays open this long after midnight, because a message sent before midnight may arrive late.
 GRACE = timedelta(minutes=10)
 _SATURDAY = 5
 
@@ -167,7 +167,7 @@ def result_of(tx: Connection, player_id: int, day: str) -> FinishedDaily | None:
 
 
 def shareable_result(tx: Connection, player_id: int, day: str) -> SharedDaily | None:
-    """Return `result_of` without any symbols, so that others may see it."""
+    """Return a player's result on ``day`` without any symbols, so that others may see it."""
     found = result_of(tx, player_id, day)
     return None if found is None else found.shared
 

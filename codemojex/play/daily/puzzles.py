@@ -1,6 +1,6 @@
 """Finish a player's daily when they crack it or use their last guess, and send them the result.
 
-The daily continues for the others, so this is part of scoring that guess and not of settlement.
+The daily continues for the others, so this happens when that guess is scored, not when the game is settled.
 """
 
 from __future__ import annotations
@@ -54,12 +54,12 @@ class SharedDaily:
 
 @dataclass(frozen=True, slots=True)
 class FinishedDaily:
-    """What a player may see of a daily once they have finished it, although it is open for others.
+    """A player's result in a daily, including its code. Only they may see it, because others may still be playing.
 
     Attributes:
         players: how many have finished it so far, including this player; 0 if the player has no rank because they
             deleted their data after finishing.
-        ahead: how many of them cracked it in fewer guesses; if this player lost, how many cracked it.
+        ahead: how many of them cracked it in fewer guesses than this player; if this player lost, how many cracked it.
         freeze_used: a streak freeze covered the previous day.
         reminded: the player's reminder is on.
     """
@@ -89,7 +89,8 @@ class FinishedDaily:
             "streak": self.shared.streak,
             "best_streak": self.shared.best_streak,
             "hints": self.shared.hints,
-            # During a rolling upgrade, 0.1.0 renders "number". It would fail on a lost day in "calendar".
+            # Version 0.1.0 reads "number" during a rolling upgrade. The calendar is stored as "days" because that
+            # version would fail on the mark for a lost day under the key "calendar".
             "number": len(self.shared.guesses) if self.shared.cracked else None,
             "game": self.game_id,
             "days": calendar,

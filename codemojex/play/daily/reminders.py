@@ -51,7 +51,7 @@ class Reminder:
 
     Attributes:
         at: when the next reminder is due; None if reminders are off.
-        usual: the time follows the hour at which the player usually plays.
+        usual: the reminder time is derived from when the player usually plays, instead of being fixed.
         minute: the minute of the day in ``zone``.
         zone: the player's time zone if ``zone_known``, else DAILY_TZ.
     """
@@ -82,7 +82,7 @@ class _Settings:
         return None if self.minute is None else (self.minute + (self.ahead or 0)) % _MINUTES_PER_DAY
 
     def zone_at(self, now: datetime, tz: str) -> str:
-        """Return the player's time zone, as far as it is known."""
+        """Return the player's stored zone, else a fixed offset derived from ``ahead``, else ``tz``."""
         if self.zone is not None or not self.ahead:
             return self.zone or tz
         return zones.zone_for_clock(minute_of_day(now, tz) + self.ahead, now, ())
@@ -167,7 +167,7 @@ def any_due(tx: Connection, now: datetime) -> bool:
 def remind(tx: Connection, mint: Mint, now: datetime, tz: str, limit: int) -> list[NoticeRef]:
     """Send up to ``limit`` due reminders, and schedule each player's next one.
 
-    A player is skipped if they have finished the open puzzle, have finished any puzzle during their own day, or
+    A player is skipped if they have finished the open puzzle, have finished any puzzle since 04:00 local time, or
     have blocked the bot.
     """
     due = list(tx.execute(_DUE_REMINDERS, {"now": now, "limit": limit}))
@@ -194,7 +194,7 @@ def _check_due(
     settings = _Settings.of(row)
     minute, zone = settings.schedule(finishes, tz)
     at = at_minute(local_day(now, zone), minute, zone)
-    if at > now:  # the usual time has moved, or the sweeper was down since yesterday
+    if at > now:  # not due yet: the usual time has moved, or the sweeper has been down since yesterday
         return values | {"due_at": at}, None
     values["due_at"] = next_at(minute, day_end(local_day(now, zone), zone), zone)
     if last_finished_day >= today or row.reminded == today or row.unreachable_at is not None:
@@ -212,7 +212,7 @@ def _check_due(
 
 
 def _last_dawn(now: datetime, zone: str) -> datetime:
-    """Return the most recent 04:00 in ``zone``, when the player's day began. A new puzzle may have opened since."""
+    """Return the most recent 04:00 in ``zone``, which counts as the start of the player's day."""
     today = local_day(now, zone)
     return at_minute(
         today if minute_of_day(now, zone) >= _DAWN_MINUTE else day_before(today), _DAWN_MINUTE, zone

@@ -1,4 +1,4 @@
-"""The days on which each player finished the daily, their streak on each, and the calendar view."""
+"""Record the days on which each player finished the daily, and compute their streaks and calendar."""
 
 from __future__ import annotations
 
@@ -94,7 +94,7 @@ def record(tx: Connection, finishes: Collection[Finish]) -> tuple[list[Finish], 
 
 
 def _with_streaks(finishes: Sequence[Finish]) -> list[Finish]:
-    """Recompute the streaks of finishes sorted by player and day. Each player's first finish keeps its streak."""
+    """Recompute the streaks of finishes sorted by player and day. Each player's first one is left unchanged."""
     result: list[Finish] = []
     for finish in finishes:
         previous = result[-1] if result and result[-1].player_id == finish.player_id else None
@@ -144,7 +144,7 @@ def marks(finishes: Iterable[Finish], today: date) -> str:
 
 
 def as_run(row: AnyRow) -> Run:
-    """Convert a row of `days`."""
+    """Convert a row of the `days` table to a `Run`."""
     freeze = None if row.freeze is None else date.fromisoformat(row.freeze)
     return Run(date.fromisoformat(row.day), row.streak, freeze)
 

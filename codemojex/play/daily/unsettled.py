@@ -1,6 +1,6 @@
 """Dailies that a player has finished but that are still open for others.
 
-Results and ratings are written when the day ends. A player's own statistics include these games at once.
+Results and ratings are written when the day ends. A player's own statistics include these games before then.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ _MAX_DAILIES = 7  # more than two dailies are open only while the sweeper is dow
 
 @dataclass(frozen=True, slots=True)
 class UnsettledDaily:
-    """One player's finished daily."""
+    """A daily that one player has finished, but whose results and ratings have not been written yet."""
 
     game_id: int
     day: str

@@ -1,4 +1,4 @@
-"""The supported languages, and the choice of one for a player or a group."""
+"""Choose a supported language for a player or a group."""
 
 from __future__ import annotations
 

@@ -47,7 +47,7 @@ class Player:
 
     @property
     def name(self) -> str:
-        """The full name, untruncated. It may look blank."""
+        """The full name, untruncated. It may consist only of invisible characters."""
         return full_name(self.first_name, self.last_name)
 
     def matches_profile(self, person: Person) -> bool:
@@ -125,7 +125,7 @@ _MARK_UNREACHABLE = (
 
 @cache
 def _upsert_player(dialect: str, private: bool) -> Any:
-    """Build the upsert of a player, which returns the columns that it does not set."""
+    """Build a statement that inserts or updates a player, and returns their creation time, mode and current daily."""
     statement = upsert(dialect, players)
     changed = {name: statement.excluded[name] for name in _PROFILE_COLUMNS}
     if private:

@@ -22,7 +22,7 @@ from codemojex.store.schema import drafts, games, guesses, hints, pseudonyms, vo
 # Telegram's user and chat ids have at most 52 bits, so no real id is below this value.
 MIN_CHAT_ID = -(1 << 53)
 _ID_RANGE = 1 << 60
-# The opener of games that start automatically.
+# The player id that is recorded as the opener of games that start automatically.
 SYSTEM_PLAYER_ID = MIN_CHAT_ID - 1 - _ID_RANGE
 
 

@@ -1,8 +1,8 @@
 """Export everything stored about a person, as plain values with times in UTC.
 
-Data is read in bounded pages through indexes, so a long history takes many short queries. Large sections follow an
-index's order, because otherwise each page would sort all their rows. Finished games and their guesses are therefore
-ordered by when the game ended.
+Data is read in bounded pages through indexes, so a long history takes many short queries. Large sections are exported
+in the order of an index, because otherwise each page would sort all their rows. Finished games and their guesses are
+therefore ordered by when the game ended.
 """
 
 from __future__ import annotations
@@ -91,7 +91,7 @@ def export(
         result = tx.execute(_page_query(subject, player_id, last, limit))
         names = [str(name) for name in result.keys()][: -len(subject.key)]  # noqa: SIM118
         rows = result.all()
-        # The key's columns come last.
+        # The sort key's columns come last in each row. `names` omits them, so `zip` leaves them out of the export.
         found.setdefault(subject.name, []).extend(
             _to_json(dict(zip(names, row, strict=False))) for row in rows
         )
@@ -186,7 +186,8 @@ _BY_CLOSE_TIME = (finishes.c.closed_at, finishes.c.game_id)
 _FINISH_MATCHES_GUESS = and_(
     finishes.c.game_id == guesses.c.game_id, finishes.c.player_id == guesses.c.player_id
 )
-# Always true. It gives the first page an index range too; otherwise SQLite reads and sorts all the player's guesses.
+# This condition is always true. It makes SQLite use an index range for the first page, which has no cursor, instead of
+# reading and sorting all the player's guesses.
 _CLOSED_AFTER_EPOCH = finishes.c.closed_at > datetime(1970, 1, 1, tzinfo=UTC)
 _BY_GAME = (guesses.c.game_id, guesses.c.number)
 _UPDATES = select(updates.c.update_id, updates.c.kind, updates.c.message_id, updates.c.seen_at)
@@ -213,7 +214,7 @@ def _late_games_query(player_id: int) -> AnySelect:
     return _games_query(player_id).where(games.c.id.in_(late), games.c.opened_by != player_id)
 
 
-# Append new subjects: an export in progress stores its position in this tuple.
+# Add new subjects only at the end, because an export in progress stores its position in this tuple.
 _SUBJECTS = (
     _Subject("player", [players.c.id], _for_player(_PLAYER, players.c.id)),
     _Subject(
@@ -264,7 +265,7 @@ _SUBJECTS = (
     _Subject("seasons", [seasons.c.scope, seasons.c.period], _for_player(_SEASONS, seasons.c.player_id)),
     *map(_table_subject, (sums, days)),
     _Subject("reminders", [reminders.c.player_id], _for_player(select(reminders), reminders.c.player_id)),
-    # The notice of a guess is exported with that guess.
+    # Notices that report a guess are skipped here, because they are exported with that guess.
     _Subject(
         "messages",
         [notices.c.id],

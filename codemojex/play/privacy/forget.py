@@ -1,7 +1,7 @@
 """Delete a person's data. In games shared with others, their guesses remain under a pseudonym.
 
-A long history is deleted in steps: `forget_batch` removes a few finished games at a time, until `forget` does the rest
-at once.
+A long history is deleted in steps: `forget_batch` removes a few finished games at a time, and then `forget` deletes the
+rest in one transaction.
 
 Each statement uses an index on a person, chat or game, or reads only pending rows. Sent replies keep no text, so they
 cannot contain the person's name.
@@ -157,7 +157,10 @@ def _anonymize_pending(
 
 
 def _anonymize(data: Any, player: Player, pseudonym_id: int) -> Any:
-    """Return ``data`` with a person's id replaced by ``pseudonym_id``, and their name cleared next to that id."""
+    """Return ``data`` with a person's id replaced by ``pseudonym_id``, and their name cleared.
+
+    The name is cleared only in a dict or list that also contains the id.
+    """
     if isinstance(data, dict):
         has_id = player.id in data.values()
         return {
@@ -198,9 +201,10 @@ _PSEUDONYMIZED_COLUMNS: tuple[Column[int | None] | Column[int], ...] = (
     votes.c.player_id,
     finishes.c.player_id,
     challenges.c.player_id,  # players who already know this secret must still be refused it
-    drafts.c.player_id,  # emptied but kept: a draft's id identifies its guesses, and must never be reused
+    drafts.c.player_id,  # the row is kept: its id is part of its guesses' keys, so it must never be reused
 )
-# Deleted explicitly. Rows of `sums`, `points`, `totals` and `rating_changes` cascade from `players`.
+# Deleted explicitly. Rows of `sums`, `points`, `totals` and `rating_changes` are deleted by cascade with the `players`
+# row.
 _DELETED_TABLES: tuple[Table, ...] = (pins, notes, members, entrants, seasons, requests, days, reminders)
 
 
@@ -258,7 +262,7 @@ FORGET_BATCH_SIZE = 100  # small, so that other writers are blocked only briefly
 def forget_batch(tx: Connection, player: Player, now: datetime) -> int:
     """Erase one batch of a person's history. Return the row count, or 0 once `forget` can erase the rest.
 
-    Each step uses a new pseudonym, so that nothing links all those games to one person.
+    Each batch uses a new pseudonym, so that nothing links all those games to one person.
     """
     plan_each_call(tx)
     lock_player(tx, player.id)

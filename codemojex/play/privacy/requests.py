@@ -1,7 +1,7 @@
 """Export and deletion requests, which are processed in the background a page at a time.
 
-A row records the request and its progress, so it resumes after any interruption. Each page is a short transaction, so a
-long history delays only its own player.
+A row records the request and its progress, so processing resumes after any interruption. Each page is a short
+transaction, so a long history delays only its own player.
 """
 
 from __future__ import annotations
@@ -59,7 +59,7 @@ def ask(tx: Connection, request: Request, now: datetime) -> Request | None:
 
 
 def pending(tx: Connection, limit: int) -> list[Request]:
-    """Return the requests that can proceed, oldest first. A request waits until its last file has been sent."""
+    """Return the requests that can proceed, oldest first. Those with an unsent export file are skipped."""
     unsent_file = select(notices.c.id).where(
         notices.c.chat_id == requests.c.player_id, PENDING, notices.c.kind == kinds.DOCUMENT.name
     )

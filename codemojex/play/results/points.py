@@ -3,7 +3,7 @@
 A game counts for the local day, ISO week and month in which it was closed. A game that was given up earns no points:
 otherwise one good guess and `/giveup`, repeated, would beat playing to the end.
 
-Settlement counts its results at once. Version 0.1.0 does not know these tables, so results that it writes during a
+Settlement adds its results immediately. Version 0.1.0 does not know these tables, so results that it writes during a
 rolling upgrade keep `finishes.counted` false until the sweep calls `catch_up`.
 """
 
@@ -83,7 +83,7 @@ def catch_up(tx: Connection, tz: str, limit: int) -> int:
 
 def expire(tx: Connection, player_ids: Collection[int], before: datetime) -> None:
     """Delete these players' daily and weekly points from before ``before``, which no command shows any more."""
-    day = (before - timedelta(days=1)).date().isoformat()  # a day's margin covers every time zone
+    day = (before - timedelta(days=1)).date().isoformat()  # one extra day allows for every time zone
     tx.execute(_DELETE_EXPIRED_POINTS, {"players": player_ids, "day": day, "week": week_of(day)})
 
 

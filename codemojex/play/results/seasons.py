@@ -1,9 +1,10 @@
 """Players' ratings, games played and games won, by month and for all time.
 
-A game counts for the month in which it ended, even if it was closed later. A daily counts for its own day.
+A game counts for the month in which play ended, even if it was settled later. A daily counts for its own day.
 
-In a group everyone sees all guesses, which rewards waiting, so only wins count there. Ratings come from games in which
-players see only their own guesses: solo games, friends' rooms and the daily.
+In a group everyone sees all guesses, which favours players who wait, so group games are unrated and count only towards
+games played and won. Ratings come from games in which players see only their own guesses: solo games, friends' rooms
+and the daily.
 """
 
 from __future__ import annotations
@@ -65,10 +66,10 @@ class _Rating:
 
 
 class RecordedResults(NamedTuple):
-    """The outcome of `record`.
+    """The notices to send and the rating changes that result from `record`.
 
     Attributes:
-        questions: ask each newly ranked player whether the leaderboard may show their name.
+        questions: notices that ask each newly ranked player whether the leaderboard may show their name.
         ratings: the new ``rating`` and how far it ``moved``, by game and player. Unrated games are left out.
     """
 
@@ -112,7 +113,8 @@ def record(tx: Connection, ended: Sequence[EndedGame], tz: str) -> RecordedResul
                     "moved": delta,
                 }
                 if rated.games == PROVISIONAL_GAMES and not rated.named:
-                    # The notice has no game id, so it is sent even after a Mini App game: the app cannot ask this.
+                    # The notice has no game id, so it goes to the chat even after a Mini App game. The app cannot ask
+                    # this question itself.
                     recorded.questions.append(kinds.RANKED.to(standing.player_id, {"rating": rated.rating}))
     if finish_rows:
         tx.execute(_INSERT_FINISH, finish_rows)
@@ -199,7 +201,7 @@ def _add_to_sums(
     delta: int = 0,
     rated: _Rating | None = None,
 ) -> None:
-    """Add a game to its month and to all time."""
+    """Add a player's result to their monthly and all-time rows in ``sums``."""
     for period in (month, ALL_TIME):
         key = {"scope": scope, "period": period, "player_id": standing.player_id}
         row = sums.setdefault((scope, period, standing.player_id), key | {"games": 0, "wins": 0, "by": 0})
@@ -231,7 +233,10 @@ _INSERT_FINISH = finishes.insert()
 
 @cache
 def _upsert_seasons(dialect: str) -> Any:
-    """Build the upsert of season totals. The all-time rating is incremented, so concurrent settlements both count."""
+    """Build a statement that adds to the season totals.
+
+    The all-time rating is incremented, so concurrent settlements both count.
+    """
     new = upsert(dialect, seasons)
     summed = {name: seasons.c[name] + new.excluded[name] for name in ("games", "wins")}
     moved = case(

@@ -35,7 +35,7 @@ from codemojex.store.statements import in_list
 
 
 class PlayerStanding(NamedTuple):
-    """A player's standing in a game. It includes scores that the mode may hide, so it must not be shown as it is.
+    """A player's standing in a game. It includes scores that the mode may hide, so mask it before display.
 
     Attributes:
         rank: 1-based; None without points.
@@ -100,7 +100,7 @@ def standings(
 
 
 def published_standings(tx: Connection, game_ids: Collection[int]) -> dict[int, Standings]:
-    """Return `standings` as players may see them at any moment: a crack counts only once its game is settled."""
+    """Return the standings that players may see, in which a correct guess counts only once its game is settled."""
     rows = fetch(tx, _best_guesses_query(some_players=False, only_published=True), {"games": game_ids})
     return {
         id: Standings(tuple(_rank_players(group))) for id, group in groupby(rows, key=lambda row: row.game_id)
@@ -110,7 +110,10 @@ def published_standings(tx: Connection, game_ids: Collection[int]) -> dict[int, 
 def standings_among(
     tx: Connection, game_ids: Collection[int], player_ids: Collection[int], unreported: Collection[str]
 ) -> dict[int, Standings]:
-    """Return `standings` for these players only, ranked among themselves. A daily can have thousands of players."""
+    """Return `standings` for these players only, ranked among themselves.
+
+    This avoids reading all the players of a daily, which can have thousands.
+    """
     return _read_standings(tx, {"games": game_ids, "players": player_ids}, unreported)
 
 
@@ -195,7 +198,10 @@ def _best_guesses_query(some_players: bool, only_published: bool = False) -> Any
 
 
 def _previous_best_query() -> AnySelect:
-    """Build the query for `Standings.previous_best`. Scores arrive in any order, so later guesses count too."""
+    """Build the query for `Standings.previous_best`.
+
+    Guesses are scored in any order, so a later guess that was already reported counts too.
+    """
     requested, earlier, reported = guesses.alias(), guesses.alias(), guesses.alias()
     earlier_best = select(
         func.max(func.coalesce(earlier.c.points, func.length(earlier.c.symbols) * EXACT_POINTS))

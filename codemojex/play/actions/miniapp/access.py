@@ -22,7 +22,7 @@ def access_refusal(session: Session, actor: Actor) -> GameRefused | None:
 
 
 def find_seats(session: Session, wanted: Sequence[tuple[Actor, int]]) -> list[Seat | GameRefused]:
-    """Return the seat of each actor in the game with the given id, or the reason why they have none."""
+    """Return, for each (actor, game id) pair, the actor's `Seat` in that game or the refusal that denies access."""
     found = seats.find(session.tx, [Claim(actor.id, actor.chat.id, game_id) for actor, game_id in wanted])
     return [access_refusal(session, actor) or seat for (actor, _), seat in zip(wanted, found, strict=True)]
 
@@ -40,7 +40,7 @@ def require_seat(ctx: Context, game_id: int) -> Seat:
 
 
 def snapshot(ctx: Context, game_id: int) -> GameSnapshot:
-    """Return a game as the actor sees it now. Raises as `require_seat` does."""
+    """Return a game as the actor sees it now. Raises the same errors as `require_seat`."""
     return games.snapshots(ctx.tx, [require_seat(ctx, game_id)], ctx.now, ctx.rules.tz)[0]
 
 

@@ -86,7 +86,7 @@ def start(ctx: Context, requested: RequestedOptions, in_group: bool = False) -> 
 
 @action()
 def daily(ctx: Context) -> GameSnapshot:
-    """Start or resume today's daily. If the player has finished it, the snapshot has their ending."""
+    """Start or resume today's daily. If the player has finished it, the snapshot includes their result."""
     with in_private(ctx) as chat_ctx:
         started = daily_actions.start(chat_ctx)
     return snapshot(ctx, started.game.id if isinstance(started, DailyAlreadyFinished) else started.id)
@@ -101,7 +101,10 @@ def accept(ctx: Context, code: str) -> Entered:
 
 @action()
 def rematch(ctx: Context, game_id: int) -> Entered:
-    """Continue the rivalry of a duel or a rematch, whichever side played it. See `challenges.rematch` for refusals."""
+    """Start or accept a rematch against the opponent in ``game_id``, which either of the two may have played.
+
+    See `challenges.rematch` for refusals.
+    """
     if rivalries.find_opponent_id(ctx.tx, game_id, ctx.actor.id) is None:
         require_seat(ctx, game_id)
     with in_private(ctx) as chat_ctx:
@@ -193,7 +196,7 @@ def set_reminder(ctx: Context, enabled: bool, time_zone: str | None = None) -> b
         if not enabled:
             return daily_actions.stop_reminders(chat_ctx).at is not None
         chosen = daily_actions.remind_at(chat_ctx, None if chosen.usual else chosen.minute)
-    # The app has just obtained permission to message the player, but its initData predates that.
+    # The app has just obtained permission to message the player, but its initData is older and does not show it.
     players.mark_reachable(ctx.tx, ctx.actor.id)
     return chosen.at is not None
 

@@ -51,9 +51,9 @@ def submit(ctx: Context, game_id: int, key: str, symbols: Sequence[str]) -> Rece
 def submit_many(session: Session, guesses: Sequence[AppGuess]) -> list[Receipt | Refusal]:
     """Admit guesses in order, and add their jobs to the session's effects. The caller charges `RateLimitKind.GUESS`.
 
-    The number of statements is constant, unless a player is new, has a new name, or switches to or from the daily.
+    The number of SQL statements is constant, unless a player is new, has a new name, or switches to or from the daily.
     A repeated key returns its first receipt, whatever has happened to the game since. Its job is enqueued again, in
-    case the process that admitted it died first.
+    case the process that admitted the guess died before enqueuing it.
 
     Returns:
         For each guess, its receipt or one of these refusals: `UnderMaintenance`, `Banned`, `NoSuchGame`,
@@ -125,7 +125,7 @@ def _register(session: Session, actors: Sequence[Actor], known: Mapping[int, Sen
 
 
 def _update_routing(session: Session, seat: Seat, known: dict[int, SenderState]) -> None:
-    """Make the player's private chat follow the app: route chat guesses to the daily only if this game is one."""
+    """Route the player's chat guesses to the daily if this app game is a daily, and away from the daily if not."""
     sender = known.get(seat.player_id, SenderState())
     if seat.kind is GameKind.GROUP or sender.daily == seat.day:
         return

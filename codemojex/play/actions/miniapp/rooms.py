@@ -1,4 +1,4 @@
-"""Use a friends' room in the Mini App."""
+"""The Mini App's actions on friends' rooms: create, join or leave a room, and start a game in it."""
 
 from __future__ import annotations
 

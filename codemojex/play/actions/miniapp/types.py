@@ -1,4 +1,4 @@
-"""Values that the Mini App passes to its actions or finds in their results."""
+"""Re-exports of the argument and result types of the Mini App's actions."""
 
 from codemojex.game.notes import Notes
 from codemojex.play.actions.miniapp.games import Entered

@@ -1,4 +1,4 @@
-"""Read the state that the Mini App shows. Nothing here writes, so an unknown or forgotten player stays unknown."""
+"""Read the state that the Mini App shows. Nothing here writes, so reading never registers a player."""
 
 from __future__ import annotations
 
@@ -137,7 +137,7 @@ def stats(ctx: Context) -> AppStats:
 def game_snapshots(
     session: Session, watched: Sequence[tuple[Actor, int]]
 ) -> list[GameSnapshot | GameRefused]:
-    """Return what `game` returns or raises for each actor and game id, in a constant number of statements."""
+    """Return the snapshot or the refusal for each (actor, game id) pair, in a constant number of SQL statements."""
     seats = find_seats(session, watched)
     allowed = [seat for seat in seats if isinstance(seat, Seat)]
     found = iter(game_views.snapshots(session.tx, allowed, session.now, session.rules.tz))
