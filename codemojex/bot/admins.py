@@ -27,7 +27,7 @@ class Admins:
     """A cache of the admins of groups.
 
     Args:
-        restricted: filters the given group ids down to the groups in which only admins may start games.
+        restricted: returns those of the given groups in which only admins may start games.
         clock: returns the monotonic time in seconds.
     """
 
@@ -46,7 +46,7 @@ class Admins:
         """Return the admin ids of each group for which ``batch`` has a command that checks admin rights.
 
         Results are cached for a minute. Groups are queried concurrently, for two seconds in total. A group
-        for which Telegram does not answer is left out, and so has no admins for this batch.
+        for which Telegram does not answer is omitted, so none of its members counts as an admin in this batch.
         """
         chats = groups_needing_admins(batch)
         if starting_games := set(groups_needing_admins(batch, AdminLookup.IF_RESTRICTED)) - set(chats):

@@ -78,7 +78,7 @@ class Match(NamedTuple):
 
 
 class Router:
-    """Finds the handler for an update, without any I/O."""
+    """Selects the handler for an update. It performs no I/O."""
 
     def __init__(self, bot: Bot) -> None:
         self.menu = command_table().listed()
@@ -107,12 +107,12 @@ class _Charge(NamedTuple):
 
 @dataclass(slots=True)
 class _PendingUpdate:
-    """An update in progress.
+    """An update of the batch, with the state that is collected while it is processed.
 
     Attributes:
         index: its position in the batch.
         order_keys: the ids of its sender and chats. Updates that share a key are processed in order.
-        plain: the message, as long as it is eligible for bulk submission with other guesses; otherwise None.
+        plain: the parsed message, while it may still be submitted in bulk with other guesses; otherwise None.
         match: its handler, once it has been routed.
         charge: its rate limit cost; None if it has no sender.
     """
@@ -133,7 +133,10 @@ class _PendingUpdate:
 
 
 class _PlainGuess(NamedTuple):
-    """A guess that can be submitted together with others, or refused for its symbols."""
+    """A message that was parsed as a guess.
+
+    ``reading`` is either the guess to submit in bulk, or the refusal if its symbols are invalid.
+    """
 
     pending: _PendingUpdate
     message: PlainMessage
@@ -142,11 +145,11 @@ class _PlainGuess(NamedTuple):
 
 @dataclass(slots=True)
 class Batch:
-    """Processes updates in one session.
+    """Processes a batch of updates in one database transaction.
 
     Attributes:
-        careful: check for duplicates first, and give each update a savepoint. Both are rarely needed. Without
-            them a duplicate or a failure restarts the transaction, and the next attempt is careful.
+        careful: check for duplicates first, and give each update a savepoint. If False, a duplicate or a failure
+            restarts the transaction, and the retry sets this to True. That is rare, so False is usually faster.
         results: the outcome and effects of each update, by its index.
     """
 
@@ -197,7 +200,7 @@ class Batch:
         try:
             outcome = self._classify(pending)
         except Exception:
-            return False  # `_handle` parses it again, and quarantines it
+            return False  # `_handle` will parse the update again, hit the same error and quarantine it
         if outcome is None and pending.charge is not None:
             try:
                 self.session.rates.charge(*pending.charge)
@@ -222,14 +225,14 @@ class Batch:
         )
 
     def _classify(self, pending: _PendingUpdate) -> UpdateOutcome | None:
-        """Set the update's handler and cost. Return its outcome if no handler needs to see it."""
+        """Set the update's handler and rate limit cost. Return its outcome if it needs no handler, otherwise None."""
         plain = pending.plain
         if plain is not None:
             kinds = guesses.submit.cost
             if not plain.symbols:
                 kinds, pending.plain = cost_of_text(text_of(pending.raw), private=plain.chat.id > 0), None
                 if not kinds:
-                    return UpdateOutcome.HANDLED  # conversation in a group
+                    return UpdateOutcome.HANDLED  # ordinary chatter in a group, which gets no reply
             pending.charge = _Charge(plain.person.id, kinds, plain.at)
             return None
         match = self.router.match(pending.raw, self.session.now)
@@ -241,7 +244,7 @@ class Batch:
         return None
 
     def _run_round(self, waiting: Sequence[_PendingUpdate]) -> list[_PendingUpdate]:
-        """Process the updates that need not wait for another one, and return the rest."""
+        """Process the updates that do not have to wait for an earlier update. Return those left for the next round."""
         plain = [pending.plain for pending in waiting if pending.plain is not None]
         snapshot = BatchSnapshot.of(self.tx, plain, self.session.rules.tz)
         bulk_guesses: list[_PlainGuess] = []
@@ -350,7 +353,9 @@ class Batch:
         return self.tx.begin_nested() if self.careful else nullcontext()
 
     def _check_rolled_back(self, error: Exception) -> None:
-        """Raise unless an update caused ``error`` and a savepoint has rolled back that update's writes.
+        """Raise unless processing can continue after ``error``.
+
+        It can continue if an update (not an outage) caused the error, and a savepoint rolled back that update's writes.
 
         Raises:
             TryAgain: there was no savepoint.
@@ -383,7 +388,7 @@ def _pending_update(index: int, raw: RawUpdate) -> _PendingUpdate:
 
 
 def _read_guess(pending: _PendingUpdate, snapshot: BatchSnapshot) -> Reading:
-    """Read an update as a plain guess. One that cannot be read goes to a handler, where it can be quarantined."""
+    """Parse an update as a plain guess. If parsing raises, leave the update to a handler, which can quarantine it."""
     if pending.plain is None:
         return Skipped.NEEDS_HANDLER
     try:
@@ -405,7 +410,10 @@ def _read_press(raw: RawUpdate) -> Press | None:
 
 
 def missing_answers(raw: RawUpdate, answers: Sequence[Answer]) -> list[Answer]:
-    """Return an empty answer if ``answers`` has none for this tap. A button shows a spinner until it is answered."""
+    """Return an empty callback answer if the update is a button press that ``answers`` does not cover.
+
+    Telegram shows a spinner on the button until the press is answered.
+    """
     query_id = part(raw, "callback_query").get("id")
     answered_ids = {answer.id for answer in answers if not isinstance(answer, MessageDeletion)}
     if not isinstance(query_id, str) or query_id in answered_ids:

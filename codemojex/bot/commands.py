@@ -27,23 +27,26 @@ Completions = Mapping[str, Sequence[Sequence[str]]]
 
 
 class Menu(Enum):
-    """Where a command is listed. ``/help commands`` lists all but the hidden ones; Telegram's menus are kept short."""
+    """Where a command is listed.
+
+    ``/help commands`` lists every command that is not hidden. Telegram's menus list only a few, to stay short.
+    """
 
     HIDDEN = auto()
     HELP = auto()
     PRIVATE = auto()
-    """Also in the menu of private chats."""
+    """Listed in the help and in Telegram's menu for private chats."""
     GROUPS = auto()
-    """Also in the menu of groups."""
+    """Listed in the help and in Telegram's menu for groups."""
     EVERYWHERE = auto()
 
 
 class AdminLookup(Enum):
-    """When a command in a group needs the list of admins, which costs a call to Telegram."""
+    """When to fetch a group's admins before handling a command. Each lookup is a call to Telegram."""
 
     NEVER = auto()
     IF_RESTRICTED = auto()
-    """Only in groups that let only admins start games."""
+    """Fetch the admins only if the group allows only admins to start games."""
     ALWAYS = auto()
 
 
@@ -112,15 +115,15 @@ def command(
     """Declare the decorated function, in any module of `bot.handlers`, as the handler of ``/name``.
 
     Args:
-        menu: unless it is hidden, each catalog needs a ``command-NAME`` entry.
+        menu: where the command is listed. Unless it is hidden, each catalog needs a ``command-NAME`` entry.
         order: the position in the menus, lowest first.
         senders: a filter for the messages that the function handles. The default accepts messages from a person.
         in_groups: a separate handler for groups. If given, the decorated function handles only private chats.
-        players_only: tell anonymous senders, whom ``senders`` excludes, that they cannot play.
+        players_only: reply to anonymous senders that they cannot play, unless ``senders`` accepts them.
         cost: the rate limits it counts against, or a function of the first argument that returns them.
         open_to_banned: banned players may use the command in their private chat.
-        registers: typing the command in private registers the sender, as it stores a preference. Its buttons do not,
-            because they outlive ``/privacy forget``.
+        registers: typing the command in a private chat registers the sender, because it stores a preference.
+            Pressing its buttons does not, because old buttons remain in the chat after ``/privacy forget``.
         takes_arguments: if False, any argument is refused.
         completions: groups of words for the terminal's tab completion, keyed by the arguments typed so far.
     """
@@ -148,7 +151,7 @@ def only_in_private(turn: Turn) -> None:
 
 
 class CommandTable:
-    """A set of commands, and the lists derived from it.
+    """The bot's commands, indexed by name. Provides their handlers, menus and tab completions.
 
     Raises:
         ValueError: two commands have the same name or alias.

@@ -1,7 +1,8 @@
 """Recognize messages in the comment thread of a channel post.
 
-Comments are messages in the channel's discussion group. Telegram gives them a thread id, but it does the same for any
-chain of replies, and only a direct comment shows that its thread starts with a post. Such threads are remembered.
+Comments are messages in the channel's discussion group. Telegram gives them a thread id, but it also gives one to any
+chain of replies. Only a direct reply to the post shows that a thread is a comment thread, so the bot records the thread
+in the database when it sees such a reply.
 """
 
 from __future__ import annotations
@@ -27,7 +28,8 @@ def find_commented_post_id(tx: Connection, raw: RawUpdate, now: datetime) -> int
     ):
         return 0
     parent, subject = part(message, "reply_to_message"), f"comments:{post_id}"
-    # A command that replies to a person may be a nested comment. If it is not, answering there does no harm.
+    # A command sent in reply to a person may be a nested comment, so treat it as one. If the thread is an ordinary
+    # reply chain, answering in it does no harm.
     nested = message is update and part(parent, "from").get("is_bot") is False
     if parent.get("is_automatic_forward") or (nested and command_name(raw) not in ("", "guess")):
         once.record_if_new(tx, chat["id"], subject, now)

@@ -10,7 +10,8 @@ from contextlib import contextmanager
 from codemojex.store.errors import StoreError
 
 BLOCKED_THRESHOLD_S = 20.0
-# A load balancer sends nothing to a bot that is not ready, so recovery must not depend on another attempt.
+# A recorded failure expires after this long. A load balancer sends no updates to a bot that is not ready, so the bot
+# cannot rely on a successful commit to become ready again.
 FAILURE_EXPIRY_S = 90.0
 
 
@@ -34,7 +35,7 @@ class CommitWatch:
         try:
             yield
         except Exception as error:
-            # Other exceptions' messages may quote a player's text.
+            # Report only the type of an exception other than StoreError, because its message may quote a player.
             self._cause = str(error).rstrip(".") if isinstance(error, StoreError) else type(error).__name__
             self._failed_at = self._clock()
             raise

@@ -58,7 +58,8 @@ async def _publish(
     for code, text in texts.items():
         language = None if code == DEFAULT else code
         current = fallback if language is None else await read(language)
-        wanted = "" if customized else text  # our translation would hide the operator's fallback
+        # If the operator wrote the fallback, clear our translations, because they would take precedence over it..
+        wanted = "" if customized else text
         if current != wanted and _digest(current) in own_digests:
             await write(wanted, language)
 

@@ -8,13 +8,13 @@ from collections.abc import Awaitable, Callable
 from typing import Any
 
 _STOP_SIGNAL_TTL_MS = 30_000
-_HEARTBEAT_TTL_MS = 4_000  # after the last heartbeat
+_HEARTBEAT_TTL_MS = 4_000  # how long the heartbeat key lasts if it is not renewed
 
 
 class Handover:
-    """Signals from the polling bot to one on standby, through keys on the queue server.
+    """Lets the polling bot tell a standby bot that it is alive or has stopped, through keys on the queue server.
 
-    If that server is unavailable, the standby bot falls back on its timer.
+    If that server is unavailable, the standby bot tries to poll again when its standby period ends.
 
     Args:
         command: `emq.Connector.command`.

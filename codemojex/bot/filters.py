@@ -10,7 +10,8 @@ from telegram.ext import BaseHandler, filters
 
 Handler = BaseHandler[Update, Any, Any]
 
-# The library expects coroutines. Our callbacks are plain functions of a `Turn`, which `Batch` calls itself.
+# python-telegram-bot types its callbacks as coroutines. Ours are plain functions that take a `Turn` and are called by
+# `Batch`, so these aliases turn off the type check.
 MessageHandler: Any = ext.MessageHandler
 CallbackQueryHandler: Any = ext.CallbackQueryHandler
 ChatMemberHandler: Any = ext.ChatMemberHandler
@@ -18,7 +19,10 @@ InlineQueryHandler: Any = ext.InlineQueryHandler
 
 
 class _Person(filters.MessageFilter):
-    """Sent by a person as themselves: not by a bot, through an inline bot, as a chat, or by a linked channel."""
+    """Matches messages that a person sent under their own name.
+
+    It excludes messages sent by a bot, through an inline bot, on behalf of a chat, or by a linked channel.
+    """
 
     def filter(self, message: Message) -> bool:
         user = message.from_user
@@ -32,20 +36,20 @@ class _Person(filters.MessageFilter):
 
 
 class _Anonymous(filters.MessageFilter):
-    """Sent by an admin in the name of the group."""
+    """Matches messages that an admin sent on behalf of the group."""
 
     def filter(self, message: Message) -> bool:
         return message.sender_chat is not None and message.sender_chat.id == message.chat_id
 
 
 class _SentAsChat(filters.MessageFilter):
-    """Sent by an anonymous admin, or by a person posting as their channel."""
+    """Matches messages from an anonymous admin, or from a person who posts as their channel."""
 
     def filter(self, message: Message) -> bool:
         return message.sender_chat is not None and not message.is_automatic_forward
 
 
-# Edited messages, channel posts and business messages never count as moves.
+# Only new messages can be guesses or commands. Edits, channel posts and business messages cannot.
 _NEW_MESSAGE = filters.UpdateType.MESSAGE
 PERSON = _NEW_MESSAGE & _Person(name="person")
 PRIVATE = PERSON & filters.ChatType.PRIVATE

@@ -1,4 +1,4 @@
-"""Commit batches of updates: all of their effects and their "seen" marks in one transaction, or nothing.
+"""Commit each batch of updates atomically: its effects and its deduplication records share one transaction.
 
 An update that raises is rolled back alone, quarantined and skipped, so it never blocks the others. A database
 outage fails the whole batch, which stays unacknowledged, so Telegram sends it again. If the database is healthy
@@ -46,12 +46,12 @@ from codemojex.telemetry.logs import id_fields, is_tracing
 
 log = structlog.get_logger(__name__)
 
-# A single update must fail this often to count as poison, because a database may restart more than once.
+# An update is quarantined only after this many failures, because database restarts can also make it fail repeatedly.
 _MAX_ATTEMPTS = 3
 
 
 class Intake:
-    """Turns raw updates into committed effects.
+    """Processes batches of raw Telegram updates and commits their effects to the database.
 
     Attributes:
         counts: updates, by outcome.
@@ -69,7 +69,7 @@ class Intake:
         self._clock = runner.rules.clock
         self._router = Router(bot)
         self._admins = Admins(bot, lambda ids: store.read(partial(preferences.admin_only_group_ids, ids=ids)))
-        self._careful = True  # see `Batch`
+        self._careful = True  # whether the next batch uses savepoints and checks for duplicates; see `Batch`
         self._held_player_ids: frozenset[int] | None = None  # people whose updates are held; None if unknown
         self._gate = Gate()
         self._lock = asyncio.Lock()
@@ -172,7 +172,7 @@ class Intake:
         try:
             processed = await self._runner.transact(handle_all, self._gate)
         except _LockTimeout as locked:
-            if were_held:  # they stay held, for the next attempt
+            if were_held:  # the updates remain held, and are retried later
                 raise StoreLocked(str(locked)) from locked
             await self._hold_locked_players(batch, locked, final=tries <= 1)
             await self._commit(batch, admins, tries - 1)
@@ -210,7 +210,7 @@ class Intake:
         """Find the players whose rows are locked, and hold their updates so that the others can proceed.
 
         Raises:
-            StoreLocked: on the final try, the lock is not on a player's row.
+            StoreLocked: this is the final attempt, and no player's row is locked, so the lock is on something else.
         """
         people = _player_ids(batch)
         found = await self._store.transact(lambda tx: locked_players(tx, people))
@@ -225,7 +225,7 @@ class Intake:
             self._held_player_ids = (self._held_player_ids or frozenset()) | found
 
     async def _hold_blocked_updates(self, batch: Sequence[RawUpdate]) -> Sequence[RawUpdate]:
-        """Hold the updates of people whose earlier updates are held, and return the rest."""
+        """Hold the updates of players who already have held updates, to preserve their order. Return the rest."""
         people = self._held_player_ids or frozenset()
         held = [raw for raw in batch if ordering_keys(raw) & people] if people else []
         if not held:
@@ -259,9 +259,9 @@ class Intake:
     async def _caused_by_updates(self, error: Exception) -> bool:
         """Return whether the database is healthy, so that the updates must have caused ``error``."""
         if isinstance(error, UncertainCommit):
-            return False  # every statement succeeded
+            return False  # only the commit failed, so the updates are not at fault
         if isinstance(error, StoreError) and not is_disconnect(error):
-            return False  # any other database error would affect every batch
+            return False  # database errors other than a disconnect are not specific to this batch
         try:
             await self._store.transact(lambda tx: record_write_check(tx, self._clock()))
         except StoreError:
@@ -269,7 +269,10 @@ class Intake:
         return True
 
     def _quarantine(self, tx: Connection, raw: RawUpdate, error: Exception) -> None:
-        """Quarantine an update that fails on its own, unless it was committed and only the confirmation was lost."""
+        """Quarantine an update that fails even in a batch of its own.
+
+        Skip this if the update is recorded as processed: its commit succeeded, and only the confirmation was lost.
+        """
         key, now = deduplication_key(raw), self._clock()
         updates.release_held(tx, [key.update_id])
         if not updates.find_processed(tx, [key]).has(key):
@@ -287,14 +290,14 @@ class Intake:
                     updates.release_held(session.tx, [raw["update_id"] for raw in raws])
                 batch.run()
         except DBAPIError as error:
-            if is_locked(error):  # the lock timeout has passed; a plain retry would delay everyone again
+            if is_locked(error):  # retrying would block all updates for another lock timeout
                 raise _LockTimeout(describe_outage(error, self._store.url)) from error
             raise
         return batch
 
 
 class _LockTimeout(Exception):
-    """Another transaction holds a lock that a batch needs. The message says how to fix that."""
+    """Another transaction holds a lock that a batch needs. The error message tells the operator what to do."""
 
 
 def _log_ids(raws: Sequence[RawUpdate]) -> dict[str, str]:

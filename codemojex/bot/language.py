@@ -1,4 +1,4 @@
-"""The language and quiet mode of the chats in a batch."""
+"""Look up the language, quiet mode and reachability of the chats in a batch of updates."""
 
 from __future__ import annotations
 

@@ -17,7 +17,10 @@ from codemojex.texts import texts_in
 
 
 def announce_maintenance(session: Session, batch: Sequence[RawUpdate], since: datetime) -> None:
-    """Write a notice to each chat that expects an answer, once for the maintenance that began at ``since``."""
+    """Send a maintenance notice to each chat that expects an answer.
+
+    A chat gets only one notice per maintenance period, which is identified by its start time, ``since``.
+    """
     tx, now = session.tx, session.now
     waiting = {
         chat_of(raw)["id"]: raw for raw in batch if is_id(chat_of(raw).get("id")) and _expects_answer(raw)

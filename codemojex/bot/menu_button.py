@@ -29,7 +29,7 @@ async def publish_menu_button(bot: Bot, store: Store, app_url: str | None) -> No
         return
     await _record_button(
         bot, store, wanted
-    )  # record first, so that a crash cannot leave an unrecorded button
+    )  # record it first, or a crash could leave a button that looks like the operator's own
     await bot.set_chat_menu_button(menu_button=wanted)
     if app_url is not None:
         await _record_button(bot, store, await bot.get_chat_menu_button())  # Telegram normalizes the URL

@@ -31,7 +31,7 @@ from codemojex.store.engine import StoreDown
 
 log = structlog.get_logger(__name__)
 
-# Telegram sends no other kinds of update.
+# The kinds of update that the bot subscribes to. Telegram does not send it any others.
 ALLOWED_UPDATES = ("message", "edited_message", "callback_query", "inline_query", "my_chat_member")
 
 
@@ -90,8 +90,9 @@ class UpdateSource:
 _INITIAL_BACKOFF_S = 0.5
 _MAX_BACKOFF_S = 15.0
 
-# Telegram aborts the earlier of two polls. A process that has polled alone for a while is the leader, and polls
-# again at once. That aborts the newcomer's poll, and the newcomer goes on standby.
+# When two processes poll with one token, Telegram aborts the earlier poll. A process that has polled for this long
+# without going on standby is the leader. When its poll is aborted, it polls again almost immediately. That aborts the
+# other process's poll, and the other process goes on standby.
 _LEADER_AFTER_S = 10.0
 _CONFLICT_RETRY_S = 0.3
 _MAX_CONFLICT_RETRIES = 5
@@ -106,7 +107,7 @@ class Poller:
 
     Attributes:
         last_good_at: when `getUpdates` last succeeded, in monotonic seconds; None before the first success.
-        last_error: why it has failed since then; empty if it has not.
+        last_error: why polling has failed since `last_good_at`; empty if it has not failed.
         standby: another process is polling with this token, and this one waits to take over.
         commits: tracks whether incoming updates can be committed.
     """
@@ -194,8 +195,9 @@ class Poller:
     def _poll_timeout_s(self) -> int | None:
         """Return the long-poll timeout for the next poll."""
         if self.standby:
-            return math.ceil(_LEADER_AFTER_S)  # a poll that survives this long proves that the leader is gone
-        # The first poll returns at once, so that an idle bot becomes ready.
+            # If no other process aborts a poll this long, the leader is gone.
+            return math.ceil(_LEADER_AFTER_S)
+        # The first poll does not wait for updates, so that a bot without traffic still becomes ready promptly.
         return 0 if self.last_good_at is None else None
 
     async def _commit(self, batch: list[RawUpdate]) -> None:
@@ -248,7 +250,7 @@ class Poller:
             self.last_error = f"cannot delete the webhook: {describe_error(failure)}"
 
     async def _resolve_conflict(self) -> None:
-        """After another process has polled, poll again if this one is the leader, or else go on standby."""
+        """Handle a poll that another process aborted: poll again if this process is the leader, or go on standby."""
         now = time.monotonic()
         self._conflicts = self._conflicts + 1 if now - self._last_conflict_at < _CONFLICT_WINDOW_S else 1
         self._last_conflict_at = now
@@ -275,7 +277,7 @@ class Poller:
                 return
             if self._handover and await self._handover.heartbeat_expired():
                 self._intake.reread()  # the leader may have admitted guesses without enqueuing them
-                return  # poll; if the leader is alive after all, it wins the conflict
+                return  # try polling; if the leader is still alive, it will abort our poll
 
     def _is_leader(self) -> bool:
         return self._polling_since is not None and time.monotonic() - self._polling_since >= _LEADER_AFTER_S
@@ -303,7 +305,8 @@ class Poller:
         """Clear the failure state after a successful poll."""
         if self._retry.failures:
             log.info("polling restored", event_key="polling.recovered")
-        # One poll can succeed before the leader polls again, so success alone does not end standby.
+        # A standby's poll can succeed in the gap between two of the leader's polls. Standby therefore ends only after
+        # this process has polled for long enough to be the leader.
         if self.standby and self._is_leader():
             log.info("the other process stopped polling; taking over", event_key="polling.takeover")
             self.standby = False

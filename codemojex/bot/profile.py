@@ -1,4 +1,4 @@
-"""The bot's profile at Telegram: its commands, descriptions, name, webhook and pending updates."""
+"""Publish the bot's commands and descriptions to Telegram, and monitor its username and webhook."""
 
 from __future__ import annotations
 
@@ -109,7 +109,7 @@ class ProfileMonitor:
         self._stop = asyncio.Event()
 
     async def run(self) -> None:
-        """Check until `stop`.
+        """Call `check` periodically until `stop` is called.
 
         Raises:
             InvalidToken: the token has been revoked.
@@ -130,7 +130,7 @@ class ProfileMonitor:
     async def check(self) -> None:
         """Refresh the bot's username, and compare the webhook with the one Telegram reports."""
         before = self._bot.username
-        await self._bot.get_me()  # `Bot` caches the name, which /command@name is matched against
+        await self._bot.get_me()  # refreshes the cached username, which is used to match /command@name
         if self._bot.username != before:
             log.info("bot username changed", event_key="bot.renamed", name=self._bot.username)
         info = await self._bot.get_webhook_info()

@@ -1,7 +1,7 @@
-"""Read untrusted updates as plain JSON: their identity, their ids, and whether they are plain messages.
+"""Inspect untrusted updates as raw JSON: extract their keys and ids, and recognize plain text messages.
 
-Most of a busy bot's updates are plain messages, which are read here without python-telegram-bot. Anything that
-deviates from that shape in any field is left to the handlers.
+Most of a busy bot's updates are plain text messages, which are parsed here without python-telegram-bot. A message with
+any unexpected field or value is left to the handlers.
 """
 
 from __future__ import annotations
@@ -48,7 +48,8 @@ def deduplication_key(raw: RawUpdate) -> UpdateKey:
     kind = kind_of(raw)
     message = part(raw, kind) if kind == "message" else {}
     chat_id, message_id = part(message, "chat").get("id"), message.get("message_id")
-    # Recorded message ids also measure how far a card has scrolled up, and a pin notice must not count.
+    # The stored message ids are also used to measure how far a game's card has scrolled up the chat. A pin notice must
+    # not count towards that distance, so its id is omitted.
     if not (is_id(chat_id) and is_id(message_id)) or "pinned_message" in message:
         chat_id = message_id = None
     topic = message.get("message_thread_id") if message.get("is_topic_message") is True else 0
@@ -155,9 +156,10 @@ def is_id(value: object) -> TypeGuard[int]:
 
 
 MAX_BYTES = 1 << 20
-# A message that quotes a message is about a dozen levels deep.
+# The maximum JSON nesting depth. A real message that quotes another message is about a dozen levels deep.
 MAX_DEPTH = 64
-# The limit on quotes and bytes outside JSON strings, which dominate parsing time. Players control only the strings.
+# The maximum amount of JSON syntax in a body: quotation marks and bytes outside strings. Syntax dominates the parsing
+# time. Players control only the contents of strings, so they cannot push a real update over this limit.
 MAX_SYNTAX_BYTES = 64 << 10
 
 
@@ -166,7 +168,7 @@ class InvalidUpdate(ValueError):
 
 
 def is_json(content_type: str) -> bool:
-    """Return whether a media type, given without parameters, is JSON. JSON declares its own encoding."""
+    """Return whether a media type, given without parameters such as ``charset``, is JSON."""
     kind = content_type.lower()
     return kind == "application/json" or (kind.startswith("application/") and kind.endswith("+json"))
 

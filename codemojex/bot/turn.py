@@ -1,4 +1,4 @@
-"""The reply adapter: what a handler reads from an update, and how it answers in Telegram."""
+"""Defines `Turn`, through which a handler reads its update and sends replies to Telegram."""
 
 from __future__ import annotations
 
@@ -35,7 +35,9 @@ class Press:
 
 @dataclass(slots=True)
 class Turn:
-    """One update, as a handler sees it. Replies are written to the outbox in the update's transaction.
+    """The argument of a handler: one update, with methods for replying to it.
+
+    Replies are written to the outbox in the update's transaction.
 
     Attributes:
         ctx: the first argument of every action.
@@ -61,7 +63,7 @@ class Turn:
 
     @property
     def message(self) -> Message:
-        """The new or edited message. A pressed command appears as a typed one."""
+        """The new or edited message. For a command button, this is a synthetic message that contains the command."""
         message = self.update.message or self.update.edited_message
         if message is None:
             raise TypeError("the update must contain a message; check the handler's filter")
@@ -106,7 +108,10 @@ class Turn:
         self._send(kinds.TEXT, data)
 
     def show(self, text: str, markup: Mapping[str, Any] | None = None) -> None:
-        """Edit the menu whose button was pressed. Fall back to `reply` for a typed command or a button on a result."""
+        """Replace the menu whose button was pressed with ``text``.
+
+        If the command was typed, or the button is not on a menu (but on a result, for example), send a new message.
+        """
         menu = self.pressed_message
         if menu is None:
             self.reply(text, markup)

@@ -159,7 +159,9 @@ class Webhook:
         self._stop = asyncio.Event()
 
     async def run(self) -> None:
-        """Listen, register the webhook, and serve until `stop`. It stays registered, so updates wait at Telegram.
+        """Listen, register the webhook, and serve until `stop` is called.
+
+        The webhook stays registered afterwards, so Telegram keeps new updates until the bot is back.
 
         Raises:
             BadSettings: the listen address is unavailable.
@@ -203,12 +205,13 @@ class Webhook:
         self.last_error = self._delivery_error(reported)
 
     def _delivery_error(self, reported: WebhookInfo) -> str:
-        """Return Telegram's delivery error if updates are pending and none has arrived since."""
+        """Return Telegram's last delivery error, if updates are pending and none was committed after the error."""
         if not reported.pending_update_count or reported.last_error_date is None:
             return ""
         error_age_s = (datetime.now(UTC) - reported.last_error_date).total_seconds()
         good_at = max(self.last_good_at or 0.0, self._registered_at)
-        # Telegram retries well within `_MAX_ERROR_AGE_S`, so an older error means another process got the updates.
+        # Telegram retries failed deliveries much more often than `_MAX_ERROR_AGE_S`. An older error therefore means
+        # that later deliveries succeeded, to another process.
         if error_age_s > _MAX_ERROR_AGE_S or time.monotonic() - error_age_s < good_at:
             return ""
         return f"{reported.last_error_message}; updates waiting: {reported.pending_update_count}"

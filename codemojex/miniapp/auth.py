@@ -20,7 +20,7 @@ from codemojex.miniapp.init_data import secret_key, verified_fields
 from codemojex.play.actions.types import Person
 
 LIFETIME = timedelta(hours=48)
-"""Telegram's clients reuse initData for up to a day, and the app may then stay open for another."""
+"""How long initData is accepted. Telegram's clients reuse it for up to a day, and the app may stay open for another."""
 
 CLOCK_SKEW = timedelta(minutes=10)
 """How far ``auth_date`` may lie in the future."""

@@ -1,4 +1,4 @@
-"""The argument of a route handler: one authenticated request, with access to the process's services."""
+"""Defines `Call`, the argument of every route handler: an authenticated request and the shared services."""
 
 from __future__ import annotations
 

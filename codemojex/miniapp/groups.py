@@ -1,4 +1,7 @@
-"""Check group membership when the app is opened from a group's board, because anyone can forward that link."""
+"""Check that a player who opens the app from a group's board belongs to that group.
+
+The check is necessary because the board's link can be forwarded to anyone.
+"""
 
 from __future__ import annotations
 
@@ -22,7 +25,7 @@ from codemojex.texts.deep_links import parse_group_token
 log = structlog.get_logger(__name__)
 
 MEMBER_TTL = timedelta(seconds=60)
-"""How long a member who has left, or an admin who was demoted, keeps their access."""
+"""How long a membership is cached. A member who leaves, or an admin who is demoted, keeps their access until then."""
 
 REFUSAL_TTL = timedelta(seconds=5)
 """How long a refusal is cached, even if the user joins meanwhile. This limits the lookups that one user can cause."""
@@ -30,7 +33,8 @@ REFUSAL_TTL = timedelta(seconds=5)
 _LOOKUP_TIMEOUT_S = 3.0
 _MAX_CACHED_MEMBERSHIPS = 20_000
 _ADMIN_STATUSES = (ChatMember.OWNER, ChatMember.ADMINISTRATOR)
-# Telegram does not document its error texts. Any other error also denies access, but as a temporary failure.
+# Error texts that mean that the user is not in the group. Telegram does not document them, so the list may be
+# incomplete. An unrecognized error also denies access, but is reported as a temporary failure.
 _UNKNOWN_USER_ERRORS = (
     "user not found",
     "member not found",
@@ -51,7 +55,10 @@ class _Membership:
 
 
 class ActorResolver:
-    """Resolves a launch to an actor. Group memberships are cached, and expire according to the game's clock."""
+    """Determines the `Actor` (player and chat) for a launch of the app.
+
+    Group memberships are cached, and expire according to the game's clock.
+    """
 
     def __init__(self, runner: Runner, bot: Bot) -> None:
         self._runner = runner

@@ -19,8 +19,8 @@ class Route:
     Attributes:
         path: relative to MINIAPP_URL. A ``{name}`` stands for one segment.
         takes_body: the handler reads a body. Other routes accept only an empty one, or ``{}``.
-        streams: the response is an event stream, so the handler is cancelled when its client disconnects. Other
-            handlers always finish.
+        streams: the response is an event stream, so the handler is cancelled when its client disconnects. Handlers
+            of other routes run to completion even after a disconnect.
     """
 
     method: str

@@ -32,7 +32,7 @@ MAX_IN_FLIGHT = 2_000
 """The maximum number of concurrent API requests, not counting event streams."""
 
 TIMEOUT_S = 8.0
-"""After this long, for example if the database hangs, the client is asked to retry. The handler keeps running."""
+"""The request timeout. A slower request gets an error that asks the client to retry, but its handler keeps running."""
 
 _STOP_TIMEOUT_S = 2.0
 _REASON_BY_STATUS = {
@@ -126,7 +126,8 @@ class MiniAppServer:
     def _relative_path(self, path: str) -> str:
         """Return ``path`` relative to MINIAPP_URL, whether or not the proxy has stripped the URL's own path."""
         path, prefix = path.removeprefix("/"), self.site.prefix
-        # If the prefix is /api or /static, a path can start with it even after the proxy has stripped it.
+        # If the prefix is /api or /static, a path can start with it even after the proxy has stripped it. A path that
+        # already names a file or a route is therefore left unchanged.
         if not prefix or not f"{path}/".startswith(f"{prefix}/"):
             return path
         return path if path in self.site.files or self._router.has_route(path) else path[len(prefix) + 1 :]

@@ -17,7 +17,10 @@ def error_message(language: Language, reason: str) -> str:
 
 
 def refusal_message(language: Language, refusal: GuessRefused | GameRefused) -> str:
-    """Return a refusal's chat message, unless the app overrides it because that message names a command."""
+    """Return the message for a refusal.
+
+    This is the same message as in the chat, unless the catalog has an ``api-*`` version (one that names no command).
+    """
     if isinstance(refusal, TooManyRequests):
         return plain(language.say(_key(refusal.reason), max(1, math.ceil(refusal.wait_s))))
     if not language.has_message(_key(refusal.reason)) and (message := refused(language, refusal)):

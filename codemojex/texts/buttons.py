@@ -1,4 +1,7 @@
-"""Buttons that run a command or open a link. Pressing one has the same permissions as typing its command."""
+"""Build inline keyboards whose buttons run a command or open a link.
+
+Pressing a command button is subject to the same permission checks as typing the command.
+"""
 
 from __future__ import annotations
 
@@ -25,12 +28,12 @@ def menu(*rows: Sequence[tuple[str, str]]) -> dict[str, Any]:
 
 
 def app_button(label: str, url: str) -> dict[str, Any]:
-    """Return a button that opens the Mini App. In a group, Telegram would reject the whole message."""
+    """Return a button that opens the Mini App. Use it only in private chats: in a group, Telegram rejects it."""
     return {"text": plain(label), "web_app": {"url": url}}
 
 
 def share_url(text: str, link: str) -> str:
-    """Return a URL that lets the user pick a chat and send it ``link`` and ``text``. It needs no inline mode."""
+    """Return a URL that lets the user pick a chat and send ``link`` and ``text`` to it, without using inline mode."""
     return f"https://t.me/share/url?{urlencode({'url': link, 'text': plain(text)}, quote_via=quote)}"
 
 

@@ -26,7 +26,7 @@ from codemojex.texts.results import bar
 from codemojex.texts.tutorial import tip
 
 PAGE_SIZE = 12
-"""The number of guesses on a group's card, unless more results are being delivered."""
+"""The number of guesses on a group's card. The card shows more if that is needed to include all new results."""
 MAX_FEED_LINES = 50
 """The number of guesses that always fit in one message, however long the players' names are."""
 
@@ -87,7 +87,7 @@ def _player_card(language: Language, view: CardView, now: datetime) -> Html:
     guesses = [line(language, each, game) for each in view.guesses[-MAX_FEED_LINES:]]
     middle = _rules(language, view) if before_first_guess else [*guesses, *_explanation(language, view)]
     draft = _tip_and_draft(language, view)
-    # A tip takes the place of the blank line, or it would push the newest result off a small screen.
+    # With a tip, omit the blank line before the draft, or the newest result would be pushed off a small screen.
     body = rows(*middle, draft) if guesses and tip(language, view) else blocks(rows(*middle), draft)
     return blocks(rows(*header), _rival_standings(language, view), body)
 
@@ -111,7 +111,7 @@ def _header(language: Language, view: CardView, now: datetime) -> Html:
     game, say = view.game, language.say
     parts = [_title(language, view)]
     if game.secret is not None:
-        # Players who get no ending message for a daily see its code here.
+        # A player who gets no separate message when the daily ends is shown its code here instead.
         if view.day is not None and not _receives_ending_message(view):
             parts.append(say("card-over", symbols="".join(game.secret)))
         else:
@@ -143,13 +143,13 @@ def _receives_ending_message(view: CardView) -> bool:
 
 
 def _rules(language: Language, view: CardView) -> list[Html]:
-    """State the task and the legend. A new player also gets the mode's explanation and the emojis' names."""
+    """Return the goal and the legend. For a new player, add an explanation of the mode and the emojis' names."""
     game, say = view.game, language.say
     lines = [say("new-title", places=game.places), _legend(language, game)]
     if view.learning:
         lines.append(say(f"new-{game.mode}"))
         lines.append(collapsed_quote(rows(*symbols.names(language, game.keyboard.chars))))
-    elif view.day is not None:  # only an experienced player can have another game to return to
+    elif view.day is not None:  # a new player has no other game to return to, so needs no such note
         lines.append(say("daily-now"))
     return lines
 
@@ -242,7 +242,7 @@ def name_for_list(language: Language, name: str | None, player_id: int) -> Html:
 
 
 def _group_card(language: Language, view: CardView, now: datetime, sees_all: bool) -> Html:
-    """Render a group's card. All guesses are shown; players whose rows do not fit are only counted."""
+    """Render a group's card. If it is too long, drop rows from the standings (never guesses) and show their count."""
     game, say = view.game, language.say
     header = [_header(language, view, now)]
     if game.open and not view.guesses:

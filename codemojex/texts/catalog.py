@@ -19,7 +19,8 @@ _TEMPLATE_CACHE_SIZE = 8_192
 # A placeholder is a variable's name between two private-use characters.
 _PLACEHOLDER_START, _PLACEHOLDER_END = "\ue000", "\ue001"
 _PLACEHOLDER = re.compile(f"{_PLACEHOLDER_START}(.+?){_PLACEHOLDER_END}")
-# Also matches bracketed words in ordinary text, which only costs a few extra cache entries.
+# Finds the keys of Fluent variants. It also matches bracketed words in ordinary text, but such a false match only costs
+# a few extra cache entries.
 _VARIANT_KEY = re.compile(r"\[\s*([a-zA-Z][\w-]*)\s*\]")
 
 _Argument = str | float | date | None
@@ -62,7 +63,8 @@ class Catalog:
         self._bundle = FluentBundle([code], functions=functions, use_isolating=False)
         self._bundle.add_resource(ast.Resource(list(self.entries.values())))
         if fallback is not None:
-            # Lets a translation refer to an untranslated message or term. The first definition wins.
+            # Add the fallback's entries so that a translation can refer to an untranslated message or term. The bundle
+            # keeps the first definition of each id, so translations are not overridden.
             self._bundle.add_resource(ast.Resource(list(fallback.entries.values())))
             self._variant_keys |= fallback._variant_keys
         self._template = lru_cache(maxsize=_TEMPLATE_CACHE_SIZE)(self._resolve)
@@ -125,7 +127,7 @@ class Catalog:
         if pattern is None:
             if self._fallback is None:
                 raise KeyError(key)
-            # The fallback's own bundle applies the plural rules that its messages were written for.
+            # Use the fallback's own bundle, so that its messages get the plural rules of their own language.
             return self._fallback._resolve(key, *arguments)
         text, errors = self._bundle.format_pattern(
             pattern, {name: _to_fluent_value(name, v) for name, v in arguments}

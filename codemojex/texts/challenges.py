@@ -36,7 +36,7 @@ class ChallengeTexts(TextsMixin):
         return menu([(self._say("challenge-again"), command)])
 
     def duel(self, data: payloads.Duel) -> Html:
-        """Compare the two players' results. Notices written by 0.1.0 have neither hints nor a score."""
+        """Compare the two players' results. Notices written by version 0.1.0 lack the hint counts and the score."""
         mine, theirs, name = DuelResult(**data["mine"]), DuelResult(**data["theirs"]), self._rival_name(data)
         comparison = rows(
             self._say(_HEADLINES[outcome(mine, theirs)], name=name),

@@ -17,7 +17,7 @@ _GOOD_SKILL_THRESHOLD = 90  # a guess with at least this skill is not criticized
 
 
 class CoachTexts(TextsMixin):
-    """The prompts, confirmations and buttons around the coach's answers."""
+    """The consent prompt, acknowledgements and buttons for ``/coach``."""
 
     def coach_consent_prompt(self, level: Level) -> Html:
         """Ask whether the reader wants a tip in their open game at ``level``, and explain what it costs."""

@@ -1,4 +1,4 @@
-"""The terminal client's own plain text: its prompt, key help and notes."""
+"""The terminal client's messages, in plain text: its prompt, keyboard help and status messages."""
 
 from __future__ import annotations
 

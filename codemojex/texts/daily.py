@@ -23,7 +23,7 @@ class DailyTexts(TextsMixin):
     """Messages about the daily puzzle."""
 
     def daily_already_finished(self) -> Html:
-        """Say that the reader has finished today's puzzle, while their last guess is still being scored."""
+        """Say that the reader has finished today's puzzle. Used while their last guess is still being scored."""
         return self._say("daily-already")
 
     def daily_paused(self) -> Html:
@@ -70,7 +70,7 @@ def title(language: Language, day: date, places: int) -> Html:
 def done(language: Language, data: payloads.DailyDone) -> Html:
     """Render a ``daily_done`` notice: the result, the rank, the streak and the time of the next puzzle."""
     streak_lines = [streak(language, data["streak"], data["best_streak"])] if data["streak"] else []
-    if "guesses" not in set(data):  # written by early 0.1.0
+    if "guesses" not in set(data):  # early builds of version 0.1.0 wrote notices without the guesses
         return rows(_headline(language, data["number"], 0), *streak_lines)
     cracked = data["cracked"]
     head = [_headline(language, len(data["guesses"]) if cracked else None, data.get("hints", 0))]

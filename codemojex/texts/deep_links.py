@@ -88,7 +88,8 @@ def parse_room_code(payload: str) -> str | None:
 _PASTED_LINK = re.compile(
     r"(?:\b(?:t|telegram)\.me/\w+\?|\btg://resolve\?domain=\w+&)start(?:app)?=([\w-]{1,64})", re.ASCII
 )
-# Text of only keyboard letters, or only digits, is a guess rather than a code.
+# A typed room code must contain a letter from S to Z, or both letters and digits. Text that consists only of the
+# keyboard's letters (A to R), or only of digits, is treated as a guess.
 _TYPED_CODE = re.compile(
     rf"\s*(?=\w*[S-Z]|\w*[0-9][A-R]|\w*[A-R][0-9])([{ALPHABET}]{{{CODE_LENGTH}}})\s*",
     re.IGNORECASE | re.ASCII,

@@ -28,8 +28,8 @@ def ended(language: Language, data: payloads.Ending) -> Html:
     """Announce the end of a game: the outcome, the code, the reader's result and their rating.
 
     Args:
-        data: notices written by earlier releases may lack ``room``, which then means a solo game, as well as
-            ``level``, ``game``, ``of`` and ``rating``.
+        data: the notice's payload. If an earlier release wrote it, it may lack ``level``, ``game``, ``of``,
+            ``rating`` and ``room``. A missing ``room`` means a solo game.
     """
     code = language.say("ended-code", symbols="".join(data["secret"]))
     own_result = _own_result(language, data)
@@ -126,7 +126,7 @@ def _level_buttons(language: Language, data: payloads.Ending) -> list[Button]:
     if data.get("level") not in levels:
         return []
     index = levels.index(Level(data["level"]))
-    queue = f" {NEXT}" if data.get("next") else ""  # the next round may have started by then
+    queue = f" {NEXT}" if data.get("next") else ""  # the next round may start before the button is pressed
     return [
         (language.say(key, level=options.name(language, level).capitalize()), f"/new {level}{queue}")
         for key, neighbour in (

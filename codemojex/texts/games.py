@@ -32,7 +32,7 @@ class GameTexts(TextsMixin):
         return self._say("new-next", level=options_.name(self._language, level))
 
     def game_replaced(self) -> Html:
-        """Confirm that a new game replaces the open one. This overwrites the message that offered it."""
+        """Confirm that a new game replaces the open one. This text overwrites the message that offered to do so."""
         return self._say("new-instead")
 
     def level_name(self, level: Level) -> str:
@@ -92,8 +92,8 @@ class GameTexts(TextsMixin):
         return self._say("vote", votes, needed=needed)
 
     def vote_button(self, data: payloads.Vote) -> dict[str, Any] | None:
-        """Return the button that adds a vote, unless the only reader has voted already."""
-        if "game" not in data or data.get("voted"):  # notices from earlier releases name no game
+        """Return the button that votes to give up, or None if the message's only recipient has already voted."""
+        if "game" not in data or data.get("voted"):  # notices from earlier releases have no game id
             return None
         label = plain(self._say("vote-button", votes=data["votes"], needed=data["needed"]))
         return menu([(label, f"/giveup {data['game']}")])
@@ -115,6 +115,6 @@ class GameTexts(TextsMixin):
         return self._say("giveup-kept")
 
     def confirm_guess(self, guess: Sequence[str]) -> tuple[Html, dict[str, Any]]:
-        """Ask whether a guess found among other words was intended, with a button that submits it."""
+        """Ask whether the emojis found in a longer text were meant as a guess, with a button that submits them."""
         symbols = "".join(guess)
         return self._say("perhaps"), menu([(symbols, f"/guess {symbols}")])

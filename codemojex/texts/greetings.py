@@ -99,7 +99,7 @@ class GreetingTexts(TextsMixin):
         """Return buttons for the other pages, for playing, and for trying what the page describes.
 
         Args:
-            playing: the reader has a game to return to, so show Resume instead of Play, which would pause a daily.
+            playing: the reader has an open game. Show Resume instead of Play, because Play would pause an open daily.
         """
         tabs = [(self._say(f"help-tab-{tab}"), f"/help {tab}") for tab in HelpTab if tab is not shown]
         steps = [self._resume_button() if playing else self._step_button("new")]
@@ -122,7 +122,7 @@ class GreetingTexts(TextsMixin):
         return blocks(self._say("rules", cost=HINT_COST), collapsed_quote(rating), emoji_names)
 
     def rules_buttons(self, *, playing: bool = False) -> dict[str, Any]:
-        """Return a button for each theme's names and, for a reader who is ``playing``, one back to the game."""
+        """Return a button per theme that lists its emoji names, plus a Resume button if the reader is ``playing``."""
         themes = [(self._say(f"theme-{name}"), f"/rules {name}") for name in THEMES]
         return menu(themes[:3], themes[3:], [self._resume_button()] if playing else [])
 

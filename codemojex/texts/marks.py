@@ -1,4 +1,4 @@
-"""Marks, the counts of exact and misplaced symbols, as emojis and in words.
+"""Format a guess's marks (its counts of exact and misplaced symbols) as emojis or as words.
 
 The two marks differ in shape as well as in colour, so they can be told apart without colour vision.
 """
@@ -15,7 +15,8 @@ MISPLACED = "🔶"
 def counts(exact: int, misplaced: int | None) -> str:
     """Return a result as in ``🟢2 🔶1``, without ``misplaced`` if the mode hides it.
 
-    Use this beside a guess, where one mark per symbol would seem to refer to the positions.
+    Use this format next to a guess. A row with one mark per symbol would wrongly suggest that each mark refers to
+    the symbol in that position.
     """
     return f"{EXACT}{exact}" if misplaced is None else f"{EXACT}{exact} {MISPLACED}{misplaced}"
 

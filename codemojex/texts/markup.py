@@ -13,8 +13,8 @@ from functools import lru_cache
 
 import regex
 
-# Telegram allows 4,096 code points and about 100 entities. These limits apply to the markup, which is never
-# shorter than the text that Telegram counts.
+# Telegram allows 4,096 code points and about 100 entities per message. The limits below are checked against the HTML
+# source, which is safe because it is never shorter than the displayed text that Telegram counts.
 MAX_CODE_POINTS = 3_500
 MAX_ENTITIES = 100
 

@@ -1,4 +1,4 @@
-"""The option words of `/new` in every language, and their unambiguous prefixes."""
+"""Parse and name the options of `/new`. An option may be typed in any language, or as an unambiguous prefix."""
 
 from __future__ import annotations
 

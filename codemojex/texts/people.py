@@ -111,7 +111,9 @@ class PeopleTexts(TextsMixin):
     def top(
         self, ratings: LeaderBoard, group: str | None, period: Period, points: PointsBoard = _NO_POINTS
     ) -> Html:
-        """Return a period's leaderboards: by rating where the period has one, then by points in a collapsed quote.
+        """Render the leaderboards of a period: by rating (if the period has ratings) and by points.
+
+        If both are shown, the points leaderboard is in a collapsed quote.
 
         Args:
             group: the title of the group whose players are ranked; None for the global leaderboard.
@@ -131,7 +133,7 @@ class PeopleTexts(TextsMixin):
             rows(*head, *self._ranking(ratings), *note),
             points_section and collapsed_quote(points_section),
         )
-        if points.rows and not fits(text):  # two full lists of long, escaped names
+        if points.rows and not fits(text):  # with long names, the two lists can exceed one message
             return self.top(ratings, group, period, replace(points, rows=points.rows[:-1]))
         return text
 
@@ -163,7 +165,7 @@ class PeopleTexts(TextsMixin):
         )
 
     def ranked(self, rating: int) -> Html:
-        """Announce that the reader is ranked, and ask whether to show their name."""
+        """Announce that the reader is now on the leaderboard, and ask whether it may show their name."""
         return self._say("ranked", rating=rating)
 
     def ranked_buttons(self) -> dict[str, Any]:
@@ -229,7 +231,7 @@ def _history_row(language: Language, number: int, game: PlayedGame) -> Html:
     """Return one row of the history: the result, the level or kind of game, the day and the rating change."""
     result = language.say("played-cracked", game.guesses) if game.cracked else language.say("played-missed")
     kind, day = Html(options.name(language, game.level)), game.closed_at.date()
-    if game.day is not None:  # a daily is closed after midnight
+    if game.day is not None:  # a daily closes after midnight, so use its own date, not the closing date
         kind, day = language.say("played-daily"), date.fromisoformat(game.day)
     elif game.challenge:
         kind = language.say("played-challenge")

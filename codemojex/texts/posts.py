@@ -1,4 +1,4 @@
-"""A group's daily post: the players who finished and, on the next day, the code. It never shows a guess."""
+"""Render a group's daily post, which lists who finished the puzzle and later reveals the code, but never a guess."""
 
 from __future__ import annotations
 

@@ -224,7 +224,7 @@ NEXT_STEP_COMMANDS: Mapping[str, tuple[str, ...]] = MappingProxyType(
 
 
 def refused(language: Language, refusal: GuessRefused | GameRefused) -> Html | None:
-    """Return the message for a refusal, or None if there should be no reply, as after a flood's first warning."""
+    """Return the message for a refusal, or None to stay silent, e.g. if a rate-limited player was already warned."""
     return REFUSALS.get(refusal.reason, _simple("refused-other"))(language, refusal)
 
 

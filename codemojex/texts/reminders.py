@@ -84,7 +84,7 @@ class ReminderTexts(TextsMixin):
         return text, menu(*grid(others), [self.reminder_button()])
 
     def remind_ask(self, at: int) -> Html:
-        """Offer a reminder at a Unix time. Only earlier releases write this notice."""
+        """Offer a daily reminder at the Unix time ``at``. This renders a notice that only earlier releases wrote."""
         return self._say("remind-ask", time=self._language.time_of_day(at))
 
     def reminder_offer_buttons(self) -> dict[str, Any]:

@@ -79,5 +79,6 @@ def _guesses_left(language: Language, data: payloads.GuessResult) -> list[Html]:
 
 
 def _layout(parts: list[Html], picture: str, footer: list[Html]) -> Html:
-    # The bar gets its own line. Next to the number of guesses left, it would seem to depict that number.
+    # The bar gets its own line. If it were next to the number of guesses left, readers would take it for a picture of
+    # that number.
     return Html("\n".join([_SEPARATOR.join(parts), picture, *([_SEPARATOR.join(footer)] if footer else [])]))

@@ -100,7 +100,7 @@ class RoomTexts(TextsMixin):
         return self._say("left-none") if room is None else self._say("left", code=room.code or room.title)
 
     def room_dormant(self, room: Room) -> Html:
-        """Explain why the reader's new game is solo."""
+        """Explain that the reader's new game is solo because they have not played in ``room`` for a while."""
         return self._say("room-dormant", code=room.code or room.title)
 
     def room_dormant_button(self) -> dict[str, Any]:

@@ -28,7 +28,7 @@ class SharingTexts(DailyTexts):
     """Shared results and answers to inline queries."""
 
     def share_buttons(self, game: int | str | None) -> list[Button]:
-        """Return a row with the Share button for a game id or a daily's date; None shares the latest result."""
+        """Return a row with the Share button. ``game`` is a game id, a daily's date, or None for the latest result."""
         return [(self._say("share-button"), "/share" if game is None else f"/share {game}")]
 
     def shared(self, card: Scorecard, *, words: bool = False, challenge: bool = False) -> Html:
@@ -127,5 +127,8 @@ class SharingTexts(DailyTexts):
 
 
 def _row(exact: int, misplaced: int, places: int) -> str:
-    """Show counts, because one mark per symbol would seem to refer to positions. Only a correct guess is a full row."""
+    """Render one guess's marks as counts, or as a full row of marks if the guess is correct.
+
+    For other guesses, one mark per symbol would wrongly suggest that the marks refer to positions.
+    """
     return marks.EXACT * places if exact == places else marks.counts(exact, misplaced)

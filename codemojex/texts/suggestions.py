@@ -31,7 +31,7 @@ Suggestion = tuple[Html, dict[str, Any]]
 
 
 class SuggestionTexts(TextsMixin):
-    """Suggestions for input that the bot almost understood."""
+    """Suggests corrections for mistyped commands, options and guesses."""
 
     def suggest_command(self, text: str, commands: Sequence[str]) -> Suggestion | None:
         """Suggest one of ``commands`` for a mistyped command, or for a command name without the slash."""
@@ -69,7 +69,7 @@ class SuggestionTexts(TextsMixin):
         command = " ".join(words)
         if not _PLAIN_COMMAND.fullmatch(command) or len(command.encode()) > MAX_CALLBACK_BYTES:
             return None
-        # Outside a code span, tapping the command would send it without its arguments.
+        # Show the command in a code span. Otherwise Telegram would make it a link that sends it without its arguments.
         shown = label or Html(f"<code>{as_html(command)}</code>")
         return self._say("did-you-mean", suggestion=shown), menu([(as_html(label or command), command)])
 

@@ -1,6 +1,6 @@
-"""Emojis in messages: keyboards with their names, for screen readers and typing, and unfinished guesses.
+"""Render emojis with their names (for screen readers and for typing guesses), and render draft guesses.
 
-Names from all languages are accepted at once, because a group's members may use different ones.
+A player may type a name in any supported language, because a group's members may use different languages.
 """
 
 from __future__ import annotations
@@ -95,7 +95,8 @@ Pins = Sequence[str | None]
 
 def slots(draft: Sequence[str], pins: Pins) -> str:
     """Render a guess in progress: the pins in their positions, and the draft in the others."""
-    if len(draft) > pins.count(None):  # the draft covers pinned positions too, and the pins override them
+    # The draft includes the pinned positions, where the pins take precedence.
+    if len(draft) > pins.count(None):
         chosen = [*draft, *_EMPTY_SLOT * len(pins)]
         return "".join(pin or symbol for pin, symbol in zip(pins, chosen, strict=False))
     rest = iter(draft)

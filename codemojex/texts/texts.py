@@ -1,4 +1,4 @@
-"""`Texts`, one instance per language, composes every message that the handlers and the notifier send."""
+"""Defines `Texts`, which renders every message that the handlers and the notifier send in one language."""
 
 from __future__ import annotations
 
@@ -176,7 +176,7 @@ class Texts(
         return self._language.name(name, player_id)
 
     def refused(self, refusal: GuessRefused | GameRefused) -> Html | None:
-        """Return the message for a refusal, or None if there should be no reply, as after a flood's first warning."""
+        """Return the message for a refusal, or None to stay silent; see `refusals.refused`."""
         return refusals.refused(self._language, refusal)
 
     def refusal_buttons(self, refusal: GuessRefused | GameRefused) -> dict[str, Any] | None:
@@ -193,7 +193,7 @@ class Texts(
 
     def _vote(self, data: Mapping[str, Any]) -> Html:
         count = self.vote(data["votes"], data["needed"])
-        if "name" not in data:  # an earlier release wrote it
+        if "name" not in data:  # notices written by earlier releases do not name the voter
             return count
         voter = self._say("vote-named", name=self.name(data["name"], data["player_id"]))
         return Html(f"{voter}\n{count}")

@@ -15,7 +15,11 @@ _MAX_TIME_WORDS = 5  # as in "8 : 30 p. m."
 
 
 class _DayPart(NamedTuple):
-    """A part of the day, such as "evening": its default hour, and its middle hour, used to choose a.m. or p.m."""
+    """A part of the day, such as "evening".
+
+    ``default`` is the hour to use if the player gives none. ``middle`` decides whether a given hour is a.m. or p.m.:
+    the reading closer to it is chosen.
+    """
 
     default: int
     middle: int

@@ -43,11 +43,11 @@ def _zones_by_place() -> Mapping[str, str]:
 
 
 def _places() -> Iterator[tuple[str, str]]:
-    """Yield names with their zones. A later name overrides an earlier one."""
+    """Yield (place name, time zone) pairs. If a name occurs twice, the caller keeps the later pair."""
     canonical_names = get_global("zone_aliases")
     for zone in sorted(zones.names()):
         yield zone, zone
-        if "/" in zone and not zone.startswith("Etc/"):  # Etc/GMT+3 is three hours behind UTC
+        if "/" in zone and not zone.startswith("Etc/"):  # skip Etc/ names, whose sign is inverted
             yield zone.rpartition("/")[2], canonical_names.get(zone, zone)
     for code in languages():
         locale = babel.Locale.parse(code)

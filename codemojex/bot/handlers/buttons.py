@@ -1,4 +1,4 @@
-"""Taps on a game's card. Buttons that carry a command go to that command's handler instead."""
+"""Handle taps on the buttons of a game's card. Buttons that carry a command go to that command's handler instead."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _DRAFT_EDIT_KEYS: Mapping[Key, DraftKey] = {Key.DELETE: "del", Key.CLEAR: "clear
 
 
 def handle_tap(turn: Turn) -> None:
-    """Edit or submit the player's draft, give a hint or turn a page. The callback data may be forged."""
+    """Edit or submit the player's draft, give a hint or turn a page. The callback data is untrusted input."""
     query = turn.update.callback_query
     tap = None if query is None or query.message is None else read_tap(query.data)
     if tap is None:

@@ -1,4 +1,4 @@
-"""Challenge links and ``/rematch``."""
+"""Handlers for challenge links and ``/rematch``."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Service updates: changes to the bot's membership or write access, group migrations and pinned cards."""
+"""Handlers for changes to the bot's membership or write access, for group migrations and for pin notices."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def handle_membership(turn: Turn) -> None:
 
 
 def handle_write_access(turn: Turn) -> None:
-    """Record that a Mini App user has allowed the bot to message them, without sending ``/start``."""
+    """Record that a Mini App user who may never have sent ``/start`` has allowed the bot to message them."""
     chats.allow_messages(turn.ctx)
 
 

@@ -1,4 +1,4 @@
-"""``/coach``."""
+"""The handler for ``/coach``."""
 
 from __future__ import annotations
 
@@ -13,7 +13,10 @@ from codemojex.texts.markup import plain
 
 @command("coach", order=80, players_only=True, cost=coach.ask.cost)
 def ask_coach(turn: Turn) -> None:
-    """Ask for help or a review. ``yes`` and ``no`` answer the request for consent; a number is a game to review."""
+    """Ask the coach for a tip or a review.
+
+    The arguments ``yes`` and ``no`` answer the consent prompt. A number is the id of the game to review.
+    """
     result: QuestionAccepted | NeedsConsent
     match turn.words:
         case ["no"]:
@@ -22,7 +25,7 @@ def ask_coach(turn: Turn) -> None:
         case [number] if number.isascii() and number.isdigit() and len(number) < 19:
             result = coach.review(turn.ctx, int(number))
         case [] if turn.pressed is not None and turn.pressed_message is None:
-            # The button under a finished game asks for its review, even if another game has started.
+            # This is the button under a finished game, so review that game even if another one has started.
             result = coach.review(turn.ctx)
         case [] | ["yes"]:
             result = coach.ask(turn.ctx, agreed=bool(turn.args), replaces=turn.pressed_message)

@@ -1,4 +1,4 @@
-"""``/daily``."""
+"""The handler for ``/daily``, which starts the daily puzzle or sets its reminder."""
 
 from __future__ import annotations
 
@@ -12,7 +12,10 @@ from codemojex.texts.deep_links import daily_link
 
 
 def _link_to_private(turn: Turn) -> None:
-    """Link to the daily, which is played in private. A tap on a daily post also adds the player to that post."""
+    """Answer ``/daily`` in a group with a link to the private chat, where the daily puzzle is played.
+
+    A player who pressed the button on the group's daily post is also added to that post's list of players.
+    """
     link = daily_link(turn.bot)
     if turn.pressed is None:
         turn.reply(turn.texts.daily_in_group(link))

@@ -1,4 +1,4 @@
-"""``/giveup`` and ``/verify``."""
+"""Handlers for ``/giveup`` and ``/verify``."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""``/invite``, ``/join`` and ``/leave``."""
+"""Handlers for ``/invite``, ``/join`` and ``/leave``."""
 
 from __future__ import annotations
 
@@ -21,8 +21,8 @@ _PLAYER_ID = re.compile(r"[1-9][0-9]{0,15}")
 def invite(turn: Turn) -> None:
     """Show the player's room and its link, or ``start`` a game there.
 
-    The owner can change the code with ``new``, remove a member with ``out ID``, or give the number of
-    members at which a game starts.
+    The room's owner can also pass ``new`` to change the room code, ``out ID`` to remove a member, or a number
+    to start a game automatically once the room has that many members.
     """
     result: Lobby | Started | Resumed | None
     match turn.words:

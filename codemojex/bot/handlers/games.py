@@ -1,4 +1,4 @@
-"""``/new`` and ``/board``."""
+"""Handlers for ``/new`` and ``/board``."""
 
 from __future__ import annotations
 
@@ -48,7 +48,8 @@ def new(turn: Turn) -> None:
     requested = read_options(words)
     if _CHOOSER_ARGUMENT in turn.args:
         options = games.preview(turn.ctx, requested)
-        # Only the chooser's own buttons carry options. Any other message with this button must not be overwritten.
+        # Edit the message in place only if it is the level chooser, whose buttons are the only ones that pass options
+        # with "?". Any other message with a "/new ?" button must not be overwritten.
         answer = turn.show if words else turn.reply
         answer(turn.texts.levels(options), _chooser_buttons(turn.texts, options))
         return
@@ -81,7 +82,7 @@ def _running_game_policy(turn: Turn) -> IfRunning:
         flags |= IfRunning.QUEUE
     if INSTEAD in turn.args:
         flags |= IfRunning.GIVE_UP
-    if turn.pressed is not None:  # "Play" continues a game; a level button corrects the previous choice
+    if turn.pressed is not None:  # "Play" resumes the open game; a level button replaces it if unplayed
         flags |= IfRunning.REPLACE_UNPLAYED if turn.args else IfRunning.RESUME
     return flags
 

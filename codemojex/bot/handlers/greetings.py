@@ -1,4 +1,4 @@
-"""``/start`` and its deep links, ``/help``, ``/rules`` and ``/ping``."""
+"""Handlers for ``/start`` and its deep links, ``/help``, ``/rules`` and ``/ping``."""
 
 from __future__ import annotations
 
@@ -22,7 +22,10 @@ _HELP_PAGES = {tab.value: tab for tab in HelpTab} | {"modes": HelpTab.SCORE, "fr
 
 
 def _greet_group(turn: Turn) -> None:
-    """Introduce the bot. An argument means that a link just added the bot, so it has already greeted the group."""
+    """Introduce the bot in a group, unless ``/start`` has an argument.
+
+    An argument comes from the link that adds the bot to a group, and the bot already sent a greeting when it joined.
+    """
     if not turn.args:
         sees_all = bool(turn.bot.bot.can_read_all_group_messages) or chats.bot_sees_all(turn.ctx)
         turn.reply(

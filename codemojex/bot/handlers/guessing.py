@@ -1,4 +1,7 @@
-"""``/guess``, and messages without a command. Plain guesses mostly take the faster path in `Batch`."""
+"""Handlers for ``/guess`` and for messages without a command.
+
+Most plain guesses never reach these handlers, because `Batch` submits them in bulk.
+"""
 
 from __future__ import annotations
 
@@ -29,7 +32,8 @@ from codemojex.texts.symbols import vocabulary
 @command("guess", order=30, players_only=True, cost=guesses.submit.cost)
 def guess(turn: Turn) -> None:
     """Submit the text after the command. This reaches the bot even in groups with privacy mode on."""
-    # The command is ASCII and starts the message, so its length in UTF-16 units equals its length here.
+    # Telegram measures the command in UTF-16 units. The command is ASCII and starts the message, so that length is also
+    # the number of Python characters to skip.
     submitted = guesses.submit(turn.ctx, _typed_input(turn, skip=turn.message.entities[0].length))
     if turn.pressed is not None:
         turn.show(turn.texts.guess_accepted(submitted.symbols))
@@ -64,7 +68,7 @@ def group_text(turn: Turn) -> None:
 
 def attachment(turn: Turn) -> None:
     """Answer a picture, sticker or voice message in a private chat by saying that the bot reads only text."""
-    if turn.message.media_group_id is None or turn.message.caption:  # once per album
+    if turn.message.media_group_id is None or turn.message.caption:  # reply only once to an album
         turn.reply(turn.texts.only_text())
 
 
@@ -90,7 +94,7 @@ def _try_enter_room(turn: Turn) -> bool:
     try:
         friend_rooms.enter(turn, code)
     except NoSuchRoom:
-        return False  # six letters may just be a word
+        return False  # the text may be an ordinary word that only looks like a code
     return True
 
 

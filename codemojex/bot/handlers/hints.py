@@ -1,4 +1,4 @@
-"""``/hint`` and ``/skip``."""
+"""Handlers for ``/hint`` and ``/skip``."""
 
 from __future__ import annotations
 

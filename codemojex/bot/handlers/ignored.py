@@ -1,4 +1,4 @@
-"""Messages that never count: edits, and guesses from anonymous senders. Each sender is warned once per chat."""
+"""Warn that edited messages and guesses from anonymous senders are ignored. Each warning is sent only once."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def _has_code_length(text: str) -> bool:
 
 
 def handlers() -> list[Handler]:
-    """Return the handlers for messages that never count."""
+    """Return the handlers that warn about edited messages and anonymous guesses."""
     return [
         MessageHandler(EDITED & filters.TEXT, warn_about_edit),
         MessageHandler(SENT_AS_CHAT & filters.TEXT, warn_anonymous_guess),

@@ -1,4 +1,4 @@
-"""``/pin`` and ``/unpin``."""
+"""Handlers for ``/pin`` and ``/unpin``."""
 
 from __future__ import annotations
 

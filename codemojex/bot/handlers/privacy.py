@@ -1,4 +1,4 @@
-"""``/privacy``."""
+"""The handler for ``/privacy``."""
 
 from __future__ import annotations
 
@@ -24,7 +24,10 @@ def _cost(argument: str) -> Sequence[RateLimitKind]:
     completions={"": (tuple(RequestKind),)},
 )
 def privacy_(turn: Turn) -> None:
-    """Say what is stored. ``export`` sends it; ``forget`` asks for confirmation, and ``forget yes`` deletes it."""
+    """Describe the data that is stored about the player, or export or delete it.
+
+    ``export`` sends the data. ``forget`` asks for confirmation, and ``forget yes`` deletes the data.
+    """
     match turn.words:
         case ["export"]:
             _request(turn, RequestKind.EXPORT)

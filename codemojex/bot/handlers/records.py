@@ -1,4 +1,4 @@
-"""``/stats`` and ``/top``."""
+"""Handlers for ``/stats`` and ``/top``."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _NUMBER = re.compile(r"[1-9][0-9]{0,17}")
 
 @command("stats", menu=Menu.PRIVATE, order=140, players_only=True)
 def stats(turn: Turn) -> None:
-    """Show the player's statistics, a page of their ``games``, or one ``game``."""
+    """Show the player's statistics. ``games [PAGE]`` lists their past games, and ``game ID`` shows one of them."""
     texts = turn.texts
     match turn.words:
         case ["games"]:

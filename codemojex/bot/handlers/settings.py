@@ -1,4 +1,4 @@
-"""``/settings``."""
+"""The handler for ``/settings``."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""``/share`` and inline queries."""
+"""Handlers for ``/share`` and inline queries."""
 
 from __future__ import annotations
 
@@ -56,11 +56,11 @@ def _show_result(turn: Turn, shared: SharedResult, requested: ShareFormat | None
     )
     summary = partial(texts.shared, card, challenge=shared.challenge_code is not None)
     text = rows(summary(words=share_format is not ShareFormat.MARKS), link)
-    # A link can send only text, so the button under a picture sends the marks.
+    # A share link can carry only text, so the Send button under a picture shares the marks as text.
     markup = texts.share_menu(card, summary(words=share_format is ShareFormat.WORDS), link, share_format)
     if share_format is ShareFormat.PICTURE:
         turn.send_picture({"text": text, "card": texts.picture(card), "markup": markup})
-    elif requested is None:  # a button without a format is under a message that must not be overwritten
+    elif requested is None:  # no format: the button is on another message, which must not be overwritten
         turn.reply(text, markup)
     else:
         turn.show(text, markup)

@@ -24,19 +24,19 @@ from codemojex.store.changes import Topic
 from codemojex.store.errors import StoreDown
 
 POLL_S = 3.0
-"""A stream that has not been read for this long is compared with the database."""
+"""A stream that has been idle for this long is compared with the database, in case it missed a wake-up."""
 
 CROWD = 10
 """If a change wakes more streams than this, they are read at low priority, so that players' own results go first."""
 
 _TICK_S = 0.5
 _BATCH_INTERVAL_S = 0.025
-# On SQLite, the event loop waits for each batch.
+# Batches are small because on SQLite each read blocks the event loop.
 _SNAPSHOT_BATCH_SIZE, _OUTLINE_BATCH_SIZE = 50, 200
 
 
 class Hub:
-    """Tracks the open streams.
+    """Tracks this process's open event streams, and wakes them when their game or room changes.
 
     Args:
         capacity: the maximum number of streams.
@@ -108,14 +108,14 @@ class Hub:
         stream.outline, stream.registered = snapshot.outline, snapshot.outline.version.registered
         topics = _topics(stream)
         if not topics <= stream.topics:
-            stream.wake(urgent=False)  # the new room may have changed since the read
+            stream.wake(urgent=False)  # the room may have changed between the read and the subscription
         self._subscribe(stream, topics)
         return snapshot
 
     async def run(self) -> None:
-        """Poll until `stop`."""
+        """Check idle streams for missed changes until `stop` is called."""
         while not self._stop.is_set():
-            with contextlib.suppress(StoreDown):  # requests and the sweep log the outage
+            with contextlib.suppress(StoreDown):  # API requests and the sweep already log the outage
                 await self._poll()
             await sleep_unless_stopped(self._stop, _TICK_S)
 
@@ -131,7 +131,7 @@ class Hub:
         await self._background_reads.close()
 
     async def _poll(self) -> None:
-        """Wake the idle streams that are out of date or must end."""
+        """Wake each idle stream whose state differs from the database or whose launch data has expired."""
         idle_since, now = time.monotonic() - POLL_S, self._runner.rules.clock()
         idle = [stream for stream in self._streams if stream.checked_at <= idle_since]
         for start in range(0, len(idle), _OUTLINE_BATCH_SIZE):

@@ -7,7 +7,7 @@ STREAMS_PER_PLAYER = 5
 REPLACEABLE_AFTER_S = 30.0
 """When a player is at the limit, a new stream replaces one that is at least this old.
 
-A phone that changes networks leaves its old connections open.
+The old stream is probably dead: a phone that changes networks leaves its previous connections open.
 """
 
 

@@ -1,4 +1,4 @@
-"""Read the state of many streams at once, in a constant number of statements."""
+"""Read the state of many streams together, in a constant number of SQL statements."""
 
 from __future__ import annotations
 
@@ -13,21 +13,24 @@ from codemojex.play.actions.types import Actor, Session
 
 
 class Watch(NamedTuple):
-    """The subject of a stream: the friends' room that the actor is in, and optionally a game."""
+    """What a stream follows: the actor's friends' room and, optionally, one game."""
 
     actor: Actor
     game_id: int | None
 
 
 class Outline(NamedTuple):
-    """The part of a stream's state that is cheap to read. If it is unchanged, so is the snapshot."""
+    """The part of a stream's state that is cheap to read.
+
+    If it is the same as at the previous read, the full `Snapshot` has not changed either.
+    """
 
     version: Version
     room: RoomSnapshot | None
 
 
 class Snapshot(NamedTuple):
-    """A stream's whole state."""
+    """The full state that a stream sends to its client."""
 
     outline: Outline
     game: GameSnapshot | None

@@ -41,7 +41,7 @@ class Stream:
     _read_at: float = 0.0
 
     def wake(self, *, urgent: bool) -> None:
-        """Make `wait` return: at once if ``urgent``, otherwise `BACKGROUND_GAP_S` after the previous read."""
+        """Make `wait` return: immediately if ``urgent``, otherwise `BACKGROUND_GAP_S` after the previous read."""
         self._woken.set()
         if urgent:
             self._urgent.set()

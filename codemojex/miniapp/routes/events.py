@@ -27,7 +27,7 @@ _HEADERS = {
     **HEADERS,
     "Content-Type": "text/event-stream",
     "Cache-Control": "no-store, no-transform",  # a proxy that compresses the stream also buffers it
-    "X-Accel-Buffering": "no",  # nginx
+    "X-Accel-Buffering": "no",  # turns off response buffering in nginx
 }
 _PING = b": ping\n\n"
 
@@ -52,7 +52,7 @@ async def stream_events(call: Call) -> web.StreamResponse:
 
 
 class _Sender:
-    """Turns the wake-ups of one stream into events."""
+    """Writes server-sent events to one client whenever its game or room changes."""
 
     def __init__(self, call: Call, stream: Stream) -> None:
         self._call = call
@@ -103,7 +103,7 @@ class _Sender:
         return _PING
 
     async def _check_launch(self) -> None:
-        """Repeat the checks of the request that opened the stream. Group membership is cached."""
+        """Check that the launch data has not expired and that the player is still in the group, if there is one."""
         services, launch = self._call.services, self._call.launch
         if launch.expires_at < services.runner.rules.clock():
             raise ApiError("auth_expired")

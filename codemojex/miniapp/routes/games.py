@@ -1,4 +1,4 @@
-"""Start, read, play and end games."""
+"""Routes that start, read, play and end games."""
 
 from __future__ import annotations
 

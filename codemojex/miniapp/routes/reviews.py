@@ -1,4 +1,4 @@
-"""The coach's review of a finished game."""
+"""The route that returns the coach's review of a finished game."""
 
 from __future__ import annotations
 
@@ -11,7 +11,8 @@ from codemojex.miniapp.call import Call
 from codemojex.miniapp.responses import json_response
 from codemojex.play.actions.miniapp import reviews
 
-# The sum must be less than the grace period that requests get at shutdown.
+# The pauses between checks for the finished review. Their sum must be less than the grace period that requests get at
+# shutdown.
 _POLL_DELAYS_S = (0.05, 0.1, 0.2, 0.4, 1.0)
 
 

@@ -20,7 +20,7 @@ onUpdate(() => {
 });
 document.addEventListener("keydown", handleShortcut);
 
-// The stream follows one game. A game that was started in chat is found by reading the session again.
+// The event stream covers only the open game, so read the session again to find a game that was started in the chat.
 onResume(() => {
   if (!running()) return;
   connect();

@@ -14,15 +14,15 @@ const initial = {
   game: /** @type {Game | null} */ (null),
   stats: /** @type {Stats | "failed" | null} */ (null),
   review: /** @type {Review | "loading" | "failed" | null} */ (null),
-  /** Overrides the snapshot's setting once the player has changed it. */
+  /** The daily reminder setting that the player just chose. Unless null, it overrides the game snapshot's value. */
   reminder: /** @type {boolean | null} */ (null),
 
   draft: /** @type {Draft} */ ({ slots: [], selected: null }),
   notes: /** @type {Notes} */ ({ crossed_out: [], locked: [] }),
   outbox: /** @type {Outgoing[]} */ ([]),
-  /** Whether taps make notes instead of composing. */
+  /** Whether notes mode is on, in which taps cross out or lock emojis instead of editing the draft. */
   noting: false,
-  /** Whether a group's feed is reduced to the player's own guesses. */
+  /** Whether a group game shows only the player's own guesses. */
   onlyMine: false,
   tips: false,
   /** The ids of the duels whose result the player has seen in the list of rivals. */

@@ -47,7 +47,7 @@ export function describeGuess(guess, game) {
 }
 
 /**
- * Explain the results of a mode that does not show both marks.
+ * Explain how to read results in a mode that does not show both the exact and the misplaced count.
  * @param {Game["reveals"]} reveals
  */
 export function explainResults(reveals) {

@@ -1,9 +1,9 @@
 /**
  * Detect that the player has deleted their data, and clear this device's local storage too.
  *
- * The page's history entry records that it has served a registered player. Unlike storage, that entry does not identify
- * the player. It survives a reload, but not closing the app. So after a player's data is deleted, a reload does not
- * start a new game, but reopening the app does.
+ * The page's browser history entry records that the player was registered. Unlike local storage, that entry does not
+ * identify the player, so it can be kept. It survives a reload, but not closing the app. After a player's data is
+ * deleted, a reload therefore does not start a new game (which would register them again), but reopening the app does.
  */
 
 import { clear, load, save } from "../platform/storage.js";
@@ -13,7 +13,7 @@ import { clear, load, save } from "../platform/storage.js";
 const REGISTERED = "registered";
 
 /**
- * Clear local storage unless it was written since the player last registered.
+ * Clear local storage if the player is not registered, or if it dates from an earlier registration.
  * @param {Session} session
  */
 export function adoptSession({ registered_at: registeredAt }) {
@@ -24,7 +24,7 @@ export function adoptSession({ registered_at: registeredAt }) {
 }
 
 /**
- * Return whether the player was forgotten while this page was open.
+ * Return whether the player's data was deleted while this page was open.
  * @param {Session} session
  */
 export function wasForgotten(session) {
@@ -32,7 +32,7 @@ export function wasForgotten(session) {
 }
 
 /**
- * Delete the stored values. The reload discards in-memory state, including requests that are waiting for a retry.
+ * Clear local storage and reload the page, which discards in-memory state such as requests waiting for a retry.
  */
 export function forget() {
   clear();

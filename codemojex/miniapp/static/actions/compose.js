@@ -1,4 +1,4 @@
-/** Composing a guess and making notes. Nothing here waits for the network. */
+/** Actions that edit the draft guess and the notes. None of them waits for the network. */
 
 import { symbolName, symbolNames, t } from "../i18n.js";
 import * as drafts from "../logic/draft.js";

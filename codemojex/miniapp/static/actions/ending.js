@@ -1,4 +1,4 @@
-/** What a player can ask for after a game: the review, stats, sharing and the daily reminder. */
+/** Actions available after a game: load the review and the stats, share the result and set the daily reminder. */
 
 import { t } from "../i18n.js";
 import { requestWriteAccess, share } from "../platform/telegram.js";
@@ -38,7 +38,7 @@ export function shareResult({ id }) {
 
 /** @param {boolean} enabled */
 export async function setReminder(enabled) {
-  // Ask outside `command`: if the Telegram client never answered, the page would stay busy.
+  // Request the permission outside `command`, or the page would stay busy if the Telegram client never answered.
   if (enabled && !(await requestWriteAccess())) return toast(t("reminder-needs-access"));
   await command(async () => {
     const zone = enabled && { time_zone: Intl.DateTimeFormat().resolvedOptions().timeZone };

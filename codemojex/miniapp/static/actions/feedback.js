@@ -1,4 +1,4 @@
-/** Show the player what happened, and why something failed. */
+/** Show toasts and error screens, and run requests whose failure must be reported to the player. */
 
 import { t } from "../i18n.js";
 import { ApiError, request } from "../net/api.js";
@@ -65,7 +65,7 @@ export function report(error) {
 }
 
 /**
- * Run a command that the player waits for, and report its failure. A second tap in the meantime is ignored.
+ * Run an action while the page is marked busy, and report its failure. Does nothing if the page is already busy.
  * @param {() => Promise<unknown>} run
  */
 export async function command(run) {
@@ -81,7 +81,7 @@ export async function command(run) {
 }
 
 /**
- * Send a request on behalf of a waiting player.
+ * Send a request that the player is waiting for, retrying transient errors for a few seconds only.
  * @template T
  * @param {string} method
  * @param {string} path

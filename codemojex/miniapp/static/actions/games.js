@@ -10,7 +10,7 @@ import { open, receive, refreshSession, setCurrentGame } from "./sync.js";
 /** @import { Game } from "../types.js" */
 
 /**
- * Open the game that a request returns.
+ * Send a request, and open the game in its response.
  * @param {string} method
  * @param {string} path
  * @param {object} [body]

@@ -31,7 +31,7 @@ export function canGuess(game) {
 }
 
 /**
- * Whether a guess may not have reached the server yet. The next one has to wait, which keeps them in order.
+ * Whether a guess may still be on its way to the server. If so, the next guess must wait, to keep guesses in order.
  * @param {Game} game
  */
 export function isSending(game) {

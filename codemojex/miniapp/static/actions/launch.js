@@ -1,4 +1,4 @@
-/** Load the session and the messages, then go straight to a game. */
+/** Start the app: load the session and the translated messages, then open the first screen. */
 
 import { setStrings } from "../i18n.js";
 import { ApiError, commonHeaders, request } from "../net/api.js";
@@ -57,13 +57,13 @@ async function openFirstScreen({ launch: link, game, room, group, registered_at:
   else if (link?.kind === "daily") await enter("POST", "api/daily");
   else if (group && game?.playing && !registeredAt) await enter("POST", "api/games", { group: true });
   else if (game) open(game);
-  // A new game would start the timer for other players too, so wait for the player to tap.
+  // In a group or a room, a new game would start the timer for other players too, so show the lobby instead.
   else if (group) update({ screen: "group" });
   else if (room) showRoom();
   else await enter("POST", "api/games", {});
 }
 
-/** A reload returns to the same game, even if it has just ended, and does not follow the launch link again. */
+/** Reopen the game that was shown before a reload, even if it has ended, and return whether a game was opened. */
 async function reopenAfterReload() {
   const [navigation] = /** @type {PerformanceNavigationTiming[]} */ (
     performance.getEntriesByType("navigation")
@@ -85,7 +85,7 @@ async function reopenAfterReload() {
 }
 
 /**
- * Explain the wait while the launch keeps retrying.
+ * Show an outage screen while the launch is being retried. Always returns true, so that the retries continue.
  * @param {ApiError} error
  * @param {number} failures
  */

@@ -1,4 +1,4 @@
-/** Sheets and the back button. The page leaves the URL alone, because its fragment holds the launch data. */
+/** Open and close sheets (modal dialogs), and go back. The URL never changes: its fragment holds the launch data. */
 
 import { state, update } from "../state.js";
 import { loadStats } from "./ending.js";

@@ -1,4 +1,4 @@
-/** Keep the draft on this device and the notes on the server, without making the player wait for either. */
+/** Save the draft in local storage, and save the notes to the server in the background. */
 
 import { draftFrom } from "../logic/draft.js";
 import { fitNotes } from "../logic/notes.js";

@@ -1,4 +1,4 @@
-/** The friends' room. */
+/** Actions that create, join and leave a friends' room, and start its games. */
 
 import { t } from "../i18n.js";
 import { share } from "../platform/telegram.js";

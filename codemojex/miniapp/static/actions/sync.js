@@ -44,7 +44,8 @@ export function connect() {
   closeStream();
   closeStream = openStream(state.game ? `api/events?game=${state.game.id}` : "api/events", {
     onEvent(name, data) {
-      // A new stream does not report that the player's data was deleted while the page was disconnected.
+      // If the player's data was deleted while the page was disconnected, the new stream does not report it. Read the
+      // session again to find out.
       if (state.connection !== "online") refreshSession(false);
       update({ connection: "online" });
       if (name === "game") receive(/** @type {Game} */ (data));
@@ -60,7 +61,7 @@ export function connect() {
 }
 
 /**
- * Apply a snapshot of the open game; others are ignored.
+ * Apply a snapshot of the open game. Snapshots of other games are ignored.
  * @param {Game} snapshot
  */
 export function receive(snapshot) {
@@ -92,8 +93,8 @@ function finish(game, showFinalRow) {
   loadEnding(game);
   refreshSession(replaced);
 
-  // The pause also stops a double tap on Submit from hitting the ending screen's buttons, and gives a game that
-  // replaces this one time to arrive.
+  // Pause before showing the ending screen, so that the player sees the last result. The pause also stops a double tap
+  // on Submit from hitting that screen's buttons, and gives a replacement game time to arrive.
   const pauseMs = reducedMotion.matches ? FINAL_ROW_MS / 3 : FINAL_ROW_MS;
   setTimeout(
     () => {
@@ -107,7 +108,7 @@ function finish(game, showFinalRow) {
 /** @param {Game} game */
 function loadEnding(game) {
   loadStats();
-  // A review costs the server far more than a whole game, so only newcomers get one without asking.
+  // A review costs the server far more than a whole game, so it is loaded automatically only for new players.
   if (game.ending?.can_review && state.session?.learning) loadReview();
 }
 
@@ -122,7 +123,7 @@ function receiveRoom(room) {
   }
   if (room.game_id === null || room.game_id === before.game_id || room.game_id === state.game?.id) return;
   announce(t("race-started"));
-  // A player who is in the middle of another game gets a banner instead.
+  // Open the room's new game, unless the player is in the middle of another game. That player sees a banner instead.
   if (state.screen === "room" || state.game?.kind === "room") {
     request("GET", `api/games/${room.game_id}`).then(
       ({ game }) => open(game),

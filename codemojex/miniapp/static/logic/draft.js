@@ -1,4 +1,4 @@
-/** The guess being composed. Every function returns a new draft and leaves locked spots alone. */
+/** Pure functions that edit the draft (the guess being composed). They never change a locked spot. */
 
 /** @typedef {(string | null)[]} Slots One emoji, or null, for each spot. */
 /** @typedef {{ slots: Slots, selected: number | null }} Draft */
@@ -22,8 +22,8 @@ export function completed({ slots }) {
 }
 
 /**
- * Put an emoji in the selected spot, or else the first empty one. An emoji that is already in the draft moves to
- * the selected spot, or is removed. Returns the same draft if nothing can change.
+ * Put an emoji in the selected spot, or else in the first empty spot. If the emoji is already in the draft, move it to
+ * the selected spot, or remove it if no other spot is selected. Returns the same draft if nothing can change.
  * @param {Draft} draft
  * @param {Slots} locked
  * @param {string} symbol
@@ -42,7 +42,7 @@ export function pressKey(draft, locked, symbol) {
 }
 
 /**
- * Select a spot, swap it with the selected one, or empty it if it is the selected one.
+ * Handle a tap on a spot: select it, swap it with the selected spot, or empty it if it is already selected.
  * @param {Draft} draft
  * @param {Slots} locked
  * @param {number} index
@@ -82,7 +82,7 @@ export function erase(draft, locked) {
 }
 
 /**
- * Return a draft that is as close to `symbols` as the locks allow.
+ * Return a draft filled with `symbols`, except that locked emojis keep their spots.
  * @param {Slots} symbols
  * @param {Slots} locked
  * @returns {Draft}

@@ -30,7 +30,8 @@ export function palette(theme, prefersDark) {
   // Text that is readable on `raised`, the surface closest to the text colour, is readable on all other surfaces.
   const raised = mix(background, shade, dark ? 0.22 : 0.13);
   const text = readable(parse(theme.text_color) ?? fallback.text, raised, ink);
-  // Darkening a pale button for white text would make it look disabled on a dark page.
+  // On a pale button, use black text. Darkening the button to suit white text would make it look disabled on a dark
+  // page.
   const onButton = contrast(button, WHITE) < (dark ? 3 : 2) ? BLACK : WHITE;
   const surface = mix(background, shade, dark ? 0.11 : 0.06);
   const tint = mix(background, button, dark ? 0.2 : 0.11);

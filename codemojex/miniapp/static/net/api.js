@@ -25,7 +25,7 @@ export class ApiError extends Error {
 }
 
 /**
- * Convert a failed response, which may come from a proxy and have any body.
+ * Convert a failed response to an `ApiError`. The response may come from a proxy, so its body may not be JSON.
  * @param {Response} response
  */
 export async function errorFrom(response) {
@@ -36,7 +36,7 @@ export async function errorFrom(response) {
 let clockOffsetMs = 0;
 
 /**
- * Return the milliseconds until a time by the server's clock, because the phone's clock may be wrong.
+ * Return the milliseconds until `time`, measured by the server's clock because the phone's clock may be wrong.
  * @param {string} time
  */
 export function msUntil(time) {

@@ -8,7 +8,7 @@ const MAX_DELAY_MS = 8000;
 const MAX_WAIT_MS = 4000;
 
 /**
- * Wait before the next attempt. The wait ends early when the player or the network comes back.
+ * Wait before the next attempt. The wait ends early if the player returns to the app or the network reconnects.
  * @param {number} failures The number of consecutive failures, at least 1.
  * @param {number} atLeastMs
  * @returns {Promise<void>}
@@ -45,7 +45,7 @@ export async function retry(send, shouldRetry = () => true) {
 }
 
 /**
- * Retry for as long as a player can be expected to wait.
+ * Retry for a few seconds at most. Use this for requests that the player is waiting for.
  * @template T
  * @param {() => Promise<T>} send
  */
@@ -55,7 +55,7 @@ export function retryBriefly(send) {
 }
 
 /**
- * Return whether a rate limit imposes a wait that the player must be told about.
+ * Return whether the error is a rate limit with a wait long enough that the player must be told about it.
  * @param {ApiError} error
  */
 export const isLongLimit = (error) => error.limited && error.retryAfterMs >= MAX_WAIT_MS;

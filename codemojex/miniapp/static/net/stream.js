@@ -1,4 +1,4 @@
-/** The event stream. Every connection starts with whole snapshots, so reconnecting loses nothing. */
+/** The event stream client. Every connection starts with full snapshots, so no change is lost by reconnecting. */
 
 import { parseEvents } from "../logic/events.js";
 import { ApiError, commonHeaders, errorFrom } from "./api.js";
@@ -15,7 +15,7 @@ const STABLE_AFTER_MS = 5000;
  */
 
 /**
- * Keep a stream open.
+ * Open an event stream, and reconnect after transient errors.
  * @param {string} path
  * @param {Listener} listener
  * @returns {() => void} A function that closes the stream.
@@ -70,8 +70,8 @@ async function read(path, connection, onEvent) {
       buffer = rest;
       for (const { name, data } of events) {
         const payload = JSON.parse(data);
-        // An error event has no HTTP status, so it is retried. If the error is permanent, the next request gets a
-        // status.
+        // An error event has no HTTP status, so it counts as transient. If the error is in fact permanent, the
+        // reconnection fails with an HTTP status, which stops the retries.
         if (name === "error") return new ApiError(payload.error ?? payload);
         onEvent(name, payload);
       }

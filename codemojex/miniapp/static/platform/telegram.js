@@ -1,4 +1,4 @@
-/** Telegram's WebApp API, guarded by version. The game does not wait for Telegram's script, and works without it. */
+/** Version-checked wrappers for Telegram's WebApp API. The game works even if Telegram's script never loads. */
 
 /** @typedef {Window["Telegram"]["WebApp"]} WebApp */
 
@@ -11,7 +11,7 @@ export const initData = app?.initData || fragment.get("tgWebAppData") || "";
 
 const fields = new URLSearchParams(initData);
 
-/** Distinguishes one launch from another without containing the signature. */
+/** An id for this launch of the app. It omits the signature, so it is safe to store. */
 export const launchId = `${fields.get("auth_date")} ${fields.get("start_param")}`;
 
 /** @type {{ language_code?: string, allows_write_to_pm?: boolean }} Unverified, so it only selects a language and skips a prompt. */
@@ -128,7 +128,7 @@ export function share({ text, link, prepared_id: preparedId }) {
       sharing.shareMessage(preparedId, () => {});
       return;
     } catch {
-      // The script throws if the client never answered an earlier call.
+      // Telegram's script throws if the client never answered an earlier call. Fall back to sharing a link.
     }
   }
   // Avoid URLSearchParams: it encodes a space as "+", which Telegram for iOS displays literally.

@@ -45,7 +45,7 @@ export function patch(parent, children) {
     else if (child || child === 0) wanted.set(`#${index}`, String(child));
   });
 
-  // Remove first: moving a kept element past a stale one would take its focus away.
+  // Remove stale nodes first. Otherwise kept elements would have to be moved past them, and a move loses the focus.
   const kept = new Map();
   for (const node of [...parent.childNodes]) {
     const key = rendered.get(node)?.key;

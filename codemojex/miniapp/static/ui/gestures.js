@@ -10,7 +10,7 @@ const DRAG_THRESHOLD_PX = 10;
  * @property {((index: number) => void) | null} [drop] Makes the button draggable onto its siblings.
  */
 
-/** Whether the current press has been handled, so that the click or context menu after it must be ignored. */
+/** Whether the current press was already handled as a long press or a drag, so that its click must be ignored. */
 let handled = false;
 let cancelHold = () => {};
 
@@ -52,7 +52,7 @@ export function gestures({ tap, hold, drop }) {
 }
 
 /**
- * Follow one press until it ends.
+ * Track the pointer from a press until its release, to detect a long press or a drag.
  * @param {PointerEvent} down
  * @param {Gestures["hold"]} hold
  * @param {Gestures["drop"]} drop

@@ -1,4 +1,6 @@
-/** Keyboard shortcuts on the board. As in chat, letters and digits stand for the emojis by position. */
+/**
+ * Keyboard shortcuts on the board. As in the chat, A or 1 selects the first emoji key, B or 2 the second, and so on.
+ */
 
 import { clear, crossOut, erase, startFrom, tapKey } from "../actions/compose.js";
 import { canGuess, submit } from "../actions/guesses.js";
@@ -31,7 +33,7 @@ export function handleShortcut(event) {
 }
 
 /**
- * Return the position that a key stands for, or -1. On a non-Latin layout, the physical key decides.
+ * Return the index of the emoji that a key selects, or -1. On a non-Latin layout, the physical key is used.
  * @param {KeyboardEvent} event
  */
 function keyIndex({ key, code }) {

@@ -27,12 +27,12 @@ export function banner() {
     );
   }
   const other = session?.game;
-  // Opening the app starts a solo game, which the player may never have wanted.
+  // Opening the app starts a solo game automatically, so do not offer to continue one that has no guesses.
   const untouched = other?.kind === "solo" && other.guesses.length === 0;
   if (screen === "ending" && other && other.id !== game.id && !other.ending && !untouched) {
     return view(t("other-game"), t("continue"), () => resume(other.id));
   }
-  // News from a rival never interrupts a game. Until the game ends, only the dot in the header shows it.
+  // Do not interrupt a game with news about a rival. During a game, only a dot in the header indicates the news.
   const idle = screen === "ending" || (game.kind === "solo" && game.guesses.length === 0);
   const news = idle && rivalNews();
   return news ? view(rivalHeadline(news), t("rivals-open"), showRivals) : null;

@@ -1,4 +1,4 @@
-/** The spots of the next guess, the emoji keys and the toolbar. */
+/** The controls for composing a guess: its spots, the emoji keys and the toolbar. */
 
 import {
   clear,
@@ -117,7 +117,8 @@ function toolbar(game, active) {
       icon("pencil"),
       t("notes"),
     ),
-    // Submit is never `disabled`, so that it keeps the focus after a guess and a tap can explain what is missing.
+    // Submit uses `aria-disabled` instead of `disabled`, so that it keeps the focus after a guess, and so that tapping
+    // it can still explain why the guess cannot be sent.
     h(
       "button.button.primary",
       { id: "submit", "aria-disabled": !ready, ...gestures({ tap: submit }) },

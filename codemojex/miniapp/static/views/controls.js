@@ -32,7 +32,7 @@ export function iconButton(name, label, onclick) {
 }
 
 /**
- * An emoji that only decorates the text beside it.
+ * Render a decorative emoji, which is hidden from screen readers.
  * @param {string} symbol
  */
 export const emoji = (symbol) => h("span.emoji", { key: symbol, "aria-hidden": true }, symbol);
@@ -47,7 +47,7 @@ export const screenTitle = (text) => h("h1", { id: "screen-title", tabindex: -1 
 export const spoken = (text) => h("span.visually-hidden", {}, text);
 
 /**
- * A person's initial, on a colour that depends on their whole name.
+ * Render an avatar: the person's initial on a background colour derived from their name.
  * @param {string} name
  */
 export function avatar(name) {
@@ -73,7 +73,7 @@ export function menuItem({ symbol, title, detail, current, fresh, onclick }) {
 }
 
 /**
- * A set of toggle buttons of which one is pressed.
+ * Render a segmented control: a row of toggle buttons, one of which is selected.
  * @param {string} label
  * @param {{ value: string, label: string }[]} choices
  * @param {string | undefined} chosen

@@ -1,4 +1,4 @@
-/** After the daily puzzle: the rank, the countdown and the reminder. */
+/** The card shown after the daily puzzle, with the rank, the countdown to the next puzzle and the reminder switch. */
 
 import { setReminder } from "../actions/ending.js";
 import { playDaily } from "../actions/games.js";

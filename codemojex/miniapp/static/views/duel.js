@@ -1,4 +1,4 @@
-/** After a challenge or a rematch: who won, and the running score. */
+/** The card shown after a challenge or a rematch, with the winner and the running score. */
 
 import { isolate, t } from "../i18n.js";
 import { h } from "../ui/dom.js";

@@ -1,4 +1,4 @@
-/** The screen after a game: the code, what the game changed, the review, and what to play next. */
+/** The screen shown after a game, with the secret code, the rating change, the review and what to play next. */
 
 import { shareResult } from "../actions/ending.js";
 import { chooseLevel, play, playDaily, playInGroup, playWith, rematch } from "../actions/games.js";
@@ -142,7 +142,7 @@ function actions(game, result) {
 
 /** @param {string[]} symbols */
 function confetti(symbols) {
-  // Multiples of irrational numbers scatter evenly, and stay the same from one render to the next.
+  // Multiples of irrational numbers spread the pieces evenly. Unlike random positions, they are stable across renders.
   const pieces = Array.from({ length: CONFETTI_PIECES }, (_, index) =>
     h(
       "span.emoji",

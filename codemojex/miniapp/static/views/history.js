@@ -1,4 +1,4 @@
-/** Past guesses with their results, and an outline for each guess that is left. */
+/** The list of past guesses with their results, followed by an empty row for each remaining guess. */
 
 import { startFrom } from "../actions/compose.js";
 import { isolate, symbolNames, t } from "../i18n.js";
@@ -93,7 +93,7 @@ function rowsOf(game) {
       names: symbolNames(entry.symbols),
       result: describeScore(entry, game),
     });
-    // Two players can have the same name and make the same guess.
+    // Two players can have the same name and make the same guess, so count earlier copies to keep the row's key unique.
     const twins = game.feed
       .slice(0, index)
       .filter((each) => each.symbols.join() === entry.symbols.join()).length;

@@ -1,4 +1,4 @@
-/** The screens before a shared game: the friends' room, and a group that has not played yet. */
+/** The lobby screens, shown before a game in a friends' room or before a group's first game. */
 
 import { playInGroup, resume } from "../actions/games.js";
 import { showSheet } from "../actions/navigation.js";

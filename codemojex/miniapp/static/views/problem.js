@@ -1,4 +1,4 @@
-/** Screens for when the game cannot be shown. Each says what to do next. */
+/** The error screens that replace the game when it cannot be shown. Each tells the player what to do next. */
 
 import { play } from "../actions/games.js";
 import { showRoom } from "../actions/room.js";

@@ -47,7 +47,8 @@ export function render() {
   shownScreen = screen;
   shownSheet = state.sheet;
 
-  // Scroll only when a row arrives or the space changes, so that the player can read earlier rows undisturbed.
+  // Scroll to the newest guess only when a row is added or the list is resized, so that other renders do not interrupt
+  // a player who is reading earlier rows.
   const history = root.querySelector(".history");
   const layout = [screen, history?.clientHeight, history?.querySelector("li:last-child")?.textContent].join();
   if (history && layout !== shownHistory) scrollToNewest(history);

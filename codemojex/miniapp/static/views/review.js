@@ -21,7 +21,7 @@ export function reviewSection(game) {
 }
 
 function request() {
-  focus("#review"); // the button is about to disappear
+  focus("#review"); // move the focus off the button, which is about to be removed
   loadReview();
 }
 

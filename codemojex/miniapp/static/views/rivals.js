@@ -1,4 +1,4 @@
-/** The player's recent rivals: the latest duel against each, and the next move. */
+/** The list of recent rivals, each with the latest duel and a button for the next game. */
 
 import { rematch } from "../actions/games.js";
 import { isolate, t } from "../i18n.js";

@@ -1,4 +1,4 @@
-/** A result: the counts inside a green circle and an orange diamond, or the points. */
+/** Draw the result of a guess: either its counts, inside a green circle and an orange diamond, or its points. */
 
 import { t } from "../i18n.js";
 import { h } from "../ui/dom.js";

@@ -1,4 +1,4 @@
-/** The one modal dialog, which slides up from the bottom. The browser traps the focus in it and restores it. */
+/** The sheet: the page's only modal dialog, which slides up from the bottom. The browser manages its focus. */
 
 import { giveUp, replaceGame, takeHint } from "../actions/games.js";
 import { closeSheet } from "../actions/navigation.js";

@@ -1,4 +1,4 @@
-/** One tip at a time above the spots: how notes work, or the next lesson of a first game. */
+/** The tip above the draft, which explains notes mode or guides a new player through their first game. */
 
 import { hideTips } from "../actions/compose.js";
 import { t } from "../i18n.js";
