@@ -1,1 +1,1 @@
-"""The coach's requests, its worker and its replies."""
+"""Enqueue players' requests for coaching, and answer them with tips and game reviews."""

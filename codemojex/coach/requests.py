@@ -25,7 +25,7 @@ _POLL_INTERVAL_S = 5.0
 
 
 class CoachRequests:
-    """Enqueues new coach requests at once, and periodically re-enqueues those that are still unanswered.
+    """Enqueues new coach requests immediately, and periodically re-enqueues those that are still unanswered.
 
     Args:
         lanes: the lanes of the coach's queue, one per player.

@@ -1,4 +1,4 @@
-"""The links from game cards to the Mini App."""
+"""Build the links that open a game card's game in the Mini App."""
 
 from __future__ import annotations
 

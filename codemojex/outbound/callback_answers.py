@@ -33,7 +33,8 @@ class CallbackAnswers:
     Telegram does not rate limit answers. With a 150 ms round trip, 200 concurrent requests sustain 1,300 per second.
 
     Attributes:
-        sent, dropped, failed: counts of answers that were accepted, displaced by newer ones, or unsuccessful.
+        sent, dropped, failed: the numbers of answers that Telegram accepted, that were discarded because the buffer was
+            full, and whose request failed.
     """
 
     def __init__(

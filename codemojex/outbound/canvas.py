@@ -1,4 +1,4 @@
-"""Anti-aliased shapes and text on a gradient. Importing this module requires Pillow."""
+"""Draw anti-aliased shapes and text on a gradient background. Importing this module requires Pillow."""
 
 from __future__ import annotations
 

@@ -4,7 +4,7 @@ A send is recorded before it starts (``sends`` + 1, ``sending_at``). A crash can
 never sent without a record. A notice in doubt is left alone while its sender may be alive, and is then sent once more.
 There is no third attempt, whatever the outcome.
 
-A claim that raises may still have been committed. Its message was never sent, so the claim is remembered and undone
+A claim that raises an error may still have been committed. Its message was never sent, so it is remembered and undone
 before the chat's next claim. Undoing a claim that was not committed changes nothing.
 """
 
@@ -124,7 +124,7 @@ class Outbox:
         await self._settle_batcher.submit((message, outcome))
 
     def settle_later(self, message: Outgoing, outcome: SendOutcome) -> None:
-        """Record an outcome before the chat's next claim, or in `close`. Never blocks."""
+        """Keep an outcome in memory, to be recorded before the chat's next claim or by `close`. Never blocks."""
         self._unsettled[message.chat_id] = message, outcome
 
     async def pending_chats(
@@ -171,7 +171,7 @@ class Outbox:
         await self._claim_batcher.close()
         await self._settle_batcher.close()
         await self._refresh_batcher.close()
-        with suppress(StoreDown, TimeoutError):  # their claims expire, as after a crash
+        with suppress(StoreDown, TimeoutError):  # on failure, the claims expire as they do after a crash
             async with asyncio.timeout(_CLOSE_TIMEOUT_S):
                 await self._settle_remaining(self._unsettled)
 
@@ -198,7 +198,7 @@ class Outbox:
                 deferred[chat_id] = groups[len(due)].priority if len(due) < len(groups) else None
                 selection.choose(due)
             render_requested(tx, list(selections.values()), now)
-            # Claim after all reads, which on a slow database would use up much of the time allowed for sending.
+            # Claim only after all reads are done. On a slow database, they would use up much of the claim's lifetime.
             late_send_by, marked_at = self._send_deadline(), self._clock.now()
             unclaimed = [notice for selection in selections.values() for notice in selection.unclaimed]
             claim_notices(tx, unclaimed, marked_at)
@@ -284,7 +284,7 @@ def _record_delivered(tx: Connection, arrived: Sequence[tuple[Outgoing, int | No
         for message, message_id in sorted(arrived, key=lambda each: each[0].chat_id)
         # A card in a private chat has no cooldown, so its edits need not be recorded.
         if message.card_id is not None and (message.chat_id < 0 or message.edits is None)
-        # If this outcome was recorded before, another process may have moved the card since.
+        # Skip an outcome that was already recorded, because another process may have moved the card since then.
         if not marked.isdisjoint(message.ids)
     ]
     cards.mark_shown(tx, shown, now)

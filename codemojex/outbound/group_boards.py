@@ -34,7 +34,7 @@ _FIRST_SUPERGROUP_ID = -1_000_000_000_001  # basic groups have higher ids
 
 @dataclass(frozen=True, slots=True)
 class GroupBoard:
-    """A group's board at send time.
+    """Builds the next message for a group's board from its current state and pending notices.
 
     Attributes:
         ending: whether the message that announces the end of the game has yet to be sent.
@@ -70,7 +70,7 @@ class GroupBoard:
         return self._board(pending) if self._is_enabled("quiet") else self._reply_or_edit(pending, unseen)
 
     def _new_board(self, pending: Sequence[Notice], requests: Sequence[Notice]) -> Outgoing:
-        """Return the first message for a board that has none, in the thread of the latest request or guess."""
+        """Return a new message for a board that has no message yet, in the thread of the latest request or guess."""
         typed = [notice for notice in pending if _is_typed(notice)]
         return self._board(pending, self._target_thread(requests or typed or pending))
 
@@ -85,7 +85,9 @@ class GroupBoard:
     def _move_if_allowed(
         self, pending: Sequence[Notice], requests: Sequence[Notice], unseen: Sequence[Notice]
     ) -> Outgoing:
-        """Move an open game's board if its rate limit allows. Otherwise reply, or edit it now and move it later.
+        """Repost an open game's board at the end of the chat, if enough time has passed since it was last posted.
+
+        Otherwise, send the results as a reply, or edit the board now and repost it later.
 
         Args:
             requests: the notices that ask for the board to be sent again.
@@ -163,7 +165,9 @@ class GroupBoard:
         )
 
     def _housekeeping(self, *, new: bool, last: bool) -> Housekeeping:
-        """Pin a game's first board until the game ends, and shrink a board that has moved.
+        """Return the follow-up actions after a board is sent: pinning, unpinning and cleaning up its old messages.
+
+        A game's first board is pinned until the game ends. After a repost, the old message is replaced by a short note.
 
         The original message stays pinned after a move, because each new pin counts against the chat's rate limit.
         """

@@ -1,4 +1,4 @@
-"""Optional calls that follow a message in a group: reactions, pins, deletions and shrinking an old board.
+"""Make the optional Bot API calls that follow a group message: react, pin, delete, and shorten an old board.
 
 Each runs in its own task, so a failure or a flood wait delays nothing else. The tasks are kept in memory only: a
 restart can leave a board unpinned or an old one in the chat, but never loses a result.
@@ -183,7 +183,7 @@ class Housekeeper:
             await self._idle(self._clock.wait(asyncio.Event(), seconds))
 
     async def _idle(self, wait: Awaitable[None]) -> None:
-        """Await ``wait`` without counting as in flight."""
+        """Await ``wait``, and exclude the current task from `in_flight` until it completes."""
         self._idle_count += 1
         try:
             await wait

@@ -1,4 +1,4 @@
-"""An outgoing message, built from a chat's pending notices, and the possible outcomes of sending it.
+"""Build an outgoing message from a chat's pending notices, and define the possible outcomes of sending it.
 
 Notices are rendered at send time, and merged into one message as long as they fit.
 """
@@ -36,7 +36,7 @@ class Document:
 
 @dataclass(frozen=True, slots=True)
 class Reaction:
-    """An emoji reaction to a player's message. It is sent only if the rate limits have room to spare."""
+    """An emoji reaction to a player's message. It is sent only if the rate limits have spare capacity."""
 
     message_id: int
     emoji: str
@@ -185,7 +185,10 @@ class Unknown:
 
     @property
     def counts_as_send(self) -> bool:
-        """False if the response came from something like a captive portal, which does not forward requests."""
+        """Whether this counts as a send attempt.
+
+        It does not if something other than Telegram responded, such as a captive portal that forwards no requests.
+        """
         return self.silent or self.server_error
 
 

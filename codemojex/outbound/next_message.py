@@ -1,6 +1,6 @@
 """Select a chat's next message, mark it as being sent, and report when to check the chat again.
 
-A chat's plain notices form one group, and each card forms another. These message groups are independent. A game's
+A chat's notices are split into independent groups: one for each card, and one for all other notices. A game's
 results are sent with its card.
 """
 
@@ -174,7 +174,7 @@ class ChatSelection:
         self._select_next()
 
     def show(self, card: Card, views: Mapping[int, CardView]) -> None:
-        """Render the requested card, whose notices are now claimed. If it has nothing to show, try the next group."""
+        """Render the requested card once its notices are claimed. If it has nothing to show, try the next group."""
         request, self.requested = self.requested, None
         if request is not None:
             self._show(request, card, views)
@@ -300,7 +300,7 @@ class ChatSelection:
     def _defer_if_in_flight(self, group: MessageGroup) -> bool:
         """If another process is sending one of these notices, schedule a recheck and return True.
 
-        That process does not know about notices that were written after its claim.
+        The recheck is needed because that process does not know about notices that were written after its claim.
         """
         for notice in group.notices:
             if notice.sending_at is not None and self.timeouts.in_flight(notice, self.now):
@@ -328,7 +328,7 @@ def render_requested(tx: Connection, selections: Sequence[ChatSelection], now: d
     read sees that transaction's changes.
 
     Raises:
-        TryAgain: another sender was faster.
+        TryAgain: another sender claimed one of the notices or cards first.
     """
     while by_card := {each.requested.card.id: each for each in selections if each.requested is not None}:
         requests = [each.requested for each in by_card.values() if each.requested is not None]

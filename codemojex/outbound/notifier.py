@@ -191,7 +191,9 @@ class Notifier:
         self._fatal_error: TokenRefused | None = None
 
     def wake(self, chat_ids: Iterable[int], priority: Priority = Priority.REPLY) -> None:
-        """Report that these chats have pending messages. Never blocks; chats that do not fit are polled later.
+        """Schedule these chats, which have pending messages. Never blocks.
+
+        If the schedule is full, a later database poll finds the remaining chats.
 
         ``priority`` only decides when the chat is checked. The stored priority decides when a message is sent.
         """
@@ -200,7 +202,7 @@ class Notifier:
         self._wakeup.set()
 
     def reread(self) -> None:
-        """Poll the database now for chats that were never woken. Never blocks."""
+        """Request an immediate database poll, to find pending messages whose wake-up was missed. Never blocks."""
         self._schedule.overflowed = True
         self._poll_at = float("-inf")
         self._wakeup.set()
@@ -241,7 +243,10 @@ class Notifier:
         self._wakeup.set()
 
     async def _poll(self) -> None:
-        """Poll for chats that were never woken: at startup, periodically, and when there is room after an overflow."""
+        """Query the database for chats with pending messages whose wake-up was missed.
+
+        This happens at startup, periodically, and when the schedule has room again after an overflow.
+        """
         now = self._clock.monotonic()
         has_room = self._schedule.overflowed and self._schedule.waiting() <= self._options.max_chats // 2
         if now < self._database_outage.retry_at or (now < self._poll_at and not has_room):
@@ -249,7 +254,8 @@ class Notifier:
         self._poll_at = now + self._options.poll_interval_s
         # Skip recent notices. Their chats get a wake-up, which another notifier may have received.
         min_age_s = None if self._first_poll or self._schedule.overflowed else self._options.poll_interval_s
-        # Cleared before the read: a chat that is woken meanwhile either fits or sets the flag again.
+        # Clear the flag before the query: a chat that is woken during it either fits in the schedule or sets the flag
+        # again.
         self._schedule.overflowed = False
         try:
             if self._first_poll and await self._outbox.any_in_doubt():
@@ -306,7 +312,7 @@ class Notifier:
         self._wakeup.set()
 
     async def _serve_chat(self, chat_id: int) -> None:
-        """Send one message to a chat, and return the chat to the schedule whatever the outcome."""
+        """Send one message to a chat, then end the chat's turn in the schedule whatever the outcome."""
         result, started_at = SendResult(None, None, more=True, wait_s=None), self._clock.monotonic()
         try:
             result = await self._sender.send_next(chat_id, self._schedule.priority(chat_id))
@@ -351,7 +357,7 @@ class Notifier:
             case None:
                 return
             case Expired():
-                pass  # no request was made and the chat is not at fault, so retry at once
+                pass  # no request was made and the chat is not at fault, so retry immediately
             case Delayed(wait_s=wait_s):
                 self._schedule.hold(chat_id, now + wait_s)
             case Unsent(unreachable=True, reason=reason):
@@ -391,7 +397,7 @@ class Notifier:
             self.counts.reactions += self._housekeeper.react(message.chat_id, message.reaction)
 
     async def _reserve(self, chat_id: int) -> None:
-        """Wait until a chat's budget allows an optional call, in this process and in all others, and count it."""
+        """Wait until the local and shared rate limits allow an optional call in a chat, and count that call."""
         now = self._clock.monotonic()
         if (wait_s := self._schedule.reserve(chat_id, now) - now) > 0:
             await self._clock.wait(asyncio.Event(), wait_s)

@@ -23,7 +23,7 @@ class NotifierOptions:
         claim_timeout_s: the age at which a claim without an outcome expires. The difference from ``send_timeout_s`` is
             the time in which a claimed message must be sent.
         poll_interval_s: the interval between database polls for chats whose wake-up was lost, as in a queue outage.
-        grace_s: how long messages in flight may take after `stop`. It exceeds Telegram's 8 s hold.
+        grace_s: how long messages in flight may take after `stop`. It exceeds the 8 s for which Telegram may hold one.
         rng: returns a random number from 0 to 1, for backoff jitter.
         tz: DAILY_TZ, which decides the season of a game that ends because its group moved.
         app_links: set if cards should link to the Mini App.

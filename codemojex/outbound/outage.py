@@ -47,7 +47,7 @@ class Outage:
         return self._suspected or self._retry.failures > 0
 
     def mark_suspect(self) -> None:
-        """Mark Telegram as possibly unavailable, so that the next send probes it before any other send starts."""
+        """Mark the server as possibly unavailable, so that the next send probes it before any other send starts."""
         self._suspected = True
 
     def failed(self, now: float, reason: str) -> None:

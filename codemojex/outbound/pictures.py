@@ -65,7 +65,10 @@ class Uploads:
         self._ids: OrderedDict[ResultCard, str] = OrderedDict()
 
     async def file_id_or_png(self, card: ResultCard, timeout_s: float) -> bytes | str | None:
-        """Return the picture's file id if it is known, else the picture, or None if it cannot be drawn in time."""
+        """Return the picture's file id if it was already uploaded, else its PNG data. Return None if drawing fails.
+
+        Drawing also fails if it takes longer than ``timeout_s``.
+        """
         if (known := self._ids.get(card)) is not None:
             return known
         try:

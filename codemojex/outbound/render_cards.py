@@ -56,7 +56,8 @@ def render(
     results = [notice for notice in pending if notice.card_id is None]
     topic = (results or refreshes)[-1].thread_id  # where the player has guessed or asked for the card
     has_new_content = bool(results) or any(map(card_queries.is_final, refreshes))
-    # Only a result or a request moves the card; a tap would move it from under the player's finger.
+    # Repost the card only for a new result, the final update or an explicit request. Reposting after a tap would move
+    # the buttons while the player is using them.
     requested = view.game.open and any(map(card_queries.asks_to_repost, refreshes))
     repost = requested or (has_new_content and (view.out_of_sight or topic != view.topic))
     repost |= texts.in_words and bool(results)  # a screen reader announces new messages, but not edits
@@ -79,7 +80,10 @@ def render(
 
 
 def is_needed(tx: Connection, card: Card, pending: Sequence[Notice], view: CardView) -> bool:
-    """Return False for a deleted card of a finished game that has no results to show."""
+    """Return whether a card needs to be sent or edited.
+
+    It does not if its message was deleted, play has ended, and there are no results to show.
+    """
     results = any(notice.card_id is None for notice in pending)
     return card.kind is CardKind.POST or view.playing or results or not card_queries.is_gone(tx, card)
 

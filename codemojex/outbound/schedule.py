@@ -34,7 +34,7 @@ class _Chat:
     keeps_place: bool = False  # it was delayed during its turn, so it returns to the front of its lane
 
     def ready_at(self, priority: Priority = Priority.REPLY) -> float:
-        # Other messages leave room in the budget for one reply.
+        # Drafts and bulk messages must leave enough of the chat's budget for one reply.
         at = max(self.bucket.ready_at(reserve=0 if priority is Priority.REPLY else 1), self.not_before)
         return max(at, self.no_draft_before) if priority is Priority.DRAFT else at
 
@@ -46,7 +46,7 @@ class _Chat:
 class ChatSchedule:
     """Decides which chat is served next: by priority, then first come, first served, within the rate limits.
 
-    A chat waits with the priority of its most urgent message, and has one turn at a time.
+    Each chat is queued with the priority of its most urgent message, and has at most one turn in progress.
 
     Attributes:
         budgets: the rate limits.
@@ -64,7 +64,7 @@ class ChatSchedule:
     _queued: dict[int, Priority] = field(default_factory=dict)  # each is in a lane or in `_delayed_until`
     _lanes: dict[Priority, OrderedDict[int, None]] = field(init=False)
     _delayed_until: dict[int, float] = field(default_factory=dict)
-    # Chats in `_delayed_until` that any wake-up makes due at once.
+    # The chats in `_delayed_until` that are only waiting for a recheck. Any wake-up makes them due immediately.
     _recheck_chats: set[int] = field(default_factory=set)
     _due_heap: list[tuple[float, int]] = field(default_factory=list)
     _busy: dict[int, Priority] = field(default_factory=dict)
@@ -82,7 +82,7 @@ class ChatSchedule:
         """Queue chats that have pending messages. A chat that is already queued never loses priority.
 
         Args:
-            not_before: delays the turn of a chat that was idle.
+            not_before: the earliest time for the turn of a chat that is not already queued or being served.
         """
         room = self.max_chats if priority is Priority.REPLY else self.max_chats - self.max_chats // 4
         for chat_id in chat_ids:
@@ -182,7 +182,7 @@ class ChatSchedule:
     def move(self, old: int, new: int, now: float) -> None:
         """Transfer a chat's rate limit and backoff to its new id, and queue it under that id.
 
-        A chat that keeps moving without accepting a message is delayed longer each time.
+        If a chat migrates repeatedly without accepting a message, it is delayed for longer each time.
         """
         source, target = self._chat(old), self._chat(new)
         target.bucket.merge(source.bucket)
@@ -195,7 +195,10 @@ class ChatSchedule:
         self.wake([new])
 
     def try_spend_spare_budget(self, chat_id: int, now: float) -> bool:
-        """Count an optional request and return True, if the chat is quiet and no reply is waiting in any chat."""
+        """Count an optional request against the budgets if they have spare capacity, and return whether they did.
+
+        There is spare capacity if the chat has had little recent traffic and no reply is waiting in any chat.
+        """
         chat = self._chat(chat_id)
         quiet = chat.ready_at() <= now and chat.bucket.used(now) <= 1.0
         if not quiet or self._lanes[Priority.REPLY] or self.overall.ready_at(Priority.REPLY) > now:
@@ -205,7 +208,7 @@ class ChatSchedule:
         return True
 
     def reserve(self, chat_id: int, now: float) -> float:
-        """Count a request outside any turn against a chat's budget, and return when it may be made."""
+        """Count a request that is not part of a turn against a chat's budget, and return when it may be made."""
         chat = self._chat(chat_id)
         at = max(now, chat.ready_at())
         chat.bucket.spend(at)
@@ -219,7 +222,7 @@ class ChatSchedule:
         return chat
 
     def _queue(self, chat_id: int, priority: Priority, not_before: float | None = None) -> None:
-        """Move a chat to a lane, now or at ``not_before``."""
+        """Put a chat in the queue for ``priority``, either now or when ``not_before`` is reached."""
         if chat_id in self._queued:
             self._lanes[self._queued[chat_id]].pop(chat_id, None)
             self._delayed_until.pop(chat_id, None)

@@ -69,7 +69,7 @@ _CONFETTI_EFFECT_ID = "5046509860389126442"
 
 
 class FormData:
-    """Form parameters, with only those attributes of `RequestData` that a `BaseRequest` reads."""
+    """A lightweight substitute for `RequestData`, with only the attributes that a `BaseRequest` reads."""
 
     contains_files = False
     multipart_data: Mapping[str, Any] = {}
@@ -219,7 +219,7 @@ async def deliver(
 ) -> SendOutcome:
     """Send ``message`` and return the outcome. If Telegram cannot parse its markup, it is sent as plain text.
 
-    A message for a closed or deleted topic goes to the chat itself. Where media is forbidden, a picture's text is sent.
+    A message for a closed or deleted topic goes to the chat itself. If media is forbidden, only a picture's caption is.
     If Telegram rejects the Mini App's URL, the message is sent without that button.
 
     Args:
@@ -388,7 +388,7 @@ class MessageSender:
             TokenRefused: nothing was sent, and the claim is released.
         """
         probed = self._telegram_outage.active or chat_id in self._failing_chats
-        # Before the claim, so that a crash during an outage leaves no message in doubt.
+        # Probe before claiming, so that a crash during an outage leaves no message whose delivery is uncertain.
         if (failure := await self._probe(chat_id)) is not None:
             return SendResult(None, failure, more=True, wait_s=None)
         claimed = await self._outbox.claim(chat_id, priority)
@@ -429,11 +429,14 @@ class MessageSender:
     async def _prepare(
         self, message: Outgoing, priority: Priority, send_by: float, *, probed: bool
     ) -> SendFailure | None:
-        """Take the steps between the claim and the request. Return an outcome if the request must not be made."""
+        """Prepare to send a claimed message: probe before a resend, wait for a permit, and delete any replaced message.
+
+        Return None if the message may now be sent, or else the outcome to record instead of sending it.
+        """
         # Another process may have made the first attempt, so this process may be unaware of the outage.
         if message.attempt > 1 and not probed and (failure := await self._check_reachable()) is not None:
             return failure
-        # Requested after the claim, so that processes with the same backlog waste no permits.
+        # Request the permit after the claim, so that no permit is wasted on a message that another process sends.
         delayed = await self._throttle.permit(message.chat_id, priority)
         if delayed is not None:
             return delayed

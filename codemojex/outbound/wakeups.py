@@ -110,7 +110,10 @@ class Waker:
         self._wakeup.set()
 
     async def _flush(self) -> bool:
-        """Enqueue one burst and return whether that succeeded. If not, buffer it again, keeping any newer notices."""
+        """Enqueue one burst and return whether that succeeded.
+
+        A failed burst returns to the buffer, without replacing a newer notice for the same chat.
+        """
         burst = [self._waiting.pop(chat_id) for chat_id in list(self._waiting)[:_BURST_SIZE]]
         enqueued = await announce(self._lanes, burst)
         if not enqueued:
@@ -121,13 +124,14 @@ class Waker:
 
 
 _BATCH_SIZE = 200
-# The heartbeat can be slow: a wake token wakes the worker at once, and these jobs are never scheduled for later. If the
+# A long heartbeat interval is enough: a wake token wakes the worker immediately, and these jobs are never delayed. If
+# the
 # scoring worker runs in the notifier's process, this queue is always empty.
 _HEARTBEAT_MS = 5_000
 
 
 class NoticeIntake:
-    """Claims notice jobs and wakes their chats.
+    """Claims wake-up jobs from the queue, and tells the notifier which chats have pending notices.
 
     A job is completed as soon as its chat is woken. The notice itself is in the database, where the notifier finds it
     after a crash.

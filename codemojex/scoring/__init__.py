@@ -1,4 +1,4 @@
-"""The path from admitted guesses to scores: batched enqueueing and the scoring worker."""
+"""Enqueue admitted guesses in batches and score them."""
 
 from codemojex.compat import earlier_names
 

@@ -1,6 +1,6 @@
 """Enqueue admitted guesses in bursts, and resend them until the queue has accepted them.
 
-There is no timer. Guesses that arrive during one flush go together in the next, so a single guess is sent at once and
+There is no timer. Guesses that arrive during one flush go together in the next, so a single guess is not delayed and
 heavy traffic forms large bursts. Each shard flushes separately, so an unavailable one delays no other. The database
 rows are the outbox. Memory holds a bounded copy of their ids, which is read again if it is lost.
 
@@ -72,7 +72,7 @@ class BurstCounts:
 
 @dataclass(slots=True)
 class _Buffer:
-    """Buffered ids: waiting (by shard), being sent, or enqueued but not yet marked in the database."""
+    """The guesses in memory: waiting (by shard), being sent, or enqueued but not yet marked so in the database."""
 
     waiting: dict[int, deque[GuessJob]] = field(default_factory=dict)
     enqueued: list[str] = field(default_factory=list)
@@ -192,7 +192,7 @@ class Bursts:
         buffer, limits = self._buffer, self._limits
         while buffer.overflowed and not self._stop.is_set() and len(buffer.ids) <= limits.held // 2:
             room = limits.held - len(buffer.ids)
-            # Cleared before the read: a guess that is committed meanwhile arrives through `add`.
+            # Clear the flag before the query, so that `add` buffers any guess that is committed during it.
             buffer.overflowed = False
             limit = room + len(buffer.ids)
             try:
@@ -217,11 +217,11 @@ class Bursts:
         while waiting:
             size = min(len(waiting), self._limits.flush)
             await self._enqueue_burst([waiting.popleft() for _ in range(size)], shard)
-            self._wakeup.set()  # there is room for more rows
+            self._wakeup.set()  # let `run` load more guesses from the database
         del self._buffer.waiting[shard]
 
     async def _enqueue_burst(self, burst: list[GuessJob], shard: int) -> None:
-        """Send one burst until each of its guesses has a final verdict."""
+        """Send one burst, retrying until the queue has accepted or permanently refused each of its guesses."""
         retry = Retry(self._limits.first_wait_s, self._limits.longest_wait_s)
         logged = False
         while burst:

@@ -53,7 +53,7 @@ class GuessLanes:
 
     @classmethod
     async def of(cls, conn: emq.Connector, settings: Settings) -> GuessLanes:
-        """Create an instance from the settings and discover the registered shards once, for short-lived use.
+        """Create an instance for short-lived use from the settings, reading the list of registered shards only once.
 
         Raises:
             EmqError: the queue is unavailable or refused the call.
@@ -172,7 +172,7 @@ class GuessLanes:
         self._stop.set()
 
     async def _copy_pauses(self, queue: emq.Queue) -> None:
-        """Pause exactly the same lanes as in the first shard, resuming any that are paused from an earlier use."""
+        """Make the paused lanes of ``queue`` match those of the first shard, pausing and resuming lanes as needed."""
         wanted, current = set(await self._own_shards[0].lanes.parked()), set(await queue.lanes.parked())
         for group in wanted - current:
             await queue.lanes.pause(group)

@@ -57,7 +57,7 @@ class ScoreCounts:
 
 
 class RestartableWorker:
-    """Runs a queue worker. After a failure, the next run uses a new worker.
+    """Runs a queue worker, and replaces it with a new one if it fails, so that `run` can be called again.
 
     Args:
         make: a function that creates a new worker.

@@ -47,7 +47,9 @@ class Meter:
 
 @dataclass(frozen=True, slots=True)
 class Backoff:
-    """A bot-wide backoff. The limit is computed from these fields and the time, so processes need to share only this.
+    """A temporary reduction of the bot-wide rate limit.
+
+    The current limit depends only on these fields and the time, so they are all that processes need to share.
 
     Attributes:
         rate: the limit when the flood wait ends, in messages per second.
@@ -64,7 +66,7 @@ class Backoff:
             return SAFE_RATE
         if elapsed_s >= RECOVERY_S:
             return math.inf
-        # +12% after 20 s, +32% after 30 s, and 4.4 times the rate after a minute.
+        # The limit is 12% above ``rate`` after 20 s, 32% above it after 30 s, and 4.4 times ``rate`` after a minute.
         return self.rate * (1 + 0.004 * elapsed_s + (elapsed_s / 45) ** 4)
 
 
@@ -74,7 +76,7 @@ class AdaptiveRate:
 
     Attributes:
         throughput: the rate at which Telegram accepts messages. The caller may add other processes' traffic.
-        backoff: the latest backoff; at first, one that ended long ago.
+        backoff: the latest backoff. The initial value has already expired, so it imposes no limit.
     """
 
     throughput: Meter = field(default_factory=Meter)

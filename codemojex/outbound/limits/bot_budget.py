@@ -1,4 +1,4 @@
-"""The limits that apply to all chats together, as one process tracks them. Times are the caller's monotonic seconds."""
+"""Track the bot-wide rate limits within one process. Times are monotonic seconds supplied by the caller."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ class BotBudget:
         return max(at, self.adaptive.backoff.until) if priority is Priority.BULK else at
 
     def spend(self, priority: Priority, now: float) -> None:
-        """Count one message."""
+        """Count one message against the limits that apply to its priority."""
         limit = self.limit(now)
         if limit is None:
             self._overall = None

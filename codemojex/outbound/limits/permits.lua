@@ -2,8 +2,8 @@
 permits: decide when messages may be sent, under the limits that all processes with one bot token share.
 
 A budget is a key whose time to live is its backlog: each message extends it by one interval, and a missing key is a
-full budget. Ages are read from times to live as well. Idle keys therefore expire, and no clocks are compared.
-If the server's clock steps back, every time to live grows. A key with more left than it was given is discarded.
+full budget. A key's age is also derived from its time to live. Idle keys therefore expire, and no clocks are compared.
+If the server's clock steps back, every time to live grows. A key whose TTL exceeds its initial TTL is deleted.
 
 KEYS   1 all         string  the budget of all messages; its value is the fraction of a ms added by rounding up
        2 bulk        string  the budget of bulk messages; its value is the time to live that it was given

@@ -1,7 +1,7 @@
 """Telegram's rate limits, for the whole bot and for each chat, as one process tracks them.
 
-A budget is a single number: the time at which its next message is due. It may fall behind by up to ``burst``
-messages, so a quiet chat is answered at once. Times are monotonic seconds supplied by the caller.
+Each budget is stored as one number: the time at which its next message is due. Up to ``burst`` messages may be sent
+back to back, so an idle chat is answered immediately. Times are monotonic seconds supplied by the caller.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ class SendRate:
 
     Attributes:
         per_second: messages per second, > 0.
-        burst: messages allowed at once after an idle period, >= 1. No window of s seconds contains more than
+        burst: messages allowed in a row after an idle period, >= 1. No window of s seconds contains more than
             ``burst + s * per_second``.
     """
 
@@ -36,14 +36,15 @@ class Budgets:
     Attributes:
         overall: the operator's ceiling on all messages, if any.
         private: Telegram allows about one message a second in a chat, and short bursts.
-        group: Telegram allows 20 a minute, including edits. Five at once and one every 4 s never exceed that.
+        group: Telegram allows 20 a minute, including edits. A burst of five, then one every 4 s, stays within that.
         bulk: Telegram allows about 30 bulk messages a second.
         drafts: the limit on draft edits per process. Above it, players see their drafts only in toasts.
         draft_delay_s: how long a draft edit waits, so that the next tap or the result can be merged into it.
         draft_interval_s: the time from any message in a chat to the next draft edit there.
         board_cooldown_s: the minimum time between updates of a group's board.
         board_move_s: the minimum time between board moves that are caused by typed guesses.
-        board_lag_s: how long a board may lack results that were sent as replies, or ignore a request to move again.
+        board_lag_s: how long a board's update may be delayed after results were sent as replies instead, and how long a
+            repeated request to move the board may be delayed.
         max_in_flight: the limit on concurrent sends. 500 messages per second need about 200, given a 150 ms round
             trip plus database time.
         shared: other processes may send with the same token.

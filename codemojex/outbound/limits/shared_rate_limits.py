@@ -27,7 +27,8 @@ log = structlog.get_logger(__name__)
 
 _PERMITS_SCRIPT = Script.of("permits", Path(__file__).with_name("permits.lua").read_text("utf-8"))
 _TIMEOUT_S = 1.0
-# A permit is refused if its wait would exceed this. Drafts and bulk messages get less, so they give way to replies.
+# A permit is refused if its wait would exceed this. Drafts and bulk messages have a shorter maximum, so that replies
+# take precedence over them.
 _MAX_PERMIT_WAIT_MS = {Priority.REPLY: 1_000, Priority.DRAFT: 150, Priority.BULK: 150}
 _FIRST_PAUSE_S, _LONGEST_PAUSE_S = 1.0, 15.0
 
@@ -37,8 +38,8 @@ class Permit:
     """Whether a message may be sent.
 
     Attributes:
-        wait_s: the backlog ahead of the message. If the permit is granted, send the message after this time.
-        granted: the message has been counted.
+        wait_s: the seconds until the rate limits allow the message. If the permit is granted, send it after this time.
+        granted: the message may be sent, and has been counted against the limits.
         bot_wide: it was refused because of a bot-wide limit, not its chat's.
     """
 
@@ -53,7 +54,7 @@ class Grant:
 
     Attributes:
         throughput: the messages per second that Telegram accepts from all processes.
-        backoff_rate: the rate of the latest backoff.
+        backoff_rate: the limit set by the latest backoff, in messages per second.
         lifted_in_s: the time until that backoff's limit is lifted; negative if there is none.
     """
 

@@ -18,7 +18,7 @@ from codemojex.store.clock import Clock
 log = structlog.get_logger(__name__)
 
 _PERMIT_BATCH_SIZE = 100
-# Replies are claimed this far ahead of their permits, so that no permit goes unused while the database works.
+# Replies are claimed this long before they may be sent, so that a slow claim does not leave send capacity unused.
 # Other messages are not claimed early, so replies from any process take precedence over them.
 _REPLY_LEAD_S = 0.3
 
@@ -27,7 +27,7 @@ class Throttle:
     """Grants permits to claimed messages, and backs off together with the other processes.
 
     Args:
-        shared: the limits of all processes with this bot's token, or None if this is the only one.
+        shared: the limits of all processes with this bot's token, or None if no other process uses the token.
 
     Attributes:
         backoffs: how many backoffs this process has started.

@@ -1,4 +1,4 @@
-"""The notices that two rivals get when a challenge game or a rematch ends."""
+"""Build the notices that are sent to both rivals when a challenge game or a rematch ends."""
 
 from __future__ import annotations
 
@@ -16,12 +16,14 @@ from codemojex.store.schema import AnyRow
 
 
 def endings(tx: Connection, game: AnyRow, standings: Standings) -> list[NewNotice]:
-    """Return one notice for each rival, or none if either was forgotten. Other games run no query.
+    """Return one notice for each rival, or an empty list if either player's data was deleted.
+
+    For a game that is neither a challenge nor a rematch, return an empty list without running a query.
 
     Call this after the game is closed and its results are written.
 
     Args:
-        game: its row in `games`.
+        game: the game's row in the `games` table.
     """
     if game.challenge_id is None and game.rematch_of is None:
         return []

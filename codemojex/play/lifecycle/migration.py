@@ -1,6 +1,6 @@
 """Move a group's data to its new chat id when it becomes a supergroup.
 
-Telegram reports this in up to three ways, in any order and more than once. Everything moves in one transaction, and an
+Telegram reports it in up to three ways, in any order and more than once. Everything moves in one transaction, and an
 open game continues. Guesses keep their original chat, because message ids restart in the new one and could collide.
 """
 
@@ -85,7 +85,7 @@ def _lock_rooms(tx: Connection, chat_id: int) -> list[Room]:
 
 
 def _conflicting_game(tx: Connection, old_room: Room, new_room: Room) -> int | None:
-    """Return the id of the open game in ``new_room`` if ``old_room`` also has one."""
+    """Return the id of the open game in ``new_room`` if both rooms have an open game, or else None."""
     conditions = games.c.room_id.in_([old_room.id, new_room.id]), games.c.state == IS_OPEN
     found = tx.execute(select(games.c.room_id, games.c.id).where(*conditions))
     game_by_room = {row.room_id: row.id for row in found}
@@ -93,7 +93,7 @@ def _conflicting_game(tx: Connection, old_room: Room, new_room: Room) -> int | N
 
 
 def _merge_rooms(tx: Connection, new_room: Room, old_room: Room) -> None:
-    """Merge the room ``new_room`` into ``old_room``, which takes over its chat id."""
+    """Merge ``new_room`` into ``old_room``. The old room is kept and receives the new chat id."""
     tx.execute(update(games).where(games.c.room_id == new_room.id).values(room_id=old_room.id))
     tx.execute(delete(schedules).where(schedules.c.room_id == new_room.id))
     tx.execute(delete(rooms).where(rooms.c.id == new_room.id))
@@ -103,8 +103,8 @@ def _merge_rooms(tx: Connection, new_room: Room, old_room: Room) -> None:
 def _move_settings(tx: Connection, old: int, new: int) -> bool:
     """Copy the old chat's settings to the new one, and return False if there was nothing to copy.
 
-    The old settings win, because the new chat has at most an inferred language. The old row remains and points to the
-    new id, for messages that were sent before the migration and arrive after it.
+    The old chat's settings take precedence, because the new chat has at most an inferred language. The old row
+    is kept and points to the new id, to redirect messages that were sent before the migration but arrive after it.
     """
     # The destination must not redirect elsewhere, or a move back would create a cycle.
     tx.execute(update(chats).where(chats.c.id == new).values(moved_to=None))
@@ -118,7 +118,10 @@ def _move_settings(tx: Connection, old: int, new: int) -> bool:
 
 
 def move_stranded_points(tx: Connection) -> None:
-    """Move points that are still under a group's old id. Version 0.1.0 does not move them when it migrates a chat."""
+    """Move any points that are still stored under a migrated group's old id to its new id.
+
+    Version 0.1.0 leaves them behind when it migrates a chat.
+    """
     stranded = chats.c.moved_to.is_not(None), exists().where(points.c.scope == chats.c.id)
     query = select(chats.c.id, chats.c.moved_to).where(*stranded).with_for_update(skip_locked=True)
     for old, new in tx.execute(query).all():
@@ -173,7 +176,7 @@ def _copy_once_flags(dialect: str) -> Any:
 
 
 def _copy_rows(dialect: str, table: Table, key: str) -> Any:
-    """Build an insert that copies the rows whose ``key`` is the parameter ``old`` to the parameter ``new``."""
+    """Build an INSERT that copies the rows whose ``key`` column equals ``:old``, with that column set to ``:new``."""
     others = [column for column in table.c if column.name != key]
     moved = bindparam("new", type_=table.c[key].type)
     rows = select(moved, *others).where(table.c[key] == bindparam("old")).order_by(*table.primary_key.columns)

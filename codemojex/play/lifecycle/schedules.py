@@ -1,4 +1,4 @@
-"""Scheduled starts in groups: the next round, and the daily at a chosen hour.
+"""Schedule and run automatic starts in groups: the next round, and the daily post at a time the group chose.
 
 A row of `schedules` holds what is due in a room and when. It is deleted in the transaction that carries it out, so it
 happens once despite concurrent processes and crashes.
@@ -122,7 +122,8 @@ def run_scheduled(
     if room is None or room.chat_id is None:
         return []
     if scheduled.kind is ScheduleKind.DAILY:
-        plan_daily(tx, room, now + timedelta.resolution, tz)  # even if today's post is skipped
+        # Schedule the next post first, because today's may be skipped below.
+        plan_daily(tx, room, now + timedelta.resolution, tz)
     if not rooms.is_bot_in_group(tx, room.chat_id):
         return []  # the bot was removed from the group
     if scheduled.kind is ScheduleKind.DAILY:
@@ -137,7 +138,7 @@ def run_scheduled(
 def _open_next_round(
     tx: Connection, room: Room, chat_id: int, now: datetime, mint: Mint, config: AutoStartConfig
 ) -> list[NoticeRef]:
-    """Open the next round. It has no real opener, so any member may end it before the first guess."""
+    """Open the next round. No real player opens it, so any member may end it before the first guess."""
     player = _placeholder_player(tx, now)
     requested = game_options.parse_options(games.planned(tx, room))
     options = game_options.resolve_options(tx, requested, room, player, config.defaults)

@@ -1,4 +1,4 @@
-"""Score each guess exactly once, and build the result that its player may see in that mode.
+"""Score each guess exactly once, and build result notices that contain only what the game's mode reveals.
 
 Rows are locked in id order and written only if they have no score, so any number of workers can score the same guesses
 concurrently.
@@ -86,8 +86,8 @@ def result_notices(results: Sequence[Result], standings: Mapping[int, Standings]
 def result_data(result: Result, standings: Standings) -> payloads.GuessResult:
     """Build the ``data`` of a result notice. Every key is present; values that the mode hides are None.
 
-    ``new_best`` is true if the total beats all of the player's earlier ones. ``best`` is before the cost of
-    ``hints``, and ``rank`` after it.
+    ``new_best`` is true if this guess scored more than all of the player's earlier guesses. ``best`` does not include
+    the points deducted for ``hints``, but ``rank`` does.
     """
     shown = feedback(result.mode, result.score.total, result.score.exact, result.score.misplaced)
     before = standings.previous_best.get(result.id)
@@ -127,14 +127,14 @@ def _reports_standing(mode: Mode) -> bool:
 
 
 def _result_destination(row: AnyRow) -> tuple[int, int]:
-    """Return the chat and thread for a result: the group's current id, or else the guess's own chat."""
+    """Return the chat and thread to send a result to: the room's current chat in a group, else the guess's chat."""
     if row.room_chat_id is None or row.kind == RoomKind.PRIVATE:
         return row.chat_id, row.thread_id
     in_comments = row.thread_id < 0
     return row.room_chat_id, row.thread_id if in_comments else row.room_thread_id
 
 
-# Guesses with everything `as_result` reads. Their timestamps are left out, because they are slow to convert.
+# Selects guesses with every column that `as_result` reads. Timestamps are omitted because they are slow to convert.
 RESULTS: AnySelect = (
     select(*(column for column in guesses.c if not isinstance(column.type, UtcDateTime)))
     .add_columns(games.c.mode, games.c.guess_limit, rooms.c.kind, rooms.c.day)
@@ -179,11 +179,12 @@ def score(tx: Connection, ids: Sequence[str], now: datetime, mint: Mint, tz: str
     scored = {result.id for result in results}
     others = [] if len(scored) == len(set(ids)) else _load_existing(tx, set(ids) - scored)
     found = scored | {row.id for row in others}
-    # A worker may have died between the score that ends a game and its settlement.
+    # Include guesses that are already scored if their game is open: a worker may have crashed after scoring the guess
+    # that ends the game, but before settling it.
     rows += [row for row in others if row.state == GameState.OPEN]
     rows = [row for row in rows if row.kind != RoomKind.DAILY]
     game_ids = {row.game_id for row in rows}
-    # Other modes need no standings here: their cards read them when they are rendered.
+    # Load standings only for modes whose result notices include them. Cards load their own when rendered.
     ranked_games = {row.game_id for row in rows if _reports_standing(Mode(row.mode))}
     standings_by_game = standings(tx, ranked_games, scored) if ranked_games else {}
     progress = (
@@ -209,7 +210,10 @@ def score(tx: Connection, ids: Sequence[str], now: datetime, mint: Mint, tz: str
 
 
 def group_games_with_app_guesses(results: Iterable[Result]) -> set[int]:
-    """Return the ids of group games with a Mini App guess in ``results``, because no notice updates their boards."""
+    """Return the ids of the group games that have a Mini App guess in ``results``.
+
+    No message is sent for such a guess, so these games' boards need an explicit refresh.
+    """
     return {result.game_id for result in results if result.in_app and MIN_CHAT_ID <= result.chat_id < 0}
 
 
@@ -239,7 +243,7 @@ def write_scores(tx: Connection, rows: Sequence[AnyRow], now: datetime) -> list[
     # The rows are locked and unscored, so the update cannot overwrite a score.
     tx.execute(_update_scores(tx.dialect.name), {"scores": scores, "now": now})
     changes.note(tx, *(changes.player(result.player_id) for result in results.values()))
-    # Thousands may have the daily open, and none of them sees another's guesses.
+    # Do not report a daily as changed: thousands may be watching it, and none of them sees the others' guesses.
     changes.note(tx, *(changes.game(result.game_id) for result in results.values() if result.day is None))
     return [results[id] for id in sorted(results)]
 

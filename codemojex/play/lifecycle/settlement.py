@@ -1,6 +1,6 @@
-"""Settlement: end a game once, with the earliest admitted crack as its winner.
+"""Settle games: close each game exactly once, and make the earliest admitted correct guess (crack) the winner.
 
-It holds the game's row lock, which admission also takes, so no guess is admitted afterwards. Unscored guesses are
+Settlement and admission take the same row lock, so no guess is admitted after a game closes. Unscored guesses are
 scored here, so an earlier crack beats a later one that was scored first.
 
 Games that end together are settled together, with one statement per step. A daily is settled when its day ends. A crack
@@ -52,9 +52,9 @@ from codemojex.store.statements import in_list
 
 
 def lock(tx: Connection, game_ids: Collection[int]) -> list[AnyRow]:
-    """Lock the open games among these in id order, and return their rows.
+    """Lock those of the given games that are still open, in id order, and return their rows.
 
-    The rows include the secrets, which the endings reveal.
+    The rows include the secrets, because the game-over notices reveal them.
     """
     return list(tx.execute(_LOCK_OPEN_GAMES, {"games": game_ids}))
 
@@ -189,7 +189,7 @@ def endings(
     *,
     followed: bool = False,
 ) -> list[NewNotice]:
-    """Return the notices of a game's ending: one for the room's chat, or one for each of its players.
+    """Return a game's game-over notices: one for the room's chat or, if it has no chat, one for each player.
 
     Args:
         game: the game's row with its room's ``kind``, ``chat_id``, ``thread_id`` and ``day``.
@@ -247,8 +247,8 @@ def _ending_recipients(
 ) -> list[int]:
     """Return the chats that receive a game's ending. Forgotten players have negative ids and no chat.
 
-    For a daily, these are the winner and the players who did not finish. The others have already seen the code, and are
-    not disturbed at midnight.
+    For a daily, these are the winner and the players who did not finish. The others have already seen the code, so they
+    do not need a message at midnight.
     """
     if game.chat_id is not None:
         return [game.chat_id]
@@ -312,11 +312,13 @@ def settle(
     tz: str,
     app_user: int | None = None,
 ) -> SettledGame | None:
-    """End a game because of ``cause``, a crack, its time limit, the end of its day, or its last guess.
+    """End a game for the reason ``cause``, or without one if the game is due to end.
+
+    A game is due to end when it is cracked, its time limit or day is over, or its solo player has no guesses left.
 
     Args:
         tz: DAILY_TZ, which determines the end of a day and the season.
-        app_user: the id of the player who ends it from the Mini App, and so is sent no message about it.
+        app_user: the id of the player who ends the game from the Mini App. They are sent no chat message about it.
 
     Returns:
         None, with nothing changed, if the game has no reason to end or has already ended.
@@ -377,7 +379,10 @@ class _ClosedBatch:
 def _close_games(
     tx: Connection, games: Sequence[AnyRow], causes: Mapping[int, EndReason], now: datetime
 ) -> _ClosedBatch:
-    """Score the remaining guesses, close the games, and read their final standings. A crack overrides any cause."""
+    """Score the remaining guesses, close the games, and read their final standings.
+
+    A game with a correct guess ends as cracked, whatever reason ``causes`` gives for it.
+    """
     scored, cracks = _finish_scoring(tx, games, now)
     causes = {**causes, **dict.fromkeys(cracks, EndReason.CRACKED)}
     last_guess_at = close(tx, causes, cracks, now)
@@ -453,7 +458,10 @@ def _announce(
     mint: Mint,
     app_user: int | None,
 ) -> list[NoticeRef]:
-    """Retire the games' cards and write the notices. A player who ended a game in the Mini App reads them there."""
+    """Request the final update of the games' cards, and write the notices.
+
+    A player who ended a game from the Mini App sees the ending there, so it is not sent to their chat.
+    """
     in_app = _ended_in_app(tx, batch.games, batch.causes, batch.cracks) | {
         (id, app_user) for id in batch.causes
     }
@@ -479,7 +487,10 @@ _LAST_ALLOWED_GUESSES = select(guesses.c.game_id, guesses.c.player_id, guesses.c
 
 
 def _is_shown_in_app(draft: NewNotice, ended: Collection[tuple[int | None, int | None]]) -> bool:
-    """Return whether a notice goes to the player who ended its game in the app. A chat guess still gets its result."""
+    """Return whether a notice is shown only in the Mini App, because its recipient ended the game from there.
+
+    This does not apply to the result of a guess: a guess that was made in the chat is still answered there.
+    """
     return draft.guess_id is None and (draft.game_id, draft.chat_id) in ended
 
 
@@ -498,7 +509,7 @@ def _ended_at(game: AnyRow, cause: EndReason, last_guess_at: datetime, closed_at
     """Return when a game actually ended. A worker or a sweep may have closed it hours later.
 
     Args:
-        last: when its last guess was admitted.
+        last_guess_at: when the game's last guess was admitted.
     """
     if cause is EndReason.CLOCK:
         return game.closes_at or closed_at

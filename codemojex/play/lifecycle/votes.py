@@ -1,4 +1,4 @@
-"""Giving up: at once in a solo game, and otherwise by a majority of the players.
+"""Give up a game. A solo game ends immediately; a shared game ends when a majority of its players vote for it.
 
 A group admin can vote without having guessed, and can end a game that has no players. Friends who have left a room
 neither vote nor count towards the majority.
@@ -37,11 +37,11 @@ from codemojex.store.statements import in_list, upsert
 
 @dataclass(frozen=True, slots=True)
 class Vote:
-    """A count of votes that does not end the game yet.
+    """The number of votes to give up a game, and the number needed to end it.
 
     Attributes:
-        votes: the players who want to give up.
-        needed: more than half of those who have guessed and are still present.
+        votes: the number of players who have voted to give up.
+        needed: a majority of the players who have guessed and are still in the room.
     """
 
     votes: int
@@ -61,7 +61,7 @@ def give_up(
 ) -> SettledGame | Vote:
     """End a room's open game, or cast a vote to end it. A correct guess admitted earlier still wins.
 
-    A game whose time is up ends for that reason, regardless of who asks.
+    If the time limit has already passed, the game ends as timed out without a vote, regardless of who asks.
 
     Args:
         player: None for an anonymous admin.
@@ -71,7 +71,7 @@ def give_up(
 
     Raises:
         NothingToGiveUp: the room has no open game.
-        CannotGiveUpDaily: it is the daily.
+        CannotGiveUpDaily: the game is the daily puzzle.
         NotYoursToGiveUp: others are playing, and this player has not guessed.
         NotAPlayer: others are playing, and the voter is anonymous.
         VoteCounted: the player has already voted, and more votes are needed.
@@ -119,7 +119,7 @@ def eligible_voters(participants: Iterable[int], present: Iterable[int] | None =
 
 
 def tally(voter_ids: set[int], eligible: set[int]) -> Vote:
-    """Count the votes of the eligible players, and how many make a majority."""
+    """Return the number of eligible players who have voted, and the number needed for a majority."""
     return Vote(len(voter_ids & eligible), len(eligible) // 2 + 1)
 
 
@@ -152,7 +152,7 @@ def has_voted(game_id: ColumnElement[int], player_id: ColumnElement[int]) -> Col
 
 
 def vote_messages(tx: Connection, game_id: int) -> list[tuple[int, int]]:
-    """Return the chat and message ids of the vote counts sent for a game."""
+    """Return the (chat id, message id) of each sent message that shows a game's vote count."""
     return [(row.chat_id, row.message_id) for row in tx.execute(_VOTE_MESSAGES, {"game": game_id})]
 
 
@@ -197,7 +197,7 @@ def _participants(tx: Connection, game_id: int) -> Iterable[int]:
 
 
 def _is_opener_gone(tx: Connection, opener_id: int, room: Room) -> bool:
-    """Return whether a game's opener was forgotten or has left the room."""
+    """Return whether the player who opened a game has had their data deleted or has left the room."""
     left = room.kind is RoomKind.LINK and opener_id not in members.member_chat_ids(tx, room.id)
     return is_pseudonym(opener_id) or left
 

@@ -1,4 +1,4 @@
-"""The recipients of notices: their language and whether the bot can reach them."""
+"""Look up the language and settings of the chats that receive notices, and track whether they are reachable."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The messages that have shown a group's board, as recorded in the outbox."""
+"""Look up the messages in which a group's board was sent, and request that the board be reposted."""
 
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
-"""The buttons on a game's card: the keys that compose a guess, Hint, and the pages.
+"""Build the buttons on a game's card (symbol keys, Hint and paging), and encode and decode their callback data.
 
 A button's callback data is ``g:<game>:<key>:<version>``, followed by ``:x`` if it takes its symbol out of the draft.
 Callback data
-is untrusted, and parsing checks only its format. The action checks that the player may play the game.
+is untrusted, and parsing checks only its format. The code that handles a tap checks access to the game.
 """
 
 from __future__ import annotations
@@ -126,7 +126,7 @@ def key_rows(
     removable: Collection[str] = (),
     complete: bool = False,
 ) -> dict[str, Any]:
-    """Return the ``reply_markup`` that composes a guess: the game's symbols, then Delete, Clear and Submit.
+    """Return the ``reply_markup`` for composing a guess: the game's symbols, then Delete, Clear and Submit.
 
     Args:
         version: the version of the draft that these buttons edit; None in a group, where each player has a draft.

@@ -47,7 +47,7 @@ from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, AnySelect, TelegramId, cards, guesses, notices
 from codemojex.store.statements import in_list, pair_in_list_by_index, upsert
 
-# Notice data: send the card as a new message that replaces its current one.
+# Notice data that requests sending the card as a new message, which replaces its current message.
 REPOST: CardUpdate = {"anew": True}
 FINAL: CardUpdate = {"last": True}  # notice data: the game is over, so this is the card's final update
 
@@ -114,7 +114,7 @@ def send_composer(
     topic: int = 0,
     fresh: bool = False,
 ) -> NoticeRef | None:
-    """Request that a player's composer be sent as a new message in their private chat.
+    """Request that a player's composer (their own game card) be sent as a new message in their private chat.
 
     Args:
         topic: the topic in that chat, or 0 for none.
@@ -226,12 +226,12 @@ def retire(tx: Connection, mint: Mint, now: datetime, game_ids: Collection[int])
 
 
 def _with_current_topic(card: Card) -> Card:
-    """Set a composer's ``thread_id`` to its current topic. A notice for another topic would repost the card."""
+    """Address a composer to the topic that its message is in, because a notice for another topic would repost it."""
     return card._replace(thread_id=card.topic) if card.kind is CardKind.COMPOSER else card
 
 
 def _get_or_create_composer(tx: Connection, game_id: int, player_id: int, topic: int) -> Card:
-    """Return a player's only composer for a game, creating it if necessary, addressed to ``topic``."""
+    """Return a player's composer for a game, creating it if necessary, with ``thread_id`` set to ``topic``."""
     # The id of a private chat equals its user's id.
     card = _get_or_create(tx, CardKind.COMPOSER, player_id, 0, game_id, player_id)
     return card._replace(thread_id=topic)
@@ -368,7 +368,7 @@ def upsert_notice(dialect: str, *, replace_data: bool = False) -> Any:
     """
     insert = upsert(dialect, notices)
     changed = {"data": insert.excluded.data, "thread_id": insert.excluded.thread_id} if replace_data else {}
-    # The card's content has changed, so a sender that could not render it tries again.
+    # The card's content has changed, so reset ``unreadable_by`` to let a sender try rendering it again.
     values = {"unreadable_by": literal_column("0"), **changed}
     statement = insert.on_conflict_do_update(
         index_elements=["card_id"], index_where=text(_NEVER_SENT), set_=values
@@ -520,7 +520,7 @@ _MARK_SHOWN = (
 
 
 def mark_vanished(tx: Connection, card_id: int, message_id: int) -> None:
-    """Record that a card's message is gone, so that the card is sent again without the usual cooldown."""
+    """Record that a card's message no longer exists, so that the card is sent again without the usual cooldown."""
     current = (cards.c.id == card_id) & (cards.c.message_id == message_id)
     tx.execute(update(cards).where(current).values(message_id=None, shown_at=None))
 
@@ -534,7 +534,7 @@ def release(tx: Connection, ids: Sequence[str], attempt: int, claimed_at: dateti
     """Undo a claim on card notices that are known to be unsent. Each is merged with any newer pending notice.
 
     Args:
-        attempt, claimed_at: identify the claim, as for `outbox.release`.
+        attempt, claimed_at: identify the claim; see `outbox.release`.
     """
     deleted = tx.execute(_DELETE_CLAIMED, {"ids": ids, "attempt": attempt, "claimed_at": claimed_at})
     _reinsert(tx, deleted, {"sends": attempt - 1, "sending_at": None})

@@ -1,4 +1,4 @@
-"""The table of notice kinds: the payload of each, and how the outbox, the audit and a privacy deletion treat it.
+"""Define each kind of notice: its payload type, and how the outbox, the audit and privacy deletion treat it.
 
 Create a notice through its kind, so that mypy checks the data: ``kinds.TEXT.to(chat_id, {"text": "Hello"})``.
 A stored notice may have a kind that is not listed here, because a newer release wrote it; see `unreadable`.
@@ -19,12 +19,12 @@ Payload = TypeVar("Payload", bound=Mapping[str, object])
 
 
 class Trait(Enum):
-    """A property that some kinds of notices have."""
+    """A property that affects how notices of a kind are delivered or checked."""
 
     MENU = auto()  # it only replies to a command or asks a question, so a button may overwrite it
     SENT_ONCE = auto()  # it is never resent, because losing it is better than repeating it
     ON_CARD = auto()  # it is delivered as part of its game's card
-    REVEALS_SECRET = auto()  # to every player, so it must not exist while its game is open
+    REVEALS_SECRET = auto()  # it reveals the secret, so it must not exist while its game is open
     FILE = auto()  # it is sent as a file, and is not merged with other notices
 
 

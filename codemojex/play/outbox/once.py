@@ -14,7 +14,7 @@ from codemojex.store.statements import upsert
 # Subjects that are recorded once for each player in a group; see `subject_for`.
 PER_PLAYER_SUBJECTS = ("edited", "disguise")
 NO_TIPS = "no_tips"
-"""The subject that records that a player has skipped the tips for newcomers."""
+"""The subject that is recorded when a player skips the tips for newcomers."""
 
 
 def record_if_new(tx: Connection, chat_id: int, subject: str, now: datetime) -> bool:

@@ -19,7 +19,7 @@ _SUBJECT_PREFIX = "safe:"
 def notify_outage(
     tx: Connection, mint: Mint, now: datetime, older_than: datetime, limit: int
 ) -> list[NoticeRef]:
-    """Write a ``safe`` notice for each chat with guesses that the queue has not accepted in time.
+    """Write a ``safe`` notice ("your guesses are saved") for each chat whose guesses are still not enqueued.
 
     The notice is keyed by the chat's oldest pending guess, so a chat gets one per outage however often this runs.
     Guesses from the Mini App are left out, because the app shows them as pending.

@@ -1,4 +1,4 @@
-"""The outbox: notices to chats, from the transaction that writes them until Telegram responds.
+"""Store outgoing notices in the database, and track each one until it is delivered or dropped.
 
 The row is the source of truth; a job in the notify queue only wakes a sender. A notice is pending until ``sent_at`` or
 ``failure`` is set. ``sends`` is incremented before sending, so a crash leaves a record. Updates are conditional on the
@@ -35,7 +35,10 @@ NEVER_RESENT = kinds.having(Trait.SENT_ONCE)
 ANSWER_LOST = "answer lost"
 UNREADABLE = "unreadable"
 MAX_PENDING_BULK = 100
-"""The limit on pending reminders and broadcasts. They are written only as fast as they are sent, so none goes stale."""
+"""The maximum number of pending reminders and broadcast notices.
+
+More are written only as these are sent, so that none is out of date by the time it is sent.
+"""
 
 PENDING = notices.c.sent_at.is_(None) & notices.c.failure.is_(None)
 SENDABLE = PENDING & (notices.c.unreadable_by == literal_column("0"))
@@ -102,7 +105,7 @@ def write(
     game_id: int | None = None,
     reply_to: int | None = None,
 ) -> NoticeRef:
-    """Store one notice without checking its kind or data, as another release might write it."""
+    """Store one notice without checking its kind or data. This can imitate a notice written by another release."""
     draft = NewNotice(chat_id, kind, data, thread_id, player_id, game_id, None, reply_to)
     return write_many(tx, mint, now, [draft])[0]
 
@@ -251,7 +254,7 @@ _RETAINED_DATA = case(
 
 
 def claim(tx: Connection, seen: Iterable[Notice], now: datetime) -> list[Notice]:
-    """Claim notices for one send, incrementing ``sends`` of each that is unchanged since it was read.
+    """Claim notices for one send attempt by incrementing ``sends``, skipping any that changed since they were read.
 
     Returns:
         The claimed notices with their new values, in the order given. The others were claimed, sent or dropped by
@@ -387,7 +390,7 @@ def _drop(
     for chunk in chunks(sorted(row.guess_id for row in rows if row.guess_id is not None)):
         lock_guess_ids(tx, chunk)
         tx.execute(_MARK_GUESSES_DROPPED, {"ids": chunk, "now": now})
-    # Counted here, because retention deletes the notices.
+    # Count a broadcast's failures now, because retention later deletes the dropped notices.
     for id, count in Counter(row.broadcast_id for row in rows if row.broadcast_id is not None).items():
         tx.execute(_ADD_FAILURES, {"broadcast": id, "failures": count})
     return len(rows)

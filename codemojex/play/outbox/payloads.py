@@ -13,7 +13,7 @@ Markup = Mapping[str, Any] | None
 
 
 class Empty(TypedDict):
-    """A notice whose kind says everything."""
+    """The payload of a notice that needs no data besides its kind."""
 
 
 class Replacing(TypedDict):
@@ -88,7 +88,7 @@ class DelayedGuesses(TypedDict):
 
 
 class GameOutcome(TypedDict):
-    """The part of an ending that is the same for all recipients. ``next``: another round follows."""
+    """The fields of a game-over notice that all recipients share. ``next`` is true if another round follows."""
 
     game: int
     reason: str
@@ -105,14 +105,14 @@ class GameOutcome(TypedDict):
 
 
 class RatingChange(TypedDict, total=False):
-    """The recipient's new rating and how far it moved, if the game was rated."""
+    """The recipient's new rating and the change in it (``moved``), if the game was rated."""
 
     rating: int
     moved: int
 
 
 class OwnResult(RatingChange):
-    """The recipient's own result in an ending."""
+    """The fields of a game-over notice that describe the recipient's own result."""
 
     you_won: bool
     guesses: int
@@ -125,7 +125,7 @@ class OwnResult(RatingChange):
 
 
 class Ending(GameOutcome, OwnResult):
-    """The end of a game."""
+    """The complete payload of a game-over notice."""
 
 
 class Hint(TypedDict):
@@ -139,7 +139,10 @@ class Hint(TypedDict):
 
 
 class Vote(Replacing):
-    """The votes to give up, and the latest voter. ``voted``: the recipient has voted, in a friends' room."""
+    """The number of votes to give up, and the player who voted last.
+
+    In a friends' room, ``voted`` says whether the recipient has voted.
+    """
 
     votes: int
     needed: int
@@ -157,7 +160,10 @@ class Person(TypedDict):
 
 
 class Joined(Person):
-    """A new member of a friends' room, the number of members ``here``, and the number that the room ``awaits``."""
+    """A player who has joined a friends' room.
+
+    ``here`` is the number of members. ``awaits`` is the number at which a game starts automatically, if set.
+    """
 
     here: int
     awaits: int | None
@@ -201,7 +207,7 @@ class DailyDone(TypedDict):
 
 
 class PlaceFact(TypedDict):
-    """Whether a symbol is at a place, which starts at 1."""
+    """Whether the code has a symbol at a given position. ``place`` is 1-based."""
 
     symbol: str
     place: int
@@ -216,7 +222,7 @@ class CountFact(TypedDict):
 
 
 class CoachTip(Replacing):
-    """The number of codes that are still possible, and one thing that they have in common."""
+    """The number of codes that are still possible, and one fact that is true of all of them."""
 
     left: int
     fact: PlaceFact | CountFact | None
@@ -250,7 +256,10 @@ class ReminderOffer(TypedDict):
 
 
 class Reminder(TypedDict):
-    """A reminder of the daily. ``now`` and ``ends_at`` are Unix times. ``last``: no more follow unless they play."""
+    """A reminder to play the daily.
+
+    ``now`` and ``ends_at`` are Unix times. If ``last`` is true, no more reminders are sent until the player plays.
+    """
 
     streak: int
     now: int

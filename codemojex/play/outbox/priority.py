@@ -11,7 +11,7 @@ class Priority(IntEnum):
     REPLY = 0
     """A player is waiting for it: a result, the answer to a command, the end of a game."""
     DRAFT = 1
-    """An edit that shows the guess a player is composing. The tap's toast has already shown it."""
+    """An edit that shows the guess being composed. It is less urgent because a toast has already shown the guess."""
     BULK = 2
     """A message that the bot sends on its own: a broadcast, a reminder or a scheduled post."""
 

@@ -1,4 +1,4 @@
-"""Notices that a sender cannot render, usually because a newer release wrote them.
+"""Skip notices that a sender cannot render, usually because a newer release wrote them, and restore them later.
 
 The sender records its release in ``unreadable_by`` and goes on with the chat's other notices. The notice stays pending,
 but no sender reads it again until a newer release restores it.
@@ -61,7 +61,7 @@ def restore(tx: Connection, notice: Notice, as_text: payloads.Text | None = None
     """Make a locked notice available to the senders again.
 
     Args:
-        as_text: the data of a ``text`` notice that replaces its content.
+        as_text: if given, the notice is converted to a ``text`` notice with this data.
     """
     values = {} if as_text is None else {"kind": kinds.TEXT.name, "data": dump_data(as_text)}
     tx.execute(update(notices).where(notices.c.id == notice.id).values(unreadable_by=0, **values))

@@ -1,4 +1,4 @@
-"""What the senders of version 0.2.0 can read.
+"""Check whether a version 0.2.0 sender is running, and which notices it can render.
 
 Later senders skip a notice that they cannot render. A 0.2.0 sender drops the notice or stops sending to its chat, so
 the outbox hides such notices from it; see `unreadable`. The lists below describe a published release and must not

@@ -1,4 +1,4 @@
-"""Challenges, which let a friend play the secret of a finished solo game.
+"""Create and accept challenges. A challenge lets a friend play with the same secret as a finished solo game.
 
 A challenge reuses the original game's secret, nonce and commitment. No player gets a secret twice. Only solo
 games can be shared, because everyone in a group or a room may know its secret.
@@ -58,7 +58,10 @@ class Challenge:
 
 
 def find_finished(tx: Connection, player_id: int, game_id: int | None = None) -> FinishedGame | None:
-    """Return a player's result in the given game or their last one, dailies excluded; None if there is none."""
+    """Return a player's result in the given game, or by default in their last finished game. Dailies are excluded.
+
+    Return None if there is no such result.
+    """
     if game_id is not None and not games_.is_valid_id(game_id):
         return None
     query = (
@@ -75,7 +78,10 @@ def find_finished(tx: Connection, player_id: int, game_id: int | None = None) ->
 
 
 def _can_reopen(game: GameView) -> bool:
-    """Return whether the game's keyboard, which may come from an earlier release, is still offered."""
+    """Return whether a new game with this theme and level would get the same symbols as ``game``.
+
+    The symbols may differ if an earlier release created the game.
+    """
     return keyboard(game.theme, game.level).chars == game.keyboard.chars
 
 

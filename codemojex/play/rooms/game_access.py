@@ -1,4 +1,4 @@
-"""Who may use a game. The chat and the Mini App share this rule."""
+"""Decide whether a player may access a game. The chat bot and the Mini App apply the same rule."""
 
 from __future__ import annotations
 
@@ -12,8 +12,8 @@ def may_use_game(
 ) -> bool:
     """Return whether a player may use a game in a room of this kind.
 
-    A chat's game is used from that chat. The daily is open to everyone, and a game in a friends' room to its members,
-    but neither can be used from a group chat.
+    A game in a chat is open to that chat's members, the daily to everyone, and a game in a friends' room to its
+    members. The last two cannot be accessed from a group chat.
 
     Args:
         room_chat_id: the room's chat; None for the daily and for a friends' room.

@@ -55,8 +55,8 @@ def resolve_options(
 ) -> GameOptions:
     """Return the effective options for a new game that ``player`` starts in ``room``.
 
-    Unset options come from the settings of the group, or else of the player, and then from ``defaults``. The last
-    resort is the default mode and theme, at the level of the group's or the player's last game.
+    Unset options come from the group's settings (outside a group, the player's), and then from ``defaults``. If still
+    unset, the mode and theme are the built-in defaults, and the level is that of the group's or player's last game.
     """
     return options_for(tx, room, player.id, player.mode, defaults, requested)
 
@@ -69,7 +69,7 @@ def options_for(
     defaults: RequestedOptions,
     requested: RequestedOptions | None = None,
 ) -> GameOptions:
-    """Return what `resolve_options` does, for a player or a room that may not be stored yet."""
+    """Return the same options as `resolve_options`, but for a player or a room that may not be stored yet."""
     in_group = room.chat_id is not None and not room.alone
     if in_group and room.chat_id is not None:
         settings = chosen(tx, room.chat_id, room.thread_id)
@@ -83,7 +83,7 @@ def options_for(
 
 
 def _from_settings(chosen: Chosen) -> RequestedOptions:
-    """Return the game options among a chat's settings."""
+    """Extract the game options from a chat's settings."""
     level, mode, clock = (chosen.get(name) for name in ("level", "mode", "clock"))
     return RequestedOptions(
         None if level is None else Level(level),

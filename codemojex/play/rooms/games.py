@@ -32,7 +32,7 @@ class Limits:
         alone, group, daily: guesses per player in private games (solo or with friends), in groups and in the
             daily. None uses the level's default.
         per_second: one player's sustained rate, measured by message dates; 0 disables the limit.
-        burst: the guesses allowed at once after a pause.
+        burst: the number of guesses allowed in quick succession after a pause.
     """
 
     alone: int | None = None
@@ -42,7 +42,7 @@ class Limits:
     daily: int | None = None
 
     def of(self, kind: RoomKind, level: Level = Level.NORMAL) -> int:
-        """Return the guesses per player at a level in this kind of room."""
+        """Return the number of guesses that each player is allowed at this level in this kind of room."""
         match kind:
             case RoomKind.DAILY:
                 return self.daily or level.guesses
@@ -59,7 +59,7 @@ _DEFAULT_SHARED_MINUTES = 15
 
 
 class GameState(StrEnum):
-    """Whether a game takes guesses."""
+    """Whether a game is still open or has been settled."""
 
     OPEN = "open"
     CLOSED = "closed"
@@ -82,9 +82,9 @@ class GameOptions:
     """The options of a new game.
 
     Attributes:
-        minutes: the time limit, 1 to 1,440. None means no limit alone and 15 minutes with others. The daily
+        minutes: the time limit, 1 to 1,440. None means no limit in a solo game, otherwise 15 minutes. The daily
             ignores it and ends with its day.
-        fixed_secret: for local play and challenges; None draws one.
+        fixed_secret: the secret to use, for local play and challenges; None chooses a random one.
     """
 
     level: Level = Level.NORMAL
@@ -311,7 +311,7 @@ def _fetch_one(tx: Connection, query: AnySelect, params: dict[str, int]) -> Game
 
 
 def as_view(row: AnyRow) -> GameView:
-    """Convert a row that includes `COLUMNS`."""
+    """Convert a row that includes `COLUMNS` to a `GameView`."""
     level = Level(row.level)
     return GameView(
         id=row.id,

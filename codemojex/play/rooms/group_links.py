@@ -1,4 +1,4 @@
-"""Tokens for the link from a group's board to its game in the Mini App.
+"""Create and verify the tokens in the links that open a group's game in the Mini App.
 
 A token names a chat and a topic and is signed, so nothing is stored. It grants no access by itself: anyone can
 forward a link, so the front end must also check that the user is a member of the group.
@@ -41,7 +41,10 @@ def parse(key: bytes, text: str) -> tuple[int, int] | None:
 
 
 def find(tx: Connection, key: bytes, text: str) -> ChatRef | None:
-    """Return the group that a token identifies, following a migration. None for an invalid token or unknown group."""
+    """Return the group that a token identifies, or None if the token is invalid or the group is unknown.
+
+    If the group has become a supergroup, the supergroup is returned.
+    """
     parsed = parse(key, text)
     if parsed is None:
         return None

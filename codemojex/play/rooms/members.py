@@ -25,7 +25,7 @@ from codemojex.store.records import fetch
 from codemojex.store.schema import AnySelect, finishes, games, members, players, rooms
 from codemojex.store.statements import in_list, upsert
 
-# Without the easily confused 0, O, 1, I and L.
+# The characters used in codes. The easily confused 0, O, 1, I and L are left out.
 ALPHABET = "23456789ABCDEFGHJKMNPQRSTUVWXYZ"
 CODE_LENGTH = 6
 DORMANT_AFTER = timedelta(hours=24)
@@ -109,7 +109,7 @@ def mark_active(tx: Connection, room: Room, player_id: int, now: datetime) -> No
 
 
 def leave(tx: Connection, player: Player, now: datetime) -> Room | None:
-    """Take the player out of their friends' room, and return it; None if they were in none."""
+    """Remove the player from their friends' room. Return that room, or None if they were not in one."""
     _lock_player(tx, player.id)
     current = joined_room(tx, player.id)
     if current is not None:
@@ -148,7 +148,7 @@ def change_code(tx: Connection, room: Room, rng: RandomSource) -> str:
 
 
 def _draw_code(rng: RandomSource) -> str:
-    """Draw a code with both letters and digits, because either alone could be read as a guess."""
+    """Generate a room code with both letters and digits, because all letters or all digits could look like a guess."""
     while True:
         code = "".join(rng.sample(ALPHABET, CODE_LENGTH))
         if not (code.isalpha() or code.isdigit()):
@@ -232,7 +232,7 @@ _MEMBERSHIP = _JOINED_ROOM.add_columns(
 
 
 def _room_by_code(code: str) -> AnySelect:
-    """Build the query for the room with a code, locked against deletion."""
+    """Build a query that selects the room with this code and locks it against deletion."""
     return _FRIEND_ROOMS.where(rooms.c.code == code).with_for_update(read=True, key_share=True)
 
 
@@ -266,13 +266,13 @@ def _remove_member(tx: Connection, player_id: int, now: datetime) -> None:
 
 @cache
 def _insert_room(dialect: str) -> Any:
-    """Build the insert of a room, which returns no row if the code is taken."""
+    """Build a statement that inserts a room and returns its id. It returns no row if the code is already in use."""
     return upsert(dialect, rooms).on_conflict_do_nothing(index_elements=["code"]).returning(rooms.c.id)
 
 
 @cache
 def _upsert_member(dialect: str) -> Any:
-    """Build the upsert of a membership."""
+    """Build a statement that adds a member to a room, or reactivates their earlier membership."""
     statement = upsert(dialect, members)
     rejoined = {"joined_at": statement.excluded.joined_at, "left_at": null()}
     return statement.on_conflict_do_update(index_elements=["room_id", "player_id"], set_=rejoined)

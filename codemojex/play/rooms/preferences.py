@@ -29,16 +29,16 @@ Chosen = Mapping[str, str]
 
 @dataclass(frozen=True, slots=True)
 class Setting:
-    """One setting.
+    """The definition of one option in `/settings`.
 
     Attributes:
-        name: its name after `/settings`.
+        name: the name that a user types after `/settings`.
         words: its values in button order, each mapped to its stored form.
         default: the value until another is chosen.
-        column: its own column in `players` or `chats`; None to store it in their ``settings`` JSON.
+        column: the column of `players` or `chats` that stores it; None to store it in their ``settings`` JSON.
         of_topic: each forum topic may have its own value.
         inherited: a topic without its own value uses the group's, rather than the default.
-        other: normalizes a value that has no button; returns None if it is invalid.
+        other: a function that normalizes a typed value that is not in ``words``, or returns None if it is invalid.
     """
 
     name: str
@@ -55,7 +55,7 @@ class Setting:
         return lowered if lowered in self.words else self.other(typed)
 
     def from_stored(self, stored: object) -> str | None:
-        """Return the value for a stored form; None if it is unset or no longer valid."""
+        """Convert a stored value to the word that users see. Return None if it is unset or no longer valid."""
         if stored is None:
             return None
         known = next((word for word, value in self.words.items() if value == stored), None)
@@ -179,7 +179,7 @@ def admin_only_group_ids(tx: Connection, ids: Collection[int]) -> set[int]:
 
 
 def is_chosen(group: _HasSettings, name: str, word: str, thread_id: int = 0) -> bool:
-    """Return whether a group or topic has chosen ``word``, which must not be the default."""
+    """Return whether a group or topic has set the setting ``name`` to ``word``. ``word`` must not be the default."""
     if group.settings is None:
         return False
     return _chosen_value(json.loads(group.settings), GROUP_CHAT_SETTINGS[name], thread_id) == word

@@ -57,7 +57,7 @@ class Standing:
     """A rivalry with the results of its latest duel and its pending rematches.
 
     Attributes:
-        challenger: the player sent the code of that duel, so the rival was the one who finished it.
+        challenger: the player sent the challenge for that duel, and the rival accepted it.
         received: a rematch from the rival is waiting for the player.
         sent: a rematch from the player is waiting for the rival.
     """
@@ -94,7 +94,7 @@ def between(tx: Connection, player_id: int, rival_id: int) -> Rivalry | None:
 
 
 def scores(tx: Connection, pairs: Collection[tuple[int, int]]) -> dict[tuple[int, int], DuelScore]:
-    """Return the score of each (player, rival) pair from the player's side, in at most one statement."""
+    """Return the score of each (player, rival) pair from the player's point of view, in at most one statement."""
     rows: dict[tuple[int, int], list[AnyRow]] = {pair: [] for pair in pairs}
     params = {"players": {player for player, _ in pairs}, "rivals": {rival for _, rival in pairs}}
     for row in tx.execute(_duels_by_pair_query(), params) if pairs else ():
@@ -109,7 +109,10 @@ def latest(tx: Connection, player_id: int, limit: int) -> list[Rivalry]:
 
 
 def standings(tx: Connection, player_id: int, limit: int) -> list[Standing]:
-    """Like `latest`, but rivals who have sent a pending rematch come first. Runs at most three statements."""
+    """Return up to ``limit`` of a player's rivalries with their details, in at most three statements.
+
+    Rivals who have sent a pending rematch come first, followed by the most recently played.
+    """
     rivals = tx.execute(_rivals_by_priority_query(), {"player": player_id, "limit": limit}).all()
     if not rivals:
         return []
@@ -173,7 +176,7 @@ def _result_columns(finish: FromClause, prefix: str) -> list[ColumnElement[Any]]
 
 
 def _duels_subquery(*, pair: bool, many: bool = False) -> Subquery:
-    """Build the query for a player's duels as seen from their side.
+    """Build a subquery that lists a player's duels, with their result in ``my_*`` and the rival's in ``their_*``.
 
     Args:
         pair: select only the duels against one rival.
@@ -204,7 +207,7 @@ def _duels_subquery(*, pair: bool, many: bool = False) -> Subquery:
 
 @cache
 def _grouped_duels_query(*, pair: bool) -> AnySelect:
-    """Group duels by their results, which bounds the row count however many friends accept a challenge."""
+    """Build a query that counts duels with identical results, so that it returns few rows even for many duels."""
     duels = _duels_subquery(pair=pair)
     columns = [column for column in duels.c if column.name not in ("game_id", "player_id", "rival_id")]
     return select(*columns, func.count().label("duels"), func.max(duels.c.game_id).label("last")).group_by(
@@ -275,7 +278,7 @@ def _pending_rematches_query() -> AnySelect:
 
 
 def _is_pending(rematch: FromClause, rival: ColumnElement[int]) -> ColumnElement[bool]:
-    """Match a rematch that has a result, and whose code neither side has opened as a challenge."""
+    """Build the condition for a pending rematch: it is finished, and neither player has opened it as a challenge."""
     answer = games.alias("answer")
     opened = exists().where(
         challenges.c.root_id == rematch.c.id,

@@ -1,4 +1,4 @@
-"""Rooms, where games are played: a private chat, a group, a forum topic, a friends' room, or a daily."""
+"""Create and look up rooms. A room hosts the games of a private chat, group, topic, set of friends, or daily."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ class ChatRef:
 
 @dataclass(frozen=True, slots=True)
 class Room:
-    """A place with at most one open game.
+    """A place where games are played. It has at most one open game at a time.
 
     Attributes:
         chat_id: None for friends' rooms and daily rooms, whose players are in their private chats.
@@ -74,7 +74,7 @@ class Room:
 def enter(tx: Connection, chat: ChatRef, now: datetime) -> Room:
     """Return the room of ``chat``, creating it or updating its title. A group is also stored as a chat.
 
-    A message from before a group became a supergroup enters the supergroup's room, where its game continues.
+    If the group has since become a supergroup, the supergroup's room is returned, because the game continues there.
     """
     title, chat_id = chat.title or "", chat.id
     # All topics of a private chat share one room.
@@ -167,14 +167,14 @@ COLUMNS = (
 
 
 def as_room(row: AnyRow) -> Room:
-    """Convert a row of `COLUMNS`."""
+    """Convert a row that includes `COLUMNS` to a `Room`."""
     kind = RoomKind(row.kind)
     return Room(row.id, kind, row.chat_id, row.thread_id, row.title, row.code, row.day, row.awaits)
 
 
 @cache
 def _upsert_room(dialect: str) -> Any:
-    """Build the upsert of a room, which returns its id."""
+    """Build a statement that inserts a room or updates its title, and returns the room's id."""
     statement = upsert(dialect, rooms)
     changed = {"title": statement.excluded.title}
     key_columns = ["chat_id", "thread_id"]
@@ -183,7 +183,7 @@ def _upsert_room(dialect: str) -> Any:
 
 @cache
 def _upsert_group(dialect: str) -> Any:
-    """Build the upsert of a group."""
+    """Build a statement that inserts a group, or updates its kind and title and marks it as reachable."""
     statement = upsert(dialect, chats)
     changed = {"kind": statement.excluded.kind, "title": statement.excluded.title, "unreachable_at": null()}
     return statement.on_conflict_do_update(index_elements=["id"], set_=changed)

@@ -77,7 +77,7 @@ class BoardView:
     mine: Standing | None = None
 
 
-# Boards with at least this many players are cached for this long.
+# A board with at least `_MIN_PLAYERS_TO_CACHE` players is cached for `_CACHE_TTL`.
 _MIN_PLAYERS_TO_CACHE = 500
 _CACHE_TTL = timedelta(seconds=15)
 
@@ -141,7 +141,10 @@ def _is_ranking_hidden(view: GameView) -> bool:
 
 
 def board_rows(view: GameView, game_standings: Standings) -> tuple[BoardRow, ...]:
-    """Return the standings as the game's mode shows them, in an order that reveals nothing more."""
+    """Return the board's rows with only the values that the mode reveals.
+
+    While the ranking is hidden, the rows are sorted by player id, so that their order does not reveal it.
+    """
     rows = [_board_row(standing, view) for standing in game_standings.players]
     if _is_ranking_hidden(view):
         rows.sort(key=lambda row: row.player_id)
@@ -249,7 +252,8 @@ _LINE_COLUMNS = (
     *(guesses.c.points, guesses.c.exact, guesses.c.misplaced),
     *(players.c.first_name, players.c.last_name),
 )
-# Select only guesses that have a notice. Any other may be correct, which must stay hidden until the game is settled.
+# Select only guesses that have a notice. A guess without one may be correct, and must stay hidden until the game is
+# settled.
 _REPORTED_GUESSES: AnySelect = (
     select(*_LINE_COLUMNS)
     .join(players, players.c.id == guesses.c.player_id)

@@ -47,21 +47,22 @@ class CardView(NamedTuple):
         player_id: the card's owner; None for a group's shared card.
         guesses: the reported guesses in admission order; in a group, one page of them.
         used: the number of guesses that the player has made, including unreported ones.
-        players: the board, in a shared game.
-        draft, version: the guess that the player is composing.
+        players: the rows of the board, in a game with several players.
+        draft, version: the guess that the player is composing, and the version number of that draft.
         pins: the pinned symbol of each position, or None.
         playing: the game is open, and the player can still guess.
         code: the join code, in a friends' room.
         day: the day of a daily, as YYYY-MM-DD.
         vote: the votes to give up; None if there are none.
-        page, pages: 1-based. A group's first page has the newest guesses; a player's second has the More menu.
+        page, pages: the current 1-based page, and the number of pages. Page 1 of a group's card has the newest guesses;
+            page 2 of a player's card has the More menu.
         out_of_sight: later messages have pushed the card off screen.
         topic: the topic that the card is in.
         learning: this is the player's first game in their private chat, and they have not turned tips off.
         hints: the number of hints that the player has taken.
         voted: the player has voted to give up this game in a friends' room.
         challenge: the game was opened from a friend's challenge.
-        app_link: opens the game in the Mini App, if that is available.
+        app_link: a URL that opens the game in the Mini App; None if the app is unavailable.
     """
 
     game: GameView
@@ -96,7 +97,7 @@ class CardView(NamedTuple):
 def card_views(tx: Connection, requested: Collection[Card]) -> dict[int, CardView]:
     """Return the view of each card, by card id. Group cards are returned without their guesses.
 
-    The number of statements is constant, unless players have pins.
+    The number of SQL statements does not depend on the number of cards, except for cards with pinned symbols.
     """
     rows = fetch(tx, _CARD_ROWS, {"cards": [card.id for card in requested]})
     games = {row.id: as_view(row) for row in rows}

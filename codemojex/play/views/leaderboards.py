@@ -68,7 +68,7 @@ class LeaderBoard:
 
 
 def period_key(period: Period, day: str) -> str:
-    """Return the key under which the period is stored, as seen on ``day``."""
+    """Return the storage key of a period, taking ``day`` as the current day."""
     return {
         Period.TODAY: day,
         Period.WEEK: week_of(day),
@@ -142,7 +142,8 @@ _COUNT_AHEAD = select(func.count()).select_from(
     .limit(bindparam("max_rows"))
     .subquery()
 )
-# Few players are banned, so they are counted separately instead of joining every player who is ahead.
+# Banned players are counted separately and subtracted. There are few, so this is cheaper than joining `players` for
+# everyone who ranks higher.
 _COUNT_BANNED_AHEAD = (
     select(func.count())
     .select_from(players)

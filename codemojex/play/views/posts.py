@@ -29,7 +29,7 @@ class Entrant:
 
     Attributes:
         name: the full name. It is untrusted text and must be escaped.
-        guesses: the number that it took to crack the code; 0 if they failed; None if they are still playing.
+        guesses: the number of guesses needed to crack the code; 0 if they failed; None if they are still playing.
     """
 
     player_id: int

@@ -61,7 +61,7 @@ def daily_scorecard(daily: SharedDaily) -> Scorecard:
 
 
 def game_scorecard(tx: Connection, finished: FinishedGame, player_id: int) -> Scorecard:
-    """Return the scorecard of a player's game, or that of their group if they played in one."""
+    """Return the scorecard of a player's finished game. For a group game, it shows the whole group's guesses."""
     game = finished.game
     if tx.execute(_ROOM_KIND, {"room": game.room_id}).scalar_one() in GROUP_ROOM_KINDS:
         return group_scorecard(tx, game, player_id, finished.hints)

@@ -50,7 +50,7 @@ class LevelStats:
     """A player's rated games and challenge games on one level.
 
     Attributes:
-        cracked: the number of cracked codes, keyed by the guesses that they took.
+        cracked: the number of cracked codes, keyed by the number of guesses needed.
         missed: the number of codes that were not cracked.
     """
 
@@ -66,11 +66,11 @@ class LevelStats:
 
 @dataclass(frozen=True, slots=True)
 class StatsView:
-    """The games that a player has finished, including a daily that is still open for others.
+    """Statistics of the games that a player has finished, including a daily that is still open for other players.
 
     Attributes:
-        rating: None before the first game that counts.
-        pending_rating: the change that such a daily is expected to make when its day ends; None without one.
+        rating: None until the player has finished a rated game.
+        pending_rating: the rating change expected when a finished daily is settled; None if no daily is unsettled.
         trend: the net change over the last ten rated games.
         levels: the levels played, the easiest first.
         group_games, group_wins: the number of group games played, and won.
@@ -246,7 +246,7 @@ def replay(
     """Return a game that the player has finished, with its code and their guesses; None for any other game.
 
     Args:
-        private: only the player sees it, so it may be a daily that is still open for others.
+        private: whether only the player sees the replay. If so, a daily that is still open for others is allowed.
     """
     game = games_.game(tx, game_id)
     if game is not None and game.open and private:

@@ -1,4 +1,4 @@
-"""Read how games ended for their players."""
+"""Read each player's result in a finished game, for display in the Mini App."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def read(
 
     Args:
         guesses: the player's own guesses, by `Seat.key`.
-        opponents: by game id.
+        opponents: the opponent in each challenge or rematch, by game id.
     """
     closed = {seat.key: seat for seat in seats if not seat.game.open}
     rows = fetch(tx, _FINISHES, {"seats": closed.keys()}) if closed else []
@@ -120,7 +120,7 @@ def _rating_change(finish: AnyRow | None) -> RatingChange | None:
 
 
 def _duel_result(finish: AnyRow | None) -> DuelResult:
-    """Convert a row of `finishes`. A player who gave up without guessing has none."""
+    """Convert a row of `finishes` to a `DuelResult`. The row is None if the player gave up without guessing."""
     return (
         DuelResult(False, 0) if finish is None else DuelResult(finish.cracked, finish.guesses, finish.hints)
     )

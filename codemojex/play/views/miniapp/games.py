@@ -1,4 +1,4 @@
-"""Read games as their players see them. Reading a daily costs the same for any number of players."""
+"""Build the Mini App's snapshots of games. The cost of reading a daily does not grow with its number of players."""
 
 from __future__ import annotations
 
@@ -78,7 +78,7 @@ def _own_guess(row: AnyRow, seat: Seat) -> OwnGuess:
     return OwnGuess(row.id, row.number, tuple(row.symbols), row.points is None, row.late, score)
 
 
-# The query itself withholds the score of a crack that is not settled.
+# The query returns NULL for the score of a correct guess until its game is settled, so that it cannot be shown early.
 _GUESSES = (
     select(guesses.c.game_id, guesses.c.player_id, guesses.c.id, guesses.c.number, guesses.c.symbols)
     .add_columns(
@@ -92,7 +92,7 @@ _GUESSES = (
 
 @cache
 def _aids_query(dialect: str) -> Any:
-    """Build the query for each seat's notes and, in its last columns, hints."""
+    """Build the query for each seat's notes and hints. The hints are the last `MAX_HINTS` columns."""
     row = rows_from_json(dialect, "seats", game_id=BigInteger(), player_id=BigInteger())
     seat = select(*row.values()).offset(0).subquery("seat").c
     # Subqueries, not joins: PostgreSQL estimates 100 input rows, and would scan whole tables to join them.

@@ -18,7 +18,7 @@ def snapshots(tx: Connection, player_ids: Collection[int]) -> dict[int, RoomSnap
     """Return each player's friends' room, by player id. Players without a room are omitted."""
     rows = fetch(tx, _JOINED_ROOMS, {"players": player_ids}) if player_ids else []
     present = members_by_room(tx, {row.id for row in rows})
-    # Each list is built once, so that the cost stays low when every member of a large room watches it.
+    # Build each room's member list only once, so that the cost stays low when all members of a large room request it.
     names = {
         id: [RoomMember(each.name, you=False) for each in room_members]
         for id, room_members in present.items()

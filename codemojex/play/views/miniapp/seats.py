@@ -29,7 +29,7 @@ class Claim(NamedTuple):
 
 
 class Seat(NamedTuple):
-    """A game that a player may use.
+    """A player together with a game that they are allowed to access.
 
     Attributes:
         chat_id, thread_id: the chat and topic of a group's game.
@@ -59,9 +59,9 @@ class Seat(NamedTuple):
 
 
 def find(tx: Connection, claims: Sequence[Claim]) -> list[Seat | GameRefused]:
-    """Return a seat, `NoSuchGame` or `NotYourGame` for each claim.
+    """Return a `Seat` for each claim that is allowed, and `NoSuchGame` or `NotYourGame` for each that is not.
 
-    The rule is `may_use_game`. Only the player sees the app, so their own games are available from any chat.
+    `may_use_game` decides. Only the player sees the app, so their own games are available from any chat.
     A former member of a friends' room may still see a finished game that they played.
     A claim for a group also holds for the supergroup that it has become, because the app may have stayed open.
     """

@@ -1,4 +1,4 @@
-"""Read what the players of a friends' room or a group see of each other. Each game is read once for all of them."""
+"""Read the board, latest guesses and votes of games with several players, once per game for all of its viewers."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ class SharedGames:
     """The state of shared games, by game id.
 
     Attributes:
-        boards: the rows in order, by player id.
+        boards: each game's board rows in display order, keyed by player id.
         latest: the latest guesses in groups.
         voters: the ids of the players who have voted to give up an open game.
     """
@@ -85,7 +85,7 @@ class SharedGames:
         )
 
     def vote(self, seat: Seat) -> VoteCount | None:
-        """Return the votes to give up, or None if there are none that count."""
+        """Return the count of votes to give up, or None if no eligible player has voted."""
         voters = self.voters.get(seat.game.id)
         if voters is None:
             return None

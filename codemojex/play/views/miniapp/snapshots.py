@@ -1,4 +1,4 @@
-"""What the Mini App shows to one player. Every value here is safe to send to that player.
+"""The data classes that the Mini App displays to one player. Every value is safe to send to that player.
 
 Names are untrusted text. A `Feedback` has None in the fields that the mode hides, and in all fields until it is scored.
 """
@@ -16,7 +16,7 @@ from codemojex.play.rooms.games import EndReason, GameView
 
 
 class GameKind(StrEnum):
-    """Who a game is played with. A rematch counts as a challenge, and a topic as a group."""
+    """The kind of a game, by who takes part. A rematch counts as a challenge, and a topic as a group."""
 
     SOLO = "solo"
     DAILY = "daily"
@@ -74,7 +74,7 @@ class VoteCount:
 
 @dataclass(frozen=True, slots=True)
 class Rival:
-    """The opponent in a challenge or a rematch. In a rematch they play second, and have no result yet."""
+    """The opponent in a challenge or a rematch. In a rematch the opponent plays second, so ``result`` is None."""
 
     name: str
     result: DuelResult | None
@@ -176,9 +176,9 @@ class RoomSnapshot:
     """A friends' room as one of its members sees it.
 
     Attributes:
-        owner: the player owns it.
-        members: the owner first.
-        game_id: its open game.
+        owner: whether the viewing player owns the room.
+        members: the current members, starting with the owner.
+        game_id: the id of the room's open game, if any.
     """
 
     id: int

@@ -18,7 +18,7 @@ from codemojex.store.statements import in_list, rows_from_json
 class Version(NamedTuple):
     """A fingerprint of a game's state. It can reveal an unsettled crack, so it must never leave the server.
 
-    It ignores names. In a finished game, it also ignores the rating and the daily's player count.
+    It does not change when a name changes or, in a finished game, when the rating or the daily's player count does.
 
     Attributes:
         registered: false once the player has been forgotten.
@@ -50,7 +50,7 @@ def read(tx: Connection, watched: Sequence[tuple[int | None, int]]) -> list[Vers
 
 
 def _progress_counter(*conditions: ColumnElement[bool]) -> Any:
-    """Return a counter that increases whenever a guess is admitted or scored."""
+    """Return a subquery whose value increases whenever a matching guess is admitted or scored."""
     return select(func.count() + func.count(guesses.c.points)).where(*conditions).scalar_subquery()
 
 
@@ -81,7 +81,7 @@ _SHARED_STATE = (
             for table in (hints, votes)
         )
     )
-    # A forgotten player's guesses pass to a pseudonym, which changes this sum.
+    # Forgetting a player reassigns their guesses to a pseudonym id. This sum of ids detects that change.
     .add_columns(
         select(func.sum(guesses.c.player_id % 2**31)).where(guesses.c.game_id == games.c.id).scalar_subquery()
     )
